@@ -21,6 +21,9 @@ add_compile_options(-fno-omit-frame-pointer "-ffile-prefix-map=${CMAKE_SOURCE_DI
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_GENERATOR STREQUAL "Ninja")
   add_compile_options(-fcolor-diagnostics)
 endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  add_compile_options(--param=ggc-min-heapsize=524288) # KiB; gcc collects its garbage less often
+endif()
 
 # Warnings of our own code; generated code gets -w (quorate_proto.cmake).
 set(QUORATE_WARNINGS

@@ -11,7 +11,7 @@
 # A folder that holds headers only is an INTERFACE library; it becomes STATIC with its first *.cc.
 #
 # A folder's sources are compiled together (QUORATE_UNITY), because headers take most of the compile time. So a name in an
-# anonymous namespace must be unique within the folder.
+# anonymous namespace must be unique within the folder; see also quorate_bundles.cmake.
 function(quorate_library name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "PURE;COLD" "" "DEPS;LIBS;TEST_DEPS;SUBFOLDERS")
   if(arg_UNPARSED_ARGUMENTS)
@@ -30,6 +30,19 @@ function(quorate_library name)
   list(FILTER tests INCLUDE REGEX "_test\\.cc$")
   list(FILTER sources EXCLUDE REGEX "_test\\.cc$")
 
+  set(bundle ${bundle_of_${name}})
+  if(bundle)
+    target_sources(${bundle} PRIVATE ${sources})
+    add_library(${name} ALIAS ${bundle})
+    target_link_libraries(${bundle} PRIVATE ${arg_LIBS})
+    foreach(lower IN LISTS arg_DEPS)
+      if(NOT lower STREQUAL bundle AND NOT bundle_of_${lower} STREQUAL bundle)
+        target_link_libraries(${bundle} PUBLIC ${lower})
+      endif()
+    endforeach()
+    return()
+  endif()
+
   if(sources)
     add_library(${name} STATIC ${sources})
     target_include_directories(${name} PUBLIC ${CMAKE_SOURCE_DIR}/src)
@@ -47,14 +60,13 @@ function(quorate_library name)
     target_link_libraries(${name} INTERFACE ${arg_DEPS} ${arg_LIBS})
   endif()
   set_target_properties(${name} PROPERTIES QUORATE_PURE "${arg_PURE}")
-  quorate_unity(${name} ${QUORATE_SOURCES_AT_ONCE})
-  quorate_standard_headers(${name})
+  quorate_unity(${name})
 
   if(QUORATE_TESTS AND tests)
     add_executable(${name}_test ${tests})
     target_link_libraries(${name}_test PRIVATE ${name} ${arg_LIBS} ${arg_TEST_DEPS} GTest::gtest GTest::gtest_main)
     target_compile_options(${name}_test PRIVATE ${QUORATE_WARNINGS})
-    quorate_unity(${name}_test 8)
+    quorate_unity(${name}_test)
     if(CMAKE_BUILD_TYPE STREQUAL "Release")
       target_compile_options(${name}_test PRIVATE -O1) # a third less compile time than -O2
     endif()
@@ -63,21 +75,16 @@ function(quorate_library name)
   endif()
 endfunction()
 
-# How many sources of a folder are compiled as one: all in a build without tests, which is mostly built once and whole (a quarter
-# less CPU time), fewer where a change of one file should stay cheap. A build directory keeps its first choice.
-if(NOT DEFINED QUORATE_SOURCES_AT_ONCE)
-  if(QUORATE_TESTS)
-    set(QUORATE_SOURCES_AT_ONCE 8 CACHE STRING "Sources of a folder that are compiled as one; 0: all")
-  else()
-    set(QUORATE_SOURCES_AT_ONCE 0 CACHE STRING "Sources of a folder that are compiled as one; 0: all")
-  endif()
-endif()
-
-# quorate_unity(<target> <number>): compiles so many of the target's sources as one, unless QUORATE_UNITY is off.
-function(quorate_unity target number)
+# quorate_unity(<target>): compiles the target's sources together, unless QUORATE_UNITY is off. A build with tests takes eight at
+# once, so that a change of one file stays cheap. A build without tests takes all.
+function(quorate_unity target)
   get_target_property(type ${target} TYPE)
   if(QUORATE_UNITY AND NOT type STREQUAL "INTERFACE_LIBRARY")
-    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE ${number})
+    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 8)
+    if(NOT QUORATE_TESTS)
+      set_target_properties(${target} PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
+      quorate_compile_edited_alone(${target})
+    endif()
     if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
       # gcc takes the folder's sources for headers, in which a member of an anonymous type would be a mistake.
       target_compile_options(${target} PRIVATE -Wno-subobject-linkage)
@@ -117,7 +124,7 @@ function(quorate_executable name)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
   foreach(target IN LISTS targets)
     target_compile_options(${target} PRIVATE ${QUORATE_WARNINGS})
-    quorate_unity(${target} ${QUORATE_SOURCES_AT_ONCE})
+    quorate_unity(${target})
     if(CMAKE_BUILD_TYPE STREQUAL "Release")
       target_compile_options(${target} PRIVATE -O1) # commands only parse and print
     endif()

@@ -28,7 +28,7 @@ function(quorate_proto_library name root)
   target_include_directories(${name} SYSTEM PUBLIC ${out})
   target_link_libraries(${name} PUBLIC protobuf::libprotobuf)
   target_compile_options(${name} PRIVATE -w)
-  quorate_unity(${name} 0)
+  quorate_unity(${name})
   # Each generated file has its own static `schemas` and `file_default_instances`.
   set(names "#define QUORATE_JOIN_(a, b) a##b\n#define QUORATE_JOIN(a, b) QUORATE_JOIN_(a, b)\n")
   set(no_names "")
@@ -36,7 +36,7 @@ function(quorate_proto_library name root)
     string(APPEND names "#define ${static} QUORATE_JOIN(${static}_, QUORATE_PROTO_FILE)\n")
     string(APPEND no_names "#undef ${static}\n")
   endforeach()
-  set_target_properties(${name} PROPERTIES UNITY_BUILD_UNIQUE_ID QUORATE_PROTO_FILE
+  set_target_properties(${name} PROPERTIES UNITY_BUILD_BATCH_SIZE 0 UNITY_BUILD_UNIQUE_ID QUORATE_PROTO_FILE
     UNITY_BUILD_CODE_BEFORE_INCLUDE "${names}" UNITY_BUILD_CODE_AFTER_INCLUDE "${no_names}")
   if(CMAKE_BUILD_TYPE STREQUAL "Release")
     target_compile_options(${name} PRIVATE -O1)

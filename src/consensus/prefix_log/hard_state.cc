@@ -6,13 +6,13 @@
 namespace quorate::consensus {
 namespace {
 
-constexpr std::uint8_t kLayout = 1;
+constexpr std::uint8_t kHardStateLayout = 1;
 
 }  // namespace
 
 Buffer encode(const HardState& state) {
   codec::Writer writer;
-  writer.u8(kLayout);
+  writer.u8(kHardStateLayout);
   writer.varint(state.term.value());
   writer.varint(state.vote.value());
   return writer.take_buffer();
@@ -26,7 +26,7 @@ std::optional<HardState> decode_hard_state(ByteView bytes, codec::UnknownField* 
   const std::uint8_t layout = reader.u8();
   const Term term(reader.varint());
   const NodeId vote(reader.varint());
-  if (layout != kLayout || !codec::skip_added_fields(reader, unknown)) {
+  if (layout != kHardStateLayout || !codec::skip_added_fields(reader, unknown)) {
     return std::nullopt;
   }
   return HardState{term, vote};
