@@ -5,7 +5,9 @@
 #include <gtest/gtest.h>
 
 #include "codec/crc32c.h"
+#include "codec/endian.h"
 #include "codec/reader.h"
+#include "codec/short_writer.h"
 #include "codec/varint.h"
 #include "codec/writer.h"
 
@@ -88,6 +90,36 @@ TEST(ReaderWriter, FieldsComeBack) {
   EXPECT_FALSE(reader.finished());
   EXPECT_EQ(reader.rest(), "tail");
   EXPECT_TRUE(reader.finished());
+}
+
+TEST(Endian, BothOrdersWorkAtAnOddAddress) {
+  std::string bytes(7, '-');
+  store<std::endian::big>(store(bytes.data() + 1, std::uint32_t{0x61626364}), std::int16_t{-2});
+  EXPECT_EQ(bytes, "-dcba\xFF\xFE");
+  EXPECT_EQ(load<std::uint32_t>(bytes.data() + 1), 0x61626364U);
+  EXPECT_EQ((load<std::int16_t, std::endian::big>(bytes.data() + 5)), -2);
+}
+
+TEST(ShortWriter, WritesTheSameBytesAsWriter) {
+  const auto bytes_of = [](auto out) {
+    out.u8(1);
+    out.u16(0x0203);
+    out.varint(127);
+    out.varint(128);
+    out.u32(0x04050607);
+    out.varint(UINT64_MAX);
+    out.u64(0x08090A0B0C0D0E0F);
+    return std::string(out.view());
+  };
+  EXPECT_EQ(bytes_of(ShortWriter()), bytes_of(Writer()));
+}
+
+TEST(ShortWriter, StopsAtItsCapacity) {
+  ShortWriter out;
+  while (out.view().size() < ShortWriter::kCapacity) {
+    out.u8(0);
+  }
+  EXPECT_DEATH(out.u8(0), "the numbers fit");
 }
 
 TEST(Reader, EveryCutFailsOnceAndStaysFailed) {

@@ -1,8 +1,8 @@
 #include "codec/crc32c.h"
 
 #include <array>
-#include <bit>
-#include <cstring>
+
+#include "codec/endian.h"
 
 namespace quorate::codec {
 namespace {
@@ -30,15 +30,6 @@ constexpr Tables make_tables() {
 
 constexpr Tables kTables = make_tables();
 
-std::uint64_t load_little_endian(const char* bytes) {
-  std::uint64_t word = 0;
-  std::memcpy(&word, bytes, sizeof word);
-  if constexpr (std::endian::native == std::endian::big) {
-    word = __builtin_bswap64(word);
-  }
-  return word;
-}
-
 #if defined(__x86_64__)
 // Needs the processor's instruction; called only after a check that it exists.
 __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(ByteView bytes, std::uint32_t seed) {
@@ -46,7 +37,7 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(ByteView bytes, std
   const char* at = bytes.data();
   std::size_t left = bytes.size();
   for (; left >= 8; at += 8, left -= 8) {
-    crc = __builtin_ia32_crc32di(crc, load_little_endian(at));
+    crc = __builtin_ia32_crc32di(crc, load<std::uint64_t>(at));
   }
   auto narrow = static_cast<std::uint32_t>(crc);
   for (; left > 0; ++at, --left) {
@@ -93,7 +84,7 @@ std::uint32_t crc32c_portable(ByteView bytes, std::uint32_t seed) {
   const char* at = bytes.data();
   std::size_t left = bytes.size();
   for (; left >= 8; at += 8, left -= 8) {
-    const std::uint64_t word = load_little_endian(at) ^ crc;
+    const std::uint64_t word = load<std::uint64_t>(at) ^ crc;
     crc = 0;
     for (std::size_t byte = 0; byte < 8; ++byte) {
       crc ^= kTables[7 - byte][(word >> (8 * byte)) & 0xFFU];

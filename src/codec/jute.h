@@ -16,6 +16,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "codec/endian.h"
 
 namespace quorate::codec {
 
@@ -68,7 +69,7 @@ class JuteReader {
 
  private:
   ByteView take(std::size_t size) {
-    const ByteView taken = bytes_.substr(0, size);
+    const ByteView taken(bytes_.data(), size);
     bytes_.remove_prefix(size);
     return taken;
   }
@@ -78,11 +79,7 @@ class JuteReader {
       set_failed();
       return 0;
     }
-    Unsigned value = 0;
-    for (const char byte : take(sizeof(Unsigned))) {
-      value = static_cast<Unsigned>((static_cast<std::uint64_t>(value) << 8) | static_cast<unsigned char>(byte));
-    }
-    return value;
+    return load<Unsigned, std::endian::big>(take(sizeof(Unsigned)).data());
   }
 
   ByteView bytes_;
@@ -102,7 +99,7 @@ class JuteWriter {
   void integers(Integers... values) {
     std::array<char, (sizeof(Integers) + ...)> raw;
     char* to = raw.data();
-    ((to = put(to, values)), ...);
+    ((to = store<std::endian::big>(to, values)), ...);
     out_.append(raw.data(), raw.size());
   }
   void buffer(std::optional<ByteView> value) {
@@ -131,14 +128,6 @@ class JuteWriter {
   [[nodiscard]] std::string take() { return std::exchange(out_, {}); }
 
  private:
-  template <class Integer>
-  static char* put(char* to, Integer value) {
-    for (std::size_t left = sizeof value; left > 0; --left) {
-      *to++ = static_cast<char>(static_cast<std::uint64_t>(value) >> (8 * (left - 1)));
-    }
-    return to;
-  }
-
   std::string out_;
 };
 

@@ -13,6 +13,7 @@
 #include <type_traits>
 
 #include "base/bytes.h"
+#include "codec/endian.h"
 #include "codec/varint.h"
 
 namespace quorate::codec {
@@ -46,7 +47,7 @@ class Reader {
   [[nodiscard]] std::uint64_t u64() { return fixed<std::uint64_t>(); }
   [[nodiscard]] std::uint64_t varint() {
     std::uint64_t value = 0;
-    const std::size_t taken = read_varint(bytes_.substr(offset_), value);
+    const std::size_t taken = read_varint({bytes_.data() + offset_, remaining()}, value);
     if (taken == 0) {
       set_failed();
     }
@@ -59,7 +60,7 @@ class Reader {
       set_failed();
       return {};
     }
-    const ByteView result = bytes_.substr(offset_, static_cast<std::size_t>(size));
+    const ByteView result(bytes_.data() + offset_, static_cast<std::size_t>(size));
     offset_ += result.size();
     return result;
   }
@@ -72,12 +73,7 @@ class Reader {
   template <class Integer>
   Integer fixed() {
     const ByteView raw = bytes(sizeof(Integer));
-    Integer value = 0;
-    for (std::size_t i = 0; i < raw.size(); ++i) {
-      value = static_cast<Integer>(
-          value | static_cast<Integer>(static_cast<Integer>(static_cast<unsigned char>(raw[i])) << (8 * i)));
-    }
-    return value;
+    return raw.empty() ? 0 : load<Integer>(raw.data());
   }
 
   ByteView bytes_;

@@ -21,12 +21,22 @@ inline constexpr std::size_t kMaxVarintBytes = 10;
   return (static_cast<std::size_t>(std::bit_width(value | 1)) + 6) / 7;
 }
 
-inline void append_varint(std::string& out, std::uint64_t value) {
-  while (value >= 0x80) {
-    out.push_back(static_cast<char>(static_cast<unsigned char>(value | 0x80)));
-    value >>= 7;
+/// Needs room for varint_size(value) bytes. Returns the address after them.
+inline char* store_varint(char* to, std::uint64_t value) {
+  for (; value >= 0x80; value >>= 7) {
+    *to++ = static_cast<char>(static_cast<unsigned char>(value | 0x80));
   }
-  out.push_back(static_cast<char>(value));
+  *to++ = static_cast<char>(value);
+  return to;
+}
+
+inline void append_varint(std::string& out, std::uint64_t value) {
+  if (value < 0x80) {  // most
+    out.push_back(static_cast<char>(value));
+    return;
+  }
+  char raw[kMaxVarintBytes];
+  out.append(raw, static_cast<std::size_t>(store_varint(raw, value) - raw));
 }
 
 /// Reads one integer from the beginning of `bytes`. Returns its size in bytes; 0 if it is incomplete or does not fit 64

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/bytes.h"
+#include "codec/endian.h"
 #include "codec/varint.h"
 
 namespace quorate::codec {
@@ -46,9 +47,7 @@ class Writer {
   template <class Integer>
   void fixed(Integer value) {
     char raw[sizeof(Integer)];
-    for (std::size_t i = 0; i < sizeof(Integer); ++i) {
-      raw[i] = static_cast<char>(static_cast<unsigned char>(value >> (8 * i)));
-    }
+    store(raw, value);
     out_.append(raw, sizeof raw);
   }
 

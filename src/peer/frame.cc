@@ -7,6 +7,7 @@
 #include "base/injected_bug.h"
 #include "codec/crc32c.h"
 #include "codec/reader.h"
+#include "codec/short_writer.h"
 
 namespace quorate::peer {
 namespace {
@@ -15,15 +16,6 @@ constexpr std::size_t kCheckedHeaderBytes = kFrameHeaderBytes - 4;
 
 /// Memory that is reserved for a frame at once. The system provides it only as bytes arrive.
 constexpr std::size_t kReservedAtOnce = 256U << 10;
-
-/// Writes the low `size` bytes of `value`, the lowest first; returns the address after them. (codec::Writer would
-/// allocate memory for each header.)
-char* put(char* to, std::uint64_t value, int size) {
-  for (int i = 0; i < size; ++i) {
-    *to++ = static_cast<char>(static_cast<unsigned char>(value >> (8 * i)));
-  }
-  return to;
-}
 
 }  // namespace
 
@@ -162,16 +154,16 @@ void FrameBatch::add(const Frame& frame, std::span<const Buffer> parts) {
     body_checksum = codec::crc32c(part.view(), body_checksum);
   }
   QUORATE_ASSERT(body_bytes <= 0xFFFFFFFF, "a frame's length fits its field", body_bytes);
-  char header[kFrameHeaderBytes];
-  char* to = put(header, body_bytes, 4);
-  to = put(to, static_cast<std::uint8_t>(frame.type), 1);
-  to = put(to, frame.channel, 1);
-  to = put(to, 0, 2);
-  to = put(to, frame.group.value(), 8);
-  to = put(to, frame.sender.value(), 8);
-  to = put(to, body_checksum, 4);
-  put(to, codec::crc32c({header, kCheckedHeaderBytes}), 4);
-  block_.append(header, sizeof header);
+  codec::ShortWriter header;
+  header.u32(static_cast<std::uint32_t>(body_bytes));
+  header.u8(static_cast<std::uint8_t>(frame.type));
+  header.u8(frame.channel);
+  header.u16(0);
+  header.u64(frame.group.value());
+  header.u64(frame.sender.value());
+  header.u32(body_checksum);
+  header.u32(codec::crc32c(header.view()));
+  block_.append(header.view());
   for (const Buffer& part : parts) {
     if (part.size() >= kCopyBelow) {
       close_block();

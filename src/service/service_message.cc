@@ -1,6 +1,7 @@
 #include "service/service_message.h"
 
 #include "codec/added_fields.h"
+#include "codec/short_writer.h"
 
 namespace quorate::service {
 namespace {
@@ -31,14 +32,17 @@ void write_head(codec::Writer& writer, const MessageHead& head) {
 }
 
 void write_item(codec::Writer& writer, const Item& item) {
-  writer.u8(static_cast<std::uint8_t>(item.kind));
-  writer.u8(item.detail);
-  writer.varint(item.number);
-  writer.varint(item.attempt);
+  codec::ShortWriter head;
+  head.u8(static_cast<std::uint8_t>(item.kind));
+  head.u8(item.detail);
+  head.varint(item.number);
+  head.varint(item.attempt);
   if (item.kind == ItemKind::propose_in_term) {
-    writer.varint(item.term.value());
+    head.varint(item.term.value());
   }
-  writer.sized_bytes(item.bytes);
+  head.varint(item.bytes.size());
+  writer.bytes(head.view());
+  writer.bytes(item.bytes);
 }
 
 bool read_head(codec::Reader& reader, MessageHead& head) {

@@ -1,10 +1,11 @@
 #include "state/command.h"
 
+#include <array>
 #include <string>
 
 #include "codec/added_fields.h"
 #include "codec/reader.h"
-#include "codec/writer.h"
+#include "codec/short_writer.h"
 
 namespace quorate::state {
 namespace {
@@ -16,8 +17,7 @@ constexpr std::size_t kHeaderSize = 42;
 }  // namespace
 
 Buffer encode_command(const CommandHeader& header, ByteView request) {
-  codec::Writer out;
-  out.reserve(kHeaderSize + request.size());
+  codec::ShortWriter out;
   out.u8(kCommandVersion);
   out.u8(header.kind);
   out.u64(header.request.origin.value());
@@ -25,8 +25,7 @@ Buffer encode_command(const CommandHeader& header, ByteView request) {
   out.u64(header.request.number);
   out.u64(static_cast<std::uint64_t>(header.time.unix_ms));
   out.u64(header.decided);
-  out.bytes(request);
-  return out.take_buffer();
+  return Buffer::concat(std::array{out.view(), request});
 }
 
 Result<Command> decode_command(ByteView bytes) {

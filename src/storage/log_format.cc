@@ -1,12 +1,10 @@
 #include "storage/log_format.h"
 
-#include <array>
-#include <bit>
-#include <cstring>
-
 #include "base/assert.h"
 #include "codec/crc32c.h"
+#include "codec/endian.h"
 #include "codec/reader.h"
+#include "codec/short_writer.h"
 #include "codec/varint.h"
 #include "codec/writer.h"
 
@@ -66,27 +64,13 @@ Result<SegmentHeader> decode_copy(ByteView copy) {
   return header;
 }
 
-std::uint32_t load_u32(const char* at) {
-  std::uint32_t value = 0;
-  std::memcpy(&value, at, sizeof value);
-  return std::endian::native == std::endian::little ? value : __builtin_bswap32(value);
-}
-
-void store_u32(char* at, std::uint32_t value) {
-  for (int i = 0; i < 4; ++i) {
-    at[i] = static_cast<char>(static_cast<unsigned char>(value >> (8 * i)));
-  }
-}
-
 /// `tail`: the part of the head after its checksum, and the description.
 std::uint32_t frame_checksum(const SegmentIdentity& identity, std::uint64_t offset, ByteView tail) {
-  std::array<char, 24> place{};
-  for (std::size_t i = 0; i < 8; ++i) {
-    place[i] = static_cast<char>(static_cast<unsigned char>(identity.log_id >> (8 * i)));
-    place[8 + i] = static_cast<char>(static_cast<unsigned char>(identity.sequence >> (8 * i)));
-    place[16 + i] = static_cast<char>(static_cast<unsigned char>(offset >> (8 * i)));
-  }
-  return codec::crc32c(tail, codec::crc32c({place.data(), place.size()}));
+  codec::ShortWriter place;
+  place.u64(identity.log_id);
+  place.u64(identity.sequence);
+  place.u64(offset);
+  return codec::crc32c(tail, codec::crc32c(place.view()));
 }
 
 void append_sized(std::string& out, ByteView bytes) {
@@ -94,25 +78,22 @@ void append_sized(std::string& out, ByteView bytes) {
   out.append(bytes);
 }
 
-void append_u32(std::string& out, std::uint32_t value) {
-  char raw[4];
-  store_u32(raw, value);
-  out.append(raw, sizeof raw);
-}
-
 void append_op(std::string& out, const LogOp& op, std::vector<std::uint32_t>& checksums) {
   using Kind = LogOp::Kind;
   out.push_back(static_cast<char>(op.kind));
   switch (op.kind) {
     case Kind::set_state: append_sized(out, op.blob.view()); break;
-    case Kind::put:
-      codec::append_varint(out, op.entry.id.index.value());
-      codec::append_varint(out, op.entry.id.term.value());
-      out.push_back(static_cast<char>(op.entry.kind));
-      codec::append_varint(out, op.entry.payload.size());
+    case Kind::put: {
       checksums.push_back(codec::crc32c(op.entry.payload.view()));
-      append_u32(out, checksums.back());
+      codec::ShortWriter put;
+      put.varint(op.entry.id.index.value());
+      put.varint(op.entry.id.term.value());
+      put.u8(op.entry.kind);
+      put.varint(op.entry.payload.size());
+      put.u32(checksums.back());
+      out.append(put.view());
       break;
+    }
     case Kind::truncate_from: codec::append_varint(out, op.entry.id.index.value()); break;
     case Kind::reset_to:
     case Kind::restore_base:
@@ -195,20 +176,20 @@ Result<SegmentHeader> decode_segment_header(ByteView block) {
 
 FrameHead read_frame_head(ByteView bytes) {
   QUORATE_ASSERT(bytes.size() >= kFrameHeadBytes, "a head needs its bytes", bytes.size());
-  return {.checksum = load_u32(bytes.data()),
-          .batch_start = load_u32(bytes.data() + 4),
-          .size = load_u32(bytes.data() + 8),
-          .meta_size = load_u32(bytes.data() + 12)};
+  return {.checksum = codec::load<std::uint32_t>(bytes.data()),
+          .batch_start = codec::load<std::uint32_t>(bytes.data() + 4),
+          .size = codec::load<std::uint32_t>(bytes.data() + 8),
+          .meta_size = codec::load<std::uint32_t>(bytes.data() + 12)};
 }
 
 void seal_frame(std::string& bytes, std::size_t head_at, FrameHead head, const SegmentIdentity& identity,
                 std::uint64_t offset) {
   char* at = bytes.data() + head_at;
-  store_u32(at + 4, head.batch_start);
-  store_u32(at + 8, head.size);
-  store_u32(at + 12, head.meta_size);
+  codec::store(at + 4, head.batch_start);
+  codec::store(at + 8, head.size);
+  codec::store(at + 12, head.meta_size);
   const ByteView tail = ByteView(bytes).substr(head_at + 4, kFrameHeadBytes - 4 + head.meta_size);
-  store_u32(at, frame_checksum(identity, offset, tail));
+  codec::store(at, frame_checksum(identity, offset, tail));
 }
 
 bool frame_head_valid(ByteView segment, std::uint64_t offset, const SegmentIdentity& identity) {

@@ -1,6 +1,9 @@
 #include "state/znode/command.h"
 
+#include <array>
+
 #include "codec/reader.h"
+#include "codec/short_writer.h"
 #include "codec/writer.h"
 
 namespace quorate::znode {
@@ -33,15 +36,14 @@ Buffer encode(const ConnectCommand& command) {
 }
 
 Buffer encode(const WriteCommand& command) {
-  codec::Writer out;
-  out.reserve(command.body.size() + command.identities.size() + 32);
-  out.u64(static_cast<std::uint64_t>(command.session));
-  out.varint(command.attachment);
-  out.varint(command.sequence);
-  out.sized_bytes(command.identities);
-  out.u32(static_cast<std::uint32_t>(command.operation));
-  out.bytes(command.body);
-  return out.take_buffer();
+  codec::ShortWriter head;
+  head.u64(static_cast<std::uint64_t>(command.session));
+  head.varint(command.attachment);
+  head.varint(command.sequence);
+  head.varint(command.identities.size());
+  codec::ShortWriter operation;
+  operation.u32(static_cast<std::uint32_t>(command.operation));
+  return Buffer::concat(std::array{head.view(), command.identities, operation.view(), command.body});
 }
 
 Buffer encode(const ExpireCommand& command) {

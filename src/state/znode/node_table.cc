@@ -1,10 +1,10 @@
 #include "state/znode/node_table.h"
 
 #include <algorithm>
-#include <array>
 #include <utility>
 
 #include "base/assert.h"
+#include "codec/short_writer.h"
 #include "codec/varint.h"
 
 namespace quorate::znode {
@@ -13,14 +13,16 @@ namespace {
 // A node's text: the size of the name, the name, one more than the size of the data (0: null), the data, and the
 // history. All numbers are varints. A field that has not changed since the creation takes one byte.
 
-std::uint64_t take_number(const char*& at) {
-  std::uint64_t value = static_cast<unsigned char>(*at);
-  if (value < 0x80) {  // most
-    ++at;
-    return value;
+/// Checks no bounds, because the table has written the text itself.
+inline std::uint64_t take_number(const char*& at) {
+  std::uint64_t value = 0;
+  for (unsigned shift = 0;; shift += 7) {
+    const std::uint64_t byte = static_cast<unsigned char>(*at++);
+    value |= (byte & 0x7FU) << shift;
+    if (byte < 0x80) {
+      return value;
+    }
   }
-  at += codec::read_varint({at, codec::kMaxVarintBytes}, value);
-  return value;
 }
 
 ByteView take_name(const char*& at) {
@@ -43,21 +45,15 @@ std::int64_t sum(std::int64_t from, std::uint64_t difference) {
                                    static_cast<std::uint64_t>(codec::unzigzag(difference)));
 }
 
-/// The numbers of a text, before the block for it is there.
-class Numbers {
- public:
-  void add(std::uint64_t value) {
-    for (; value >= 0x80; value >>= 7U) {
-      bytes_[size_++] = static_cast<char>(static_cast<unsigned char>(value | 0x80U));
-    }
-    bytes_[size_++] = static_cast<char>(value);
-  }
-  [[nodiscard]] ByteView view() const { return {bytes_.data(), size_}; }
-
- private:
-  std::array<char, 5 * codec::kMaxVarintBytes> bytes_;
-  std::size_t size_ = 0;
-};
+codec::ShortWriter encode_history(const NodeHistory& history) {
+  codec::ShortWriter out;
+  out.varint(difference(history.created_zxid, 0));
+  out.varint(difference(history.modified_zxid, history.created_zxid));
+  out.varint(difference(history.created_ms, 0));
+  out.varint(difference(history.modified_ms, history.created_ms));
+  out.varint(difference(history.version, 0));
+  return out;
+}
 
 }  // namespace
 
@@ -68,26 +64,15 @@ NodeTable::NodeTable(HashKey hash_key) : hash_name_{hash_key} {
 }
 
 BlockPool::Place NodeTable::make_text(ByteView name, const NodeHistory& history, std::optional<ByteView> data) {
-  Numbers name_size;
-  name_size.add(name.size());
-  Numbers data_size;
-  data_size.add(data ? data->size() + 1 : 0);
-  Numbers times;
-  times.add(difference(history.created_zxid, 0));
-  times.add(difference(history.modified_zxid, history.created_zxid));
-  times.add(difference(history.created_ms, 0));
-  times.add(difference(history.modified_ms, history.created_ms));
-  times.add(difference(history.version, 0));
-  const std::array parts{name_size.view(), name, data_size.view(), data.value_or(ByteView()), times.view()};
-  std::size_t size = 0;
-  for (const ByteView part : parts) {
-    size += part.size();
-  }
-  const BlockPool::Place place = texts_.take(size);
-  char* to = texts_.at(place);
-  for (const ByteView part : parts) {
-    to = std::ranges::copy(part, to).out;
-  }
+  const ByteView bytes = data.value_or(ByteView());
+  const std::size_t data_mark = data ? bytes.size() + 1 : 0;
+  const codec::ShortWriter times = encode_history(history);
+  const BlockPool::Place place = texts_.take(codec::varint_size(name.size()) + name.size() +
+                                             codec::varint_size(data_mark) + bytes.size() + times.view().size());
+  char* to = codec::store_varint(texts_.at(place), name.size());
+  to = codec::store_varint(to + name.copy(to, name.size()), data_mark);
+  to += bytes.copy(to, bytes.size());
+  times.view().copy(to, times.view().size());
   return place;
 }
 
@@ -117,9 +102,11 @@ NodeContent NodeTable::content(NodeIndex index) const {
 }
 
 void NodeTable::change(NodeIndex index, const NodeHistory& history, std::optional<ByteView> data) {
-  data_bytes_ -= this->data(index).value_or(ByteView()).size();
+  const char* before = texts_.at(at(index).text);
+  const ByteView name = take_name(before);
+  data_bytes_ -= take_data(before).value_or(ByteView()).size();
   data_bytes_ += data.value_or(ByteView()).size();
-  const BlockPool::Place text = make_text(name(index), history, data);  // `data` may be in the present text
+  const BlockPool::Place text = make_text(name, history, data);  // `data` may be in the present text
   texts_.give_back(std::exchange(at(index).text, text));
 }
 

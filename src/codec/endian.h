@@ -1,0 +1,28 @@
+#pragma once
+// Integers of a fixed size in memory, in a given byte order. Each call becomes one or two instructions; gcc does not
+// find them for a loop over the bytes.
+//
+// The caller makes sure that there are sizeof(Integer) bytes. They need no alignment. Pure; any thread.
+
+#include <bit>
+#include <concepts>
+#include <cstring>
+
+namespace quorate::codec {
+
+template <std::integral Integer, std::endian kOrder = std::endian::little>
+[[nodiscard]] inline Integer load(const char* from) {
+  Integer value = 0;
+  std::memcpy(&value, from, sizeof value);
+  return kOrder == std::endian::native ? value : std::byteswap(value);
+}
+
+/// Returns the address after the integer.
+template <std::endian kOrder = std::endian::little, std::integral Integer>
+inline char* store(char* to, Integer value) {
+  const Integer ordered = kOrder == std::endian::native ? value : std::byteswap(value);
+  std::memcpy(to, &ordered, sizeof ordered);
+  return to + sizeof ordered;
+}
+
+}  // namespace quorate::codec
