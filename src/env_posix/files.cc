@@ -18,7 +18,8 @@
 namespace quorate::env_posix {
 namespace {
 
-constexpr std::size_t kZeroChunk = 256U << 10;  ///< fits into the processor's cache
+/// The disk gets so many zeros at once. A write of the log waits behind them.
+constexpr std::size_t kZeroChunk = 256U << 10;
 /// Zeros are synced in steps, so that the log's syncs do not wait for a whole segment of them.
 constexpr std::uint64_t kZeroStep = 4U << 20;
 
@@ -94,6 +95,16 @@ std::string parent_of(const std::string& path) {
   return slash == std::string::npos ? "" : path.substr(0, slash);
 }
 
+/// Sends a part of a file to the disk and waits for it, without a sync. Returns 0 or an errno value.
+int write_back(int descriptor, std::uint64_t offset, std::size_t size) {
+  constexpr unsigned kAndWait = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+  if (::sync_file_range(descriptor, static_cast<off_t>(offset), static_cast<off_t>(size), kAndWait) == 0) {
+    return 0;
+  }
+  // Some sandboxes lack the call. Other errors count, because a later sync does not report them again.
+  return errno == ENOSYS || errno == EPERM || errno == EOPNOTSUPP ? 0 : errno;
+}
+
 /// Creates the file with `size` bytes of written zeros, and makes it and its name durable.
 Status prepare_file(int root, const std::string& path, std::uint64_t size) {
   const Descriptor file(::openat(root, path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600));
@@ -110,6 +121,9 @@ Status prepare_file(int root, const std::string& path, std::uint64_t size) {
   for (std::uint64_t at = 0; at < size && failed == 0; at += zeros.size()) {
     const auto chunk = static_cast<std::size_t>(std::min<std::uint64_t>(zeros.size(), size - at));
     failed = write_all(file.get(), at, {part_of(ByteView(zeros).substr(0, chunk))});
+    if (failed == 0) {
+      failed = write_back(file.get(), at, chunk);
+    }
     if (failed == 0 && (at + chunk) % kZeroStep == 0 && ::fdatasync(file.get()) != 0) {
       failed = errno;
     }
