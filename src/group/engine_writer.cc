@@ -6,6 +6,18 @@
 #include "base/injected_bug.h"
 
 namespace quorate::group {
+namespace {
+
+/// The time until the next batch, after a batch of `records` for so many `entries`. If many entries have changed the
+/// same few records, a longer wait saves work and makes the next batch hardly larger.
+Duration interval_after(std::uint64_t entries, std::size_t records, Duration usual) {
+  constexpr std::uint64_t kManyEntries = 256;
+  constexpr std::uint64_t kEntriesPerRecord = 4;
+  constexpr int kLonger = 5;
+  return entries >= kManyEntries && entries >= kEntriesPerRecord * records ? kLonger * usual : usual;
+}
+
+}  // namespace
 
 EngineWriter::EngineWriter(EngineWriterConfig config, env::Clock& clock, env::Loop& loop, env::RecordStore& records,
                            const storage::Log& log, TraceSink& traces, Callback<const Error&> failed)
@@ -16,6 +28,7 @@ EngineWriter::EngineWriter(EngineWriterConfig config, env::Clock& clock, env::Lo
       log_(log),
       traces_(traces),
       failed_(failed),
+      write_interval_(config.write_interval),
       log_bytes_at_flush_(log.stats().bytes_written) {}
 
 void EngineWriter::add(EngineClient& client, LogIndex recovered) {
@@ -40,7 +53,7 @@ void EngineWriter::on_executed(EngineClient& client) {
   }
   client.account.waits_write = true;
   to_write_.push_back(&client);
-  arm_write(config_.write_interval);
+  arm_write(write_interval_);
 }
 
 void EngineWriter::arm_write(Duration after) {
@@ -68,13 +81,15 @@ void EngineWriter::write() {
     return;
   }
   env::RecordBatch batch;
+  std::uint64_t entries = 0;
   bool has_more = false;
   round_.swap(to_write_);
   for (EngineClient* client : round_) {
     const LogIndex limit = QUORATE_INJECTED_BUG(engine_ahead_of_log) ? client->executed() : client->writable();
     if (limit > client->account.written) {
       const std::size_t before = batch.ops.size();
-      client->account.written = client->collect(limit, batch);
+      const LogIndex written_before = std::exchange(client->account.written, client->collect(limit, batch));
+      entries += client->account.written.value() - written_before.value();
       has_more = has_more || (client->account.written < limit && batch.ops.size() > before);
       wait_flush(*client);
     }
@@ -83,8 +98,11 @@ void EngineWriter::write() {
       to_write_.push_back(client);  // its log is still being synced, or it has more than one iteration may write
     }
   }
+  if (entries > 0) {
+    write_interval_ = interval_after(entries, batch.ops.size(), config_.write_interval);
+  }
   if (!to_write_.empty()) {
-    arm_write(has_more ? Duration() : config_.write_interval);
+    arm_write(has_more ? Duration() : write_interval_);
   }
   if (!batch.empty()) {
     traces_.trace({"group.engine_written", batch.ops.size(), 0});

@@ -49,7 +49,7 @@ class EngineClient {
 };
 
 struct EngineWriterConfig {
-  Duration write_interval = std::chrono::milliseconds(10);
+  Duration write_interval = std::chrono::milliseconds(10);  ///< longer while many entries change few records
   Duration flush_interval = std::chrono::milliseconds(5000);
   /// Flush early when the log has grown by this much since the last flush.
   std::uint64_t flush_after_log_bytes = 256U << 20;
@@ -95,6 +95,7 @@ class EngineWriter {
   std::vector<EngineClient*> to_write_;
   std::vector<EngineClient*> to_flush_;
   std::vector<EngineClient*> round_;  ///< its memory is used again
+  Duration write_interval_;           ///< before the next batch
   env::TimerId write_timer_ = 0;
   env::TimerId flush_timer_ = 0;
   bool flush_runs_ = false;

@@ -97,6 +97,22 @@ TEST_F(EngineWriterTest, ManyRecordsAreWrittenInPartsWithoutAPause) {
   EXPECT_EQ(a_.account.written, LogIndex(9));
 }
 
+TEST_F(EngineWriterTest, TheIntervalIsLongerWhileManyEntriesChangeFewRecords) {
+  a_.log_durable = FakeClient::kAll;
+  const auto time_to_write = [this](std::uint64_t index) {
+    a_.execute(index);
+    writer_.on_executed(a_);
+    Duration waited{};
+    for (; a_.account.written < LogIndex(index) && waited < 100ms; waited += 1ms) {
+      loop_.pass(1ms);
+    }
+    return waited;
+  };
+  EXPECT_EQ(time_to_write(500), 5ms);
+  EXPECT_EQ(time_to_write(510), 25ms) << "after one record for 500 entries";
+  EXPECT_EQ(time_to_write(520), 5ms);
+}
+
 TEST_F(EngineWriterTest, AClientIsToldOfEachWriteButNotOfAFailedOne) {
   a_.execute(3);
   a_.log_durable = LogIndex(2);
