@@ -15,7 +15,7 @@ Ticket Writes::submit(std::uint8_t kind, Buffer request, Instant deadline, Answe
   if (refused == Outcome::ok && request.size() > parts_.config.max_request_bytes) {
     refused = Outcome::request_too_large;
   }
-  if (refused == Outcome::ok && is_behind()) {
+  if (refused == Outcome::ok && !parts_.state.slows_clients() && is_behind()) {
     refused = Outcome::too_many_requests;
   }
   const Instant now = parts_.clock.now();

@@ -70,6 +70,8 @@ class GroupZnodeService final : public ZnodeService,
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView /*request*/) const override {
     return znode::first_version_of(kind);
   }
+  /// See is_busy(). A refused write would end the connection: ZooKeeper's clients do not expect "try again".
+  [[nodiscard]] bool slows_clients() const override { return true; }
   [[nodiscard]] std::uint64_t decide(std::uint8_t kind, ByteView request) const override;
   void on_group_changed() override;
   [[nodiscard]] std::vector<Expiring> expiring() const override;

@@ -51,6 +51,25 @@ TEST(znode_service, opens_a_session_and_serves_it_on_any_node) {
   EXPECT_EQ(first.data(0), "1");
 }
 
+TEST(znode_service, slows_a_client_and_keeps_it_while_execution_is_far_behind) {
+  ZnodeConfig config;
+  config.max_unexecuted_entries = 4;
+  Cluster cluster(config);
+  TestClient other(cluster, 1);
+  TestClient client(cluster, 2);
+  cluster[2].is_cut_off = true;
+  for (int i = 0; i < 10; ++i) {
+    other.set("/", "x");
+  }
+  cluster.settle();
+  cluster[2].is_cut_off = false;
+  ASSERT_FALSE(client.connection->is_full());
+  client.create({.path = "/a"});
+  EXPECT_TRUE(client.connection->is_full()) << "one request at a time";
+  EXPECT_EQ(client.hear(), Strings{"ok 1"});
+  EXPECT_EQ(client.closed, std::nullopt);
+}
+
 TEST(znode_service, uses_a_new_command_only_when_all_members_know_it) {
   ZnodeConfig config;
   config.version = kNextVersion;
