@@ -54,7 +54,7 @@ struct Node::Parts {
   std::unique_ptr<group::Host> host;
   std::size_t services_ready = 0;
   std::unique_ptr<ConditionWatch> conditions;  ///< set while this node serves
-  std::map<std::string_view, std::uint64_t> traces;
+  TraceCounts traces;
   std::atomic<bool> stop_asked{false};
   bool stopping = false;
   Instant stop_began{};
@@ -477,7 +477,7 @@ void Node::on_removed(std::string_view why) {
   }
 }
 
-void Node::trace(const TraceEvent& event) { ++parts_->traces[event.name]; }
+void Node::trace(const TraceEvent& event) { parts_->traces.count(event); }
 
 std::string Node::metrics_text() const {
   Metrics metrics;

@@ -67,7 +67,7 @@ void add_node_metrics(Metrics& metrics, const NodeFigures& figures) {
                 std::chrono::duration<double>(figures.election_timeout).count());
   add_disk(metrics, figures);
   add_network(metrics, figures);
-  for (const auto& [name, count] : figures.traces) {
+  for (const auto& [name, count] : figures.traces.by_name()) {
     metrics.counter("quorate_trace_total", "How often each trace point was passed.", static_cast<double>(count),
                     {{"trace_point", std::string(name)}});
   }

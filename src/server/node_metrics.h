@@ -11,6 +11,7 @@
 #include "peer/mesh.h"
 #include "server/client_listener.h"
 #include "server/metrics.h"
+#include "server/trace_counts.h"
 #include "storage/log.h"
 
 namespace quorate::server {
@@ -31,7 +32,7 @@ struct NodeFigures {
   Duration election_timeout{};
   std::uint64_t damaged_places = 0;    ///< in the log, found at start
   std::uint64_t groups_in_repair = 0;  ///< groups whose replica on this node waits for others to repair its log
-  const std::map<std::string_view, std::uint64_t>& traces;
+  const TraceCounts& traces;
 };
 
 void add_node_metrics(Metrics& metrics, const NodeFigures& figures);

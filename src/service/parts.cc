@@ -55,10 +55,9 @@ Outcome Parts::catch_up_state() const {
 }
 
 bool Parts::is_far_behind() const {
-  const Instant now = clock.now();
   const std::optional<Instant> snapshot = replica->receives_snapshot_since();
-  return (catch_up_state() == Outcome::catching_up && now >= catch_up.waits_until()) ||
-         (snapshot && now - *snapshot >= config.election_timeout);
+  return (catch_up_state() == Outcome::catching_up && clock.now() >= catch_up.waits_until()) ||
+         (snapshot && clock.now() - *snapshot >= config.election_timeout);
 }
 
 Instant Parts::latest_answer(Instant deadline, bool waits_for_catch_up) const {

@@ -248,15 +248,16 @@ void Writes::on_forwarded(NodeId from, Incarnation incarnation, const Item& item
     refuse(from, incarnation, item, Refusal::busy);
     return;
   }
-  drop_old_foreign();
-  foreign_.push_back({request_id, from, incarnation, item.number, item.attempt, parts_.clock.now()});
+  const Instant now = parts_.clock.now();
+  drop_old_foreign(now);
+  foreign_.push_back({request_id, from, incarnation, item.number, item.attempt, now});
   parts_.trace(TracePoint::foreign_write_proposed, from.value(), item.number);
 }
 
-void Writes::drop_old_foreign() {
+void Writes::drop_old_foreign(Instant now) {
   // Removes old notes. If such a write is dropped later, no refusal is sent. By then its origin has answered the
   // client.
-  const Instant old = parts_.clock.now() - parts_.config.request_timeout;
+  const Instant old = now - parts_.config.request_timeout;
   while (!foreign_.empty() && (foreign_.size() >= kMaxForeign || foreign_.front().proposed < old)) {
     foreign_.pop_front();
   }

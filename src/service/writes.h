@@ -77,7 +77,7 @@ class Writes {
   void forward(Request& request, NodeId leader);
   void wait(Request& request);
   void refuse(NodeId to, Incarnation incarnation, const Item& item, Refusal why);
-  void drop_old_foreign();
+  void drop_old_foreign(Instant now);
 
   Parts& parts_;
   Forwarder& forwarder_;

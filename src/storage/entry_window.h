@@ -68,6 +68,9 @@ class EntryWindow {
       slots_ = std::make_unique<std::deque<EntrySlot>>(1);
       first_ = index;
     }
+    if (index == end()) {  // nearly always
+      return slots_->emplace_back();
+    }
     if (index < first_) {
       QUORATE_ASSERT(!is_far_below(index), "a gap in the log is within the limit", index, first_);
       slots_->insert(slots_->begin(), first_.value() - index.value(), EntrySlot{});

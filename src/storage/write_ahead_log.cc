@@ -22,6 +22,8 @@ constexpr std::uint64_t kMostWasted = 24;
 constexpr std::uint64_t kMovesPerBatch = 4;
 /// A written batch gives its memory to a later one, unless it has more than this.
 constexpr std::size_t kKeptMemory = 1U << 20;
+/// Under load one batch is being written, and the next one is being filled.
+constexpr std::size_t kKeptBatches = 2;
 /// verify() reads this many bytes at a time, and then pauses.
 constexpr std::size_t kVerifiedAtOnce = 256U << 10;
 constexpr Duration kVerifyPause = std::chrono::milliseconds(10);
@@ -112,7 +114,11 @@ LogBatch& WriteAheadLog::open_batch(std::uint64_t more_bytes) {
     seal_newest();
   }
   if (queue_.empty() || is_full) {
-    queue_.push_back(std::exchange(unused_, {}));
+    queue_.emplace_back();
+    if (!unused_.empty()) {
+      queue_.back() = std::move(unused_.back());
+      unused_.pop_back();
+    }
   }
   return queue_.back();
 }
@@ -230,9 +236,9 @@ void WriteAheadLog::on_written(std::uint64_t, Status status) {
   if (!QUORATE_INJECTED_BUG(ack_before_sync_in_log)) {
     confirm(*batch);
   }
-  if (batch->memory_bytes() <= kKeptMemory) {
+  if (batch->memory_bytes() <= kKeptMemory && unused_.size() < kKeptBatches) {
     batch->clear();
-    unused_ = std::move(*batch);
+    unused_.push_back(std::move(*batch));
   }
 }
 

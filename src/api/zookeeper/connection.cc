@@ -236,7 +236,7 @@ void Connection::handle_request(const Buffer& frame) {
     Buffer body = frame.slice(kHeaderBytes, frame.size() - kHeaderBytes);
     in_flight_.push_back({.bytes = frame.size(),
                           .operation = operation,
-                          .since = front_end_.clock_.now(),
+                          .since = last_heard_,
                           .body = front_end_.config_.on_change ? body : Buffer()});
     in_flight_bytes_ += frame.size();
     service_->submit(xid, operation, std::move(body));

@@ -318,6 +318,7 @@ void GroupZnodeService::end_all(ZnodeClosed why) {
   for (const auto& [number, connection] : connections_) {
     numbers.push_back(number);
   }
+  std::ranges::sort(numbers);  // the order of a hash table must not reach a client
   for (const std::uint64_t number : numbers) {
     if (ClientConnection* const connection = find(number)) {
       connection->end(why);

@@ -148,7 +148,7 @@ class GroupZnodeService final : public ZnodeService,
   ConfigNode config_node_;
   Reconfiguration reconfiguration_;
   NextVersionMark mark_{parts_, engine_, std::to_underlying(znode::CommandKind::next_version_mark)};
-  std::map<std::uint64_t, std::unique_ptr<ClientConnection>> connections_;  ///< by number
+  std::unordered_map<std::uint64_t, std::unique_ptr<ClientConnection>> connections_;  ///< by number
   std::unordered_map<std::int64_t, std::uint64_t> sessions_;                ///< connections with an open session
   std::map<std::uint64_t, std::unique_ptr<ReadOnlyConnection>> read_only_;  ///< by number
   std::vector<std::unique_ptr<ZnodeConnection>> released_;  ///< destroyed at the end of the loop iteration

@@ -218,12 +218,13 @@ void AccessTable::release(AccessId id) {
 }
 
 void AccessTable::sweep() {
-  for (const AccessId id : std::exchange(unused_, {})) {
+  for (const AccessId id : unused_) {
     if (lists_[id].users == 0 && ids_.erase(encode_access(lists_[id].list)) > 0) {
       lists_[id].list.clear();
       free_.push_back(id);
     }
   }
+  unused_.clear();
 }
 
 }  // namespace quorate::znode

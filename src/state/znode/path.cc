@@ -55,7 +55,7 @@ bool is_valid_path(ByteView path) {
   for (std::size_t begin = 1; begin <= path.size();) {
     const std::size_t end = std::min(path.find('/', begin), path.size());
     ByteView name = path.substr(begin, end - begin);
-    if (name.empty() || name == "." || name == "..") {
+    if (name.empty() || (name.front() == '.' && (name == "." || name == ".."))) {
       return false;
     }
     while (!name.empty()) {

@@ -16,6 +16,14 @@ void remove_duplicates(std::vector<Place>& places) {
   places.erase(rest.begin(), rest.end());
 }
 
+/// A client's writes come in runs, often to the same node or parent.
+template <class Place>
+void add_unless_last(std::vector<Place>& places, Place place) {
+  if (places.empty() || places.back() != place) {
+    places.push_back(place);
+  }
+}
+
 }  // namespace
 
 void UnsavedRecords::note(const Tree& tree, std::span<const Change> changes) {
@@ -24,14 +32,16 @@ void UnsavedRecords::note(const Tree& tree, std::span<const Change> changes) {
     if (change.kind == Change::Kind::erased) {
       erased_.push_back({change.path, change.had_children});
     } else if (tree.nodes().is_used(change.node)) {
-      nodes_.push_back(change.node);
+      add_unless_last(nodes_, change.node);
       bytes_ += tree.nodes().data(change.node).value_or(ByteView()).size();
     }
     if (change.parent != kNoNode) {
-      parents_.push_back(change.parent);
+      add_unless_last(parents_, change.parent);
     }
   }
 }
+
+void UnsavedRecords::note_session(std::int64_t id) { add_unless_last(sessions_, id); }
 
 bool UnsavedRecords::is_step_full() const {
   constexpr std::size_t kManyPlaces = 4096;

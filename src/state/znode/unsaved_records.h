@@ -31,7 +31,7 @@ class UnsavedRecords {
 
   /// The changes of one entry.
   void note(const Tree& tree, std::span<const Change> changes);
-  void note_session(std::int64_t id) { sessions_.push_back(id); }
+  void note_session(std::int64_t id);
   /// True if so much was noted that one step should not take more.
   [[nodiscard]] bool is_step_full() const;
 

@@ -1,0 +1,40 @@
+#pragma once
+// How often each trace point was passed. Every forwarded write passes two, so counting compares no texts.
+//
+// Owned by the node, on the loop.
+
+#include <cstdint>
+#include <map>
+#include <string_view>
+#include <unordered_map>
+
+#include "base/trace.h"
+
+namespace quorate::server {
+
+class TraceCounts {
+ public:
+  void count(const TraceEvent& event) {
+    Point& point = by_address_[event.name.data()];
+    point.name = event.name;
+    ++point.count;
+  }
+
+  [[nodiscard]] std::map<std::string_view, std::uint64_t> by_name() const {
+    std::map<std::string_view, std::uint64_t> counts;
+    for (const auto& [address, point] : by_address_) {
+      counts[point.name] += point.count;  // equal literals may have different addresses
+    }
+    return counts;
+  }
+
+ private:
+  struct Point {
+    std::string_view name;
+    std::uint64_t count = 0;
+  };
+
+  std::unordered_map<const char*, Point> by_address_;
+};
+
+}  // namespace quorate::server
