@@ -18,7 +18,7 @@ import sys
 import tempfile
 import time
 
-from pairs import ROOT, Row, client_cpu_seconds, common_arguments, compare, counted, cpu_seconds, parse, print_heading
+from pairs import ROOT, Row, common_arguments, compare, counted, cpu_seconds, parse, print_heading
 
 sys.path[1:1] = [str(ROOT / "tests" / "system"), str(ROOT / "tests" / "clients")]
 
@@ -26,6 +26,7 @@ from processes import Cluster, Node, free_ports, wait_for  # noqa: E402
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text  # noqa: E402
 
 LOAD = ROOT / "build" / "release" / "bench" / "znode_load"
+ECHO = LOAD.with_name("ping_echo")
 SESSIONS = 45_000
 LOADERS = 3  # processes of clients for the sessions
 
@@ -72,6 +73,19 @@ class ZookeeperServer(Server):
 
     def healthy(self):
         return self.mode() is not None
+
+
+class EchoServer(Server):
+    """Answers pings and does nothing else."""
+
+    def arguments(self):
+        return [str(ECHO), str(self.tree_port)]
+
+    def ready(self):
+        return "ready" in self.log()
+
+    def healthy(self):
+        return self.alive
 
 
 def load(nodes, kind, operations, connections, in_flight, value_bytes=100):
@@ -153,19 +167,30 @@ def connects(count):
     return measure
 
 
-def sessions(count):
+def ping(cluster, count):
     """The CPU of all servers for a ping. Each session of 30 s pings every 10 s, three times."""
+    loaders = [subprocess.Popen(load(cluster.nodes, "ping", 3 * count // LOADERS, count // LOADERS, 1),
+                                stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) for _ in range(LOADERS)]
+    for loader in loaders:
+        assert loader.stdout.readline() == "ready\n"
+    before = cpu_seconds(cluster)
+    for loader in loaders:  # all at once: a loader that waits also pings, and does not count that
+        print(file=loader.stdin, flush=True)
+    results = [figures(loader.stdout.readline()) for loader in loaders]
+    used = cpu_seconds(cluster) - before
+    for loader in loaders:
+        loader.communicate()
+    pings = sum(result["operations"] for result in results)
+    return {"operations": pings, "cpu_us": 1e6 * used / pings, "p99": max(result["p99"] for result in results)}
+
+
+def sessions(count):
+    """Pings to the cluster. Then the same to servers that only answer them, which shows what the kernel takes."""
     def measure(cluster, leader):
-        loaders = [subprocess.Popen(load(cluster.nodes, "ping", 3 * count // LOADERS, count // LOADERS, 1),
-                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) for _ in range(LOADERS)]
-        for loader in loaders:
-            assert loader.stdout.readline() == "ready\n"
-        before, client_before = cpu_seconds(cluster), client_cpu_seconds()
-        results = [figures(loader.communicate("\n")[0]) for loader in loaders]
-        pings = sum(result["operations"] for result in results)
-        return {"operations": pings, "cpu_us": 1e6 * (cpu_seconds(cluster) - before) / pings,
-                "client_us": 1e6 * (client_cpu_seconds() - client_before) / pings,
-                "p99": max(result["p99"] for result in results)}
+        result = ping(cluster, count)
+        cluster.kill_all()
+        with Cluster(cluster.directory / "echo", node_type=EchoServer) as echo:
+            return {**result, "echo_cpu_us": ping(echo.start(), count)["cpu_us"]}
     return measure
 
 

@@ -7,7 +7,7 @@
 // and `ping` opens sessions of 30 s and pings on each every 10 s, OPERATIONS times altogether. Each connection has
 // IN_FLIGHT requests on their way. Connections are spread over the ports, which are on this machine. With `ping` it
 // prints `ready`, and waits for a line of input before it begins. At the end it prints the rate, and latencies in
-// microseconds.
+// microseconds. With `ping` it then waits for the end of its input.
 //
 // One thread, raw frames of ZooKeeper's protocol, and one write for all requests that are due on a connection.
 
@@ -142,6 +142,11 @@ class Load {
     const Clock::time_point began = Clock::now();
     options_.kind == "ping" ? send_pings() : send_requests();
     report(std::chrono::duration<double>(Clock::now() - began).count());
+    if (options_.kind == "ping") {
+      std::fflush(stdout);
+      while (std::getchar() != EOF) {  // the end of the sessions must not count as the cost of pings
+      }
+    }
   }
 
  private:
