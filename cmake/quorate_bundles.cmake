@@ -20,7 +20,20 @@ if(QUORATE_UNITY AND NOT QUORATE_TESTS)
   quorate_bundle(register storage peer group history service service_register)
   quorate_bundle(rpc api_etcd api_gateway api_http api_register api_zookeeper)
   quorate_bundle(env_posix tls kerberos engine_rocksdb client)
-  quorate_bundle(ui zookeeper_move)
+  quorate_bundle(ui zookeeper_move command_line)
+
+  # A compiler needs up to 1.6 GB for a bundle. And more compilers than cores only push each other out of the processor's cache.
+  cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
+  cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+  math(EXPR compilers "${memory_mib} / 1800")
+  if(compilers GREATER cores)
+    set(compilers ${cores})
+  endif()
+  if(compilers LESS 1)
+    set(compilers 1)
+  endif()
+  set(CMAKE_JOB_POOLS compilers=${compilers})
+  set(CMAKE_JOB_POOL_COMPILE compilers)
 endif()
 
 # quorate_compile_edited_alone(<target>): takes the sources that somebody works on out of their bundle, so that the next change

@@ -23,6 +23,10 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_GENERATOR STREQUAL "Ninja")
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   add_compile_options(--param=ggc-min-heapsize=524288) # KiB; gcc collects its garbage less often
+  add_compile_options(-fno-ipa-icf) # the search for equal functions takes time, and makes the program only a little smaller
+  if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+    add_compile_options(-fno-schedule-insns2) # these processors reorder instructions themselves
+  endif()
 endif()
 
 # Warnings of our own code; generated code gets -w (quorate_proto.cmake).
