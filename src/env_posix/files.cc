@@ -18,7 +18,7 @@
 namespace quorate::env_posix {
 namespace {
 
-/// The disk gets so many zeros at once. A write of the log waits behind them.
+/// The disk gets this many bytes of zeros at once. A write of the log waits behind them.
 constexpr std::size_t kZeroChunk = 256U << 10;
 /// Zeros are synced in steps, so that the log's syncs do not wait for a whole segment of them.
 constexpr std::uint64_t kZeroStep = 4U << 20;
@@ -105,8 +105,32 @@ int write_back(int descriptor, std::uint64_t offset, std::size_t size) {
   return errno == ENOSYS || errno == EPERM || errno == EOPNOTSUPP ? 0 : errno;
 }
 
+/// Fills a file with zeros. Waiting for the disk after each chunk lets the log's writes pass, but takes longer. So it
+/// is left out if the log grows nearly as fast as the zeros, or stands still and may be waiting for this file.
+/// Returns 0 or an errno value.
+int write_zeros(int descriptor, std::uint64_t size, const FileStats& stats) {
+  const std::string zeros(static_cast<std::size_t>(std::min<std::uint64_t>(kZeroChunk, size)), '\0');
+  std::uint64_t logged_before = stats.written_bytes;
+  bool gives_way = true;
+  int failed = 0;
+  for (std::uint64_t at = 0; at < size && failed == 0; at += zeros.size()) {
+    const auto chunk = static_cast<std::size_t>(std::min<std::uint64_t>(zeros.size(), size - at));
+    failed = write_all(descriptor, at, {part_of(ByteView(zeros).substr(0, chunk))});
+    if (failed == 0 && gives_way) {
+      failed = write_back(descriptor, at, chunk);
+    }
+    if (failed == 0 && (at + chunk) % kZeroStep == 0) {
+      failed = ::fdatasync(descriptor) == 0 ? 0 : errno;
+      const std::uint64_t logged = stats.written_bytes - logged_before;
+      logged_before += logged;
+      gives_way = logged > 0 && logged < kZeroStep / 2;
+    }
+  }
+  return failed;
+}
+
 /// Creates the file with `size` bytes of written zeros, and makes it and its name durable.
-Status prepare_file(int root, const std::string& path, std::uint64_t size) {
+Status prepare_file(int root, const std::string& path, std::uint64_t size, const FileStats& stats) {
   const Descriptor file(::openat(root, path.c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600));
   if (!file.is_open()) {
     return refused("create", path, errno);
@@ -117,16 +141,8 @@ Status prepare_file(int root, const std::string& path, std::uint64_t size) {
   if (failed == EOPNOTSUPP || failed == EINVAL) {
     failed = 0;
   }
-  const std::string zeros(static_cast<std::size_t>(std::min<std::uint64_t>(kZeroChunk, size)), '\0');
-  for (std::uint64_t at = 0; at < size && failed == 0; at += zeros.size()) {
-    const auto chunk = static_cast<std::size_t>(std::min<std::uint64_t>(zeros.size(), size - at));
-    failed = write_all(file.get(), at, {part_of(ByteView(zeros).substr(0, chunk))});
-    if (failed == 0) {
-      failed = write_back(file.get(), at, chunk);
-    }
-    if (failed == 0 && (at + chunk) % kZeroStep == 0 && ::fdatasync(file.get()) != 0) {
-      failed = errno;
-    }
+  if (failed == 0) {
+    failed = write_zeros(file.get(), size, stats);
   }
   if (failed == 0 && ::fsync(file.get()) != 0) {
     failed = errno;
@@ -180,6 +196,7 @@ class PosixFiles::OpenFile final : public env::File {
         bytes += part.size();
       }
     }
+    owner_.stats_->written_bytes += bytes;
     if (owner_.sync_place_.is_loop_for(bytes)) {
       write_on_loop(offset, std::move(list), done);
     } else {
@@ -376,13 +393,14 @@ Status PosixFiles::sync_directory(std::string_view directory) {
 }
 
 void PosixFiles::prepare_async(std::string path, std::uint64_t size, Callback<Status> done) {
-  background_.add([poster = poster_, alive = alive_, root = root_.get(), path = std::move(path), size, done] {
-    poster->post([alive, done, status = prepare_file(root, path, size)]() mutable {
-      if (*alive) {
-        done(std::move(status));
-      }
-    });
-  });
+  background_.add(
+      [poster = poster_, alive = alive_, stats = stats_, root = root_.get(), path = std::move(path), size, done] {
+        poster->post([alive, done, status = prepare_file(root, path, size, *stats)]() mutable {
+          if (*alive) {
+            done(std::move(status));
+          }
+        });
+      });
 }
 
 }  // namespace quorate::env_posix

@@ -28,6 +28,7 @@ namespace quorate::env_posix {
 
 /// Of all durable writes, for metrics. Any thread may read it.
 struct FileStats {
+  std::atomic<std::uint64_t> written_bytes{0};  ///< passed to write_durably()
   std::atomic<std::uint64_t> syncs{0};
   std::atomic<std::uint64_t> syncs_on_loop{0};             ///< the part of them that ran on the loop
   std::atomic<std::uint64_t> sync_nanoseconds{0};          ///< writes and syncs together

@@ -79,10 +79,10 @@ TEST_F(FilesTest, WritesPartsDurablyAndReadsThemBack) {
 }
 
 TEST_F(FilesTest, PreparesZerosAndRefusesAnExistingName) {
-  files_->prepare_async("zeros", 3'000'000, Callback<Status>::to<&FilesTest::on_done>(this));
+  files_->prepare_async("zeros", 9'000'000, Callback<Status>::to<&FilesTest::on_done>(this));
   wait();
   ASSERT_TRUE(status_.has_value());
-  EXPECT_EQ(std::filesystem::file_size(root_ + "/zeros"), 3'000'000U);
+  EXPECT_EQ(std::filesystem::file_size(root_ + "/zeros"), 9'000'000U);
   files_->prepare_async("zeros", 10, Callback<Status>::to<&FilesTest::on_done>(this));
   wait();
   EXPECT_EQ(status_.error().code, ErrorCode::already_exists);
