@@ -28,7 +28,8 @@ class KvLoad:
         return self
 
     def acknowledged(self):
-        return self.work.acknowledged_puts()
+        """The number of writes, for each service."""
+        return {"the keys": self.work.acknowledged_puts()}
 
     def abandon(self):
         self.work.abandon()
@@ -79,7 +80,7 @@ class RegisterLoad:
         return self
 
     def acknowledged(self):
-        return len(self.decided)
+        return {"the register": len(self.decided)}
 
     def abandon(self):
         self._ends.set()

@@ -23,6 +23,7 @@ import grpc  # noqa: E402
 from etcd_client import Client  # noqa: E402
 from loads import KvLoad, RegisterLoad  # noqa: E402
 from processes import Cluster, wait_for  # noqa: E402
+from tree_load import TreeLoad  # noqa: E402
 
 REGISTER = "paxos"  # the protocol without a log; its clusters serve the register and not etcd's API
 SERVING_SECONDS = 60
@@ -54,10 +55,14 @@ class Program:
             raise ValueError(f"no program in `{command}`")
         return cls(name, str(pathlib.Path(words[0]).resolve()), tuple(words[1:]), environment)
 
-    def put_on(self, node):
+    def put_on(self, node, own_flags):
         node.binary = self.binary
-        node.extra_flags = list(self.flags)
+        node.extra_flags = [*own_flags, *self.flags]
         node.environment = self.environment
+
+    def serves_zookeeper(self):
+        """False also for a program that is older than --help-all."""
+        return b"--zookeeper-consensus" in subprocess.run([self.binary, "serve", "--help-all"], check=False, capture_output=True).stdout
 
     def protocols(self):
         """The protocols that a cluster can run, with that of the register."""
@@ -76,13 +81,15 @@ class Upgrade:
         self.new = new
         self.seconds = seconds
         self.is_register = cluster.consensus == REGISTER
-        self.load = (RegisterLoad if self.is_register else KvLoad)(cluster)
+        has_tree = old.serves_zookeeper() and new.serves_zookeeper()
+        self.load = (RegisterLoad if self.is_register else TreeLoad if has_tree else KvLoad)(cluster)
+        self.own_flags = {node: node.extra_flags for node in cluster.nodes}  # set by the load
         self.began = time.monotonic()
 
     def run(self, history):
         """Returns what is wrong, worst first. Raises AssertionError if the cluster did not continue."""
         for node in self.cluster.nodes:
-            self.old.put_on(node)
+            self.old.put_on(node, self.own_flags[node])
         self.cluster.start()
         self.load.start()
         try:
@@ -117,7 +124,7 @@ class Upgrade:
         self.check_messages(node)
         code = node.stop()
         assert code == 0, f"{node.name} ended with {code} when it was stopped"
-        program.put_on(node)
+        program.put_on(node, self.own_flags[node])
         node.start()
         self.wait(lambda: node.ready() and node.healthy(), f"{node.name} serves with the {program.name} program")
         self.say(f"{node.name} runs the {program.name} program")
@@ -154,7 +161,8 @@ class Upgrade:
     def work(self):
         """The clients make progress, and continue for some time."""
         before = self.load.acknowledged()
-        self.wait(lambda: self.load.acknowledged() >= before + NEW_WRITES, "new writes")
+        self.wait(lambda: all(count >= before[service] + NEW_WRITES for service, count in self.load.acknowledged().items()),
+                  f"new writes to {' and '.join(before)}")
         time.sleep(self.seconds)
 
     def wait_for_version(self, version):
