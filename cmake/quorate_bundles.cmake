@@ -1,4 +1,4 @@
-# A build without tests is mostly made once and whole. There, related folders are compiled as one file, a bundle. So the compiler
+# A build without tests is usually a single full build. It compiles related folders as one file, a bundle. So the compiler
 # reads their headers and instantiates their templates only once (docs/decisions/time-of-a-build.md).
 #
 # A name in an anonymous namespace must be unique among the folders of a bundle that have the same namespace. The step
@@ -25,6 +25,12 @@ if(QUORATE_UNITY AND NOT QUORATE_TESTS)
   # A compiler needs up to 1.6 GB for a bundle. And more compilers than cores only push each other out of the processor's cache.
   cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
   cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
+  if(EXISTS /sys/fs/cgroup/memory.max)
+    file(STRINGS /sys/fs/cgroup/memory.max container_bytes REGEX "^[0-9]+$")
+  endif()
+  if(container_bytes)
+    math(EXPR memory_mib "${container_bytes} >> 20")
+  endif()
   math(EXPR compilers "${memory_mib} / 1800")
   if(compilers GREATER cores)
     set(compilers ${cores})
@@ -32,7 +38,7 @@ if(QUORATE_UNITY AND NOT QUORATE_TESTS)
   if(compilers LESS 1)
     set(compilers 1)
   endif()
-  set(CMAKE_JOB_POOLS compilers=${compilers})
+  set(CMAKE_JOB_POOLS compilers=${compilers} CACHE STRING "How many compilers run at once")
   set(CMAKE_JOB_POOL_COMPILE compilers)
 endif()
 

@@ -3,7 +3,7 @@
 # One folder, one library. Sources are the folder's *.cc; *_test.cc become one GoogleTest executable
 # <name>_test, which ctest runs in the folder itself (so that a test finds testdata/ by that name).
 #   PURE       layers 0 to 6 and sim: no exceptions, and only other PURE folders are linked
-#   COLD       its speed does not matter: -O1 takes a third less compile time than -O2
+#   COLD       its speed does not matter: -O1 takes a third less compile time than -O2. In a bundle the first folder decides
 #   DEPS       the folders in lower layers that this one includes
 #   LIBS       third-party libraries
 #   TEST_DEPS  what only the tests need
