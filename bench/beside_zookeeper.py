@@ -174,7 +174,7 @@ def ping(cluster, count):
     for loader in loaders:
         assert loader.stdout.readline() == "ready\n"
     before = cpu_seconds(cluster)
-    for loader in loaders:  # all at once: a loader that waits also pings, and does not count that
+    for loader in loaders:  # all at once: a waiting loader sends pings that are not counted
         print(file=loader.stdin, flush=True)
     results = [figures(loader.stdout.readline()) for loader in loaders]
     used = cpu_seconds(cluster) - before

@@ -1,4 +1,4 @@
-// The least that a server can do for ZooKeeper's pings: wait, one recv, one send. It keeps no sessions and has no
+// A minimal server for ZooKeeper's pings: wait, one recv, one send. It keeps no sessions and has no
 // peers. So its CPU time for a ping is that of the kernel (the row `sessions` of bench/beside_zookeeper.py).
 //
 //   ping_echo PORT     runs until it is killed

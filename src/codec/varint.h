@@ -31,7 +31,7 @@ inline char* store_varint(char* to, std::uint64_t value) {
 }
 
 inline void append_varint(std::string& out, std::uint64_t value) {
-  if (value < 0x80) {  // most
+  if (value < 0x80) {  // the common case
     out.push_back(static_cast<char>(value));
     return;
   }

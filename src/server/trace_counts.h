@@ -1,5 +1,5 @@
 #pragma once
-// How often each trace point was passed. Every forwarded write passes two, so counting compares no texts.
+// How often each trace point was passed. It counts by the address of the name, a literal, for speed.
 //
 // Owned by the node, on the loop.
 

@@ -17,7 +17,7 @@ struct ServiceConfig {
   std::size_t max_request_bytes = 1'572'864;
   std::size_t max_pending_requests = 20'000;
   std::size_t max_pending_bytes = 256U << 20;
-  std::uint64_t max_unexecuted_entries = 5'000;  ///< committed here and not executed: more refuses clients' writes
+  std::uint64_t max_unexecuted_entries = 5'000;  ///< committed here and not executed: more slows or refuses writes
   quorum::PhaseSizes quorum_sizes;               ///< must equal those of CoreConfig
   /// Refuse a membership change that could leave the group without a quorum (etcd's --strict-reconfig-check).
   bool strict_reconfiguration = true;

@@ -116,7 +116,7 @@ class WriteAheadLog final : public Log {
 
   std::deque<LogBatch> queue_;         ///< waiting; the last one takes new frames
   std::unique_ptr<LogBatch> writing_;  ///< being written
-  std::vector<LogBatch> unused_;       ///< the memory of written ones, for the next
+  std::vector<LogBatch> unused_;       ///< written batches, whose memory is reused
   SegmentFiles segments_;              ///< after `writing_`: a file's destructor waits for the write that reads from it
   bool scheduled_ = false;
   std::optional<Error> failure_;  ///< set: nothing is written or confirmed after it
