@@ -71,7 +71,8 @@ void EngineWriter::arm_flush() {
 void EngineWriter::on_write_due(std::uint64_t) {
   write_timer_ = 0;
   write();
-  if (!flush_runs_ && log_.stats().bytes_written - log_bytes_at_flush_ >= config_.flush_after_log_bytes) {
+  if (log_.stats().bytes_written - log_bytes_at_flush_ >= config_.flush_after_log_bytes ||
+      entries_since_flush_ >= config_.flush_after_entries) {
     start_flush();
   }
 }
@@ -99,6 +100,7 @@ void EngineWriter::write() {
     }
   }
   if (entries > 0) {
+    entries_since_flush_ += entries;
     write_interval_ = interval_after(entries, batch.ops.size(), config_.write_interval);
   }
   if (!to_write_.empty()) {
@@ -146,6 +148,7 @@ void EngineWriter::start_flush() {
     anything = anything || client->account.written > client->account.durable;
   }
   log_bytes_at_flush_ = log_.stats().bytes_written;
+  entries_since_flush_ = 0;
   flush_runs_ = true;
   if (!anything) {  // only logs that could not be discarded yet, because a member was behind
     on_flushed(0, Status());

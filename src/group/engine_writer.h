@@ -53,6 +53,8 @@ struct EngineWriterConfig {
   Duration flush_interval = std::chrono::milliseconds(5000);
   /// Flush early when the log has grown by this much since the last flush.
   std::uint64_t flush_after_log_bytes = 256U << 20;
+  /// The same in entries. Each takes memory in the log and in the engine until the flush, however small it is.
+  std::uint64_t flush_after_entries = 65'536;
 };
 
 class EngineWriter {
@@ -103,6 +105,7 @@ class EngineWriter {
   Histogram flush_times_{kLatencyBounds};
   bool stopped_ = false;
   std::uint64_t log_bytes_at_flush_ = 0;
+  std::uint64_t entries_since_flush_ = 0;
 };
 
 }  // namespace quorate::group

@@ -180,6 +180,21 @@ TEST_F(EngineWriterTest, AGrowingLogIsFlushedEarly) {
   EXPECT_EQ(happened(), (Events{"collect 3", "write 1", "flush"}));
 }
 
+TEST_F(EngineWriterTest, ManySmallEntriesAreFlushedEarly) {
+  a_.log_durable = FakeClient::kAll;
+  const auto last_event_after = [this](std::uint64_t index) {
+    a_.execute(index);
+    writer_.on_executed(a_);
+    loop_.pass(25ms);
+    return happened().back();
+  };
+  const std::uint64_t many = EngineWriterConfig().flush_after_entries;
+  EXPECT_EQ(last_event_after(many - 1), "write 1");
+  ASSERT_EQ(last_event_after(many), "flush");
+  records_.finish_flush();
+  EXPECT_EQ(last_event_after(many + 1), "write 1") << "the count begins again";
+}
+
 TEST_F(EngineWriterTest, RecoveredRecordsAreFlushedBeforeTheLogIsDiscarded) {
   a_.execute(4);
   writer_.add(a_, LogIndex(4));
