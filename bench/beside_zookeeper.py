@@ -28,6 +28,7 @@ from zookeeper_wire import OPEN_ACL, Link, acl, data, text  # noqa: E402
 LOAD = ROOT / "build" / "release" / "bench" / "znode_load"
 ECHO = LOAD.with_name("ping_echo")
 SESSIONS = 45_000
+REST_SECONDS = 15  # the engine is flushed every 5 s, and then the log is discarded
 LOADERS = 3  # processes of clients for the sessions
 
 
@@ -135,12 +136,14 @@ def failover(cluster, leader):
 
 
 def memory(count):
-    """The growth of a server's memory for each node of 100 bytes."""
+    """The growth of a server's memory for each node of 100 bytes, at rest. Right after the load it also has buffers of writes."""
     def measure(cluster, leader):
         before = [node.resident_bytes() for node in cluster.nodes]
         result = run(cluster.nodes, "create", count, 50, 30)
+        loaded = max(node.resident_bytes() for node in cluster.nodes)
+        time.sleep(REST_SECONDS)
         after = [node.resident_bytes() for node in cluster.nodes]
-        return {"operations": count, "rate": result["rate"], "largest_server_mb": max(after) / 1e6,
+        return {"operations": count, "rate": result["rate"], "after_load_mb": loaded / 1e6, "at_rest_mb": max(after) / 1e6,
                 "bytes_per_node": max(b - a for a, b in zip(before, after)) / count}
     return measure
 

@@ -54,7 +54,10 @@ constexpr std::uint64_t kChildrenOfOneNode = 10'000;
 /// Writes a frame: its length, then fields in ZooKeeper's encoding.
 class Frame {
  public:
-  Frame() { int32(0); }
+  Frame() {
+    bytes_.reserve(256);  // enough for most
+    int32(0);
+  }
   Frame& int32(std::int32_t value) {
     const std::uint32_t wire = htonl(static_cast<std::uint32_t>(value));
     bytes_.append(reinterpret_cast<const char*>(&wire), sizeof(wire));
