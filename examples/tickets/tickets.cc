@@ -58,7 +58,7 @@ class TicketConnection final : public rpc::Connection {
     }
     return !is_stopping_ || !waiting_.empty() || output_.unsent_bytes() > 0;
   }
-  void on_drained() override {}
+  bool on_drained() override { return true; }
   bool check_timeouts(Instant /*now*/) override { return true; }
   void shut_down() override { is_stopping_ = true; }
   [[nodiscard]] bool wants_flush() const override { return !answers_.empty(); }

@@ -35,12 +35,13 @@ class SniffingConnection final : public Connection {
     return http1_ != nullptr ? http1_->flush() : !is_shut_down_;
   }
 
-  void on_drained() override {
+  bool on_drained() override {
     if (http2_ != nullptr) {
       http2_->on_drained();
     } else if (http1_ != nullptr) {
       http1_->on_drained();
     }
+    return true;
   }
 
   bool check_timeouts(Instant now) override {

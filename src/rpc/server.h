@@ -247,8 +247,8 @@ class Connection {
   [[nodiscard]] virtual bool receive(Buffer bytes, Instant now) = 0;
   /// Writes the answers of this loop iteration with one Output::write. If false, close the connection now.
   [[nodiscard]] virtual bool flush() = 0;
-  /// The socket has taken all bytes.
-  virtual void on_drained() = 0;
+  /// The socket has taken all bytes. If true, call flush().
+  virtual bool on_drained() = 0;
   /// Checks the time-outs. Call it about once a second.
   [[nodiscard]] virtual bool check_timeouts(Instant now) = 0;
   /// Sends GOAWAY. Calls that have begun are answered, and the client closes the connection after the last answer.

@@ -41,10 +41,9 @@ class ClientConnection : public env::StreamEvents, public rpc::Output {
   }
 
   void on_drained() override {
-    if (session_ != nullptr && !closing_) {
-      session_->on_drained();
+    if (session_ == nullptr || closing_ || session_->on_drained()) {
+      listener_.needs_flush(*this);
     }
-    listener_.needs_flush(*this);  // a connection that is closing may still have bytes to send
   }
 
   void on_closed(env::CloseReason /*reason*/, std::string_view /*detail*/) override {

@@ -47,7 +47,7 @@ class StepConnection final : public rpc::Connection {
     output_.request_later_flush();
     return true;
   }
-  void on_drained() override {}
+  bool on_drained() override { return true; }
   bool check_timeouts(Instant) override { return true; }
   void shut_down() override {}
   bool wants_flush() const override { return false; }

@@ -514,6 +514,9 @@ bool Connection::flush() {
   return state_ != State::closing || lets_client_read_ || output_.unsent_bytes() > 0;
 }
 
+/// A flush would take another loop iteration. A client that has all its answers needs none.
+bool Connection::on_drained() { return state_ != State::open || !in_flight_.empty() || input_.held_bytes() > 0; }
+
 // ---- the end
 
 void Connection::close_after_output(std::string_view reason, bool lets_client_read) {

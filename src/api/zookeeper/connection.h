@@ -42,7 +42,7 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
 
   [[nodiscard]] bool receive(Buffer bytes, Instant now) override;
   [[nodiscard]] bool flush() override;
-  void on_drained() override {}
+  bool on_drained() override;
   [[nodiscard]] bool check_timeouts(Instant now) override;
   /// The protocol has no message for it: the connection closes after the answers to what was submitted.
   void shut_down() override;

@@ -206,6 +206,21 @@ TEST_F(FrontEndTest, AClientThatDoesNotReadIsFirstNotReadAndThenDisconnected) {
   EXPECT_TRUE(broken.front().contains("the client does not read its answers: 2")) << broken.front();
 }
 
+TEST_F(FrontEndTest, AfterItsOutputHasLeftOnlyAClientThatWaitsNeedsAFlush) {
+  connect();
+  client->reads = false;
+  client->send_frame(FakeClient::request(1, kGetData));
+  EXPECT_TRUE(client->connection->on_drained()) << "the service may hold its answer back";
+  session().answer(std::string(5U << 20, 'x'));
+  client->flush();
+  EXPECT_FALSE(client->connection->on_drained());
+  client->send_frame(FakeClient::request(2, kGetData));
+  ASSERT_TRUE(session().requests.empty());
+  EXPECT_TRUE(client->connection->on_drained()) << "a request waits in the connection";
+  session().end(Mode::unavailable);
+  EXPECT_TRUE(client->connection->on_drained()) << "the connection closes now";
+}
+
 TEST_F(FrontEndTest, AFrameAboveTheLimitIsReportedAndEndsTheConnection) {
   begin({.max_frame_bytes = 2000, .on_broken_connection = reporter()});
   connect();
