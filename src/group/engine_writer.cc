@@ -91,6 +91,8 @@ void EngineWriter::write() {
       const std::size_t before = batch.ops.size();
       const LogIndex written_before = std::exchange(client->account.written, client->collect(limit, batch));
       entries += client->account.written.value() - written_before.value();
+      const std::uint64_t additional = client->additional_writes();
+      entries += additional - std::exchange(client->account.additional_writes, additional);
       has_more = has_more || (client->account.written < limit && batch.ops.size() > before);
       wait_flush(*client);
     }

@@ -27,6 +27,8 @@ class EngineClient {
  public:
   virtual ~EngineClient() = default;
   [[nodiscard]] virtual LogIndex executed() const = 0;
+  /// See state::StateMachine::additional_writes().
+  [[nodiscard]] virtual std::uint64_t additional_writes() const = 0;
   /// The last index whose records may be written now: executed, and durable in the log.
   [[nodiscard]] virtual LogIndex writable() const = 0;
   /// Moves the records up to `limit` to `batch`, but no more than one loop iteration can write. Returns the last index
@@ -43,8 +45,9 @@ class EngineClient {
     LogIndex written;
     LogIndex flushing;  ///< `written` when the running flush began
     LogIndex durable;
-    bool waits_write = false;  ///< it is in the list of clients with records to write
-    bool waits_flush = false;  ///< it is in the list of clients with records to flush, or a log to discard
+    std::uint64_t additional_writes = 0;  ///< those that the writer has counted
+    bool waits_write = false;             ///< it is in the list of clients with records to write
+    bool waits_flush = false;             ///< it is in the list of clients with records to flush, or a log to discard
   } account;
 };
 
@@ -53,7 +56,8 @@ struct EngineWriterConfig {
   Duration flush_interval = std::chrono::milliseconds(5000);
   /// Flush early when the log has grown by this much since the last flush.
   std::uint64_t flush_after_log_bytes = 256U << 20;
-  /// The same in entries. Each takes memory in the log and in the engine until the flush, however small it is.
+  /// The same in entries, or in their writes. Each takes memory in the log and in the engine until the flush, however
+  /// small it is.
   std::uint64_t flush_after_entries = 65'536;
 };
 

@@ -14,6 +14,7 @@ class FakeClient final : public EngineClient {
  public:
   explicit FakeClient(Events& events) : events_(events) {}
   [[nodiscard]] LogIndex executed() const override { return executed_; }
+  [[nodiscard]] std::uint64_t additional_writes() const override { return additional; }
   [[nodiscard]] LogIndex writable() const override { return std::min(executed_, log_durable); }
   [[nodiscard]] LogIndex collect(LogIndex limit, env::RecordBatch& batch) override {
     events_.push_back("collect " + text(limit));
@@ -33,6 +34,7 @@ class FakeClient final : public EngineClient {
 
   void execute(std::uint64_t index) { executed_ = LogIndex(index); }
 
+  std::uint64_t additional = 0;
   LogIndex log_durable;
   static constexpr LogIndex kAll{1'000'000};
   LogIndex room = kAll;  ///< the last index that the next collect() can write
@@ -169,6 +171,21 @@ TEST_F(EngineWriterTest, AMemberThatIsBehindKeepsTheLogButCostsNoFlush) {
   loop_.pass(1s);
   EXPECT_EQ(happened(), (Events{"discard 3"}));
   EXPECT_FALSE(loop_.fire_next(loop_.now() + 1h));
+}
+
+TEST_F(EngineWriterTest, TheWritesOfBatchesCountOnceTowardsAFlush) {
+  a_.log_durable = FakeClient::kAll;
+  const auto flushes_after = [this](std::uint64_t index, std::uint64_t additional) {
+    a_.execute(index);
+    a_.additional = additional;
+    writer_.on_executed(a_);
+    loop_.pass(25ms);
+    return std::ranges::count(happened(), "flush") > 0;
+  };
+  const std::uint64_t many = EngineWriterConfig().flush_after_entries;
+  EXPECT_FALSE(flushes_after(1, many - 3));
+  EXPECT_FALSE(flushes_after(2, many - 3));
+  EXPECT_TRUE(flushes_after(3, many - 3));
 }
 
 TEST_F(EngineWriterTest, AGrowingLogIsFlushedEarly) {

@@ -75,6 +75,7 @@ class ReplicaRuntime final : public CoreRuntime, public Replica, public EngineCl
   [[nodiscard]] NodeId self() const override { return self_; }
 
   // EngineClient
+  [[nodiscard]] std::uint64_t additional_writes() const override { return machine_.additional_writes(); }
   [[nodiscard]] LogIndex writable() const override;
   [[nodiscard]] LogIndex collect(LogIndex limit, env::RecordBatch& batch) override {
     return machine_.collect(limit, batch);

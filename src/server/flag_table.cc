@@ -104,10 +104,10 @@ Status set_log_segment_bytes(ServeOptions& options, std::string_view value) {
 }
 
 [[maybe_unused]] Status set_run_as_version(ServeOptions& options, std::string_view value) {
-  if (value != "1" && value != "2") {
-    return bad_value("run-as-version", value, "must be 1 or 2");
+  if (value != "previous" && value != "next") {
+    return bad_value("run-as-version", value, "must be previous or next");
   }
-  options.run_as_version = value == "1" ? 1 : 2;
+  options.run_as_version = value == "next" ? kNextVersion : kNextVersion - 1;
   return {};
 }
 
@@ -520,9 +520,9 @@ std::vector<FlagSpec> all_flags() {
   std::ranges::move(flags_without_effect(), std::back_inserter(all));
   std::ranges::move(refused_flags(), std::back_inserter(all));
   if constexpr (kNewestVersion == kNextVersion) {
-    all.push_back({"run-as-version", "2",
-                   "1 or 2: as which version this node runs; only in builds for tests of upgrades", FlagForm::text,
-                   FlagEffect::acts, set_run_as_version});
+    all.push_back({"run-as-version", "next",
+                   "previous or next: as which version this node runs; only in builds for tests of upgrades",
+                   FlagForm::text, FlagEffect::acts, set_run_as_version});
   }
   return all;
 }

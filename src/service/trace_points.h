@@ -66,6 +66,7 @@ enum class TracePoint : std::uint8_t {
   member_change_proposed,            ///< a: the request
   member_change_refused,             ///< a: the Outcome
   refused_before_caught_up,          ///< a: the RequestKind
+  writes_batched,                    ///< several writes of a client of the tree share a command of a bytes
   count_of_trace_points,
 };
 
@@ -123,6 +124,7 @@ inline constexpr std::array<std::string_view, kTracePointCount> kTracePointNames
     "service.member_change_proposed",
     "service.member_change_refused",
     "service.refused_before_caught_up",
+    "service.writes_batched",
 };
 static_assert(!kTracePointNames.back().empty(), "one name per trace point");
 

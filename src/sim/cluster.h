@@ -48,6 +48,8 @@ class Cluster {
   [[nodiscard]] std::uint32_t alive_count() const;
   /// A live node that believes to lead `group`: the first if there are several, 0 if there is none.
   [[nodiscard]] std::uint32_t leader_of(GroupId group);
+  /// See NodeMix::is_upgraded().
+  [[nodiscard]] bool is_upgraded() const { return mix_.is_upgraded(); }
   [[nodiscard]] EventQueue& queue() { return queue_; }
   [[nodiscard]] Network& network() { return network_; }
   [[nodiscard]] Instant now() const { return queue_.now(); }

@@ -91,6 +91,7 @@ class WatchedMachine : public state::StateMachine {
     return machine_.execute(id, command, work, ready);
   }
   bool is_executing() const override { return machine_.is_executing(); }
+  std::uint64_t additional_writes() const override { return machine_.additional_writes(); }
   void skip(LogIndex index) override { machine_.skip(index); }
   void configure(LogIndex index, std::span<const NodeId> members,
                  std::span<const state::MemberWithUrls> member_urls) override {

@@ -5,12 +5,21 @@
 namespace quorate::sim {
 namespace {
 
-constexpr Version kOldVersion = kNewestVersion - 1;
+/// Any earlier version. A build with the next version tests only the step to that one. `random` is a copy, so that
+/// recorded seeds keep their runs.
+Version draw_old_version(Random random) {
+  return kNewestVersion == kNextVersion
+             ? kNewestVersion - 1
+             : static_cast<Version>(random.split("old version").between(0, kNewestVersion - 1));
+}
 
 }  // namespace
 
 NodeMix::NodeMix(const NodeSettings& settings, Random random)
-    : settings_(settings), random_(random), versions_(settings.node_count + 1, kOldVersion) {
+    : settings_(settings),
+      random_(random),
+      old_version_(draw_old_version(random)),
+      versions_(settings.node_count + 1, old_version_) {
   if (settings_.mix.versions && random_.chance(1, 2)) {
     last_node_ = static_cast<std::uint32_t>(random_.between(1, settings_.node_count));
   }
@@ -37,7 +46,7 @@ Version NodeMix::draw_version(std::uint32_t node) {
     is_old = is_old || upgraded + 1 < settings_.node_count;
     last_node_ = is_old ? last_node_ : 0;
   }
-  versions_[node] = is_old ? kOldVersion : kNewestVersion;
+  versions_[node] = is_old ? old_version_ : kNewestVersion;
   return versions_[node];
 }
 

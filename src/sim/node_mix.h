@@ -19,6 +19,8 @@ class NodeMix {
 
   /// The settings of an incarnation of `node` that begins now.
   [[nodiscard]] NodeSettings begin(std::uint32_t node);
+  /// True if no node will begin with the old version any more.
+  [[nodiscard]] bool is_upgraded() const { return last_node_ == 0; }
 
  private:
   [[nodiscard]] Version draw_version(std::uint32_t node);
@@ -26,6 +28,7 @@ class NodeMix {
 
   const NodeSettings& settings_;
   Random random_;
+  const Version old_version_;
   std::vector<Version> versions_;  ///< of each node's last incarnation, by node
   std::uint32_t last_node_ = 0;    ///< it will be the last to get the new version; 0: all nodes have it for good
 };

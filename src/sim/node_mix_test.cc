@@ -26,7 +26,7 @@ TEST(NodeMixTest, NoNodeGoesBackAfterTheLastHasTheNewVersion) {
       started.insert(node);
       const bool all_were_new = std::count(versions.begin() + 1, versions.end(), kNewestVersion) == 3;
       const Version before = std::exchange(versions[node], mix.begin(node).version);
-      went_back += versions[node] < before ? 1 : 0;
+      went_back += before == kNewestVersion && versions[node] < before ? 1 : 0;
       EXPECT_FALSE(all_were_new && versions[node] < before) << seed;
     }
     finished += std::count(versions.begin() + 1, versions.end(), kNewestVersion) == 3 ? 1 : 0;

@@ -12,6 +12,7 @@ namespace quorate::sim {
 namespace {
 
 constexpr Duration kSafetyPhase = std::chrono::seconds(6);
+constexpr Duration kVersionInterval = std::chrono::milliseconds(50);
 const GroupId kGroup(1);
 
 class ZnodeRun final : public RunFrame {
@@ -35,6 +36,7 @@ class ZnodeRun final : public RunFrame {
     }
     tell("the safety phase begins");
     schedule_look();
+    spread_cluster_version(0);
     faults_.start(Instant(settings_.safety_phase));
     run_until(Instant(settings_.safety_phase));
     if (result_.violation.empty()) {
@@ -58,6 +60,17 @@ class ZnodeRun final : public RunFrame {
     for (const auto& client : clients_) {
       client->on_process_ended(node);
     }
+  }
+
+  /// In a server the key-value store keeps the cluster's version. These runs have none, so they tell it to the nodes.
+  /// Each incarnation learns it at another time.
+  void spread_cluster_version(std::uint64_t) {
+    const auto number = static_cast<std::uint32_t>(version_random_.between(1, cluster_.node_count()));
+    if (Node& node = cluster_.node(number); cluster_.is_upgraded() && node.is_alive()) {
+      node.host().replica(kGroup).set_cluster_version(kNewestVersion);
+    }
+    cluster_.queue().schedule(cluster_.now() + kVersionInterval, Owner{},
+                              Callback<>::to<&ZnodeRun::spread_cluster_version>(this));
   }
 
   void check_lock(const ZnodeTestClient& holder) {
@@ -116,6 +129,7 @@ class ZnodeRun final : public RunFrame {
     return static_cast<service::ZnodeService&>(cluster_.node(node).replicated_service(kGroup)).stats();
   }
 
+  Random version_random_ = random_.split("cluster version");
   ZnodeWitness witness_;
   std::vector<std::unique_ptr<ZnodeTestClient>> clients_;
 };

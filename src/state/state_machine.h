@@ -8,7 +8,7 @@
 //   3. The applied index is written in the same batch as the records that it covers.
 //   4. All records together are a snapshot at that index; nothing else is needed to rebuild the state.
 //   5. A large entry is executed in several calls. Their number does not change the result, and readers never see a
-//      part of the entry.
+//      part of a transaction.
 // Owned by the group's runtime, on its loop.
 
 #include <algorithm>
@@ -59,6 +59,9 @@ class StateMachine {
   [[nodiscard]] virtual Execution execute(const EntryId& id, const Buffer& command, Work& work, Callback<> ready) = 0;
   /// True between two calls for the same entry.
   [[nodiscard]] virtual bool is_executing() const { return false; }
+  /// For machines whose entries can hold several writes: how many writes were executed beyond one for each entry. It
+  /// never falls. The runtime counts them like entries when it decides to save records.
+  [[nodiscard]] virtual std::uint64_t additional_writes() const { return 0; }
 
   /// The calls of execute() in this loop iteration took this long together. Only for metrics.
   virtual void on_time_spent(Duration /*took*/) {}

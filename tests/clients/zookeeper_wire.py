@@ -90,8 +90,9 @@ class Fields:
 class Link:
     """A connection with a session of its own."""
 
-    def __init__(self, port):
+    def __init__(self, port, timeout_ms=10_000):
         self.port = port
+        self.timeout = timeout_ms
         self.session = 0
         self.password = bytes(16)
         self.xid = 0
@@ -102,7 +103,7 @@ class Link:
     def connect(self):
         """Opens the session, or continues it."""
         self.socket = socket.create_connection(("127.0.0.1", self.port), timeout=20)
-        self.send(struct.pack(">iqiq", 0, 0, 10_000, self.session) + data(self.password) + b"\0")
+        self.send(struct.pack(">iqiq", 0, 0, self.timeout, self.session) + data(self.password) + b"\0")
         answer = self.receive()
         _, self.timeout, self.session = struct.unpack(">iiq", answer[:16])
         self.password = answer[20:36]
@@ -143,6 +144,13 @@ class Link:
             assert xid == wanted, (xid, wanted)
             values = [getattr(fields, field)() for field in answer] if error == 0 else []
             return events, fields.zxid(zxid), error, values, fields.content
+
+    def set_at_once(self, path, versions):
+        """Sends one setData for each version in a single packet. Yields the error of each answer."""
+        requests = [struct.pack(">ii", 1, 5) + text(path) + data(b"x") + struct.pack(">i", version) for version in versions]
+        self.socket.sendall(b"".join(map(data, requests)))
+        for _ in requests:
+            yield struct.unpack(">iqi", self.receive()[:16])[2]
 
     def has_ended(self):
         """True if the server soon answers nothing any more. Then the client connects again."""

@@ -582,6 +582,14 @@ void add_znodes(std::vector<Format>& formats) {
                                  .operation = std::to_underlying(Operation::set_data),
                                  .body = "request"},
                     &decode_write);
+  codec::Writer writes;
+  append_write(writes, std::to_underlying(Operation::set_data), "request");
+  append_write(writes, std::to_underlying(Operation::close_session), "");
+  add_znode_command(
+      formats, "write_batch",
+      WriteBatchCommand{
+          .session = 7, .attachment = 300, .sequence = 2, .identities = identities, .writes = writes.view()},
+      &decode_write_batch);
   add_znode_command(formats, "expire", ExpireCommand{.session = 7, .attachment = 300}, &decode_expire);
   add_znode_command(formats, "tool", ToolCommand{.operation = std::to_underlying(Operation::create), .body = "request"},
                     &decode_tool);

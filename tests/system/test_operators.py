@@ -31,9 +31,9 @@ def test_each_problem_is_logged_once_and_when_it_ends(tmp_path):
         first, second, third = cluster.nodes
         assert "all is well" in quorate("status", "--endpoints", second.endpoint)
         for node in cluster.nodes:  # it rises when all members have published themselves
-            wait_for(lambda node=node: node.metric("quorate_cluster_version") == 1, 10, f"version 1 on {node.name}")
-        assert "cluster version 1\n" in quorate("status", "--endpoints", second.endpoint)
-        assert json.loads(first.get("/version")[1])["quorate"] == "1"
+            wait_for(lambda node=node: node.metric("quorate_cluster_version") == 2, 10, f"version 2 on {node.name}")
+        assert "cluster version 2\n" in quorate("status", "--endpoints", second.endpoint)
+        assert json.loads(first.get("/version")[1])["quorate"] == "2"
 
         third.kill()
         for node in (first, second):

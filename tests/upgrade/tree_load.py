@@ -1,6 +1,7 @@
 """An unmodified client of ZooKeeper, kazoo, that works beside etcd's clients while nodes are restarted."""
 
 import contextlib
+import itertools
 import logging
 import pathlib
 import sys
@@ -11,6 +12,7 @@ from loads import KvLoad
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "clients"))
 
 from zookeeper_tree import Tree  # noqa: E402
+from zookeeper_wire import Link  # noqa: E402
 
 PAUSE = 0.02
 SESSION_SECONDS = 40
@@ -31,11 +33,13 @@ class TreeLoad(KvLoad):
         self._session = contextlib.ExitStack()
         self._ends = threading.Event()
         self._thread = threading.Thread(target=self._work, daemon=True)
+        self._batches = threading.Thread(target=self._write_at_once, daemon=True)
 
     def start(self):
         self.client = self._session.enter_context(
             self.tree.client(timeout=SESSION_SECONDS, connection_retry=RECONNECT, command_retry=RETRY))
         self._thread.start()
+        self._batches.start()
         return super().start()
 
     def _work(self):
@@ -44,6 +48,17 @@ class TreeLoad(KvLoad):
                 self.created.append(self.client.retry(self.client.create, "/n-", ephemeral=True, sequence=True))
         except Exception as error:  # each one is a finding
             self.failures.append(f"a call failed: {error!r}")
+
+    def _write_at_once(self):
+        """From version 2 on such writes become a batch. A member of version 1 would stop at it."""
+        for port in itertools.cycle(self.tree.ports):
+            if self._ends.wait(5 * PAUSE):
+                return
+            with contextlib.suppress(OSError):  # this node is being restarted
+                link = Link(port)
+                if any(list(link.set_at_once("/", [-1] * 5))):
+                    self.failures.append("one of several writes that were sent at once failed")
+                link.close()
 
     def acknowledged(self):
         assert not self.failures, f"kazoo: {self.failures[0]}"

@@ -22,7 +22,7 @@ class AuthTest : public ::testing::Test {
       EXPECT_EQ(result(), kv::Failure::none);
     }
     cluster.settle();
-    EXPECT_EQ(cluster[1].known_cluster_version, 1U);
+    EXPECT_EQ(cluster[1].known_cluster_version, kNewestVersion);
     manage(Operation::user_add, {.name = "root"});
     manage(Operation::user_grant_role, {.name = "root", .role = "root"});
     manage(Operation::user_add, {.name = "u"});

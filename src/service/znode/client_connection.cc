@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/injected_bug.h"
 #include "codec/jute.h"
+#include "codec/writer.h"
 #include "service/znode/missed_events.h"
 #include "state/znode/keeper_read.h"
 #include "state/znode/path.h"
@@ -24,6 +25,9 @@ namespace {
 
 /// More of them let a write behind them wait: see ClientConnection::must_wait().
 constexpr std::size_t kManyReads = 32;
+/// Limits of a batch. With more, a write would save hardly any time, and the log's limits in entries would mean little.
+constexpr std::size_t kMostBatchWrites = 128;
+constexpr std::size_t kMostBatchBytes = 64U << 10;
 // Above this, reads wait until the leader has confirmed the session.
 constexpr std::size_t kManyHeldBytes = 4U << 20;
 // The limit for events, which cannot wait.
@@ -125,14 +129,70 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
 
 void ClientConnection::send(Pending& write) {
   --unsent_;
-  ++in_log_;
-  write.ticket = host_.write(number_, CommandKind::write,
-                             encode(znode::WriteCommand{.session = session_,
-                                                        .attachment = attachment_,
-                                                        .sequence = write.sequence,
-                                                        .identities = *write.identities,
-                                                        .operation = write.operation,
-                                                        .body = write.body.view()}));
+  count_in_log(1);
+  write.ticket = kCollected;
+  collected_.push_back(&write);
+  if (collected_.size() == 1) {
+    host_.send_soon(number_);
+  }
+}
+
+void ClientConnection::count_in_log(std::int64_t more) {
+  in_log_ += static_cast<std::size_t>(more);
+  host_.count_writes(more);
+}
+
+void ClientConnection::send_collected() {
+  for (std::span<Pending* const> rest = collected_; !rest.empty();) {
+    const std::span<Pending* const> writes = rest.first(batch_size(rest));
+    const Ticket ticket = send_command(writes);
+    for (Pending* const write : writes) {
+      write->ticket = ticket;
+    }
+    rest = rest.subspan(writes.size());
+  }
+  collected_.clear();
+}
+
+std::size_t ClientConnection::batch_size(std::span<Pending* const> writes) const {
+  constexpr std::size_t kFieldBytes = 40;  // at most, before the identities or before a request
+  const std::size_t most_writes = host_.allows_batches() ? std::min(writes.size(), kMostBatchWrites) : 1;
+  const std::size_t most_bytes = std::min(kMostBatchBytes, host_.config().max_request_bytes);
+  const Pending& first = *writes.front();
+  std::size_t bytes = 2 * kFieldBytes + first.identities->size() + first.body.size();
+  std::size_t size = 1;
+  for (; size < most_writes; ++size) {
+    const Pending& next = *writes[size];
+    bytes += kFieldBytes + next.body.size();
+    const bool follows = next.sequence == first.sequence + size;  // writes that are sent again may have gaps
+    if (!follows || next.identities != first.identities || bytes > most_bytes) {
+      break;
+    }
+  }
+  return size;
+}
+
+Ticket ClientConnection::send_command(std::span<Pending* const> writes) {
+  const Pending& first = *writes.front();
+  if (writes.size() == 1) {
+    return host_.write(number_, CommandKind::write,
+                       encode(znode::WriteCommand{.session = session_,
+                                                  .attachment = attachment_,
+                                                  .sequence = first.sequence,
+                                                  .identities = *first.identities,
+                                                  .operation = first.operation,
+                                                  .body = first.body.view()}));
+  }
+  codec::Writer encoded;
+  for (const Pending* const write : writes) {
+    znode::append_write(encoded, write->operation, write->body.view());
+  }
+  return host_.write(number_, CommandKind::write_batch,
+                     encode(znode::WriteBatchCommand{.session = session_,
+                                                     .attachment = attachment_,
+                                                     .sequence = first.sequence,
+                                                     .identities = *first.identities,
+                                                     .writes = encoded.view()}));
 }
 
 void ClientConnection::send_waiting() {
@@ -188,7 +248,7 @@ void ClientConnection::on_executed(Ticket ticket, znode::Reply reply) {
   if (reply.is_out_of_order) {
     request->ticket = 0;
     ++unsent_;
-    --in_log_;
+    count_in_log(-1);
     return;
   }
   if (reply.error == ErrorCode::session_expired || reply.error == ErrorCode::session_moved) {
@@ -198,7 +258,7 @@ void ClientConnection::on_executed(Ticket ticket, znode::Reply reply) {
   QUORATE_ASSERT(request == operations_.begin(), "a client's writes are executed in their order", ticket);
   const Pending done = std::move(operations_.front());
   operations_.pop_front();
-  --in_log_;
+  count_in_log(-1);
   const bool ends_session = done.operation == std::to_underlying(Operation::close_session);
   if (ends_session) {
     confirmed_ = host_.now();  // nothing is held back any more
@@ -469,6 +529,7 @@ void ClientConnection::end(ZnodeClosed why) {
 
 void ClientConnection::close() {
   if (client_ != nullptr) {
+    send_collected();  // a client may end its session and close the socket at once
     leave();
   }
 }
@@ -486,6 +547,7 @@ void ClientConnection::leave() {
       host_.abandon_for_client(request.ticket);
     }
   }
+  count_in_log(-static_cast<std::int64_t>(in_log_));
   host_.release(number_);
 }
 

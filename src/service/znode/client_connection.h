@@ -1,9 +1,9 @@
 #pragma once
 // One client's connection: the order of its requests, answers and events.
 //
-// Writes go into the log at once, one behind the other. Everything else is executed here as soon as all requests before
-// it are done. The store executes a client's writes in their order (znode/store.h), so when it reports one, all
-// requests before that write are done too.
+// Writes go into the log at the end of the loop iteration, as a batch if there are several. Everything else is executed
+// here as soon as all requests before it are done. The store executes a client's writes in their order (znode/store.h),
+// so when it reports one, all requests before that write are done too.
 //
 //   get a | set a=1 | get a | set a=2       The second get runs inside the execution of "a=1".
 //
@@ -23,6 +23,7 @@
 #include <deque>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -61,6 +62,8 @@ class ClientConnection final : public ZnodeConnection {
   void on_renewed(std::optional<ExpiryTimes::State> state);
   void on_event(znode::EventType type, std::int64_t zxid, ByteView path, znode::AccessId access);
   void renew_if_due();
+  /// Gives the writes of this loop iteration to the log.
+  void send_collected();
   /// Ends the connection, and tells the client why.
   void end(ZnodeClosed why);
 
@@ -77,7 +80,7 @@ class ClientConnection final : public ZnodeConnection {
     Kind kind = Kind::local;
     bool is_done = false;        ///< a sync or a reconfiguration that has ended
     std::uint64_t sequence = 0;  ///< of a write
-    Ticket ticket = 0;           ///< 0: not submitted, or ended
+    Ticket ticket = 0;           ///< 0: not submitted, or ended; the writes of a batch have the same
     Buffer body;
     znode::ErrorCode error = znode::ErrorCode::ok;  ///< of a refused write, or a reconfiguration that has ended
     std::shared_ptr<const std::string> identities;  ///< of a write: those of the client when it was checked
@@ -94,10 +97,16 @@ class ClientConnection final : public ZnodeConnection {
   };
 
   static constexpr int kRenewalsPerTimeout = 6;
+  /// The ticket of a write in collected_. No request of the engine has it.
+  static constexpr Ticket kCollected = UINT64_MAX;
 
   void on_connected(const znode::Reply& reply);
   [[nodiscard]] Kind kind_of(std::int32_t operation) const;
   void send(Pending& write);
+  /// How many of `writes`, from the first one on, can share a command. At least one.
+  [[nodiscard]] std::size_t batch_size(std::span<Pending* const> writes) const;
+  [[nodiscard]] Ticket send_command(std::span<Pending* const> writes);
+  void count_in_log(std::int64_t more);
   /// Sends the writes that wait, up to the first sync.
   void send_waiting();
   /// True if the next read must wait until the client has taken answers, or other clients had their turn.
@@ -135,10 +144,11 @@ class ClientConnection final : public ZnodeConnection {
   Ticket connecting_ = 0;
 
   std::deque<Pending> operations_;
+  std::vector<Pending*> collected_;  ///< writes in operations_ that wait for send_collected(), in their order
   std::uint64_t last_sequence_ = 0;
   std::size_t syncs_ = 0;    ///< requests in operations_ that hold others back
   std::size_t unsent_ = 0;   ///< writes
-  std::size_t in_log_ = 0;   ///< the other writes
+  std::size_t in_log_ = 0;   ///< the other writes, also the collected ones
   bool is_waiting_ = false;  ///< the first request is a read that must_wait()
   bool is_running_ = false;
 

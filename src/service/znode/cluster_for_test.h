@@ -148,7 +148,7 @@ class Cluster {
   NoTraces traces;
   NodeId leader;
   Term term;
-  Version version = 1;                    ///< the cluster's
+  Version version = kNextVersion - 1;     ///< the cluster's
   std::uint64_t work_units = UINT64_MAX;  ///< of one call of StateMachine::execute()
   int pauses = 0;
   bool drops_proposals = false;  ///< as a core that is about to lose its leadership

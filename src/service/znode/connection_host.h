@@ -21,8 +21,14 @@ class ConnectionHost {
  public:
   virtual ~ConnectionHost() = default;
 
-  /// The result comes with ClientConnection::on_executed(). If there is none, the connection ends.
+  /// The result of each write comes with ClientConnection::on_executed(). If there is none, the connection ends.
   virtual Ticket write(std::uint64_t connection, znode::CommandKind kind, Buffer command) = 0;
+  /// Calls ClientConnection::send_collected() at the end of this loop iteration.
+  virtual void send_soon(std::uint64_t connection) = 0;
+  /// True if all members can execute znode::CommandKind::write_batch.
+  [[nodiscard]] virtual bool allows_batches() const = 0;
+  /// A connection has so many more writes on their way through the log, or fewer. For is_busy().
+  virtual void count_writes(std::int64_t more) = 0;
   /// Ends when this node has executed everything that is committed now: on_synced(). If that fails, the connection
   /// ends.
   virtual Ticket sync(std::uint64_t connection) = 0;
@@ -36,7 +42,7 @@ class ConnectionHost {
   /// The connection has ended. It is destroyed later in this loop iteration.
   virtual void release(std::uint64_t connection) = 0;
 
-  /// False while the store executes an entry in several steps. ClientConnection::resume() is called at its end.
+  /// False while the store executes a transaction in several steps. ClientConnection::resume() is called at its end.
   [[nodiscard]] virtual bool may_read(std::uint64_t connection) = 0;
   /// False after reads that took long. ClientConnection::resume() is called in the next loop iteration.
   [[nodiscard]] virtual bool has_time_to_read(std::uint64_t connection) = 0;

@@ -17,6 +17,14 @@ using znode::Decided;
 /// round. ZooKeeper's servers wait for up to half a tick.
 constexpr Duration kRenewalDelay = std::chrono::milliseconds(100);
 
+namespace {
+
+bool is_client_write(std::uint8_t kind) {
+  return kind == std::to_underlying(CommandKind::write) || kind == std::to_underlying(CommandKind::write_batch);
+}
+
+}  // namespace
+
 std::unique_ptr<ZnodeService> ZnodeService::make(const ZnodeConfig& config, const ServicePlace& place) {
   return std::make_unique<GroupZnodeService>(config, place);
 }
@@ -80,6 +88,7 @@ ZnodeStats GroupZnodeService::stats() const {
   stats.saved = saved_;
   if (parts_.replica != nullptr) {
     stats.leadership = leadership_record_.stats(parts_.replica->committed(), now());
+    stats.leadership.commits += additional_commits_;
   }
   for (const auto& [number, connection] : connections_) {
     stats.pending += connection->pending();
@@ -95,6 +104,7 @@ bool GroupZnodeService::is_serving() const {
 bool GroupZnodeService::is_busy() const {
   const group::Replica& replica = *parts_.replica;
   return parts_.requests.size() > config_.max_pending_requests / 2 ||
+         std::cmp_greater(writes_in_log_, config_.max_pending_requests / 2) ||
          parts_.requests.bytes() > config_.max_pending_bytes / 2 ||
          replica.committed().value() > replica.executed().value() + config_.max_unexecuted_entries / 2;
 }
@@ -134,7 +144,7 @@ std::vector<ZnodeWatchReport> GroupZnodeService::report_watches() const {
 }
 
 std::map<std::string, QuotaReport> GroupZnodeService::report_quotas() const {
-  return store_.is_executing() ? std::map<std::string, QuotaReport>() : service::report_quotas(store_.tree());
+  return store_.is_readable() ? service::report_quotas(store_.tree()) : std::map<std::string, QuotaReport>();
 }
 
 namespace {
@@ -163,7 +173,7 @@ std::vector<std::string> first_children(const znode::Tree& tree, znode::NodeInde
 }  // namespace
 
 std::optional<ZnodeNodeReport> GroupZnodeService::report_node(ByteView path, ByteView after, std::size_t most) const {
-  if (store_.is_executing()) {
+  if (!store_.is_readable()) {
     return std::nullopt;
   }
   codec::JuteWriter question;
@@ -205,7 +215,7 @@ Buffer tool_reply(znode::ErrorCode error, ByteView body) {
 }  // namespace
 
 void GroupZnodeService::serve(Request& read) {
-  if (store_.is_executing()) {
+  if (!store_.is_readable()) {
     paused_reads_.push_back(read.number);
     return;
   }
@@ -346,7 +356,7 @@ void GroupZnodeService::destroy_later(std::unique_ptr<ZnodeConnection> connectio
 void GroupZnodeService::destroy_released(std::uint64_t) { released_.clear(); }
 
 bool GroupZnodeService::may_read(std::uint64_t connection) {
-  if (!store_.is_executing()) {
+  if (store_.is_readable()) {
     return true;
   }
   paused_.push_back(connection);
@@ -368,7 +378,7 @@ bool GroupZnodeService::has_time_to_read(std::uint64_t connection) {
 void GroupZnodeService::read_again(std::uint64_t) {
   read_timer_ = 0;
   read_work_ = 0;
-  if (!store_.is_executing()) {
+  if (store_.is_readable()) {
     resume_readers();
   }
 }
@@ -389,9 +399,26 @@ void GroupZnodeService::resume_readers() {
 // ---- requests of connections ----------------------------------------------------------------------------------
 
 Ticket GroupZnodeService::write(std::uint64_t connection, CommandKind kind, Buffer command) {
+  if (kind == CommandKind::write_batch) {
+    parts_.trace(TracePoint::writes_batched, command.size());
+  }
   const Instant deadline = kind == CommandKind::connect ? now() + config_.time_to_connect : Instant::max();
   return engine_.write(std::to_underlying(kind), std::move(command), deadline,
                        AnswerTo::to<&GroupZnodeService::on_written>(this, connection));
+}
+
+void GroupZnodeService::send_soon(std::uint64_t connection) {
+  parts_.loop.defer(Callback<>::to<&GroupZnodeService::on_send_due>(this, connection));
+}
+
+void GroupZnodeService::on_send_due(std::uint64_t number) {
+  if (ClientConnection* const connection = find(number)) {
+    connection->send_collected();
+  }
+}
+
+bool GroupZnodeService::allows_batches() const {
+  return parts_.knows_command(std::to_underlying(CommandKind::write_batch), {}, parts_.replica->cluster_version());
 }
 
 Ticket GroupZnodeService::sync(std::uint64_t connection) {
@@ -453,10 +480,19 @@ void GroupZnodeService::on_renewed(std::uint64_t number, const Answer& answer) {
 
 // ---- decisions of the leader ----------------------------------------------------------------------------------
 
+/// In ZooKeeper's metrics each write is a proposal.
+void GroupZnodeService::count_proposal(std::uint8_t kind, ByteView request) const {
+  std::optional<znode::WriteBatchCommand> batch =
+      kind == std::to_underlying(CommandKind::write_batch) ? znode::decode_write_batch(request) : std::nullopt;
+  do {
+    proposals_.count(batch ? batch->take_first().body.size() : request.size());
+    ++proposed_;
+  } while (batch && !batch->writes.empty());
+}
+
 std::uint64_t GroupZnodeService::decide(std::uint8_t kind, ByteView request) const {
-  proposals_.count(request.size());
-  ++proposed_;
-  if (kind != std::to_underlying(CommandKind::write) && kind != std::to_underlying(CommandKind::tool)) {
+  count_proposal(kind, request);
+  if (!is_client_write(kind) && kind != std::to_underlying(CommandKind::tool)) {
     return 0;
   }
   return (config_.allows_ttl ? std::to_underlying(Decided::allows_ttl) : 0U) |
@@ -539,18 +575,21 @@ void GroupZnodeService::on_session_ended(std::int64_t id) {
 }
 
 void GroupZnodeService::on_reply(const state::RequestOrigin& origin, znode::Reply reply) {
+  additional_commits_ += !reply.is_last && parts_.leadership.is_leader() ? 1 : 0;
   Request* const request = engine_.on_executed(origin);
   if (request == nullptr) {
     return;
   }
   const Ticket ticket = request->number;
-  const auto kind = static_cast<CommandKind>(request->operation);
-  if (kind != CommandKind::connect && kind != CommandKind::write) {  // not from write()
+  const std::uint8_t kind = request->operation;
+  if (kind != std::to_underlying(CommandKind::connect) && !is_client_write(kind)) {  // not from write()
     engine_.complete(*request, Answer{.revision = revision(), .body = tool_reply(reply.error, reply.body.view())});
     return;
   }
   const std::uint64_t number = request->to.token();
-  engine_.complete(*request, Answer{});
+  if (reply.is_last) {
+    engine_.complete(*request, Answer{});
+  }
   if (ClientConnection* const connection = find(number)) {
     if (reply.session != 0) {
       sessions_[reply.session] = number;

@@ -82,6 +82,9 @@ class GroupZnodeService final : public ZnodeService,
 
   // ConnectionHost
   Ticket write(std::uint64_t connection, znode::CommandKind kind, Buffer command) override;
+  void send_soon(std::uint64_t connection) override;
+  [[nodiscard]] bool allows_batches() const override;
+  void count_writes(std::int64_t more) override { writes_in_log_ += more; }
   Ticket sync(std::uint64_t connection) override;
   void reconfigure(std::uint64_t connection, const std::string& identities, Buffer body) override {
     reconfiguration_.ask(connection, identities, std::move(body));
@@ -117,6 +120,7 @@ class GroupZnodeService final : public ZnodeService,
   void on_synced(std::uint64_t connection, const Answer& answer);
   void on_renewed(std::uint64_t connection, const Answer& answer);
   void on_renewals_due(std::uint64_t);
+  void on_send_due(std::uint64_t connection);
   void on_reconfigured(std::uint64_t connection, const Reconfiguration::Result& result);
 
   [[nodiscard]] ClientConnection* find(std::uint64_t connection);
@@ -134,6 +138,7 @@ class GroupZnodeService final : public ZnodeService,
   /// The store has executed an entry completely: serves what waited for that.
   void resume_readers();
   void count_watchers();
+  void count_proposal(std::uint8_t kind, ByteView request) const;
   /// Called in the loop iteration after many reads.
   void read_again(std::uint64_t);
   void destroy_released(std::uint64_t);
@@ -161,9 +166,11 @@ class GroupZnodeService final : public ZnodeService,
   std::vector<WatchTable::Event> fired_;  ///< kept for its memory
   Instant attached_;                      ///< when the service began
   std::uint64_t last_connection_ = 0;
+  std::int64_t writes_in_log_ = 0;  ///< of all connections; a batch is one request of the engine, but counts fully here
   // For stats().
   mutable SizeRange proposals_;  ///< counted where the leader decides
   mutable std::uint64_t proposed_ = 0;
+  std::uint64_t additional_commits_ = 0;  ///< writes of batches beyond the first, executed while this node led
   LeadershipRecord leadership_record_{Instant()};
   WatcherCounts watchers_;
   SavedState saved_;

@@ -31,7 +31,7 @@ struct ZnodeStats {
   std::uint64_t watches = 0;
   std::uint64_t watched_paths = 0;
   std::uint64_t pending = 0;           ///< requests without an answer
-  SizeRange proposals;                 ///< the commands that this node has proposed as leader
+  SizeRange proposals;                 ///< the commands that this node has proposed as leader; of a batch, its writes
   std::uint64_t proposed = 0;          ///< their number
   std::uint64_t expired_sessions = 0;  ///< that this node has ended as leader
   std::uint64_t sent_snapshots = 0;    ///< to members that were far behind

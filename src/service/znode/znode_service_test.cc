@@ -60,8 +60,8 @@ TEST(znode_service, slows_a_client_and_keeps_it_while_execution_is_far_behind) {
   cluster[2].is_cut_off = true;
   for (int i = 0; i < 10; ++i) {
     other.set("/", "x");
+    cluster.settle();
   }
-  cluster.settle();
   cluster[2].is_cut_off = false;
   ASSERT_FALSE(client.connection->is_full());
   client.create({.path = "/a"});

@@ -17,7 +17,48 @@ std::optional<Command> if_good(const codec::Reader& in, const Command& command) 
   return in.finished() ? std::optional(command) : std::nullopt;
 }
 
+/// A write and a batch begin with the same fields. The bytes of the identities follow these.
+template <class Command>
+codec::ShortWriter encode_sender(const Command& command) {
+  codec::ShortWriter out;
+  out.u64(static_cast<std::uint64_t>(command.session));
+  out.varint(command.attachment);
+  out.varint(command.sequence);
+  out.varint(command.identities.size());
+  return out;
+}
+
+template <class Command>
+Command decode_sender(codec::Reader& in) {
+  Command command;
+  command.session = signed64(in);
+  command.attachment = in.varint();
+  command.sequence = in.varint();
+  command.identities = in.sized_bytes();
+  return command;
+}
+
 }  // namespace
+
+WriteCommand WriteBatchCommand::take_first() {
+  codec::Reader in(writes);
+  const WriteCommand first{.session = session,
+                           .attachment = attachment,
+                           .sequence = sequence++,
+                           .identities = identities,
+                           .operation = signed32(in),
+                           .body = in.sized_bytes()};
+  writes = in.rest();
+  return first;
+}
+
+void append_write(codec::Writer& writes, std::int32_t operation, ByteView body) {
+  codec::ShortWriter head;
+  head.u32(static_cast<std::uint32_t>(operation));
+  head.varint(body.size());
+  writes.bytes(head.view());
+  writes.bytes(body);
+}
 
 Result<state::Command> decode_command(ByteView bytes, quorate::Version runs_as) {
   Result<state::Command> command = state::decode_command(bytes);
@@ -36,14 +77,13 @@ Buffer encode(const ConnectCommand& command) {
 }
 
 Buffer encode(const WriteCommand& command) {
-  codec::ShortWriter head;
-  head.u64(static_cast<std::uint64_t>(command.session));
-  head.varint(command.attachment);
-  head.varint(command.sequence);
-  head.varint(command.identities.size());
   codec::ShortWriter operation;
   operation.u32(static_cast<std::uint32_t>(command.operation));
-  return Buffer::concat(std::array{head.view(), command.identities, operation.view(), command.body});
+  return Buffer::concat(std::array{encode_sender(command).view(), command.identities, operation.view(), command.body});
+}
+
+Buffer encode(const WriteBatchCommand& command) {
+  return Buffer::concat(std::array{encode_sender(command).view(), command.identities, command.writes});
 }
 
 Buffer encode(const ExpireCommand& command) {
@@ -71,13 +111,20 @@ std::optional<ConnectCommand> decode_connect(ByteView bytes) {
 
 std::optional<WriteCommand> decode_write(ByteView bytes) {
   codec::Reader in(bytes);
-  WriteCommand command;
-  command.session = signed64(in);
-  command.attachment = in.varint();
-  command.sequence = in.varint();
-  command.identities = in.sized_bytes();
+  auto command = decode_sender<WriteCommand>(in);
   command.operation = signed32(in);
   command.body = in.rest();
+  return if_good(in, command);
+}
+
+std::optional<WriteBatchCommand> decode_write_batch(ByteView bytes) {
+  codec::Reader in(bytes);
+  auto command = decode_sender<WriteBatchCommand>(in);
+  command.writes = bytes.substr(in.offset());
+  do {
+    static_cast<void>(in.u32());
+    static_cast<void>(in.sized_bytes());
+  } while (!in.at_end());
   return if_good(in, command);
 }
 

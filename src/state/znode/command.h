@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/version.h"
+#include "codec/writer.h"
 #include "state/command.h"
 #include "state/znode/protocol.h"
 
@@ -22,6 +23,8 @@ enum class CommandKind : std::uint8_t {
   tool = 4,     ///< a request of the node or its tools: without a session, and with all permissions
   // since kNextVersion
   next_version_mark = 5,  ///< empty, takes a zxid; stands for the commands of the next version, in tests of upgrades
+  // since version 2
+  write_batch = 6,  ///< several requests of one client
 };
 
 /// The first version that can execute commands of this kind. Nothing: no version that this program knows.
@@ -31,6 +34,7 @@ enum class CommandKind : std::uint8_t {
     case CommandKind::write:
     case CommandKind::expire:
     case CommandKind::tool: return 0;
+    case CommandKind::write_batch: return 2;
     case CommandKind::next_version_mark: return kNextVersion;
   }
   return std::nullopt;
@@ -58,6 +62,22 @@ struct WriteCommand {
   ByteView body;
 };
 
+/// Writes with consecutive sequence numbers. It has the same effects and replies as one WriteCommand for each of them
+/// (docs/decisions/write-batches.md).
+struct WriteBatchCommand {
+  std::int64_t session = 0;
+  std::uint64_t attachment = 0;
+  std::uint64_t sequence = 0;  ///< of the first write
+  ByteView identities;
+  ByteView writes;  ///< made with append_write(); at least one
+
+  /// Removes the first write. `writes` must not be empty.
+  [[nodiscard]] WriteCommand take_first();
+};
+
+/// Appends a request to WriteBatchCommand::writes.
+void append_write(codec::Writer& writes, std::int32_t operation, ByteView body);
+
 struct ExpireCommand {
   std::int64_t session = 0;
   std::uint64_t attachment = 0;  ///< a later one means that the client has come back
@@ -70,16 +90,18 @@ struct ToolCommand {
 
 [[nodiscard]] Buffer encode(const ConnectCommand& command);
 [[nodiscard]] Buffer encode(const WriteCommand& command);
+[[nodiscard]] Buffer encode(const WriteBatchCommand& command);
 [[nodiscard]] Buffer encode(const ExpireCommand& command);
 [[nodiscard]] Buffer encode(const ToolCommand& command);
 
 // Nothing if malformed.
 [[nodiscard]] std::optional<ConnectCommand> decode_connect(ByteView bytes);
 [[nodiscard]] std::optional<WriteCommand> decode_write(ByteView bytes);
+[[nodiscard]] std::optional<WriteBatchCommand> decode_write_batch(ByteView bytes);
 [[nodiscard]] std::optional<ExpireCommand> decode_expire(ByteView bytes);
 [[nodiscard]] std::optional<ToolCommand> decode_tool(ByteView bytes);
 
-/// state::CommandHeader::decided of `write` and `tool`: the leader's settings.
+/// state::CommandHeader::decided of `write`, `write_batch` and `tool`: the leader's settings.
 enum class Decided : std::uint8_t { allows_ttl = 1, enforces_quota = 2, skips_acl = 4 };
 
 }  // namespace quorate::znode

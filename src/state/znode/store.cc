@@ -39,26 +39,36 @@ const Session* Store::find_session(std::int64_t id) const {
 
 state::Execution Store::execute(const EntryId& id, const Buffer& bytes, state::Work& work, Callback<> /*ready*/) {
   QUORATE_ASSERT(id.index > live_->index, "an entry is executed once", id.index, live_->index);
-  if (!ending_) {
-    work.spend(1);
-    const LogIndex before = std::exchange(live_->index, id.index);
-    begin(bytes, id);
+  const LogIndex before = std::exchange(live_->index, id.index);
+  do {
     if (!ending_) {
-      constexpr std::uint64_t kNodesAUnit = 16;
-      work.spend(live_->tree.visited() / kNodesAUnit);
-      live_->tree.finish();
-      end_full_step();
-      return state::Execution::done;
+      begin_transaction(bytes, id, work);
     }
-    live_->index = before;
+    if (ending_ && erase_ephemerals(work)) {
+      finish_ending();
+    }
+  } while (is_executing() && !work.is_used_up());
+  if (QUORATE_INJECTED_BUG(znode_paused_batch_forgotten)) {
+    batch_.reset();
   }
-  if (!erase_ephemerals(work)) {
+  if (is_executing()) {
+    live_->index = before;
     return state::Execution::paused;
   }
-  live_->index = id.index;
-  finish_ending();
   end_full_step();
   return state::Execution::done;
+}
+
+void Store::begin_transaction(const Buffer& bytes, const EntryId& id, state::Work& work) {
+  constexpr std::uint64_t kNodesAUnit = 16;
+  if (batch_) {
+    ++additional_writes_;
+    continue_batch(id);
+  } else {
+    begin(bytes, id);
+  }
+  work.spend(1 + live_->tree.visited() / kNodesAUnit);
+  live_->tree.finish();
 }
 
 void Store::begin(const Buffer& bytes, const EntryId& id) {
@@ -69,7 +79,8 @@ void Store::begin(const Buffer& bytes, const EntryId& id) {
   }
   switch (static_cast<CommandKind>(command->header.kind)) {
     case CommandKind::connect: connect(*command, id); break;
-    case CommandKind::write: write(*command, id); break;
+    case CommandKind::write: write_one(*command, id); break;
+    case CommandKind::write_batch: begin_batch(bytes, *command, id); break;
     case CommandKind::expire: expire(*command, id); break;
     case CommandKind::tool: use_tool(*command, id); break;
     case CommandKind::next_version_mark: count_mark(*command, id); break;
@@ -101,7 +112,7 @@ std::int64_t Store::new_session(const EntryId& id, NodeId origin) const {
 void Store::connect(const state::Command& command, const EntryId& id) {
   const std::optional<ConnectCommand> request = decode_connect(command.request);
   if (!request) {
-    observer_.on_reply(command.header.request, {.error = ErrorCode::marshalling_error, .zxid = live_->zxid});
+    report_reply(command.header.request, {.error = ErrorCode::marshalling_error, .zxid = live_->zxid});
     return;
   }
   std::int64_t session_id = request->session;
@@ -112,7 +123,7 @@ void Store::connect(const state::Command& command, const EntryId& id) {
   }
   const auto found = live_->sessions.find(session_id);
   if (found == live_->sessions.end() || !std::ranges::equal(found->second.password, request->password)) {
-    observer_.on_reply(command.header.request, {.error = ErrorCode::session_expired, .zxid = live_->zxid});
+    report_reply(command.header.request, {.error = ErrorCode::session_expired, .zxid = live_->zxid});
     return;
   }
   Session& session = found->second;
@@ -121,37 +132,60 @@ void Store::connect(const state::Command& command, const EntryId& id) {
   session.timeout_ms = request->timeout_ms;
   unsaved_.note_session(session_id);
   observer_.on_session_connected(session_id, session);
-  observer_.on_reply(command.header.request, {.zxid = live_->zxid, .session = session_id});
+  report_reply(command.header.request, {.zxid = live_->zxid, .session = session_id});
 }
 
-void Store::write(const state::Command& command, const EntryId& id) {
-  const state::RequestOrigin& origin = command.header.request;
-  const std::optional<WriteCommand> request = decode_write(command.request);
-  const auto found = request ? live_->sessions.find(request->session) : live_->sessions.end();
+void Store::write_one(const state::Command& command, const EntryId& id) {
+  if (const std::optional<WriteCommand> request = decode_write(command.request)) {
+    write(*request, command.header, id);
+  } else {
+    report_reply(command.header.request, {.error = ErrorCode::session_expired, .zxid = live_->zxid});
+  }
+}
+
+void Store::begin_batch(const Buffer& bytes, const state::Command& command, const EntryId& id) {
+  if (const std::optional<WriteBatchCommand> writes = decode_write_batch(command.request)) {
+    batch_ = Batch{bytes, command.header, *writes};
+    continue_batch(id);
+  } else {
+    report_reply(command.header.request, {.error = ErrorCode::session_expired, .zxid = live_->zxid});
+  }
+}
+
+void Store::continue_batch(const EntryId& id) {
+  write(batch_->rest.take_first(), batch_->header, id);
+  if (batch_->rest.writes.empty()) {
+    batch_.reset();
+  }
+}
+
+void Store::write(const WriteCommand& request, const state::CommandHeader& header, const EntryId& id) {
+  const state::RequestOrigin& origin = header.request;
+  const auto found = live_->sessions.find(request.session);
   if (found == live_->sessions.end()) {
-    observer_.on_reply(origin, {.error = ErrorCode::session_expired, .zxid = live_->zxid});
+    report_reply(origin, {.error = ErrorCode::session_expired, .zxid = live_->zxid});
     return;
   }
   Session& session = found->second;
-  if (session.attachment != request->attachment) {
-    observer_.on_reply(origin, {.error = ErrorCode::session_moved, .zxid = live_->zxid});
+  if (session.attachment != request.attachment) {
+    report_reply(origin, {.error = ErrorCode::session_moved, .zxid = live_->zxid});
     return;
   }
-  if (request->sequence != session.sequence + 1 && !QUORATE_INJECTED_BUG(znode_write_overtakes)) {
-    observer_.on_reply(origin, {.zxid = live_->zxid, .is_out_of_order = true});
+  if (request.sequence != session.sequence + 1 && !QUORATE_INJECTED_BUG(znode_write_overtakes)) {
+    report_reply(origin, {.zxid = live_->zxid, .is_out_of_order = true});
     return;
   }
-  session.sequence = request->sequence;
-  const auto operation = static_cast<Operation>(request->operation);
+  session.sequence = request.sequence;
+  const auto operation = static_cast<Operation>(request.operation);
   if (operation == Operation::close_session) {
-    ending_ = Ending{request->session, {next_zxid(id.term), command.header.time.unix_ms}, origin};
+    ending_ = Ending{request.session, {next_zxid(id.term), header.time.unix_ms}, origin};
     return;
   }
-  const Caller caller(request->identities, has_decided(command.header, Decided::skips_acl));
-  Reply reply = change(operation, request->body, caller, request->session, command.header, id);
-  unsaved_.note_session(request->session);
+  const Caller caller(request.identities, has_decided(header, Decided::skips_acl));
+  Reply reply = change(operation, request.body, caller, request.session, header, id);
+  unsaved_.note_session(request.session);
   report_changes(live_->zxid);
-  observer_.on_reply(origin, std::move(reply));
+  report_reply(origin, std::move(reply));
 }
 
 void Store::expire(const state::Command& command, const EntryId& id) {
@@ -163,7 +197,7 @@ void Store::expire(const state::Command& command, const EntryId& id) {
     ending_ = Ending{request->session, {next_zxid(id.term), command.header.time.unix_ms}, command.header.request};
     return;
   }
-  observer_.on_reply(command.header.request, {.zxid = live_->zxid});
+  report_reply(command.header.request, {.zxid = live_->zxid});
 }
 
 void Store::use_tool(const state::Command& command, const EntryId& id) {
@@ -172,12 +206,12 @@ void Store::use_tool(const state::Command& command, const EntryId& id) {
     reply = change(static_cast<Operation>(request->operation), request->body, Caller({}, true), 0, command.header, id);
   }
   report_changes(live_->zxid);
-  observer_.on_reply(command.header.request, std::move(reply));
+  report_reply(command.header.request, std::move(reply));
 }
 
 void Store::count_mark(const state::Command& command, const EntryId& id) {
   const std::int64_t zxid = take_zxid(id.term);
-  observer_.on_reply(command.header.request, {.zxid = zxid});
+  report_reply(command.header.request, {.zxid = zxid});
 }
 
 Reply Store::change(Operation operation, ByteView body, const Caller& caller, std::int64_t session,
@@ -215,7 +249,12 @@ void Store::finish_ending() {
   live_->sessions.erase(ended.session);
   unsaved_.note_session(ended.session);
   observer_.on_session_ended(ended.session);
-  observer_.on_reply(ended.origin, {.zxid = live_->zxid});
+  report_reply(ended.origin, {.zxid = live_->zxid});
+}
+
+void Store::report_reply(const state::RequestOrigin& origin, Reply reply) {
+  reply.is_last = !batch_ || batch_->rest.writes.empty();
+  observer_.on_reply(origin, std::move(reply));
 }
 
 // ---- records --------------------------------------------------------------------------------------------------
@@ -352,6 +391,7 @@ Result<LogIndex> Store::finish_restore() {
 void Store::adopt_restored() {
   live_ = std::move(restored_);
   ending_.reset();
+  batch_.reset();
   unsaved_ = {};
   collected_ = step_end_ = live_->index;
   unconfirmed_ = {{live_->index, live_->zxid}};

@@ -8,7 +8,9 @@
 //      directly behind the write before it. Otherwise it changes nothing and takes no zxid. So the order of a client's
 //      writes holds even if they were forwarded to different leaders.
 //   3. Ephemeral nodes are deleted by the entry that ends their session. If there are many, several calls of execute()
-//      delete them. In between, is_executing() is true, and nobody may read the tree.
+//      delete them. In between, is_readable() is false.
+//   4. Each write of a batch is a transaction of its own, with its own zxid and reply. execute() may pause between two
+//      of them, and the tree may be read then. The engine gets only whole entries.
 // Owned by the service, on the loop.
 
 #include <cstdint>
@@ -37,10 +39,11 @@ struct Reply {
   bool is_out_of_order = false;  ///< an earlier write of the client is missing: nothing was done
   Buffer body{};                 ///< as on the wire, behind the header
   std::int64_t session = 0;      ///< of a connect command that succeeded
+  bool is_last = true;           ///< false: the command is a batch, and further replies follow
 };
 
 /// Receives the effects of an executed command, on every replica, in the order of these functions. Called inside
-/// execute(), when the whole command is in the tree.
+/// execute(), when a whole transaction is in the tree.
 class StoreObserver {
  public:
   virtual ~StoreObserver() = default;
@@ -74,11 +77,15 @@ class Store final : public state::StateMachine {
   /// The session that the present entry ends; 0: none.
   [[nodiscard]] std::int64_t ending_session() const { return ending_ ? ending_->session : 0; }
 
+  /// False while the tree has only a part of a transaction.
+  [[nodiscard]] bool is_readable() const { return !ending_.has_value(); }
+
   // state::StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
   [[nodiscard]] state::Execution execute(const EntryId& id, const Buffer& command, state::Work& work,
                                          Callback<> ready) override;
-  [[nodiscard]] bool is_executing() const override { return ending_.has_value(); }
+  [[nodiscard]] bool is_executing() const override { return ending_.has_value() || batch_.has_value(); }
+  [[nodiscard]] std::uint64_t additional_writes() const override { return additional_writes_; }
   void skip(LogIndex index) override { live_->index = index; }
   [[nodiscard]] LogIndex executed() const override { return live_->index; }
   [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override;
@@ -106,10 +113,21 @@ class Store final : public state::StateMachine {
     Stamp stamp;
     state::RequestOrigin origin;
   };
+  /// The writes of the present entry that have not begun.
+  struct Batch {
+    Buffer bytes;  ///< owns the views of `rest`
+    state::CommandHeader header;
+    WriteBatchCommand rest;
+  };
 
+  /// Executes the next transaction of the entry. If it ends a session, it only sets ending_.
+  void begin_transaction(const Buffer& bytes, const EntryId& id, state::Work& work);
   void begin(const Buffer& bytes, const EntryId& id);
   void connect(const state::Command& command, const EntryId& id);
-  void write(const state::Command& command, const EntryId& id);
+  void write_one(const state::Command& command, const EntryId& id);
+  void begin_batch(const Buffer& bytes, const state::Command& command, const EntryId& id);
+  void continue_batch(const EntryId& id);
+  void write(const WriteCommand& request, const state::CommandHeader& header, const EntryId& id);
   void expire(const state::Command& command, const EntryId& id);
   void use_tool(const state::Command& command, const EntryId& id);
   void count_mark(const state::Command& command, const EntryId& id);
@@ -124,6 +142,7 @@ class Store final : public state::StateMachine {
   /// The next zxid, which is taken.
   [[nodiscard]] std::int64_t take_zxid(Term term);
 
+  void report_reply(const state::RequestOrigin& origin, Reply reply);
   /// To the observer, and to unsaved_.
   void report_changes(std::int64_t zxid);
   void end_step();
@@ -138,6 +157,8 @@ class Store final : public state::StateMachine {
   std::unique_ptr<State> live_;
   std::unique_ptr<State> restored_;
   std::optional<Ending> ending_;
+  std::optional<Batch> batch_;
+  std::uint64_t additional_writes_ = 0;
   UnsavedRecords unsaved_;
   LogIndex step_end_;                    ///< of the last step in unsaved_
   LogIndex collected_;                   ///< of the last step that the engine got

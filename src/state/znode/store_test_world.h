@@ -2,6 +2,7 @@
 // The environment of the store's tests: an engine in memory, a log, and an observer that writes everything down.
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -39,7 +40,7 @@ class World final : public StoreObserver {
   Reply execute(CommandKind kind, const Buffer& request, std::uint64_t decided = 1) {
     const state::CommandHeader header{.kind = std::to_underlying(kind),
                                       .request = {NodeId(1), Incarnation(1), log.size() + 1},
-                                      .time = {static_cast<std::int64_t>(1000 + log.size())},
+                                      .time = {fixed_time_ms.value_or(static_cast<std::int64_t>(1000 + log.size()))},
                                       .decided = decided};
     log.push_back({{LogIndex(log.size() + 1), term}, state::encode_command(header, request.view())});
     state::Work work{work_units};
@@ -132,7 +133,10 @@ class World final : public StoreObserver {
   }
   void on_session_connected(std::int64_t id, const Session&) override { connected = id; }
   void on_session_ended(std::int64_t id) override { ended.push_back(id); }
-  void on_reply(const state::RequestOrigin&, Reply the_reply) override { reply = std::move(the_reply); }
+  void on_reply(const state::RequestOrigin&, Reply the_reply) override {
+    replies.push_back(the_reply);
+    reply = std::move(the_reply);
+  }
   void on_replaced() override { ++replaced; }
   void on_saved(std::int64_t zxid) override { saved_zxid = zxid; }
 
@@ -149,11 +153,13 @@ class World final : public StoreObserver {
   std::unique_ptr<Store> store;
   std::vector<Entry> log;
   Term term{1};
-  std::uint64_t work_units = UINT64_MAX;  ///< of one call of Store::execute()
+  std::optional<std::int64_t> fixed_time_ms;  ///< of all entries; nothing: each has another time
+  std::uint64_t work_units = UINT64_MAX;      ///< of one call of Store::execute()
   bool crashes_when_paused = false;
   int pauses = 0;
   std::uint64_t spent = 0;  ///< units of the last call
   Reply reply;
+  std::vector<Reply> replies;  ///< all so far
   std::int64_t saved_zxid = -1;
   std::vector<std::string> events;
   std::int64_t connected = 0;
