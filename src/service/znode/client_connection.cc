@@ -255,6 +255,10 @@ void ClientConnection::on_executed(Ticket ticket, znode::Reply reply) {
     end(reply.error == ErrorCode::session_expired ? ZnodeClosed::session_expired : ZnodeClosed::session_moved);
     return;
   }
+  if (request != operations_.begin() && host_.has_failed(operations_.front().ticket)) {
+    end(ZnodeClosed::unavailable);  // an earlier write has just timed out, so its result was not reported
+    return;
+  }
   QUORATE_ASSERT(request == operations_.begin(), "a client's writes are executed in their order", ticket);
   const Pending done = std::move(operations_.front());
   operations_.pop_front();

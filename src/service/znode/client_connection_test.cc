@@ -143,5 +143,27 @@ TEST(znode_writes, a_client_may_end_its_session_and_close_at_once) {
   EXPECT_EQ(cluster[1].service->stats().sessions, 0U);
 }
 
+// The engine reports a time-out at the end of the loop iteration. Entries may be executed before that.
+TEST(znode_writes, a_later_write_is_not_answered_after_an_earlier_one_has_timed_out) {
+  test::Cluster cluster;
+  test::TestClient client(cluster, 1, {.timeout_ms = 40'000});
+  test::Node& node = cluster[1];
+  struct CatchUp {
+    void on_time_out(std::uint64_t, const Answer&) {
+      node.is_cut_off = false;
+      node.execute();
+    }
+    test::Node& node;
+  } catch_up{node};
+  node.is_cut_off = true;
+  node.service->execute(encode(znode::ToolCommand{}), Instant::max(), AnswerTo::to<&CatchUp::on_time_out>(&catch_up));
+  client.set("/", "1");
+  cluster.pass(std::chrono::seconds(1));
+  client.set("/", "2");
+  cluster.pass(ZnodeConfig().request_timeout);
+  EXPECT_EQ(client.closed, ZnodeClosed::unavailable);
+  EXPECT_TRUE(client.heard.empty());
+}
+
 }  // namespace
 }  // namespace quorate::service

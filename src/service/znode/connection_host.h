@@ -38,6 +38,8 @@ class ConnectionHost {
   virtual Ticket renew(std::uint64_t connection, std::int64_t session, Duration patience) = 0;
   /// Calls ClientConnection::renew_if_due() soon, together with those of other connections.
   virtual void renew_soon(std::uint64_t connection) = 0;
+  /// True if the request has failed in this loop iteration, and the connection was not told yet.
+  [[nodiscard]] virtual bool has_failed(Ticket ticket) const = 0;
   virtual void abandon_for_client(Ticket ticket) = 0;
   /// The connection has ended. It is destroyed later in this loop iteration.
   virtual void release(std::uint64_t connection) = 0;

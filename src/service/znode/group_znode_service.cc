@@ -448,6 +448,11 @@ void GroupZnodeService::on_renewals_due(std::uint64_t) {
   }
 }
 
+bool GroupZnodeService::has_failed(Ticket ticket) const {
+  const Request* const request = parts_.requests.find(ticket);
+  return request != nullptr && request->stage == Stage::answered && request->result.outcome != Outcome::ok;
+}
+
 void GroupZnodeService::abandon_for_client(Ticket ticket) { engine_.abandon(ticket); }
 
 /// Successful writes were reported by on_reply().

@@ -91,6 +91,7 @@ class GroupZnodeService final : public ZnodeService,
   }
   Ticket renew(std::uint64_t connection, std::int64_t session, Duration patience) override;
   void renew_soon(std::uint64_t connection) override;
+  [[nodiscard]] bool has_failed(Ticket ticket) const override;
   void abandon_for_client(Ticket ticket) override;
   void release(std::uint64_t connection) override;
   [[nodiscard]] bool may_read(std::uint64_t connection) override;
