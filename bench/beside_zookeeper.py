@@ -79,14 +79,22 @@ class ZookeeperServer(Server):
 class EchoServer(Server):
     """Answers pings and does nothing else."""
 
+    pause_ms = 0
+
     def arguments(self):
-        return [str(ECHO), str(self.tree_port)]
+        return [str(ECHO), str(self.tree_port), str(self.pause_ms)]
 
     def ready(self):
         return "ready" in self.log()
 
     def healthy(self):
         return self.alive
+
+
+class LateEchoServer(EchoServer):
+    """Wakes up only ten times a second."""
+
+    pause_ms = 100
 
 
 def load(nodes, kind, operations, connections, in_flight, value_bytes=100):
@@ -192,15 +200,19 @@ def sessions(count):
     def measure(cluster, leader):
         result = ping(cluster, count)
         cluster.kill_all()
-        with Cluster(cluster.directory / "echo", node_type=EchoServer) as echo:
-            return {**result, "echo_cpu_us": ping(echo.start(), count)["cpu_us"]}
+        for name, node_type in ("echo", EchoServer), ("late_echo", LateEchoServer):
+            with Cluster(cluster.directory / name, node_type=node_type) as echo:
+                result[f"{name}_cpu_us"] = ping(echo.start(), count)["cpu_us"]
+        return result
     return measure
 
 
 def rows(scale):
     return [
         Row("set-1", "set, 1 client at the leader", requests("set", int(5000 * scale), at_leader=True, connections=1, in_flight=1)),
-        Row("set-1500", "set, 50 connections x 30 in flight, over all servers", requests("set", int(300_000 * scale))),
+        Row("set-1500", "set, 50 connections x 30 in flight, over all servers", requests("set", int(1_000_000 * scale))),
+        Row("set-1000", "set, 1,000 connections x 1 in flight: no batches",
+            requests("set", int(300_000 * scale), connections=1000, in_flight=1)),
         Row("get-1500", "get, the same", requests("get", int(1_000_000 * scale))),
         Row("kill", "first write after kill -9 of the leader", failover),
         Row("memory", "a million nodes of 100 bytes", memory(int(1_000_000 * scale)), most_pairs=1),

@@ -1,14 +1,19 @@
 // A minimal server for ZooKeeper's pings: wait, one recv, one send. It keeps no sessions and has no
 // peers. So its CPU time for a ping is that of the kernel (the row `sessions` of bench/beside_zookeeper.py).
 //
-//   ping_echo PORT     runs until it is killed
+//   ping_echo PORT PAUSE_MS     runs until it is killed
+//
+// With a pause above 0 it sleeps so long between its waits, except while clients connect. No real server may answer so
+// late. But then a wake-up costs a ping nearly nothing, and what is left is recv and send.
 //
 // Only for znode_load, which sends each frame in one piece and waits for its answer.
 
+#include <chrono>
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
 #include <span>
+#include <thread>
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
@@ -56,8 +61,8 @@ void answer(int socket) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc != 2) {
-    std::fputs("usage: ping_echo PORT\n", stderr);
+  if (argc != 3) {
+    std::fputs("usage: ping_echo PORT PAUSE_MS\n", stderr);
     return 2;
   }
   rlimit files{};
@@ -70,15 +75,21 @@ int main(int argc, char** argv) {
   watch(epoll, listener, EPOLLIN);
   std::puts("ready");
   std::fflush(stdout);
+  const std::chrono::milliseconds pause(std::strtoul(argv[2], nullptr, 10));
+  auto last_accept = std::chrono::steady_clock::now();
   while (true) {
-    epoll_event events[256];
-    const int count = checked(::epoll_wait(epoll, events, 256, -1), "epoll_wait");
+    epoll_event events[1024];
+    const int count = checked(::epoll_wait(epoll, events, std::size(events), -1), "epoll_wait");
     for (const epoll_event& event : std::span(events, static_cast<std::size_t>(count))) {
       if (event.data.fd == listener) {
         watch(epoll, checked(::accept(listener, nullptr, nullptr), "accept"), EPOLLIN | EPOLLET);
+        last_accept = std::chrono::steady_clock::now();
       } else {
         answer(event.data.fd);
       }
+    }
+    if (pause.count() > 0 && std::chrono::steady_clock::now() - last_accept > std::chrono::seconds(1)) {
+      std::this_thread::sleep_for(pause);
     }
   }
 }
