@@ -29,6 +29,7 @@ class TreeLoad(KvLoad):
         super().__init__(cluster)
         self.tree = Tree(cluster)
         self.created = []
+        self.written_at_once = dict.fromkeys(self.tree.ports, 0)
         self.failures = []
         self._session = contextlib.ExitStack()
         self._ends = threading.Event()
@@ -50,19 +51,20 @@ class TreeLoad(KvLoad):
             self.failures.append(f"a call failed: {error!r}")
 
     def _write_at_once(self):
-        """From version 2 on such writes become a batch. A member of version 1 would stop at it."""
+        """From version 2 on such writes become a batch. They must also succeed before that."""
         for port in itertools.cycle(self.tree.ports):
-            if self._ends.wait(5 * PAUSE):
+            if self._ends.wait(2 * PAUSE):
                 return
             with contextlib.suppress(OSError):  # this node is being restarted
                 link = Link(port)
                 if any(list(link.set_at_once("/", [-1] * 5))):
                     self.failures.append("one of several writes that were sent at once failed")
+                self.written_at_once[port] += 5
                 link.close()
 
     def acknowledged(self):
         assert not self.failures, f"kazoo: {self.failures[0]}"
-        return {**super().acknowledged(), "the tree": len(self.created)}
+        return {**super().acknowledged(), "the tree": len(self.created), "each port of the tree": min(self.written_at_once.values())}
 
     def _check(self):
         if self.created != sorted(set(self.created)):
