@@ -25,7 +25,7 @@ namespace {
 
 /// More of them let a write behind them wait: see ClientConnection::must_wait().
 constexpr std::size_t kManyReads = 32;
-/// Limits of a batch. With more, a write would save hardly any time, and the log's limits in entries would mean little.
+/// Limits of a batch. Larger ones would save hardly any more time.
 constexpr std::size_t kMostBatchWrites = 128;
 constexpr std::size_t kMostBatchBytes = 64U << 10;
 // Above this, reads wait until the leader has confirmed the session.
@@ -37,6 +37,12 @@ constexpr std::size_t kMostWatchedBytes = 256U << 20;
 /// For all connections. Above it, those with many watches end when they set another one.
 constexpr std::size_t kMostWatchedBytesOfAll = 1U << 30;
 constexpr std::size_t kFewWatchedBytes = 1U << 20;
+
+/// False for short requests that can change many bytes of records. The engine gets the records of an entry at once.
+bool may_share_entry(std::int32_t operation) {
+  return operation != std::to_underlying(Operation::set_acl) &&
+         operation != std::to_underlying(Operation::erase_recursive);
+}
 
 }  // namespace
 
@@ -132,7 +138,9 @@ void ClientConnection::send(Pending& write) {
   count_in_log(1);
   write.ticket = kCollected;
   collected_.push_back(&write);
-  if (collected_.size() == 1) {
+  if (!host_.allows_batches() || collected_.size() == kMostBatchWrites) {
+    send_collected();
+  } else if (collected_.size() == 1) {
     host_.send_soon(number_);
   }
 }
@@ -156,16 +164,15 @@ void ClientConnection::send_collected() {
 
 std::size_t ClientConnection::batch_size(std::span<Pending* const> writes) const {
   constexpr std::size_t kFieldBytes = 40;  // at most, before the identities or before a request
-  const std::size_t most_writes = host_.allows_batches() ? std::min(writes.size(), kMostBatchWrites) : 1;
   const std::size_t most_bytes = std::min(kMostBatchBytes, host_.config().max_request_bytes);
   const Pending& first = *writes.front();
   std::size_t bytes = 2 * kFieldBytes + first.identities->size() + first.body.size();
   std::size_t size = 1;
-  for (; size < most_writes; ++size) {
+  for (; size < writes.size() && may_share_entry(first.operation); ++size) {
     const Pending& next = *writes[size];
     bytes += kFieldBytes + next.body.size();
     const bool follows = next.sequence == first.sequence + size;  // writes that are sent again may have gaps
-    if (!follows || next.identities != first.identities || bytes > most_bytes) {
+    if (!follows || !may_share_entry(next.operation) || next.identities != first.identities || bytes > most_bytes) {
       break;
     }
   }

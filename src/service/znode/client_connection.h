@@ -144,7 +144,7 @@ class ClientConnection final : public ZnodeConnection {
   Ticket connecting_ = 0;
 
   std::deque<Pending> operations_;
-  std::vector<Pending*> collected_;  ///< writes in operations_ that wait for send_collected(), in their order
+  std::vector<Pending*> collected_;  ///< writes in operations_ that wait for send_collected()
   std::uint64_t last_sequence_ = 0;
   std::size_t syncs_ = 0;    ///< requests in operations_ that hold others back
   std::size_t unsent_ = 0;   ///< writes

@@ -69,6 +69,15 @@ TEST(znode_batches, stay_below_the_limit_of_a_request) {
   EXPECT_EQ(writes_and_entries(client), Counts(4, 2));
 }
 
+TEST(znode_batches, have_no_write_that_saves_a_whole_node_again) {
+  test::Cluster cluster;
+  test::TestClient client(cluster, 2);
+  set_root(client, 2);
+  client.submit(znode::Operation::set_acl, znode::test::set_access_body("/", znode::test::kOpen));
+  set_root(client, 2, 2);
+  EXPECT_EQ(writes_and_entries(client), Counts(5, 3));
+}
+
 TEST(znode_batches, end_where_the_client_proves_an_identity) {
   test::Cluster cluster;
   test::TestClient client(cluster, 2);

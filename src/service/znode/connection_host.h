@@ -27,7 +27,7 @@ class ConnectionHost {
   virtual void send_soon(std::uint64_t connection) = 0;
   /// True if all members can execute znode::CommandKind::write_batch.
   [[nodiscard]] virtual bool allows_batches() const = 0;
-  /// A connection has so many more writes on their way through the log, or fewer. For is_busy().
+  /// Adds `more`, which may be negative, to the number of writes on their way through the log. For is_busy().
   virtual void count_writes(std::int64_t more) = 0;
   /// Ends when this node has executed everything that is committed now: on_synced(). If that fails, the connection
   /// ends.

@@ -136,7 +136,7 @@ class GroupZnodeService final : public ZnodeService,
   void end_read_only();
   void release_read_only(std::uint64_t connection);
   void destroy_later(std::unique_ptr<ZnodeConnection> connection);
-  /// The store has executed an entry completely: serves what waited for that.
+  /// The store has executed a transaction completely: serves what waited for that.
   void resume_readers();
   void count_watchers();
   void count_proposal(std::uint8_t kind, ByteView request) const;

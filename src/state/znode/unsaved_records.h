@@ -29,7 +29,7 @@ class UnsavedRecords {
  public:
   using Sessions = std::map<std::int64_t, Session>;
 
-  /// The changes of one entry.
+  /// The changes of one transaction.
   void note(const Tree& tree, std::span<const Change> changes);
   void note_session(std::int64_t id);
   /// True if so much was noted that one step should not take more.
