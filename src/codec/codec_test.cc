@@ -23,7 +23,7 @@ TEST(Crc32c, GivesTheValuesOfRfc3720) {
 
 TEST(Crc32c, HardwareAndPortableAgreeAndPartsContinue) {
   std::string bytes;
-  for (int i = 0; i < 300; ++i) {
+  for (int i = 0; i < 1300; ++i) {
     bytes.push_back(static_cast<char>(i * 37 + i / 7));
     EXPECT_EQ(crc32c(bytes), crc32c_portable(bytes)) << i;
     const ByteView view = bytes;

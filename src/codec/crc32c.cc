@@ -30,23 +30,6 @@ constexpr Tables make_tables() {
 
 constexpr Tables kTables = make_tables();
 
-#if defined(__x86_64__)
-// Needs the processor's instruction; called only after a check that it exists.
-__attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(ByteView bytes, std::uint32_t seed) {
-  std::uint64_t crc = ~seed;
-  const char* at = bytes.data();
-  std::size_t left = bytes.size();
-  for (; left >= 8; at += 8, left -= 8) {
-    crc = __builtin_ia32_crc32di(crc, load<std::uint64_t>(at));
-  }
-  auto narrow = static_cast<std::uint32_t>(crc);
-  for (; left > 0; ++at, --left) {
-    narrow = __builtin_ia32_crc32qi(narrow, static_cast<unsigned char>(*at));
-  }
-  return ~narrow;
-}
-#endif
-
 /// Multiplies two polynomials modulo the checksum's polynomial. The highest bit is the coefficient of x^0.
 constexpr std::uint32_t multiply(std::uint32_t a, std::uint32_t b) {
   std::uint32_t product = 0;
@@ -69,6 +52,56 @@ constexpr std::array<std::uint32_t, 32> make_shifts() {
 }
 
 constexpr std::array<std::uint32_t, 32> kShifts = make_shifts();
+
+#if defined(__x86_64__)
+// The processor's instruction takes three cycles, but one can begin in each cycle. So three parts are computed at once.
+constexpr std::size_t kPartLog2 = 7;
+constexpr std::size_t kPartBytes = std::size_t{1} << kPartLog2;
+using ShiftTables = std::array<std::array<std::uint32_t, 256>, 4>;
+
+/// The effect of kPartBytes more bytes on each byte of a checksum.
+constexpr ShiftTables make_part_shift() {
+  ShiftTables tables{};
+  for (std::uint32_t place = 0; place < 4; ++place) {
+    for (std::uint32_t byte = 0; byte < 256; ++byte) {
+      tables[place][byte] = multiply(kShifts[kPartLog2], byte << (8 * place));
+    }
+  }
+  return tables;
+}
+
+constexpr ShiftTables kPartShift = make_part_shift();
+
+std::uint64_t shift_by_part(std::uint64_t crc) {
+  return kPartShift[0][crc & 0xFFU] ^ kPartShift[1][(crc >> 8) & 0xFFU] ^ kPartShift[2][(crc >> 16) & 0xFFU] ^
+         kPartShift[3][(crc >> 24) & 0xFFU];
+}
+
+// Needs the processor's instruction; called only after a check that it exists.
+__attribute__((target("sse4.2"))) std::uint32_t crc32c_sse42(ByteView bytes, std::uint32_t seed) {
+  std::uint64_t crc = ~seed;
+  const char* at = bytes.data();
+  std::size_t left = bytes.size();
+  for (; left >= 3 * kPartBytes; at += 3 * kPartBytes, left -= 3 * kPartBytes) {
+    std::uint64_t second = 0;
+    std::uint64_t third = 0;
+    for (const char* word = at; word < at + kPartBytes; word += 8) {
+      crc = __builtin_ia32_crc32di(crc, load<std::uint64_t>(word));
+      second = __builtin_ia32_crc32di(second, load<std::uint64_t>(word + kPartBytes));
+      third = __builtin_ia32_crc32di(third, load<std::uint64_t>(word + 2 * kPartBytes));
+    }
+    crc = shift_by_part(shift_by_part(crc) ^ second) ^ third;
+  }
+  for (; left >= 8; at += 8, left -= 8) {
+    crc = __builtin_ia32_crc32di(crc, load<std::uint64_t>(at));
+  }
+  auto narrow = static_cast<std::uint32_t>(crc);
+  for (; left > 0; ++at, --left) {
+    narrow = __builtin_ia32_crc32qi(narrow, static_cast<unsigned char>(*at));
+  }
+  return ~narrow;
+}
+#endif
 
 }  // namespace
 
