@@ -17,6 +17,7 @@ constexpr std::size_t kReplyHeaderBytes = 16;   // ReplyHeader
 constexpr std::size_t kMaxConnectBytes = 1024;  // a ConnectRequest has 45
 constexpr std::size_t kPasswordBytes = 16;
 constexpr std::size_t kCopyBelow = 2048;  // copying a smaller answer is cheaper than sending it as a part of its own
+constexpr std::size_t kMostReservedBytes = 4096;  // for answers that have not come yet
 // Above one of these, requests wait in the client's socket.
 constexpr std::size_t kMaxInFlightBytes = 16U << 20;
 constexpr std::size_t kMaxUnsentBytesToRead = 4U << 20;
@@ -458,6 +459,10 @@ void Connection::count_sent(std::size_t bytes) {
 
 void Connection::write_answer(std::int32_t xid, std::int64_t zxid, znode::ErrorCode error, const Buffer& body) {
   count_sent(kReplyHeaderBytes + body.size());
+  if (small_.size() == 0) {  // the other answers that are due mostly follow at once, and are alike
+    const std::size_t bytes = sizeof(std::int32_t) + kReplyHeaderBytes + (body.size() < kCopyBelow ? body.size() : 0);
+    small_.reserve(std::min(bytes * (in_flight_.size() + 1), kMostReservedBytes));
+  }
   small_.integers(static_cast<std::int32_t>(kReplyHeaderBytes + body.size()), xid, zxid, std::to_underlying(error));
   unwritten_bytes_ += sizeof(std::int32_t) + kReplyHeaderBytes;
   append(body);

@@ -28,6 +28,7 @@ constexpr std::size_t kManyReads = 32;
 /// Limits of a batch. Larger ones would save hardly any more time.
 constexpr std::size_t kMostBatchWrites = 128;
 constexpr std::size_t kMostBatchBytes = 64U << 10;
+constexpr std::size_t kFieldBytes = 40;  // in a batch: at most, before the identities or before a request
 // Above this, reads wait until the leader has confirmed the session.
 constexpr std::size_t kManyHeldBytes = 4U << 20;
 // The limit for events, which cannot wait.
@@ -163,7 +164,6 @@ void ClientConnection::send_collected() {
 }
 
 std::size_t ClientConnection::batch_size(std::span<Pending* const> writes) const {
-  constexpr std::size_t kFieldBytes = 40;  // at most, before the identities or before a request
   const std::size_t most_bytes = std::min(kMostBatchBytes, host_.config().max_request_bytes);
   const Pending& first = *writes.front();
   std::size_t bytes = 2 * kFieldBytes + first.identities->size() + first.body.size();
@@ -191,6 +191,7 @@ Ticket ClientConnection::send_command(std::span<Pending* const> writes) {
                                                   .body = first.body.view()}));
   }
   codec::Writer encoded;
+  encoded.reserve(std::min(kMostBatchBytes, writes.size() * (first.body.size() + kFieldBytes)));  // mostly alike
   for (const Pending* const write : writes) {
     znode::append_write(encoded, write->operation, write->body.view());
   }

@@ -6,13 +6,21 @@
 
 namespace quorate::znode {
 
+/// 32 sizes up to each power of two, so that few pages are partly used.
+std::uint16_t BlockPool::units_for(std::size_t size) {
+  const std::size_t step = std::max(kUnitBytes, std::bit_ceil(size) / 64);  // a power of two
+  return static_cast<std::uint16_t>(((size + step - 1) & ~(step - 1)) / kUnitBytes);
+}
+
+bool BlockPool::fits(Place place, std::size_t size) const {
+  return size <= kLargestBytes && pages_[place.page].block_units == units_for(size);
+}
+
 BlockPool::Place BlockPool::take(std::size_t size) {
   if (size > kLargestBytes) {
     return {add_page(size), 0};
   }
-  // 32 sizes up to each power of two, so that few pages are partly used.
-  const std::size_t step = std::max(kUnitBytes, std::bit_ceil(size) / 64);
-  const auto units = static_cast<std::uint16_t>((size + step - 1) / step * step / kUnitBytes);
+  const std::uint16_t units = units_for(size);
   if (with_room_[units] == kNoPage) {
     const std::uint32_t added = add_page(kPageBytes);
     pages_[added].block_units = units;

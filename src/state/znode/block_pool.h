@@ -28,6 +28,8 @@ class BlockPool {
   /// `size`: at least 1.
   [[nodiscard]] Place take(std::size_t size);
   void give_back(Place place);
+  /// True if take(size) would give a block of the same size as this one. Never for large blocks.
+  [[nodiscard]] bool fits(Place place, std::size_t size) const;
   [[nodiscard]] char* at(Place place) const { return pages_[place.page].bytes.get() + place.unit * kUnitBytes; }
   [[nodiscard]] std::size_t pages() const { return pages_.size() - 1 - free_numbers_.size(); }
 
@@ -48,6 +50,7 @@ class BlockPool {
     std::uint16_t unused = 0;      ///< there never was a block from here on
   };
 
+  [[nodiscard]] static std::uint16_t units_for(std::size_t size);
   [[nodiscard]] std::uint32_t add_page(std::size_t bytes);
   void free_page(std::uint32_t number);
   [[nodiscard]] static bool has_room(const Page& page);

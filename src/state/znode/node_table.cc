@@ -35,6 +35,14 @@ std::optional<ByteView> take_data(const char*& at) {
   return size == 0 ? std::nullopt : std::optional(ByteView(std::exchange(at, at + size - 1), size - 1));
 }
 
+/// Returns the address behind them. A name, or unchanged data, may be at that place already.
+char* put_bytes(char* to, ByteView bytes) {
+  if (bytes.data() != to) {
+    bytes.copy(to, bytes.size());
+  }
+  return to + bytes.size();
+}
+
 /// Imported nodes may have any values, so the difference may not fit.
 std::uint64_t difference(std::int64_t to, std::int64_t from) {
   return codec::zigzag(static_cast<std::int64_t>(static_cast<std::uint64_t>(to) - static_cast<std::uint64_t>(from)));
@@ -63,16 +71,17 @@ NodeTable::NodeTable(HashKey hash_key) : hash_name_{hash_key} {
   size_ = 1;
 }
 
-BlockPool::Place NodeTable::make_text(ByteView name, const NodeHistory& history, std::optional<ByteView> data) {
+BlockPool::Place NodeTable::make_text(ByteView name, const NodeHistory& history, std::optional<ByteView> data,
+                                      BlockPool::Place present) {
   const ByteView bytes = data.value_or(ByteView());
   const std::size_t data_mark = data ? bytes.size() + 1 : 0;
   const codec::ShortWriter times = encode_history(history);
-  const BlockPool::Place place = texts_.take(codec::varint_size(name.size()) + name.size() +
-                                             codec::varint_size(data_mark) + bytes.size() + times.view().size());
-  char* to = codec::store_varint(texts_.at(place), name.size());
-  to = codec::store_varint(to + name.copy(to, name.size()), data_mark);
-  to += bytes.copy(to, bytes.size());
-  times.view().copy(to, times.view().size());
+  const std::size_t size = codec::varint_size(name.size()) + name.size() + codec::varint_size(data_mark) +
+                           bytes.size() + times.view().size();
+  const BlockPool::Place place = texts_.fits(present, size) ? present : texts_.take(size);
+  char* to = put_bytes(codec::store_varint(texts_.at(place), name.size()), name);
+  to = put_bytes(codec::store_varint(to, data_mark), bytes);
+  put_bytes(to, times.view());
   return place;
 }
 
@@ -106,8 +115,10 @@ void NodeTable::change(NodeIndex index, const NodeHistory& history, std::optiona
   const ByteView name = take_name(before);
   data_bytes_ -= take_data(before).value_or(ByteView()).size();
   data_bytes_ += data.value_or(ByteView()).size();
-  const BlockPool::Place text = make_text(name, history, data);  // `data` may be in the present text
-  texts_.give_back(std::exchange(at(index).text, text));
+  BlockPool::Place& present = at(index).text;
+  if (const BlockPool::Place text = make_text(name, history, data, present); text != present) {
+    texts_.give_back(std::exchange(present, text));
+  }
 }
 
 std::string NodeTable::path(NodeIndex index) const {

@@ -94,6 +94,7 @@ class NodeTable {
   [[nodiscard]] NodeHistory history(NodeIndex index) const { return content(index).history; }
 
   [[nodiscard]] std::string path(NodeIndex index) const;
+  /// `data` is the whole present data of the node, or lies outside of it.
   void change(NodeIndex index, const NodeHistory& history, std::optional<ByteView> data);
 
   /// The parent must not have a child of this name.
@@ -115,7 +116,9 @@ class NodeTable {
 
   [[nodiscard]] std::uint64_t hash(NodeIndex parent, ByteView name) const;
   [[nodiscard]] std::uint64_t hash(NodeIndex index) const { return hash(at(index).parent, name(index)); }
-  [[nodiscard]] BlockPool::Place make_text(ByteView name, const NodeHistory& history, std::optional<ByteView> data);
+  /// Writes into the block `present` if it fits, and otherwise into a new one.
+  [[nodiscard]] BlockPool::Place make_text(ByteView name, const NodeHistory& history, std::optional<ByteView> data,
+                                           BlockPool::Place present = {});
   void enter(NodeIndex index);
   void leave(NodeIndex index);
   void grow(Shard& shard) const;

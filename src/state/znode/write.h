@@ -20,7 +20,7 @@ struct WriteRules {
 };
 
 struct WriteContext {
-  Caller caller;
+  const Caller& caller;
   std::int64_t session = 0;
   WriteRules rules;
   Stamp stamp;
