@@ -26,7 +26,7 @@ from processes import Cluster, Node, free_ports, wait_for  # noqa: E402
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text  # noqa: E402
 
 LOAD = ROOT / "build" / "release" / "bench" / "znode_load"
-ECHO = LOAD.with_name("ping_echo")
+BARE = LOAD.with_name("bare_server")
 SESSIONS = 45_000
 REST_SECONDS = 15  # the engine is flushed every 5 s, and then the log is discarded
 LOADERS = 3  # processes of clients for the sessions
@@ -82,7 +82,7 @@ class EchoServer(Server):
     pause_ms = 0
 
     def arguments(self):
-        return [str(ECHO), str(self.tree_port), str(self.pause_ms)]
+        return [str(BARE), str(self.tree_port), "ping", str(self.pause_ms)]
 
     def ready(self):
         return "ready" in self.log()
@@ -95,6 +95,13 @@ class LateEchoServer(EchoServer):
     """Wakes up only ten times a second."""
 
     pause_ms = 100
+
+
+class BareLogServer(EchoServer):
+    """Three processes that sync each request and do nothing else."""
+
+    def arguments(self):
+        return [str(BARE), str(self.tree_port), "write", str(self.cluster.directory)]
 
 
 def load(nodes, kind, operations, connections, in_flight, value_bytes=100):
@@ -117,6 +124,16 @@ def requests(kind, operations, at_leader=False, connections=50, in_flight=30):
         nodes = [leader] if at_leader else cluster.nodes
         run(nodes, kind, operations // 2, connections, in_flight)
         return counted(cluster, lambda: run(nodes, kind, operations, connections, in_flight))
+    return measure
+
+
+def single_writes(operations):
+    """One client at the leader. Then the same with bare processes, which shows what the kernel and the disk take."""
+    def measure(cluster, leader):
+        result = requests("set", operations, at_leader=True, connections=1, in_flight=1)(cluster, leader)
+        cluster.kill_all()
+        with Cluster(cluster.directory / "bare", size=1, node_type=BareLogServer) as bare:
+            return {**result, "mean_us": 1e6 / result["rate"], "bare_mean_us": 1e6 / run(bare.start().nodes, "set", operations, 1, 1)["rate"]}
     return measure
 
 
@@ -209,7 +226,7 @@ def sessions(count):
 
 def rows(scale):
     return [
-        Row("set-1", "set, 1 client at the leader", requests("set", int(5000 * scale), at_leader=True, connections=1, in_flight=1)),
+        Row("set-1", "set, 1 client at the leader", single_writes(int(5000 * scale))),
         Row("set-1500", "set, 50 connections x 30 in flight, over all servers", requests("set", int(1_000_000 * scale))),
         Row("set-1000", "set, 1,000 connections x 1 in flight: no batches",
             requests("set", int(300_000 * scale), connections=1000, in_flight=1)),
