@@ -404,6 +404,31 @@ TEST_P(DamageTest, APayloadThatTheOthersDoNotNeedIsNotWaitedFor) {
   ASSERT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));
 }
 
+// A learner that has executed and discarded the entry does not need it. But without the only voter nobody can lead.
+TEST_P(DamageTest, TheOnlyVoterWaitsForAPayloadThatOneLearnerDoesNotNeed) {
+  const std::uint64_t voter = cluster_.leader_of(1);
+  const std::uint64_t without = voter % 3 + 1;
+  const std::uint64_t with = without % 3 + 1;
+  cluster_.options.keeps_unflushed = false;
+  const consensus::Membership alone{.voters = {NodeId(voter)},
+                                    .learners = {NodeId(std::min(with, without)), NodeId(std::max(with, without))}};
+  cluster_.process(voter).host->replica(GroupId(1)).reconfigure(RequestId(++cluster_.last_request_id), alone, {});
+  cluster_.run(5s);
+  write_some();
+  cluster_.kill(voter);
+  cluster_.kill(with);
+  cluster_.run(5s);  // the records of `without` have the entries now
+  cluster_.kill(without);
+  for (const std::uint64_t node : {voter, without}) {
+    ASSERT_TRUE(damage_payload(node, expected_[1].front()));
+    ASSERT_TRUE(cluster_.start(node).has_value());
+  }
+  ASSERT_EQ(loss_of(voter, 1), Loss::Kind::tail);
+  cluster_.run(10s);
+  ASSERT_TRUE(cluster_.start(with).has_value());
+  EXPECT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));
+}
+
 /// While most replicas have lost their promises, no node can lead and nothing changes. When one of them is repaired,
 /// the cluster continues without a loss.
 TEST_P(DamageTest, ADamagedMajorityWaitsAndLosesNothing) {

@@ -67,6 +67,9 @@ bool ReplicaRuntime::goes_on_without(const EntryId& entry, NodeId asking) const 
     return false;
   }
   const CoreStatus status = core_->status();
+  if (status.membership.voters == std::vector{asking} && !status.membership.is_joint()) {
+    return false;  // no other leader can ever give the only voter its entries back
+  }
   const Term latest = std::max(term_at(entry.index), term_at(status.last));
   return applier_.executed() >= entry.index || latest > entry.term ||
          (!status.leader.is_none() && status.leader != asking);
