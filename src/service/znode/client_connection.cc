@@ -70,11 +70,15 @@ void ClientConnection::on_connected(const znode::Reply& reply) {
     end(ZnodeClosed::session_expired);
     return;
   }
+  session_ = reply.session;  // first, so that the service forgets this connection of the session if it ends below
   if (last_zxid_seen_ > host_.store().zxid()) {
     end(ZnodeClosed::behind);
     return;
   }
-  session_ = reply.session;
+  if (!is_confirmed()) {
+    end(ZnodeClosed::unavailable);  // this took so long that the session may have expired since
+    return;
+  }
   attachment_ = host_.store().find_session(session_)->attachment;
   client_->on_connected(
       {.id = session_, .timeout_ms = static_cast<std::int32_t>(timeout_.count()), .password = password_});

@@ -152,6 +152,20 @@ TEST(znode_writes, a_client_may_end_its_session_and_close_at_once) {
   EXPECT_EQ(cluster[1].service->stats().sessions, 0U);
 }
 
+TEST(znode_sessions, a_client_is_not_told_of_a_session_that_may_have_expired_meanwhile) {
+  ZnodeConfig config;
+  config.min_session_timeout = std::chrono::milliseconds(100);
+  test::Cluster cluster(config);
+  cluster[1].is_cut_off = true;  // it appends the command, but executes it late
+  test::TestClient client(cluster, 1, {.timeout_ms = 1000});
+  cluster.pass(std::chrono::milliseconds(600));
+  cluster[1].is_cut_off = false;
+  cluster[1].execute();
+  EXPECT_EQ(client.session.id, 0);
+  EXPECT_EQ(cluster[1].service->stats().connections, 0U);
+  EXPECT_EQ(client.closed, ZnodeClosed::unavailable);
+}
+
 // The engine reports a time-out at the end of the loop iteration. Entries may be executed before that.
 TEST(znode_writes, a_later_write_is_not_answered_after_an_earlier_one_has_timed_out) {
   test::Cluster cluster;
