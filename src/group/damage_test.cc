@@ -429,6 +429,81 @@ TEST_P(DamageTest, TheOnlyVoterWaitsForAPayloadThatOneLearnerDoesNotNeed) {
   EXPECT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));
 }
 
+/// The leader is needed for every election. Its log is the longest, and the others have discarded its damaged entries.
+class DiscardedPayloadTest : public DamageTest {
+ protected:
+  static constexpr int kDamaged = kMostAskedAtOnce + 6;
+
+  /// Leaves the leader down. Of the other nodes, one is a voter if `voters` is 2. The rest are learners.
+  void damage_leader(std::size_t voters) {
+    cluster_.options.keeps_unflushed = false;
+    ASSERT_NO_FATAL_FAILURE(write_and_cut_logs());
+    victim_ = cluster_.leader_of(1);
+    consensus::Membership members{.voters = {NodeId(victim_)}};
+    for (const std::uint64_t other : {victim_ % 3 + 1, (victim_ + 1) % 3 + 1}) {
+      (members.voters.size() < voters ? members.voters : members.learners).emplace_back(other);
+    }
+    std::ranges::sort(members.voters);
+    std::ranges::sort(members.learners);
+    Replica& leader = cluster_.process(victim_).host->replica(GroupId(1));
+    leader.reconfigure(RequestId(++cluster_.last_request_id), members, {});
+    cluster_.run(5s);
+    const auto payload = [](int i) { return "payload " + std::to_string(i) + " that the others discard"; };
+    for (int i = 0; i < kDamaged + 3; ++i) {
+      expected_[1].push_back(payload(i));
+      ASSERT_TRUE(cluster_.propose(1, expected_[1].back()));
+      cluster_.run(2ms);
+    }
+    cluster_.run(400ms);
+    cluster_.network.cut.insert(victim_);
+    expected_[1].push_back("only the leader has this");
+    ASSERT_TRUE(leader.propose(RequestId(++cluster_.last_request_id), Buffer::copy_of(expected_[1].back()), {}));
+    cluster_.run(200ms);
+    cluster_.kill(victim_);
+    cluster_.network.cut.clear();
+    cluster_.run(10s);
+    for (int i = 0; i < kDamaged; ++i) {
+      ASSERT_TRUE(damage_payload(victim_, payload(i)));
+    }
+  }
+  void expect_repair() {
+    ASSERT_TRUE(cluster_.start(victim_).has_value());
+    ASSERT_TRUE(cluster_.run_until([this] { return all_have_everything() && cluster_.all_led(); }));
+    write_some();
+    ASSERT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));
+    EXPECT_EQ(cluster_.traces.counts["group.repair_needless"], 0);
+  }
+
+  std::uint64_t victim_ = 0;
+};
+INSTANTIATE_TEST_SUITE_P(All, DiscardedPayloadTest, protocols::each_ordered(), protocols::name_of_case);
+
+TEST_P(DiscardedPayloadTest, OneOfTwoVotersGetsASnapshotAndKeepsTheEndOfItsLog) {
+  ASSERT_NO_FATAL_FAILURE(damage_leader(2));
+  ASSERT_NO_FATAL_FAILURE(expect_repair());
+  EXPECT_EQ(cluster_.traces.counts["group.payloads_replaced"], 1);
+}
+
+TEST_P(DiscardedPayloadTest, TheOnlyVoterGetsASnapshotFromALearner) {
+  ASSERT_NO_FATAL_FAILURE(damage_leader(1));
+  ASSERT_NO_FATAL_FAILURE(expect_repair());
+  EXPECT_EQ(cluster_.traces.counts["group.payloads_replaced"], 1);
+}
+
+TEST_P(DiscardedPayloadTest, APowerLossAtAnyStepOfTheRepairLosesNothing) {
+  ASSERT_NO_FATAL_FAILURE(damage_leader(2));
+  for (const char* step : {"group.snapshot_begun", "group.payloads_replaced", "group.snapshot_installed"}) {
+    ASSERT_TRUE(cluster_.start(victim_).has_value());
+    cluster_.nodes[victim_ - 1].disk_delay = 50ms;
+    const int before = cluster_.traces.counts[step];
+    ASSERT_TRUE(cluster_.run_until([&] { return cluster_.traces.counts[step] > before; })) << step;
+    cluster_.kill(victim_);
+    cluster_.nodes[victim_ - 1].disk.lose_power([](const auto&) { return storage::TestDisk::Ranges(); });
+  }
+  cluster_.nodes[victim_ - 1].disk_delay = {};
+  ASSERT_NO_FATAL_FAILURE(expect_repair());
+}
+
 /// While most replicas have lost their promises, no node can lead and nothing changes. When one of them is repaired,
 /// the cluster continues without a loss.
 TEST_P(DamageTest, ADamagedMajorityWaitsAndLosesNothing) {

@@ -62,6 +62,16 @@ std::vector<storage::LogEntry> lacking(const storage::RecoveredGroup& group, Log
   return entries;
 }
 
+/// What the next start would read from the log after PayloadRepair::replace_payloads().
+void begin_behind_snapshot(storage::RecoveredGroup& group, const consensus::SnapshotReceived& snapshot) {
+  const LogIndex last = snapshot.id.index;
+  std::erase_if(group.entries, [last](const storage::LogEntry& entry) { return entry.id.index <= last; });
+  std::erase_if(group.unreadable, [last](LogIndex index) { return index <= last; });
+  group.discarded = snapshot.id;
+  group.discarded_blob = consensus::encode_membership(snapshot.membership);
+  group.generation = snapshot.generation;
+}
+
 }  // namespace
 
 // ---- what a replica starts with ---------------------------------------------------------------------------
@@ -153,7 +163,7 @@ Result<ReplicaStart> HostRuntime::make_start(GroupConfig config, storage::Recove
       .last_generation = records.highest,
       .repair_log = std::move(rest.ops),
       .terms_rise = config.factory.ids_identify_prefix};
-  committed_[config.group] = executed_membership(start);
+  committed_.try_emplace(config.group, executed_membership(start));  // after a repair, the replica reports changes
   config.core.incarnation = config_.mesh.instance.incarnation;
   start.core = consensus::make_core(config.factory, config.core, std::move(*state));
   return start;
@@ -180,10 +190,25 @@ bool HostRuntime::goes_on_without(GroupId group, const EntryId& entry, NodeId as
          found->second.replica->goes_on_without(entry, asking);
 }
 
-/// The log is as it was before the damage, so the replica starts as if there had been none.
-void HostRuntime::on_repaired(GroupId group, std::span<const storage::LogEntry> entries) {
+bool HostRuntime::must_replace_payload(GroupId group, const EntryId& entry, NodeId asking) const {
+  const auto found = groups_.find(group);
+  return found != groups_.end() && found->second.replica != nullptr &&
+         found->second.replica->must_replace_payload(entry, asking);
+}
+
+void HostRuntime::offer_snapshot(GroupId group, LogIndex at_least, NodeId to) {
+  groups_.at(group).replica->offer_snapshot_for_payloads(to, at_least);
+}
+
+/// The log ends where it ended before the damage, so the replica starts as if there had been none.
+void HostRuntime::on_repaired(GroupId group, std::span<const storage::LogEntry> entries,
+                              const std::optional<consensus::SnapshotReceived>& snapshot) {
   auto node = repairing_.extract(group);
   Repairing& repairing = node.mapped();
+  if (snapshot) {
+    begin_behind_snapshot(repairing.whole, *snapshot);
+    repairing.records = {snapshot->id.index, snapshot->generation, snapshot->generation};
+  }
   for (const storage::LogEntry& entry : entries) {
     const auto at = std::ranges::lower_bound(repairing.whole.entries, entry.id.index, {},
                                              [](const storage::LogEntry& other) { return other.id.index; });

@@ -61,6 +61,12 @@ class HostRuntime final : public Host,
   // ReplicaOwner
   void on_executed(ReplicaRuntime& replica) override { engine_.on_executed(replica); }
   void on_configuration_changed(GroupId group, const consensus::ConfigurationChanged& change) override;
+  [[nodiscard]] bool on_snapshot_offered(GroupId group, EntryId id) override {
+    return payload_repair_.on_snapshot_offered(group, id);
+  }
+  [[nodiscard]] bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot) override {
+    return payload_repair_.replace_payloads(group, snapshot);
+  }
   void on_fatal(const Error& why) override;
   [[nodiscard]] bool pushes_back() const override;
   [[nodiscard]] bool is_log_full() const override;
@@ -121,7 +127,10 @@ class HostRuntime final : public Host,
   [[nodiscard]] storage::RecoveredGroup* find_recovered(GroupId group);
   storage::RecoveredGroup& note_lost_log(GroupId group);
   [[nodiscard]] bool goes_on_without(GroupId group, const EntryId& entry, NodeId asking) const override;
-  void on_repaired(GroupId group, std::span<const storage::LogEntry> entries) override;
+  [[nodiscard]] bool must_replace_payload(GroupId group, const EntryId& entry, NodeId asking) const override;
+  void offer_snapshot(GroupId group, LogIndex at_least, NodeId to) override;
+  void on_repaired(GroupId group, std::span<const storage::LogEntry> entries,
+                   const std::optional<consensus::SnapshotReceived>& snapshot) override;
   void on_needless(GroupId group) override;
   void begin(CoreRuntime& replica);
   /// Runs at intervals until all damage is repaired. Tells the log when every replica has settled its uncertain end,

@@ -12,6 +12,7 @@
 #include "base/trace.h"
 #include "base/version.h"
 #include "consensus/contract/effect.h"
+#include "consensus/contract/input.h"
 #include "env/clock.h"
 #include "env/entropy.h"
 #include "env/loop.h"
@@ -35,6 +36,9 @@ class ReplicaOwner {
   /// Called before the replica's own GroupEvents.
   virtual void on_configuration_changed(GroupId group, const consensus::ConfigurationChanged& change) = 0;
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
+  /// For a replica that waits for payloads: see PayloadRepair.
+  [[nodiscard]] virtual bool on_snapshot_offered(GroupId group, EntryId id) = 0;
+  [[nodiscard]] virtual bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot) = 0;
   /// The node cannot go on: every replica must stop.
   virtual void on_fatal(const Error& why) = 0;
   /// True while the log or the engine cannot keep up: new proposals are refused.

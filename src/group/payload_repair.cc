@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/injected_bug.h"
 #include "base/match.h"
+#include "consensus/contract/membership_codec.h"
 
 namespace quorate::group {
 void PayloadRepair::lacks(GroupId group, std::vector<storage::LogEntry> entries) {
@@ -57,13 +58,15 @@ void PayloadRepair::on_peer_up(NodeId node) {
   }
 }
 
+/// Asks for the last missing payloads, so that a snapshot with the question's last entry contains all of them.
 void PayloadRepair::ask(NodeId node, GroupId group, const Gap& gap) {
-  PayloadQuestion question;
-  for (std::size_t i = 0; i < gap.entries.size() && question.entries.size() < kMostAskedAtOnce; ++i) {
-    if (!gap.is_there[i]) {
-      question.entries.push_back(gap.entries[i].id);
+  PayloadQuestion question{.entries = {}, .takes_snapshot = true};
+  for (std::size_t i = gap.entries.size(); i > 0 && question.entries.size() < kMostAskedAtOnce; --i) {
+    if (!gap.is_there[i - 1]) {
+      question.entries.push_back(gap.entries[i - 1].id);
     }
   }
+  std::ranges::reverse(question.entries);
   if (!question.entries.empty() && send(node, group, question)) {
     trace("group.payloads_asked", group, question.entries.size());
   }
@@ -98,6 +101,51 @@ void PayloadRepair::take(NodeId from, GroupId group, const PayloadAnswer& answer
   }
 }
 
+bool PayloadRepair::Gap::ends_by(LogIndex index) const {
+  for (std::size_t i = entries.size(); i > 0; --i) {
+    if (!is_there[i - 1]) {
+      return entries[i - 1].id.index <= index;
+    }
+  }
+  return false;
+}
+
+/// If this log lacks the snapshot's last entry, the sender is ahead of it, and can be elected with this replica's vote.
+bool PayloadRepair::on_snapshot_offered(GroupId group, EntryId id) {
+  const auto gap = gaps_.find(group);
+  if (gap == gaps_.end() || !gap->second.ends_by(id.index)) {
+    return false;
+  }
+  if (node_.log.term_of(group, id.index) != id.term) {
+    note_needless(group);
+    return false;
+  }
+  gap->second.needless_since.reset();
+  return true;
+}
+
+/// The log and the records become what they would be if this replica had executed and discarded the entries itself.
+bool PayloadRepair::replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot) {
+  const auto found = gaps_.find(group);
+  if (found == gaps_.end() || !found->second.ends_by(snapshot.id.index)) {
+    return false;
+  }
+  Gap& gap = found->second;
+  node_.log.append(group, WriteSeq(0),
+                   {{.kind = storage::LogOp::Kind::discard_below,
+                     .entry = {.id = snapshot.id},
+                     .generation = snapshot.generation,
+                     .blob = consensus::encode_membership(snapshot.membership)}});
+  gap.last_frame = node_.log.added_frames();
+  std::erase_if(gap.entries,
+                [&snapshot](const storage::LogEntry& entry) { return entry.id.index <= snapshot.id.index; });
+  gap.is_there.assign(gap.entries.size(), true);
+  gap.missing = 0;
+  gap.snapshot = snapshot;
+  trace("group.payloads_replaced", group, snapshot.id.index.value());
+  return true;
+}
+
 /// Finds one group at a time, because the callback for it may stop the node and clear all the others.
 template <class Condition>
 std::optional<GroupId> PayloadRepair::find_gap(Condition condition) const {
@@ -110,9 +158,9 @@ void PayloadRepair::end_repaired() {
     return gap.missing == 0 && node_.log.durable_frames() >= gap.last_frame;
   };
   while (const std::optional<GroupId> group = find_gap(is_whole)) {
-    const std::vector<storage::LogEntry> entries = std::move(gaps_.extract(*group).mapped().entries);
-    trace("group.log_repaired", *group, entries.size());
-    owner_.on_repaired(*group, entries);
+    const Gap gap = std::move(gaps_.extract(*group).mapped());
+    trace("group.log_repaired", *group, gap.entries.size());
+    owner_.on_repaired(*group, gap.entries, gap.snapshot);
   }
 }
 
@@ -152,18 +200,33 @@ void PayloadRepair::answer(NodeId from, GroupId group, const PayloadQuestion& qu
     return;
   }
   for (const EntryId& entry : question.entries) {
+    const Debt asked{from, group, entry, question.takes_snapshot, entry == question.entries.back()};
     if (node_.log.term_of(group, entry.index) == entry.term) {
       const bool is_owed = std::ranges::any_of(
           debts_, [&](const Debt& debt) { return debt.to == from && debt.group == group && debt.entry == entry; });
       if (!is_owed && debts_.size() < kMostAskedAtOnce) {
-        debts_.push_back({from, group, entry});
+        debts_.push_back(asked);
       }
-    } else if (owner_.goes_on_without(group, entry, from)) {
-      static_cast<void>(send(from, group, PayloadNeedless{}));  // if this is lost, the other node asks again
+    } else if (answer_without_payload(asked)) {
       return;
     }
   }
   pay_debts();
+}
+
+/// A snapshot is offered for the last entry of a question. So the other node first gets the payloads that are here.
+bool PayloadRepair::answer_without_payload(const Debt& debt) {
+  if (debt.takes_snapshot && owner_.must_replace_payload(debt.group, debt.entry, debt.to)) {
+    if (debt.is_last) {
+      owner_.offer_snapshot(debt.group, debt.entry.index, debt.to);
+    }
+    return false;
+  }
+  if (!owner_.goes_on_without(debt.group, debt.entry, debt.to)) {
+    return false;
+  }
+  static_cast<void>(send(debt.to, debt.group, PayloadNeedless{}));  // if this is lost, the other node asks again
+  return true;
 }
 
 /// Reads one payload at a time, so that the disk stays free for other work.
@@ -193,9 +256,7 @@ void PayloadRepair::on_fetched(std::uint64_t, Status status) {
     const Debt debt = debts_.front();
     debts_.pop_front();
     trace("group.payload_lost_here_too", debt.group, debt.entry.index.value());
-    if (owner_.goes_on_without(debt.group, debt.entry, debt.to)) {
-      static_cast<void>(send(debt.to, debt.group, PayloadNeedless{}));
-    }
+    answer_without_payload(debt);
   }
   pay_debts();
 }

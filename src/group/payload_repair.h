@@ -5,12 +5,14 @@
 //  this node                                    another node
 //  PayloadQuestion{entries}         -------->   looks into its log, even if its own replica waits for repair
 //  checks size and checksum         <--------   PayloadAnswer{entry, payload}, one for each that it has
+//  replaces the log up to there     <--------   a snapshot, if it has discarded the entry and no leader may come
 //  gives up after `patience`,       <--------   PayloadNeedless, if it lacks an entry and does not need it
 //  if no payload arrives
 //
 // Invariants:
 // 1. A payload is accepted only if it has the size and checksum that the log has recorded.
-// 2. on_repaired() is called when all missing payloads of a group are durable.
+// 2. on_repaired() is called when all missing payloads of a group are durable, or a snapshot in their place. The log
+//    keeps its end: a snapshot is accepted only if the log has the snapshot's last entry.
 // 3. A question is repeated until the payloads are repaired or needless, however long that takes. While no other node
 //    can do without the entry, it may be committed.
 // 4. At most kMostAskedAtOnce answers wait to be sent, over all nodes.
@@ -39,8 +41,12 @@ class PayloadRepairOwner {
   /// entry of a later term there or at its log's end, or knows a leader other than `asking`. Never true if `asking` is
   /// the only voter.
   [[nodiscard]] virtual bool goes_on_without(GroupId group, const EntryId& entry, NodeId asking) const = 0;
-  /// All payloads that the group lacked, in the order of its entries.
-  virtual void on_repaired(GroupId group, std::span<const storage::LogEntry> entries) = 0;
+  /// True if `asking` needs a snapshot of this node's replica in place of the entry.
+  [[nodiscard]] virtual bool must_replace_payload(GroupId group, const EntryId& entry, NodeId asking) const = 0;
+  virtual void offer_snapshot(GroupId group, LogIndex at_least, NodeId to) = 0;
+  /// All payloads that the group lacked, in the order of its entries. With a `snapshot`, only those behind it.
+  virtual void on_repaired(GroupId group, std::span<const storage::LogEntry> entries,
+                           const std::optional<consensus::SnapshotReceived>& snapshot) = 0;
   virtual void on_needless(GroupId group) = 0;
 };
 
@@ -69,6 +75,10 @@ class PayloadRepair {
 
   void on_peer_up(NodeId node);
   void on_message(NodeId from, GroupId group, const PayloadRepairMessage& message);
+  /// True if the snapshot up to `id` should be received in place of the group's missing payloads.
+  [[nodiscard]] bool on_snapshot_offered(GroupId group, EntryId id);
+  /// The snapshot's records are durable. Lets the log begin behind it; false if it is not needed any more.
+  [[nodiscard]] bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot);
 
  private:
   /// The missing payloads of one group.
@@ -78,16 +88,25 @@ class PayloadRepair {
     std::size_t missing = 0;
     std::uint64_t last_frame = 0;           ///< the last frame of the log that contains a repaired payload
     std::optional<Instant> needless_since;  ///< a node has answered PayloadNeedless, and no payload has come since
+    std::optional<consensus::SnapshotReceived> snapshot;  ///< has replaced the first entries
+
+    /// Some payloads are missing, and none behind `index`.
+    [[nodiscard]] bool ends_by(LogIndex index) const;
   };
+  /// One entry that another node has asked for.
   struct Debt {
     NodeId to;
     GroupId group;
     EntryId entry;
+    bool takes_snapshot = false;
+    bool is_last = false;  ///< of its question
   };
 
   void ask_again(std::uint64_t);
   void ask(NodeId node, GroupId group, const Gap& gap);
   void answer(NodeId from, GroupId group, const PayloadQuestion& question);
+  /// This node lacks the payload. True if it has answered PayloadNeedless.
+  bool answer_without_payload(const Debt& debt);
   void take(NodeId from, GroupId group, const PayloadAnswer& answer);
   void note_needless(GroupId group);
   template <class Condition>

@@ -13,6 +13,8 @@ namespace {
 /// Only later versions write the last one: an answer whose added fields are before its payload.
 enum class RepairKind : std::uint8_t { question = 1, answer = 2, needless = 3, answer_with_added_fields = 4 };
 
+constexpr std::uint64_t kTakesSnapshotField = 1;
+
 void write_id(codec::Writer& writer, const EntryId& id) {
   writer.varint(id.index.value());
   writer.varint(id.term.value());
@@ -37,8 +39,15 @@ std::optional<PayloadRepairMessage> decode_question(codec::Reader& reader, codec
       return std::nullopt;
     }
   }
-  return codec::skip_added_fields(reader, unknown) ? std::optional<PayloadRepairMessage>(std::move(question))
-                                                   : std::nullopt;
+  codec::AddedFields fields;
+  question.takes_snapshot = fields.find(reader, kTakesSnapshotField).has_value();
+  if (fields.finish(reader)) {
+    return question;
+  }
+  if (unknown != nullptr) {
+    *unknown = fields.unknown();
+  }
+  return std::nullopt;
 }
 
 /// The payload is the rest of the message.
@@ -61,6 +70,9 @@ std::vector<Buffer> encode_payload_repair_message(const PayloadRepairMessage& me
                      writer.varint(one.entries.size());
                      for (const EntryId& id : one.entries) {
                        write_id(writer, id);
+                     }
+                     if (one.takes_snapshot) {
+                       codec::write_added_field(writer, kTakesSnapshotField, {});
                      }
                      parts.push_back(writer.take_buffer());
                    },

@@ -22,6 +22,8 @@ inline constexpr std::size_t kMostAskedAtOnce = 64;
 /// Asks for the payloads of these entries.
 struct PayloadQuestion {
   std::vector<EntryId> entries;  ///< 1 to kMostAskedAtOnce
+  /// The sender also takes a snapshot that contains these entries. Older programs neither write nor read this field.
+  bool takes_snapshot = false;
 };
 
 /// The payload of one entry that was asked for.

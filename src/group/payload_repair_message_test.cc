@@ -26,6 +26,8 @@ TEST(PayloadRepairMessage, ReadsBackWhatWasWritten) {
   const auto asked = read(joined(question));
   ASSERT_TRUE(asked.has_value());
   EXPECT_EQ(std::get<PayloadQuestion>(*asked).entries, question.entries);
+  EXPECT_FALSE(std::get<PayloadQuestion>(*asked).takes_snapshot);
+  EXPECT_TRUE(std::get<PayloadQuestion>(read(joined(PayloadQuestion{question.entries, true})).value()).takes_snapshot);
 
   const auto answered = read(joined(PayloadAnswer{{LogIndex(7), Term(2)}, Buffer::copy_of("payload")}));
   ASSERT_TRUE(answered.has_value());
@@ -40,7 +42,7 @@ TEST(PayloadRepairMessage, ReadsBackWhatWasWritten) {
 TEST(PayloadRepairMessage, SkipsAddedFieldsAndNamesACriticalOne) {
   for (const bool is_critical : {false, true}) {
     codec::Writer fields;
-    codec::write_added_field(fields, 1, "skipped");
+    codec::write_added_field(fields, 2, "skipped");
     if (is_critical) {
       codec::write_critical_field(fields, 6, 9, "");
     }

@@ -43,7 +43,8 @@ void ReplicaRuntime::carry_out(Persist& effect) {
   const auto reset =
       std::ranges::find_if(effect.ops, [](const PersistOp& op) { return std::holds_alternative<ResetTo>(op); });
   if (reset != effect.ops.end()) {
-    adopt(std::get<ResetTo>(*reset).snapshot, effect.write_seq);
+    adopting_ = effect.write_seq;
+    adopt(std::get<ResetTo>(*reset).snapshot);
   }
 }
 

@@ -48,13 +48,16 @@ ReplicaRuntime::ReplicaRuntime(ReplicaStart start, NodeParts& node, const Replic
       changes_(std::move(start.changes)) {}
 
 void ReplicaRuntime::begin_with(ReplicaStart start) {
-  QUORATE_ASSERT(!started_ && start.executed == applier_.executed(), "nothing has happened yet", group_, start.executed,
+  QUORATE_ASSERT(!started_ && start.executed >= applier_.executed(), "nothing has happened yet", group_, start.executed,
                  applier_.executed());
   core_ = std::move(start.core);
   discarded_ = start.discarded;
   log_repair_ = std::move(start.repair_log);
   base_membership_ = std::move(start.membership);
   changes_ = std::move(start.changes);
+  if (start.generation != receiver_.present()) {
+    adopt_before_start();
+  }
   if (std::exchange(has_loss_, core_->status().loss.kind != Loss::Kind::none) && !has_loss_) {
     end_loss();
   }
@@ -75,7 +78,23 @@ bool ReplicaRuntime::goes_on_without(const EntryId& entry, NodeId asking) const 
          (!status.leader.is_none() && status.leader != asking);
 }
 
+/// A leader repairs the requester after it has given up its payloads. But the leader may still have to be elected, and
+/// then the requester must vote with its whole log. One of two voters is needed for every election.
+bool ReplicaRuntime::must_replace_payload(const EntryId& entry, NodeId asking) const {
+  const Term here = term_at(entry.index);
+  if (!started_ || applier_.executed() < entry.index || (!here.is_none() && here != entry.term)) {
+    return false;
+  }
+  const CoreStatus status = core_->status();
+  const auto needs_requester = [asking](const std::vector<NodeId>& voters) {
+    return voters.size() <= 2 && std::ranges::binary_search(voters, asking);
+  };
+  return status.leader.is_none() || status.leader == asking || needs_requester(status.membership.voters) ||
+         needs_requester(status.membership.outgoing_voters);
+}
+
 void ReplicaRuntime::start() {
+  receiver_.cancel();  // a snapshot for lost payloads
   CoreRuntime::start();
   if (reads_.size() > 0 || proposals_.has_batch() || !reconfigurations_.empty()) {
     schedule_iteration_end();

@@ -37,7 +37,8 @@ class ReplicaRuntime final : public CoreRuntime, public Replica, public EngineCl
   ReplicaRuntime(ReplicaStart start, NodeParts& node, const ReplicaLimits& limits, state::StateMachine& machine,
                  GroupEvents& events);
 
-  /// Replaces what the replica starts with. Before start(); the records and their content must be the same.
+  /// Replaces what the replica starts with. Before start(). The records are the same as before, or those of the
+  /// snapshot that has replaced lost payloads.
   void begin_with(ReplicaStart start);
   void start() override;
   void drop_requests() override;
@@ -49,6 +50,10 @@ class ReplicaRuntime final : public CoreRuntime, public Replica, public EngineCl
   void on_peer_down(NodeId node, Incarnation incarnation) override;
   /// This replica lacks the entry, and needs neither it nor any data of `asking`; see PayloadRepairOwner.
   [[nodiscard]] bool goes_on_without(const EntryId& entry, NodeId asking) const;
+  /// This replica has executed the entry and lacks its payload, and no leader may come to repair `asking`.
+  [[nodiscard]] bool must_replace_payload(const EntryId& entry, NodeId asking) const;
+  /// Offers a snapshot that contains `index` to a replica that waits for payloads, unless it is being sent one.
+  void offer_snapshot_for_payloads(NodeId to, LogIndex index);
   [[nodiscard]] GroupEvents& events() { return events_; }
   [[nodiscard]] const PutStages& put_stages() const { return stages_; }
 
@@ -101,9 +106,12 @@ class ReplicaRuntime final : public CoreRuntime, public Replica, public EngineCl
   void report_unsent(std::uint64_t);
 
   // snapshots: replica_snapshots.cc
-  [[nodiscard]] bool wants(NodeId from, EntryId id) override;
+  void send_snapshot(NodeId to, bool replaces_payloads);
+  void on_offer(NodeId from, const SnapshotOffer& offer);
+  [[nodiscard]] bool wants(NodeId from, const SnapshotOffer& offer) override;
   [[nodiscard]] bool adopts(const consensus::SnapshotReceived& snapshot) override;
-  void adopt(EntryId snapshot, WriteSeq written);
+  void adopt(EntryId snapshot);
+  void adopt_before_start();
   void on_snapshot_sent(std::uint64_t, const consensus::SnapshotSent& outcome) { handle(outcome); }
   void on_snapshot_news(std::uint64_t, const SnapshotNews& news) { events_.on_snapshot_news(news); }
   /// The term of an entry in the log, or of the last discarded one; else none.

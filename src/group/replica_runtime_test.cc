@@ -63,6 +63,8 @@ class ReplicaRuntimeTest : public Test, public ReplicaOwner {
   [[nodiscard]] Events happened() { return std::exchange(events_, {}); }
 
   void on_executed(ReplicaRuntime&) override { ++executions_; }
+  bool on_snapshot_offered(GroupId, EntryId) override { return false; }
+  bool replace_payloads(GroupId, const consensus::SnapshotReceived&) override { return false; }
   void on_fatal(const Error& why) override { fatal_ = why.text; }
   void on_configuration_changed(GroupId, const consensus::ConfigurationChanged&) override {}
   [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const override { return {}; }

@@ -17,10 +17,10 @@ namespace quorate::group {
 using namespace consensus;  // this file uses the contract's types throughout
 
 void ReplicaRuntime::on_snapshot_message(NodeId from, const SnapshotMessage& message) {
-  if (stopped_ || !started_) {
+  if (stopped_) {
     return;
   }
-  std::visit(Match{[&](const SnapshotOffer& one) { receiver_.on_offer(from, one); },
+  std::visit(Match{[&](const SnapshotOffer& one) { on_offer(from, one); },
                    [&](const SnapshotChunk& one) { receiver_.on_chunk(from, one); },
                    [&](const SnapshotWant& one) { sender_.on_want(from, one); },
                    [&](const SnapshotEnd& one) {
@@ -82,15 +82,25 @@ ReplicaRuntime::LogNeeds ReplicaRuntime::log_needs(const CoreStatus& status) con
 
 // ---- sending ------------------------------------------------------------------------------------------------
 
-/// The engine's records are the snapshot. They contain everything up to the last index that was written to the engine.
 void ReplicaRuntime::carry_out(SendSnapshot& effect) {
+  QUORATE_ASSERT(account.written >= effect.at_least, "the engine has everything that the log discarded", group_,
+                 account.written, effect.at_least);
+  send_snapshot(effect.to, false);
+}
+
+void ReplicaRuntime::offer_snapshot_for_payloads(NodeId to, LogIndex index) {
+  if (!stopped_ && adopting_.is_none() && account.written >= index && !sender_.index_for(to)) {
+    send_snapshot(to, true);
+  }
+}
+
+/// The engine's records are the snapshot. They contain everything up to the last index that was written to the engine.
+void ReplicaRuntime::send_snapshot(NodeId to, bool replaces_payloads) {
   const LogIndex index = account.written;
-  QUORATE_ASSERT(index >= effect.at_least, "the engine has everything that the log discarded", group_, index,
-                 effect.at_least);
   const Term term = term_at(index);
   QUORATE_ASSERT(!term.is_none(), "the log knows the term of the engine's last entry", group_, index);
   const state::RecordSpace space{group_, receiver_.present()};
-  sender_.begin(effect.to, {index, term}, membership_at(index),
+  sender_.begin(to, {.id = {index, term}, .membership = membership_at(index), .replaces_payloads = replaces_payloads},
                 node_.records.scan(space.first().view(), space.behind().view()));
 }
 
@@ -113,24 +123,49 @@ void ReplicaRuntime::serve_pins(std::uint64_t) {
 
 void ReplicaRuntime::carry_out(InstallSnapshot& effect) { wanted_ = effect.id; }
 
-bool ReplicaRuntime::wants(NodeId from, EntryId id) {
+/// Before its start a replica does not refuse an offer: each question for its payloads would bring a new one. It stays
+/// with one sender, because two senders would replace each other's transfer again and again.
+void ReplicaRuntime::on_offer(NodeId from, const SnapshotOffer& offer) {
+  if (started_ || (offer.replaces_payloads && !receiver_.receives_from_other_than(from) &&
+                   node_.owner.on_snapshot_offered(group_, offer.id))) {
+    receiver_.on_offer(from, offer);
+  }
+}
+
+/// A core never gets a snapshot for lost payloads: its sender is no leader that has compared the logs.
+bool ReplicaRuntime::wants(NodeId from, const SnapshotOffer& offer) {
+  if (offer.replaces_payloads) {
+    return !started_;
+  }
   wanted_ = {};
-  handle(SnapshotOffered{from, id});
-  return std::exchange(wanted_, {}) == id;
+  handle(SnapshotOffered{from, offer.id});
+  return std::exchange(wanted_, {}) == offer.id;
 }
 
 bool ReplicaRuntime::adopts(const SnapshotReceived& snapshot) {
+  if (!started_) {
+    return node_.owner.replace_payloads(group_, snapshot);
+  }
   handle(snapshot);
   return !adopting_.is_none();
 }
 
-/// From this loop iteration on, the group's state is the snapshot's. A crash before the frame `written` is durable
+/// The frame is durable already, and the new core begins behind the snapshot. So it does not report the membership.
+void ReplicaRuntime::adopt_before_start() {
+  adopt(discarded_);
+  receiver_.on_adopted_durable();
+  const ConfigurationChanged change{
+      .membership = base_membership_, .id = discarded_, .committed = true, .member_urls = {}};
+  node_.owner.on_configuration_changed(group_, change);
+  events_.on_configuration_changed(change);
+}
+
+/// From this loop iteration on, the group's state is the snapshot's. A crash before the frame `adopting_` is durable
 /// brings back the complete old state. That is safe: a snapshot contains only committed entries, and acknowledgements
 /// of later entries wait for the frame.
-void ReplicaRuntime::adopt(EntryId snapshot, WriteSeq written) {
+void ReplicaRuntime::adopt(EntryId snapshot) {
   QUORATE_ASSERT(snapshot.index > applier_.executed() || QUORATE_INJECTED_BUG(snapshot_lowers_commit),
                  "a snapshot brings a replica forward", group_, snapshot.index, applier_.executed());
-  adopting_ = written;
   machine_.adopt_restored();
   account.written = snapshot.index;
   account.flushing = snapshot.index;

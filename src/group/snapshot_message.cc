@@ -13,7 +13,7 @@ namespace {
 
 using Sizes = env::RecordPage::Sizes;
 
-enum class SnapshotKind : std::uint8_t { offer = 1, want = 2, chunk = 3, end = 4 };
+enum class SnapshotKind : std::uint8_t { offer = 1, want = 2, chunk = 3, end = 4, offer_for_payloads = 5 };
 
 constexpr std::size_t kMinRecordBytes = 2;  // its two sizes
 
@@ -26,7 +26,7 @@ struct Encoder {
     writer.varint(session);
   }
   void operator()(const SnapshotOffer& one) {
-    begin(SnapshotKind::offer, one.session);
+    begin(one.replaces_payloads ? SnapshotKind::offer_for_payloads : SnapshotKind::offer, one.session);
     writer.varint(one.id.index.value());
     writer.varint(one.id.term.value());
     writer.sized_bytes(consensus::encode_membership(one.membership).view());
@@ -66,9 +66,7 @@ struct Encoder {
 
 // Each of these reads its message up to the added fields.
 
-std::optional<SnapshotMessage> decode_offer(codec::Reader& reader, SnapshotSession session,
-                                            codec::UnknownField* unknown) {
-  SnapshotOffer offer{.session = session};
+std::optional<SnapshotMessage> decode_offer(codec::Reader& reader, SnapshotOffer offer, codec::UnknownField* unknown) {
   offer.id.index = LogIndex(reader.varint());
   offer.id.term = Term(reader.varint());
   std::optional<consensus::Membership> membership = consensus::decode_membership(reader.sized_bytes(), unknown);
@@ -135,7 +133,9 @@ std::optional<SnapshotMessage> decode_end(codec::Reader& reader, SnapshotSession
 std::optional<SnapshotMessage> decode_kind(SnapshotKind kind, codec::Reader& reader, SnapshotSession session,
                                            const Buffer& message, codec::UnknownField* unknown) {
   switch (kind) {
-    case SnapshotKind::offer: return decode_offer(reader, session, unknown);
+    case SnapshotKind::offer: return decode_offer(reader, {.session = session}, unknown);
+    case SnapshotKind::offer_for_payloads:
+      return decode_offer(reader, {.session = session, .replaces_payloads = true}, unknown);
     case SnapshotKind::want: return decode_want(reader, session);
     case SnapshotKind::chunk: return decode_chunk(reader, session, message);
     case SnapshotKind::end: return decode_end(reader, session);

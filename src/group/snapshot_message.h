@@ -37,6 +37,8 @@ struct SnapshotOffer {
   SnapshotSession session = 0;
   EntryId id;
   consensus::Membership membership;  ///< in force at `id`
+  /// The answer to a PayloadQuestion: the snapshot is for a replica that has not started, and no core has asked for it.
+  bool replaces_payloads = false;
 };
 
 /// To the sender: chunks below `next` have arrived; those from `next` to below `end` may be sent.

@@ -21,7 +21,7 @@ void SnapshotReceiver::on_offer(NodeId from, const SnapshotOffer& offer) {
       (incoming_->stage != Stage::arriving || (incoming_->from == from && offer.session < incoming_->offer.session))) {
     return;  // the present transfer is nearly finished, or this offer is old; the sender repeats it if not
   }
-  if (!taker_.wants(from, offer.id)) {
+  if (!taker_.wants(from, offer)) {
     send(from, SnapshotEnd{.session = offer.session, .outcome = SnapshotEnd::Outcome::has_it});
     return;
   }
@@ -187,6 +187,13 @@ void SnapshotReceiver::on_timer(std::uint64_t generation) {
     }
   }
   arm();
+}
+
+void SnapshotReceiver::cancel() {
+  if (incoming_) {
+    QUORATE_ASSERT(incoming_->stage != Stage::adopted, "an adopted snapshot stays", group_);
+    refuse("it is not needed any more");
+  }
 }
 
 void SnapshotReceiver::refuse(std::string_view why) {

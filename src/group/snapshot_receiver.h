@@ -30,7 +30,7 @@ class SnapshotTaker {
  public:
   virtual ~SnapshotTaker() = default;
   /// Asks the core whether it accepts an offer.
-  [[nodiscard]] virtual bool wants(NodeId from, EntryId id) = 0;
+  [[nodiscard]] virtual bool wants(NodeId from, const SnapshotOffer& offer) = 0;
   /// Gives the core a complete and durable snapshot. True if it was adopted, and on_adopted_durable() follows.
   [[nodiscard]] virtual bool adopts(const consensus::SnapshotReceived& snapshot) = 0;
 };
@@ -58,6 +58,8 @@ class SnapshotReceiver {
   void on_end(NodeId from, const SnapshotEnd& end);
   /// The frame that adopts the snapshot is durable.
   void on_adopted_durable();
+  /// Ends the present transfer, if there is one. Its snapshot must not be adopted yet.
+  void cancel();
   void stop();
   /// Drops the records of every generation but the present one. Does nothing while a snapshot arrives: then the next
   /// start drops them.
@@ -71,6 +73,7 @@ class SnapshotReceiver {
   [[nodiscard]] std::optional<Instant> receives_since() const {
     return incoming_ ? std::optional(incoming_->began) : std::nullopt;
   }
+  [[nodiscard]] bool receives_from_other_than(NodeId node) const { return incoming_ && incoming_->from != node; }
 
  private:
   enum class Stage : std::uint8_t { arriving, settling, adopted };

@@ -11,8 +11,7 @@ namespace quorate::group {
 
 using consensus::SnapshotSent;
 
-void SnapshotSender::begin(NodeId to, EntryId id, consensus::Membership membership,
-                           std::shared_ptr<env::RecordCursor> records) {
+void SnapshotSender::begin(NodeId to, SnapshotOffer content, std::shared_ptr<env::RecordCursor> records) {
   for (const auto& session : sessions_) {
     if (session->to == to) {
       send(to, SnapshotEnd{.session = session->number});  // the receiver has restarted, or never began
@@ -24,8 +23,9 @@ void SnapshotSender::begin(NodeId to, EntryId id, consensus::Membership membersh
   auto session = std::make_unique<Session>();
   session->number = ++last_session_;
   session->to = to;
-  session->id = id;
-  session->membership = std::move(membership);
+  session->id = content.id;
+  session->membership = std::move(content.membership);
+  session->replaces_payloads = content.replaces_payloads;
   session->records = std::move(records);
   session->began = now;
   session->progressed = now;
@@ -62,7 +62,10 @@ std::optional<LogIndex> SnapshotSender::index_for(NodeId node) const {
 
 void SnapshotSender::offer(Session& session) {
   session.offered = node_.clock.now();
-  send(session.to, SnapshotOffer{.session = session.number, .id = session.id, .membership = session.membership});
+  send(session.to, SnapshotOffer{.session = session.number,
+                                 .id = session.id,
+                                 .membership = session.membership,
+                                 .replaces_payloads = session.replaces_payloads});
   arm(session, session.offered + limits_.repeat_after);
 }
 
@@ -223,8 +226,11 @@ void SnapshotSender::end(Session& session, bool delivered) {
   node_.traces.trace(
       {delivered ? "group.snapshot_sent" : "group.snapshot_not_sent", group_.value(), session.to.value()});
   tell(session, delivered ? SnapshotNews::What::sent : SnapshotNews::What::not_sent);
+  const bool is_for_core = !session.replaces_payloads;
   erase(session);
-  ended_(outcome);
+  if (is_for_core) {
+    ended_(outcome);
+  }
 }
 
 void SnapshotSender::erase(Session& session) {

@@ -38,8 +38,8 @@ class SnapshotSender {
   SnapshotSender(const SnapshotSender&) = delete;
   SnapshotSender& operator=(const SnapshotSender&) = delete;
 
-  /// `records` reads all records of the state at `id`.
-  void begin(NodeId to, EntryId id, consensus::Membership membership, std::shared_ptr<env::RecordCursor> records);
+  /// `records` reads all records of the state at `content.id`. The sender chooses the session's number.
+  void begin(NodeId to, SnapshotOffer content, std::shared_ptr<env::RecordCursor> records);
   void on_want(NodeId from, const SnapshotWant& want);
   void on_end(NodeId from, const SnapshotEnd& end);
   /// This replica no longer leads: its sessions end.
@@ -61,6 +61,7 @@ class SnapshotSender {
     NodeId to;
     EntryId id;
     consensus::Membership membership;
+    bool replaces_payloads = false;  ///< see SnapshotOffer
     std::shared_ptr<env::RecordCursor> records;
     std::deque<Chunk> held;  ///< read, but not known to have arrived
     std::uint64_t first_held = 0;

@@ -210,6 +210,7 @@ void add_groups(std::vector<Format>& formats) {
   SnapshotChunk chunk{
       .session = 3, .number = 5, .sizes = {{3, 4}, {1, 0}}, .bytes = Buffer::copy_of("keyvalu!"), .whole = {}};
   add_snapshot("offer", SnapshotOffer{1, {LogIndex(300), Term(3)}, some_configuration().membership});
+  add_snapshot("offer_for_payloads", SnapshotOffer{1, {LogIndex(300), Term(3)}, some_configuration().membership, true});
   add_snapshot("want", SnapshotWant{.session = 2, .next = 3, .end = 19, .again = true});
   add_snapshot("chunk", chunk);
   chunk.whole = SnapshotChunk::Whole{.sum = 0xDEADBEEF, .records = 1000};
@@ -223,6 +224,7 @@ void add_groups(std::vector<Format>& formats) {
     formats.push_back({"payload_repair." + name, joined(encode_payload_repair_message(message)), repair_again});
   };
   add_repair("question", PayloadQuestion{{{LogIndex(7), Term(2)}, {LogIndex(300), Term(3)}}});
+  add_repair("question_with_snapshot", PayloadQuestion{{{LogIndex(7), Term(2)}}, true});
   add_repair("answer", PayloadAnswer{{LogIndex(7), Term(2)}, Buffer::copy_of("payload")});
   add_repair("needless", PayloadNeedless{});
 
