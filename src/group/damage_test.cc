@@ -434,7 +434,7 @@ class DiscardedPayloadTest : public DamageTest {
  protected:
   static constexpr int kDamaged = kMostAskedAtOnce + 6;
 
-  /// Leaves the leader down. Of the other nodes, one is a voter if `voters` is 2. The rest are learners.
+  /// Leaves the leader down. It is one of so many voters; the other nodes are learners.
   void damage_leader(std::size_t voters) {
     cluster_.options.keeps_unflushed = false;
     ASSERT_NO_FATAL_FAILURE(write_and_cut_logs());
@@ -488,6 +488,35 @@ TEST_P(DiscardedPayloadTest, TheOnlyVoterGetsASnapshotFromALearner) {
   ASSERT_NO_FATAL_FAILURE(damage_leader(1));
   ASSERT_NO_FATAL_FAILURE(expect_repair());
   EXPECT_EQ(cluster_.traces.counts["group.payloads_replaced"], 1);
+}
+
+// Such an answer comes from an older program, or from a node that has not yet missed its leader.
+TEST_P(DiscardedPayloadTest, ASlowSnapshotIsNotEndedByAnAnswerThatThePayloadIsNeedless) {
+  cluster_.options.snapshot_bytes_per_second = 1000;
+  ASSERT_NO_FATAL_FAILURE(damage_leader(2));
+  ASSERT_TRUE(cluster_.start(victim_).has_value());
+  ASSERT_TRUE(cluster_.run_until([this] { return cluster_.traces.counts["group.snapshot_begun"] > 0; }));
+  dynamic_cast<peer::MeshEvents&>(*cluster_.process(victim_).host)
+      .on_message(NodeId(victim_ % 3 + 1), peer::Channel::repairing, GroupId(1),
+                  encode_payload_repair_message(PayloadNeedless{}).front());
+  cluster_.run(2s);
+  ASSERT_EQ(cluster_.traces.counts["group.payloads_replaced"], 0) << "the transfer is slow";
+  ASSERT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));
+}
+
+// The others have gone on under a new leader, and then one of them fails.
+TEST_P(DiscardedPayloadTest, AReplicaThatIsBehindMakesAMajorityWithOneOther) {
+  ASSERT_NO_FATAL_FAILURE(damage_leader(3));
+  expected_[1].pop_back();
+  write_some();
+  cluster_.run(10s);
+  const std::uint64_t failed = cluster_.leader_of(1);
+  cluster_.kill(failed);
+  cluster_.run(5s);
+  ASSERT_TRUE(cluster_.start(victim_).has_value());
+  ASSERT_TRUE(cluster_.run_until([this] { return cluster_.leader_of(1) != 0; }));
+  ASSERT_TRUE(cluster_.start(failed).has_value());
+  ASSERT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));
 }
 
 TEST_P(DiscardedPayloadTest, APowerLossAtAnyStepOfTheRepairLosesNothing) {

@@ -120,7 +120,7 @@ Result<ReplicaStart> HostRuntime::recover_group(const GroupConfig& config, state
   const Records records{*applied, generation, rest.blank ? generation : highest};
   if (!lost.empty() && !rest.blank) {
     forget_commands(whole);
-    payload_repair_.lacks(config.group, std::move(lost));
+    payload_repair_.lacks(config.group, std::move(lost), config.factory.ids_identify_prefix);
     repairing_.insert_or_assign(config.group, Repairing{config, std::move(whole), records});
   }
   return make_start(config, recovered, std::move(rest), records);
@@ -200,6 +200,12 @@ void HostRuntime::offer_snapshot(GroupId group, LogIndex at_least, NodeId to) {
   groups_.at(group).replica->offer_snapshot_for_payloads(to, at_least);
 }
 
+bool HostRuntime::receives_snapshot(GroupId group) const {
+  const auto found = groups_.find(group);
+  return found != groups_.end() && found->second.replica != nullptr &&
+         found->second.replica->receives_snapshot_since().has_value();
+}
+
 /// The log ends where it ended before the damage, so the replica starts as if there had been none.
 void HostRuntime::on_repaired(GroupId group, std::span<const storage::LogEntry> entries,
                               const std::optional<consensus::SnapshotReceived>& snapshot) {
@@ -222,9 +228,9 @@ void HostRuntime::on_repaired(GroupId group, std::span<const storage::LogEntry> 
     on_fatal(start.error());
     return;
   }
-  learn_member_urls(std::exchange(logged_member_urls_, {}));
   ReplicaRuntime& replica = *groups_.at(group).replica;
   replica.begin_with(std::move(*start));
+  learn_member_urls(std::exchange(logged_member_urls_, {}));  // they are newer than those of a snapshot
   begin(replica);
 }
 

@@ -129,6 +129,7 @@ class HostRuntime final : public Host,
   [[nodiscard]] bool goes_on_without(GroupId group, const EntryId& entry, NodeId asking) const override;
   [[nodiscard]] bool must_replace_payload(GroupId group, const EntryId& entry, NodeId asking) const override;
   void offer_snapshot(GroupId group, LogIndex at_least, NodeId to) override;
+  [[nodiscard]] bool receives_snapshot(GroupId group) const override;
   void on_repaired(GroupId group, std::span<const storage::LogEntry> entries,
                    const std::optional<consensus::SnapshotReceived>& snapshot) override;
   void on_needless(GroupId group) override;

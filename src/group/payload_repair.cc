@@ -9,10 +9,11 @@
 #include "consensus/contract/membership_codec.h"
 
 namespace quorate::group {
-void PayloadRepair::lacks(GroupId group, std::vector<storage::LogEntry> entries) {
+void PayloadRepair::lacks(GroupId group, std::vector<storage::LogEntry> entries, bool ids_identify_prefix) {
   QUORATE_ASSERT(!entries.empty(), "a repair needs a missing payload", group);
   Gap& gap = gaps_[group];
   gap.missing = entries.size();
+  gap.ids_identify_prefix = ids_identify_prefix;
   gap.is_there.assign(entries.size(), false);
   gap.entries = std::move(entries);
 }
@@ -111,12 +112,13 @@ bool PayloadRepair::Gap::ends_by(LogIndex index) const {
 }
 
 /// If this log lacks the snapshot's last entry, the sender is ahead of it, and can be elected with this replica's vote.
+/// That is not so in Multi-Paxos, where a replica with a loss promises nothing. There any snapshot fits any log.
 bool PayloadRepair::on_snapshot_offered(GroupId group, EntryId id) {
   const auto gap = gaps_.find(group);
   if (gap == gaps_.end() || !gap->second.ends_by(id.index)) {
     return false;
   }
-  if (node_.log.term_of(group, id.index) != id.term) {
+  if (gap->second.ids_identify_prefix && node_.log.term_of(group, id.index) != id.term) {
     note_needless(group);
     return false;
   }
@@ -173,6 +175,11 @@ void PayloadRepair::note_needless(GroupId group) {
 /// No other node sends the payloads any more, and one can do without them. So the other members have enough to restore
 /// this replica.
 void PayloadRepair::end_needless() {
+  for (auto& [group, gap] : gaps_) {
+    if (owner_.receives_snapshot(group)) {
+      gap.needless_since.reset();  // the answer may have come from a node that has not yet missed its leader
+    }
+  }
   const auto is_given_up = [this](const Gap& gap) {
     return gap.missing > 0 && gap.needless_since && node_.clock.now() - *gap.needless_since >= intervals_.patience;
   };

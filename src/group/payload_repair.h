@@ -12,7 +12,7 @@
 // Invariants:
 // 1. A payload is accepted only if it has the size and checksum that the log has recorded.
 // 2. on_repaired() is called when all missing payloads of a group are durable, or a snapshot in their place. The log
-//    keeps its end: a snapshot is accepted only if the log has the snapshot's last entry.
+//    keeps its entries behind the snapshot.
 // 3. A question is repeated until the payloads are repaired or needless, however long that takes. While no other node
 //    can do without the entry, it may be committed.
 // 4. At most kMostAskedAtOnce answers wait to be sent, over all nodes.
@@ -44,6 +44,7 @@ class PayloadRepairOwner {
   /// True if `asking` needs a snapshot of this node's replica in place of the entry.
   [[nodiscard]] virtual bool must_replace_payload(GroupId group, const EntryId& entry, NodeId asking) const = 0;
   virtual void offer_snapshot(GroupId group, LogIndex at_least, NodeId to) = 0;
+  [[nodiscard]] virtual bool receives_snapshot(GroupId group) const = 0;
   /// All payloads that the group lacked, in the order of its entries. With a `snapshot`, only those behind it.
   virtual void on_repaired(GroupId group, std::span<const storage::LogEntry> entries,
                            const std::optional<consensus::SnapshotReceived>& snapshot) = 0;
@@ -63,8 +64,9 @@ class PayloadRepair {
   PayloadRepair(const PayloadRepair&) = delete;
   PayloadRepair& operator=(const PayloadRepair&) = delete;
 
-  /// The log has these entries of the group, but not their payloads. Their indexes rise.
-  void lacks(GroupId group, std::vector<storage::LogEntry> entries);
+  /// The log has these entries of the group, but not their payloads. Their indexes rise. `ids_identify_prefix`: see
+  /// consensus::CoreFactory.
+  void lacks(GroupId group, std::vector<storage::LogEntry> entries, bool ids_identify_prefix);
   /// Gives up all questions: there is no other node to ask.
   void forget() { gaps_.clear(); }
   void forget(GroupId group) { gaps_.erase(group); }
@@ -86,6 +88,7 @@ class PayloadRepair {
     std::vector<storage::LogEntry> entries;
     std::vector<bool> is_there;  ///< by entry: the log has its payload again
     std::size_t missing = 0;
+    bool ids_identify_prefix = false;
     std::uint64_t last_frame = 0;           ///< the last frame of the log that contains a repaired payload
     std::optional<Instant> needless_since;  ///< a node has answered PayloadNeedless, and no payload has come since
     std::optional<consensus::SnapshotReceived> snapshot;  ///< has replaced the first entries

@@ -58,6 +58,12 @@ MultiPaxosCore::MultiPaxosCore(const CoreConfig& config, PersistedState&& state)
     highest = std::max(highest, vote.term);
   }
   log_.forget_votes(state.discarded.index);
+  if (state.discarded.term > state_.promised && !is_uncertain()) {
+    // The runtime has adopted a snapshot before the start. As in handle(SnapshotReceived), its ballot is known now.
+    state_.promised = state.discarded.term;
+    state_.proposer = NodeId();
+    write_state();
+  }
   QUORATE_ASSERT(highest <= state_.promised || is_uncertain(), "nothing was accepted above the promised ballot",
                  highest, state_.promised);
   const LogIndex applied = std::max(state.applied, state.discarded.index);
