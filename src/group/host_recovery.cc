@@ -62,7 +62,7 @@ std::vector<storage::LogEntry> lacking(const storage::RecoveredGroup& group, Log
   return entries;
 }
 
-/// What the next start would read from the log after PayloadRepair::replace_payloads().
+/// Changes `group` as the log was changed by PayloadRepair::replace_payloads().
 void begin_behind_snapshot(storage::RecoveredGroup& group, const consensus::SnapshotReceived& snapshot) {
   const LogIndex last = snapshot.id.index;
   std::erase_if(group.entries, [last](const storage::LogEntry& entry) { return entry.id.index <= last; });

@@ -112,7 +112,7 @@ bool PayloadRepair::Gap::ends_by(LogIndex index) const {
 }
 
 /// If this log lacks the snapshot's last entry, the sender is ahead of it, and can be elected with this replica's vote.
-/// That is not so in Multi-Paxos, where a replica with a loss promises nothing. There any snapshot fits any log.
+/// That is not so if a protocol accepts each index on its own. There a loss forbids a vote, and any snapshot fits.
 bool PayloadRepair::on_snapshot_offered(GroupId group, EntryId id) {
   const auto gap = gaps_.find(group);
   if (gap == gaps_.end() || !gap->second.ends_by(id.index)) {
