@@ -8,8 +8,7 @@
 #include <tuple>
 #include <utility>
 
-#include <zlib.h>
-
+#include "server/zookeeper_snapshot_file.h"
 #include "zookeeper_data/log_file.h"
 #include "zookeeper_data/snapshot.h"
 
@@ -77,32 +76,6 @@ std::string process_using(const std::string& folder) {
   return {};
 }
 
-Status read_snapshot(const DataFile& file, zookeeper_data::ServerState& state) {
-  if (file.path.ends_with(".snappy")) {
-    return fail(ErrorCode::corrupt,
-                "snapshots compressed with snappy cannot be read; start ZooKeeper once without "
-                "zookeeper.snapshot.compression.method, which writes another one");
-  }
-  gzFile_s* const opened = ::gzopen(file.path.c_str(), "rb");  // also reads files that are not compressed
-  if (opened == nullptr) {
-    return fail(ErrorCode::io, "cannot be opened");
-  }
-  constexpr std::size_t kReadBytes = 1U << 20;
-  const auto read = [&]() -> Result<std::string> {
-    std::string bytes(kReadBytes, '\0');
-    const int count = ::gzread(opened, bytes.data(), kReadBytes);
-    if (count < 0) {
-      return fail(ErrorCode::corrupt, "cannot be read or decompressed");
-    }
-    bytes.resize(static_cast<std::size_t>(count));
-    return bytes;
-  };
-  const Status outcome = zookeeper_data::read_snapshot_file(read, state);
-  ::gzclose(opened);
-  state.zxid = file.zxid;
-  return outcome;
-}
-
 std::unexpected<Error> name_file(const std::string& path, const Error& why) {
   return fail(why.code, "'" + path + "': " + why.text);
 }
@@ -151,11 +124,12 @@ class Reader {
   }
 
  private:
-  /// A server has written these files here, so it has a log somewhere. A backup has neither.
+  /// A server has written these files here, so it has a log somewhere. A backup is one snapshot of a later state.
   [[nodiscard]] bool is_of_server() const {
     std::error_code error;
-    return log_folder_ != folder_ || fs::exists(folder_ + "/currentEpoch", error) ||
-           fs::exists(folder_ + "/snapshot.0", error);
+    const std::vector<DataFile> snapshots = files_of(folder_, "snapshot.");
+    return log_folder_ != folder_ || fs::exists(folder_ + "/currentEpoch", error) || snapshots.size() != 1 ||
+           snapshots.front().zxid == 0;
   }
 
   /// ZooKeeper goes on while it writes a snapshot, so the nodes may have zxids behind that of the file.
@@ -171,8 +145,9 @@ class Reader {
     std::vector<DataFile> snapshots = files_of(folder_, "snapshot.");
     for (; !snapshots.empty(); snapshots.pop_back()) {
       result_.state = std::make_unique<zookeeper_data::ServerState>();
-      const Status read = read_snapshot(snapshots.back(), *result_.state);
+      const Status read = read_zookeeper_snapshot(snapshots.back().path, *result_.state);
       if (read) {
+        result_.state->zxid = snapshots.back().zxid;
         result_.snapshot = snapshots.back().path;
         return {};
       }

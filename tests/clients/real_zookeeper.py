@@ -54,6 +54,13 @@ class ZookeeperServer:
             self.process = None
 
 
+def ensemble(folder, settings=""):
+    """Three servers that are not started yet."""
+    ports = free_ports(6)
+    lines = "".join(f"server.{i + 1}=127.0.0.1:{ports[2 * i]}:{ports[2 * i + 1]}\n" for i in range(3))
+    return [ZookeeperServer(folder / f"zookeeper{i + 1}", f"initLimit=10\nsyncLimit=10\n{lines}{settings}", i + 1) for i in range(3)]
+
+
 @contextlib.contextmanager
 def running(*servers):
     """Starts them at once, and waits for all."""

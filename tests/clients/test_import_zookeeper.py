@@ -2,16 +2,18 @@
 
 import concurrent.futures
 import contextlib
+import random
 import re
 import shutil
 import struct
 import subprocess
 
+import pytest
 from kazoo.client import KazooClient
 from kazoo.security import make_digest_acl
 
 from processes import BINARY, Cluster, free_ports, wait_for
-from real_zookeeper import ZookeeperServer, running
+from real_zookeeper import ZookeeperServer, ensemble, running
 from zookeeper_tree import Tree
 from zookeeper_wire import OPEN_ACL, Link, acl, conversation, data, text
 
@@ -82,9 +84,7 @@ def test_the_tree_and_its_sessions_go_on(tmp_path):
             tree.ports[0] = server.port
             cluster.nodes[0].extra_flags[0] = f"--zookeeper-listen=127.0.0.1:{server.port}"
             for node in cluster.nodes:
-                said = run_import(server.data, f"--name={node.name}", f"--data-dir={node.data_dir}",
-                                  f"--initial-cluster={cluster.initial_cluster()}", f"--initial-cluster-token={cluster.token}",
-                                  *tree.protocol)
+                said = run_import(server.data, *member_flags(cluster, node), *tree.protocol)
                 assert re.search(r"\d\d nodes, .* digest 0x", said) and "another digest" not in said, said
             cluster.start()
             wait_for(lambda: client.connected, 60, "the client has connected again")
@@ -97,6 +97,55 @@ def test_the_tree_and_its_sessions_go_on(tmp_path):
                 client.stop()
                 other.sync("/")
                 assert not other.exists("/kept/alive")
+
+
+def member_flags(cluster, node):
+    return [f"--name={node.name}", f"--data-dir={node.data_dir}", f"--initial-cluster={cluster.initial_cluster()}",
+            f"--initial-cluster-token={cluster.token}"]
+
+
+def test_the_newest_server_of_an_ensemble_is_taken(tmp_path):
+    """One server has missed an acknowledged write. A member that imports only this one does not become part of the cluster."""
+    old = ensemble(tmp_path)
+    with running(*old):
+        behind = next(server for server in old if "Mode: follower" in server.ask("srvr"))
+        others = [server for server in old if server is not behind]
+        with connected(*(server.port for server in others)) as client:
+            client.create("/kept", b"old")
+            behind.kill()
+            client.set("/kept", b"new")
+    with Cluster(tmp_path / "cluster") as cluster:
+        tree = Tree(cluster)
+        *good, bad = cluster.nodes
+        for node, servers in zip(good, ([behind, *others], [*others, behind])):
+            run_import(*(server.data for server in servers), *member_flags(cluster, node), *tree.protocol)
+        run_import(behind.data, *member_flags(cluster, bad), *tree.protocol)
+        for node in cluster.nodes:
+            node.start()
+        with tree.client(0, 1) as client:
+            assert client.get("/kept")[0] == b"new"
+        wait_for(lambda: "wrong cluster" in bad.log(), 30, "the others refuse the member with older data")
+
+
+@pytest.mark.parametrize("method", ["gz", "snappy"])
+def test_snapshots_may_be_compressed_and_logs_elsewhere(tmp_path, method):
+    logs = tmp_path / "logs"
+    server = ZookeeperServer(tmp_path / "zookeeper", f"snapCount=50\ndataLogDir={logs}\nsnapshot.compression.method={method}\n")
+    with running(server), connected(server.port) as client:
+        client.create("/large", random.randbytes(100_000))  # more than one of snappy's blocks
+        converse(server.port, 4)
+        client.create("/last")
+    assert "--zookeeper-log-dir" in run_import(server.data, f"--data-dir={tmp_path / 'new'}", code=1)
+    (server.data / "version-2" / f"snapshot.0.{method}").unlink()  # as ZooKeeper's own purge does
+    assert "--zookeeper-log-dir" in run_import(server.data, f"--data-dir={tmp_path / 'new'}", code=1)
+    (logs / "version-2" / "log.1").unlink()  # so a snapshot is needed
+    said = run_import(server.data, f"--zookeeper-log-dir={logs}", f"--data-dir={tmp_path / 'new'}")
+    assert "another digest" not in said
+    assert digest_in(run_import(f"--zookeeper-config={server.config}")) == digest_in(said)
+    for snapshot in (server.data / "version-2").glob(f"snapshot.*.{method}"):
+        snapshot.write_bytes(snapshot.read_bytes()[:50_000])
+    said = run_import(server.data, f"--zookeeper-log-dir={logs}", f"--data-dir={tmp_path / 'cut'}", code=1)
+    assert f".{method}': " in said and not (tmp_path / "cut").exists()
 
 
 def test_zoo_cfg_names_the_source_and_the_member(tmp_path):
@@ -189,8 +238,7 @@ def test_a_new_cluster_begins_with_an_exported_tree(tmp_path):
     with Cluster(tmp_path / "new", size=1) as cluster:
         tree = Tree(cluster)
         [node] = cluster.nodes
-        words = [tmp_path / "backup", f"--name={node.name}", f"--data-dir={node.data_dir}",
-                 f"--initial-cluster={cluster.initial_cluster()}", f"--initial-cluster-token={cluster.token}", *tree.protocol]
+        words = [tmp_path / "backup", *member_flags(cluster, node), *tree.protocol]
         epoch = tmp_path / "backup" / "version-2" / "currentEpoch"
         epoch.write_text("1")
         assert "has no log of ZooKeeper" in run_import(*words, code=1), "a server wrote here: its log is elsewhere"

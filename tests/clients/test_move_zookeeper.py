@@ -8,18 +8,11 @@ from kazoo.client import KazooClient
 from kazoo.exceptions import ConnectionLoss, KazooException, NodeExistsError
 from kazoo.protocol.states import KazooState
 
-from processes import BINARY, Cluster, free_ports, wait_for
-from real_zookeeper import ZookeeperServer, running
+from processes import BINARY, Cluster, wait_for
+from real_zookeeper import ensemble, running
 from zookeeper_tree import Tree
 
 FOR_EVERY_PROTOCOL = False
-
-
-def ensemble(folder):
-    """Three servers that are not started yet."""
-    ports = free_ports(6)
-    lines = "".join(f"server.{i + 1}=127.0.0.1:{ports[2 * i]}:{ports[2 * i + 1]}\n" for i in range(3))
-    return [ZookeeperServer(folder / f"zookeeper{i + 1}", f"initLimit=10\nsyncLimit=10\n{lines}", i + 1) for i in range(3)]
 
 
 class Writer:
@@ -70,7 +63,30 @@ def take_over(servers, code=0):
     return done.stdout + done.stderr
 
 
+def wait_for_writes(writers, what):
+    counts = [len(writer.written) for writer in writers]
+    wait_for(lambda: all(len(writer.written) > count + 20 for writer, count in zip(writers, counts)), 60, what)
+
+
+def lose_old_leader(old, writers):
+    leader = next(server for server in old if "Mode: leader" in server.ask("srvr"))
+    leader.kill()
+    wait_for_writes(writers, "writes with a new leader of the old ensemble")
+    leader.start()
+    leader.wait()
+
+
+def stop_halfway(operator, writers):
+    """Gives the members the order to hold all requests back, as a command that is killed after that."""
+    operator.set("/quorate-move", b"stop 1")
+    wait_for(lambda: all(operator.get(f"/quorate-move/{name}")[0].startswith(b"stopped 1")
+                         for name in operator.get_children("/quorate-move")), 60, "all members have stopped")
+    wait_for_writes(writers, "the members let their clients go on")
+    assert operator.get("/quorate-move")[0] == b"go 1"
+
+
 def test_an_ensemble_is_taken_over_under_load(tmp_path, capsys):
+    """Before that the old leader fails, and one takeover stops halfway."""
     old = ensemble(tmp_path)
     servers = ",".join(f"127.0.0.1:{server.port}" for server in old)
     with running(*old), Cluster(tmp_path / "cluster") as cluster:
@@ -87,22 +103,24 @@ def test_an_ensemble_is_taken_over_under_load(tmp_path, capsys):
                          f"--initial-cluster-token={cluster.token}", *tree.protocol], stdout=log, stderr=log))
             for node in cluster.nodes:
                 wait_for(lambda node=node: "following" in (tmp_path / f"{node.name}.import").read_text(), 60, "it follows")
+            writers += [Writer(number, port) for number, port in enumerate(tree.ports)]
+            lose_old_leader(old, writers)
             direct = KazooClient(f"127.0.0.1:{old[0].port}")
             direct.start(timeout=60)
-            writers += [Writer(number, port) for number, port in enumerate(tree.ports)]
             assert f"1 clients are still connected to 127.0.0.1:{old[0].port} itself" in take_over(servers, code=1)
+            stop_halfway(direct, writers)
             direct.stop()
             direct.close()
-            wait_for(lambda: all(len(writer.written) > 20 for writer in writers), 60, "writes through the members")
+            wait_for_writes(writers, "writes through the members")
+            for writer in writers:
+                writer.longest_pause = 0
             print(take_over(servers))
             for member in members:
                 assert member.wait(timeout=60) == 0
             for server in old:
                 server.kill()
             cluster.start()
-            counts = [len(writer.written) for writer in writers]
-            wait_for(lambda: all(len(writer.written) > count + 20 for writer, count in zip(writers, counts)), 60,
-                     "the same clients write to Quorate")
+            wait_for_writes(writers, "the same clients write to Quorate")
             for writer in writers:
                 writer.stop()
             with capsys.disabled():  # pytest shows the output of a successful test only with this
