@@ -75,6 +75,25 @@ TEST(znode_store, zxids_continue_without_gaps_and_begin_anew_with_a_term) {
   EXPECT_EQ(world.create(client, {.path = "/a"}).zxid, (std::int64_t{7} << 32) + 1);
 }
 
+TEST(znode_store, zxids_go_on_in_the_same_term_when_their_lower_32_bits_end) {  // ZOOKEEPER-1277
+  constexpr std::int64_t kEpoch = std::int64_t{1} << 32;
+  World world;
+  world.term = Term(7);
+  world.store->begin_restore(state::kFirstGeneration);
+  const std::string key(1, static_cast<char>(RecordKind::state));
+  ASSERT_TRUE(world.store->restore(key, encode(StateRecord{.index = {}, .zxid = 8 * kEpoch - 3})));
+  ASSERT_TRUE(world.store->finish_restore());
+  world.store->adopt_restored();
+  Client client = world.connect();
+  EXPECT_EQ(world.create(client, {.path = "/a"}).zxid, 8 * kEpoch - 1);
+  EXPECT_EQ(world.create(client, {.path = "/b"}).zxid, 8 * kEpoch);
+  EXPECT_EQ(world.create(client, {.path = "/c"}).zxid, 8 * kEpoch + 1);
+  world.term = Term(8);
+  EXPECT_EQ(world.create(client, {.path = "/d"}).zxid, 8 * kEpoch + 2) << "the next term uses no zxid again";
+  world.term = Term(9);
+  EXPECT_EQ(world.create(client, {.path = "/e"}).zxid, 9 * kEpoch + 1);
+}
+
 TEST(znode_store, numbers_sequential_nodes_by_all_children_ever_created) {
   World world;
   Client client = world.connect();
