@@ -184,6 +184,11 @@ Status ZookeeperService::open_front_end() {
                     {"next", "--zookeeper-max-client-cnxns, or maxClientCnxns in zoo.cfg"}});
   };
   config.on_broken_connection = [this, lines = LineLimit(1)](const zookeeper::BrokenConnection& broken) mutable {
+    BrokenConnections& counted = broken_[broken.reason];
+    counted = {.count = counted.count + 1,
+               .last_client = std::string(broken.client.substr(0, broken.client.rfind(':'))),
+               .last_bytes = broken.bytes,
+               .limit = broken.limit};
     if (const std::optional<std::uint64_t> left_out = lines.admit(node_.home.loop->now())) {
       node_.log.warn("the connection of a ZooKeeper client ended", {{"client", std::string(broken.client)},
                                                                     {"reason", std::string(broken.reason)},
@@ -313,6 +318,20 @@ std::optional<service::ZnodeNodeReport> ZookeeperService::report_node(const std:
   return tree_->report_node(path, after, kMostChildren);
 }
 
+/// Only the last client of each reason has a time series, so hostile clients cannot make the page long.
+void ZookeeperService::add_broken_connections(Metrics& metrics) const {
+  for (const auto& [reason, broken] : broken_) {
+    const Metrics::Labels labels{{"reason", std::string(reason)}};
+    metrics.counter("quorate_zookeeper_broken_connections_total",
+                    "Connections of ZooKeeper clients that ended because of the bytes that they sent, or did not read.",
+                    static_cast<double>(broken.count), labels);
+    metrics.gauge("quorate_zookeeper_broken_connection_bytes", "The size that the last such connection had asked for.",
+                  static_cast<double>(broken.last_bytes), {labels.front(), {"client", broken.last_client}});
+    metrics.gauge("quorate_zookeeper_broken_connection_limit_bytes", "The limit for that size.",
+                  static_cast<double>(broken.limit), labels);
+  }
+}
+
 void ZookeeperService::add_metrics(Metrics& metrics) const {
   front_end_->metrics.add(metrics, zookeeper::metrics_of(front_end_->protocol.report_numbers()),
                           node_.home.loop->now());
@@ -325,6 +344,7 @@ void ZookeeperService::add_metrics(Metrics& metrics) const {
                     "Connections of ZooKeeper clients that this server ended, by reason.", static_cast<double>(count),
                     {{"reason", std::string(reason)}});
   }
+  add_broken_connections(metrics);
   metrics.gauge("quorate_zookeeper_voters", "Members that vote for ZooKeeper's tree; etcd's API has the same.",
                 static_cast<double>(node_.host.status(group_).membership.voters.size()));
   metrics.gauge("quorate_zookeeper_znodes", "Nodes of ZooKeeper's tree.", static_cast<double>(tree.nodes - 1));

@@ -3,9 +3,12 @@
 //
 // Only with --zookeeper-listen. Owned by the node, on its loop.
 
+#include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 
 #include "env_posix/entropy.h"
 #include "server/etcd_service.h"
@@ -48,17 +51,26 @@ class ZookeeperService final : public HostedService {
 
  private:
   struct FrontEnd;
+  /// The connections that ended for one reason: see zookeeper::BrokenConnection.
+  struct BrokenConnections {
+    std::uint64_t count = 0;
+    std::string last_client;  ///< without the port, so that one client makes one time series
+    std::int64_t last_bytes = 0;
+    std::size_t limit = 0;
+  };
 
   /// Reads who may log in with SASL.
   [[nodiscard]] Status read_logins(zookeeper::FrontEndConfig& config);
   [[nodiscard]] Status open_tls();
   [[nodiscard]] Status open_admin_server(const Url& place);
+  void add_broken_connections(Metrics& metrics) const;
 
   const NodeContext node_;
   const EtcdService& members_;
   GroupId group_;
   Duration recovery_{};  ///< how long the tree was read from the disk
   env_posix::SystemEntropy entropy_;
+  std::map<std::string_view, BrokenConnections> broken_;      ///< by reason; the front end adds to it until its end
   std::unique_ptr<service::ClusterMembers> cluster_members_;  ///< null: clients may not change them
   std::unique_ptr<service::ZnodeService> tree_;
   std::unique_ptr<FrontEnd> front_end_;

@@ -14,6 +14,7 @@ import ssl
 import subprocess
 import tempfile
 import time
+import types
 import urllib.error
 import urllib.request
 
@@ -24,7 +25,8 @@ from kazoo.security import ACL, Id, make_digest_acl
 
 import kerberos_realm
 from certificates import Authority
-from processes import BINARY, free_ports, wait_for
+from processes import BINARY, Cluster, free_ports, wait_for
+from zookeeper_tree import Tree
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text
 
 FOR_EVERY_PROTOCOL = False
@@ -226,8 +228,10 @@ def test_an_audit_log_has_every_write(tmp_path, start):
     ]
 
 
-def test_hostile_clients_are_in_the_log_but_cannot_fill_it(tmp_path, start):
-    server = Server(tmp_path / "one", free_ports(1)[0], "jute.maxbuffer=2000\n")
+def test_hostile_clients_are_in_the_log_and_the_metrics_but_cannot_fill_them(tmp_path, start):
+    port, metrics_port = free_ports(2)
+    server = Server(tmp_path / "one", port, "jute.maxbuffer=2000\n")
+    server.flags = [f"--listen-metrics-urls=http://127.0.0.1:{metrics_port}"]
     start(server)
     began = time.monotonic()
     for _ in range(40):
@@ -246,6 +250,22 @@ def test_hostile_clients_are_in_the_log_but_cannot_fill_it(tmp_path, start):
     assert first["client"].startswith("127.0.0.1:") and (first["bytes"], first["limit"]) == ("2001", "2000")
     assert len(more) <= seconds + 1
     assert sum(1 + int(line["left-out"]) for line in [first, *more]) == 41
+    with urllib.request.urlopen(f"http://127.0.0.1:{metrics_port}/metrics", timeout=20) as page:
+        series = re.findall(r"^quorate_zookeeper_broken_(.*)$", page.read().decode(), re.M)
+    assert len(series) == 6 and set(series) >= {
+        'connections_total{reason="a request is too long"} 40',
+        'connections_total{reason="only a part of a request came"} 1',
+        'connection_bytes{reason="a request is too long",client="127.0.0.1"} 2001',
+        'connection_limit_bytes{reason="a request is too long"} 2000'}
+
+
+def test_local_sessions_are_sessions_of_all_servers(tmp_path, start):
+    server = Server(tmp_path / "one", free_ports(1)[0], "localSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true\n")
+    start(server)
+    with client(server) as link:
+        session = link.client_id[0]
+        link.create("/mine", ephemeral=True)
+        assert link.exists("/mine").ephemeralOwner == session
 
 
 def test_flags_of_the_jvm_say_when_an_unused_container_is_deleted(tmp_path, start):
@@ -471,6 +491,27 @@ def test_one_port_takes_clients_with_and_without_tls(tmp_path, start):
         plain.create("/both")
         secure.sync("/both")
         assert secure.exists("/both")
+
+
+def test_flags_open_a_port_with_tls_and_make_reads_linearizable(tmp_path):
+    """Without zoo.cfg."""
+    authority = Authority(tmp_path / "tls")
+    authority.issue("server", "server")
+    authority.issue("client", "alice")
+    with Cluster(tmp_path / "cluster") as cluster:
+        tree = Tree(cluster)
+        secure_ports = free_ports(3)
+        for node, port in zip(cluster.nodes, secure_ports):
+            node.extra_flags += [f"--zookeeper-secure-listen=127.0.0.1:{port}", f"--cert-file={authority.path('server')}",
+                                 f"--key-file={authority.path('server-key')}", f"--trusted-ca-file={authority.path('ca')}",
+                                 "--client-cert-auth", "--zookeeper-reads=linearizable"]
+        cluster.start()
+        servers = [types.SimpleNamespace(port=port, process=node.process) for node, port in zip(cluster.nodes, tree.ports)]
+        leader = tree.leader()
+        with client_with_tls(secure_ports[leader], authority) as link:
+            link.create("/hers", b"x", acl=[ACL(31, Id("x509", "CN=alice,O=test"))])
+            assert link.get("/hers")[0] == b"x"
+            assert read_after_a_pause(link, servers[leader], servers) == []
 
 
 def test_a_server_may_have_only_a_port_with_tls(tmp_path):
