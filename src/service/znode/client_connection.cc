@@ -5,11 +5,6 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
-#include "codec/jute.h"
-#include "codec/writer.h"
-#include "service/znode/missed_events.h"
-#include "state/znode/keeper_read.h"
-#include "state/znode/path.h"
 #include "state/znode/read.h"
 #include "state/znode/write.h"
 #include "state/znode/write_request.h"
@@ -25,25 +20,10 @@ namespace {
 
 /// More of them let a write behind them wait: see ClientConnection::must_wait().
 constexpr std::size_t kManyReads = 32;
-/// Limits of a batch. Larger ones would save hardly any more time.
-constexpr std::size_t kMostBatchWrites = 128;
-constexpr std::size_t kMostBatchBytes = 64U << 10;
-constexpr std::size_t kFieldBytes = 40;  // in a batch: at most, before the identities or before a request
 // Above this, reads wait until the leader has confirmed the session.
 constexpr std::size_t kManyHeldBytes = 4U << 20;
 // The limit for events, which cannot wait.
 constexpr std::size_t kMostHeldBytes = 64U << 20;
-/// For one connection. A million watches on paths of 100 bytes need 200 MB.
-constexpr std::size_t kMostWatchedBytes = 256U << 20;
-/// For all connections. Above it, those with many watches end when they set another one.
-constexpr std::size_t kMostWatchedBytesOfAll = 1U << 30;
-constexpr std::size_t kFewWatchedBytes = 1U << 20;
-
-/// False for short requests that can change many bytes of records. The engine gets the records of an entry at once.
-bool may_share_entry(std::int32_t operation) {
-  return operation != std::to_underlying(Operation::set_acl) &&
-         operation != std::to_underlying(Operation::erase_recursive);
-}
 
 }  // namespace
 
@@ -136,75 +116,6 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
     ++syncs_;
   }
   run();
-}
-
-void ClientConnection::send(Pending& write) {
-  --unsent_;
-  count_in_log(1);
-  write.ticket = kCollected;
-  collected_.push_back(&write);
-  if (!host_.allows_batches() || collected_.size() == kMostBatchWrites) {
-    send_collected();
-  } else if (collected_.size() == 1) {
-    host_.send_soon(number_);
-  }
-}
-
-void ClientConnection::count_in_log(std::int64_t more) {
-  in_log_ += static_cast<std::size_t>(more);
-  host_.count_writes(more);
-}
-
-void ClientConnection::send_collected() {
-  for (std::span<Pending* const> rest = collected_; !rest.empty();) {
-    const std::span<Pending* const> writes = rest.first(batch_size(rest));
-    const Ticket ticket = send_command(writes);
-    for (Pending* const write : writes) {
-      write->ticket = ticket;
-    }
-    rest = rest.subspan(writes.size());
-  }
-  collected_.clear();
-}
-
-std::size_t ClientConnection::batch_size(std::span<Pending* const> writes) const {
-  const std::size_t most_bytes = std::min(kMostBatchBytes, host_.config().max_request_bytes);
-  const Pending& first = *writes.front();
-  std::size_t bytes = 2 * kFieldBytes + first.identities->size() + first.body.size();
-  std::size_t size = 1;
-  for (; size < writes.size() && may_share_entry(first.operation); ++size) {
-    const Pending& next = *writes[size];
-    bytes += kFieldBytes + next.body.size();
-    const bool follows = next.sequence == first.sequence + size;  // writes that are sent again may have gaps
-    if (!follows || !may_share_entry(next.operation) || next.identities != first.identities || bytes > most_bytes) {
-      break;
-    }
-  }
-  return size;
-}
-
-Ticket ClientConnection::send_command(std::span<Pending* const> writes) {
-  const Pending& first = *writes.front();
-  if (writes.size() == 1) {
-    return host_.write(number_, CommandKind::write,
-                       encode(znode::WriteCommand{.session = session_,
-                                                  .attachment = attachment_,
-                                                  .sequence = first.sequence,
-                                                  .identities = *first.identities,
-                                                  .operation = first.operation,
-                                                  .body = first.body.view()}));
-  }
-  codec::Writer encoded;
-  encoded.reserve(std::min(kMostBatchBytes, writes.size() * (first.body.size() + kFieldBytes)));  // mostly alike
-  for (const Pending* const write : writes) {
-    znode::append_write(encoded, write->operation, write->body.view());
-  }
-  return host_.write(number_, CommandKind::write_batch,
-                     encode(znode::WriteBatchCommand{.session = session_,
-                                                     .attachment = attachment_,
-                                                     .sequence = first.sequence,
-                                                     .identities = *first.identities,
-                                                     .writes = encoded.view()}));
 }
 
 void ClientConnection::send_waiting() {
@@ -316,113 +227,6 @@ bool ClientConnection::is_closing_session() const {
 bool ClientConnection::is_full() const {
   return operations_.size() >= host_.config().max_pending_per_connection || held_bytes_ > kManyHeldBytes ||
          (!operations_.empty() && host_.is_busy());
-}
-
-// ---- requests that this node answers --------------------------------------------------------------------------
-
-void ClientConnection::execute(const Pending& request) {
-  constexpr std::size_t kBytesAUnit = 256;  // a set_watches looks up many paths
-  host_.count_read(1 + request.body.size() / kBytesAUnit);
-  const std::int64_t zxid = host_.store().zxid();
-  if (request.error != ErrorCode::ok) {
-    answer(request.xid, zxid, request.error);
-    return;
-  }
-  switch (static_cast<Operation>(request.operation)) {
-    case Operation::ping: answer(request.xid, zxid, ErrorCode::ok); return;
-    case Operation::sync:
-    case Operation::reconfigure: answer(request.xid, zxid, ErrorCode::ok, request.body); return;
-    case Operation::add_watch: add_watch(request); return;
-    case Operation::check_watches:
-    case Operation::remove_watches: look_for_watches(request); return;
-    case Operation::set_watches:
-    case Operation::set_watches_with_persistent: set_watches(request); return;
-    default: break;
-  }
-  if (znode::is_read(request.operation)) {
-    read(request);
-    return;
-  }
-  answer(request.xid, -1, ErrorCode::unimplemented);
-  end(ZnodeClosed::refused);
-}
-
-void ClientConnection::read(const Pending& request) {
-  const auto operation = static_cast<Operation>(request.operation);
-  znode::ReadResult result =
-      execute_read(host_.store().tree(), operation, request.body.view(),
-                   znode::Caller(*identities_, host_.config().skips_acl), session_, read_errors_);
-  if (operation == Operation::get_data && znode::keeper_node(codec::JuteReader(request.body.view()).string())) {
-    read_errors_ = znode::ReadErrors::as_keeper;  // ClickHouse asks for this node first, and no other client does
-  }
-  constexpr std::size_t kNodesAUnit = 16;
-  constexpr std::size_t kBytesAUnit = 4096;
-  host_.count_read(result.visited / kNodesAUnit + result.body.size() / kBytesAUnit);
-  const bool waits_for_node = operation == Operation::exists && result.error == ErrorCode::no_node;
-  if (result.wants_watch && (result.error == ErrorCode::ok || waits_for_node)) {
-    const bool is_of_data = operation == Operation::exists || operation == Operation::get_data;
-    watch(result.path, is_of_data ? WatchKind::data : WatchKind::children);
-  }
-  answer(request.xid, host_.store().zxid(), result.error, Buffer::adopt(std::move(result.body)));
-}
-
-void ClientConnection::watch(ByteView path, WatchKind kind) {
-  if (client_ == nullptr || !znode::is_valid_path(path)) {
-    return;  // the connection has ended, or the watch could never fire
-  }
-  WatchTable& watches = host_.watches();
-  watches.add(number_, path, kind);
-  const std::size_t own = watches.bytes_of(number_);
-  if (own > kMostWatchedBytes || (watches.bytes() > kMostWatchedBytesOfAll && own > kFewWatchedBytes)) {
-    end(ZnodeClosed::refused);
-  }
-}
-
-void ClientConnection::add_watch(const Pending& request) {
-  codec::JuteReader in(request.body.view());
-  const ByteView path = in.string();
-  const std::int32_t mode = in.int32();
-  if (!in.ok() || mode < 0 || mode > 1) {
-    answer(request.xid, host_.store().zxid(), in.ok() ? ErrorCode::bad_arguments : ErrorCode::marshalling_error);
-    return;
-  }
-  watch(path, mode == 0 ? WatchKind::persistent : WatchKind::recursive);
-  codec::JuteWriter out;
-  out.int32(0);
-  answer(request.xid, host_.store().zxid(), ErrorCode::ok, Buffer::adopt(out.take()));
-}
-
-void ClientConnection::look_for_watches(const Pending& request) {
-  constexpr WatchKinds kAll = 0xFF;
-  codec::JuteReader in(request.body.view());
-  const ByteView path = in.string();
-  const std::int32_t type = in.int32();
-  WatchKinds kinds = 0;
-  switch (type) {
-    case 1: kinds = std::to_underlying(WatchKind::children); break;
-    case 2: kinds = std::to_underlying(WatchKind::data); break;
-    case 3: kinds = kAll; break;
-    case 4: kinds = std::to_underlying(WatchKind::persistent); break;
-    case 5: kinds = std::to_underlying(WatchKind::recursive); break;
-    default: break;
-  }
-  ErrorCode error = in.ok() ? ErrorCode::bad_arguments : ErrorCode::marshalling_error;
-  if (in.ok() && kinds != 0) {
-    const bool removes = request.operation == std::to_underlying(Operation::remove_watches);
-    const WatchKinds found = removes ? host_.watches().remove(number_, path, kinds)
-                                     : static_cast<WatchKinds>(host_.watches().find(number_, path) & kinds);
-    error = found == 0 ? ErrorCode::no_watcher : ErrorCode::ok;
-  }
-  answer(request.xid, host_.store().zxid(), error);
-}
-
-void ClientConnection::set_watches(const Pending& request) {
-  const bool is_well_formed = restore_watches(
-      host_.store().tree(), request.body.view(),
-      request.operation == std::to_underlying(Operation::set_watches_with_persistent),
-      [this](EventType event, ByteView path) { report(event, -1, path); },
-      [this](ByteView path, WatchKind kind) { watch(path, kind); });
-  answer(request.xid, host_.store().zxid(), is_well_formed ? ErrorCode::ok : ErrorCode::marshalling_error);
 }
 
 // ---- to the client --------------------------------------------------------------------------------------------

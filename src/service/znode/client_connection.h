@@ -17,7 +17,7 @@
 //   2. Answers and events are held back, in order, if the leader has not confirmed the session for half of its timeout.
 //   ZooKeeper's clients believe in their session for 2/3 of the timeout after the last message. So they stop before the
 //   leader lets it expire, even if this node is cut off.
-// Owned by the service, on the loop.
+// Owned by the service, on the loop. client_writes.cc makes the commands, and client_reads.cc executes the reads.
 
 #include <cstdint>
 #include <deque>
