@@ -82,8 +82,8 @@ void print_tree(const server::ZookeeperDirectory& source) {
                 source.snapshot.c_str());
   }
   if (source.logged_digest && *source.logged_digest != source.digest) {
-    std::cerr
-        << "quorate import: ZooKeeper logged another digest of this tree: compare its content before you use it\n";
+    std::cerr << "quorate import: " << source.path
+              << ": ZooKeeper logged another digest of this tree: compare its content before you use it\n";
   }
 }
 
@@ -96,7 +96,8 @@ int import_zookeeper(ImportOptions& options) {
     if (const Status completed = complete_member(member); !completed) {
       return refuse_import(completed.error(), 2);
     }
-    return follow_ensemble(options.live, member);
+    const Status made = server::make_zookeeper_directories(member.zookeeper);
+    return made ? follow_ensemble(options.live, member) : refuse_import(made.error(), 1);
   }
   if (options.directories.empty() && !member.zookeeper.data_dir.empty()) {
     options.directories = {member.zookeeper.data_dir};
@@ -123,6 +124,12 @@ int import_zookeeper(ImportOptions& options) {
     directories.push_back(std::move(*directory));
   }
   const server::ZookeeperDirectory& source = newest(directories);
+  if (const Status same = check_equally_new(source, directories); !same) {
+    return refuse_import(same.error(), 1);
+  }
+  if (const Status made = server::make_zookeeper_directories(member.zookeeper); !made) {
+    return refuse_import(made.error(), 1);
+  }
   const Result<server::ImportedMember> imported = server::import_zookeeper(member, *source.state);
   if (!imported) {
     return refuse_import(imported.error(), 1);

@@ -25,8 +25,9 @@ void say(const std::string& text) {
 }  // namespace
 
 int follow_ensemble(const LiveMove& move, const server::ServeOptions& member) {
-  if (const Result<server::MemberPlan> plan = server::plan_member(member); !plan) {
-    return refuse_move(plan.error());  // now, and not at the moment of the takeover
+  const Result<server::MemberPlan> plan = server::plan_member(member);
+  if (const Status usable = plan ? server::try_directories(*plan) : std::unexpected(plan.error()); !usable) {
+    return refuse_move(usable.error());  // now, and not at the moment of the takeover
   }
   const Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
   if (!loop) {
@@ -45,7 +46,8 @@ int follow_ensemble(const LiveMove& move, const server::ServeOptions& member) {
   }
   const Result<server::ImportedMember> imported = server::import_zookeeper(member, *taken->state);
   if (!imported) {
-    return refuse_move(imported.error());
+    return refuse_move({imported.error().code,
+                        imported.error().text + ". Do not start this member. The old servers still have all data"});
   }
   const auto paused = std::chrono::duration_cast<std::chrono::milliseconds>((*loop)->now() - taken->stopped);
   std::printf(

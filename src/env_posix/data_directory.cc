@@ -313,7 +313,7 @@ Result<std::optional<StoredIdentity>> DataDirectory::look(const std::string& pat
   if (!found) {
     return std::unexpected(found.error());
   }
-  return StoredIdentity{found->who, found->origin};
+  return StoredIdentity{found->who, found->origin, found->birth};
 }
 
 Result<std::string> DataDirectory::process_using(const std::string& path) {

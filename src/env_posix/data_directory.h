@@ -64,6 +64,7 @@ struct DataOrigin {
 struct StoredIdentity {
   DataIdentity who;
   DataOrigin origin;
+  std::uint64_t birth = 0;  ///< see DataDirectory::birth()
 };
 
 class DataDirectory {

@@ -91,6 +91,11 @@ class LogPlace {
     return lock(wanted);
   }
 
+  [[nodiscard]] bool has_own_log() const {
+    std::error_code error;
+    return !fs::is_symlink(link_, error) || owns(link_);
+  }
+
  private:
   /// Later versions may add lines to the file.
   [[nodiscard]] bool owns(const fs::path& directory) const {
@@ -210,5 +215,7 @@ Result<env_posix::Descriptor> settle_log_place(const std::string& data_dir, cons
                                                std::uint64_t birth) {
   return LogPlace(data_dir, birth).settle(wal_dir);
 }
+
+bool has_own_log(const std::string& data_dir, std::uint64_t birth) { return LogPlace(data_dir, birth).has_own_log(); }
 
 }  // namespace quorate::server

@@ -24,4 +24,7 @@ namespace quorate::server {
 [[nodiscard]] Result<env_posix::Descriptor> settle_log_place(const std::string& data_dir, const std::string& wal_dir,
                                                              std::uint64_t birth);
 
+/// False if `log` in the data directory is a link that does not lead to its own log. Changes nothing.
+[[nodiscard]] bool has_own_log(const std::string& data_dir, std::uint64_t birth);
+
 }  // namespace quorate::server

@@ -163,7 +163,9 @@ void remove_unfinished(const std::string& directory) {
   std::error_code error;
   if (fs::is_symlink(directory + "/log", error)) {
     for (const fs::directory_entry& entry : fs::directory_iterator(directory + "/log", error)) {
-      fs::remove(entry.path(), error);
+      if (entry.path().filename() != "lost+found") {
+        fs::remove(entry.path(), error);
+      }
     }
   }
   fs::remove_all(directory, error);
@@ -174,6 +176,8 @@ fs::path target_of(const ServeOptions& options) {
   const fs::path target(options.data_dir);
   return target.has_filename() ? target : target.parent_path();
 }
+
+std::string unfinished_of(const ServeOptions& options) { return target_of(options).string() + ".restoring"; }
 
 }  // namespace
 
@@ -196,9 +200,18 @@ Result<MemberPlan> plan_member(const ServeOptions& options) {
   return MemberPlan{&options, *protocol, std::move(*identity), 0};
 }
 
+Status try_directories(const MemberPlan& plan) {
+  const std::string unfinished = unfinished_of(*plan.options);
+  remove_unfinished(unfinished);
+  const Result<ClusterId> filled = NewDirectory(unfinished).fill(plan, {});
+  remove_unfinished(unfinished);
+  QUORATE_TRY(filled);
+  return {};
+}
+
 Result<ClusterId> create_member(const MemberPlan& plan, std::span<const NewGroup> groups) {
   const fs::path target = target_of(*plan.options);
-  const std::string unfinished = target.string() + ".restoring";
+  const std::string unfinished = unfinished_of(*plan.options);
   remove_unfinished(unfinished);  // left by an interrupted restore
   Result<ClusterId> cluster = NewDirectory(unfinished).fill(plan, groups);
   if (cluster && ::rename(unfinished.c_str(), target.c_str()) != 0) {

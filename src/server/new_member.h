@@ -43,6 +43,9 @@ struct NewGroup {
 /// ErrorCode::already_exists: the directory is not empty. `options` must outlive the plan.
 [[nodiscard]] Result<MemberPlan> plan_member(const ServeOptions& options);
 
+/// Fails as create_member() would because of the directories. Leaves no data there.
+[[nodiscard]] Status try_directories(const MemberPlan& plan);
+
 /// Returns the id of the new cluster.
 [[nodiscard]] Result<ClusterId> create_member(const MemberPlan& plan, std::span<const NewGroup> groups);
 

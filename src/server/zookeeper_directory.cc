@@ -120,6 +120,12 @@ class Reader {
     // Clients may have seen the beginning of this epoch, which is in no log.
     result_.state->zxid = std::max(result_.state->zxid, result_.epoch << kEpochShift);
     result_.digest = zookeeper_data::digest_of(result_.state->tree);
+    if (!new_epoch_.empty() && result_.logged_digest.value_or(result_.digest) != result_.digest) {
+      return fail(ErrorCode::corrupt,
+                  new_epoch_ +
+                      "a new epoch begins, and transactions before it may be missing: ZooKeeper logged "
+                      "another digest of the tree. Is a log file missing?");
+    }
     return {};
   }
 
@@ -200,6 +206,9 @@ class Reader {
                                           " follows " + shown_zxid(last) +
                                           ". Is a log file missing, or in another dataLogDir (--zookeeper-log-dir)?");
     }
+    if (!is_same_epoch) {
+      new_epoch_ = place;
+    }
     std::optional<znode::LoggedDigest> digest;
     if (!result_.state->apply(transaction, digest)) {
       return fail(ErrorCode::corrupt, place + "the transaction " + shown_zxid(transaction.zxid) + " of type " +
@@ -215,6 +224,7 @@ class Reader {
   const std::string folder_;
   const std::string log_folder_;
   std::vector<Unusable> unusable_;
+  std::string new_epoch_;  ///< file and offset where the last one began; zxids show no gap before such a place
 };
 
 }  // namespace
@@ -244,6 +254,17 @@ const ZookeeperDirectory& newest(const std::vector<ZookeeperDirectory>& director
   return *std::ranges::max_element(directories, {}, [](const ZookeeperDirectory& directory) {
     return std::tuple(directory.epoch, directory.state->zxid);
   });
+}
+
+Status check_equally_new(const ZookeeperDirectory& chosen, const std::vector<ZookeeperDirectory>& directories) {
+  for (const ZookeeperDirectory& other : directories) {
+    if (other.state->zxid == chosen.state->zxid && other.digest != chosen.digest) {
+      return fail(ErrorCode::corrupt, "'" + chosen.path + "' and '" + other.path + "' have different trees at zxid " +
+                                          shown_zxid(chosen.state->zxid) +
+                                          ". Is a log file missing? Name only the directories that are complete");
+    }
+  }
+  return {};
 }
 
 }  // namespace quorate::server

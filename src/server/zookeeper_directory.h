@@ -32,5 +32,8 @@ struct ZookeeperDirectory {
 
 /// The one that ZooKeeper would elect as leader. Only that one is sure to have every acknowledged write.
 [[nodiscard]] const ZookeeperDirectory& newest(const std::vector<ZookeeperDirectory>& directories);
+/// corrupt if another directory is as new as `chosen`, but has another tree. Then one of them lacks a log.
+[[nodiscard]] Status check_equally_new(const ZookeeperDirectory& chosen,
+                                       const std::vector<ZookeeperDirectory>& directories);
 
 }  // namespace quorate::server

@@ -18,6 +18,7 @@
 #include "env_posix/files.h"
 #include "env_posix/loop.h"
 #include "env_posix/system_error.h"
+#include "server/log_place.h"
 #include "server/unchanged_files.h"
 #include "server/zookeeper_protocol.h"
 #include "state/znode/store.h"
@@ -43,16 +44,37 @@ class NoClients final : public znode::StoreObserver {
 
 struct TreeLog {
   std::string path;  ///< of the data directory
+  ClusterId cluster;
   storage::RecoveredGroup group;
   [[nodiscard]] EntryId last() const { return group.entries.empty() ? group.discarded : group.entries.back().id; }
 };
 
-Result<TreeLog> read_tree_log(const std::string& path) {
+/// Returns the directory's cluster.
+Result<ClusterId> check_directory(const std::string& path) {
+  const Result<std::optional<env_posix::StoredIdentity>> identity = env_posix::DataDirectory::look(path);
+  QUORATE_TRY(identity);
+  if (!*identity) {
+    return fail(ErrorCode::invalid, "'" + path + "' is no data directory of a member");
+  }
   const Result<std::string> user = env_posix::DataDirectory::process_using(path);
   QUORATE_TRY(user);
   if (!user->empty()) {
     return fail(ErrorCode::busy, "'" + path + "' is in use by process " + *user + ": stop all members first");
   }
+  if (!has_own_log(path, (*identity)->birth)) {
+    return fail(ErrorCode::invalid, "'" + path +
+                                        "/log' is a link that does not lead to this member's log. Copy the directory "
+                                        "with the files behind its links, as `cp -aL` and `rsync -aL` do");
+  }
+  return (*identity)->who.seen_cluster();
+}
+
+/// `named`: a data directory, or the dataDir of a zoo.cfg.
+Result<TreeLog> read_tree_log(const std::string& named) {
+  std::error_code error;
+  const std::string path = fs::is_directory(named + "/quorate", error) ? named + "/quorate" : named;
+  const Result<ClusterId> cluster = check_directory(path);
+  QUORATE_TRY(cluster);
   Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
   if (!loop) {
     return std::unexpected(loop.error());
@@ -76,7 +98,7 @@ Result<TreeLog> read_tree_log(const std::string& path) {
   if (tree->log_lost || !tree->unreadable.empty()) {
     return fail(ErrorCode::corrupt, "the log of '" + path + "' is damaged: name the data directory of another member");
   }
-  return TreeLog{path, std::move(*tree)};
+  return TreeLog{path, *cluster, std::move(*tree)};
 }
 
 /// The state after the whole log, in an engine that stays open.
@@ -101,6 +123,10 @@ class StoppedTree {
     records_ = std::move(*records);
     store_ = std::make_unique<znode::Store>(log_.group.group, *records_, clients_);
     QUORATE_TRY(store_->recover(log_.group.generation.is_none() ? state::kFirstGeneration : log_.group.generation));
+    if (store_->executed() < log_.group.discarded.index) {
+      return fail(ErrorCode::corrupt,
+                  "the records in '" + log_.path + "/engine' are older than the beginning of its log");
+    }
     for (const storage::LogEntry& entry : log_.group.entries) {
       if (entry.id.index <= store_->executed()) {
         continue;
@@ -163,6 +189,10 @@ Result<ExportedTree> export_zookeeper(std::span<const std::string> directories, 
     Result<TreeLog> log = read_tree_log(path);
     if (!log) {
       return std::unexpected(log.error());
+    }
+    if (!logs.empty() && log->cluster != logs.front().cluster) {
+      return fail(ErrorCode::invalid,
+                  "'" + logs.front().path + "' and '" + log->path + "' belong to different clusters");
     }
     logs.push_back(std::move(*log));
   }

@@ -38,6 +38,7 @@ void forget_config(znode::Tree& tree) {
 }  // namespace
 
 Result<ImportedMember> import_zookeeper(const ServeOptions& member, zookeeper_data::ServerState& state) {
+  QUORATE_TRY(state.check_sessions());
   forget_config(state.tree);
   state.add_missing_sessions();
   Result<MemberPlan> plan = plan_member(member);

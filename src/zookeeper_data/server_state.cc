@@ -34,6 +34,16 @@ bool ServerState::is_complete() const {
   });
 }
 
+Status ServerState::check_sessions() const {
+  const auto count =
+      std::ranges::count_if(sessions, [](const auto& one) { return !znode::Tree::is_session(one.first); });
+  return count == 0
+             ? Status()
+             : fail(ErrorCode::invalid, std::to_string(count) +
+                                            " sessions began on server.255, and their ephemeral nodes would stay "
+                                            "for ever. Give that server another number, and restart these clients");
+}
+
 void ServerState::add_missing_sessions() {
   visit_nodes(tree, [this](const std::string&, znode::NodeIndex node) {
     constexpr std::int32_t kTimeoutMs = 10'000;

@@ -32,6 +32,9 @@ struct ServerState {
   [[nodiscard]] bool apply(const znode::Transaction& transaction, std::optional<znode::LoggedDigest>& digest);
   /// False if a node has no access list, so transactions are missing.
   [[nodiscard]] bool is_complete() const;
+  /// invalid if a session began on a server with the number 255. Its id looks like a time to live, as it does to a
+  /// ZooKeeper with extendedTypesEnabled.
+  [[nodiscard]] Status check_sessions() const;
   /// A crash of ZooKeeper may leave ephemeral nodes whose session has ended. It deletes them when it starts. Here their
   /// owners become sessions again, which expire.
   void add_missing_sessions();

@@ -112,8 +112,10 @@ Result<EnsembleLink::Answer> EnsembleLink::ask(std::int32_t operation, std::stri
 namespace {
 
 Status refused(std::string_view what, std::string_view path, std::int32_t error) {
-  return fail(ErrorCode::invalid, "ZooKeeper refuses to " + std::string(what) + " " + std::string(path) + ": error " +
-                                      std::to_string(error));
+  const std::string why = error == std::to_underlying(znode::ErrorCode::no_auth)
+                              ? "NoAuth. Create /quorate-move yourself, with all permissions for world:anyone"
+                              : "error " + std::to_string(error);
+  return fail(ErrorCode::invalid, "ZooKeeper refuses to " + std::string(what) + " " + std::string(path) + ": " + why);
 }
 
 }  // namespace
@@ -197,14 +199,17 @@ Result<std::size_t> connections_of(const std::string& server) {
   if (!socket && !socket.error().text.contains("nobody listens there")) {
     return fail(ErrorCode::io, socket.error().text + ": if it is down for good, leave it out of --from");
   }
-  if (!socket || !socket->send_all("srvr")) {
+  if (!socket) {
     return 0;
   }
-  const std::string text = receive_all(*socket);
+  const std::string text = socket->send_all("srvr") ? receive_all(*socket) : "";
+  if (text.empty()) {
+    return fail(ErrorCode::io, server + " runs but does not answer, so it may have clients: try again, or stop it");
+  }
   constexpr std::string_view kLabel = "Connections: ";
   const std::size_t found = text.find(kLabel);
   if (found == std::string::npos) {
-    return text.empty() || text.find("not currently serving") != std::string::npos
+    return text.contains("not currently serving")
                ? Result<std::size_t>(0)
                : fail(ErrorCode::invalid, server +
                                               " does not tell its connections: srvr must be in its "

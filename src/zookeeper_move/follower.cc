@@ -26,6 +26,18 @@ std::int64_t observer_id(std::string_view name) {
   return 1000 + static_cast<std::int64_t>(std::hash<std::string_view>()(name) % 1'000'000'000);
 }
 
+/// Refuses now what the import would refuse after the takeover.
+Status check_movable(const zookeeper_data::ServerState& state) {
+  if (data_of(state.tree, kRoot).starts_with("take ")) {
+    return fail(ErrorCode::invalid, "the takeover of this ensemble has happened already. If it has not, delete " +
+                                        std::string(kRoot) + " and all below it");
+  }
+  if (data_of(state.tree, znode::kConfigPath).contains("server.255=")) {
+    return fail(ErrorCode::invalid, "the sessions of server.255 cannot be taken over: give it another number first");
+  }
+  return state.check_sessions();
+}
+
 /// Nothing of the takeover stays in the tree.
 void forget_takeover(zookeeper_data::ServerState& state, std::int64_t session) {
   state.sessions.erase(session);
@@ -112,9 +124,8 @@ void Follower::on_synced() {
   }
   leaders_.clear();
   if (!is_listening_) {
-    if (data_of(state.tree, kRoot).starts_with("take ")) {
-      end(fail(ErrorCode::invalid, "the takeover of this ensemble has happened already. If it has not, delete " +
-                                       std::string(kRoot) + " and all below it"));
+    if (Status movable = check_movable(state); !movable) {
+      end(std::move(movable));
       return;
     }
     if (Status ready = answer("following"); !ready) {

@@ -120,7 +120,7 @@ Result<std::string> take_over(std::vector<std::string> servers) {
   }
   Takeover takeover(*link, servers);
   Status alone = fail(ErrorCode::busy, "");
-  for (int i = 0; i < kCounts && !alone; ++i) {
+  for (int i = 0; i < kCounts && !alone && alone.error().code == ErrorCode::busy; ++i) {
     QUORATE_TRY(takeover.order("count", "counted"));
     alone = takeover.check_clients();
   }

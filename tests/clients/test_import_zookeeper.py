@@ -127,6 +127,56 @@ def test_the_newest_server_of_an_ensemble_is_taken(tmp_path):
         wait_for(lambda: "wrong cluster" in bad.log(), 30, "the others refuse the member with older data")
 
 
+def test_a_missing_log_of_a_whole_epoch_is_noticed(tmp_path):
+    """Zxids do not show this gap, because each epoch counts from 1."""
+    old = ensemble(tmp_path)[:2]
+
+    def restart_and_create(path):
+        with running(*old), connected(*(server.port for server in old)) as client:
+            client.create(path)
+
+    def without_second_log(name):
+        files = shutil.copytree(old[0].data, tmp_path / name) / "version-2"
+        sorted(files.glob("log.*"))[1].unlink()
+        for snapshot in files.glob("snapshot.*"):
+            if snapshot.name != "snapshot.0":
+                snapshot.unlink()
+        return files.parent
+
+    restart_and_create("/first")
+    restart_and_create("/second")
+    with running(*old):
+        pass  # an epoch without transactions
+    said = run_import(without_second_log("end"), old[1].data, f"--data-dir={tmp_path / 'new'}", code=1)
+    assert "have different trees" in said, said
+    restart_and_create("/third")
+    said = run_import(without_second_log("middle"), f"--data-dir={tmp_path / 'new'}", code=1)
+    assert "transactions before it may be missing" in said, said
+    run_import(*(server.data for server in old), f"--data-dir={tmp_path / 'new'}")
+
+
+def test_sessions_of_server_255_are_refused(tmp_path):
+    """Their ephemeral nodes would look like nodes with a time to live."""
+    old = ensemble(tmp_path)[:2]
+    for server in old:
+        server.config.write_text(server.config.read_text().replace("server.2=", "server.255=").replace("extendedTypes", "#"))
+    (old[1].data / "myid").write_text("255")
+    with running(*old):
+        assert "server.255" in run_import(f"--from=127.0.0.1:{old[0].port}", f"--data-dir={tmp_path / 'new'}", code=1)
+        link = Link(old[1].port)
+    link.socket.close()
+    assert "1 sessions began on server.255" in run_import(old[1].data, f"--data-dir={tmp_path / 'new'}", code=1)
+
+
+def test_a_member_tries_its_directories_before_it_follows(tmp_path):
+    (tmp_path / "full").mkdir()
+    (tmp_path / "full" / "file").write_text("not ours")
+    nobody = f"--from=127.0.0.1:{free_ports(1)[0]}"
+    assert "missing/new" in run_import(nobody, f"--data-dir={tmp_path / 'missing' / 'new'}", code=1)
+    assert "is not empty" in run_import(nobody, f"--data-dir={tmp_path / 'new'}", f"--wal-dir={tmp_path / 'full'}", code=1)
+    assert sorted(path.name for path in tmp_path.rglob("*")) == ["file", "full"]
+
+
 @pytest.mark.parametrize("method", ["gz", "snappy"])
 def test_snapshots_may_be_compressed_and_logs_elsewhere(tmp_path, method):
     logs = tmp_path / "logs"
@@ -207,6 +257,26 @@ def test_zookeeper_starts_from_an_exported_tree(tmp_path):
     with running(server), connected(server.port) as client:
         assert everything(client) == before
         client.create("/kept/more", b"x")
+
+
+def test_an_export_takes_no_log_of_another_member_and_no_other_cluster(tmp_path):
+    def export(*directories):
+        return subprocess.run([BINARY, "export", "zookeeper", *directories, f"--to={tmp_path / 'exported'}"],
+                              capture_output=True, text=True, timeout=60)
+
+    for name in ("one", "other"):
+        with Cluster(tmp_path / "cluster", size=1, data_dirs=[tmp_path / name]) as cluster:
+            tree = Tree(cluster)
+            cluster.nodes[0].extra_flags.append(f"--wal-dir={tmp_path / name}-log")
+            cluster.start()
+            with connected(*tree.ports) as client:
+                client.create("/kept")
+    assert "belong to different clusters" in export(tmp_path / "one", tmp_path / "other").stderr
+    shutil.copytree(tmp_path / "one", tmp_path / "copy" / "quorate")  # with the files behind its link
+    (tmp_path / "one" / "log").unlink()
+    (tmp_path / "one" / "log").symlink_to(tmp_path / "other-log")  # as on another machine with the same paths
+    assert "does not lead to this member's log" in export(tmp_path / "one").stderr
+    assert export(tmp_path / "copy").returncode == 0
 
 
 def digest_in(said):

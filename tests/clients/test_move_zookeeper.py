@@ -1,5 +1,6 @@
 """A running ZooKeeper ensemble is taken over while its clients work: no session and no acknowledged write is lost."""
 
+import signal
 import subprocess
 import threading
 import time
@@ -76,6 +77,16 @@ def lose_old_leader(old, writers):
     leader.wait()
 
 
+def pause_old_follower(old, servers):
+    """Nobody knows the clients of a server that stands still, as in a long garbage collection."""
+    follower = next(server for server in reversed(old) if "Mode: follower" in server.ask("srvr"))
+    follower.process.send_signal(signal.SIGSTOP)
+    try:
+        assert f"127.0.0.1:{follower.port} runs but does not answer" in take_over(servers, code=1)
+    finally:
+        follower.process.send_signal(signal.SIGCONT)
+
+
 def stop_halfway(operator, writers):
     """Gives the members the order to hold all requests back, as a command that is killed after that."""
     operator.set("/quorate-move", b"stop 1")
@@ -86,7 +97,7 @@ def stop_halfway(operator, writers):
 
 
 def test_an_ensemble_is_taken_over_under_load(tmp_path, capsys):
-    """Before that the old leader fails, and one takeover stops halfway."""
+    """Before that the old leader fails, an old server stands still, and one takeover stops halfway."""
     old = ensemble(tmp_path)
     servers = ",".join(f"127.0.0.1:{server.port}" for server in old)
     with running(*old), Cluster(tmp_path / "cluster") as cluster:
@@ -111,6 +122,7 @@ def test_an_ensemble_is_taken_over_under_load(tmp_path, capsys):
             stop_halfway(direct, writers)
             direct.stop()
             direct.close()
+            pause_old_follower(old, servers)
             wait_for_writes(writers, "writes through the members")
             for writer in writers:
                 writer.longest_pause = 0
