@@ -136,6 +136,7 @@ void EventLoop::run_once(Duration longest) {
   State& state = *state_;
   ++state.stats.iterations;
   state.wait(longest);
+  const Instant began = now();
   state.dispatch();
   state.run_requested();
   state.run_posted();
@@ -146,7 +147,7 @@ void EventLoop::run_once(Duration longest) {
       state.wait(Duration::zero());
       state.dispatch();
     }
-    state.fire_timers(now());
+    state.fire_timers(began);  // so a timer that is armed for now waits for the writes of this iteration
   }
   state.end_iteration();
 }

@@ -125,6 +125,15 @@ TEST_F(LoopTest, ATimerArmedByATimerWaitsForTheNextIteration) {
   EXPECT_EQ(recorder.seen.size(), 2U);
 }
 
+TEST_F(LoopTest, ATimerThatIsArmedForNowFiresAfterTheEndOfTheIteration) {
+  loop->post([&] {
+    loop->arm(loop->now(), recorder.callback(2));
+    loop->defer(recorder.callback(1));
+  });
+  run_until(2);
+  EXPECT_EQ(recorder.seen, (std::vector<std::uint64_t>{1, 2}));
+}
+
 TEST_F(LoopTest, DeferredWorkRunsAtTheEndOfTheIterationAndMayDeferMore) {
   recorder.action = [&](std::uint64_t token) {
     if (token == 1) {

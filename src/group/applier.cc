@@ -37,6 +37,10 @@ Applier::Applier(GroupId group, NodeParts& node, const ReplicaLimits& limits, st
 void Applier::commit(LogIndex up_to) {
   QUORATE_ASSERT(up_to >= committed_, "the commit index never falls", group_, up_to, committed_);
   committed_ = up_to;
+  const bool are_many = committed_.value() - executed_.value() >= limits_.postponed_entries;
+  if (are_many && waiting_ == Waiting::nothing && !stopped_) {
+    wait_for_next_iteration();
+  }
 }
 
 void Applier::run(std::vector<consensus::Dropped>& dropped) {

@@ -43,7 +43,7 @@ class Applier {
   Applier(const Applier&) = delete;
   Applier& operator=(const Applier&) = delete;
 
-  /// Everything up to `up_to` is committed.
+  /// Everything up to `up_to` is committed. Many entries wait for the next loop iteration: see ReplicaLimits.
   void commit(LogIndex up_to);
   /// Executes until nothing committed is left, the slice is used up, or an entry must wait. Appends to `dropped` the
   /// proposals that this replica will not execute any more.

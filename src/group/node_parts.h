@@ -77,8 +77,11 @@ struct ReplicaLimits {
   std::size_t slice_bytes = 4U << 20;         ///< the same, in payload bytes
   std::uint64_t slice_work = 2048;            ///< the same, in units of state::Work; SliceWork adjusts it
   Duration slice_time = std::chrono::milliseconds(4);  ///< that the work of a slice should take
-  std::uint64_t tail_entries = 250'000;                ///< entries kept in the log for members that are away
-  std::uint64_t tail_bytes = 64U << 20;                ///< the same, in payload bytes
+  /// From so many committed entries on, they are executed in the next loop iteration. So the messages and the log write
+  /// of this one leave first, and the other nodes and the disk work at the same time.
+  std::uint64_t postponed_entries = 8;
+  std::uint64_t tail_entries = 250'000;        ///< entries kept in the log for members that are away
+  std::uint64_t tail_bytes = 64U << 20;        ///< the same, in payload bytes
   std::uint64_t catch_up_entries = 1'000'000;  ///< entries kept for members that catch up, while the node's log is full
   std::uint64_t catch_up_bytes = 2ULL << 30;   ///< the same, in payload bytes
   WriteThrottleLimits throttle;

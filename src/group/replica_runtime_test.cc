@@ -246,6 +246,8 @@ TEST_F(ReplicaRuntimeTest, ALongCatchUpIsSplitOverIterations) {
     core.persist(std::move(ops));
     core.emit(Commit{LogIndex(10)});
   });
+  EXPECT_EQ(replica_->executed(), LogIndex()) << "so many entries wait until the messages of this iteration have left";
+  EXPECT_TRUE(loop_.fire_next(loop_.now()));
   EXPECT_EQ(replica_->executed(), LogIndex(4));
   EXPECT_TRUE(loop_.fire_next(loop_.now()));
   EXPECT_EQ(replica_->executed(), LogIndex(8));
