@@ -101,7 +101,8 @@ struct LogOptions {
   /// Recovery returns all payloads of this kind, and others only as far as the cache holds them, because the log may be
   /// larger than memory. If none, it returns all payloads.
   std::optional<std::uint8_t> recovered_kind;
-  /// From so many live segments on, the last few records of the oldest are moved to the end of the log.
+  /// From so many live segments on, the last few records of the oldest are moved to the end of the log. Very few
+  /// are moved one segment earlier.
   std::uint32_t rewrite_from_segments = 4;
   /// Idle time after which a mark confirms the last batch on disk.
   Duration idle_mark_after = std::chrono::milliseconds(200);

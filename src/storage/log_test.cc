@@ -376,6 +376,28 @@ TEST(Log, AnIdleGroupDoesNotPinTheLog) {
   }
 }
 
+TEST(Log, ALogOfSteadySizeNeedsThreeFiles) {
+  LogOptions options = small_log();
+  options.segment_bytes = 64U << 10;
+  LogNode node(options);
+  ASSERT_TRUE(node.open().has_value());
+  node.append(2, {state_op("idle vote")});
+  std::size_t most_files = 0;
+  for (std::uint64_t i = 1; i <= 3000; ++i) {
+    node.append(1, {put_op(i, 1, std::string(200, 'x'))});
+    if (i % 10 == 0 && i > 100) {
+      node.append(1, {discard_op(i - 100, 1, "m")});
+    }
+    node.settle();
+    most_files = std::max(most_files, node.disk.files.size());
+  }
+  EXPECT_GT(node.log->stats().recycled_segments, 10U);
+  EXPECT_EQ(most_files, 3U);
+  node.kill();
+  ASSERT_TRUE(node.open().has_value());
+  node.check_recovered();
+}
+
 /// A member is away, so an idle group keeps a tail that fills most of the oldest segment, and another group goes on.
 TEST(Log, AnIdleGroupWithManyEntriesDoesNotPinTheLog) {
   LogNode node(small_log());

@@ -96,12 +96,22 @@ void SegmentFiles::prepare(std::uint64_t first_live, bool needed) {
     }
   }
   const std::size_t ahead = spares_.size() + (next_ != nullptr ? 1 : 0);
-  if (!preparing_ && (needed || !prepare_failed_) && ahead < std::max(options_.spare_segments, 1U)) {
+  if (!preparing_ && (needed || (!prepare_failed_ && !expects_spare())) &&
+      ahead < std::max(options_.spare_segments, 1U)) {
     preparing_ = true;
     const std::uint32_t number = ++last_number_;
     files_.prepare_async(path_of(number), options_.segment_bytes,
                          Callback<Status>::to<&SegmentFiles::on_prepared>(this, number));
   }
+}
+
+/// A log of steady size releases its oldest segment soon after it has begun a new one. Waiting for that saves a file
+/// and the writing of its zeros. A log with more segments grows, and needs all the time for its next file.
+bool SegmentFiles::expects_spare() const {
+  constexpr std::size_t kLeastSegments = 3;
+  const SegmentFile& active = *live_.back();
+  return live_.size() >= kLeastSegments && live_.size() <= options_.rewrite_from_segments &&
+         active.end < active.size / 4;
 }
 
 void SegmentFiles::write_next_header(std::uint64_t first_live) {

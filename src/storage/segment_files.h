@@ -69,6 +69,7 @@ class SegmentFiles {
   std::size_t release_below(std::uint64_t sequence);
 
  private:
+  [[nodiscard]] bool expects_spare() const;
   void write_next_header(std::uint64_t first_live);
   void on_header_written(std::uint64_t token, Status status);
   void on_prepared(std::uint64_t number, Status status);

@@ -18,6 +18,8 @@ constexpr std::uint64_t kNearlyFull = 16;
 constexpr std::uint64_t kFewRecords = 8;
 /// The same, if they are at most this part of the space that the log wastes. So it wastes at most so many segments.
 constexpr std::uint64_t kMostWasted = 24;
+/// Records of at most this part of a segment, such as the vote of an idle group, are moved one segment earlier.
+constexpr std::uint64_t kVeryFewRecords = 256;
 /// Records are moved in frames of at most this part of a batch, so that other writes do not wait long.
 constexpr std::uint64_t kMovesPerBatch = 4;
 /// A written batch gives its memory to a later one, unless it has more than this.
@@ -494,7 +496,8 @@ std::optional<std::size_t> WriteAheadLog::oldest_to_empty() const {
   const std::uint64_t needed = liveness_.first_needed();
   const auto oldest = std::ranges::find_if(segments, [needed](const auto& each) { return each.sequence == needed; });
   const auto count = static_cast<std::size_t>(segments.end() - oldest);
-  if (count < std::max(options_.rewrite_from_segments, 2U)) {
+  const bool is_nearly_empty = count > 0 && oldest->live.bytes <= options_.segment_bytes / kVeryFewRecords;
+  if (count + (is_nearly_empty ? 1 : 0) < options_.rewrite_from_segments || count < 2) {
     return std::nullopt;
   }
   std::uint64_t wasted = count * options_.segment_bytes;
