@@ -30,7 +30,7 @@ Buffer Buffer::adopt(std::string bytes) {
   }
   auto owner = std::make_shared<const std::string>(std::move(bytes));
   const ByteView view(*owner);
-  return {std::shared_ptr<const char[]>(owner, owner->data()), view};
+  return {std::shared_ptr<const char[]>(std::move(owner), view.data()), view};
 }
 
 Buffer Buffer::slice(std::size_t offset, std::size_t size) const {

@@ -90,6 +90,8 @@ class JuteReader {
 class JuteWriter {
  public:
   void reserve(std::size_t size) { out_.reserve(size); }
+  /// Keeps the memory.
+  void clear() { out_.clear(); }
 
   void boolean(bool value) { out_.push_back(value ? '\1' : '\0'); }
   void int32(std::int32_t value) { integers(value); }

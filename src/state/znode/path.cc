@@ -9,7 +9,7 @@ namespace quorate::znode {
 namespace {
 
 /// Takes one code point from the front of `text`. Returns a forbidden one if the bytes are not UTF-8.
-std::uint32_t take_code_point(ByteView& text) {
+inline std::uint32_t take_code_point(ByteView& text) {
   const auto first = static_cast<unsigned char>(text.front());
   text.remove_prefix(1);
   if (first < 0x80) {
@@ -36,6 +36,12 @@ bool is_allowed(std::uint32_t point) {
   return point > 0x1F && (point < 0x7F || point > 0x9F) && (point < 0xD800 || point > 0xF8FF) && point < 0xFFF0;
 }
 
+/// The names "", "." and ".." are forbidden.
+bool begins_with_forbidden_name(ByteView text) {
+  const std::size_t dots = text.starts_with("..") ? 2 : text.starts_with('.') ? 1 : 0;
+  return text.size() == dots || text[dots] == '/';
+}
+
 }  // namespace
 
 ByteView parent_of(ByteView path) {
@@ -49,21 +55,14 @@ bool is_valid_path(ByteView path) {
   if (path == "/") {
     return true;
   }
-  if (path.empty() || path.front() != '/' || path.back() == '/') {
+  if (path.empty() || path.front() != '/') {
     return false;
   }
-  for (std::size_t begin = 1; begin <= path.size();) {
-    const std::size_t end = std::min(path.find('/', begin), path.size());
-    ByteView name = path.substr(begin, end - begin);
-    if (name.empty() || (name.front() == '.' && (name == "." || name == ".."))) {
+  for (ByteView rest = path; !rest.empty();) {
+    const std::uint32_t point = take_code_point(rest);
+    if (!is_allowed(point) || (point == '/' && begins_with_forbidden_name(rest))) {
       return false;
     }
-    while (!name.empty()) {
-      if (!is_allowed(take_code_point(name))) {
-        return false;
-      }
-    }
-    begin = end + 1;
   }
   return true;
 }

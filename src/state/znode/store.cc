@@ -161,12 +161,15 @@ void Store::continue_batch(const EntryId& id) {
 
 void Store::write(const WriteCommand& request, const state::CommandHeader& header, const EntryId& id) {
   const state::RequestOrigin& origin = header.request;
-  const auto found = live_->sessions.find(request.session);
-  if (found == live_->sessions.end()) {
-    report_reply(origin, {.error = ErrorCode::session_expired, .zxid = live_->zxid});
-    return;
+  if (live_->last_writer == nullptr || live_->last_writer->first != request.session) {
+    const auto found = live_->sessions.find(request.session);
+    if (found == live_->sessions.end()) {
+      report_reply(origin, {.error = ErrorCode::session_expired, .zxid = live_->zxid});
+      return;
+    }
+    live_->last_writer = &*found;
   }
-  Session& session = found->second;
+  Session& session = live_->last_writer->second;
   if (session.attachment != request.attachment) {
     report_reply(origin, {.error = ErrorCode::session_moved, .zxid = live_->zxid});
     return;
@@ -217,14 +220,14 @@ void Store::count_mark(const state::Command& command, const EntryId& id) {
 Reply Store::change(Operation operation, ByteView body, const Caller& caller, std::int64_t session,
                     const state::CommandHeader& header, const EntryId& id) {
   const std::int64_t zxid = take_zxid(id.term);
-  WriteResult result = execute_write(live_->tree, operation, body,
-                                     {.caller = caller,
-                                      .session = session,
-                                      .rules = {.allows_ttl = has_decided(header, Decided::allows_ttl),
-                                                .enforces_quota = has_decided(header, Decided::enforces_quota)},
-                                      .stamp = {zxid, header.time.unix_ms},
-                                      .wants_result = observer_.wants_reply(header.request)});
-  return {.error = result.error, .zxid = zxid, .body = Buffer::adopt(std::move(result.body))};
+  const WriteContext context{.caller = caller,
+                             .session = session,
+                             .rules = {.allows_ttl = has_decided(header, Decided::allows_ttl),
+                                       .enforces_quota = has_decided(header, Decided::enforces_quota)},
+                             .stamp = {zxid, header.time.unix_ms},
+                             .wants_result = observer_.wants_reply(header.request)};
+  const ErrorCode error = execute_write(live_->tree, operation, body, context, replies_.begin());
+  return {.error = error, .zxid = zxid, .body = replies_.finish()};
 }
 
 bool Store::erase_ephemerals(state::Work& work) {
@@ -246,6 +249,7 @@ bool Store::erase_ephemerals(state::Work& work) {
 void Store::finish_ending() {
   const Ending ended = *std::exchange(ending_, std::nullopt);
   live_->zxid = ended.stamp.zxid;
+  live_->last_writer = nullptr;
   live_->sessions.erase(ended.session);
   unsaved_.note_session(ended.session);
   observer_.on_session_ended(ended.session);

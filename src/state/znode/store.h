@@ -20,6 +20,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "env/record_store.h"
@@ -28,6 +29,7 @@
 #include "state/znode/command.h"
 #include "state/znode/protocol.h"
 #include "state/znode/record.h"
+#include "state/znode/reply_writer.h"
 #include "state/znode/tree.h"
 #include "state/znode/unsaved_records.h"
 
@@ -102,6 +104,7 @@ class Store final : public state::StateMachine {
     explicit State(HashKey hash_key) : tree(hash_key) {}
     Tree tree;
     std::map<std::int64_t, Session> sessions;
+    std::pair<const std::int64_t, Session>* last_writer = nullptr;  ///< in `sessions`; saves the search in a batch
     std::int64_t zxid = 0;
     LogIndex index;
     Generation generation;
@@ -159,6 +162,7 @@ class Store final : public state::StateMachine {
   std::optional<Ending> ending_;
   std::optional<Batch> batch_;
   std::uint64_t additional_writes_ = 0;
+  ReplyWriter replies_;
   UnsavedRecords unsaved_;
   LogIndex step_end_;                    ///< of the last step in unsaved_
   LogIndex collected_;                   ///< of the last step that the engine got

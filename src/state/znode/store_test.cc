@@ -411,6 +411,20 @@ TEST(znode_store, the_engine_gets_many_or_large_records_in_several_batches) {
     world.create(client, {.path = name, .access = {{31, {"digest", ":" + std::string(30'000, 'x')}}}});
   }
   EXPECT_FALSE(is_one_batch()) << "access lists";
+  const std::string large(600'000, 'x');
+  const auto set = [&](ByteView path, ByteView data) {
+    EXPECT_EQ(world.write(client, Operation::set_data, test::set_data_body(path, data)).error, ErrorCode::ok);
+  };
+  for (int i = 0; i < 3; ++i) {
+    world.create(client, {.path = "/b" + std::to_string(i)});
+    set("/b" + std::to_string(i), "");
+    set("/b" + std::to_string(i), large);
+  }
+  EXPECT_FALSE(is_one_batch()) << "nodes that grow";
+  for (int i = 0; i < 3; ++i) {
+    set("/b0", large);
+  }
+  EXPECT_TRUE(is_one_batch()) << "a node that changes again and again";
 }
 
 TEST(znode_store, refuses_damaged_records) {
@@ -461,7 +475,7 @@ TEST(znode_store, names_the_critical_field_that_it_does_not_know) {
 }
 
 TEST(paths, follow_the_rules_of_zookeeper) {
-  for (const std::string_view good : {"/", "/a", "/a/b.c", "/...", "/\xC3\xA9", "/ "}) {
+  for (const std::string_view good : {"/", "/a", "/a/b.c", "/...", "/.a/..b", "/\xC3\xA9", "/ "}) {
     EXPECT_TRUE(is_valid_path(good)) << good;
   }
   for (const std::string_view bad : {"", "a", "/a/", "//a", "/a//b", "/.", "/a/..", "/a/./b", "/\x1F", "/\x7F",

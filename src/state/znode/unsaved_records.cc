@@ -28,17 +28,27 @@ void add_unless_last(std::vector<Place>& places, Place place) {
 
 void UnsavedRecords::note(const Tree& tree, std::span<const Change> changes) {
   for (const Change& change : changes) {
-    bytes_ += change.path.size() + tree.access().bytes(change.access);
+    const std::size_t bytes = change.path.size() + tree.access().bytes(change.access);
     if (change.kind == Change::Kind::erased) {
       erased_.push_back({change.path, change.had_children});
+      bytes_ += bytes;
     } else if (tree.nodes().is_used(change.node)) {
-      add_unless_last(nodes_, change.node);
-      bytes_ += tree.nodes().data(change.node).value_or(ByteView()).size();
+      note_node(change.node, bytes + tree.nodes().data(change.node).value_or(ByteView()).size());
     }
     if (change.parent != kNoNode) {
       add_unless_last(parents_, change.parent);
     }
   }
+}
+
+void UnsavedRecords::note_node(NodeIndex node, std::size_t bytes) {
+  if (!nodes_.empty() && nodes_.back() == node) {
+    bytes_ -= last_node_bytes_;  // it gets only one record
+  } else {
+    nodes_.push_back(node);
+  }
+  bytes_ += bytes;
+  last_node_bytes_ = bytes;
 }
 
 void UnsavedRecords::note_session(std::int64_t id) { add_unless_last(sessions_, id); }

@@ -359,24 +359,23 @@ void write_error(ErrorCode error, codec::JuteWriter& out) {
   out.int32(code);
 }
 
-WriteResult execute_multi(Tree& tree, ByteView body, const WriteContext& context) {
+ErrorCode execute_multi(Tree& tree, ByteView body, const WriteContext& context, codec::JuteWriter& out) {
   const std::optional<std::vector<WriteRequest>> requests = read_multi(body);
   if (!requests) {
-    return {ErrorCode::marshalling_error, {}};
+    return ErrorCode::marshalling_error;
   }
-  codec::JuteWriter out;
   tree.begin();
   for (std::size_t i = 0; i < requests->size(); ++i) {
     const WriteRequest& request = (*requests)[i];
     const Done done = execute_one(tree, request, context);
     if (done.error != ErrorCode::ok) {
       tree.roll_back();
-      codec::JuteWriter errors;
+      out = {};
       for (std::size_t j = 0; j < requests->size(); ++j) {
-        write_error(j < i ? ErrorCode::ok : j == i ? done.error : ErrorCode::runtime_inconsistency, errors);
+        write_error(j < i ? ErrorCode::ok : j == i ? done.error : ErrorCode::runtime_inconsistency, out);
       }
-      MultiHeader{.is_last = true}.write(errors);
-      return {ErrorCode::ok, errors.take()};
+      MultiHeader{.is_last = true}.write(out);
+      return ErrorCode::ok;
     }
     if (context.wants_result) {
       MultiHeader{result_type(request), false, 0}.write(out);
@@ -385,12 +384,15 @@ WriteResult execute_multi(Tree& tree, ByteView body, const WriteContext& context
   }
   tree.commit();
   MultiHeader{.is_last = true}.write(out);
-  return {ErrorCode::ok, out.take()};
+  return ErrorCode::ok;
 }
 
 }  // namespace
 
 bool has_long_access(Operation operation, ByteView body, const Caller& caller) {
+  if (operation == Operation::set_data || operation == Operation::erase) {
+    return false;  // the most frequent writes have no list
+  }
   constexpr std::size_t kMostBytes = 32U << 10;  // each change of a node writes its list again
   constexpr std::size_t kMostBytesOfAll = 16U << 20;
   std::size_t bytes_of_all = 0;
@@ -407,22 +409,21 @@ bool has_long_access(Operation operation, ByteView body, const Caller& caller) {
   return is_long(read_write_request(operation, in));
 }
 
-WriteResult execute_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context) {
+ErrorCode execute_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context,
+                        codec::JuteWriter& result) {
   if (operation == Operation::multi) {
-    return execute_multi(tree, body, context);
+    return execute_multi(tree, body, context, result);
   }
   codec::JuteReader in(body);
   const WriteRequest request = read_write_request(operation, in);
   if (!in.ok()) {
-    return {ErrorCode::marshalling_error, {}};
+    return ErrorCode::marshalling_error;
   }
   const Done done = execute_one(tree, request, context);
-  if (done.error != ErrorCode::ok || !context.wants_result) {
-    return {done.error, {}};
+  if (done.error == ErrorCode::ok && context.wants_result) {
+    write_result(tree, request, done.node, result);
   }
-  codec::JuteWriter out;
-  write_result(tree, request, done.node, out);
-  return {ErrorCode::ok, out.take()};
+  return done.error;
 }
 
 }  // namespace quorate::znode

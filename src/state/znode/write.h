@@ -4,9 +4,9 @@
 // Pure functions of the tree, the request and the caller.
 
 #include <cstdint>
-#include <string>
 
 #include "base/bytes.h"
+#include "codec/jute.h"
 #include "state/znode/access.h"
 #include "state/znode/protocol.h"
 #include "state/znode/tree.h"
@@ -27,13 +27,10 @@ struct WriteContext {
   bool wants_result = true;  ///< false: nobody waits here for the body
 };
 
-struct WriteResult {
-  ErrorCode error = ErrorCode::ok;
-  std::string body;  ///< as on the wire, behind the header; empty if there is an error
-};
-
-/// `body`: the client's request behind its header. A write that fails changes nothing.
-[[nodiscard]] WriteResult execute_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context);
+/// `body`: the client's request behind its header. A write that fails changes nothing. `result` must be empty. It gets
+/// the answer as on the wire, behind the header, and stays empty if there is an error.
+[[nodiscard]] ErrorCode execute_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context,
+                                      codec::JuteWriter& result);
 
 /// True if the request has a longer access list than a node may get, so that each replica would work long on it. Ask
 /// before the request is in the log: execute_write() takes it, because a member with another limit must do the same.
