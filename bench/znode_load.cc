@@ -111,7 +111,7 @@ std::string create_frame(std::int32_t xid, std::string_view path, std::string_vi
 
 struct Connection {
   int socket = -1;
-  std::string path;      ///< its own node
+  std::string request;   ///< of `set` and `get`: they differ only in their xid
   std::string received;  ///< not a whole frame yet
   std::int32_t xid = 0;
   std::deque<Clock::time_point> sent;  ///< for each request in flight, in their order
@@ -129,7 +129,9 @@ struct Options {
 
 class Load {
  public:
-  explicit Load(Options options) : options_(std::move(options)), connections_(options_.connections) {}
+  explicit Load(Options options) : options_(std::move(options)), connections_(options_.connections) {
+    latencies_.reserve(options_.operations);
+  }
 
   void run() {
     open_sessions();
@@ -213,8 +215,9 @@ class Load {
       }
     } else if (options_.kind != "ping") {
       for (std::size_t i = 0; i < connections_.size(); ++i) {
-        connections_[i].path = "/load/" + std::to_string(i);
-        create(connections_[i], connections_[i].path);
+        const std::string path = "/load/" + std::to_string(i);
+        create(connections_[i], path);
+        connections_[i].request = request_for(path);
       }
     }
   }
@@ -229,27 +232,34 @@ class Load {
     }
   }
 
-  [[nodiscard]] std::string next_request(Connection& connection) {
+  void append_request(Connection& connection, std::string& frames) {
     const std::int32_t xid = ++connection.xid;
     if (options_.kind == "create") {
-      return create_frame(xid, parent(started_) + "/" + std::to_string(started_), options_.value);
+      frames += create_frame(xid, parent(started_) + "/" + std::to_string(started_), options_.value);
+      return;
     }
+    const std::uint32_t wire = htonl(static_cast<std::uint32_t>(xid));
+    std::memcpy(connection.request.data() + 4, &wire, sizeof(wire));
+    frames += connection.request;
+  }
+
+  [[nodiscard]] std::string request_for(std::string_view path) const {
     if (options_.kind == "get") {
-      return Frame().int32(xid).int32(kGetData).text(connection.path).boolean(false).take();
+      return Frame().int32(0).int32(kGetData).text(path).boolean(false).take();
     }
-    return Frame().int32(xid).int32(kSetData).text(connection.path).text(options_.value).int32(-1).take();
+    return Frame().int32(0).int32(kSetData).text(path).text(options_.value).int32(-1).take();
   }
 
   /// Sends as many requests as may be in flight.
   void fill(Connection& connection) {
-    std::string frames;
+    frames_.clear();
     const Clock::time_point now = Clock::now();
     for (; connection.sent.size() < options_.in_flight && started_ < options_.operations; ++started_) {
-      frames += next_request(connection);
+      append_request(connection, frames_);
       connection.sent.push_back(now);
     }
-    if (!frames.empty()) {
-      send(connection, frames);
+    if (!frames_.empty()) {
+      send(connection, frames_);
     }
   }
 
@@ -368,6 +378,7 @@ class Load {
   std::vector<Connection> connections_;
   std::uint64_t started_ = 0;
   std::deque<Connection*> by_use_;  ///< silent for the longest time first
+  std::string frames_;              ///< of one write
   std::vector<double> latencies_;
   int epoll_ = -1;
 };
