@@ -12,7 +12,7 @@
 //      from the client. TCP's flow control then makes the client wait.
 //   4. A client gets the last answer before the connection closes. Bytes that it sends meanwhile are read and dropped:
 //      if they stayed unread, the kernel would reset the connection, and the answer would be lost.
-// Owned by its listener, on the loop.
+// Owned by its listener, on the loop. connection_authentication.cc has the logins.
 
 #include <cstddef>
 #include <cstdint>
