@@ -131,7 +131,11 @@ ClientListener::ClientListener(ConnectionMaker make, env::Loop& loop, const env:
   timer_ = loop_.arm(clock_.now() + kTimeoutCheckInterval, Callback<>::to<&ClientListener::check_timeouts>(this));
 }
 
-ClientListener::~ClientListener() { loop_.cancel(timer_); }
+ClientListener::~ClientListener() {
+  loop_.cancel(timer_);
+  flush_deferred_ = true;  // an ending connection may request a flush of another one: nothing is deferred for it
+  connections_.clear();
+}
 
 env::StreamEvents& ClientListener::on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) {
   if (connections_.size() >= max_connections_) {

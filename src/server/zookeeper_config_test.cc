@@ -324,8 +324,19 @@ TEST_F(ZookeeperConfigTest, TheLimitOfAllRequestsIsSharedByTheServersThatVote) {
   write("myid", "4");
   EXPECT_EQ(read(file + "globalOutstandingLimit=900\n").zookeeper.max_outstanding_requests, 900U);
   EXPECT_TRUE(idle_.empty());
-  read("clientPort=2181\nglobalOutstandingLimit=many\nrequest_throttle_max_requests=9\n");
-  EXPECT_EQ(idle_, (std::vector<std::string>{"globalOutstandingLimit", "request_throttle_max_requests"}));
+  read("clientPort=2181\nglobalOutstandingLimit=many\n");
+  EXPECT_EQ(idle_, (std::vector<std::string>{"globalOutstandingLimit"}));
+}
+
+TEST_F(ZookeeperConfigTest, RequestsMayBeThrottled) {
+  const auto throttle =
+      read("clientPort=2181\nrequest_throttle_max_requests=9\n", "-Dzookeeper.throttled_op_wait_time=70")
+          .zookeeper.request_throttle;
+  EXPECT_EQ(throttle.max_requests, 9U);
+  EXPECT_EQ(throttle.wait_time, std::chrono::milliseconds(70));
+  EXPECT_TRUE(idle_.empty());
+  read("clientPort=2181\nthrottled_op_wait_time=70\nrequest_throttle_stall_time=10\n");
+  EXPECT_EQ(idle_, (std::vector<std::string>{"request_throttle_stall_time", "throttled_op_wait_time"}));
 }
 
 TEST_F(ZookeeperConfigTest, NewSessionsMayBeThrottled) {

@@ -93,6 +93,17 @@ void take_connection_throttle(Properties& settings, zookeeper::ConnectionThrottl
   }
 }
 
+/// Without a limit no request waits, so the time stays for the warning.
+void take_request_throttle(Properties& settings, zookeeper::RequestThrottleConfig& throttle) {
+  std::int64_t requests = 0;
+  std::int64_t wait_ms = 0;
+  take_property(settings, "request_throttle_max_requests", requests, 0);
+  if (requests != 0) {
+    take_property(settings, "throttled_op_wait_time", wait_ms, 0);
+  }
+  throttle = {.max_requests = static_cast<std::size_t>(requests), .wait_time = std::chrono::milliseconds(wait_ms)};
+}
+
 }  // namespace
 
 Status apply_zookeeper_limits(Properties& settings, ServeOptions& options) {
@@ -104,6 +115,7 @@ Status apply_zookeeper_limits(Properties& settings, ServeOptions& options) {
   take_request_limit(settings, zookeeper);
   take_outstanding_limit(settings, options);
   take_connection_throttle(settings, zookeeper.connection_throttle);
+  take_request_throttle(settings, zookeeper.request_throttle);
   return set_containers(settings, zookeeper);
 }
 

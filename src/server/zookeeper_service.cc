@@ -163,6 +163,7 @@ Status ZookeeperService::open_front_end() {
   const ZookeeperSettings& settings = node_.options.zookeeper;
   config.max_outstanding_requests = settings.max_outstanding_requests;
   config.connection_throttle = settings.connection_throttle;
+  config.request_throttle = settings.request_throttle;
   config.super_users = settings.super_users;
   config.keeps_failed_sasl_clients = settings.keeps_failed_sasl_clients;
   config.required_schemes = settings.required_schemes;

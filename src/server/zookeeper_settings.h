@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "api/zookeeper/connection_throttle.h"
+#include "api/zookeeper/request_throttle.h"
 #include "state/znode/protocol.h"
 
 namespace quorate::server {
@@ -20,6 +21,7 @@ struct ZookeeperSettings {
   /// This server's part of `globalOutstandingLimit`; 0: none, because the memory of requests has a limit anyway.
   std::size_t max_outstanding_requests = 0;
   zookeeper::ConnectionThrottleConfig connection_throttle;
+  zookeeper::RequestThrottleConfig request_throttle;
   /// Identities that may do everything: ("digest", "user:hash"), ("x509", subject of a certificate) or ("sasl", user).
   std::vector<znode::Identity> super_users;
   std::string login_section = "Server";    ///< `sasl.serverconfig`, in the JAAS file

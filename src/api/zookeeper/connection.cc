@@ -26,9 +26,17 @@ constexpr Duration kTimeToConnect = std::chrono::seconds(10);
 constexpr Duration kLinger = std::chrono::seconds(2);
 constexpr Duration kMaxPause = std::chrono::seconds(60);
 
+constexpr std::int32_t kPing = std::to_underlying(znode::Operation::ping);
 constexpr std::int32_t kEventXid = -1;
 constexpr std::int32_t kPingXid = -2;
 constexpr std::int32_t kSyncConnected = 3;  // the state in a WatcherEvent
+
+/// False for requests that clients do not repeat after an error. With `set_watches` they would lose their watches.
+bool may_be_refused(znode::Operation operation) {
+  using enum znode::Operation;
+  return operation != ping && operation != close_session && operation != set_watches &&
+         operation != set_watches_with_persistent;
+}
 
 }  // namespace
 
@@ -65,8 +73,10 @@ Connection::~Connection() {
   if (state_ != State::closing && !has_timed_out_) {
     ++front_end_.traffic_.dropped_connections;
   }
+  drop_throttled();
   front_end_.held_bytes_ -= counted_bytes_;
   front_end_.outstanding_requests_ -= counted_requests_;
+  front_end_.request_throttle_.wake(front_end_.outstanding_requests_);
   front_end_.remove_connection(identities_.front().id);
   front_end_.connections_.erase(this);
 }
@@ -86,6 +96,7 @@ bool Connection::receive(Buffer bytes, Instant now) {
 }
 
 void Connection::read_frames() {
+  submit_throttled();
   while (may_read()) {
     const std::size_t limit = state_ == State::fresh ? kMaxConnectBytes : front_end_.config_.max_frame_bytes;
     const std::optional<Buffer> frame = input_.next(limit);
@@ -93,6 +104,7 @@ void Connection::read_frames() {
       if (const std::optional<std::int32_t> length = input_.refused_length()) {
         refuse_frame(*length);
       }
+      has_throttled_input_ = false;
       break;
     }
     if (state_ == State::fresh) {
@@ -112,16 +124,21 @@ void Connection::read_frames() {
 }
 
 void Connection::count_held_requests() {
-  const std::size_t held = input_.held_bytes() + in_flight_bytes_;
+  const std::size_t held = input_.held_bytes() + (throttled_ ? throttled_->body.size() : 0) + in_flight_bytes_;
   front_end_.held_bytes_ += held - counted_bytes_;
   counted_bytes_ = held;
   const std::size_t requests = takes_answers() ? in_flight_.size() : 0;  // a client that does not read slows no other
   front_end_.outstanding_requests_ += requests - counted_requests_;
   counted_requests_ = requests;
+  front_end_.request_throttle_.wake(front_end_.outstanding_requests_);
+}
+
+std::size_t Connection::outstanding_requests() const {
+  return front_end_.outstanding_requests_ - counted_requests_ + (takes_answers() ? in_flight_.size() : 0);
 }
 
 bool Connection::may_read() const {
-  if (is_draining_ || kerberos_xid_ || state_ == State::connecting || state_ == State::closing) {
+  if (is_draining_ || kerberos_xid_ || throttled_ || state_ == State::connecting || state_ == State::closing) {
     return false;
   }
   return state_ == State::fresh ||
@@ -130,8 +147,7 @@ bool Connection::may_read() const {
 
 bool Connection::must_wait_for_answers() const {
   const std::size_t limit = front_end_.config_.max_outstanding_requests;
-  return limit != 0 && !in_flight_.empty() &&
-         front_end_.outstanding_requests_ - counted_requests_ + in_flight_.size() > limit;
+  return limit != 0 && !in_flight_.empty() && outstanding_requests() > limit;
 }
 
 bool Connection::takes_answers() const { return unsent_bytes() < kMaxUnsentBytesToRead; }
@@ -200,7 +216,7 @@ void Connection::connect(const Buffer& frame) {
   }
   knows_read_only_ = !in.at_end();
   request.may_be_read_only = knows_read_only_ && in.boolean();
-  if (!front_end_.throttle_.admit(request.session == 0, last_heard_)) {
+  if (!front_end_.connection_throttle_.admit(request.session == 0, last_heard_)) {
     ++front_end_.traffic_.rejected_connections;
     close_after_output("connection_throttle", false);
     return;
@@ -231,13 +247,55 @@ void Connection::handle_request(const Buffer& frame) {
     write_answer(xid, 0, znode::ErrorCode::authentication_required, {});
     close_after_output("authentication_required", true);
   } else {
-    Buffer body = frame.slice(kHeaderBytes, frame.size() - kHeaderBytes);
-    in_flight_.push_back({.bytes = frame.size(),
-                          .operation = operation,
-                          .since = last_heard_,
-                          .body = front_end_.config_.on_change ? body : Buffer()});
-    in_flight_bytes_ += frame.size();
-    service_->submit(xid, operation, std::move(body));
+    throttle({xid, operation, frame.slice(kHeaderBytes, frame.size() - kHeaderBytes), last_heard_});
+  }
+}
+
+/// Pings always pass, so that a waiting time does not end sessions.
+void Connection::throttle(Request request) {
+  if (front_end_.config_.request_throttle.max_requests == 0 || request.operation == kPing ||
+      front_end_.request_throttle_.admits(output_, outstanding_requests())) {
+    submit(std::move(request));
+    return;
+  }
+  throttled_ = std::make_unique<Request>(std::move(request));
+  has_throttled_input_ = true;
+  front_end_.request_throttle_.enter(output_);
+  ++front_end_.traffic_.throttle_waits;
+}
+
+void Connection::submit_throttled() {
+  if (throttled_ && front_end_.request_throttle_.admits(output_, outstanding_requests())) {
+    front_end_.request_throttle_.leave(output_);
+    submit(std::move(*std::exchange(throttled_, nullptr)));
+  }
+}
+
+void Connection::drop_throttled() {
+  if (std::exchange(throttled_, nullptr)) {
+    front_end_.request_throttle_.leave(output_);
+    ++front_end_.traffic_.dropped_requests;
+  }
+}
+
+bool Connection::has_waited_too_long(const Request& request) const {
+  const Duration limit = front_end_.config_.request_throttle.wait_time;
+  return has_throttled_input_ && limit != Duration() && front_end_.clock_.now() - request.since > limit &&
+         may_be_refused(static_cast<znode::Operation>(request.operation));
+}
+
+void Connection::submit(Request request) {
+  const std::size_t bytes = kHeaderBytes + request.body.size();
+  in_flight_.push_back({.bytes = bytes,
+                        .operation = request.operation,
+                        .since = request.since,
+                        .body = front_end_.config_.on_change ? request.body : Buffer()});
+  in_flight_bytes_ += bytes;
+  if (has_waited_too_long(request)) {
+    ++front_end_.traffic_.throttled_requests;
+    service_->refuse(request.xid, znode::ErrorCode::throttled);
+  } else {
+    service_->submit(request.xid, request.operation, std::move(request.body));
   }
 }
 
@@ -253,7 +311,7 @@ void Connection::on_connected(const service::ZnodeSession& session) {
 
 void Connection::on_answer(const service::ZnodeAnswer& answer) {
   if (answer.xid == kPingXid) {  // may have overtaken others
-    const auto ping = std::ranges::find(in_flight_, std::to_underlying(znode::Operation::ping), &InFlight::operation);
+    const auto ping = std::ranges::find(in_flight_, kPing, &InFlight::operation);
     std::rotate(in_flight_.begin(), ping, ping == in_flight_.end() ? ping : ping + 1);
   }
   const InFlight request = std::move(in_flight_.front());
@@ -414,6 +472,7 @@ void Connection::close_after_output(std::string_view reason, bool lets_client_re
   lets_client_read_ = lets_client_read;
   input_ = {};
   kerberos_.reset();
+  drop_throttled();
   in_flight_ = {};
   in_flight_bytes_ = 0;
   count_held_requests();

@@ -56,6 +56,12 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
 
  private:
   enum class State : std::uint8_t { fresh, connecting, open, closing };
+  struct Request {
+    std::int32_t xid = 0;
+    std::int32_t operation = 0;
+    Buffer body;
+    Instant since;  ///< it was read from the socket
+  };
   struct InFlight {
     std::size_t bytes = 0;
     std::int32_t operation = 0;
@@ -72,12 +78,22 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   void read_frames();
   /// Tells the front end how many requests, and how many bytes of them, this connection holds.
   void count_held_requests();
+  /// Of all connections, with the latest ones of this one.
+  [[nodiscard]] std::size_t outstanding_requests() const;
   /// True if the limit of all clients' requests allows this one no more at the moment.
   [[nodiscard]] bool must_wait_for_answers() const;
   [[nodiscard]] bool may_read() const;
   void update_reading();
   void connect(const Buffer& frame);
   void handle_request(const Buffer& frame);
+  /// Submits the request, or lets it wait in the request throttle.
+  void throttle(Request request);
+  /// Submits the request that waits there, if its turn has come.
+  void submit_throttled();
+  void drop_throttled();
+  [[nodiscard]] bool has_waited_too_long(const Request& request) const;
+  void submit(Request request);
+
   void authenticate(std::int32_t xid, codec::JuteReader packet);
   void continue_sasl(std::int32_t xid, codec::JuteReader request);
   [[nodiscard]] SaslStep continue_digest_md5(ByteView token);
@@ -120,9 +136,11 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   bool has_timed_out_ = false;     ///< the server ends it, because the client is silent
 
   FrameReader input_;
-  std::size_t counted_bytes_ = 0;     ///< of FrontEnd::held_bytes_
-  std::size_t counted_requests_ = 0;  ///< of FrontEnd::outstanding_requests_
-  codec::JuteWriter small_;           ///< the end of the output, behind `chunks_`
+  std::unique_ptr<Request> throttled_;  ///< not null while the connection is in the queue of the request throttle
+  bool has_throttled_input_ = false;    ///< the requests in input_ have waited behind such a request
+  std::size_t counted_bytes_ = 0;       ///< of FrontEnd::held_bytes_
+  std::size_t counted_requests_ = 0;    ///< of FrontEnd::outstanding_requests_
+  codec::JuteWriter small_;             ///< the end of the output, behind `chunks_`
   std::vector<Buffer> chunks_;
   std::size_t unwritten_bytes_ = 0;
 

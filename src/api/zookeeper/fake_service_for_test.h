@@ -32,6 +32,13 @@ struct FakeSession final : service::ZnodeConnection {
       answer("");
     }
   }
+  void refuse(std::int32_t xid, znode::ErrorCode error) override {
+    refused.push_back(xid);
+    requests.push_back({xid, 0, {}});
+    if (requests.size() == 1) {
+      answer("", error);
+    }
+  }
   void touch() override { ++touches; }
   void resume() override { ++resumptions; }
   [[nodiscard]] bool is_full() const override { return requests.size() >= room; }
@@ -49,6 +56,7 @@ struct FakeSession final : service::ZnodeConnection {
   std::vector<znode::Identity> identities;
   service::ZnodeClient* client = nullptr;  ///< null after its end
   std::deque<Request> requests;
+  std::vector<std::int32_t> refused;  ///< their xids
   std::size_t room = 1000;
   std::int64_t zxid = 0;
   int touches = 0;

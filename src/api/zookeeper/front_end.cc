@@ -16,7 +16,8 @@ FrontEnd::FrontEnd(service::ZnodeService& service, const ServerFacts& facts, con
       clock_(clock),
       config_(std::move(config)),
       began_(clock.now()),
-      throttle_(config_.connection_throttle) {}
+      connection_throttle_(config_.connection_throttle),
+      request_throttle_(config_.request_throttle.max_requests) {}
 
 FrontEnd::~FrontEnd() = default;
 
@@ -53,7 +54,7 @@ ServerReport FrontEnd::report_numbers() const {
           .version = config_.version,
           .tree = service_.stats(),
           .traffic = traffic_,
-          .refused_share = throttle_.refused_share(),
+          .refused_share = connection_throttle_.refused_share(),
           .connection_count = connections_.size(),
           .connections = {},
           .now = clock_.wall(),

@@ -19,6 +19,7 @@
 #include "api/zookeeper/connection_throttle.h"
 #include "api/zookeeper/digest_md5.h"
 #include "api/zookeeper/kerberos.h"
+#include "api/zookeeper/request_throttle.h"
 #include "api/zookeeper/server_facts.h"
 #include "api/zookeeper/server_report.h"
 #include "env/clock.h"
@@ -45,6 +46,7 @@ struct FrontEndConfig {
   std::size_t max_unsent_bytes = 64U << 20;
   std::size_t max_connections_per_address = 60;  ///< 0: no limit
   ConnectionThrottleConfig connection_throttle;
+  RequestThrottleConfig request_throttle;
   /// While more requests than that have no answer, a client that waits for one may not send another one. 0: no limit
   std::size_t max_outstanding_requests = 0;
   /// A client that proves one of these identities passes all access lists.
@@ -113,7 +115,8 @@ class FrontEnd {
   std::int64_t trace_mask_ = 306;  ///< ZooKeeper's default; without effect here
   std::size_t held_bytes_ = 0;
   std::size_t outstanding_requests_ = 0;
-  ConnectionThrottle throttle_;
+  ConnectionThrottle connection_throttle_;
+  RequestThrottle request_throttle_;
   std::uint64_t connections_made_ = 0;
   std::set<Connection*> connections_;
   std::unordered_map<std::string, Address> addresses_;

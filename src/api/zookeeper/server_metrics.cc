@@ -62,6 +62,9 @@ void add_clients(MetricList& list, const ServerReport& server) {
   list.counter("connection_rejected", traffic.rejected_connections);
   list.counter("connection_drop_count", traffic.dropped_connections);
   list.counter("large_requests_rejected", traffic.rejected_requests);
+  list.counter("request_throttle_wait_count", traffic.throttle_waits);
+  list.counter("throttled_ops", traffic.throttled_requests);
+  list.counter("stale_requests_dropped", traffic.dropped_requests);
   list.counter("unsuccessful_handshake", traffic.failed_handshakes);
   list.counter("sessionless_connections_expired", traffic.expired_without_session);
   list.latencies("readlatency", traffic.reads);

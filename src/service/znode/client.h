@@ -95,6 +95,9 @@ class ZnodeConnection {
   /// `body` is what follows the RequestHeader.
   virtual void submit(std::int32_t xid, std::int32_t operation, Buffer body) = 0;
 
+  /// In place of submit(): the request is not executed. It gets this error, behind the answers to earlier requests.
+  virtual void refuse(std::int32_t xid, znode::ErrorCode error) = 0;
+
   /// The client sent something that is not submitted, such as an auth packet. submit() does it by itself.
   virtual void touch() = 0;
 

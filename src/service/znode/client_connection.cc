@@ -118,6 +118,14 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
   run();
 }
 
+void ClientConnection::refuse(std::int32_t xid, ErrorCode error) {
+  if (client_ != nullptr) {
+    touch();
+    operations_.push_back({.xid = xid, .kind = Kind::local, .error = error});
+    run();
+  }
+}
+
 void ClientConnection::send_waiting() {
   std::size_t reads = 0;
   for (auto request = operations_.begin(); unsent_ > 0 && request != operations_.end(); ++request) {

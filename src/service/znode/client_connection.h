@@ -47,6 +47,7 @@ class ClientConnection final : public ZnodeConnection {
   // ZnodeConnection
   void set_identities(std::vector<znode::Identity> identities) override;
   void submit(std::int32_t xid, std::int32_t operation, Buffer body) override;
+  void refuse(std::int32_t xid, znode::ErrorCode error) override;
   void touch() override;
   void resume() override { run(); }
   [[nodiscard]] bool is_full() const override;
@@ -82,7 +83,7 @@ class ClientConnection final : public ZnodeConnection {
     std::uint64_t sequence = 0;  ///< of a write
     Ticket ticket = 0;           ///< 0: not submitted, or ended; the writes of a batch have the same
     Buffer body;
-    znode::ErrorCode error = znode::ErrorCode::ok;  ///< of a refused write, or a reconfiguration that has ended
+    znode::ErrorCode error = znode::ErrorCode::ok;  ///< of a refused request, or a reconfiguration that has ended
     std::shared_ptr<const std::string> identities;  ///< of a write: those of the client when it was checked
 
     [[nodiscard]] bool changes_members() const { return kind == Kind::reconfiguration && !is_done; }

@@ -57,6 +57,12 @@ void ReadOnlyConnection::submit(std::int32_t xid, std::int32_t operation, Buffer
   }
 }
 
+void ReadOnlyConnection::refuse(std::int32_t xid, ErrorCode error) {
+  if (client_ != nullptr) {
+    client_->on_answer({.xid = xid, .zxid = store_.zxid(), .error = error});
+  }
+}
+
 znode::ReadResult ReadOnlyConnection::execute(std::int32_t operation, ByteView body) const {
   if (znode::is_read(operation)) {
     return execute_read(store_.tree(), static_cast<Operation>(operation), body, znode::Caller(identities_, skips_acl_),

@@ -27,6 +27,7 @@ class ReadOnlyConnection final : public ZnodeConnection {
   // ZnodeConnection
   void set_identities(std::vector<znode::Identity> identities) override;
   void submit(std::int32_t xid, std::int32_t operation, Buffer body) override;
+  void refuse(std::int32_t xid, znode::ErrorCode error) override;
   void touch() override {}
   void resume() override {}
   [[nodiscard]] bool is_full() const override { return false; }

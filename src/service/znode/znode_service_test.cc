@@ -51,6 +51,15 @@ TEST(znode_service, opens_a_session_and_serves_it_on_any_node) {
   EXPECT_EQ(first.data(0), "1");
 }
 
+TEST(znode_service, answers_a_refused_request_in_its_order) {
+  Cluster cluster;
+  TestClient client(cluster, 2);
+  client.create({.path = "/a"});
+  client.connection->refuse(++client.last_xid, znode::ErrorCode::throttled);
+  client.set("/a", "1");
+  EXPECT_EQ(client.hear(), (Strings{"ok 1", "-127 2", "ok 3"}));
+}
+
 TEST(znode_service, slows_a_client_and_keeps_it_while_execution_is_far_behind) {
   ZnodeConfig config;
   config.max_unexecuted_entries = 4;

@@ -75,6 +75,7 @@ enum class ErrorCode : std::int32_t {
   reconfiguration_disabled = -123,
   authentication_required = -124,  ///< ZooKeeper's SESSIONCLOSEDREQUIRESASLAUTH
   quota_exceeded = -125,
+  throttled = -127,  ///< the request has waited too long, and was not executed
 };
 
 enum class EventType : std::int32_t {
