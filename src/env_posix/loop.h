@@ -3,7 +3,7 @@
 //
 // One loop iteration has these steps, in this order:
 // 1. one epoll_wait, and everything that it reported;
-// 2. work posted by other threads, then timers that are due, then deferred work;
+// 2. work posted by other threads, then timers that were due when the wait ended, then deferred work;
 // 3. one write per stream;
 // 4. work that waited for these writes (a small sync), with its own deferred work and writes.
 // The iteration ends even if new events keep arriving. So batches stay limited, and replies leave.

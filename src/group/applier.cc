@@ -1,6 +1,7 @@
 #include "group/applier.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
@@ -89,6 +90,7 @@ void Applier::run_slice(state::Work& work, std::vector<consensus::Dropped>& drop
 /// A wake-up for the old state may still come. It only makes the applier try too early, which is harmless.
 void Applier::reset(LogIndex index) {
   waiting_ = Waiting::nothing;
+  node_.loop.cancel(std::exchange(next_iteration_, 0));
   committed_ = index;
   executed_ = index;
 }

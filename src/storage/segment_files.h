@@ -61,7 +61,8 @@ class SegmentFiles {
   [[nodiscard]] bool header_failed() const { return header_failed_; }
 
   /// Prepares a next segment and the spares if they are missing. `first_live` goes into new headers, and must already
-  /// be durable. After a failure (disk full) it tries again only if the next segment is `needed` now.
+  /// be durable. After a failure (disk full) it tries again only if the next segment is `needed` now. Unless it is
+  /// needed, it also makes no file while an old one is likely to become free soon.
   void prepare(std::uint64_t first_live, bool needed = false);
   /// The next segment, which must be ready, becomes the active one.
   void activate_next();

@@ -31,11 +31,15 @@ constexpr std::int32_t kEventXid = -1;
 constexpr std::int32_t kPingXid = -2;
 constexpr std::int32_t kSyncConnected = 3;  // the state in a WatcherEvent
 
-/// False for requests that clients do not repeat after an error. With `set_watches` they would lose their watches.
-bool may_be_refused(znode::Operation operation) {
-  using enum znode::Operation;
-  return operation != ping && operation != close_session && operation != set_watches &&
-         operation != set_watches_with_persistent;
+/// These requests pass the request throttle. Otherwise a session could expire, or outlive its client.
+bool is_about_session(std::int32_t operation) {
+  return operation == kPing || operation == std::to_underlying(znode::Operation::close_session);
+}
+
+/// Clients do not repeat `set_watches` after an error, so they would lose their watches.
+bool may_be_refused(std::int32_t operation) {
+  return !is_about_session(operation) && operation != std::to_underlying(znode::Operation::set_watches) &&
+         operation != std::to_underlying(znode::Operation::set_watches_with_persistent);
 }
 
 }  // namespace
@@ -86,6 +90,9 @@ Connection::~Connection() {
 bool Connection::receive(Buffer bytes, Instant now) {
   last_heard_ = now;
   front_end_.traffic_.received_bytes += bytes.size();
+  if (!throttled_) {
+    throttled_for_ = {};
+  }
   if (state_ != State::closing) {
     input_.add(std::move(bytes));
     is_calling_ = true;
@@ -104,7 +111,6 @@ void Connection::read_frames() {
       if (const std::optional<std::int32_t> length = input_.refused_length()) {
         refuse_frame(*length);
       }
-      has_throttled_input_ = false;
       break;
     }
     if (state_ == State::fresh) {
@@ -251,22 +257,23 @@ void Connection::handle_request(const Buffer& frame) {
   }
 }
 
-/// Pings always pass, so that a waiting time does not end sessions.
 void Connection::throttle(Request request) {
-  if (front_end_.config_.request_throttle.max_requests == 0 || request.operation == kPing ||
+  if (front_end_.config_.request_throttle.max_requests == 0 || is_about_session(request.operation) ||
       front_end_.request_throttle_.admits(output_, outstanding_requests())) {
     submit(std::move(request));
     return;
   }
   throttled_ = std::make_unique<Request>(std::move(request));
-  has_throttled_input_ = true;
+  throttled_since_ = front_end_.clock_.now();
   front_end_.request_throttle_.enter(output_);
   ++front_end_.traffic_.throttle_waits;
+  service_->touch();
 }
 
 void Connection::submit_throttled() {
   if (throttled_ && front_end_.request_throttle_.admits(output_, outstanding_requests())) {
     front_end_.request_throttle_.leave(output_);
+    throttled_for_ += front_end_.clock_.now() - throttled_since_;
     submit(std::move(*std::exchange(throttled_, nullptr)));
   }
 }
@@ -278,10 +285,11 @@ void Connection::drop_throttled() {
   }
 }
 
+/// The request may have come while an earlier one was already waiting. So its own age counts too.
 bool Connection::has_waited_too_long(const Request& request) const {
   const Duration limit = front_end_.config_.request_throttle.wait_time;
-  return has_throttled_input_ && limit != Duration() && front_end_.clock_.now() - request.since > limit &&
-         may_be_refused(static_cast<znode::Operation>(request.operation));
+  return limit != Duration() && throttled_for_ > limit && front_end_.clock_.now() - request.since > limit &&
+         may_be_refused(request.operation);
 }
 
 void Connection::submit(Request request) {

@@ -12,6 +12,7 @@
 //      from the client. TCP's flow control then makes the client wait.
 //   4. A client gets the last answer before the connection closes. Bytes that it sends meanwhile are read and dropped:
 //      if they stayed unread, the kernel would reset the connection, and the answer would be lost.
+//   5. While a request waits in the request throttle, all later ones of this client wait behind it.
 // Owned by its listener, on the loop. connection_authentication.cc has the logins.
 
 #include <cstddef>
@@ -137,10 +138,11 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
 
   FrameReader input_;
   std::unique_ptr<Request> throttled_;  ///< not null while the connection is in the queue of the request throttle
-  bool has_throttled_input_ = false;    ///< the requests in input_ have waited behind such a request
-  std::size_t counted_bytes_ = 0;       ///< of FrontEnd::held_bytes_
-  std::size_t counted_requests_ = 0;    ///< of FrontEnd::outstanding_requests_
-  codec::JuteWriter small_;             ///< the end of the output, behind `chunks_`
+  Instant throttled_since_;
+  Duration throttled_for_{};          ///< how long the requests in input_ have waited for the request throttle
+  std::size_t counted_bytes_ = 0;     ///< of FrontEnd::held_bytes_
+  std::size_t counted_requests_ = 0;  ///< of FrontEnd::outstanding_requests_
+  codec::JuteWriter small_;           ///< the end of the output, behind `chunks_`
   std::vector<Buffer> chunks_;
   std::size_t unwritten_bytes_ = 0;
 

@@ -88,10 +88,12 @@ TEST_F(RequestThrottleTest, ClientsTakeTurnsAboveTheLimit) {
   EXPECT_EQ(front_end.report().traffic.throttle_waits, 4U);
 }
 
-TEST_F(RequestThrottleTest, PingsDoNotWait) {
-  send(0, {Operation::create, Operation::create});
+TEST_F(RequestThrottleTest, ASessionGoesOnAndEndsWithoutWaiting) {
+  send(0, {Operation::create, Operation::create, Operation::create});
+  EXPECT_EQ(service.sessions[0]->touches, 1) << "the request that waits";
   send(1, {Operation::ping});
-  EXPECT_EQ(submitted(), "210");
+  send(2, {Operation::close_session});
+  EXPECT_EQ(submitted(), "211");
 }
 
 TEST_F(RequestThrottleTest, RequestsThatHaveWaitedTooLongFail) {
@@ -108,16 +110,19 @@ TEST_F(RequestThrottleTest, RequestsThatHaveWaitedTooLongFail) {
 }
 
 TEST_F(RequestThrottleTest, OnlyTheWaitForTheThrottleLetsARequestFail) {
-  send(0, {Operation::create, Operation::create, Operation::create});
-  for (int i = 0; i < 3; ++i) {
+  service.sessions[1]->room = 1;
+  for (int round = 0; round < 2; ++round) {
+    send(0, {Operation::create, Operation::create});
+    send(1, {Operation::create, Operation::create});
+    clock.time += kWaitTime;
     answer(0);
+    answer(0);
+    clock.time += kWaitTime;  // the second request waits, because the service is full
+    answer(1);
+    ASSERT_EQ(submitted(), "010");
+    answer(1);
   }
-  service.sessions[0]->room = 1;
-  send(0, {Operation::create, Operation::create});
-  clock.time += 2 * kWaitTime;
-  answer(0);
-  EXPECT_EQ(submitted(), "100");
-  EXPECT_TRUE(service.sessions[0]->refused.empty());
+  EXPECT_TRUE(service.sessions[1]->refused.empty());
 }
 
 TEST_F(RequestThrottleTest, AConnectionThatEndsMakesRoom) {

@@ -370,7 +370,7 @@ ErrorCode execute_multi(Tree& tree, ByteView body, const WriteContext& context, 
     const Done done = execute_one(tree, request, context);
     if (done.error != ErrorCode::ok) {
       tree.roll_back();
-      out = {};
+      static_cast<void>(out.take());  // with its memory, which may be large
       for (std::size_t j = 0; j < requests->size(); ++j) {
         write_error(j < i ? ErrorCode::ok : j == i ? done.error : ErrorCode::runtime_inconsistency, out);
       }
