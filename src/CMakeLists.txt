@@ -5,7 +5,7 @@ set(folders
   state state/auth state/kv state/register state/znode zookeeper_data bbolt backup                                                       # 2
   storage peer                                                                      # 3
   group history                                                                     # 4
-  service service/kv service/register service/znode rpc                                                                       # 6
+  service service/kv service/register service/znode node rpc                                                                       # 6
   api/etcd api/gateway api/http api/register api/zookeeper                                                                 # 7
   env_posix tls kerberos engine_rocksdb client scenarios play sim explore ui zookeeper_move server command_line)
 foreach(folder IN LISTS folders)

@@ -29,6 +29,7 @@
 #include "server/slow_requests.h"
 #include "service/kv/auto_compaction.h"
 #include "service/kv/kv_service.h"
+#include "service/kv/store_members.h"
 
 namespace quorate::server {
 namespace {
@@ -84,6 +85,7 @@ Status EtcdService::open_groups() {
   for (std::uint32_t i = 1; i <= node_.options.groups; ++i) {
     QUORATE_TRY(open_group(GroupId(i)));
   }
+  node_.roster.set_members(std::make_unique<service::StoreMembers>(first_store()));
   std::ignore = learn_members();  // another group may still need a removed member: Node asks when all are open
   return {};
 }
@@ -93,8 +95,10 @@ Status EtcdService::open_group(GroupId id) {
   Group& group = *groups_.emplace_back(std::make_unique<Group>());
   group.id = id;
   group.sent = std::make_unique<history::SentMessages>(loop, node_.protocol.message_words);
-  group.service = service::KvService::make(kv_config_of(node_.options, node_.identity), id, node_.identity.self,
-                                           node_.home.directory->incarnation(), loop, loop, node_.traces);
+  service::KvConfig config = kv_config_of(node_.options, node_.identity);
+  config.node_groups = &node_.roster;
+  group.service = service::KvService::make(config, id, node_.identity.self, node_.home.directory->incarnation(), loop,
+                                           loop, node_.traces);
   group.store = kv::Store::make(id, node_.records,
                                 {.version = node_.options.run_as_version,
                                  .min_lease_ttl = node_.options.min_lease_ttl(),
@@ -318,7 +322,10 @@ etcd::NodeReport EtcdService::report_node() const {
   if (groups_.front()->service->status().loss.kind != consensus::Loss::Kind::none) {
     report.not_ready = "its log was damaged; it waits for repair by the other members";
   } else if (!condition.is_ready) {
-    report.not_ready = condition.is_stopping ? "it is stopping" : "it has started and waits for a majority";
+    const bool waits_for_votes = node_.roster.is_joining() && !first_store().status().leader.is_none();
+    report.not_ready = condition.is_stopping ? "it is stopping"
+                       : waits_for_votes     ? "it is new, and waits for its votes"
+                                             : "it has started and waits for a majority";
   } else {
     report.warnings = std::move(condition.warnings);
   }

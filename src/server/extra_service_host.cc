@@ -19,8 +19,8 @@ struct ExtraServiceHost::Listener {
   ClientPort port;
 };
 
-ExtraServiceHost::ExtraServiceHost(const NodeContext& node, const EtcdService& members, ExtraService service)
-    : node_(node), members_(members), extra_(std::move(service)) {}
+ExtraServiceHost::ExtraServiceHost(const NodeContext& node, ExtraService service)
+    : node_(node), extra_(std::move(service)) {}
 ExtraServiceHost::~ExtraServiceHost() = default;
 
 Status ExtraServiceHost::open_groups() {
@@ -32,7 +32,7 @@ Status ExtraServiceHost::open_groups() {
   }
   const service::ServicePlace place = place_of(node_, extra_.group, *protocol);
   service_ = extra_.make(place);
-  return add_group(node_, place, *protocol, *service_);
+  return add_group(node_, extra_.name, place, *protocol, *service_);
 }
 
 Status ExtraServiceHost::open_front_end() {
@@ -48,21 +48,11 @@ Status ExtraServiceHost::open_front_end() {
   return {};
 }
 
-void ExtraServiceHost::start(std::function<void()> ready) {
-  env_posix::EventLoop& loop = *node_.home.loop;
-  follower_ = std::make_unique<MemberFollower>(members_.first_store(), extra_.name, *service_,
-                                               node_.host.replica(extra_.group), loop, loop, node_.log);
-  ready();
-}
-
 void ExtraServiceHost::begin_to_stop() { listener_->port.begin_to_stop(); }
 
 bool ExtraServiceHost::has_clients() const { return listener_->port.has_clients(); }
 
-void ExtraServiceHost::close_front_end() {
-  follower_.reset();
-  listener_.reset();
-}
+void ExtraServiceHost::close_front_end() { listener_.reset(); }
 
 void ExtraServiceHost::add_metrics(Metrics& metrics) const {
   metrics.gauge("quorate_service_connections", "Open connections to a hosted service.",

@@ -5,24 +5,21 @@
 
 #include <memory>
 
-#include "server/etcd_service.h"
 #include "server/extra_service.h"
 #include "server/hosted_service.h"
-#include "server/member_follower.h"
 
 namespace quorate::server {
 
 class ExtraServiceHost final : public HostedService {
  public:
-  /// `members` decides about the cluster's members.
-  ExtraServiceHost(const NodeContext& node, const EtcdService& members, ExtraService service);
+  ExtraServiceHost(const NodeContext& node, ExtraService service);
   ~ExtraServiceHost() override;
   ExtraServiceHost(const ExtraServiceHost&) = delete;
   ExtraServiceHost& operator=(const ExtraServiceHost&) = delete;
 
   [[nodiscard]] Status open_groups() override;
   [[nodiscard]] Status open_front_end() override;
-  void start(std::function<void()> ready) override;
+  void start(std::function<void()> ready) override { ready(); }
   [[nodiscard]] std::vector<GroupId> groups() const override { return {extra_.group}; }
 
   void begin_to_stop() override;
@@ -37,11 +34,9 @@ class ExtraServiceHost final : public HostedService {
   struct Listener;
 
   const NodeContext node_;
-  const EtcdService& members_;
   const ExtraService extra_;
   std::unique_ptr<service::ReplicatedService> service_;
   std::unique_ptr<Listener> listener_;
-  std::unique_ptr<MemberFollower> follower_;
 };
 
 }  // namespace quorate::server

@@ -15,6 +15,7 @@
 #include "consensus/contract/protocol.h"
 #include "group/host.h"
 #include "history/node_history.h"
+#include "node/roster.h"
 #include "server/event_log.h"
 #include "server/identity.h"
 #include "server/metrics.h"
@@ -42,6 +43,7 @@ struct NodeContext {
   env::RecordStore& records;
   env::Transport& peers;
   group::Host& host;
+  node::Roster& roster;
   EventLog& log;
   TraceSink& traces;
   history::NodeHistory& history;
@@ -53,12 +55,15 @@ struct NodeContext {
   std::function<void(std::string_view why)> removed;    ///< to be called when this node is no longer a member
 };
 
-/// For a service in a group of its own, which follows the cluster's members (member_follower.h).
+/// Writes the notices of the node's pure parts to `log`.
+[[nodiscard]] node::Notify notices_to(EventLog& log);
+
+/// For a service in a group of its own, which follows the cluster's members (node/roster.h).
 [[nodiscard]] service::ServicePlace place_of(const NodeContext& node, GroupId group,
                                              const consensus::Protocol& protocol);
-/// Adds that group to the host, and connects the service to its replica. `weights`: of its first voters; empty:
-/// majorities decide.
-[[nodiscard]] Status add_group(const NodeContext& node, const service::ServicePlace& place,
+/// Adds that group to the host and the roster, and connects the service to its replica. `weights`: of its first voters;
+/// empty: majorities decide.
+[[nodiscard]] Status add_group(const NodeContext& node, std::string name, const service::ServicePlace& place,
                                const consensus::Protocol& protocol, service::ReplicatedService& service,
                                const std::vector<quorum::VoterWeight>& weights = {});
 

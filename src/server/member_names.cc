@@ -2,18 +2,14 @@
 
 #include <algorithm>
 
-#include "codec/proto_fields.h"
+#include "service/kv/store_members.h"
 
 namespace quorate::server {
 
 std::string name_of_member(NodeId node, const ClusterIdentity& identity, const std::map<NodeId, Buffer>& published) {
   if (const auto own = published.find(node); own != published.end()) {
-    constexpr std::uint32_t kName = 2;
-    codec::FieldReader fields(own->second.view());
-    while (fields.next()) {
-      if (fields.is_bytes(kName) && !fields.bytes().empty()) {
-        return std::string(fields.bytes());
-      }
+    if (std::string name = service::name_in_member(own->second.view()); !name.empty()) {
+      return name;
     }
   }
   const auto member = std::ranges::find(identity.members, node, &MemberIdentity::id);

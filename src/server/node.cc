@@ -47,7 +47,8 @@ struct Node::Parts {
   storage::MemoryRecords memory_records;
   std::unique_ptr<env::RecordStore> records;
   std::unique_ptr<env_posix::TcpTransport> transport;
-  std::unique_ptr<tls::TlsTransport> peers;              ///< on top of `transport`
+  std::unique_ptr<tls::TlsTransport> peers;  ///< on top of `transport`
+  std::unique_ptr<node::Roster> roster;
   std::vector<std::unique_ptr<HostedService>> services;  ///< the protocol's own first
   const ZookeeperService* zookeeper = nullptr;           ///< one of them, if there is one
   std::unique_ptr<ServerAdmission> admission;            ///< null: only operators add members
@@ -74,6 +75,9 @@ void Node::close() {
   parts_->admission.reset();
   for (const auto& service : parts_->services) {
     service->close_front_end();
+  }
+  if (parts_->roster != nullptr) {
+    parts_->roster->close();
   }
   parts_->host.reset();
   while (!parts_->services.empty()) {
@@ -206,6 +210,11 @@ ZnodeReader Node::znode_reader() const {
       [this](const std::string& path, const std::string& after) { return parts_->zookeeper->report_node(path, after); };
 }
 
+node::Surroundings Node::surroundings() const {
+  env_posix::EventLoop& loop = *parts_->home.loop;
+  return {identity_.self, std::chrono::milliseconds(options_.election_ms), loop, loop, notices_to(log_)};
+}
+
 NodeContext Node::context() {
   return {
       .options = options_,
@@ -215,6 +224,7 @@ NodeContext Node::context() {
       .records = *parts_->records,
       .peers = *parts_->peers,
       .host = *parts_->host,
+      .roster = *parts_->roster,
       .log = log_,
       .traces = *this,
       .history = *parts_->history,
@@ -242,18 +252,19 @@ bool Node::is_member_of_a_group() const {
 }
 
 Status Node::open_services(std::span<const ExtraService> extra) {
+  parts_->roster = std::make_unique<node::Roster>(surroundings());
   EtcdService* members = nullptr;
   if (protocol_.keeps_log()) {
     auto etcd = std::make_unique<EtcdService>(context());
     members = etcd.get();
     parts_->services.push_back(std::move(etcd));
     if (serves_zookeeper(options_)) {
-      auto zookeeper = std::make_unique<ZookeeperService>(context(), *members);
+      auto zookeeper = std::make_unique<ZookeeperService>(context());
       parts_->zookeeper = zookeeper.get();
       parts_->services.push_back(std::move(zookeeper));
     }
     for (const ExtraService& service : extra) {
-      parts_->services.push_back(std::make_unique<ExtraServiceHost>(context(), *members, service));
+      parts_->services.push_back(std::make_unique<ExtraServiceHost>(context(), service));
     }
   } else if (serves_zookeeper(options_)) {
     return fail(ErrorCode::invalid,
@@ -345,6 +356,7 @@ Status Node::open_front_ends() {
 // ---- running --------------------------------------------------------------------------------------------
 
 Status Node::run() {
+  parts_->roster->start([this] { on_service_ready(); });
   for (const auto& service : parts_->services) {
     service->start([this] { on_service_ready(); });
   }
@@ -359,7 +371,8 @@ Status Node::run() {
 }
 
 void Node::on_service_ready() {
-  if (++parts_->services_ready < parts_->services.size() || parts_->stopping) {
+  const std::size_t services_and_roster = parts_->services.size() + 1;
+  if (++parts_->services_ready < services_and_roster || parts_->stopping) {
     return;
   }
   log_.info("ready to serve client requests", {{"clients", join(options_.listen_client_urls)}});

@@ -2,7 +2,7 @@
 // One running node: a loop, a log, links to the other members, a record store, and the services that it hosts.
 //
 // Order of a start: identity and lock, files, engine, log, the services' groups, their front ends, links to peers. The
-// node is "ready" when each service is. Everything runs on the thread that calls run().
+// node is "ready" when each service is, and a new member has its votes. Everything runs on the thread that calls run().
 
 #include <memory>
 #include <string>
@@ -61,6 +61,7 @@ class Node final : public group::HostEvents, public TraceSink {
   void report_recovery();
   [[nodiscard]] Status check_absent_groups() const;
   [[nodiscard]] Status open_front_ends();
+  [[nodiscard]] node::Surroundings surroundings() const;
   [[nodiscard]] NodeContext context();
   [[nodiscard]] ZnodeReader znode_reader() const;
   void on_service_ready();

@@ -67,25 +67,6 @@ service::ZnodeConfig znode_config_of(const NodeContext& node, const service::Ser
   return config;
 }
 
-/// The members of the cluster, as etcd's API knows them.
-class EtcdMembers final : public service::ClusterMembers {
- public:
-  explicit EtcdMembers(service::KvService& store) : store_(store) {}
-  service::Ticket change(service::MemberChange wanted, Instant deadline, service::AnswerTo to) override {
-    return store_.change_members(std::move(wanted), deadline, to);
-  }
-  void abandon(service::Ticket ticket) override { store_.abandon(ticket); }
-  [[nodiscard]] consensus::Membership membership() const override { return store_.status().membership; }
-  [[nodiscard]] std::vector<consensus::MemberUrls> urls() const override {
-    std::vector<consensus::MemberUrls> urls = store_.member_urls();
-    std::erase_if(urls, [members = membership()](const auto& one) { return !members.contains(one.node); });
-    return urls;
-  }
-
- private:
-  service::KvService& store_;
-};
-
 }  // namespace
 
 struct ZookeeperService::FrontEnd {
@@ -110,8 +91,7 @@ struct ZookeeperService::FrontEnd {
   std::unique_ptr<ClientPort> admin_port;
 };
 
-ZookeeperService::ZookeeperService(const NodeContext& node, const EtcdService& members)
-    : node_(node), members_(members) {}
+ZookeeperService::ZookeeperService(const NodeContext& node) : node_(node) {}
 ZookeeperService::~ZookeeperService() = default;
 
 Status ZookeeperService::open_groups() {
@@ -134,8 +114,7 @@ Status ZookeeperService::open_groups() {
     }
   }
   if (node_.options.zookeeper.allows_reconfig) {
-    cluster_members_ = std::make_unique<EtcdMembers>(members_.first_store());
-    config.members = cluster_members_.get();
+    config.members = &node_.roster.members();
   }
   const ServeOptions& options = node_.options;
   config.client_address =
@@ -146,7 +125,7 @@ Status ZookeeperService::open_groups() {
     node_.log.info("ZooKeeper's tree was founded with weights", {{"weights", weights_text(node_.identity)}});
   }
   const Instant began = node_.home.loop->now();
-  const Status added = add_group(node_, place, **protocol, *tree_, weights);
+  const Status added = add_group(node_, "zookeeper", place, **protocol, *tree_, weights);
   recovery_ = node_.home.loop->now() - began;
   return added;
 }
@@ -288,13 +267,6 @@ Status ZookeeperService::open_tls() {
   return {};
 }
 
-void ZookeeperService::start(std::function<void()> ready) {
-  env_posix::EventLoop& loop = *node_.home.loop;
-  follower_ = std::make_unique<MemberFollower>(members_.first_store(), "zookeeper", *tree_, node_.host.replica(group_),
-                                               loop, loop, node_.log);
-  ready();
-}
-
 void ZookeeperService::begin_to_stop() {
   front_end_->transport.reset();
   if (front_end_->tls != nullptr) {
@@ -308,10 +280,7 @@ void ZookeeperService::begin_to_stop() {
 
 bool ZookeeperService::has_clients() const { return front_end_->clients.connection_count() > 0; }
 
-void ZookeeperService::close_front_end() {
-  follower_.reset();
-  front_end_.reset();
-}
+void ZookeeperService::close_front_end() { front_end_.reset(); }
 
 std::optional<service::ZnodeNodeReport> ZookeeperService::report_node(const std::string& path,
                                                                       const std::string& after) const {

@@ -11,9 +11,7 @@
 #include <string_view>
 
 #include "env_posix/entropy.h"
-#include "server/etcd_service.h"
 #include "server/hosted_service.h"
-#include "server/member_follower.h"
 #include "service/znode/znode_service.h"
 
 namespace quorate::zookeeper {
@@ -24,15 +22,14 @@ namespace quorate::server {
 
 class ZookeeperService final : public HostedService {
  public:
-  /// `members` decides about the cluster's members.
-  ZookeeperService(const NodeContext& node, const EtcdService& members);
+  explicit ZookeeperService(const NodeContext& node);
   ~ZookeeperService() override;
   ZookeeperService(const ZookeeperService&) = delete;
   ZookeeperService& operator=(const ZookeeperService&) = delete;
 
   [[nodiscard]] Status open_groups() override;
   [[nodiscard]] Status open_front_end() override;
-  void start(std::function<void()> ready) override;
+  void start(std::function<void()> ready) override { ready(); }
   [[nodiscard]] std::vector<GroupId> groups() const override { return {group_}; }
 
   void begin_to_stop() override;
@@ -66,15 +63,12 @@ class ZookeeperService final : public HostedService {
   void add_broken_connections(Metrics& metrics) const;
 
   const NodeContext node_;
-  const EtcdService& members_;
   GroupId group_;
   Duration recovery_{};  ///< how long the tree was read from the disk
   env_posix::SystemEntropy entropy_;
-  std::map<std::string_view, BrokenConnections> broken_;      ///< by reason; the front end adds to it until its end
-  std::unique_ptr<service::ClusterMembers> cluster_members_;  ///< null: clients may not change them
+  std::map<std::string_view, BrokenConnections> broken_;  ///< by reason; the front end adds to it until its end
   std::unique_ptr<service::ZnodeService> tree_;
   std::unique_ptr<FrontEnd> front_end_;
-  std::unique_ptr<MemberFollower> follower_;
 };
 
 }  // namespace quorate::server

@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
+#include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
 #include "quorum/quorum.h"
 
@@ -284,7 +286,46 @@ Outcome plan_target(const MemberChange& change, const MemberView& view, Membersh
   return Outcome::failed;
 }
 
+/// A voter that leaves may be switched off at once. The group must go on without it, or drop its vote first: then the
+/// answer waits for that (members.h).
+bool is_safe_for(const FollowingGroup& group, const Membership& target, const MemberView& view) {
+  if (group.status.leader.is_none()) {
+    return false;
+  }
+  if (has_quorum(group, [&](NodeId node) { return target.contains(node) && view.is_linked(node); })) {
+    return true;
+  }
+  const Membership& own = group.status.membership;
+  const auto can_take_weight = [&](NodeId node) { return !own.is_voter(node) && view.is_linked(node); };
+  return is_in_step(group.status, view.membership) && has_quorum(group, view.is_linked) &&
+         (own.weights.empty() || std::ranges::any_of(target.voters, can_take_weight));
+}
+
+bool is_safe_for_other_groups(const Membership& target, const MemberView& view) {
+  return !view.is_strict || std::ranges::includes(target.voters, view.membership.voters) ||
+         QUORATE_INJECTED_BUG(members_change_for_one_group) ||
+         std::ranges::all_of(view.following, [&](const auto& group) { return is_safe_for(group, target, view); });
+}
+
 }  // namespace
+
+bool is_in_step(const consensus::CoreStatus& group, const Membership& members) {
+  return !group.is_changing_members && !group.membership.is_joint() &&
+         follows(group.membership, members.voters, members.learners);
+}
+
+bool has_quorum(const FollowingGroup& group, const std::function<bool(NodeId)>& counts) {
+  const Membership& members = group.status.membership;
+  if (!group.quorum_sizes.are_majorities()) {
+    const auto is_enough = [&](const std::vector<NodeId>& voters) {
+      return std::cmp_greater_equal(std::ranges::count_if(voters, counts), group.quorum_sizes.larger_of(voters.size()));
+    };
+    return is_enough(members.voters) && (!members.is_joint() || is_enough(members.outgoing_voters));
+  }
+  const auto answer_of = [&](NodeId node) { return counts(node) ? quorum::Answer::granted : quorum::Answer::rejected; };
+  return quorum::outcome_of({members.voters, members.outgoing_voters, members.weights}, answer_of) ==
+         quorum::Outcome::won;
+}
 
 bool follows(const Membership& group, const std::vector<NodeId>& voters, const std::vector<NodeId>& learners) {
   if (group.weights.empty()) {
@@ -322,6 +363,10 @@ NodeId successor_of(NodeId self, const MemberChange& change, const MemberView& v
 MemberPlan plan_member_change(const MemberChange& change, const MemberView& view) {
   MemberPlan plan{.refusal = Outcome::ok, .target = view.membership, .member_urls = {}};
   plan.refusal = plan_target(change, view, plan.target);
+  if (plan.refusal == Outcome::ok && !is_safe_for_other_groups(plan.target, view)) {
+    plan.refusal = Outcome::unhealthy_cluster;
+    plan.is_unsafe_for_other_group = true;
+  }
   if (change.kind == Kind::follow) {
     return plan;  // the URLs are in the log of the group that it follows
   }

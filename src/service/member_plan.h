@@ -4,7 +4,7 @@
 // The checks are those of etcd's --strict-reconfig-check: after the change, a quorum must have started and must have
 // been connected for some time. An added voter begins as a learner, which the leader promotes when it has caught up. So
 // no quorum ever waits for a process that was not started yet. The quorum sizes must fit the new number of voters.
-// Pure.
+// A voter may leave only if that is also safe for every group that follows this one. Pure.
 
 #include <functional>
 #include <span>
@@ -14,6 +14,7 @@
 #include "quorum/phase_sizes.h"
 #include "service/answer.h"
 #include "service/member_change.h"
+#include "service/node_groups.h"
 
 namespace quorate::service {
 
@@ -30,10 +31,12 @@ struct MemberView {
   std::function<bool(NodeId)> is_steady;
   std::function<bool(NodeId)> is_gone;  ///< not connected for a long time
   bool is_strict = true;                ///< ServiceConfig::strict_reconfiguration; applies to additions and removals
+  std::vector<FollowingGroup> following{};  ///< the other groups of this node, if they follow this one
 };
 
 struct MemberPlan {
   Outcome refusal = Outcome::ok;
+  bool is_unsafe_for_other_group = false;  ///< the only reason for the refusal; that group may be ready in a moment
   consensus::Membership target;
   std::vector<consensus::MemberUrls> member_urls;  ///< of all members before or after the change, ascending
 };
@@ -42,6 +45,12 @@ struct MemberPlan {
 /// has as many voters as when it was founded: a new one can only take the place of one that has left.
 [[nodiscard]] bool follows(const consensus::Membership& group, const std::vector<NodeId>& voters,
                            const std::vector<NodeId>& learners);
+
+/// True if `group` has committed the members that the followed group has in `members`.
+[[nodiscard]] bool is_in_step(const consensus::CoreStatus& group, const consensus::Membership& members);
+
+/// True if the voters of `group` for which `counts` holds can elect a leader and commit.
+[[nodiscard]] bool has_quorum(const FollowingGroup& group, const std::function<bool(NodeId)>& counts);
 
 /// True if `committed` shows that the change was made, by any node. False if it does not, or cannot show it (`update`).
 [[nodiscard]] bool has_happened(const MemberChange& change, const consensus::Membership& committed);

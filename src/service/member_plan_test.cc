@@ -1,5 +1,6 @@
 #include "service/member_plan.h"
 
+#include <algorithm>
 #include <set>
 
 #include <gtest/gtest.h>
@@ -46,6 +47,54 @@ class MemberPlanTest : public ::testing::Test {
   std::set<NodeId> gone_;
   MemberView view_;
 };
+
+/// Another group with these voters. The other members of 1, 2, 3 and 9 are its learners.
+FollowingGroup group_of(std::vector<NodeId> voters) {
+  FollowingGroup group;
+  group.status.leader = voters.front();
+  group.status.membership.learners = {NodeId(1), NodeId(2), NodeId(3), NodeId(9)};
+  std::erase_if(group.status.membership.learners, [&](NodeId node) { return std::ranges::count(voters, node) != 0; });
+  group.status.membership.voters = std::move(voters);
+  return group;
+}
+
+TEST_F(MemberPlanTest, AVoterStaysWhileAnotherGroupNeedsIt) {
+  const MemberChange set{.kind = Kind::set, .voters = {NodeId(1), NodeId(3)}};
+  view_.following = {group_of({NodeId(1), NodeId(2), NodeId(3)}), group_of({NodeId(1), NodeId(2)})};
+  EXPECT_EQ(refusal(of(Kind::remove, 2)), Outcome::unhealthy_cluster);
+  EXPECT_EQ(refusal(set), Outcome::unhealthy_cluster);
+  EXPECT_EQ(refusal(of(Kind::remove, 3)), Outcome::ok);
+  EXPECT_EQ(refusal(of(Kind::remove, 9)), Outcome::ok);
+  view_.is_strict = false;
+  EXPECT_EQ(refusal(of(Kind::remove, 2)), Outcome::ok);
+}
+
+TEST_F(MemberPlanTest, ALostVoterStaysIfAnotherGroupCouldNotFollow) {
+  cut_off_ = {NodeId(2)};
+  view_.following = {group_of({NodeId(1), NodeId(2), NodeId(3)})};
+  EXPECT_EQ(refusal(of(Kind::remove, 2)), Outcome::ok);
+  view_.following.front().status.leader = NodeId();
+  EXPECT_EQ(refusal(of(Kind::remove, 2)), Outcome::unhealthy_cluster);
+  view_.following = {group_of({NodeId(1), NodeId(2)})};
+  EXPECT_EQ(refusal(of(Kind::remove, 2)), Outcome::unhealthy_cluster);
+}
+
+TEST_F(MemberPlanTest, AGroupThatIsInStepCanLoseOneOfTwoVoters) {
+  view_.membership = group_of({NodeId(1), NodeId(2)}).status.membership;
+  view_.following = {group_of({NodeId(1), NodeId(2)})};
+  EXPECT_EQ(refusal(of(Kind::remove, 2)), Outcome::ok);
+  view_.following.front().status.is_changing_members = true;
+  EXPECT_EQ(refusal(of(Kind::remove, 2)), Outcome::unhealthy_cluster);
+}
+
+TEST_F(MemberPlanTest, AVoterWhoseWeightIsNeededLeavesOnlyWithASuccessor) {
+  view_.following = {group_of({NodeId(1), NodeId(2), NodeId(3)})};
+  view_.following.front().status.membership.weights = {{0, NodeId(1), 1}, {0, NodeId(2), 2}, {0, NodeId(3), 1}};
+  EXPECT_EQ(refusal(of(Kind::remove, 3)), Outcome::ok);
+  EXPECT_EQ(refusal(of(Kind::remove, 2)), Outcome::unhealthy_cluster);
+  view_.membership = group_of({NodeId(1), NodeId(2), NodeId(3), NodeId(9)}).status.membership;
+  EXPECT_EQ(refusal(of(Kind::remove, 2)), Outcome::ok);
+}
 
 TEST_F(MemberPlanTest, AVoterIsAddedAsALearnerThatWillVote) {
   const MemberPlan next = plan(add(5, "http://e:1"));

@@ -4,8 +4,13 @@
 #include <chrono>
 #include <utility>
 
+#include "base/injected_bug.h"
+
 namespace quorate::service {
 namespace {
+
+/// Another group needs at most so many election timeouts to elect a leader or to follow a change, if it can do so.
+constexpr int kElectionTimeoutsToFollow = 3;
 
 /// The result of a change, as an answer to another node's service.
 Buffer encode_outcome(Outcome outcome) {
@@ -133,6 +138,7 @@ void Members::retry() {
     }
   }
   promote_joining();
+  answer_done();
 }
 
 // ---- on the leader ------------------------------------------------------------------------------------------
@@ -156,7 +162,14 @@ MemberView Members::look() const {
                 return node != parts_.self && !parts_.replica->linked_since(node) &&
                        parts_.leadership.is_quiet_since(node, parts_.clock.now() - 6 * parts_.config.steady_link_after);
               },
-          .is_strict = parts_.config.strict_reconfiguration};
+          .is_strict = parts_.config.strict_reconfiguration,
+          .following = following()};
+}
+
+std::vector<FollowingGroup> Members::following() const {
+  const ServiceConfig& config = parts_.config;
+  const bool is_followed = config.node_groups != nullptr && !config.follows_members;
+  return is_followed ? config.node_groups->following() : std::vector<FollowingGroup>();
 }
 
 void Members::plan(Request& request) {
@@ -168,6 +181,11 @@ void Members::plan(Request& request) {
   const std::optional<MemberChange> change = decode_member_change(request.bytes.view());
   QUORATE_ASSERT(change.has_value(), "the request was decoded when it arrived", request.number);
   MemberPlan next = plan_member_change(*change, view);
+  if (next.is_unsafe_for_other_group &&
+      parts_.clock.now() - request.began < kElectionTimeoutsToFollow * parts_.config.election_timeout) {
+    wait(request);
+    return;
+  }
   if (next.refusal != Outcome::ok) {
     fail(request, next.refusal);
     return;
@@ -321,9 +339,45 @@ void Members::succeed(Request& request) {
 }
 
 void Members::on_confirmed(Request& request) {
-  const std::optional<MemberChange> change = decode_member_change(request.bytes.view());
-  QUORATE_ASSERT(change.has_value(), "the request was decoded when it arrived", request.number);
-  parts_.finish(request, {.body = encode_member_answer(change->node)});
+  if (std::exchange(request.stage, Stage::executed) != Stage::executed) {
+    done_.push_back(request.number);
+  }
+  answer_done();
+}
+
+void Members::answer_done() {
+  using Kind = MemberChange::Kind;
+  std::erase_if(done_, [this](Ticket number) {
+    Request* request = parts_.requests.find_waiting(number);
+    if (request == nullptr) {
+      return true;
+    }
+    const std::optional<MemberChange> change = decode_member_change(request->bytes.view());
+    QUORATE_ASSERT(change.has_value(), "the request was decoded when it arrived", number);
+    const bool changes_votes =
+        change->kind == Kind::remove || change->kind == Kind::promote || change->kind == Kind::set;
+    if (changes_votes && !have_groups_followed(request->began)) {
+      return false;
+    }
+    parts_.finish(*request, {.body = encode_member_answer(change->node)});
+    return true;
+  });
+}
+
+/// A group may never follow, because a member does not host it. After a while it is enough that it has a quorum of
+/// present members.
+bool Members::have_groups_followed(Instant since) const {
+  if (!parts_.config.strict_reconfiguration || QUORATE_INJECTED_BUG(removal_answered_before_groups_follow)) {
+    return true;
+  }
+  const consensus::Membership members = parts_.replica->status().membership;
+  const bool is_late = parts_.clock.now() - since >= kElectionTimeoutsToFollow * parts_.config.election_timeout;
+  const auto counts = [&](NodeId node) {
+    return members.contains(node) && (node == parts_.self || parts_.replica->linked_since(node));
+  };
+  return std::ranges::all_of(following(), [&](const FollowingGroup& group) {
+    return is_in_step(group.status, members) || (is_late && has_quorum(group, counts));
+  });
 }
 
 void Members::fail(Request& request, Outcome why) {

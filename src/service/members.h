@@ -11,6 +11,7 @@
 //   1. A change is sent to another node, or given to the core, a second time only if the first try was certainly not
 //      appended.
 //   2. Success means: the change is committed, the joint configuration is left, and the answering node has executed it.
+//      If voters have left, no group that follows this one needs them any more.
 //   3. At most one change of this node is in the core.
 //   4. An added voter gets its vote when it has caught up, under any leader. The membership's URLs record that it is to
 //      be promoted.
@@ -43,7 +44,7 @@ class Members {
   /// False if `request_id` is not that of a membership change.
   bool on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome);
   void retry();
-  [[nodiscard]] bool has_waiting() const { return !waiting_.empty() || !joining_.empty(); }
+  [[nodiscard]] bool has_waiting() const { return !waiting_.empty() || !joining_.empty() || !done_.empty(); }
 
   // Messages between the services of the group's nodes.
   void on_question(NodeId from, Incarnation incarnation, const Item& item, const Buffer& message);
@@ -74,6 +75,10 @@ class Members {
   void settle_forwarded();
   /// This node was removed, so no barrier read can succeed any more: answers the changes that wait for one.
   void settle_confirming();
+  /// Answers the changes that the other groups have followed.
+  void answer_done();
+  [[nodiscard]] bool have_groups_followed(Instant since) const;
+  [[nodiscard]] std::vector<FollowingGroup> following() const;
   /// The change has happened: answers the request.
   void succeed(Request& request);
   void fail(Request& request, Outcome why);
@@ -85,6 +90,7 @@ class Members {
   Reads& reads_;
   Active active_;
   std::vector<Ticket> waiting_;
+  std::vector<Ticket> done_;                        ///< changes that have happened here, and wait for the other groups
   std::optional<consensus::Membership> committed_;  ///< none: nothing was committed since the start
   std::optional<Instant> transferred_;              ///< when this node last tried to transfer leadership
   std::vector<NodeId> joining_;                     ///< on the leader: learners that will become voters

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "service/node_groups.h"
+
 namespace quorate::service {
 namespace {
 
@@ -100,7 +102,12 @@ Ticket RequestEngine::add_read(RequestKind kind, std::uint8_t operation, Buffer 
   return ticket;
 }
 
+/// Checks of health are linearizable reads. After a success an operator may take the next member down, so a new member
+/// serves none before it votes.
 Ticket RequestEngine::read(std::uint8_t kind, Buffer request, ReadFrom from, Instant deadline, AnswerTo to) {
+  if (from == ReadFrom::newest && parts_.config.node_groups != nullptr && parts_.config.node_groups->is_joining()) {
+    return refuse(Outcome::catching_up, {}, to);
+  }
   return add_read(RequestKind::read, kind, std::move(request), from, deadline, to);
 }
 
@@ -430,6 +437,7 @@ void RequestEngine::on_retry_timer(std::uint64_t) {
 
 void RequestEngine::on_confirmed(std::uint64_t, Request& request) {
   request.kind == RequestKind::member_change ? members_.on_confirmed(request) : expiry_.on_confirmed(request);
+  keep_timers();
 }
 
 }  // namespace quorate::service

@@ -11,6 +11,8 @@
 
 namespace quorate::service {
 
+class NodeGroups;  // service/node_groups.h
+
 struct ServiceConfig {
   Version version = kNewestVersion;                    ///< as which this node runs
   Duration request_timeout = std::chrono::seconds(7);  ///< 5 s + 2 x election timeout
@@ -24,6 +26,7 @@ struct ServiceConfig {
   Duration steady_link_after = std::chrono::seconds(5);  ///< for that check, a younger link does not count as connected
   /// The members are those of another group (MemberChange::Kind::follow), which alone decides who gets a vote.
   bool follows_members = false;
+  const NodeGroups* node_groups = nullptr;  ///< null: this group is alone on its node, and no member waits for a vote
   Duration election_timeout = std::chrono::milliseconds(1000);
   Duration expiry_check_interval = std::chrono::milliseconds(500);
   std::size_t expiries_per_check = 500;

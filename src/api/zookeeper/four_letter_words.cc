@@ -241,10 +241,11 @@ struct Word {
 };
 
 constexpr Word kWords[] = {
-    {"ruok", [](const ServerReport&) -> std::string { return "imok"; }, false},
+    // Charts take this answer for readiness, and go on to the next server.
+    {"ruok", [](const ServerReport& server) -> std::string { return server.tree.lacks_votes ? "" : "imok"; }, false},
     {"isro",
      [](const ServerReport& server) -> std::string {
-       return server.tree.has_leader ? "rw" : server.tree.is_read_only ? "ro" : "null";
+       return server.tree.has_leader && !server.tree.lacks_votes ? "rw" : server.tree.is_read_only ? "ro" : "null";
      },
      false},
     {"envi", envi, false},

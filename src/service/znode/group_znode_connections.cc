@@ -31,7 +31,7 @@ ZnodeConnection& GroupZnodeService::connect(const ZnodeConnect& request, std::ve
 }
 
 bool GroupZnodeService::is_read_only() const {
-  return !parts_.leadership.has_leader() && now() - attached_ >= config_.read_only_after &&
+  return !parts_.leadership.has_leader() && !lacks_votes() && now() - attached_ >= config_.read_only_after &&
          parts_.leadership.time_without_leader(now()) >= config_.read_only_after;
 }
 
@@ -186,9 +186,12 @@ Ticket GroupZnodeService::write(std::uint64_t connection, CommandKind kind, Buff
   if (kind == CommandKind::write_batch) {
     parts_.trace(TracePoint::writes_batched, command.size());
   }
+  const auto to = AnswerTo::to<&GroupZnodeService::on_written>(this, connection);
+  if (kind == CommandKind::connect && lacks_votes()) {
+    return engine_.refuse(Outcome::catching_up, {}, to);
+  }
   const Instant deadline = kind == CommandKind::connect ? now() + config_.time_to_connect : Instant::max();
-  return engine_.write(std::to_underlying(kind), std::move(command), deadline,
-                       AnswerTo::to<&GroupZnodeService::on_written>(this, connection));
+  return engine_.write(std::to_underlying(kind), std::move(command), deadline, to);
 }
 
 void GroupZnodeService::send_soon(std::uint64_t connection) {

@@ -20,7 +20,8 @@ ZnodeStats GroupZnodeService::stats() const {
                    .is_leader = parts_.leadership.is_leader(),
                    .has_leader = parts_.leadership.has_leader(),
                    .is_serving = is_serving(),
-                   .is_read_only = is_read_only()};
+                   .is_read_only = is_read_only(),
+                   .lacks_votes = lacks_votes()};
   stats.proposals = proposals_;
   stats.proposed = proposed_;
   stats.expired_sessions = parts_.stats.expired;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "codec/jute.h"
+#include "service/node_groups.h"
 #include "state/znode/read.h"
 
 namespace quorate::service {
@@ -64,7 +65,11 @@ void GroupZnodeService::shut_down() {
 
 bool GroupZnodeService::is_serving() const {
   return parts_.leadership.has_leader() && parts_.catch_up_state() == Outcome::ok &&
-         !parts_.replica->receives_snapshot_since();
+         !parts_.replica->receives_snapshot_since() && !lacks_votes();
+}
+
+bool GroupZnodeService::lacks_votes() const {
+  return config_.node_groups != nullptr && config_.node_groups->lacks_votes();
 }
 
 bool GroupZnodeService::is_busy() const {

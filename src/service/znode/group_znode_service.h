@@ -133,6 +133,7 @@ class GroupZnodeService final : public ZnodeService,
                                                    const std::vector<znode::Identity>& identities, ZnodeClient& client);
   [[nodiscard]] bool is_read_only() const;
   [[nodiscard]] bool is_serving() const;
+  [[nodiscard]] bool lacks_votes() const;
   void end_read_only();
   void release_read_only(std::uint64_t connection);
   void destroy_later(std::unique_ptr<ZnodeConnection> connection);

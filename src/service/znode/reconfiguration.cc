@@ -112,7 +112,7 @@ bool Reconfiguration::knows_all_members() const {
 }
 
 std::vector<PresentMember> Reconfiguration::present_members() const {
-  const consensus::Membership cluster = members_->membership();
+  const consensus::Membership cluster = members_->status().membership;
   std::vector<PresentMember> members;
   for (const consensus::MemberUrls& one : members_->urls()) {
     members.push_back({.node = one.node,
@@ -199,7 +199,7 @@ void Reconfiguration::write_text(std::uint64_t) {
     return;
   }
   const consensus::Membership members = parts_.replica->status().membership;
-  const consensus::Membership cluster = members_->membership();
+  const consensus::Membership cluster = members_->status().membership;
   const bool has_promoted = std::ranges::all_of(promoted_, [&](NodeId node) { return members.is_voter(node); });
   if (members.is_joint() || members.all_nodes() != cluster.all_nodes() || !has_promoted) {
     timer_ = parts_.loop.arm(parts_.clock.now() + kRetryInterval, Callback<>::to<&Reconfiguration::write_text>(this));

@@ -14,8 +14,8 @@
 #include <string>
 #include <vector>
 
+#include "service/cluster_members.h"
 #include "service/request_engine.h"
-#include "service/znode/cluster_members.h"
 #include "service/znode/reconfig_request.h"
 #include "service/znode/znode_config.h"
 #include "state/znode/read.h"

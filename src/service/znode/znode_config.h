@@ -10,8 +10,8 @@
 
 #include "base/keyed_hash.h"
 #include "env/entropy.h"
+#include "service/cluster_members.h"
 #include "service/service_config.h"
-#include "service/znode/cluster_members.h"
 #include "state/znode/quotas.h"
 
 namespace quorate::service {

@@ -42,6 +42,7 @@ struct ZnodeStats {
   bool has_leader = false;
   bool is_serving = false;    ///< false also while this member catches up and sends new clients away
   bool is_read_only = false;  ///< takes clients although it has no leader
+  bool lacks_votes = false;   ///< see NodeGroups::lacks_votes()
 };
 
 class ZnodeService : public ReplicatedService {

@@ -490,7 +490,10 @@ TEST(znode_service, answers_pings_while_the_servers_change) {
   struct Members final : ClusterMembers {
     Ticket change(MemberChange, Instant, AnswerTo) override { return 1; }
     void abandon(Ticket) override {}
-    [[nodiscard]] consensus::Membership membership() const override { return {}; }
+    Ticket confirm(Instant, AnswerTo) override { return 1; }
+    [[nodiscard]] consensus::CoreStatus status() const override { return {}; }
+    [[nodiscard]] std::optional<std::string> published_name(NodeId) const override { return {}; }
+    [[nodiscard]] bool is_linked(NodeId) const override { return true; }
     [[nodiscard]] std::vector<consensus::MemberUrls> urls() const override { return {}; }
   } members;
   ZnodeConfig config;

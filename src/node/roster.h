@@ -1,0 +1,68 @@
+#pragma once
+// The members of all groups of a node. One group decides about them (service/cluster_members.h), and the others follow.
+//
+// A script that replaces servers goes on to the next one as soon as the new one says that it serves. A member without
+// its votes must not say so: the loss of the next disk would take the majority of a group for good.
+//
+// Invariants:
+//   1. A new member lacks votes until every group has committed its vote, and needs no former member that is gone.
+//      A learner that is not to be promoted lacks none.
+//   2. A member that starts with its votes never lacks them. So a restart waits for no change of members.
+// Owned by `server` or `sim`, on the node's loop. It outlives the services; call close() before they end.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/member_follower.h"
+#include "node/surroundings.h"
+#include "service/cluster_members.h"
+#include "service/node_groups.h"
+
+namespace quorate::node {
+
+class Roster final : public service::NodeGroups {
+ public:
+  explicit Roster(Surroundings around) : around_(std::move(around)) {}
+  ~Roster() override { close(); }
+  Roster(const Roster&) = delete;
+  Roster& operator=(const Roster&) = delete;
+
+  /// Not called if the members are fixed.
+  void set_members(std::unique_ptr<service::ClusterMembers> members) { members_ = std::move(members); }
+  /// After set_members(). From now on the service's group follows the cluster's members.
+  void add(FollowingService service);
+  /// Call it when all groups are added. `joined` is called once, when is_joining() is false; at once for an old member.
+  void start(std::function<void()> joined);
+  /// Ends all use of the services and their replicas.
+  void close();
+
+  /// After set_members().
+  [[nodiscard]] service::ClusterMembers& members() const { return *members_; }
+
+  // service::NodeGroups
+  [[nodiscard]] std::vector<service::FollowingGroup> following() const override;
+  [[nodiscard]] bool lacks_votes() const override { return lacks_votes_; }
+  [[nodiscard]] bool is_joining() const override { return lacks_votes_ && is_new_; }
+
+ private:
+  [[nodiscard]] bool is_observer() const;
+  [[nodiscard]] bool had_votes_at_start() const;
+  /// Why this member still lacks votes; nothing if it has all.
+  [[nodiscard]] std::optional<std::string> missing_vote() const;
+  void look(std::uint64_t);
+
+  const Surroundings around_;
+  std::unique_ptr<service::ClusterMembers> members_;
+  std::vector<std::unique_ptr<MemberFollower>> followers_;
+  std::function<void()> joined_;  ///< until it was called
+  bool lacks_votes_ = false;
+  bool is_new_ = false;
+  Instant next_notice_;
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace quorate::node

@@ -1,0 +1,34 @@
+#pragma once
+// The outside of a node, as its pure parts see it. The server and the simulator each provide one.
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/ids.h"
+#include "env/clock.h"
+#include "env/loop.h"
+
+namespace quorate::node {
+
+/// A line for the operator.
+struct Notice {
+  bool is_warning = false;
+  std::string_view message;
+  std::vector<std::pair<std::string_view, std::string>> fields{};  ///< "next" says what the operator should do
+};
+
+using Notify = std::function<void(const Notice&)>;
+
+/// Clock and loop outlive the parts that get a copy of this.
+struct Surroundings {
+  NodeId self;
+  Duration election_timeout;  ///< all other times are multiples of it
+  const env::Clock& clock;
+  env::Loop& loop;
+  Notify notify;
+};
+
+}  // namespace quorate::node

@@ -1,0 +1,30 @@
+#pragma once
+// The other groups of a node, as the service of one group sees them.
+//
+// Implemented by node::Roster, which outlives the services. On the node's loop.
+
+#include <vector>
+
+#include "consensus/contract/core.h"
+#include "quorum/phase_sizes.h"
+
+namespace quorate::service {
+
+/// A group that follows the cluster's members, as this node's replica sees it.
+struct FollowingGroup {
+  consensus::CoreStatus status;
+  quorum::PhaseSizes quorum_sizes{};
+};
+
+class NodeGroups {
+ public:
+  virtual ~NodeGroups() = default;
+
+  [[nodiscard]] virtual std::vector<FollowingGroup> following() const = 0;
+  /// True while this member waits for its vote in some group. Once false, it stays false.
+  [[nodiscard]] virtual bool lacks_votes() const = 0;
+  /// True if it lacks votes, and had none at its start. So it is a new member, and not an old one with a new service.
+  [[nodiscard]] virtual bool is_joining() const = 0;
+};
+
+}  // namespace quorate::service
