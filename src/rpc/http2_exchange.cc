@@ -30,9 +30,7 @@ std::string in_lower_case(std::string text) {
 
 void Http2Session::begin_exchange(ServerCall& call) {
   static const Method kNoMethod{.server_streams = true};
-  call.method_ = &kNoMethod;
-  call.http_ = std::make_shared<Http2Exchange>(*this, call);
-  HttpRequest& request = call.http_->request;
+  HttpRequest request;
   request.method = call.is_post_ ? "POST" : call.http_method_;
   request.target = std::exchange(call.path_, {});
   request.is_encrypted = output_.is_encrypted();
@@ -41,6 +39,13 @@ void Http2Session::begin_exchange(ServerCall& call) {
     request.headers.emplace_back(all.substr(entry.name_begin, entry.name_size),
                                  all.substr(entry.value_begin, entry.value_size));
   }
+  if (!call.fields_.is_valid_request(request)) {
+    reset_malformed(call);
+    return;
+  }
+  call.method_ = &kNoMethod;
+  call.http_ = std::make_shared<Http2Exchange>(*this, call);
+  call.http_->request = std::move(request);
 }
 
 void Http2Session::take_body(ServerCall& call, ByteView bytes) {
@@ -59,8 +64,13 @@ void Http2Session::take_body(ServerCall& call, ByteView bytes) {
 }
 
 void Http2Session::exchange_ended(ServerCall& call) {
-  if (!call.is_finished_) {
+  if (call.is_finished_) {
+    return;
+  }
+  if (has_announced_length(call.http_->request)) {
     begin_or_wait(call);
+  } else {
+    reset_malformed(call);
   }
 }
 

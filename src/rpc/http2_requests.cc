@@ -51,13 +51,20 @@ int Http2Session::take_header(const nghttp2_frame& frame, std::string_view name,
   if (call->header_bytes_ > limits_.max_header_bytes) {
     return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;  // nghttp2 resets the stream
   }
+  call->fields_.add(name, value);
   if (frame.headers.cat == NGHTTP2_HCAT_REQUEST) {
     call->take_header(name, value, handler_, now_);
   }
   return 0;
 }
 
+// nghttp2 passes on no further frames of the stream.
+void Http2Session::reset_malformed(const ServerCall& call) {
+  nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_PROTOCOL_ERROR);
+}
+
 void Http2Session::headers_complete(ServerCall& call) {
+  call.fields_.end_block();
   if (call.stream_ > last_stream_ || header_bytes_ > limits_.max_kept_header_bytes) {
     nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_REFUSED_STREAM);
     return;
@@ -205,7 +212,12 @@ void Http2Session::frame_received(const nghttp2_frame& frame) {
         }
       } else {
         is_in_headers_ = false;
-        if (call != nullptr && frame.headers.cat == NGHTTP2_HCAT_REQUEST) {
+        const bool is_trailers = frame.headers.cat != NGHTTP2_HCAT_REQUEST;
+        if (call != nullptr && (!call->fields_.is_valid_call() || (is_trailers && !ends_stream))) {
+          reset_malformed(*call);
+          break;
+        }
+        if (call != nullptr && !is_trailers) {
           headers_complete(*call);
         }
       }

@@ -57,6 +57,7 @@ class Http2Session {
   void begin_headers(const nghttp2_frame& frame);
   int take_header(const nghttp2_frame& frame, std::string_view name, std::string_view value);
   void headers_complete(ServerCall& call);
+  void reset_malformed(const ServerCall& call);
   void take_data(ServerCall& call, ByteView bytes);
   /// Passes messages to the handler until the call is paused. Returns the remaining bytes.
   [[nodiscard]] ByteView take_messages(ServerCall& call, ByteView bytes);

@@ -57,6 +57,7 @@ void ServerCall::clear() {
   http_.reset();
   encoding_.clear();
   header_bytes_ = 0;
+  fields_ = {};
   reader_.reset();
   is_post_ = is_grpc_ = has_bad_timeout_ = has_message_ = is_dispatched_ = is_half_closed_ = false;
   is_paused_ = must_read_first_ = waits_for_place_ = is_resumed_ = is_counted_ = false;

@@ -18,6 +18,7 @@
 
 #include "rpc/grpc_message.h"
 #include "rpc/http2_exchange.h"
+#include "rpc/http2_fields.h"
 #include "rpc/output_blocks.h"
 #include "rpc/server.h"
 
@@ -88,6 +89,7 @@ class ServerCall final : public Call {
   std::shared_ptr<Http2Exchange> http_;  ///< if the request is no gRPC call
   std::string encoding_;                 ///< grpc-encoding, if not identity
   std::size_t header_bytes_ = 0;         ///< with 32 bytes for each field, because small ones need memory too
+  FieldCheck fields_;
   MessageReader reader_;
   bool is_post_ = false;
   bool is_grpc_ = false;
