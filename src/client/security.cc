@@ -6,16 +6,15 @@
 #include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
-#include <openssl/x509v3.h>
+
+#include "tls/certificate_chain.h"
+#include "tls/certificate_rules.h"
 
 namespace quorate::client {
 namespace {
 
 std::string last_openssl_error() {
-  const unsigned long code = ERR_peek_last_error();
-  ERR_clear_error();
-  const char* const reason = code == 0 ? nullptr : ERR_reason_error_string(code);
-  return reason == nullptr ? "the connection ended" : reason;
+  return ERR_peek_last_error() == 0 ? "the connection ended" : tls::take_openssl_error();
 }
 
 Status use_files(SSL_CTX& context, const Security& security) {
@@ -45,14 +44,23 @@ Status use_files(SSL_CTX& context, const Security& security) {
   return {};
 }
 
-void expect_host(SSL& ssl, const std::string& host) {
-  X509_VERIFY_PARAM* const rules = SSL_get0_param(&ssl);
-  if (X509_VERIFY_PARAM_set1_ip_asc(rules, host.c_str()) != 1) {  // otherwise it is a name
-    ERR_clear_error();
-    X509_VERIFY_PARAM_set_hostflags(rules, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
-    X509_VERIFY_PARAM_set1_host(rules, host.data(), host.size());
-    std::string name = host;  // OpenSSL copies it, although its parameter has no const
-    SSL_ctrl(&ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
+/// `host`: the std::string that the certificate must be valid for.
+int verify_server(X509_STORE_CTX* chain, void* host) {
+  if (!tls::verify_chain(*chain, /*common_name_is_host=*/false)) {
+    return 0;
+  }
+  if (!tls::is_valid_for(*X509_STORE_CTX_get0_cert(chain), *static_cast<const std::string*>(host), false)) {
+    X509_STORE_CTX_set_error(chain, X509_V_ERR_HOSTNAME_MISMATCH);
+    return 0;
+  }
+  return 1;
+}
+
+/// Tells the server which name we want. An address is not sent.
+void announce_host(SSL& ssl, std::string host) {
+  in6_addr address{};
+  if (::inet_pton(AF_INET, host.c_str(), &address) != 1 && ::inet_pton(AF_INET6, host.c_str(), &address) != 1) {
+    SSL_ctrl(&ssl, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, host.data());
   }
 }
 
@@ -74,9 +82,13 @@ Result<std::shared_ptr<SSL>> secure_socket(int descriptor, const Security& secur
   const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context(SSL_CTX_new(TLS_client_method()), &SSL_CTX_free);
   SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
   QUORATE_TRY(use_files(*context, security));
+  SSL_CTX_set_options(context.get(), SSL_OP_NO_RENEGOTIATION);  // so `host` is used only during this call
+  if (!security.skip_verify) {
+    SSL_CTX_set_cert_verify_callback(context.get(), verify_server, const_cast<std::string*>(&host));
+  }
   std::shared_ptr<SSL> ssl(SSL_new(context.get()), &SSL_free);
   if (!security.skip_verify) {
-    expect_host(*ssl, host);
+    announce_host(*ssl, host);
   }
   const std::string offered = static_cast<char>(protocol.size()) + std::string(protocol);
   SSL_set_alpn_protos(ssl.get(), reinterpret_cast<const unsigned char*>(offered.data()),
@@ -85,7 +97,10 @@ Result<std::shared_ptr<SSL>> secure_socket(int descriptor, const Security& secur
   if (SSL_connect(ssl.get()) != 1) {
     const long verdict = SSL_get_verify_result(ssl.get());
     const std::string why = last_openssl_error();
-    return fail(ErrorCode::io, verdict == X509_V_OK ? why : X509_verify_cert_error_string(verdict));
+    if (verdict == X509_V_ERR_HOSTNAME_MISMATCH) {
+      return fail(ErrorCode::io, "the server's certificate is not valid for " + host);
+    }
+    return fail(ErrorCode::io, verdict == X509_V_OK ? why : tls::explain_verdict(verdict));
   }
   return ssl;
 }

@@ -50,6 +50,18 @@ std::string without_last_dot(std::string name) {
   return name;
 }
 
+/// Go's rule: a `*` stands for the whole first label. OpenSSL's knows no last dot, no `_` and no `*.local`.
+bool matches_host(std::string_view name, const std::string& host) {
+  const auto equal = [](std::string_view a, std::string_view b) {
+    const auto small = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
+    return !a.empty() && std::ranges::equal(a, b, {}, small, small);
+  };
+  const std::string plain = without_last_dot(host);
+  const std::size_t dot = plain.find('.');
+  return equal(name, host) || equal(name, plain) ||
+         (name.starts_with("*.") && dot != 0 && dot != std::string::npos && equal(name.substr(1), plain.substr(dot)));
+}
+
 /// The name that DNS has for an address; empty if it has none.
 std::string name_of_address(const env_posix::SocketAddress& address) {
   std::array<char, NI_MAXHOST> name{};
@@ -113,15 +125,17 @@ std::string common_name_of(const X509& certificate) {
 
 bool is_valid_for(X509& certificate, const std::string& host, bool common_name_is_host) {
   const SubjectNames names = subject_names_of(certificate, common_name_is_host);
-  std::array<unsigned char, sizeof(in6_addr)> address{};
-  if (::inet_pton(AF_INET, host.c_str(), address.data()) == 1 ||
-      ::inet_pton(AF_INET6, host.c_str(), address.data()) == 1) {
-    return X509_check_ip_asc(&certificate, host.c_str(), 0) == 1 ||
+  // An address of IPv4 is the same as its form in IPv6, ::ffff:10.0.0.1.
+  in6_addr address{};
+  if (::inet_pton(AF_INET6, host.c_str(), &address) == 1 ||
+      (host.contains('.') && ::inet_pton(AF_INET6, ("::ffff:" + host).c_str(), &address) == 1)) {
+    constexpr std::size_t kIpv4At = 12;
+    return X509_check_ip(&certificate, address.s6_addr, sizeof address, 0) == 1 ||
+           (IN6_IS_ADDR_V4MAPPED(&address) &&
+            X509_check_ip(&certificate, address.s6_addr + kIpv4At, sizeof address - kIpv4At, 0) == 1) ||
            (names.is_common_name && names.hosts.front() == host);
   }
-  const unsigned subject = names.is_common_name ? 0 : X509_CHECK_FLAG_NEVER_CHECK_SUBJECT;
-  return X509_check_host(&certificate, host.data(), host.size(), subject | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS,
-                         nullptr) == 1;
+  return std::ranges::any_of(names.hosts, [&host](const std::string& name) { return matches_host(name, host); });
 }
 
 Status check_allowed(X509& certificate, const Settings& settings) {

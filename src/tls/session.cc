@@ -9,6 +9,7 @@
 #include <openssl/err.h>
 
 #include "base/assert.h"
+#include "tls/certificate_chain.h"
 #include "tls/certificate_rules.h"
 
 namespace quorate::tls {
@@ -63,11 +64,11 @@ struct Session::Calls {
   }
 
   static int verify(X509_STORE_CTX* chain, void* /*unused*/) {
-    if (X509_verify_cert(chain) != 1) {
-      return 0;
-    }
     const void* const ssl = X509_STORE_CTX_get_ex_data(chain, SSL_get_ex_data_X509_STORE_CTX_idx());
     Session& session = owner_of(static_cast<const SSL*>(ssl));
+    if (!verify_chain(*chain, session.files_->settings.common_name_is_host)) {
+      return 0;
+    }
     const Status checked = session.check_other_side(*chain);
     if (!checked) {
       session.failure_ = checked.error().text;
@@ -152,7 +153,7 @@ Session::Progress Session::handshake(ByteView bytes) {
       return Progress::needs_bytes;
     }
     const long verdict = SSL_get_verify_result(ssl_.get());
-    fail_with(verdict == X509_V_OK ? take_openssl_error() : X509_verify_cert_error_string(verdict));
+    fail_with(verdict == X509_V_OK ? take_openssl_error() : explain_verdict(verdict));
     return Progress::failed;
   }
   rest_ = std::string(std::exchange(input_, {}));

@@ -3,12 +3,16 @@
 #include "tls/session.h"
 
 #include <algorithm>
+#include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
+#include <openssl/x509v3.h>
 
+#include "tls/certificate_rules.h"
 #include "tls/certificates_test.h"
 
 namespace quorate::tls {
@@ -273,6 +277,191 @@ TEST_F(SessionPair, ChangedFilesAreUsedAndBrokenOnesAreNot) {
   ASSERT_TRUE(server_files->refresh());
   begin_again();
   EXPECT_FALSE(shake_hands());
+}
+
+// ---- certificates that Go accepts and OpenSSL alone does not
+
+/// A certificate, the intermediate one that is shown with it, and the authorities that the other side trusts.
+struct Chain {
+  KeyAndCertificate root = CertificateFolder::make_authority("root");
+  KeyAndCertificate middle;  ///< optional
+  KeyAndCertificate leaf;
+  std::string other_roots;  ///< PEM, before `root` in the file
+
+  [[nodiscard]] KeyAndCertificate& issuer() { return middle.key != nullptr ? middle : root; }
+  void issue(const std::string& name) {
+    leaf = *make_certificate({.common_name = name, .hosts = {"127.0.0.1", "a.example"}, .serial = 77}, &issuer());
+  }
+  void add_middle(const std::string& name) {
+    middle = *make_certificate({.common_name = name, .serial = 78, .is_authority = true}, &root);
+  }
+  /// Replaces an extension, and signs again.
+  static void set(KeyAndCertificate& of, const KeyAndCertificate& signer, const char* name, const char* value) {
+    X509* const certificate = of.certificate.get();
+    X509V3_CTX context;
+    X509V3_set_ctx(&context, signer.certificate.get(), certificate, nullptr, nullptr, 0);
+    X509_EXTENSION* const extension = X509V3_EXT_nconf(nullptr, &context, name, value);
+    ASSERT_NE(extension, nullptr) << name;
+    X509_EXTENSION_free(
+        X509_delete_ext(certificate, X509_get_ext_by_OBJ(certificate, X509_EXTENSION_get_object(extension), -1)));
+    X509_add_ext(certificate, extension, -1);
+    X509_EXTENSION_free(extension);
+    sign(of, signer);
+  }
+  static void sign(KeyAndCertificate& of, const KeyAndCertificate& signer, const EVP_MD* digest = EVP_sha256()) {
+    X509_sign(of.certificate.get(), signer.key.get(), digest);
+  }
+  static void expire(KeyAndCertificate& of, const KeyAndCertificate& signer) {
+    X509_gmtime_adj(X509_getm_notAfter(of.certificate.get()), -1);
+    sign(of, signer);
+  }
+};
+
+using ChainChange = std::function<void(Chain&)>;
+
+const std::map<std::string, ChainChange> kShapesOfGo = {
+    {"subject of its authority", [](Chain& c) { c.issue("root"); }},
+    {"one subject three times",
+     [](Chain& c) {
+       c.add_middle("root");
+       c.issue("root");
+     }},
+    {"two authorities with one subject",
+     [](Chain& c) {
+       c.other_roots = CertificateFolder::make_authority("root").certificate_pem();
+       c.issue("leaf");
+     }},
+    {"authority renewed with its key",
+     [](Chain& c) {
+       c.issue("leaf");
+       Chain::set(c.leaf, c.root, "authorityKeyIdentifier", "issuer:always");
+       ASN1_INTEGER_set(X509_get_serialNumber(c.root.certificate.get()), 5);
+       Chain::sign(c.root, c.root);
+     }},
+    {"key usage without signatures",
+     [](Chain& c) {
+       c.issue("leaf");
+       Chain::set(c.leaf, c.root, "keyUsage", "critical,dataEncipherment");
+     }},
+    {"any extended key usage",
+     [](Chain& c) {
+       c.issue("leaf");
+       Chain::set(c.leaf, c.root, "extendedKeyUsage", "anyExtendedKeyUsage");
+     }},
+    {"Netscape's type",
+     [](Chain& c) {
+       c.issue("leaf");
+       Chain::set(c.leaf, c.root, "nsCertType", "email");
+     }},
+};
+
+class ChainsOfGo : public SessionPair {
+ protected:
+  /// Why the certificate is refused when a client shows it, and when a server does. Empty: it is accepted.
+  std::vector<std::string> refusals(const ChainChange& shape, const ChainChange& flaw = {}, long revoked = 1,
+                                    const std::string& host = "127.0.0.1") {
+    Chain chain;
+    shape(chain);
+    if (flaw) {
+      flaw(chain);
+    }
+    files.write("odd.pem", chain.leaf.certificate_pem() + (chain.middle.key ? chain.middle.certificate_pem() : ""));
+    files.write("odd-key.pem", chain.leaf.key_pem());
+    files.write("odd-ca.pem", chain.other_roots + chain.root.certificate_pem());
+    files.revoke("crl.pem", revoked);
+    const Settings shows{
+        .cert_file = files.path("odd.pem"), .key_file = files.path("odd-key.pem"), .verify_server = false};
+    if (const auto loaded = Credentials::load(shows); !loaded) {
+      return {loaded.error().text};
+    }
+    Settings checks = files.server();
+    checks.trusted_ca_file = files.path("odd-ca.pem");
+    checks.crl_file = files.path("crl.pem");
+    checks.allowed_hostnames = {host};
+    const std::string of_client = refusal(shows, checks);
+    checks.allowed_hostnames = {};
+    begin(shows, checks, host);
+    return {of_client, shake_hands() ? "" : client->failure()};
+  }
+  static bool all_say(const std::vector<std::string>& texts, std::string_view part) {
+    return std::ranges::all_of(texts, [part](const std::string& text) { return text.contains(part); });
+  }
+  void expect_refused(const ChainChange& flaw, std::string_view reason) {
+    for (const auto& [name, shape] : kShapesOfGo) {
+      const std::vector<std::string> texts = refusals(shape, flaw);
+      EXPECT_TRUE(all_say(texts, reason)) << name << ": " << ::testing::PrintToString(texts);
+    }
+  }
+};
+
+TEST_F(ChainsOfGo, AreAcceptedOnBothSides) {
+  for (const auto& [name, shape] : kShapesOfGo) {
+    EXPECT_EQ(refusals(shape), (std::vector<std::string>{"", ""})) << name;
+  }
+}
+
+TEST_F(ChainsOfGo, NeedTheSignatureOfEachIssuer) {
+  expect_refused([](Chain& c) { Chain::sign(c.leaf, c.leaf); }, "signature failure");
+  expect_refused([](Chain& c) { c.root = CertificateFolder::make_authority("root"); }, "signature failure");
+}
+
+TEST_F(ChainsOfGo, MustBeWithinTheirTime) {
+  expect_refused([](Chain& c) { Chain::expire(c.leaf, c.issuer()); }, "expired");
+  expect_refused([](Chain& c) { Chain::expire(c.issuer(), c.root); }, "expired");
+  expect_refused(
+      [](Chain& c) {
+        X509_gmtime_adj(X509_getm_notBefore(c.leaf.certificate.get()), 3600);
+        Chain::sign(c.leaf, c.issuer());
+      },
+      "not yet valid");
+}
+
+TEST_F(ChainsOfGo, MustHaveTheNameAndNotBeRevoked) {
+  for (const auto& [name, shape] : kShapesOfGo) {
+    EXPECT_TRUE(all_say(refusals(shape, {}, 77), "is revoked")) << name;
+    EXPECT_TRUE(all_say(refusals(shape, {}, 1, "b.example"), "b.example")) << name;
+  }
+  EXPECT_TRUE(all_say(refusals(kShapesOfGo.at("one subject three times"), {}, 78), "is revoked"));
+}
+
+TEST_F(ChainsOfGo, MustKeepTheLimitsOfTheirAuthorities) {
+  const auto issuer_with = [](const char* name, const char* value) {
+    return [=](Chain& c) { Chain::set(c.issuer(), c.root, name, value); };
+  };
+  expect_refused(issuer_with("basicConstraints", "CA:FALSE"), "CA:TRUE");
+  expect_refused(issuer_with("keyUsage", "digitalSignature"), "keyCertSign");
+  expect_refused(issuer_with("extendedKeyUsage", "codeSigning"), "extendedKeyUsage");
+  expect_refused(issuer_with("nameConstraints", "permitted;DNS:b.example"), "nameConstraints");
+  expect_refused([](Chain& c) { Chain::set(c.leaf, c.issuer(), "extendedKeyUsage", "codeSigning"); }, "purpose");
+  expect_refused([](Chain& c) { Chain::set(c.leaf, c.issuer(), "1.2.3.4", "critical,DER:05:00"); }, "critical");
+  EXPECT_TRUE(all_say(refusals(kShapesOfGo.at("one subject three times"),
+                               [](Chain& c) { Chain::set(c.root, c.root, "basicConstraints", "CA:TRUE,pathlen:0"); }),
+                      "path length"));
+}
+
+TEST_F(ChainsOfGo, WeakKeysAndDigestsAreRefusedWithARemedy) {
+  expect_refused([](Chain& c) { Chain::sign(c.leaf, c.issuer(), EVP_sha1()); }, "SHA-256");
+  const ChainChange weak_authority = [](Chain& c) {
+    c.root.key.reset(EVP_RSA_gen(1024));
+    X509_set_pubkey(c.root.certificate.get(), c.root.key.get());
+    Chain::sign(c.root, c.root);
+    c.issue("root");
+  };
+  EXPECT_TRUE(all_say(refusals(weak_authority), "at least 2048 bits"));
+}
+
+TEST(HostNames, MatchAsInGo) {
+  const KeyAndCertificate made = *make_certificate(
+      {.common_name = "cn.example",
+       .hosts = {"One.example", "*.etcd", "*.my_zone.example", "p*.part.example", "10.0.0.1", "::ffff:10.0.0.2"}});
+  for (const char* host : {"one.EXAMPLE", "one.example.", "n1.etcd", "n1.etcd.", "n_1.my_zone.example", "10.0.0.1",
+                           "::ffff:10.0.0.1", "10.0.0.2"}) {
+    EXPECT_TRUE(is_valid_for(*made.certificate, host, false)) << host;
+  }
+  for (const char* host : {"", ".", "cn.example", "example", ".example", "etcd", ".etcd", "a.n1.etcd", "one.example..",
+                           "p1.part.example", "10.0.0.3", "::10.0.0.1"}) {
+    EXPECT_FALSE(is_valid_for(*made.certificate, host, false)) << host;
+  }
 }
 
 TEST(Credentials, ContradictionsAreErrors) {

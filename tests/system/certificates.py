@@ -48,6 +48,11 @@ class Authority:
         _make(self.directory, name, f"/O=test/CN={common_name}", False, more,
               ["-CA", self.path(self.name), "-CAkey", self.path(f"{self.name}-key")])
 
+    def issue_with_own_subject(self, name, hosts="IP:127.0.0.1,IP:127.0.0.2"):
+        """As cfssl does when one request serves for both: nothing but the signature tells it from a self-signed one."""
+        _make(self.directory, name, f"/CN={self.name}", False, f"subjectAltName = {hosts}\nauthorityKeyIdentifier = none",
+              ["-CA", self.path(self.name), "-CAkey", self.path(f"{self.name}-key")])
+
     def credentials(self, name):
         """For grpcio: trusts this authority and shows the certificate `name`."""
         return grpc.ssl_channel_credentials(self.path(self.name).read_bytes(), self.path(f"{name}-key").read_bytes(),

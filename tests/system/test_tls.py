@@ -274,3 +274,27 @@ def test_only_members_with_a_certificate_take_part(tmp_path):
         assert "IP Address:127.0.0.1" in text
         answer = run(["curl", "-sSk", f"https://{cluster.nodes[0].endpoint}/version"])
         assert "etcdserver" in answer.stdout, answer.stderr
+
+
+def test_certificates_with_the_subject_of_their_authority(tmp_path):
+    authority = Authority(tmp_path / "certificates")
+    paths = authority.path
+    for name in ("peer", "server", "client"):
+        authority.issue_with_own_subject(name)
+    with Cluster(tmp_path / "cluster", tls_flags=[*authority.flags("server"), *authority.flags("peer", "peer-")]) as cluster:
+        member = cluster.start().nodes[0]
+        member.authority = authority
+        assert etcdctl(member, "client", "put", "k", "v").stdout == "OK\n"
+
+        def own_command(ca=paths("ca")):
+            return run([BINARY, "member", "list", f"--endpoints=https://{member.endpoint}", f"--cacert={ca}",
+                        f"--cert={paths('client')}", f"--key={paths('client-key')}"])
+
+        assert own_command().returncode == 0, own_command().stderr
+        assert "signature failure" in own_command(Authority(tmp_path / "same-name").path("ca")).stderr
+        authority.issue_with_own_subject("server", "IP:10.0.0.7")
+        assert "is not valid for 127.0.0.1" in own_command().stderr
+        request = run(["openssl", "req", "-new", "-key", paths("server-key"), "-subj", "/CN=ca"]).stdout
+        expired = run(["openssl", "x509", "-req", "-CA", paths("ca"), "-CAkey", paths("ca-key"), "-days", "-1"], request)
+        paths("server").write_text(expired.stdout)
+        assert "certificate has expired" in own_command().stderr
