@@ -5,7 +5,8 @@
 #   OpenSSL         quorate_tls, quorate_client, quorate_server, quorate_api_zookeeper
 #   RocksDB         quorate_engine_rocksdb    protobuf                  quorate_proto
 #   MIT Kerberos    quorate_kerberos, only its headers: the library is loaded while the program runs
-#   CLI11, spdlog, yaml-cpp, prometheus-cpp, zlib, Snappy   quorate_server
+#   zlib            quorate_rpc, quorate_server
+#   CLI11, spdlog, yaml-cpp, prometheus-cpp, Snappy   quorate_server
 #   mimalloc        the program quorate, in place of the C library's malloc (docs/decisions/allocator.md)
 if(NOT QUORATE_PURE_ONLY)
   set(THREADS_PREFER_PTHREAD_FLAG ON)

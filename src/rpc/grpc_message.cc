@@ -5,6 +5,10 @@
 namespace quorate::rpc {
 namespace {
 
+// The work of unpacking, beside that for each unpacked byte. Packed bytes can make zlib build tables again and again.
+constexpr std::size_t kWorkOfPackedByte = 8;
+constexpr std::size_t kWorkOfStep = 512;
+
 std::uint32_t read_length(const char* bytes) {
   std::uint32_t length = 0;
   for (int i = 0; i < 4; ++i) {
@@ -25,11 +29,11 @@ MessageReader::Event MessageReader::next(ByteView& input, std::size_t max_bytes,
       return Event::needs_more;
     }
     length_ = read_length(prefix_.data() + 1);
-    if (prefix_[0] != 0) {
-      return prefix_[0] == 1 ? Event::compressed : Event::bad_flag;
-    }
     if (length_ > max_bytes) {
       return Event::too_large;
+    }
+    if (prefix_[0] != 0) {
+      return prefix_[0] == 1 ? Event::compressed : Event::bad_flag;
     }
   }
   if (partial_.empty() && input.size() >= length_) {
@@ -54,10 +58,40 @@ MessageReader::Event MessageReader::next(ByteView& input, std::size_t max_bytes,
   return Event::message;
 }
 
+MessageReader::Event MessageReader::unpack(ByteView& input, std::size_t max_bytes, std::ptrdiff_t& budget,
+                                           Buffer& message) {
+  if (unpacker_ == nullptr) {
+    unpacker_ = std::make_unique<Unpacker>();
+  }
+  ByteView packed = input.substr(0, length_ - packed_bytes_);
+  const std::size_t offered = packed.size();
+  const std::size_t had = partial_.size();
+  const bool is_gzip = unpacker_->step(packed, partial_);
+  const std::size_t taken = offered - packed.size();
+  input.remove_prefix(taken);
+  packed_bytes_ += taken;
+  budget -= static_cast<std::ptrdiff_t>(partial_.size() - had + taken * kWorkOfPackedByte + kWorkOfStep);
+  if (partial_.size() > max_bytes) {
+    return Event::unpacks_too_large;
+  }
+  // The checksum comes last. So when all bytes are consumed, zlib holds nothing back.
+  if (!is_gzip || (packed_bytes_ == length_ && !unpacker_->is_complete())) {
+    return Event::bad_gzip;
+  }
+  if (packed_bytes_ < length_) {
+    return Event::needs_more;
+  }
+  message = Buffer::adopt(std::move(partial_));
+  reset();
+  return Event::message;
+}
+
 void MessageReader::reset() {
+  unpacker_ = nullptr;
+  packed_bytes_ = 0;
   prefix_filled_ = 0;
   length_ = 0;
-  partial_ = {};
+  std::string().swap(partial_);  // an assignment would keep the memory
 }
 
 std::array<char, kMessagePrefixBytes> message_prefix(std::size_t size) {

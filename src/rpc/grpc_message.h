@@ -5,16 +5,19 @@
 //   1. A message's length is checked before memory is allocated for it.
 //   2. The memory is at most about twice the bytes that arrived.
 //   3. A message that arrives in one piece is copied once, into a block of its own.
+//   4. A compressed message is unpacked in steps. For it, 1 and 2 are about the unpacked bytes.
 // MessageReader is owned by one call.
 
 #include <array>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "base/bytes.h"
 #include "base/time.h"
+#include "rpc/gzip.h"
 
 namespace quorate::rpc {
 
@@ -22,16 +25,22 @@ inline constexpr std::size_t kMessagePrefixBytes = 5;
 
 class MessageReader {
  public:
-  enum class Event : std::uint8_t { needs_more, message, too_large, compressed, bad_flag };
+  enum class Event : std::uint8_t { needs_more, message, too_large, compressed, bad_flag, bad_gzip, unpacks_too_large };
 
   /// Consumes bytes from the front of `input` until a message is complete (then in `message`), the input is used up, or
   /// the message is refused. After a refusal, call reset() before reading more.
   [[nodiscard]] Event next(ByteView& input, std::size_t max_bytes, Buffer& message);
+  /// Takes the place of next() after Event::compressed, until that message is complete. It does one short step, and
+  /// subtracts its work from `budget`, in the unit of one unpacked byte.
+  [[nodiscard]] Event unpack(ByteView& input, std::size_t max_bytes, std::ptrdiff_t& budget, Buffer& message);
+  [[nodiscard]] bool is_in_compressed() const { return prefix_[0] != 0 && prefix_filled_ == kMessagePrefixBytes; }
 
   /// True if no part of an incomplete message has arrived.
   [[nodiscard]] bool at_boundary() const { return prefix_filled_ == 0; }
   /// Bytes of an incomplete message.
-  [[nodiscard]] std::size_t held_bytes() const { return partial_.size(); }
+  [[nodiscard]] std::size_t held_bytes() const {
+    return partial_.size() + (unpacker_ != nullptr ? Unpacker::kOwnBytes : 0);
+  }
   /// Length of the message being read or refused.
   [[nodiscard]] std::uint32_t length() const { return length_; }
   [[nodiscard]] std::uint8_t flag() const { return static_cast<std::uint8_t>(prefix_[0]); }
@@ -42,6 +51,8 @@ class MessageReader {
   std::uint8_t prefix_filled_ = 0;
   std::uint32_t length_ = 0;
   std::string partial_;
+  std::unique_ptr<Unpacker> unpacker_;
+  std::size_t packed_bytes_ = 0;  ///< that the unpacker has consumed
 };
 
 /// The five bytes before a message of `size` bytes.

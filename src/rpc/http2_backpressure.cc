@@ -12,6 +12,8 @@ namespace {
 // Of a call, and of the socket: together they are below the limit.
 constexpr std::size_t kShortQueue = kResumeBelowBytes / 2;
 constexpr std::size_t kResumedAtATime = 256;  // producers; the next ones follow in the next loop iteration
+// The handler may keep a stream's messages, as the key of a watch. It does not say for how long.
+constexpr std::size_t kSmallStreamMessage = 4U << 10;
 
 }  // namespace
 
@@ -142,6 +144,43 @@ void Http2Session::deliver_held() {
   }
 }
 
+// ---- compressed messages
+// They cost their client a thousandth of what they cost us. So the work of a loop iteration and the memory have limits.
+
+bool Http2Session::has_room_to_unpack() const { return unpacked_bytes_ < limits_.max_partial_bytes / 2; }
+
+bool Http2Session::may_unpack() const { return unpack_budget_ > 0 && has_room_to_unpack(); }
+
+bool Http2Session::hold_back_compressed(ServerCall& call) {
+  if (may_unpack()) {
+    return false;
+  }
+  call.waits_to_unpack_ = true;
+  compressed_.insert(call.stream_);
+  return true;
+}
+
+void Http2Session::count_unpacked(ServerCall& call, std::size_t size) {
+  if (call.ends_by_itself()) {
+    call.unpacked_bytes_ = size;
+    unpacked_bytes_ += size;
+  } else if (call.method_->client_streams && size > kSmallStreamMessage) {
+    call.kept_bytes_ += size;
+    held_bytes_ += size;
+  }
+}
+
+// The oldest call comes first, so few messages are incomplete at a time.
+void Http2Session::continue_unpacking() {
+  unpack_budget_ = kUnpackBudget;
+  while (!compressed_.empty() && may_unpack()) {
+    ServerCall& call = *call_of(compressed_.extract(compressed_.begin()).value());
+    call.waits_to_unpack_ = false;
+    deliver_later(call);
+    deliver_held();
+  }
+}
+
 // ---- calls
 
 bool Http2Session::may_begin(const ServerCall& call) const {
@@ -171,7 +210,10 @@ void Http2Session::begin_call(ServerCall& call) {
   }
 }
 
-void Http2Session::leave_place(ServerCall& call) { served_calls_ -= std::exchange(call.is_counted_, false) ? 1 : 0; }
+void Http2Session::leave_place(ServerCall& call) {
+  served_calls_ -= std::exchange(call.is_counted_, false) ? 1 : 0;
+  unpacked_bytes_ -= std::exchange(call.unpacked_bytes_, 0);
+}
 
 // In the order in which they came.
 void Http2Session::begin_waiting_calls() {
@@ -190,7 +232,8 @@ void Http2Session::begin_waiting_calls() {
 }
 
 bool Http2Session::can_continue() const {
-  return !resumed_.empty() || (!waiting_.empty() && may_begin(*call_of(*waiting_.begin())));
+  return !resumed_.empty() || (!compressed_.empty() && has_room_to_unpack()) ||
+         (!waiting_.empty() && may_begin(*call_of(*waiting_.begin())));
 }
 
 }  // namespace quorate::rpc

@@ -112,22 +112,21 @@ ByteView Http2Session::take_messages(ServerCall& call, ByteView bytes) {
     if (call.has_message_ && !call.method_->client_streams) {
       return {};  // a unary call has one message; further bytes are ignored
     }
-    if (hold_back_unread(call)) {
+    if (hold_back_unread(call) || (call.reader_.is_in_compressed() && hold_back_compressed(call))) {
       break;
     }
     const bool was_at_boundary = call.reader_.at_boundary();
-    const std::size_t held_before = call.reader_.held_bytes();
+    const std::size_t kept_before = call.kept_bytes_;
     Buffer message;
-    const MessageReader::Event event = call.reader_.next(bytes, limits_.max_message_bytes, message);
-    held_bytes_ += call.reader_.held_bytes() - held_before;
+    const MessageReader::Event event = read_message(call, bytes, message);
     const bool is_complete = event == MessageReader::Event::message;
     if (is_complete && call.method_->may_last) {
-      call.kept_bytes_ = message.size();
-      held_bytes_ += call.kept_bytes_;
+      call.kept_bytes_ += message.size();
+      held_bytes_ += message.size();
     }
     if (!is_complete && event != MessageReader::Event::needs_more) {
       refuse_message(call, event);
-    } else if (held_bytes_ > limits_.max_partial_bytes && (!is_complete || call.method_->may_last)) {
+    } else if (held_bytes_ > limits_.max_partial_bytes && (!is_complete || call.kept_bytes_ > kept_before)) {
       refuse(call, Code::resource_exhausted,
              "quorate: incomplete and waiting requests on this connection hold more than " +
                  std::to_string(limits_.max_partial_bytes) + " bytes");
@@ -139,6 +138,20 @@ ByteView Http2Session::take_messages(ServerCall& call, ByteView bytes) {
     }
   }
   return call.holds_messages() && !call.is_finished_ ? bytes : ByteView();
+}
+
+MessageReader::Event Http2Session::read_message(ServerCall& call, ByteView& bytes, Buffer& message) {
+  using Event = MessageReader::Event;
+  MessageReader& reader = call.reader_;
+  const std::size_t held_before = reader.held_bytes();
+  const bool unpacks = reader.is_in_compressed();
+  const Event event = unpacks ? reader.unpack(bytes, limits_.max_message_bytes, unpack_budget_, message)
+                              : reader.next(bytes, limits_.max_message_bytes, message);
+  held_bytes_ += reader.held_bytes() - held_before;
+  if (unpacks && event == Event::message) {
+    count_unpacked(call, message.size());
+  }
+  return event == Event::compressed && call.encoding_ == "gzip" ? Event::needs_more : event;
 }
 
 void Http2Session::request_ended(ServerCall& call) {
@@ -164,6 +177,8 @@ void Http2Session::refuse(ServerCall& call, Code code, std::string_view text) {
     call.is_dispatched_ = false;
     handler_.on_call_gone(call);
   }
+  held_bytes_ -= call.reader_.held_bytes();
+  call.reader_.reset();  // now, because the call stays until its client reads the refusal
   call.finish(code, text);
 }
 
@@ -172,6 +187,11 @@ void Http2Session::refuse_message(ServerCall& call, MessageReader::Event why) {
     refuse(call, Code::resource_exhausted,
            "grpc: received message larger than max (" + std::to_string(call.reader_.length()) + " vs. " +
                std::to_string(limits_.max_message_bytes) + ")");
+  } else if (why == MessageReader::Event::unpacks_too_large) {
+    refuse(call, Code::resource_exhausted,
+           "grpc: received message after decompression larger than max " + std::to_string(limits_.max_message_bytes));
+  } else if (why == MessageReader::Event::bad_gzip) {
+    refuse(call, Code::internal, "grpc: failed to decompress the received message: it is not valid gzip");
   } else if (why == MessageReader::Event::bad_flag) {
     refuse(call, Code::internal, "grpc: received unexpected payload format " + std::to_string(call.reader_.flag()));
   } else if (call.encoding_.empty()) {

@@ -82,6 +82,7 @@ bool Http2Session::flush() {
   }
   OutputBlocks& output = OutputBlocks::of_this_thread();
   is_calling_ = true;
+  continue_unpacking();
   begin_waiting_calls();
   deliver_held();
   do {
@@ -97,7 +98,9 @@ bool Http2Session::flush() {
   } while (is_flush_full_ && !is_broken_ && output_.unsent_bytes() == 0);
   is_calling_ = false;
   resume_producers();
-  if (can_continue()) {
+  if (can_continue() && unpack_budget_ < kUnpackBudget) {
+    output_.request_later_flush();  // a further flush in this loop iteration would renew the budget
+  } else if (can_continue()) {
     request_flush();
   }
   return !is_broken_ && !(is_over() && !is_flush_full_ && output_.unsent_bytes() == 0);
@@ -220,6 +223,9 @@ void Http2Session::remove_call(ServerCall& call) {
   }
   if (call.waits_for_place_) {
     waiting_.erase(call.stream_);
+  }
+  if (call.waits_to_unpack_) {
+    compressed_.erase(call.stream_);
   }
   std::unique_ptr<ServerCall> removed = std::move(calls_[call.index_]);
   if (call.index_ + 1 != calls_.size()) {

@@ -52,6 +52,8 @@ class Http2Session {
   friend nghttp2_session* make_server_session(Http2Session& owner);
   struct Callbacks;  // nghttp2's C functions
 
+  static constexpr std::ptrdiff_t kUnpackBudget = 512 << 10;  ///< about a millisecond
+
   // ---- events of nghttp2
   void begin_frame(std::uint8_t type);
   void begin_headers(const nghttp2_frame& frame);
@@ -61,6 +63,7 @@ class Http2Session {
   void take_data(ServerCall& call, ByteView bytes);
   /// Passes messages to the handler until the call is paused. Returns the remaining bytes.
   [[nodiscard]] ByteView take_messages(ServerCall& call, ByteView bytes);
+  [[nodiscard]] MessageReader::Event read_message(ServerCall& call, ByteView& bytes, Buffer& message);
   void request_ended(ServerCall& call);
   void frame_received(const nghttp2_frame& frame);
   void frame_sent(const nghttp2_frame& frame);
@@ -113,6 +116,13 @@ class Http2Session {
   /// The next flush delivers the messages that the call holds.
   void deliver_later(ServerCall& call);
   void deliver_held();
+  /// False if this loop iteration has unpacked enough, or if the handler has too much that was unpacked.
+  [[nodiscard]] bool may_unpack() const;
+  /// True if the call's compressed message must wait.
+  [[nodiscard]] bool hold_back_compressed(ServerCall& call);
+  void count_unpacked(ServerCall& call, std::size_t size);
+  void continue_unpacking();
+  [[nodiscard]] bool has_room_to_unpack() const;
   [[nodiscard]] bool may_begin(const ServerCall& call) const;
   void begin_or_wait(ServerCall& call);
   void begin_call(ServerCall& call);
@@ -148,14 +158,17 @@ class Http2Session {
   AbuseGuard guard_;
   Instant now_;
   std::vector<std::unique_ptr<ServerCall>> calls_;
-  std::size_t queued_total_ = 0;  ///< bytes of answers that wait in the calls
-  std::size_t held_bytes_ = 0;    ///< bytes of incomplete messages and of ServerCall::kept_bytes_, of all calls
-  std::size_t lent_bytes_ = 0;    ///< ServerCall::lent_bytes_ of all calls
-  std::size_t header_bytes_ = 0;  ///< ServerCall::header_bytes_ of all calls
-  std::size_t served_calls_ = 0;  ///< calls that began and that end by themselves
+  std::size_t queued_total_ = 0;      ///< bytes of answers that wait in the calls
+  std::size_t held_bytes_ = 0;        ///< bytes of incomplete messages and of ServerCall::kept_bytes_, of all calls
+  std::size_t lent_bytes_ = 0;        ///< ServerCall::lent_bytes_ of all calls
+  std::size_t header_bytes_ = 0;      ///< ServerCall::header_bytes_ of all calls
+  std::size_t served_calls_ = 0;      ///< calls that began and that end by themselves
+  std::size_t unpacked_bytes_ = 0;    ///< ServerCall::unpacked_bytes_ of all calls
+  std::ptrdiff_t unpack_budget_ = 0;  ///< for MessageReader::unpack(); each flush renews it
   // Stream ids, in the order in which the calls came
-  std::set<std::int32_t> resumed_;  ///< the next flush delivers their messages
-  std::set<std::int32_t> waiting_;  ///< they begin later
+  std::set<std::int32_t> compressed_;  ///< their messages are unpacked later
+  std::set<std::int32_t> resumed_;     ///< the next flush delivers their messages
+  std::set<std::int32_t> waiting_;     ///< they begin later
   // Streams whose producers wait, by ServerCall::congestion_. A call whose own queue is long is in neither: send_data()
   // adds it when the queue is short. So nobody searches for the calls that may continue.
   std::map<std::uint64_t, std::int32_t> await_output_;  ///< until the socket has taken most bytes

@@ -57,7 +57,7 @@ class ServerCall final : public Call {
   };
 
   [[nodiscard]] bool holds_messages() const {
-    return is_paused_ || must_read_first_ || waits_for_place_ || is_resumed_;
+    return is_paused_ || must_read_first_ || waits_for_place_ || waits_to_unpack_ || is_resumed_;
   }
   /// False if the call may last as long as its client wants.
   [[nodiscard]] bool ends_by_itself() const {
@@ -94,17 +94,19 @@ class ServerCall final : public Call {
   bool is_post_ = false;
   bool is_grpc_ = false;
   bool has_bad_timeout_ = false;
-  bool has_message_ = false;      ///< the handler has the first complete message
-  bool is_dispatched_ = false;    ///< the handler knows the call
-  bool is_half_closed_ = false;   ///< the client sends no more
-  bool is_paused_ = false;        ///< the handler accepts no messages now
-  bool must_read_first_ = false;  ///< the client must read answers before the handler gets more of its messages
-  bool waits_for_place_ = false;  ///< the call begins later; see Http2Session::may_begin()
-  bool is_resumed_ = false;       ///< the next flush delivers the held messages
-  bool is_counted_ = false;       ///< in Http2Session::served_calls_
-  std::string held_;              ///< bytes that the handler gets later; they reduce the client's window
-  std::size_t lent_bytes_ = 0;    ///< of held_: they reduce only the window of the stream
-  std::size_t kept_bytes_ = 0;    ///< of the request, if the call may last
+  bool has_message_ = false;        ///< the handler has the first complete message
+  bool is_dispatched_ = false;      ///< the handler knows the call
+  bool is_half_closed_ = false;     ///< the client sends no more
+  bool is_paused_ = false;          ///< the handler accepts no messages now
+  bool must_read_first_ = false;    ///< the client must read answers before the handler gets more of its messages
+  bool waits_for_place_ = false;    ///< the call begins later; see Http2Session::may_begin()
+  bool waits_to_unpack_ = false;    ///< see Http2Session::may_unpack()
+  bool is_resumed_ = false;         ///< the next flush delivers the held messages
+  bool is_counted_ = false;         ///< in Http2Session::served_calls_
+  std::string held_;                ///< bytes that the handler gets later; they reduce the client's window
+  std::size_t lent_bytes_ = 0;      ///< of held_: they reduce only the window of the stream
+  std::size_t kept_bytes_ = 0;      ///< of the request, if the call may last; of a stream's large compressed messages
+  std::size_t unpacked_bytes_ = 0;  ///< of a compressed request, if the call ends by itself
 
   // ---- response
   std::vector<Piece> queue_;

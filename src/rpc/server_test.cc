@@ -259,18 +259,18 @@ TEST_F(ServerTest, RefusesRequestsThatAreNotGrpc) {
   EXPECT_EQ(response(proto).status(), "0");
 }
 
-TEST_F(ServerTest, RefusesCompressedMessages) {
+TEST_F(ServerTest, RefusesOtherCompressionsThanGzip) {
   connect();
-  const auto gzip = client().open("/test.Service/Echo", {{"grpc-encoding", "gzip"}});
-  client().send_raw(gzip, std::string("\x01\0\0\0\x02zz", 7));
+  const auto snappy = client().open("/test.Service/Echo", {{"grpc-encoding", "snappy"}});
+  client().send_raw(snappy, std::string("\x01\0\0\0\x02zz", 7));
   const auto unnamed = client().open("/test.Service/Echo");
   client().send_raw(unnamed, std::string("\x01\0\0\0\x02zz", 7));
   const auto wrong = client().open("/test.Service/Echo");
   client().send_raw(wrong, std::string("\x02\0\0\0\x02zz", 7));
   const auto plain = client().unary("/test.Service/Echo", "x", {{"grpc-encoding", "gzip"}});
   wire->run();
-  EXPECT_EQ(response(gzip).status(), "12");
-  EXPECT_EQ(response(gzip).text(), "grpc: Decompressor is not installed for grpc-encoding \"gzip\"");
+  EXPECT_EQ(response(snappy).status(), "12");
+  EXPECT_EQ(response(snappy).text(), "grpc: Decompressor is not installed for grpc-encoding \"snappy\"");
   EXPECT_EQ(response(unnamed).status(), "13");
   EXPECT_EQ(response(wrong).status(), "13");
   EXPECT_EQ(response(plain).status(), "0");

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/assert.h"
+#include "rpc/gzip.h"
 #include "rpc/h2_test_client.h"
 #include "rpc/server.h"
 #include "rpc/test_service.h"
@@ -42,7 +43,7 @@ std::string header_block(unsigned which) {
       "\x0F\x10\x10"
       "application/grpc",
       19);  // content-type
-  return block;
+  return block.append("\x00\x0Dgrpc-encoding\x04gzip", 20);
 }
 
 /// Reads (type, flags, stream, size, payload) records and writes frames.
@@ -55,7 +56,13 @@ std::string build_frames(std::string_view input) {
     const std::size_t size = std::min<std::size_t>(static_cast<unsigned char>(input[3]), input.size() - 4);
     const std::string_view payload = input.substr(4, size);
     input.remove_prefix(4 + size);
-    if (type >= 0xF0) {  // a whole call: valid headers, and the payload as one message
+    if (type >= 0xFB) {  // a whole call with gzip; the flags may damage a byte of it
+      std::string message = rpc::testing::framed(rpc::gzip(payload));
+      message[0] = 1;
+      message[flags % message.size()] ^= static_cast<char>(flags >> 7);
+      bytes += frame(1, 4, stream | 1U, header_block(type));
+      bytes += frame(0, flags & 1U, stream | 1U, message);
+    } else if (type >= 0xF0) {  // a whole call: valid headers, and the payload as one message
       bytes += frame(1, 4, stream | 1U, header_block(type));
       bytes += frame(0, flags & 1U, stream | 1U, rpc::testing::framed(payload));
     } else if (type >= 0xE0) {

@@ -1,9 +1,12 @@
 """Older and unusual clients of gRPC and HTTP on the client port."""
 
+import gzip
+import urllib.request
+
 import grpc
 import pytest
 
-from etcd_client import pb
+from etcd_client import Client, pb
 from processes import Cluster
 
 FOR_EVERY_PROTOCOL = False
@@ -24,3 +27,21 @@ def put(node, value, options=(), compression=None):
 def test_a_call_may_have_any_authority(node, authority):
     """The first is what etcd's Go client 3.5.0 sends."""
     put(node, b"v", [("grpc.default_authority", authority)])
+
+
+def test_requests_with_gzip(node):
+    value = b"compressible " * 100_000
+    put(node, value, compression=grpc.Compression.Gzip)
+    client = Client(node.endpoint)
+    assert client.call("KV", "Range", pb.RangeRequest(key=b"k"), pb.RangeResponse).kvs[0].value == value
+    client.close()
+    with pytest.raises(grpc.RpcError, match="after decompression larger than max 2097152"):
+        put(node, bytes(20 << 20), compression=grpc.Compression.Gzip)
+
+
+def test_metrics_are_compressed_for_clients_that_ask(node):
+    request = urllib.request.Request(f"http://{node.endpoint}/metrics", headers={"Accept-Encoding": "gzip"})
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=20) as answer:
+        assert answer.headers["Content-Encoding"] == "gzip"
+        assert b"etcd_server_has_leader 1" in gzip.decompress(answer.read())
+    assert "etcd_server_has_leader 1" in node.get("/metrics")[1]

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "rpc/gzip.h"
 
 namespace quorate::http {
 namespace {
@@ -83,7 +84,8 @@ void Pages::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpRespon
                                 std::to_string(service_.cluster_version()) + "\"}"});
   } else if (path == "/metrics") {
     ++counts_.metrics_reads;
-    responder->respond({.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_()});
+    responder->respond(
+        rpc::packed_for(request, {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_()}));
   } else if (path == "/health") {
     begin_health(target, std::move(responder));
   } else if (path.starts_with("/livez")) {

@@ -5,6 +5,7 @@
 
 #include "codec/proto_fields.h"
 #include "codec/writer.h"
+#include "rpc/gzip.h"
 
 namespace quorate::register_api {
 namespace {
@@ -185,7 +186,8 @@ void Api::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponde
     responder->respond(
         {.content_type = "application/json", .body = "{\"quorate\":\"" + std::to_string(version_()) + "\"}"});
   } else if (path == "/metrics") {
-    responder->respond({.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_()});
+    responder->respond(
+        rpc::packed_for(request, {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_()}));
   } else if (path == "/livez") {
     responder->respond({.body = "ok\n"});
   } else if ((path == "/health" || path == "/readyz") && health_.size() < kMaxHealthChecks) {
