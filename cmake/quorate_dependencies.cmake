@@ -2,7 +2,7 @@
 # link them. tools/layers.toml has the same rule for includes.
 #
 #   nghttp2         quorate_rpc, quorate_client   Boost::headers            quorate_server
-#   OpenSSL         quorate_tls, quorate_client, quorate_server, quorate_api_zookeeper
+#   OpenSSL         quorate_rpc, quorate_tls, quorate_client, quorate_server, quorate_api_zookeeper
 #   RocksDB         quorate_engine_rocksdb    protobuf                  quorate_proto
 #   MIT Kerberos    quorate_kerberos, only its headers: the library is loaded while the program runs
 #   zlib            quorate_rpc, quorate_server

@@ -232,6 +232,7 @@ bool Http1Parser::apply_headers() {
 
 std::string_view http_reason(int status) {
   switch (status) {
+    case 101: return "Switching Protocols";
     case 200: return "OK";
     case 204: return "No Content";
     case 400: return "Bad Request";

@@ -13,7 +13,7 @@ constexpr Duration kIdleTimeout = std::chrono::minutes(2);
 }  // namespace
 
 /// Shared with the handler. It forgets the session when that is destroyed, or when the answer is complete.
-class Http1Session::Responder : public HttpResponder {
+class Http1Session::Responder : public Upgradable {
  public:
   explicit Responder(Http1Session& session) : session_(&session) {}
 
@@ -48,6 +48,19 @@ class Http1Session::Responder : public HttpResponder {
     }
   }
   [[nodiscard]] std::size_t unsent_bytes() const override { return session_ == nullptr ? 0 : session_->unsent_bytes(); }
+  void upgrade(const HttpResponse& head, std::shared_ptr<WebSocket> socket) override {
+    if (session_ != nullptr) {
+      session_->upgrade(head, std::move(socket));
+    }
+  }
+  void set_reading(bool reads) override {
+    if (session_ != nullptr) {
+      session_->output_.set_reading(reads);
+    }
+  }
+  [[nodiscard]] ServerLimits limits() const override {
+    return session_ == nullptr ? ServerLimits() : session_->limits_;
+  }
 
   void on_writable() {
     if (producer_ != nullptr) {
@@ -82,7 +95,7 @@ bool Http1Session::receive(std::string_view bytes, Instant now) {
   if (is_closing_) {
     return false;
   }
-  if (parser_.is_idle()) {
+  if (parser_.is_idle() && socket_ == nullptr) {
     waits_since_ = now;
   }
   is_calling_ = true;
@@ -127,9 +140,11 @@ void Http1Session::read_requests(std::string_view input) {
   }
 }
 
-/// The client has sent further requests before the answer to its first one.
+/// Bytes after the request that the handler has: frames of its WebSocket, or further requests.
 void Http1Session::keep_for_later(std::string_view bytes) {
-  if (waiting_.size() + bytes.size() > kMaxWaitingBytes) {
+  if (socket_ != nullptr) {
+    socket_->receive(bytes);
+  } else if (waiting_.size() + bytes.size() > kMaxWaitingBytes) {
     is_closing_ = true;
     output_.on_connection_ended("too_many_waiting_requests");
   } else {
@@ -155,6 +170,22 @@ void Http1Session::request_flush() {
   }
 }
 
+void Http1Session::upgrade(const HttpResponse& head, std::shared_ptr<WebSocket> socket) {
+  keeps_alive_ = has_chunks_ = false;
+  out_.append("HTTP/1.1 101 ").append(http_reason(head.status)).append("\r\n");
+  write_fields(head);
+  out_ += "\r\n";
+  socket_ = std::move(socket);
+  socket_->receive(std::exchange(waiting_, {}));
+  request_flush();
+}
+
+void Http1Session::write_fields(const HttpResponse& response) {
+  for (const auto& [name, value] : response.headers) {
+    out_.append(name).append(": ").append(value).append("\r\n");
+  }
+}
+
 void Http1Session::write_head(const HttpResponse& response, std::string_view length) {
   if (length.empty() && !has_chunks_) {
     keeps_alive_ = false;
@@ -167,9 +198,7 @@ void Http1Session::write_head(const HttpResponse& response, std::string_view len
   } else if (has_chunks_) {
     out_ += "Transfer-Encoding: chunked\r\n";
   }
-  for (const auto& [name, value] : response.headers) {
-    out_.append(name).append(": ").append(value).append("\r\n");
-  }
+  write_fields(response);
   out_ += keeps_alive_ ? "\r\n" : "Connection: close\r\n\r\n";
 }
 
@@ -217,6 +246,9 @@ bool Http1Session::flush() {
 }
 
 bool Http1Session::check_timeouts(Instant now) {
+  if (socket_ != nullptr && !socket_->check_timeouts(now)) {
+    return false;
+  }
   const std::size_t unsent = output_.unsent_bytes();
   if (unsent > 0) {
     if (unsent != unsent_) {
@@ -235,7 +267,9 @@ bool Http1Session::check_timeouts(Instant now) {
 
 void Http1Session::shut_down() {
   is_draining_ = true;
-  if (responder_ == nullptr && parser_.is_idle()) {
+  if (socket_ != nullptr) {
+    socket_->shut_down();
+  } else if (responder_ == nullptr && parser_.is_idle()) {
     is_closing_ = true;
     output_.request_flush();
   }

@@ -7,6 +7,7 @@
 //   3. After a refused request the connection is closed.
 //   4. An answer in pieces is sent in chunks. Its producer sees how much the client has not read, and hears when it may
 //      continue.
+//   5. After an upgrade, all bytes belong to the WebSocket, and the connection ends with it.
 // Owned by its Connection, on the loop.
 
 #include <memory>
@@ -15,6 +16,7 @@
 
 #include "rpc/http1_parser.h"
 #include "rpc/server.h"
+#include "rpc/websocket.h"
 
 namespace quorate::rpc {
 
@@ -37,6 +39,8 @@ class Http1Session {
 
   void read_requests(std::string_view input);
   void keep_for_later(std::string_view bytes);
+  void upgrade(const HttpResponse& head, std::shared_ptr<WebSocket> socket);
+  void write_fields(const HttpResponse& response);
   void write_head(const HttpResponse& response, std::string_view length);
   void write_response(const HttpResponse& response);
   void write_piece(std::string_view piece);
@@ -52,6 +56,7 @@ class Http1Session {
   Http1Parser parser_;
   std::shared_ptr<Responder> responder_;  ///< for the request that the handler has
   std::string waiting_;                   ///< bytes after that request
+  std::shared_ptr<WebSocket> socket_;     ///< after an upgrade
   std::string out_;
   bool is_head_request_ = false;
   bool keeps_alive_ = true;

@@ -7,6 +7,8 @@
 #include <vector>
 
 #include "api/http/target.h"
+#include "rpc/http_lists.h"
+#include "rpc/websocket.h"
 
 namespace quorate::server {
 namespace {
@@ -27,6 +29,14 @@ std::string_view without_port(std::string_view host) {
 
 bool allows(const std::vector<std::string>& list, std::string_view item) {
   return std::ranges::any_of(list, [item](const std::string& each) { return each == "*" || each == item; });
+}
+
+/// True if the request is from no web page, or from one of this server. Libraries for WebSockets claim the latter.
+bool is_from_own_origin(const rpc::HttpRequest& request) {
+  const std::string_view origin = request.header("origin");
+  const std::size_t scheme_end = origin.find("://");
+  return origin.empty() || (scheme_end != std::string_view::npos &&
+                            rpc::is_same_word(origin.substr(scheme_end + 3), request.header("host")));
 }
 
 std::string in_quotes(std::string_view text) {
@@ -79,7 +89,17 @@ void BrowserAccess::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Ht
     refuse_host(host, *responder);
     return;
   }
-  if (const std::string_view origin = request.header("origin"); allows(options_.cors, origin)) {
+  const std::string_view origin = request.header("origin");
+  if (rpc::asks_for_websocket(request)) {
+    // A browser lets every page read a WebSocket, whatever headers it has. So the server must refuse.
+    if (!is_from_own_origin(request) && !allows(options_.cors, origin)) {
+      responder->respond(
+          {.status = 403,
+           .body = "quorate: pages of " + in_quotes(origin) + " may not open a WebSocket; allow them with --cors\n",
+           .headers = {{"X-Content-Type-Options", "nosniff"}}});
+      return;
+    }
+  } else if (allows(options_.cors, origin)) {
     const bool allows_all = std::ranges::find(options_.cors, "*") != options_.cors.end();
     responder = std::make_shared<WithHeaders>(
         std::move(responder), Headers{{"Access-Control-Allow-Methods", "POST, GET, OPTIONS, PUT, DELETE"},

@@ -2,6 +2,7 @@
 quorate_fuzzer(peer_frame_fuzz peer_frame_fuzz.cc DEPS quorate_peer)
 quorate_fuzzer(log_segment_fuzz log_segment_fuzz.cc DEPS quorate_storage)
 quorate_fuzzer(rpc_fuzz rpc_fuzz.cc DEPS quorate_rpc)
+quorate_fuzzer(websocket_fuzz websocket_fuzz.cc DEPS quorate_rpc)
 quorate_fuzzer(etcd_api_fuzz etcd_api_fuzz.cc DEPS quorate_api_etcd)
 quorate_fuzzer(etcd_request_fuzz etcd_request_fuzz.cc DEPS quorate_codec quorate_proto)
 quorate_fuzzer(jute_fuzz jute_fuzz.cc DEPS quorate_codec)

@@ -1,19 +1,44 @@
 #include "api/gateway/gateway.h"
 
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "api/gateway/gateway_call.h"
 #include "api/gateway/http_status.h"
 #include "api/gateway/routes.h"
 #include "rpc/grpc_message.h"
+#include "rpc/http_lists.h"
+#include "rpc/websocket.h"
 
 namespace quorate::gateway {
 namespace {
 
 constexpr std::string_view kPrefix = "/v3/";
 constexpr std::string_view kOldPrefix = "/v3beta/";  // etcd still serves it
+
+/// A web page cannot set headers for a WebSocket. So etcd takes the token from the cookie `token`, or else from the
+/// list of subprotocols: "Bearer, TOKEN". Null if the request was refused.
+std::shared_ptr<rpc::WebSocket> accept_with_token(rpc::HttpRequest& request,
+                                                  const std::shared_ptr<rpc::HttpResponder>& responder) {
+  constexpr std::string_view kBearer = "Bearer";
+  constexpr std::string_view kCookie = "token=";
+  const std::vector<std::string_view> protocols = rpc::items_of(request.header("sec-websocket-protocol"), ',');
+  const bool has_bearer = !protocols.empty() && protocols[0] == kBearer;
+  std::string token(has_bearer && protocols.size() > 1 ? protocols[1] : "");
+  for (const std::string_view cookie : rpc::items_of(request.header("cookie"), ';')) {
+    if (cookie.starts_with(kCookie)) {
+      token = cookie.substr(kCookie.size());
+      break;
+    }
+  }
+  if (!token.empty()) {
+    request.headers.emplace(request.headers.begin(), "authorization", std::move(token));
+  }
+  return rpc::WebSocket::accept(request, responder, has_bearer ? kBearer : "");
+}
 
 }  // namespace
 
@@ -37,7 +62,8 @@ void Gateway::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResp
     responder->respond(error_page(rpc::Code::not_found, "Not Found"));
     return;
   }
-  if (request.method != "POST") {
+  const bool is_websocket = rpc::asks_for_websocket(request);
+  if (request.method != "POST" && !is_websocket) {
     responder->respond(error_page(rpc::Code::unimplemented, "Method Not Allowed"));
     return;
   }
@@ -50,9 +76,20 @@ void Gateway::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResp
     }
     deadline = clock_.now() + *allowed;
   }
+  std::shared_ptr<rpc::WebSocket> socket;
+  if (is_websocket) {
+    socket = accept_with_token(request, responder);
+    if (socket == nullptr) {
+      return;
+    }
+    responder = socket;
+  }
   const auto call =
       std::make_shared<GatewayCall>(*this, *route, *method, std::move(request), std::move(responder), deadline);
   open_.emplace(call.get(), call);
+  if (socket != nullptr) {
+    call->read_from(*socket);
+  }
   call->feed();
 }
 

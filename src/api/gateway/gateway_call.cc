@@ -41,6 +41,9 @@ GatewayCall::GatewayCall(Gateway& gateway, const Route& route, const rpc::Method
 
 GatewayCall::~GatewayCall() {
   responder_->set_producer(nullptr);
+  if (socket_ != nullptr) {
+    socket_->set_reader({});
+  }
   gateway_.loop().cancel(deadline_timer_);
   gateway_.loop().cancel(next_iteration_);
 }
@@ -60,6 +63,25 @@ std::string_view GatewayCall::metadata(std::string_view key) const {
 }
 
 // ---- the request
+
+void GatewayCall::read_from(rpc::WebSocket& socket) {
+  socket_ = &socket;
+  socket.set_reader([this] { feed(); });
+  rest_ = {};
+}
+
+bool GatewayCall::take_body_from_socket() {
+  std::optional<std::string> message = socket_->take_message();
+  request_.body = std::move(message).value_or(std::string());
+  rest_ = request_.body;
+  return message.has_value();
+}
+
+void GatewayCall::end_request() {
+  is_half_closed_ = true;
+  rest_ = {};
+  request_.body = {};
+}
 
 std::optional<Buffer> GatewayCall::next_message(std::string& error) {
   const std::optional<JsonValue> value = next_json_value(rest_);
@@ -86,6 +108,12 @@ void GatewayCall::feed() {
     if (is_over_ || is_paused_ || is_half_closed_) {
       return;
     }
+    if (socket_ != nullptr && rest_.find_first_not_of(" \t\r\n") == std::string_view::npos) {
+      if (!take_body_from_socket()) {
+        return;
+      }
+      continue;
+    }
     const std::string_view with_message = rest_;
     std::string error;
     std::optional<Buffer> message = next_message(error);
@@ -101,16 +129,15 @@ void GatewayCall::feed() {
       return;
     }
     if (!method_.client_streams) {
-      is_half_closed_ = true;
-      rest_ = {};
-      request_.body = {};
+      end_request();
       gateway_.calls().on_message(*this, message.value_or(Buffer()));
+      if (socket_ != nullptr) {
+        socket_->drop_messages();
+      }
       return;
     }
     if (!message.has_value()) {
-      is_half_closed_ = true;
-      rest_ = {};
-      request_.body = {};
+      end_request();
       gateway_.calls().on_half_close(*this);
       return;
     }

@@ -6,6 +6,7 @@
 //   2. Messages are translated when the handler accepts them, a few in each loop iteration.
 //   3. A unary answer is sent whole at the end of the call, unless it is large: then it is translated in parts.
 //   4. Messages of a stream are sent one a line, each as {"result": ...}; an error is a line {"error": ...}.
+//   5. On a WebSocket each message is like a body, with whole JSON values. A stream is never half-closed there.
 // Owned by the Gateway until the call ends; on the loop.
 
 #include <memory>
@@ -17,6 +18,7 @@
 #include "api/gateway/routes.h"
 #include "env/loop.h"
 #include "rpc/server.h"
+#include "rpc/websocket.h"
 
 namespace quorate::gateway {
 
@@ -30,6 +32,8 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   GatewayCall(const GatewayCall&) = delete;
   GatewayCall& operator=(const GatewayCall&) = delete;
 
+  /// The request comes from `socket`, which is also the responder.
+  void read_from(rpc::WebSocket& socket);
   /// Translates the next messages and passes them on.
   void feed();
 
@@ -51,6 +55,9 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   void on_writable() override;
 
  private:
+  /// False if no message waits in the WebSocket.
+  [[nodiscard]] bool take_body_from_socket();
+  void end_request();
   /// The next message. None if there is no more, or `error` says what is wrong with it.
   [[nodiscard]] std::optional<Buffer> next_message(std::string& error);
   /// Tells the handler of the call. False if it ended the call at once.
@@ -70,6 +77,7 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   rpc::HttpRequest request_;
   std::string_view rest_;  ///< of the request's body
   const std::shared_ptr<rpc::HttpResponder> responder_;
+  rpc::WebSocket* socket_ = nullptr;  ///< responder_, if that is a WebSocket
   const Instant deadline_;
   env::TimerId deadline_timer_ = 0;
   env::TimerId next_iteration_ = 0;  ///< armed while further messages wait for the next loop iteration

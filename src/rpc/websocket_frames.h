@@ -1,0 +1,54 @@
+#pragma once
+// The frames of WebSockets (RFC 6455, section 5), on the server's side and without extensions.
+//
+// Invariants:
+//   1. A message's length is checked before memory is allocated for it, and memory grows only with the bytes that
+//   arrived.
+//   2. Time is linear in the bytes.
+// Pure. FrameReader is owned by one WebSocket.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "base/bytes.h"
+
+namespace quorate::rpc {
+
+enum class Opcode : std::uint8_t { continuation = 0, text = 1, binary = 2, close = 8, ping = 9, pong = 10 };
+
+class FrameReader {
+ public:
+  enum class Event : std::uint8_t { needs_more, message, ping, close, too_large, invalid };
+
+  explicit FrameReader(std::size_t max_message_bytes) : max_message_bytes_(max_message_bytes) {}
+
+  /// Consumes bytes from the front of `input` up to the next event. `content` gets that of a message or a ping. After
+  /// close, too_large or invalid, it must not be called again.
+  [[nodiscard]] Event next(ByteView& input, std::string& content);
+
+  /// True if no part of an incomplete message or frame has arrived.
+  [[nodiscard]] bool at_boundary() const { return head_.empty() && !is_in_message_; }
+
+ private:
+  [[nodiscard]] bool has_head() const;
+  /// needs_more if the frame is allowed.
+  [[nodiscard]] Event begin_frame();
+  [[nodiscard]] Event end_frame(std::string& content);
+  [[nodiscard]] Opcode opcode() const { return static_cast<Opcode>(head_[0] & 0x0F); }
+  [[nodiscard]] bool is_last() const { return (head_[0] & 0x80) != 0; }
+  [[nodiscard]] bool is_control() const { return opcode() >= Opcode::close; }
+
+  std::size_t max_message_bytes_;
+  std::string head_;  ///< of the current frame; it ends with the mask
+  std::uint64_t length_ = 0;
+  std::uint64_t taken_ = 0;  ///< of the frame's length
+  std::string message_;
+  std::string control_;  ///< a control frame may come between the frames of a message
+  bool is_in_message_ = false;
+};
+
+/// A frame of the server, which has no mask. `is_last`: it ends its message.
+[[nodiscard]] std::string websocket_frame(Opcode opcode, ByteView content, bool is_last = true);
+
+}  // namespace quorate::rpc
