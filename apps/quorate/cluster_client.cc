@@ -80,7 +80,7 @@ std::vector<std::string> split_list(std::string_view list) {
 
 const MembershipView* best_view(const std::vector<NodeAnswer>& answers) {
   const auto rank = [](const MembershipView& view) {
-    return std::tuple(view.told_by_leader, view.node.term, view.leader != 0, view.commit);
+    return std::tuple(!view.members.empty(), view.told_by_leader, view.node.term, view.leader != 0, view.commit);
   };
   const MembershipView* best = nullptr;
   for (const NodeAnswer& answer : answers) {
@@ -100,6 +100,13 @@ ClusterClient::ClusterClient(std::string_view endpoints, client::Security securi
 
 std::vector<NodeAnswer> ClusterClient::ask_all(const std::string& request) {
   std::vector<NodeAnswer> answers = ask_at_once(endpoints_, security_, timeout_ms_, request);
+  if (const MembershipView* best = best_view(answers); best != nullptr && best->members.empty()) {
+    for (NodeAnswer& answer : answers) {  // members that catch up tell nothing about the cluster
+      if (answer.view) {
+        answer.view = fail(ErrorCode::io, answer.endpoint + " is not ready: " + answer.view->node.not_ready);
+      }
+    }
+  }
   std::vector<NodeAnswer> more = ask_at_once(unasked_endpoints(answers), security_, timeout_ms_, request);
   std::ranges::move(more, std::back_inserter(answers));
   return answers;

@@ -185,6 +185,7 @@ Status EtcdService::open_front_end() {
   etcd::ApiConfig config;
   config.cluster = node_.identity.cluster;
   config.self = node_.identity.self;
+  config.is_founder = node_.identity.founded;
   config.max_request_bytes = options.max_request_bytes;
   config.quota_bytes = static_cast<std::int64_t>(options.quota_bytes());
   config.election_timeout = std::chrono::milliseconds(options.election_ms);

@@ -33,6 +33,9 @@ void Expiry::route(Request& request) {
       leave_outside(request, Stage::waiting);  // the response header has this member's revision
       return;
     }
+    if (parts_.refuse_without_right(request)) {
+      return;
+    }
     request.revision = parts_.state.revision();
   }
   if (is_keeping_) {
@@ -100,6 +103,9 @@ void Expiry::on_confirmed(Request& request) {
   if (!is_keeping_ || request.term != keeping_in_) {
     parts_.trace(TracePoint::question_after_term, request.number);
     route(request);
+    return;
+  }
+  if (!QUORATE_INJECTED_BUG(renewal_checked_on_old_state) && parts_.refuse_without_right(request)) {
     return;
   }
   const std::optional<std::int64_t> id = parts_.state.id_in(request.bytes.view());

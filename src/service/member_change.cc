@@ -10,6 +10,7 @@ namespace quorate::service {
 namespace {
 
 constexpr std::uint8_t kChangeLayout = 1;
+constexpr std::uint64_t kChangeCallerField = 1;
 
 bool has_urls(MemberChange::Kind kind) {
   using Kind = MemberChange::Kind;
@@ -39,6 +40,9 @@ Buffer encode_member_change(const MemberChange& change) {
   if (change.kind == MemberChange::Kind::follow) {
     consensus::write_nodes(writer, change.learners);
   }
+  if (!change.caller.empty()) {
+    codec::write_added_field(writer, kChangeCallerField, change.caller);
+  }
   return writer.take_buffer();
 }
 
@@ -54,8 +58,13 @@ std::optional<MemberChange> decode_member_change(ByteView bytes, codec::UnknownF
       (change.kind == MemberChange::Kind::follow && !consensus::read_nodes(reader, change.learners))) {
     return std::nullopt;
   }
-  return codec::skip_added_fields(reader, unknown) && is_sound(change) ? std::optional(std::move(change))
-                                                                       : std::nullopt;
+  codec::AddedFields added;
+  change.caller = std::string(added.find(reader, kChangeCallerField).value_or(ByteView()));
+  const bool is_read = added.finish(reader);
+  if (unknown != nullptr) {
+    *unknown = added.unknown();
+  }
+  return is_read && is_sound(change) ? std::optional(std::move(change)) : std::nullopt;
 }
 
 Buffer encode_member_answer(NodeId node) {

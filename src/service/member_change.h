@@ -3,7 +3,7 @@
 //
 // Layout: layout (1 byte, 1), kind (1 byte), varints `node` and `max_learners`, varint length and `urls`, varint count
 // and varint ids of the voters, ascending, for `follow` the same of the learners, and the fields that later versions
-// added (codec/added_fields.h). Pure.
+// added (codec/added_fields.h): 1 is `caller`. Pure.
 
 #include <cstdint>
 #include <optional>
@@ -35,6 +35,8 @@ struct MemberChange {
   std::string urls;                ///< comma-separated
   std::vector<NodeId> voters;      ///< only for `set` and `follow`, ascending
   std::vector<NodeId> learners;    ///< only for `follow`, ascending
+  /// The client that asks, for ServiceState::check_caller(). Empty: a node, or a client whose node has checked it.
+  std::string caller{};
 
   friend bool operator==(const MemberChange&, const MemberChange&) = default;
 };

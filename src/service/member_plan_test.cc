@@ -352,12 +352,12 @@ TEST(member_change, reads_back_what_it_wrote) {
 TEST(member_change, names_an_unknown_critical_field) {
   codec::Writer writer;
   writer.bytes(encode_member_change({.kind = Kind::remove, .node = NodeId(4)}).view());
-  codec::write_added_field(writer, 1, "skipped");
+  codec::write_added_field(writer, 2, "skipped");
   EXPECT_TRUE(decode_member_change(writer.view()));
-  codec::write_critical_field(writer, 2, 9, "");
+  codec::write_critical_field(writer, 3, 9, "");
   codec::UnknownField unknown;
   EXPECT_FALSE(decode_member_change(writer.view(), &unknown));
-  EXPECT_EQ(unknown.number, 2U);
+  EXPECT_EQ(unknown.number, 3U);
 }
 
 TEST(member_change, refuses_changes_that_encode_does_not_make) {

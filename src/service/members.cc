@@ -64,6 +64,9 @@ void Members::route(Request& request) {
     give_back(request);  // a change is forwarded only once
     return;
   }
+  if (parts_.refuse_without_right(request)) {
+    return;
+  }
   if (leader.is_none() || leader == parts_.self || !forwarder_.can_send(leader)) {
     wait(request);
     return;
@@ -180,6 +183,13 @@ void Members::plan(Request& request) {
   }
   const std::optional<MemberChange> change = decode_member_change(request.bytes.view());
   QUORATE_ASSERT(change.has_value(), "the request was decoded when it arrived", request.number);
+  if (!change->caller.empty() && parts_.replica->executed() < parts_.replica->committed()) {
+    wait(request);  // one of these entries may withdraw the caller's right
+    return;
+  }
+  if (parts_.refuse_without_right(request)) {
+    return;
+  }
   MemberPlan next = plan_member_change(*change, view);
   if (next.is_unsafe_for_other_group &&
       parts_.clock.now() - request.began < kElectionTimeoutsToFollow * parts_.config.election_timeout) {

@@ -15,6 +15,7 @@
 //   3. At most one change of this node is in the core.
 //   4. An added voter gets its vote when it has caught up, under any leader. The membership's URLs record that it is to
 //      be promoted.
+//   5. The leader checks a client's rights each time it plans the change, on a state with everything committed.
 // Owned by the group's service, on the loop.
 
 #include <optional>

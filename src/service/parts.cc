@@ -25,6 +25,15 @@ void Parts::finish(Request& request, Answer answer) {
   answers.add(request);
 }
 
+/// A node whose question is refused asks again. Before that it checks its own state, which soon has the reason too.
+bool Parts::refuse_without_right(Request& request) {
+  const std::optional<FailureCode> failure = state.check_caller(request);
+  if (failure) {
+    finish(request, Answer{.outcome = Outcome::failed, .failure = *failure});
+  }
+  return failure.has_value();
+}
+
 Request* Parts::take_question(RequestKind kind, NodeId from, Incarnation from_incarnation, const Item& item,
                               const Buffer& message) {
   const Instant now = clock.now();

@@ -46,6 +46,8 @@ struct Parts {
   /// Answers `request` at the end of the loop iteration and frees its slot.
   void finish(Request& request, Answer answer);
   void finish(Request& request, Outcome outcome) { finish(request, Answer{.outcome = outcome}); }
+  /// Answers the request and returns true if ServiceState::check_caller() refuses it.
+  [[nodiscard]] bool refuse_without_right(Request& request);
   /// Adds a request that another node's service forwarded here. Null if there is no room.
   [[nodiscard]] Request* take_question(RequestKind kind, NodeId from, Incarnation from_incarnation, const Item& item,
                                        const Buffer& message);

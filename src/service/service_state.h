@@ -51,6 +51,12 @@ class ServiceState {
   /// (CommandHeader::decided).
   [[nodiscard]] virtual std::uint64_t decide(std::uint8_t /*kind*/, ByteView /*request*/) const { return 0; }
 
+  /// Why the client of a membership change, a renewal or a look has no right to it in the executed state. The node that
+  /// was asked calls it before it forwards the request, and the leader before it acts.
+  [[nodiscard]] virtual std::optional<FailureCode> check_caller(const Request& /*request*/) const {
+    return std::nullopt;
+  }
+
   /// True if this member has been running since it was added.
   [[nodiscard]] virtual bool has_started(NodeId /*member*/) const { return true; }
 

@@ -1,5 +1,6 @@
 """Users and their rights on real nodes: what must hold while requests are running, and what must never be stored."""
 
+import concurrent.futures
 import os
 import queue
 import re
@@ -352,3 +353,66 @@ def test_keys_of_a_lease_are_shown_only_to_their_readers(cluster):
         assert code_of(lambda: user.lease_keep_alive(5))[0] == "PERMISSION_DENIED"
         assert code_of(lambda: user.lease_revoke(5))[0] == "PERMISSION_DENIED"
         assert re.match("PERMISSION", code_of(lambda: user.put(b"a", b"", lease=5))[0])
+
+
+def strangers_successes(node, voter):
+    """Starts `node`. Clients without a user call it from before its start until it is ready."""
+    calls = {"maintenance/snapshot": "{}", "maintenance/status": "{}", "cluster/member/list": "{}",
+             "maintenance/defragment": "{}", "lease/timetolive": '{"ID": 5, "keys": true}',
+             "lease/keepalive": '{"ID": 5}', "cluster/member/remove": f'{{"ID": "{voter}"}}'}
+    stop = threading.Event()
+
+    def succeeds(path):
+        while not stop.wait(0.005):
+            try:
+                with urllib.request.urlopen(f"http://{node.endpoint}/v3/{path}", calls[path].encode(), 60) as answer:
+                    if b'"error"' not in answer.readline():
+                        return True
+            except OSError:
+                pass
+        return False
+
+    with concurrent.futures.ThreadPoolExecutor(len(calls)) as pool:
+        results = pool.map(succeeds, calls)
+        try:
+            node.start()
+            wait_for(node.ready, 60, "it is ready")
+        finally:
+            stop.set()
+        return [path for path, has_succeeded in zip(calls, results) if has_succeeded]
+
+
+def test_a_member_that_catches_up_gives_strangers_nothing(cluster):
+    """One member was down when authentication was turned on, and one is new."""
+    first = Client(cluster.nodes[0].endpoint)
+    wait_for(lambda: all(node.cluster_version() >= 1 for node in cluster.nodes), 20, "the cluster has a version")
+    add_user(first, "root", "root")
+    voter = Client(cluster.nodes[1].endpoint).status().header.member_id
+    cluster.nodes[2].stop()
+    auth(first, "AuthEnable")
+    root = login(cluster.nodes[0].endpoint)
+    root.lease_grant(600, 5)
+    root.put(b"secret", b"1", lease=5)
+    assert strangers_successes(cluster.nodes[2], voter) == []
+    new = cluster.add_node()
+    add = pb.MemberAddRequest(peerURLs=[new.peer_url])
+    wait_for(lambda: code_of(lambda: root.call("Cluster", "MemberAdd", add, pb.MemberAddResponse))[0] == "OK", 60,
+             "the links are old enough for a new member")
+    assert strangers_successes(new, voter) == []
+
+
+def test_a_watch_outlives_its_token(tmp_path):
+    with Cluster(tmp_path / "cluster", size=1, extra_flags=["--bcrypt-cost=4"]) as cluster:
+        root = enable(cluster.start())
+        add_user(root, "u", "r")
+        permit(root, "r", b"a")
+        requests = queue.Queue()
+        stream = login(cluster.nodes[0].endpoint, "u").watch(iter(requests.get, None))
+        requests.put(pb.WatchRequest(create_request={"key": b"a"}))
+        assert next(stream).created
+        auth(root, "UserChangePassword", pb.AuthUserChangePasswordRequest(name="u", password="new"))  # ends the token
+        requests.put(pb.WatchRequest(create_request={"key": b"a"}))
+        assert "invalid auth token" in next(stream).cancel_reason
+        auth(root, "RoleAdd", pb.AuthRoleAddRequest(name="other"))
+        root.put(b"a", b"1")
+        assert next(stream).events[0].kv.value == b"1"

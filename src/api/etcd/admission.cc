@@ -4,7 +4,6 @@
 
 #include "api/etcd/api.h"
 #include "api/etcd/credentials.h"
-#include "base/assert.h"
 
 namespace quorate::etcd {
 namespace {
@@ -21,119 +20,66 @@ std::string_view token_of(const rpc::Call& call) {
   return token;
 }
 
+/// These calls are checked on the newest state, so their token must be valid in that state.
+bool needs_newest_token(MethodId method) {
+  return is_member_change(method) || method == MethodId::move_leader || method == MethodId::lease_time_to_live;
+}
+
+/// These calls tell why a member does not serve, so they never wait for it.
+bool is_diagnosis(MethodId method) {
+  return method == MethodId::membership_describe || method == MethodId::health_check ||
+         method == MethodId::health_watch || method == MethodId::health_list;
+}
+
 }  // namespace
 
-/// A new method does not compile before it has a right here.
-Right right_for(MethodId method) {
-  switch (method) {
-    case MethodId::health_check:
-    case MethodId::health_watch:
-    case MethodId::health_list:
-    case MethodId::range:
-    case MethodId::range_stream:
-    case MethodId::lock:
-    case MethodId::unlock:
-    case MethodId::campaign:
-    case MethodId::proclaim:
-    case MethodId::leader:
-    case MethodId::observe:
-    case MethodId::resign:
-    case MethodId::put:
-    case MethodId::delete_range:
-    case MethodId::txn:
-    case MethodId::compact:
-    case MethodId::watch:
-    case MethodId::lease_grant:
-    case MethodId::lease_revoke:
-    case MethodId::lease_keep_alive:
-    case MethodId::lease_leases:
-    case MethodId::alarm:
-    case MethodId::hash:
-    case MethodId::hash_kv:
-    case MethodId::auth_enable:
-    case MethodId::auth_disable:
-    case MethodId::auth_status:
-    case MethodId::user_add:
-    case MethodId::user_get:
-    case MethodId::user_list:
-    case MethodId::user_delete:
-    case MethodId::user_change_password:
-    case MethodId::user_grant_role:
-    case MethodId::user_revoke_role:
-    case MethodId::role_add:
-    case MethodId::role_get:
-    case MethodId::role_list:
-    case MethodId::role_delete:
-    case MethodId::role_grant_permission:
-    case MethodId::role_revoke_permission: return Right::checked;
-    case MethodId::member_list:
-    case MethodId::membership_describe:
-    case MethodId::status: return Right::user;
-    case MethodId::lease_time_to_live: return Right::user_now;
-    case MethodId::defragment:
-    case MethodId::downgrade:
-    case MethodId::snapshot: return Right::root;
-    case MethodId::member_add:
-    case MethodId::member_remove:
-    case MethodId::member_update:
-    case MethodId::member_promote:
-    case MethodId::membership_add_learner:
-    case MethodId::membership_set:
-    case MethodId::move_leader: return Right::root_now;
-    case MethodId::authenticate: return Right::none;
-  }
-  QUORATE_UNREACHABLE("a method without a right", static_cast<int>(method));
-}
-
-/// A valid token decides; otherwise the client's certificate, but not that of a gateway, which many clients use
+/// A token decides; otherwise the client's certificate, but not that of a gateway, which many clients use
 /// (CVE-2018-16886).
-void Api::identify(const rpc::Call& call, Group& group, Admission& out) {
-  if (const std::string_view token = token_of(call); !token.empty()) {
-    if (config_.signed_tokens != nullptr) {
-      if (std::optional<SignedTokens::Claims> claims = config_.signed_tokens->verify(token)) {
-        out.client = {call.deadline(), std::move(claims->user), claims->revision};
-        return;
-      }
-    } else if (std::optional<Buffer> user = group.service->tokens().use(token, clock_.now())) {
-      out.client = {call.deadline(), std::move(*user), group.service->store().auth().revision()};
-      return;
-    } else if (const std::optional<std::uint64_t> index = service::index_of_token(token)) {
-      // Another member has given it out, and this one may not know it yet.
-      out.needs_newest = *index > group.service->store().executed().value();
+Admission Api::identify(const rpc::Call& call, Group& group, MethodId method) {
+  Admission out{.client = call.deadline()};
+  const std::string_view token = token_of(call);
+  const bool has_certificate =
+      config_.has_certificate_users && !call.peer_common_name().empty() && call.metadata("grpcgateway-accept").empty();
+  if ((token.empty() && !has_certificate) || method == MethodId::authenticate) {
+    return out;
+  }
+  const auth::AuthState& state = group.service->store().auth();
+  if (!token.empty() && config_.signed_tokens != nullptr) {
+    if (std::optional<SignedTokens::Claims> claims = config_.signed_tokens->verify(token)) {
+      out.client = {call.deadline(), std::move(claims->user), claims->revision};
     }
+  } else if (!token.empty()) {
+    std::optional<Buffer> user = group.service->tokens().use(token, clock_.now());
+    const bool is_ahead = service::index_of_token(token).value_or(0) > group.service->store().executed().value();
+    if (user ? needs_newest_token(method) : is_ahead) {
+      out.wait = Admission::Wait::newest;
+    }
+    if (user) {
+      out.client = {call.deadline(), std::move(*user), state.revision()};
+    }
+  } else if (state.is_enabled() || method == MethodId::watch || needs_newest_token(method)) {
+    // These calls may go on when authentication is turned on. For others, the copy of the name is not worth its time.
+    out.client = {call.deadline(), Buffer::copy_of(call.peer_common_name()), state.revision()};
+  }
+  if (!token.empty() && out.client.kind == auth::Caller::Kind::anonymous && state.is_enabled()) {
     out.refusal = status_of(auth::Refusal::invalid_token);
-    return;
   }
-  const std::string_view name = call.peer_common_name();
-  if (config_.has_certificate_users && !name.empty() && call.metadata("grpcgateway-accept").empty()) {
-    out.client = {call.deadline(), Buffer::copy_of(name), group.service->store().auth().revision()};
+  if (out.wait == Admission::Wait::none && group.service->catch_up_state() != service::Outcome::ok &&
+      !is_diagnosis(method)) {
+    out.wait = Admission::Wait::catch_up;
   }
+  return out;
 }
 
-Admission Api::admit(const rpc::Call& call, Group& group, MethodId method) {
-  Admission admission{.client = call.deadline()};
-  const auth::AuthState& state = group.service->store().auth();
-  const Right right = state.is_enabled() ? right_for(method) : Right::none;
-  if (right == Right::none) {
-    return admission;
-  }
-  identify(call, group, admission);
-  if (admission.refusal.code != rpc::Code::ok) {
-    return admission;
-  }
-  const bool needs_root = right == Right::root || right == Right::root_now;
-  const auth::Refusal refusal = right == Right::checked ? auth::Refusal::none
-                                : needs_root            ? state.check_root(admission.client.caller())
-                                                        : state.check_user(admission.client.caller());
-  admission.refusal = status_of(refusal);
-  admission.needs_newest = right == Right::root_now || right == Right::user_now;
-  return admission;
+service::Ticket Group::wait_for(Admission::Wait wait, Instant deadline, service::AnswerTo to) {
+  return wait == Admission::Wait::newest ? service->barrier_read(deadline, to) : service->await_catch_up(deadline, to);
 }
 
 StreamAdmission::StreamAdmission(Api& api, rpc::Call& call, Group& group) : call_(call), group_(group) {
-  if (api.admit(call, group, Methods::id_of(call.method())).needs_newest) {
+  const Admission::Wait wait = api.identify(call, group, Methods::id_of(call.method())).wait;
+  if (wait != Admission::Wait::none) {
     call.pause_messages();
-    ticket_ = group.service->barrier_read(call.deadline(), service::AnswerTo::to<&StreamAdmission::on_newest>(this));
+    ticket_ = group.wait_for(wait, call.deadline(), service::AnswerTo::to<&StreamAdmission::on_newest>(this));
   }
 }
 

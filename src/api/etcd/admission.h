@@ -1,8 +1,7 @@
 #pragma once
-// Finds out which user makes a call, and whether this user may make it at all.
+// Finds out which user makes a call. The service and its Authorizer decide what this user may do.
 //
-// Requests to the store are checked where they are executed. This class checks the calls that have no command: members,
-// snapshots, the node's status. While authentication is off, that costs one branch.
+// While authentication is off, a call without credentials costs a few branches.
 
 #include "api/etcd/methods.h"
 #include "api/etcd/status.h"
@@ -15,22 +14,17 @@ class Api;
 struct Group;
 
 struct Admission {
-  service::Client client;
-  RpcStatus refusal;
-  /// The decision needs a state that has everything committed so far: repeat it after a read round.
-  bool needs_newest = false;
-};
+  enum class Wait : std::uint8_t {
+    none,
+    catch_up,  ///< this member does not know the users yet
+    newest,    ///< for a read round: this member may not know that the token was given out, or has ended
+  };
 
-/// The right that a caller needs before the service gets the request.
-enum class Right : std::uint8_t {
-  none,     ///< also no valid token
-  checked,  ///< the service checks the rights
-  user,     ///< any user
-  root,
-  root_now,  ///< root by the newest state: this node's own may lack that the user has lost the role
-  user_now,
+  service::Client client;
+  RpcStatus refusal;  ///< of an invalid token
+  /// After the wait, the client must be identified again.
+  Wait wait = Wait::none;
 };
-[[nodiscard]] Right right_for(MethodId method);
 
 /// Delays the messages of a new stream while this node may not know its token yet. Owned by the stream.
 class StreamAdmission {

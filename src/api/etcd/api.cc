@@ -12,7 +12,6 @@
 #include "api/etcd/snapshot_service.h"
 #include "api/etcd/watch_stream.h"
 #include "base/assert.h"
-#include "codec/proto_fields.h"
 #include "state/kv/validate.h"
 
 namespace quorate::etcd {
@@ -56,17 +55,18 @@ bool is_utf8(std::string_view text) {
   return true;
 }
 
-/// Whether the client may read every key in a LeaseTimeToLiveResponse.
-auth::Refusal check_keys(const Group& group, const service::Client& client, ByteView response) {
-  constexpr std::uint32_t kKeys = 5;
-  const auth::AuthState& state = group.service->store().auth();
-  auth::Refusal refusal = auth::Refusal::none;
-  for (codec::FieldReader fields(response); state.is_enabled() && refusal == auth::Refusal::none && fields.next();) {
-    if (fields.is_bytes(kKeys)) {
-      refusal = state.check_range(client.caller(), fields.bytes(), {}, auth::Access::read);
-    }
+/// For the methods that show() answers. `message` is the request.
+service::Authorizer::Subject subject_of(MethodId method, ByteView message) {
+  using Subject = service::Authorizer::Subject;
+  if (method == MethodId::member_list) {
+    return is_linearizable_member_list(message) ? Subject::newest_members : Subject::members;
   }
-  return refusal;
+  return method == MethodId::status ? Subject::status : Subject::maintenance;
+}
+
+bool shows_own_state(MethodId method) {
+  return method == MethodId::status || method == MethodId::member_list || method == MethodId::defragment ||
+         method == MethodId::downgrade;
 }
 
 template <class Stream>
@@ -113,17 +113,10 @@ Api::~Api() {
 }
 
 void Api::add_group(GroupId id, service::KvService& service) {
-  groups_.push_back(
-      std::make_unique<Group>(Group{.id = id, .service = &service, .headers = Headers(config_.cluster, config_.self)}));
-  service.watch_auth(Callback<>::to<&Api::on_auth_changed>(this, groups_.size() - 1));
-}
-
-void Api::on_auth_changed(std::uint64_t group) {
-  for (const std::unique_ptr<WatchStream>& stream : watch_streams_) {
-    if (&stream->group() == groups_[group].get()) {
-      stream->check_rights();
-    }
-  }
+  groups_.push_back(std::make_unique<Group>(Group{.id = id,
+                                                  .service = &service,
+                                                  .authorizer = std::make_unique<service::Authorizer>(service),
+                                                  .headers = Headers(config_.cluster, config_.self)}));
 }
 
 void Api::set_serving(bool serving) { health_->set_serving(serving); }
@@ -181,7 +174,13 @@ Group* Api::group_of(const rpc::Call& call, RpcStatus& refusal) {
       refusal = {rpc::Code::invalid_argument, "quorate: the metadata key quorate-group names an unknown group"};
       return nullptr;
     }
-    group = found->get();
+    // All groups have the same members, so the users of the first one decide who may see them.
+    const MethodId method = Methods::id_of(call.method());
+    const bool is_about_cluster = method == MethodId::member_list || method == MethodId::membership_describe;
+    if (!is_about_cluster ||
+        (group->service->catch_up_state() == service::Outcome::ok && !group->service->store().auth().is_enabled())) {
+      group = found->get();
+    }
   }
   const std::string_view client_version = call.metadata("client-api-version");
   if (!is_utf8(client_version)) {
@@ -288,7 +287,7 @@ void Api::on_call_gone(rpc::Call& call) {
       [[fallthrough]];
     default:
       if (auto* request = static_cast<Request*>(call.user); request != nullptr) {
-        request->group->service->abandon(request->ticket);
+        request->group->authorizer->abandon(request->ticket);
         report_if_slow(*request, {.took = took, .is_abandoned = true});
         release(*request);
       } else {
@@ -328,22 +327,53 @@ void Api::on_unary(rpc::Call& call, MethodId method, Buffer message) {
     finish(call, refusal);
     return;
   }
-  const Admission admission = admit(call, *group, method);
-  if (admission.needs_newest || method == MethodId::authenticate) {
-    postpone(call, *group, method, std::move(message));
+  admit(call, *group, method, std::move(message), Admission::Wait::none);
+}
+
+void Api::admit(rpc::Call& call, Group& group, MethodId method, Buffer message, Admission::Wait waited) {
+  const Admission admission = identify(call, group, method);
+  const Admission::Wait wait = method == MethodId::authenticate ? Admission::Wait::newest : admission.wait;
+  if (wait > waited) {
+    Request& request = begin_request(call, group, method, call.deadline());
+    request.wait = wait;
+    request.postponed = std::move(message);
+    request.ticket = group.wait_for(wait, call.deadline(), service::AnswerTo::to<&Api::on_answer>(this, request.slot));
   } else if (admission.refusal.code != rpc::Code::ok) {
     finish(call, admission.refusal);
+  } else if (shows_own_state(method)) {
+    show(call, group, method, admission.client, std::move(message));
   } else {
-    serve(call, *group, method, admission.client, std::move(message));
+    serve(call, group, method, admission.client, std::move(message));
   }
 }
 
-void Api::postpone(rpc::Call& call, Group& group, MethodId method, Buffer message) {
-  Request& request = begin_request(call, group, method, call.deadline());
-  request.is_postponed = true;
-  request.postponed = std::move(message);
-  request.ticket =
-      group.service->barrier_read(call.deadline(), service::AnswerTo::to<&Api::on_answer>(this, request.slot));
+void Api::show(rpc::Call& call, Group& group, MethodId method, const service::Client& client, Buffer message) {
+  const service::Authorizer::Subject subject = subject_of(method, message.view());
+  if (group.authorizer->must_wait(subject)) {
+    Request& request = begin_request(call, group, method, client);
+    request.message = std::move(message);
+    request.ticket =
+        group.authorizer->admit(subject, client, service::AnswerTo::to<&Api::on_answer>(this, request.slot));
+  } else if (const service::Answer verdict = group.authorizer->check(subject, client);
+             verdict.outcome != service::Outcome::ok) {
+    finish(call, status_for(call, verdict));
+  } else {
+    answer_own_state(call, group, method, message.view());
+  }
+}
+
+void Api::answer_own_state(rpc::Call& call, Group& group, MethodId method, ByteView message) {
+  if (method == MethodId::status) {
+    answer_status(call, group);
+  } else if (method == MethodId::member_list) {
+    answer_members(call, group);
+  } else if (method == MethodId::downgrade) {
+    answer_downgrade(call, group, message);
+  } else {
+    const Buffer nothing;  // Defragment, without a header
+    answer(call, {&nothing, 1});
+    finish(call, {});
+  }
 }
 
 void Api::serve(rpc::Call& call, Group& own_group, MethodId method, const service::Client& client, Buffer message) {
@@ -352,36 +382,17 @@ void Api::serve(rpc::Call& call, Group& own_group, MethodId method, const servic
     case MethodId::authenticate:
     case MethodId::user_add:
     case MethodId::user_change_password: auth_->begin(call, *group, method, client, message.view()); return;
-    case MethodId::status:
-      if (group->service->catch_up_state() == service::Outcome::ok) {
-        answer_status(call, *group);
-        return;
-      }
-      break;
-    case MethodId::defragment: {
-      const Buffer nothing;  // without a header
-      answer(call, {&nothing, 1});
-      finish(call, {});
-      return;
-    }
     case MethodId::range_stream:
       if (const RpcStatus refusal = check_range_stream(message.view()); refusal.code != rpc::Code::ok) {
         finish(call, refusal);
         return;
       }
       break;
-    case MethodId::downgrade: answer_downgrade(call, *group, message.view()); return;
     case MethodId::health_check: health_->check(call, message.view()); return;
     case MethodId::health_list: health_->list(call); return;
     case MethodId::health_watch: health_->watch(call, message.view()); return;
-    case MethodId::snapshot: snapshots_->begin(call, *group); return;
-    case MethodId::member_list:
-      if (!is_linearizable_member_list(message.view())) {
-        answer_members(call, *group, group->service->status().term);
-        return;
-      }
-      break;
-    case MethodId::membership_describe: answer_membership(call, *group, message.view()); return;
+    case MethodId::snapshot: snapshots_->begin(call, *group, client); return;
+    case MethodId::membership_describe: answer_membership(call, *group, client, message.view()); return;
     case MethodId::lock:
     case MethodId::unlock:
     case MethodId::campaign:
@@ -394,7 +405,7 @@ void Api::serve(rpc::Call& call, Group& own_group, MethodId method, const servic
     case MethodId::member_update:
     case MethodId::member_promote:
     case MethodId::membership_add_learner:
-    case MethodId::membership_set: on_member_change(call, *group, method, std::move(message)); return;
+    case MethodId::membership_set: on_member_change(call, *group, method, client, std::move(message)); return;
     default: break;
   }
   Request& request = begin_request(call, *group, method, client);
@@ -415,15 +426,13 @@ service::Ticket Api::ask(Group& group, MethodId method, Buffer message, const se
     case MethodId::compact: return service.compact(std::move(message), client, to);
     case MethodId::lease_grant: return service.lease_grant(std::move(message), client, to);
     case MethodId::lease_revoke: return service.lease_revoke(std::move(message), client, to);
-    case MethodId::lease_time_to_live: return service.lease_time_to_live(std::move(message), client, to);
+    case MethodId::lease_time_to_live: return group.authorizer->lease_time_to_live(std::move(message), client, to);
     case MethodId::lease_leases: return service.lease_leases(std::move(message), client, to);
     case MethodId::alarm: return service.alarm(std::move(message), client, to);
     // An empty HashKVRequest means the current revision
     case MethodId::hash: return service.hash_kv({}, client, to);
     case MethodId::hash_kv: return service.hash_kv(std::move(message), client, to);
-    case MethodId::status: return service.await_catch_up(client.deadline, to);
-    case MethodId::member_list: return service.barrier_read(client.deadline, to);
-    case MethodId::move_leader: return service.move_leader(transferee_of(message.view()), client.deadline, to);
+    case MethodId::move_leader: return group.authorizer->move_leader(transferee_of(message.view()), client, to);
     default: break;
   }
   const std::optional<AuthRequest> request = read_auth_request(method, message.view());
@@ -434,7 +443,7 @@ service::Ticket Api::ask(Group& group, MethodId method, Buffer message, const se
 Api::Request& Api::begin_request(rpc::Call& call, Group& group, MethodId method, const service::Client& client) {
   Request& request = take_request();
   request.client = client;
-  request.is_postponed = false;
+  request.wait = Admission::Wait::none;
   request.call = &call;
   request.group = &group;
   request.method = method;
@@ -462,53 +471,39 @@ void Api::release(Request& request) {
 void Api::on_answer(std::uint64_t slot, const service::Answer& answer_of_service) {
   Request& request = *requests_[slot];
   QUORATE_ASSERT(request.call != nullptr, "a request is answered once", slot);
-  if (!request.is_postponed) {
+  if (request.wait == Admission::Wait::none) {
     count_time(request, answer_of_service);
   }
   rpc::Call& call = *request.call;
   Group& group = *request.group;
   const MethodId method = request.method;
-  const bool was_postponed = request.is_postponed;
-  Buffer postponed = std::exchange(request.postponed, {});
-  const service::Client client = request.client;
+  const Admission::Wait waited = request.wait;
+  Buffer message = std::exchange(waited == Admission::Wait::none ? request.message : request.postponed, {});
+  const service::Client client = std::move(request.client);
   call.user = nullptr;
   release(request);
-  const bool is_ok = answer_of_service.outcome == service::Outcome::ok;
-  if (was_postponed && is_ok) {
-    const Admission admission = admit(call, group, method);
-    admission.refusal.code == rpc::Code::ok ? serve(call, group, method, admission.client, std::move(postponed))
-                                            : finish(call, admission.refusal);
+  const service::Outcome outcome = answer_of_service.outcome;
+  const bool is_ok = outcome == service::Outcome::ok;
+  // The service knows what a member may answer that has not caught up.
+  const bool is_behind = outcome == service::Outcome::waits_for_leader || outcome == service::Outcome::catching_up;
+  if (waited == Admission::Wait::newest ? is_ok : waited == Admission::Wait::catch_up && (is_ok || is_behind)) {
+    admit(call, group, method, std::move(message), waited);
     return;
   }
-  if (method == MethodId::lease_time_to_live && is_ok) {
-    if (const auth::Refusal refusal = check_keys(group, client, answer_of_service.body.view());
-        refusal != auth::Refusal::none) {
-      finish(call, status_of(refusal));
-      return;
-    }
-  }
   took_ = answer_of_service.took;
-  answer_request(call, group, method, answer_of_service);
+  if (!is_ok) {
+    finish(call, status_for(call, answer_of_service));
+  } else if (shows_own_state(method)) {
+    answer_own_state(call, group, method, message.view());
+  } else if (is_member_change(method)) {
+    answer_member_change(call, group, method, client, answer_of_service);
+  } else {
+    answer_request(call, group, method, answer_of_service);
+  }
   took_ = {};
 }
 
 void Api::answer_request(rpc::Call& call, Group& group, MethodId method, const service::Answer& answer_of_service) {
-  if (answer_of_service.outcome != service::Outcome::ok) {
-    finish(call, status_for(call, answer_of_service));
-    return;
-  }
-  if (method == MethodId::status) {
-    answer_status(call, group);
-    return;
-  }
-  if (method == MethodId::member_list) {
-    answer_members(call, group, answer_of_service.term);
-    return;
-  }
-  if (is_member_change(method)) {
-    answer_member_change(call, group, method, answer_of_service);
-    return;
-  }
   if (method == MethodId::move_leader) {
     const Buffer nothing;  // without a header
     answer(call, {&nothing, 1});

@@ -26,6 +26,7 @@
 #include "env/entropy.h"
 #include "env/loop.h"
 #include "rpc/server.h"
+#include "service/kv/authorizer.h"
 #include "service/kv/kv_service.h"
 
 namespace quorate::history {
@@ -54,6 +55,7 @@ struct NodeReport {
 struct ApiConfig {
   ClusterId cluster;
   NodeId self;
+  bool is_founder = true;  ///< the first members are in its flags; false: it has joined the cluster
   std::size_t max_request_bytes = 1'572'864;
   std::int64_t quota_bytes = 2LL << 30;  ///< as shown by Status
   Duration election_timeout = std::chrono::milliseconds(1000);
@@ -95,12 +97,14 @@ class WatchStream;
 struct Group {
   GroupId id;
   service::KvService* service = nullptr;
+  std::unique_ptr<service::Authorizer> authorizer;
   Headers headers;
   std::int64_t events_revision = -1;  ///< the revision of events_header
   Buffer events_header;
 
   /// The header of watch responses at `revision`. The term is looked up only once for each revision.
   [[nodiscard]] const Buffer& watch_header(std::int64_t revision);
+  [[nodiscard]] service::Ticket wait_for(Admission::Wait wait, Instant deadline, service::AnswerTo to);
 };
 
 class Api : public rpc::Handler {
@@ -157,8 +161,8 @@ class Api : public rpc::Handler {
     std::uint64_t slot = 0;
     service::Client client{Instant()};
     Buffer message;    ///< for the report of a slow call
-    Buffer postponed;  ///< a message that is admitted after a read round; it may have a password
-    bool is_postponed = false;
+    Buffer postponed;  ///< a message whose client is identified after `wait`; it may have a password
+    Admission::Wait wait = Admission::Wait::none;
   };
 
   [[nodiscard]] Group* group_of(const rpc::Call& call, RpcStatus& refusal);
@@ -166,18 +170,18 @@ class Api : public rpc::Handler {
   [[nodiscard]] RpcStatus check_member(const rpc::Call& call, const Group& group, MethodId method,
                                        ByteView message) const;
   // admission.cc
-  [[nodiscard]] Admission admit(const rpc::Call& call, Group& group, MethodId method);
-  void identify(const rpc::Call& call, Group& group, Admission& out);
+  [[nodiscard]] Admission identify(const rpc::Call& call, Group& group, MethodId method);
 
   void on_unary(rpc::Call& call, MethodId method, Buffer message);
-  /// Begins the call again after a read round, when this node's state is new enough to decide about it.
-  void postpone(rpc::Call& call, Group& group, MethodId method, Buffer message);
+  /// Identifies the client, and serves the call. If that needs a newer state than after `waited`, it waits first.
+  void admit(rpc::Call& call, Group& group, MethodId method, Buffer message, Admission::Wait waited);
+  /// Answers from this member's own state, when the Authorizer allows it.
+  void show(rpc::Call& call, Group& group, MethodId method, const service::Client& client, Buffer message);
+  void answer_own_state(rpc::Call& call, Group& group, MethodId method, ByteView message);
   void serve(rpc::Call& call, Group& group, MethodId method, const service::Client& client, Buffer message);
   [[nodiscard]] service::Ticket ask(Group& group, MethodId method, Buffer message, const service::Client& client,
                                     service::AnswerTo to);
   [[nodiscard]] Request& begin_request(rpc::Call& call, Group& group, MethodId method, const service::Client& client);
-  /// Users or roles of a group have changed: ends the watches that their users may not have any more.
-  void on_auth_changed(std::uint64_t group);
   [[nodiscard]] Request& take_request();
   void release(Request& request);
   void on_answer(std::uint64_t slot, const service::Answer& answer);
@@ -194,11 +198,12 @@ class Api : public rpc::Handler {
 
   void answer_status(rpc::Call& call, Group& group);
   void answer_downgrade(rpc::Call& call, Group& group, ByteView message);
-  void answer_members(rpc::Call& call, Group& group, Term term);
-  void answer_membership(rpc::Call& call, Group& group, ByteView message);
+  void answer_members(rpc::Call& call, Group& group);
+  void answer_membership(rpc::Call& call, Group& group, const service::Client& client, ByteView message);
   /// Requests a membership change, or refuses the call.
-  void on_member_change(rpc::Call& call, Group& group, MethodId method, Buffer message);
-  void answer_member_change(rpc::Call& call, Group& group, MethodId method, const service::Answer& answer);
+  void on_member_change(rpc::Call& call, Group& group, MethodId method, const service::Client& client, Buffer message);
+  void answer_member_change(rpc::Call& call, Group& group, MethodId method, const service::Client& client,
+                            const service::Answer& answer);
 
   void watch_leaders();
   void check_leaders(std::uint64_t);

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "api/etcd/api_fixture_for_test.h"
+#include "quorate/membership.pb.h"
 #include "state/kv/version_record.h"
 
 namespace quorate::etcd {
@@ -210,6 +211,7 @@ TEST_F(ApiTest, ListsTheMembersById) {
   EXPECT_FALSE(response(later).is_closed);
   EXPECT_EQ(service.asked.at(0).what, "barrier_read");
   service.core.membership.voters = {NodeId(8)};
+  service.core.term = Term(4);
   answer(0, {.revision = 9, .term = Term(4)});
   EXPECT_EQ(message<pb::MemberListResponse>(later).members_size(), 1);
   EXPECT_EQ(message<pb::MemberListResponse>(later).header().revision(), 0);
@@ -248,10 +250,24 @@ TEST_F(ApiTest, ShowsNoStateBeforeTheMemberHasCaughtUp) {
   EXPECT_EQ(response(refused).text(), kCatchingUp.text);
   const auto status = unary("/etcdserverpb.Maintenance/Status", pb::StatusRequest());
   service.fake_store.revision_now = 33;
+  service.catch_up = Outcome::ok;
   answer(1, {});
   EXPECT_EQ(message<pb::StatusResponse>(status).header().revision(), 33);
-  EXPECT_EQ(response(unary("/etcdserverpb.Cluster/MemberList", pb::MemberListRequest())).status(), "0")
-      << "it shows no revision, and who repairs the cluster needs it";
+  service.catch_up = Outcome::waits_for_leader;
+  const auto members = unary("/etcdserverpb.Cluster/MemberList", pb::MemberListRequest());
+  answer(2, {.outcome = Outcome::waits_for_leader});
+  EXPECT_EQ(response(members).status(), "0") << "it shows no revision, and an operator needs it for the repair";
+}
+
+TEST_F(ApiTest, DescribesOnlyItselfWhileItCatchesUp) {
+  const auto describe = [this] {
+    return message<v1::DescribeResponse>(unary("/quorate.v1.Membership/Describe", v1::DescribeRequest()));
+  };
+  EXPECT_EQ(describe().members_size(), 3);
+  service.catch_up = Outcome::catching_up;
+  const v1::DescribeResponse description = describe();
+  EXPECT_EQ(description.members_size(), 0);
+  EXPECT_EQ(description.node().not_ready(), "it is catching up");
 }
 
 TEST_F(ApiTest, AnswersHashAndDefragment) {
@@ -274,9 +290,10 @@ TEST_F(ApiTest, TransfersLeadership) {
   pb::MoveLeaderRequest request;
   request.set_targetid(77);
   const auto stream = unary("/etcdserverpb.Maintenance/MoveLeader", request);
-  EXPECT_EQ(service.asked.at(0).what, "move_leader");
-  EXPECT_EQ(service.asked.at(0).request, "77");
-  answer(0, {});
+  answer(0, {});  // the read round
+  EXPECT_EQ(service.asked.at(1).what, "move_leader");
+  EXPECT_EQ(service.asked.at(1).request, "77");
+  answer(1, {});
   EXPECT_EQ(response(stream).messages, std::vector<std::string>{""});
   EXPECT_EQ(response(stream).status(), "0");
 }
@@ -294,15 +311,16 @@ TEST_F(OneGroupApiTest, ChangesTheMembers) {
   request.add_peerurls("http://e:1");
   request.set_islearner(true);
   const auto stream = unary("/etcdserverpb.Cluster/MemberAdd", request);
-  ASSERT_EQ(service.asked.size(), 1U);
-  const auto change = service::decode_member_change(service.asked[0].request);
+  answer(0, {});  // the read round
+  ASSERT_EQ(service.asked.size(), 2U);
+  const auto change = service::decode_member_change(service.asked[1].request);
   ASSERT_TRUE(change.has_value());
   EXPECT_EQ(change->kind, service::MemberChange::Kind::add_learner);
   EXPECT_EQ(change->max_learners, 1U);
   EXPECT_EQ(change->urls, "http://e:1");
   service.core.membership.learners = {NodeId(9)};
   service.core.membership.voters = {NodeId(7), NodeId(8)};
-  answer(0, {.term = Term(3), .body = service::encode_member_answer(NodeId(9))});
+  answer(1, {.term = Term(3), .body = service::encode_member_answer(NodeId(9))});
   const auto added = message<pb::MemberAddResponse>(stream);
   EXPECT_EQ(added.member().id(), 9U);
   EXPECT_TRUE(added.member().islearner());

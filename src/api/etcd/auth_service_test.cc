@@ -134,12 +134,52 @@ TEST_F(AuthApiTest, waits_for_a_token_that_it_may_not_know_yet) {
 /// The right to change the members is checked on the newest state, not on what this member knows.
 TEST_F(AuthApiTest, members_are_changed_after_a_read_round) {
   change(Operation::user_grant_role, {.name = "u", .role = "root"});
-  const std::int32_t stream =
-      unary("/etcdserverpb.Cluster/MemberRemove", pb::MemberRemoveRequest(), {{"token", "u.1"}});
+  pb::MemberRemoveRequest request;
+  request.set_id(8);
+  const std::int32_t stream = unary("/etcdserverpb.Cluster/MemberRemove", request, {{"token", "u.1"}});
+  answer_last({});  // the round for the token
   EXPECT_EQ(service.asked.back().what, "barrier_read");
   change(Operation::user_revoke_role, {.name = "u", .role = "root"});
   answer_last({});
   EXPECT_EQ(outcome(stream), "etcdserver: permission denied");
+  const std::int32_t ended = unary("/etcdserverpb.Cluster/MemberRemove", request, {{"token", "root.1"}});
+  service.known_tokens.end_tokens_of("root");
+  answer_last({});
+  EXPECT_EQ(outcome(ended), "etcdserver: invalid auth token");
+}
+
+TEST_F(AuthApiTest, a_client_that_lost_its_rights_during_its_change_sees_no_members) {
+  service.core.membership.voters = {NodeId(7)};
+  change(Operation::disable, {});
+  pb::MemberRemoveRequest request;
+  request.set_id(8);
+  const std::int32_t stream = unary("/etcdserverpb.Cluster/MemberRemove", request);
+  answer_last({});
+  change(Operation::enable, {});
+  answer_last({});
+  EXPECT_EQ(outcome(stream), "OK");
+  pb::MemberRemoveResponse response;
+  ASSERT_TRUE(response.ParseFromString(wire->client.response(stream).messages.at(0)));
+  EXPECT_EQ(response.members_size(), 0);
+}
+
+TEST_F(AuthApiTest, a_member_that_catches_up_identifies_its_client_afterwards) {
+  change(Operation::disable, {});
+  service.catch_up = service::Outcome::catching_up;
+  wire->output.common_name = "root";
+  const std::int32_t stream = unary(kDefragment, pb::DefragmentRequest());
+  change(Operation::enable, {});
+  service.catch_up = service::Outcome::ok;
+  answer_last({});
+  EXPECT_EQ(outcome(stream), "OK");
+}
+
+TEST_F(AuthApiTest, another_group_does_not_show_the_members) {
+  service::testing::FakeService second;
+  api.add_group(GroupId(2), second);
+  for (const char* path : {"/etcdserverpb.Cluster/MemberList", "/quorate.v1.Membership/Describe"}) {
+    EXPECT_EQ(outcome(unary(path, pb::StatusRequest(), {{"quorate-group", "2"}})), "etcdserver: user name is empty");
+  }
 }
 
 /// CVE-2018-16886: requests through the gateway had the rights of the gateway's own certificate.

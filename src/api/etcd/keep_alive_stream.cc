@@ -18,7 +18,7 @@ KeepAliveStream::~KeepAliveStream() {
 }
 
 void KeepAliveStream::on_message(Buffer message) {
-  const Admission admission = api_.admit(call_, group_, MethodId::lease_keep_alive);
+  const Admission admission = api_.identify(call_, group_, MethodId::lease_keep_alive);
   if (admission.refusal.code != rpc::Code::ok) {
     api_.finish_stream(*this, admission.refusal);
     return;

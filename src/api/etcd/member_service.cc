@@ -205,6 +205,14 @@ void describe_tree(const consensus::Membership& tree, quorate::v1::Node& out) {
   }
 }
 
+/// For a member that cannot know yet who may see the cluster. /version and /readyz tell everybody as much.
+void describe_unready_node(const ApiConfig& config, quorate::v1::Node& out) {
+  const NodeReport report = config.report_node ? config.report_node() : NodeReport();
+  out.set_id(config.self.value());
+  out.set_version(report.version);
+  out.set_not_ready(report.not_ready.empty() ? "it is catching up" : report.not_ready);
+}
+
 void describe_node(const ApiConfig& config, service::KvService& service, const quorate::v1::DescribeRequest& request,
                    quorate::v1::Node& out) {
   const kv::Store& store = service.store();
@@ -271,16 +279,17 @@ Buffer encode_published_member(std::string_view name, std::span<const std::strin
   return encode(member);
 }
 
-void Api::answer_members(rpc::Call& call, Group& group, Term term) {
+void Api::answer_members(rpc::Call& call, Group& group) {
   google::protobuf::Arena arena;
   auto& list = make<pb::MemberListResponse>(arena);
   list_members(*group.service, list);
-  const std::array<Buffer, 2> parts = {group.headers.header(0, term), encode(list)};
+  const std::array<Buffer, 2> parts = {group.headers.header(0, group.service->status().term), encode(list)};
   answer(call, parts);
   finish(call, {});
 }
 
-void Api::on_member_change(rpc::Call& call, Group& group, MethodId method, Buffer message) {
+void Api::on_member_change(rpc::Call& call, Group& group, MethodId method, const service::Client& client,
+                           Buffer message) {
   MemberChange change;
   const RpcStatus refusal =
       groups_.size() > 1 ? kManyGroups : read_change(method, message, config_.max_learners, change);
@@ -288,26 +297,33 @@ void Api::on_member_change(rpc::Call& call, Group& group, MethodId method, Buffe
     finish(call, refusal);
     return;
   }
-  Request& request = begin_request(call, group, method, call.deadline());
-  request.ticket = group.service->change_members(std::move(change), call.deadline(),
-                                                 service::AnswerTo::to<&Api::on_answer>(this, request.slot));
+  Request& request = begin_request(call, group, method, client);
+  request.ticket = group.authorizer->change_members(std::move(change), client,
+                                                    service::AnswerTo::to<&Api::on_answer>(this, request.slot));
 }
 
-/// The answer's bytes are the id of the changed member.
-void Api::answer_member_change(rpc::Call& call, Group& group, MethodId method, const service::Answer& done) {
+/// The answer's bytes are the id of the changed member. A client that has lost its rights since the change is told of
+/// the success, but not of the members.
+void Api::answer_member_change(rpc::Call& call, Group& group, MethodId method, const service::Client& client,
+                               const service::Answer& done) {
+  const bool may_see =
+      group.authorizer->check(service::Authorizer::Subject::members, client).outcome == service::Outcome::ok;
   google::protobuf::Arena arena;
   Buffer body;
   if (method == MethodId::member_add || method == MethodId::membership_add_learner) {
     auto& response = make<pb::MemberAddResponse>(arena);
-    list_members(*group.service, response);
     const std::uint64_t id = service::read_member_answer(done.body.view()).value();
+    response.mutable_member()->set_id(id);
+    if (may_see) {
+      list_members(*group.service, response);
+    }
     for (const pb::Member& member : response.members()) {
       if (member.id() == id) {
         *response.mutable_member() = member;
       }
     }
     body = encode(response);
-  } else {  // MemberRemove, MemberUpdate, MemberPromote and Set have the same answer
+  } else if (may_see) {  // MemberRemove, MemberUpdate, MemberPromote and Set have the same answer
     auto& response = make<pb::MemberRemoveResponse>(arena);
     list_members(*group.service, response);
     body = encode(response);
@@ -317,7 +333,7 @@ void Api::answer_member_change(rpc::Call& call, Group& group, MethodId method, c
   finish(call, {});
 }
 
-void Api::answer_membership(rpc::Call& call, Group& group, ByteView message) {
+void Api::answer_membership(rpc::Call& call, Group& group, const service::Client& client, ByteView message) {
   google::protobuf::Arena arena;
   auto& request = make<quorate::v1::DescribeRequest>(arena);
   if (!parse(request, message)) {
@@ -326,6 +342,20 @@ void Api::answer_membership(rpc::Call& call, Group& group, ByteView message) {
   }
   auto& response = make<quorate::v1::DescribeResponse>(arena);
   const consensus::CoreStatus status = group.service->status();
+  const service::Answer verdict = group.authorizer->check(service::Authorizer::Subject::members, client);
+  if (verdict.outcome == service::Outcome::failed) {
+    finish(call, status_for(call, verdict));
+    return;
+  }
+  // A founder without a state knows only its flags, and shows which of the others are missing.
+  const bool is_founding = verdict.outcome == service::Outcome::waits_for_leader && config_.is_founder;
+  if (verdict.outcome != service::Outcome::ok && !is_founding) {
+    describe_unready_node(config_, *response.mutable_node());
+    const Buffer body = encode(response);
+    answer(call, {&body, 1});
+    finish(call, {});
+    return;
+  }
   const std::vector<consensus::MemberProgress> progress = group.service->progress();
   response.set_leader(status.leader.value());
   response.set_commit(status.commit.value());

@@ -31,38 +31,27 @@ SnapshotService::~SnapshotService() {
   }
 }
 
-void SnapshotService::begin(rpc::Call& call, Group& group) {
+void SnapshotService::begin(rpc::Call& call, Group& group, const service::Client& client) {
   static_assert(kMaxStreams == 4, "the text says so");
+  // A client without the right must not take one of the few places.
+  if (const service::Answer verdict = group.authorizer->check(service::Authorizer::Subject::maintenance, client);
+      verdict.outcome == service::Outcome::failed &&
+      !group.authorizer->must_wait(service::Authorizer::Subject::maintenance)) {
+    api_.finish(call, api_.status_for(call, verdict));
+    return;
+  }
   if (streams_.size() >= kMaxStreams) {
     api_.finish(call, kTooManySnapshots);
     return;
   }
   streams_.push_back(std::make_unique<Stream>(Stream{.number = ++last_number_, .call = &call, .group = &group}));
-  if (group.service->catch_up_state() == service::Outcome::ok) {
-    pin(*streams_.back());
-    return;
-  }
-  group.service->await_catch_up(call.deadline(),
-                                service::AnswerTo::to<&SnapshotService::on_caught_up>(this, last_number_));
+  streams_.back()->ticket = group.authorizer->back_up(
+      client, Callback<group::PinnedRecords>::to<&SnapshotService::on_pinned>(this, last_number_),
+      service::AnswerTo::to<&SnapshotService::on_refused>(this, last_number_));
 }
 
-void SnapshotService::pin(const Stream& stream) {
-  stream.group->service->pin_records(
-      Callback<group::PinnedRecords>::to<&SnapshotService::on_pinned>(this, stream.number));
-}
-
-/// Without a leader, the member sends the state that it has. If the majority is lost for ever, this is what can be
-/// saved.
-void SnapshotService::on_caught_up(std::uint64_t number, const service::Answer& answer) {
-  Stream* stream = find(number);
-  if (stream == nullptr) {
-    return;  // the client is gone
-  }
-  if (answer.outcome == service::Outcome::ok || answer.outcome == service::Outcome::waits_for_leader) {
-    pin(*stream);
-  } else {
-    finish(*stream, status_of(answer.outcome, answer.failure.as<kv::Failure>()));
-  }
+void SnapshotService::on_refused(std::uint64_t number, const service::Answer& answer) {
+  finish(*find(number), status_of(answer.outcome, answer.failure.as<kv::Failure>()));
 }
 
 void SnapshotService::forget(const rpc::Call& call) {
@@ -89,9 +78,6 @@ SnapshotService::Stream* SnapshotService::find(const rpc::Call& call) {
 
 void SnapshotService::on_pinned(std::uint64_t number, group::PinnedRecords records) {
   Stream* stream = find(number);
-  if (stream == nullptr) {
-    return;  // the client is gone
-  }
   stream->store = records.store;
   stream->file = std::make_shared<backup::FileCursor>(std::move(records.first), std::move(records.second));
   go_on(*stream);
@@ -182,6 +168,7 @@ void SnapshotService::finish(Stream& stream, RpcStatus status) {
 
 void SnapshotService::erase(Stream& stream) {
   api_.loop_.cancel(stream.stall_timer);
+  stream.group->authorizer->abandon(stream.ticket);
   std::erase_if(streams_, [&](const auto& each) { return each.get() == &stream; });
 }
 

@@ -3,7 +3,7 @@
 //
 // Invariants:
 //   1. The snapshot is the state at one moment and contains everything that was answered before the call. Exception: a
-//      restarted member without a leader (service/catch_up.h) sends the state that it has.
+//      restarted member without a leader (service/kv/authorizer.h) sends the state that it has.
 //   2. One page of the file is in memory, and the bytes that wait for flow control. Nothing is written to a disk.
 //   3. If a client reads nothing for kPatience, its call fails, because its view prevents the engine from freeing
 //      space.
@@ -31,7 +31,7 @@ class SnapshotService {
   SnapshotService(const SnapshotService&) = delete;
   SnapshotService& operator=(const SnapshotService&) = delete;
 
-  void begin(rpc::Call& call, Group& group);
+  void begin(rpc::Call& call, Group& group, const service::Client& client);
   /// The client went away.
   void forget(const rpc::Call& call);
   void on_writable(const rpc::Call& call);
@@ -43,6 +43,7 @@ class SnapshotService {
     std::uint64_t number = 0;
     rpc::Call* call = nullptr;
     Group* group = nullptr;
+    service::Ticket ticket = 0;  ///< until the records are pinned
     env::RecordStore* store = nullptr;
     std::shared_ptr<backup::FileCursor> file;
     std::uint64_t sent_bytes = 0;
@@ -52,8 +53,7 @@ class SnapshotService {
 
   [[nodiscard]] Stream* find(std::uint64_t number);
   [[nodiscard]] Stream* find(const rpc::Call& call);
-  void pin(const Stream& stream);
-  void on_caught_up(std::uint64_t number, const service::Answer& answer);
+  void on_refused(std::uint64_t number, const service::Answer& answer);
   void on_pinned(std::uint64_t number, group::PinnedRecords records);
   void on_page(std::uint64_t number, Result<env::RecordPage> page);
   void on_stalled(std::uint64_t number);

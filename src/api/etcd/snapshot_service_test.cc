@@ -104,8 +104,10 @@ TEST_F(SnapshotServiceTest, WaitsForTheMemberToCatchUpUnlessThereIsNoLeader) {
   EXPECT_TRUE(service.pins.empty());
   answer(0, {.outcome = service::Outcome::catching_up});
   EXPECT_EQ(response(refused).status(), "14");
+  service.catch_up = service::Outcome::ok;
   answer(1, {});
   EXPECT_EQ(service.pins.size(), 1U);
+  service.catch_up = service::Outcome::waits_for_leader;
   begin();
   answer(2, {.outcome = service::Outcome::waits_for_leader});
   EXPECT_EQ(service.pins.size(), 2U) << "what a survivor has can be saved";

@@ -58,12 +58,7 @@ void add_filter(service::WatchSpec& spec, std::uint64_t value) {
 }  // namespace
 
 WatchStream::WatchStream(Api& api, rpc::Call& call, Group& group)
-    : api_(api),
-      call_(call),
-      group_(group),
-      needs_leader_(Api::requires_leader(call)),
-      client_(call.deadline()),
-      admission_(api, call, group) {}
+    : api_(api), call_(call), group_(group), needs_leader_(Api::requires_leader(call)), admission_(api, call, group) {}
 
 WatchStream::~WatchStream() {
   for (const service::WatcherId id : hub_ids_) {
@@ -150,43 +145,13 @@ bool WatchStream::parse_create(ByteView message, CreateRequest& out) {
   return fields.ok();
 }
 
-RpcStatus WatchStream::check_right(const service::WatchSpec& spec) {
-  Admission admission = api_.admit(call_, group_, MethodId::watch);
-  client_ = std::move(admission.client);
-  if (admission.refusal.code != rpc::Code::ok) {
-    return admission.refusal;
-  }
-  return status_of(group_.service->store().auth().check_range(client_.caller(), spec.key.view(), spec.range_end.view(),
-                                                              auth::Access::read));
-}
-
-void WatchStream::check_rights() {
-  const auth::AuthState& state = group_.service->store().auth();
-  if (!state.is_enabled() || hub_ids_.empty()) {
-    return;
-  }
-  if (client_.kind == auth::Caller::Kind::anonymous) {
-    client_ = api_.admit(call_, group_, MethodId::watch).client;  // authentication was off when the watches began
-  }
-  auth::Caller caller = client_.caller();
-  caller.revision = state.revision();
-  const std::vector<service::WatcherId> watchers = hub_ids_;
-  for (const service::WatcherId hub_id : watchers) {
-    const service::WatchedKeys keys = group_.service->watches().keys_of(hub_id);
-    const RpcStatus refusal = status_of(state.check_range(caller, keys.key, keys.range_end, auth::Access::read));
-    if (refusal.code == rpc::Code::ok) {
-      continue;
-    }
-    const std::int64_t id = by_hub_id_.at(hub_id).id;
-    const std::string reason = reason_of(refusal);
-    group_.service->watches().cancel(hub_id);
-    remove(by_hub_id_.at(hub_id));
-    send_control({.header_revision = revision(), .watch_id = id, .canceled = true, .reason = reason});
-  }
-}
-
-void WatchStream::create(const CreateRequest& request) {
-  if (const RpcStatus denied = check_right(request.spec); denied.code != rpc::Code::ok) {
+void WatchStream::create(CreateRequest& request) {
+  Admission admission = api_.identify(call_, group_, MethodId::watch);
+  request.spec.client = std::move(admission.client);
+  const RpcStatus denied = admission.refusal.code != rpc::Code::ok
+                               ? admission.refusal
+                               : status_of(group_.service->watches().check(request.spec));
+  if (denied.code != rpc::Code::ok) {
     const std::string reason = reason_of(denied);
     send_control(
         {.header_revision = revision(), .watch_id = kNoWatcher, .created = true, .canceled = true, .reason = reason});
@@ -285,6 +250,13 @@ void WatchStream::on_compacted(service::WatcherId watcher, std::int64_t compact_
   const std::int64_t id = found->second.id;
   remove(found->second);
   send_control({.watch_id = id, .canceled = true, .compact_revision = compact_revision});
+}
+
+void WatchStream::on_refused(service::WatcherId watcher, auth::Refusal refusal) {
+  const std::int64_t id = by_hub_id_.at(watcher).id;
+  remove(by_hub_id_.at(watcher));
+  const std::string reason = reason_of(status_of(refusal));
+  send_control({.header_revision = revision(), .watch_id = id, .canceled = true, .reason = reason});
 }
 
 void WatchStream::on_progress(service::WatcherId watcher, std::int64_t revision) {

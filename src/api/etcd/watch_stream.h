@@ -28,8 +28,6 @@ class WatchStream : public service::WatchSink {
   /// False if the message is not a WatchRequest; the caller ends the stream.
   [[nodiscard]] bool on_message(ByteView message);
   void on_writable();
-  /// Users or roles have changed: cancels the watchers whose keys the client may not read any more.
-  void check_rights();
 
   [[nodiscard]] rpc::Call& call() { return call_; }
   [[nodiscard]] Group& group() { return group_; }
@@ -42,6 +40,7 @@ class WatchStream : public service::WatchSink {
   void on_events(service::WatcherId watcher, std::int64_t header_revision,
                  std::span<const service::WatchEvent> events) override;
   void on_compacted(service::WatcherId watcher, std::int64_t compact_revision) override;
+  void on_refused(service::WatcherId watcher, auth::Refusal refusal) override;
   void on_progress(service::WatcherId watcher, std::int64_t revision) override;
 
  private:
@@ -68,8 +67,7 @@ class WatchStream : public service::WatchSink {
   };
 
   [[nodiscard]] static bool parse_create(ByteView message, CreateRequest& out);
-  void create(const CreateRequest& request);
-  [[nodiscard]] RpcStatus check_right(const service::WatchSpec& spec);
+  void create(CreateRequest& request);
   void cancel(std::int64_t id);
   void request_progress();
   void remove(const Watcher& watcher);
@@ -88,7 +86,6 @@ class WatchStream : public service::WatchSink {
   std::map<std::int64_t, service::WatcherId> by_id_;
   std::unordered_map<service::WatcherId, Watcher> by_hub_id_;
   std::vector<service::WatcherId> hub_ids_;
-  service::Client client_;  ///< as it was when it created its last watcher
   StreamAdmission admission_;
   std::vector<Buffer> parts_;  ///< parts of the message being sent; kept only for its memory
 };

@@ -61,8 +61,10 @@ void AdminServer::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Http
     responder->respond(answer(request));
   } else if (std::optional<rpc::HttpResponse> refusal = is_snapshot ? refuse_snapshot(request) : refuse_digest()) {
     responder->respond(std::move(*refusal));
+  } else if (is_snapshot) {
+    snapshot_.begin(std::move(responder), *identities_of(request));
   } else {
-    (is_snapshot ? snapshot_ : digest_).begin(std::move(responder));
+    digest_.begin(std::move(responder));
   }
 }
 
@@ -74,6 +76,14 @@ std::optional<rpc::HttpResponse> AdminServer::refuse_digest() const {
   return digest_.is_running()
              ? std::optional(json_response(refuse_admin_command("hash", "another digest is being computed"), 429))
              : std::nullopt;
+}
+
+std::optional<std::vector<znode::Identity>> AdminServer::identities_of(const rpc::HttpRequest& request) const {
+  constexpr std::string_view kScheme = "digest ";
+  const std::string_view proof = request.header("authorization");
+  std::optional<znode::Identity> user =
+      proof.starts_with(kScheme) ? identity_of("digest", proof.substr(kScheme.size()), {}) : std::nullopt;
+  return user ? std::optional(front_end_.identities_behind(std::move(*user))) : std::nullopt;
 }
 
 // The order of the checks, their codes and texts are ZooKeeper's.
@@ -90,8 +100,8 @@ std::optional<rpc::HttpResponse> AdminServer::refuse_stranger(std::string_view c
   if (scheme != "digest" || scheme.size() == proof.size()) {
     return refuse(401, "Not authenticated");
   }
-  std::optional<znode::Identity> user = identity_of(scheme, proof.substr(scheme.size() + 1), {});
-  if (!user || !service_.has_root(front_end_.identities_behind(std::move(*user)))) {
+  const std::optional<std::vector<znode::Identity>> identities = identities_of(request);
+  if (!identities || !service_.has_root(*identities)) {
     return refuse(403, "Not authorized");
   }
   return std::nullopt;
@@ -127,6 +137,9 @@ rpc::HttpResponse AdminServer::shed_connections(const rpc::HttpRequest& request)
   };
   if (request.method != "POST") {
     return refuse(405, "shed_connections needs the method POST");
+  }
+  if (const service::ZnodeStats tree = service_.stats(); !tree.is_serving && !tree.is_read_only) {
+    return refuse(503, "This ZooKeeper instance is not currently serving requests");  // its access lists may be old
   }
   if (std::optional<rpc::HttpResponse> refusal = refuse_stranger(kCommand, request)) {
     return std::move(*refusal);

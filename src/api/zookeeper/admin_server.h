@@ -11,6 +11,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "api/zookeeper/front_end.h"
 #include "api/zookeeper/snapshot_download.h"
@@ -35,6 +36,8 @@ class AdminServer final : public rpc::HttpHandler {
   [[nodiscard]] rpc::HttpResponse answer(const rpc::HttpRequest& request);
   /// Closes a part of the clients' connections.
   [[nodiscard]] rpc::HttpResponse shed_connections(const rpc::HttpRequest& request);
+  /// The identities that the header `Authorization` proves; nothing if it proves none.
+  [[nodiscard]] std::optional<std::vector<znode::Identity>> identities_of(const rpc::HttpRequest& request) const;
   /// The answer to a client that does not prove that it has all permissions on the root.
   [[nodiscard]] std::optional<rpc::HttpResponse> refuse_stranger(std::string_view command,
                                                                  const rpc::HttpRequest& request) const;

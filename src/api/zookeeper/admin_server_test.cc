@@ -134,6 +134,22 @@ TEST_F(AdminServerTest, OnlyThoseWhoMayDoEverythingGetASnapshot) {
   EXPECT_EQ(ask_for_snapshot("digest super:secret"), 503) << "this server catches up";
 }
 
+TEST_F(AdminServerTest, AnOldOrEmptyTreeGivesNoRights) {
+  service_.is_root_open = true;
+  service_.tree.has_leader = service_.tree.is_serving = false;
+  EXPECT_EQ(post("/commands/shed", R"({"percentage": 100})", "digest any:body").status, 503);
+  const std::shared_ptr<KeptResponse> answer = begin("/commands/snapshot", "digest any:body");
+  service_.is_root_open = false;  // a snapshot of the leader has replaced the tree
+  znode::test::World world;
+  world.connect();
+  world.save(LogIndex(world.log.size()));
+  const state::RecordSpace space{GroupId(1), state::kFirstGeneration};
+  service_.pins.at(0)(
+      {.first = world.records.scan(space.first().view(), space.behind().view()), .store = &world.records});
+  world.loop.pass(std::chrono::seconds(1));
+  EXPECT_EQ(answer->response.status, 403);
+}
+
 TEST_F(AdminServerTest, ASnapshotWaitsForASlowClient) {
   znode::test::World world;
   znode::test::Client client = world.connect();

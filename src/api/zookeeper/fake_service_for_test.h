@@ -77,7 +77,7 @@ struct FakeService final : service::ZnodeService {
   [[nodiscard]] service::ZnodeStats stats() const override { return tree; }
   void pin_records(Callback<group::PinnedRecords> to) override { pins.push_back(to); }
   [[nodiscard]] bool has_root(const std::vector<znode::Identity>& identities) const override {
-    return identities.front().scheme == "super";
+    return is_root_open || identities.front().scheme == "super";
   }
   [[nodiscard]] std::vector<service::ZnodeSessionReport> report_sessions() const override { return session_reports; }
   [[nodiscard]] std::vector<service::ZnodeWatchReport> report_watches() const override { return watches; }
@@ -99,6 +99,7 @@ struct FakeService final : service::ZnodeService {
   std::vector<std::unique_ptr<FakeSession>> sessions;
   service::ZnodeStats tree{.zxid = 0x1d, .nodes = 5, .is_leader = true, .has_leader = true, .is_serving = true};
   std::vector<Callback<group::PinnedRecords>> pins;
+  bool is_root_open = false;
   std::vector<service::ZnodeSessionReport> session_reports;
   std::vector<service::ZnodeWatchReport> watches;
   std::map<std::string, service::QuotaReport> quotas;

@@ -9,8 +9,9 @@
 
 namespace quorate::zookeeper {
 
-void SnapshotDownload::begin(std::shared_ptr<rpc::HttpResponder> client) {
+void SnapshotDownload::begin(std::shared_ptr<rpc::HttpResponder> client, std::vector<znode::Identity> identities) {
   client_ = std::move(client);
+  identities_ = std::move(identities);
   client_->set_producer(this);
   client_->let_last();
   service_.pin_records(Callback<group::PinnedRecords>::to<&SnapshotDownload::on_pinned>(this, ++number_));
@@ -18,6 +19,10 @@ void SnapshotDownload::begin(std::shared_ptr<rpc::HttpResponder> client) {
 
 void SnapshotDownload::on_pinned(std::uint64_t number, group::PinnedRecords records) {
   if (number != number_ || !is_running()) {
+    return;
+  }
+  if (content_ == Content::file && !service_.has_root(identities_)) {
+    fail("Not authorized", 403);
     return;
   }
   if (!records.first->valid()) {
@@ -80,12 +85,13 @@ void SnapshotDownload::send(std::string piece) {
                               {"Content-Disposition", "attachment; filename=" + zookeeper_data::snapshot_name(zxid)}}});
 }
 
-void SnapshotDownload::fail(const std::string& why) {
+void SnapshotDownload::fail(const std::string& why, int status) {
   if (has_begun_) {
     forget()->abort();
   } else {
     const std::string_view command = content_ == Content::file ? "snapshot" : "hash";
-    forget()->respond({.status = 500, .content_type = "application/json", .body = refuse_admin_command(command, why)});
+    forget()->respond(
+        {.status = status, .content_type = "application/json", .body = refuse_admin_command(command, why)});
   }
 }
 

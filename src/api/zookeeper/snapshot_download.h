@@ -7,10 +7,12 @@
 //   2. The loop only passes pieces on: the engine's thread makes them (zookeeper_data/snapshot_cursor.h). None is made
 //      while the client has much to read.
 //   3. An answer that cannot be completed is aborted, so that the client sees that it is no whole file.
+//   4. The rights are checked again when the records are pinned, because these may be newer than the request.
 // Owned by the AdminServer, on the loop.
 
 #include <cstdint>
 #include <memory>
+#include <vector>
 
 #include "env/record_store.h"
 #include "rpc/server.h"
@@ -29,8 +31,8 @@ class SnapshotDownload final : public rpc::HttpProducer {
   SnapshotDownload& operator=(const SnapshotDownload&) = delete;
 
   [[nodiscard]] bool is_running() const { return client_ != nullptr; }
-  /// Only if none is running.
-  void begin(std::shared_ptr<rpc::HttpResponder> client);
+  /// Only if none is running. A file needs `identities` that have all permissions on the root.
+  void begin(std::shared_ptr<rpc::HttpResponder> client, std::vector<znode::Identity> identities = {});
 
   // ---- rpc::HttpProducer
   void on_client_gone() override { forget(); }
@@ -42,7 +44,7 @@ class SnapshotDownload final : public rpc::HttpProducer {
   void go_on();
   void send(std::string piece);
   void send_digest();
-  void fail(const std::string& why);
+  void fail(const std::string& why, int status = 500);
   /// This download is over. Returns its client, for the end of the answer.
   std::shared_ptr<rpc::HttpResponder> forget();
 
@@ -50,6 +52,7 @@ class SnapshotDownload final : public rpc::HttpProducer {
   const Content content_;
   std::uint64_t number_ = 0;  ///< answers for earlier downloads are ignored
   std::shared_ptr<rpc::HttpResponder> client_;
+  std::vector<znode::Identity> identities_;
   env::RecordStore* store_ = nullptr;
   std::shared_ptr<zookeeper_data::SnapshotCursor> file_;
   bool is_reading_ = false;

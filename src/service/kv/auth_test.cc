@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "service/kv/cluster_for_test.h"
+#include "service/kv/auth_fixture_for_test.h"
 
 namespace quorate::service::test {
 namespace {
@@ -13,60 +13,9 @@ using auth::Operation;
 using auth::Refusal;
 using std::chrono::seconds;
 
-class AuthTest : public ::testing::Test {
+class AuthTest : public AuthFixture {
  protected:
-  AuthTest() {
-    cluster.elect(1);
-    for (auto& node : cluster.nodes) {
-      node->service->publish_member(Buffer(), cluster.loop.now() + seconds(5), to());
-      EXPECT_EQ(result(), kv::Failure::none);
-    }
-    cluster.settle();
-    EXPECT_EQ(cluster[1].known_cluster_version, kNewestVersion);
-    manage(Operation::user_add, {.name = "root"});
-    manage(Operation::user_grant_role, {.name = "root", .role = "root"});
-    manage(Operation::user_add, {.name = "u"});
-    manage(Operation::role_add, {.name = "r"});
-    manage(Operation::user_grant_role, {.name = "u", .role = "r"});
-    permit("a");
-    manage(Operation::enable, {});
-    EXPECT_TRUE(cluster[1].store->auth().is_enabled());
-  }
-
-  [[nodiscard]] Client client(int node, std::string_view user) {
-    return {cluster.loop.now() + seconds(5), Buffer::copy_of(user), cluster[node].store->auth().revision()};
-  }
-  void on_answer(std::uint64_t, const Answer& answer) {
-    ++answers;
-    last = answer;
-  }
-  AnswerTo to() { return AnswerTo::to<&AuthTest::on_answer>(this); }
-  /// Passes time until the last request is answered.
-  kv::Failure result() {
-    const int before = answers;
-    for (int i = 0; i < 100 && answers == before; ++i) {
-      cluster.loop.pass(std::chrono::milliseconds(1));
-      cluster.commit();
-    }
-    EXPECT_EQ(answers, before + 1);
-    return last.failure.as<kv::Failure>();
-  }
-  void manage(Operation operation, const auth::Request& request) {
-    cluster[1].service->auth(operation, request, client(1, "root"), to());
-    EXPECT_EQ(result(), kv::Failure::none);
-  }
-  void permit(const std::string& key) {
-    manage(Operation::role_grant_permission,
-           {.name = "r", .has_permission = true, .permission = {auth::Permission::read_write, key, {}}});
-  }
-  kv::Failure range(int node, std::string_view key, const Client& by) {
-    cluster[node].service->range(codec::encode_request(codec::RangeRequest{.key = key}), by, to());
-    return result();
-  }
-
-  Cluster cluster;
-  int answers = 0;
-  Answer last;
+  AuthTest() { manage(Operation::enable, {}); }
 };
 
 TEST_F(AuthTest, a_read_is_checked_against_the_state_that_answers_it) {

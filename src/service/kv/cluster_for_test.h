@@ -79,7 +79,7 @@ class Node final : public group::Replica {
   [[nodiscard]] std::optional<Instant> linked_since(NodeId) const override { return all_linked_since; }
   [[nodiscard]] std::optional<Instant> receives_snapshot_since() const override { return snapshot_begun; }
   bool send_service_message(NodeId to, Buffer message) override;
-  void pin_records(Callback<group::PinnedRecords>) override {}
+  void pin_records(Callback<group::PinnedRecords> to) override { pins.push_back(to); }
   [[nodiscard]] consensus::CoreStatus status() const override;
   [[nodiscard]] Version version() const override { return runs_as; }
   [[nodiscard]] Version cluster_version() const override { return known_cluster_version; }
@@ -104,6 +104,7 @@ class Node final : public group::Replica {
   std::uint64_t step_work = UINT64_MAX;  ///< the limit of one loop iteration
   std::size_t next_entry = 0;
   std::vector<RequestId> held_reads;
+  std::vector<Callback<group::PinnedRecords>> pins;
   std::vector<NodeId> transfers;                ///< requested leadership transfers
   std::vector<consensus::Reconfigure> changes;  ///< requested membership changes
   std::vector<consensus::MemberUrls> known_member_urls;

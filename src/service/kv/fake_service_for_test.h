@@ -17,6 +17,7 @@ namespace quorate::service::testing {
 class FakeStore final : public kv::Store {
  public:
   std::int64_t revision_now = 1;
+  LogIndex executed_now{41};
   auth::AuthState auth_now;
   std::int64_t compact_now = 0;
   std::vector<kv::Alarm> alarms_now;
@@ -34,7 +35,7 @@ class FakeStore final : public kv::Store {
     return state::Execution::done;
   }
   void skip(LogIndex) override {}
-  LogIndex executed() const override { return LogIndex(41); }
+  LogIndex executed() const override { return executed_now; }
   LogIndex collect(LogIndex durable, env::RecordBatch&) override { return durable; }
   void hash_into(Hasher&) const override {}
   state::Execution range(ByteView, kv::Reply&, Callback<>) override { return state::Execution::done; }
@@ -81,10 +82,7 @@ class FakeHub final : public WatchHub {
   void cancel(WatcherId watcher) override {
     std::erase_if(watchers, [&](const Watcher& each) { return each.id == watcher; });
   }
-  WatchedKeys keys_of(WatcherId watcher) const override {
-    const auto found = std::ranges::find(watchers, watcher, &Watcher::id);
-    return found == watchers.end() ? WatchedKeys() : WatchedKeys{found->spec.key.view(), found->spec.range_end.view()};
-  }
+  auth::Refusal check(const WatchSpec&) const override { return auth::Refusal::none; }
   bool all_synced(std::span<const WatcherId>, std::int64_t& revision) const override {
     revision = synced_revision;
     return is_synced;
@@ -125,7 +123,6 @@ class FakeService final : public KvService {
   FakeStore fake_store;
   FakeHub hub;
   SimpleTokens known_tokens{std::chrono::minutes(5)};
-  Callback<> auth_changed;
   int status_calls = 0;
   Outcome catch_up = Outcome::ok;
 
@@ -160,7 +157,6 @@ class FakeService final : public KvService {
     return ask("hash_kv of " + std::to_string(member.value()), r, d, to);
   }
   SimpleTokens& tokens() override { return known_tokens; }
-  void watch_auth(Callback<> changed) override { auth_changed = changed; }
   Ticket barrier_read(Instant d, AnswerTo to) override { return ask("barrier_read", {}, d, to); }
   Outcome catch_up_state() const override { return catch_up; }
   Ticket await_catch_up(Instant d, AnswerTo to) override { return ask("await_catch_up", {}, d, to); }

@@ -23,14 +23,16 @@ namespace {
 /// How many election timeouts a request waits until all members have published that they know it.
 constexpr int kVersionPatience = 3;
 
-/// Takes a command out of the one that names its caller.
-void unpack(std::uint8_t& kind, ByteView& request) {
+/// Takes a command out of the one that names its caller, and returns the caller.
+auth::Caller unpack(std::uint8_t& kind, ByteView& request) {
   if (kind == std::to_underlying(CommandKind::as_caller)) {
     if (const std::optional<auth::CallersRequest> inner = auth::read_callers_request(request)) {
       kind = inner->kind;
       request = inner->request;
+      return inner->caller;
     }
   }
+  return {};
 }
 
 }  // namespace
@@ -158,24 +160,13 @@ Ticket GroupService::lease_revoke(Buffer request, const Client& client, AnswerTo
   return write(CommandKind::lease_revoke, std::move(request), Failure::none, client, to);
 }
 
-/// Only what this node knows is checked here: a right that was withdrawn a moment ago may still renew a lease.
-Failure GroupService::check_lease_question(RequestKind how, std::int64_t lease, const Client& client) const {
-  const auth::AuthState& state = parts_.store->auth();
-  const Failure failure = kv::failure_of(state.check_user(client.caller()));
-  return failure == Failure::none && how == RequestKind::renew
-             ? parts_.store->may_use_lease(client.caller(), lease, auth::Access::write)
-             : failure;
-}
-
 Ticket GroupService::ask_lease(RequestKind how, Buffer request, const Client& client, AnswerTo to) {
-  const std::optional<LeaseQuestion> question = read_lease_question(request.view());
+  std::optional<LeaseQuestion> question = read_lease_question(request.view());
   if (!question) {
     return engine_.refuse(Outcome::failed, Failure::malformed, to);
   }
-  if (const Failure failure = check_lease_question(how, question->id, client); failure != Failure::none) {
-    return engine_.refuse(Outcome::failed, failure, to);
-  }
-  return engine_.ask_expiry(how, std::move(request), client.deadline, to);
+  question->caller = client.caller();  // also in place of one that the client has sent
+  return engine_.ask_expiry(how, encode_lease_question(*question), client.deadline, to);
 }
 
 Ticket GroupService::lease_keep_alive(Buffer request, const Client& client, AnswerTo to) {
@@ -283,8 +274,27 @@ Buffer GroupService::alarm_list(ByteView request) const {
   return codec::encode_alarm_reply(alarms);
 }
 
+std::optional<FailureCode> GroupService::check_caller(const Request& request) const {
+  const auth::AuthState& state = parts_.store->auth();
+  if (!state.is_enabled()) {
+    return std::nullopt;
+  }
+  Failure failure = Failure::none;
+  if (request.kind == RequestKind::member_change) {
+    const std::string caller = decode_member_change(request.bytes.view())->caller;
+    failure = caller.empty() ? Failure::none : kv::failure_of(state.check_root(auth::read_caller(caller)));
+  } else {
+    const LeaseQuestion question = *read_lease_question(request.bytes.view());
+    failure = kv::failure_of(state.check_user(question.caller));
+    if (failure == Failure::none && request.kind == RequestKind::renew) {
+      failure = parts_.store->may_use_lease(question.caller, question.id, auth::Access::write);
+    }
+  }
+  return failure == Failure::none ? std::nullopt : std::optional<FailureCode>(failure);
+}
+
 Outcome GroupService::check_write(std::uint8_t kind, ByteView request) {
-  unpack(kind, request);
+  const auth::Caller caller = unpack(kind, request);
   const auto command = static_cast<CommandKind>(kind);
   const std::vector<kv::Alarm> alarms = parts_.store->alarms();  // nearly always empty, and then nothing is allocated
   const bool grows = kv::may_grow(command, request);
@@ -302,8 +312,9 @@ Outcome GroupService::check_write(std::uint8_t kind, ByteView request) {
   const std::uint64_t cost = kv::quota_cost(command, request);
   const std::uint64_t size = parts_.store->size_bytes() + cost;
   // Already if the next write like this one would be too much. So a client that writes one after the other finds the
-  // alarm when it hears the refusal, as in etcd.
-  if (size + cost >= parts_.settings.quota_bytes) {
+  // alarm when it hears the refusal, as in etcd. A client without the right to this write raises no alarm.
+  if (size + cost >= parts_.settings.quota_bytes &&
+      parts_.store->may_execute(caller, command, request) == Failure::none) {
     raise_no_space();
   }
   return size < parts_.settings.quota_bytes ? Outcome::ok : Outcome::no_space;
@@ -410,9 +421,7 @@ void GroupService::on_auth_changed(ByteView logged_out) {
   if (!parts_.store->auth().is_enabled()) {
     tokens_.clear();
   }
-  if (auth_changed_) {
-    auth_changed_();
-  }
+  watchers_.on_auth_changed();
 }
 
 void GroupService::on_token(ByteView user, ByteView token, WallTime since) {

@@ -46,7 +46,6 @@ class GroupService final : public KvService, private ServiceState {
   }
   Ticket auth(auth::Operation operation, const auth::Request& request, const Client& client, AnswerTo to) override;
   [[nodiscard]] SimpleTokens& tokens() override { return tokens_; }
-  void watch_auth(Callback<> changed) override { auth_changed_ = changed; }
   Ticket publish_member(Buffer member, Instant deadline, AnswerTo to) override;
   Ticket barrier_read(Instant deadline, AnswerTo to) override {
     return engine_.barrier_read(ReadFrom::newest, deadline, to);
@@ -111,6 +110,7 @@ class GroupService final : public KvService, private ServiceState {
   [[nodiscard]] FailureCode members_too_old() const override { return kv::failure_of(auth::Refusal::members_too_old); }
   [[nodiscard]] Outcome check_write(std::uint8_t kind, ByteView request) override;
   [[nodiscard]] std::uint64_t decide(std::uint8_t kind, ByteView request) const override;
+  [[nodiscard]] std::optional<FailureCode> check_caller(const Request& request) const override;
   [[nodiscard]] bool has_started(NodeId member) const override { return parts_.store->members().contains(member); }
   void on_group_changed() override { versions_.look(); }
   [[nodiscard]] std::vector<Expiring> expiring() const override;
@@ -122,7 +122,6 @@ class GroupService final : public KvService, private ServiceState {
   Ticket write(kv::CommandKind kind, Buffer request, kv::Failure invalid, const Client& client, AnswerTo to);
   Ticket read(ReadKind kind, Buffer request, ReadFrom from, const Client& client, AnswerTo to);
   Ticket ask_lease(RequestKind how, Buffer request, const Client& client, AnswerTo to);
-  [[nodiscard]] kv::Failure check_lease_question(RequestKind how, std::int64_t lease, const Client& client) const;
   void raise_no_space();
   void on_raised(std::uint64_t, const Answer& answer);
   [[nodiscard]] Buffer lease_list() const;
@@ -135,7 +134,6 @@ class GroupService final : public KvService, private ServiceState {
   Watchers watchers_;
   VersionKeeper versions_;
   SimpleTokens tokens_;
-  Callback<> auth_changed_;
   bool is_raising_ = false;  ///< the NOSPACE alarm is on its way through the log
 };
 

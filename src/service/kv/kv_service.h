@@ -2,7 +2,8 @@
 // The interface for front ends: the replicated key-value store of one group, on any node.
 //
 // Each request is validated here, and then served as request_engine.h says. Bytes are the client's protobuf messages,
-// unchanged. Owned by `server` or `sim`, on the node's loop.
+// unchanged. Requests without a Client are the node's own, and nobody checks them: a front end makes them for a client
+// only through the Authorizer. Owned by `server` or `sim`, on the node's loop.
 
 #include <cstdint>
 #include <memory>
@@ -50,6 +51,7 @@ class KvService : public kv::StoreObserver {
   virtual Ticket lease_revoke(Buffer request, const Client& client, AnswerTo to) = 0;
   /// LeaseKeepAliveRequest: forwarded to the leader. TTL is 0 if the lease is unknown or expired.
   virtual Ticket lease_keep_alive(Buffer request, const Client& client, AnswerTo to) = 0;
+  /// The keys in the answer are not checked here: see Authorizer.
   virtual Ticket lease_time_to_live(Buffer request, const Client& client, AnswerTo to) = 0;
   virtual Ticket lease_leases(Buffer request, const Client& client, AnswerTo to) = 0;
   /// AlarmRequest: GET is a local read; the other actions are replicated.
@@ -61,8 +63,6 @@ class KvService : public kv::StoreObserver {
   virtual Ticket auth(auth::Operation operation, const auth::Request& request, const Client& client, AnswerTo to) = 0;
   /// The tokens of --auth-token=simple.
   [[nodiscard]] virtual SimpleTokens& tokens() = 0;
-  /// `changed` is called when users, roles or permissions have changed, before the next command is executed.
-  virtual void watch_auth(Callback<> changed) = 0;
   /// A linearizable read round without a read, for MemberList, health and readiness.
   virtual Ticket barrier_read(Instant deadline, AnswerTo to) = 0;
   /// `ok`: this member may show its own state (catch_up.h), from now on always. Otherwise the reason why not yet:

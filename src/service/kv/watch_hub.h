@@ -9,6 +9,7 @@
 //      events of a revision come together.
 //   2. A progress notification for revision R is sent only after all events <= R were delivered.
 //   3. A full sink (can_take() is false) is skipped and catches up later. Its memory is bounded.
+//   4. A watcher gets no event that was executed after its client lost the right to read its keys.
 // Owned by the group's KvService, on the loop.
 
 #include <cstdint>
@@ -17,6 +18,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "service/kv/client.h"
 #include "state/kv/store.h"
 
 namespace quorate::service {
@@ -40,6 +42,8 @@ class WatchSink {
   virtual void on_events(WatcherId watcher, std::int64_t header_revision, std::span<const WatchEvent> events) = 0;
   /// The watcher's next revision was compacted; the watcher is removed.
   virtual void on_compacted(WatcherId watcher, std::int64_t compact_revision) = 0;
+  /// The client may not read the keys any more; the watcher is removed.
+  virtual void on_refused(WatcherId /*watcher*/, auth::Refusal /*refusal*/) {}
   /// All events <= revision of this watcher were delivered (progress_notify).
   virtual void on_progress(WatcherId watcher, std::int64_t revision) = 0;
 };
@@ -53,22 +57,19 @@ struct WatchSpec {
   bool no_put = false;
   bool no_delete = false;
   bool progress_notify = false;
-};
-
-/// The range of a watcher; see WatchSpec. Valid until the watcher is removed.
-struct WatchedKeys {
-  ByteView key;
-  ByteView range_end;
+  /// Stays the watcher's client, also when its token expires.
+  Client client{Instant::max()};
 };
 
 class WatchHub {
  public:
   virtual ~WatchHub() = default;
-  /// Only when KvService::catch_up_state() is ok. The front end must have validated `spec`. Events come later, never
-  /// inside the call.
+  /// Why the client of `spec` may not watch its keys now.
+  [[nodiscard]] virtual auth::Refusal check(const WatchSpec& spec) const = 0;
+  /// Only when KvService::catch_up_state() is ok, and check() has passed. The front end must have validated `spec`.
+  /// Events come later, never inside the call.
   virtual WatcherId create(const WatchSpec& spec, WatchSink& sink) = 0;
   virtual void cancel(WatcherId watcher) = 0;
-  [[nodiscard]] virtual WatchedKeys keys_of(WatcherId watcher) const = 0;
   /// True if every one of `watchers` got everything up to the current revision, which `revision` then is.
   [[nodiscard]] virtual bool all_synced(std::span<const WatcherId> watchers, std::int64_t& revision) const = 0;
   /// The sink can take events again.

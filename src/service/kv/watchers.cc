@@ -58,15 +58,39 @@ const Watchers::Watcher* Watchers::find(WatcherId id) const {
   return id != 0 && slot < slots_.size() && slots_[slot].id == id ? &slots_[slot] : nullptr;
 }
 
-WatchedKeys Watchers::keys_of(WatcherId watcher) const {
-  const Watcher* found = find(watcher);
-  return found == nullptr ? WatchedKeys() : WatchedKeys{found->key.view(), found->end.view()};
+// ---- rights -------------------------------------------------------------------------------------------------
+
+auth::Refusal Watchers::check(const WatchSpec& spec) const {
+  return parts_.store->auth().check_range(spec.client.caller(), spec.key.view(), spec.range_end.view(),
+                                          auth::Access::read);
+}
+
+void Watchers::on_auth_changed() {
+  const auth::AuthState& state = parts_.store->auth();
+  if (!state.is_enabled() || QUORATE_INJECTED_BUG(watch_outlives_its_right)) {
+    return;
+  }
+  for (std::size_t slot = 0; slot < slots_.size(); ++slot) {  // a sink may add slots
+    Watcher& watcher = slots_[slot];
+    if (watcher.id == 0) {
+      continue;
+    }
+    const auth::Caller caller{.kind = watcher.caller, .user = watcher.user.view(), .revision = state.revision()};
+    const auth::Refusal refusal = state.check_range(caller, watcher.key.view(), watcher.end.view(), auth::Access::read);
+    if (refusal != auth::Refusal::none) {
+      const WatcherId id = watcher.id;
+      WatchSink* sink = watcher.sink;
+      remove(watcher);
+      sink->on_refused(id, refusal);
+    }
+  }
 }
 
 // ---- creating and cancelling --------------------------------------------------------------------------------
 
 WatcherId Watchers::create(const WatchSpec& spec, WatchSink& sink) {
   QUORATE_ASSERT(parts_.catch_up.is_done(), "a watch shows this member's own state", parts_.group);
+  QUORATE_ASSERT(check(spec) == auth::Refusal::none, "the client may read the keys", parts_.group);
   std::size_t slot = slots_.size();
   if (free_.empty()) {
     QUORATE_ASSERT(slot < (1U << kSlotBits), "front ends bound the number of watchers", slot);
@@ -85,6 +109,8 @@ WatcherId Watchers::create(const WatchSpec& spec, WatchSink& sink) {
   watcher.sink = &sink;
   watcher.key = spec.key;
   watcher.end = spec.range_end;
+  watcher.caller = spec.client.kind;
+  watcher.user = spec.client.user;
   ++count_;
   const std::int64_t now = parts_.store->revision();
   watcher.next = spec.start_revision == 0 ? now + 1 : spec.start_revision;

@@ -39,11 +39,13 @@ class Watchers final : public WatchHub {
   void on_first_events(std::int64_t revision, std::span<const kv::Event> events);
   /// A snapshot brought the store to `revision`. Watchers read the missing revisions from the history (W-05).
   void on_replaced(std::int64_t revision);
+  /// Users or roles have changed: removes the watchers whose clients may not read their keys any more.
+  void on_auth_changed();
 
   // WatchHub
+  [[nodiscard]] auth::Refusal check(const WatchSpec& spec) const override;
   WatcherId create(const WatchSpec& spec, WatchSink& sink) override;
   void cancel(WatcherId watcher) override;
-  [[nodiscard]] WatchedKeys keys_of(WatcherId watcher) const override;
   [[nodiscard]] bool all_synced(std::span<const WatcherId> watchers, std::int64_t& revision) const override;
   void on_sink_ready(WatchSink& sink) override;
   [[nodiscard]] std::size_t watcher_count() const override { return count_; }
@@ -79,6 +81,7 @@ class Watchers final : public WatchHub {
     bool no_put = false;
     bool no_delete = false;
     bool progress_notify = false;
+    auth::Caller::Kind caller = auth::Caller::Kind::anonymous;
     std::uint16_t slice_events = kFirstSlice;
     std::uint32_t first_hit = kNone;  ///< the first event of this loop iteration, in hits_
     std::uint32_t last_hit = kNone;
@@ -86,6 +89,7 @@ class Watchers final : public WatchHub {
     WatchSink* sink = nullptr;
     Buffer key;
     Buffer end;
+    Buffer user;
     std::shared_ptr<Slice> slice;  ///< while previous versions are being fetched for it
   };
 

@@ -34,4 +34,21 @@ std::optional<CallersRequest> read_callers_request(ByteView bytes) {
   return read;
 }
 
+std::string encode_caller(const Caller& caller) {
+  codec::Writer out;
+  out.u8(static_cast<std::uint8_t>(caller.kind));
+  out.varint(caller.revision);
+  out.sized_bytes(caller.user);
+  return std::string(out.view());
+}
+
+Caller read_caller(ByteView bytes) {
+  codec::Reader in(bytes);
+  Caller caller;
+  caller.kind = static_cast<Caller::Kind>(in.u8());
+  caller.revision = in.varint();
+  caller.user = in.sized_bytes();
+  return in.ok() && caller.kind <= Caller::Kind::node ? caller : Caller();
+}
+
 }  // namespace quorate::auth

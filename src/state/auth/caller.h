@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "base/bytes.h"
 
@@ -35,5 +36,11 @@ struct CallersRequest {
 [[nodiscard]] Buffer encode(const CallersRequest& request);
 /// Nothing if malformed.
 [[nodiscard]] std::optional<CallersRequest> read_callers_request(ByteView bytes);
+
+/// A caller of any kind without a request, for a question to the leader: the kind (1 byte), the auth revision (varint),
+/// the user's name (sized).
+[[nodiscard]] std::string encode_caller(const Caller& caller);
+/// Anonymous if malformed.
+[[nodiscard]] Caller read_caller(ByteView bytes);
 
 }  // namespace quorate::auth
