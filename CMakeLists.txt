@@ -1,5 +1,4 @@
-# Quorate: top of the build. Each folder has a CMakeLists.txt of its own for what it builds, one quorate_library() line
-# each; rules for all of them stand in cmake/.
+# Quorate: top of the build. The libraries are made from the table tools/layers.toml; the rules for that stand in cmake/.
 #
 # Options:
 #   QUORATE_TESTS      unit tests beside the code (on by default; the shipping build turns them off)
@@ -31,6 +30,7 @@ list(APPEND CMAKE_MODULE_PATH ${CMAKE_SOURCE_DIR}/cmake)
 include(quorate_compiler)
 include(quorate_cache)
 include(quorate_dependencies)
+include(quorate_layers)
 include(quorate_bundles)
 include(quorate_library)
 include(quorate_embed)
@@ -45,7 +45,6 @@ if(NOT QUORATE_PURE_ONLY)
 endif()
 add_subdirectory(src)
 
-set(parts tests/protocols/async_copy)
 if(QUORATE_PURE_ONLY)
   list(APPEND parts apps/simulator/wasm)
 else()
@@ -53,7 +52,7 @@ else()
   list(APPEND parts apps/quorate apps/simulator ${services})
 endif()
 if(QUORATE_TESTS)
-  list(APPEND parts bench tests)
+  list(APPEND parts bench)
 endif()
 if(QUORATE_FUZZ)
   list(APPEND parts tests/fuzz)

@@ -1,4 +1,4 @@
-# Micro benchmarks: the CPU time and allocations of one part alone. Run them by hand. docs/benchmarks.md has figures with
+# Micro benchmarks: the CPU time and allocations of one part alone. Run them by hand. docs/start/benchmarks.md has figures with
 # their commands. One line each.
 function(quorate_bench name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "DEPS;LIBS")
@@ -8,8 +8,8 @@ function(quorate_bench name)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
 endfunction()
 
-quorate_bench(rpc_bench DEPS quorate_rpc LIBS nghttp2::nghttp2)
-quorate_bench(kv_bench DEPS quorate_kv)
+quorate_bench(rpc_bench DEPS quorate_net_rpc LIBS nghttp2::nghttp2)
+quorate_bench(kv_bench DEPS quorate_etcd_store)
 quorate_bench(relay DEPS quorate_env_posix)
 quorate_bench(znode_load)
 quorate_bench(bare_server)

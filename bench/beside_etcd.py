@@ -2,7 +2,7 @@
 
 The most reliable figure is server CPU per operation, added up over the three nodes. Rates are printed beside it. The order of
 the pairs alternates (ABBA), and each run has new data directories. Each pair gives a ratio; median and range are printed.
-Nothing is asserted. docs/benchmarks.md explains the rows.
+Nothing is asserted. docs/start/benchmarks.md explains the rows.
 
     bench/run etcd [--pairs N] [--seconds S] [--row NAME] [--json FILE]
 """
@@ -20,7 +20,7 @@ import time
 
 from pairs import ROOT, Row, common_arguments, compare, counted, parse, print_heading
 
-sys.path.insert(0, str(ROOT / "tests" / "system"))
+sys.path.insert(0, str(ROOT / "tests" / "harness"))
 
 from certificates import Authority  # noqa: E402
 from processes import BINARY, Cluster, Node, choose_consensus, consensus, free_ports, wait_for  # noqa: E402

@@ -1,7 +1,7 @@
 """Compares Quorate with ZooKeeper: three servers each on loopback, on the same disk, both durable, in pairs of runs.
 
 Each run has new data directories. Each pair gives a ratio; median and range are printed. Nothing is asserted.
-docs/benchmarks.md explains the rows.
+docs/start/benchmarks.md explains the rows.
 
     bench/run zookeeper [--pairs N] [--scale PART] [--row NAME] [--json FILE]
 """
@@ -20,7 +20,7 @@ import time
 
 from pairs import ROOT, Row, common_arguments, compare, counted, cpu_seconds, parse, print_heading
 
-sys.path[1:1] = [str(ROOT / "tests" / "system"), str(ROOT / "tests" / "clients")]
+sys.path.insert(1, str(ROOT / "tests" / "harness"))
 
 from processes import Cluster, Node, free_ports, wait_for  # noqa: E402
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text  # noqa: E402

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Compares the protocols on the same work, and prints the tables of docs/comparison.md.
+"""Compares the protocols on the same work, and prints the tables of docs/start/comparison.md.
 
     bench/compare_protocols.py [--puts N] [--rounds N]
 
@@ -24,7 +24,7 @@ import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests" / "system"))
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests" / "harness"))
 
 from beside_etcd import RANGE, h2load  # noqa: E402
 from etcd_client import Client, grpc  # noqa: E402

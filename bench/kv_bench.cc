@@ -12,8 +12,8 @@
 
 #include <time.h>
 
-#include "codec/etcd_request.h"
-#include "state/kv/store.h"
+#include "etcd/store/store.h"
+#include "etcd/wire/request.h"
 
 namespace {
 

@@ -1,6 +1,6 @@
 """Sends large requests beside 200 small puts a second, to three nodes of Quorate, or of etcd if QUORATE_PEER_ETCD names one.
 
-Prints a line for each request: its duration, and its effect on the puts and the leader (docs/benchmarks.md).
+Prints a line for each request: its duration, and its effect on the puts and the leader (docs/start/benchmarks.md).
 
     bench/large_requests.py [--system quorate|etcd] [--keys N] [--big-values N] [--step NAME]...
 """
@@ -11,7 +11,7 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
-sys.path.insert(0, str(ROOT / "tests" / "system"))
+sys.path.insert(0, str(ROOT / "tests" / "harness"))
 
 from beside_etcd import make_cluster  # noqa: E402
 from etcd_client import Client  # noqa: E402

@@ -15,9 +15,9 @@
 #include <time.h>
 
 #include "env/entropy.h"
-#include "env_posix/files.h"
-#include "env_posix/loop.h"
-#include "storage/log.h"
+#include "env/posix/files.h"
+#include "env/posix/loop.h"
+#include "wal/log.h"
 
 namespace {
 

@@ -14,8 +14,8 @@
 #include <string_view>
 #include <utility>
 
-#include "env_posix/loop.h"
-#include "env_posix/tcp_transport.h"
+#include "env/posix/loop.h"
+#include "env/posix/tcp_transport.h"
 
 namespace quorate {
 namespace {

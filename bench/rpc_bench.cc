@@ -10,8 +10,8 @@
 
 #include <time.h>
 
-#include "rpc/h2_test_client.h"
-#include "rpc/test_service.h"
+#include "net/rpc/h2_test_client.h"
+#include "net/rpc/test_service.h"
 
 namespace {
 

@@ -1,26 +1,28 @@
 # A build without tests is usually a single full build. It compiles related folders as one file, a bundle. So the compiler
-# reads their headers and instantiates their templates only once (docs/decisions/time-of-a-build.md).
+# reads their headers and instantiates their templates only once (docs/internals/decisions/time-of-a-build.md).
 #
 # A name in an anonymous namespace must be unique among the folders of a bundle that have the same namespace. The step
 # injected-bugs of `./dev verify` compiles the bundles. A folder that is in no bundle is compiled as one file of its own.
 
-# quorate_bundle(<first> <other>...): the library <first> gets the sources of the others, and its flags apply to them. It must
-# come before them in src/CMakeLists.txt. The names are without "quorate_".
+# quorate_bundle(<first> <other>...): the library of the folder <first> gets the sources of the others, and its flags apply to them.
+# It must come before them in tools/layers.toml.
 macro(quorate_bundle first)
-  foreach(other ${ARGN})
-    set(bundle_of_quorate_${other} quorate_${first})
+  set(bundle_${first} ${first} ${ARGN})
+  foreach(folder ${first} ${ARGN})
+    set(bundle_of_${folder} ${first})
   endforeach()
 endmacro()
 
 # No bundle should take much longer than src/server, or a machine with many cores waits for it.
 if(QUORATE_UNITY AND NOT QUORATE_TESTS)
-  quorate_bundle(base quorum codec env contract leadership prefix_log raft paxos multipaxos zab protocols state)
-  quorate_bundle(auth kv bbolt backup service_kv)
-  quorate_bundle(znode zookeeper_data service_znode)
-  quorate_bundle(register storage peer group history service service_register node)
-  quorate_bundle(rpc api_etcd api_gateway api_http api_register api_zookeeper)
-  quorate_bundle(env_posix tls kerberos engine_rocksdb client)
-  quorate_bundle(ui zookeeper_move command_line)
+  quorate_bundle(base codec env consensus/quorum consensus/contract consensus/leadership consensus/prefix_log consensus/raft
+    consensus/paxos consensus/multipaxos consensus/zab consensus/protocols group/machine)
+  quorate_bundle(env/memory net/peer wal group service node/history node register/store register/service)
+  quorate_bundle(env/posix env/rocksdb net/tls net/kerberos net/client register/client)
+  quorate_bundle(net/rpc etcd/api etcd/gateway etcd/http zookeeper/api register/api)
+  quorate_bundle(server/ui server/command_line zookeeper/takeover)
+  quorate_bundle(etcd/wire etcd/auth etcd/store etcd/files/bbolt etcd/files/backup etcd/service)
+  quorate_bundle(zookeeper/tree zookeeper/files/format zookeeper/service)
 
   # A compiler needs up to 1.6 GB for a bundle. And more compilers than cores only push each other out of the processor's cache.
   cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)

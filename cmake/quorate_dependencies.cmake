@@ -1,13 +1,4 @@
-# Third-party libraries, from Debian 12. A folder names those that it uses in LIBS; no other folder may
-# link them. tools/layers.toml has the same rule for includes.
-#
-#   nghttp2         quorate_rpc, quorate_client   Boost::headers            quorate_server
-#   OpenSSL         quorate_rpc, quorate_tls, quorate_client, quorate_server, quorate_api_zookeeper
-#   RocksDB         quorate_engine_rocksdb    protobuf                  quorate_proto
-#   MIT Kerberos    quorate_kerberos, only its headers: the library is loaded while the program runs
-#   zlib            quorate_rpc, quorate_server
-#   CLI11, spdlog, yaml-cpp, prometheus-cpp, Snappy   quorate_server
-#   mimalloc        the program quorate, in place of the C library's malloc (docs/decisions/allocator.md)
+# Third-party libraries, from Debian 12. tools/layers.toml says which folders include and link each of them.
 if(NOT QUORATE_PURE_ONLY)
   set(THREADS_PREFER_PTHREAD_FLAG ON)
   find_package(Threads REQUIRED)

@@ -3,7 +3,7 @@
 # "etcd/rpc.proto" and included as "etcd/rpc.pb.h".
 #
 # The code is generated small and compiled with -O1, which takes a third of the time: requests that reach the log have code of their
-# own (src/codec).
+# own (src/etcd/wire).
 function(quorate_proto_library name root)
   file(GLOB_RECURSE protos CONFIGURE_DEPENDS ${root}/*.proto)
   if(NOT protos)

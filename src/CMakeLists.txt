@@ -1,15 +1,14 @@
-# Layer by layer, as tools/layers.toml has them.
-set(folders
-  base quorum codec env                                                             # 0, 1
-  consensus/contract consensus/leadership consensus/prefix_log consensus/raft consensus/paxos consensus/multipaxos consensus/zab protocols # 2
-  state state/auth state/kv state/register state/znode zookeeper_data bbolt backup                                                       # 2
-  storage peer                                                                      # 3
-  group history                                                                     # 4
-  service service/kv service/register service/znode node rpc                                                                       # 6
-  api/etcd api/gateway api/http api/register api/zookeeper                                                                 # 7
-  env_posix tls kerberos engine_rocksdb client scenarios play sim explore ui zookeeper_move server command_line)
-foreach(folder IN LISTS folders)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
-    add_subdirectory(${folder})
-  endif()
-endforeach()
+quorate_libraries()
+
+file(GLOB scenarios CONFIGURE_DEPENDS consensus/*/testdata/*.txt ${CMAKE_SOURCE_DIR}/tests/model/*/testdata/*.txt)
+quorate_embed_texts(quorate_testing_scenarios FUNCTION scenarios::scenario_texts FILES ${scenarios})
+
+if(NOT QUORATE_PURE_ONLY)
+  target_compile_definitions(quorate_server PRIVATE "QUORATE_VERSION=\"${PROJECT_VERSION}\"")
+
+  # The page's files have different names without their extensions. It shares some with `quorate sim --serve`.
+  file(GLOB page CONFIGURE_DEPENDS server/ui/page/*)
+  set(shared look.css icon.svg elements.js ring.js)
+  list(TRANSFORM shared PREPEND ${CMAKE_SOURCE_DIR}/apps/simulator/page/)
+  quorate_embed_texts(quorate_server_ui FUNCTION ui::operate_files FILES ${page} ${shared})
+endif()

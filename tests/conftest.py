@@ -3,7 +3,8 @@ import sys
 
 import pytest
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent / "system"))
+TESTS = pathlib.Path(__file__).resolve().parent
+sys.path[:0] = [str(TESTS / "harness"), str(TESTS / "system")]
 
 from processes import BINARY, Cluster, choose_consensus, consensus, protocols  # noqa: E402
 

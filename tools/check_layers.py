@@ -63,18 +63,19 @@ class Layers:
         neutral = rules.get("neutral", {"names": [], "folders": []})
         self.neutral_folders = neutral["folders"]
         self.protocol_name = re.compile("|".join(neutral["names"]) or r"(?!)", re.I)
+        self.exceptions = {(f"src/{file}", target) for file, targets in rules.get("exceptions", {}).items() for target in targets}
         self.violations = []
         self.edges = {}
 
     def check(self):
         self.check_rules()
-        for top in ("src", "apps", "tests/protocols"):
+        for top in ("src", "apps", "tests/model", "tests/system/formats"):
             for path in sorted((self.root / top).rglob("*")):
                 if path.suffix in (".h", ".cc"):
                     self.check_file(path)
         for folder in self.neutral_folders:
             for path in sorted((self.root / "src" / folder).rglob("*")):
-                if path.is_file():
+                if path.is_file() and self.folder_of(path.parent.relative_to(self.root / "src").as_posix()) == folder:
                     self.check_names(path)
         cycle = find_cycle(self.edges)
         if cycle:
@@ -141,6 +142,8 @@ class Layers:
         if is_test:
             if included not in rule["may"] + rule.get("test", []):
                 self.violations.append(f"{where}: a test of {folder} may not include {included} ({target})")
+            return
+        if (where.partition(":")[0], target) in self.exceptions:
             return
         self.edges.setdefault(folder, set()).add(included)
         if included not in rule["may"]:

@@ -12,7 +12,7 @@ import sys
 
 MAX_BYTES = 400_000
 MAX_PICTURE_BYTES = 100_000
-PICTURE = re.compile(r"docs/pictures/[\w-]+\.webp")  # tests/page/take_pictures.py makes them
+PICTURE = re.compile(r"docs/pictures/[\w-]+\.webp")  # tests/web/take_pictures.py makes them
 RECORDED = re.compile(r"(^|/)(testdata|seeds|recorded)/")  # inputs of tests: any bytes
 # The words are cut in two, so that this file passes its own rule.
 UNFINISHED = re.compile(r"\b(TO" r"DO|FIX" r"ME|XX" r"X|HA" r"CK)\b")

@@ -19,7 +19,7 @@ WORDS = [
     (r"\bPosition\b", CODE_AND_DOCUMENTS, "LogIndex"),
     (r"\bTag(s|Runs)?\b", CODE_AND_DOCUMENTS, "Term"),
     (r"\bIo\b", CODE_AND_DOCUMENTS, "WriteSeq"),
-    (r"\b(tag|position|everywhere|life|lives|io)_\b|\b\w+\.(tag|position|everywhere|life)\b", r"^src/(consensus|group|service|sim|storage|protocols)/.*\.(h|cc)$",
+    (r"\b(tag|position|everywhere|life|lives|io)_\b|\b\w+\.(tag|position|everywhere|life)\b", r"^src/(consensus|group|wal|testing/(sim|runs)|(\w+/)?service|\w+/sim)/.*\.(h|cc)$",
      "term, index, min_match, incarnation, write_seq"),
     (r"(?i)courier", ALL, "forwarder"),
     (r"\b[Cc]ontacts?\b", CODE_AND_DOCUMENTS, "member URLs"),
@@ -39,7 +39,7 @@ WORDS = [
     (r"DESIGN section|etcd's facts|facts' section", ALL, "the fact itself, or a document of this repository"),
 ]
 # The table itself; bytes on disk that keep their names; the texts of others.
-EXEMPT = re.compile(r"^(tools/check_words(_test)?\.py|LICENSE|CHANGELOG\.md|bench/peers/.*|tests/formats/.*|tests/fuzz/seeds/.*)$")
+EXEMPT = re.compile(r"^(tools/check_words(_test)?\.py|LICENSE|CHANGELOG\.md|bench/peers/.*|tests/system/formats/.*|tests/fuzz/seeds/.*)$")
 KEPT = ['"met_lives"', '"met_lives.new"', "`met_lives`"]  # the file's name in a data directory: an older binary must find it
 
 # "What a node stores" or "Who asks" as the subject of a sentence must be read twice: "The state of a node", "The client".

@@ -11,13 +11,13 @@ class CheckWords(unittest.TestCase):
             ("src/group/x.h", "  Position last;"),
             ("src/service/x.cc", "Courier courier_;"),
             ("docs/x.md", "the Mender brings payloads back"),
-            ("src/peer/x.cc", 'log("met lives");'),
+            ("src/net/peer/x.cc", 'log("met lives");'),
             ("README.md", "a message of an earlier life"),
-            ("src/sim/x.h", "in the same turn"),
+            ("src/testing/sim/x.h", "in the same turn"),
             ("src/group/x.h", "void end_turn();"),
             ("docs/x.md", "the Position of an entry"),
             ("tests/system/x.py", "QUORATE_PLANT"),
-            ("src/sim/x.h", "enum class Betrayal {"),
+            ("src/testing/sim/x.h", "enum class Betrayal {"),
         ]:
             with self.subTest(line):
                 self.assertEqual(len(check_text(name, line)), 1, check_text(name, line))
@@ -36,15 +36,15 @@ class CheckWords(unittest.TestCase):
 
     def test_plain_english_is_left_alone(self):
         for name, line in [
-            ("src/sim/x.h", "bool has_returned_ = false;"),
+            ("src/testing/sim/x.h", "bool has_returned_ = false;"),
             ("docs/x.md", "it returns; history; a place in the file"),
-            ("src/env_posix/x.cc", "std::size_t position = 0;"),
+            ("src/env/posix/x.cc", "std::size_t position = 0;"),
             ("docs/x.md", "## What clients notice"),
             ("docs/x.md", "| What does this flag do? | see there |"),
             ("src/group/x.h", "// What if the leader hangs? Then the others elect a new one."),
             ("src/group/x.h", "/// The node says what it needs, and who leads."),
             ("src/group/x.cc", 'say("Those who follow");'),
-            ("src/group/host.h", 'std::string known_incarnations_file = "met_lives";'),
+            ("src/group/host/host.h", 'std::string known_incarnations_file = "met_lives";'),
         ]:
             with self.subTest(line):
                 self.assertEqual(check_text(name, line), [])

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""docs/scenarios.md from tests/scenarios/catalogue.txt and the tests that name an ID.
+"""docs/internals/scenarios.md from tests/model/scenarios/catalogue.txt and the tests that name an ID.
 
     tools/scenarios.py          writes the document
     tools/scenarios.py --check  fails if it is not what would be written
@@ -13,13 +13,13 @@ import re
 import subprocess
 import sys
 
-CATALOGUE = "tests/scenarios/catalogue.txt"
-DOCUMENT = "docs/scenarios.md"
+CATALOGUE = "tests/model/scenarios/catalogue.txt"
+DOCUMENT = "docs/internals/scenarios.md"
 ID = re.compile(r"\b[A-Z]-\d\d\b")
-TESTS = re.compile(r"^src/.*(_test\.(cc|h)|_for_test\.h|/testdata/.*|_conformance\.h)$|^src/sim/|^tests/(?!scenarios/catalogue)")
+TESTS = re.compile(r"^src/.*(_test\.(cc|h)|_for_test\.h|/testdata/.*|_conformance\.h)$|^src/(\w+/sim|testing/runs)/|^tests/(?!model/scenarios/catalogue)")
 HEADER = """# Scenarios: failures that real systems had, and where they are tested
 
-Written by `tools/scenarios.py` from `tests/scenarios/catalogue.txt` and the tests. A test has the ID in its name or in a
+Written by `tools/scenarios.py` from `tests/model/scenarios/catalogue.txt` and the tests. A test has the ID in its name or in a
 comment.
 
 """

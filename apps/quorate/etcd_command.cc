@@ -4,8 +4,8 @@
 
 #include <sys/utsname.h>
 
+#include "page/command.h"
 #include "server/serve.h"
-#include "ui_command.h"
 
 namespace quorate {
 namespace {
@@ -31,11 +31,12 @@ bool is_called_etcd(std::string_view program) { return program.substr(program.rf
 
 int etcd_command(std::span<const std::string> words) {
   if (!words.empty() && (words[0] == "gateway" || words[0] == "grpc-proxy")) {
-    std::fprintf(stderr,
-                 "etcd: this program is Quorate, which has no `%s`. etcd's own works in front of Quorate: run this "
-                 "command with etcd's program, and give it the members' client URLs as --endpoints (docs/clients.md). "
-                 "Or let clients use any member's URL.\n",
-                 words[0].c_str());
+    std::fprintf(
+        stderr,
+        "etcd: this program is Quorate, which has no `%s`. etcd's own works in front of Quorate: run this "
+        "command with etcd's program, and give it the members' client URLs as --endpoints (docs/etcd/clients.md). "
+        "Or let clients use any member's URL.\n",
+        words[0].c_str());
     return 1;
   }
   for (const std::string& word : words) {

@@ -14,21 +14,21 @@
 #endif
 
 #include "base/injected_bug.h"
-#include "bench_command.h"
-#include "command_line/command_line.h"
-#include "dev_command.h"
-#include "doctor_command.h"
+#include "bench/command.h"
+#include "cluster/member_command.h"
+#include "cluster/status_command.h"
+#include "consensus/protocols/protocols.h"
+#include "data/export_command.h"
+#include "data/import_command.h"
+#include "data/snapshot_command.h"
+#include "dev/command.h"
+#include "doctor/command.h"
 #include "etcd_command.h"
-#include "export_command.h"
-#include "import_command.h"
-#include "member_command.h"
+#include "page/command.h"
 #include "paxos_command.h"
-#include "protocols/protocols.h"
+#include "server/command_line/command_line.h"
 #include "server/serve.h"
 #include "simulator_program.h"
-#include "snapshot_command.h"
-#include "status_command.h"
-#include "ui_command.h"
 
 namespace {
 

@@ -7,9 +7,9 @@
 
 #include <CLI/CLI.hpp>
 
-#include "client/register_client.h"
-#include "command_line/command_line.h"
-#include "command_line/output.h"
+#include "register/client/client.h"
+#include "server/command_line/command_line.h"
+#include "server/command_line/output.h"
 
 namespace quorate {
 namespace {

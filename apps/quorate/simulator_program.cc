@@ -7,8 +7,8 @@
 
 #include <unistd.h>
 
-#include "command_line/output.h"
-#include "command_line/own_program.h"
+#include "server/command_line/output.h"
+#include "server/command_line/own_program.h"
 
 namespace quorate {
 

@@ -10,10 +10,10 @@
 
 #include <CLI/CLI.hpp>
 
-#include "command_line/command_line.h"
-#include "sim/check_history.h"
-#include "sim/check_leases.h"
-#include "sim/history_text.h"
+#include "etcd/sim/check_history.h"
+#include "etcd/sim/check_leases.h"
+#include "etcd/sim/history_text.h"
+#include "server/command_line/command_line.h"
 
 namespace quorate {
 namespace {
@@ -49,7 +49,8 @@ int judge(const std::string& path) {
 int check_history_command(std::span<const std::string> words) {
   std::string path;
   CLI::App app(
-      "quorate check-history: checks a recorded history of what clients saw; the format is docs/formats/history.md",
+      "quorate check-history: checks a recorded history of what clients saw; the format is "
+      "docs/internals/formats/history.md",
       "quorate check-history");
   app.add_option("FILE", path, "the recorded history")->required();
   if (const std::optional<int> ended = parse_command_line(app, words)) {

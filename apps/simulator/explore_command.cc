@@ -10,10 +10,10 @@
 #include <CLI/CLI.hpp>
 
 #include "base/injected_bug.h"
-#include "command_line/command_line.h"
-#include "explore/search.h"
-#include "protocols/protocols.h"
+#include "consensus/protocols/protocols.h"
 #include "search_progress.h"
+#include "server/command_line/command_line.h"
+#include "testing/explore/search.h"
 
 namespace quorate {
 namespace {

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "sim/run.h"
+#include "testing/runs/run.h"
 
 namespace quorate {
 

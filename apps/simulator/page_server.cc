@@ -7,14 +7,14 @@
 #include <arpa/inet.h>
 
 #include "base/embedded_text.h"
-#include "command_line/output.h"
-#include "env_posix/address.h"
-#include "env_posix/loop.h"
-#include "env_posix/tcp_transport.h"
-#include "server/client_listener.h"
-#include "server/no_calls.h"
+#include "env/posix/address.h"
+#include "env/posix/loop.h"
+#include "env/posix/tcp_transport.h"
+#include "server/command_line/output.h"
+#include "server/listen/client_listener.h"
+#include "server/listen/no_calls.h"
+#include "server/ui/page_files.h"
 #include "told_run.h"
-#include "ui/page_files.h"
 
 namespace quorate {
 

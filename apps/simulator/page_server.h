@@ -9,8 +9,8 @@
 #include <memory>
 #include <string>
 
+#include "net/rpc/server.h"
 #include "play_steps.h"
-#include "rpc/server.h"
 
 namespace quorate {
 

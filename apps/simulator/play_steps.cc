@@ -5,11 +5,11 @@
 #include <map>
 #include <utility>
 
-#include "command_line/json.h"
-#include "play/playground.h"
-#include "scenarios/catalogue.h"
-#include "scenarios/words.h"
+#include "server/command_line/json.h"
 #include "simulated_protocols.h"
+#include "testing/play/playground.h"
+#include "testing/scenarios/catalogue.h"
+#include "testing/scenarios/words.h"
 
 namespace quorate {
 namespace {

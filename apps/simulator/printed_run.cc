@@ -6,8 +6,8 @@
 #include <string>
 #include <utility>
 
-#include "sim/invariants/all.h"
 #include "simulated_protocols.h"
+#include "testing/sim/invariants/all.h"
 
 namespace quorate {
 namespace {

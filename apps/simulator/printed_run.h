@@ -4,8 +4,8 @@
 #include <optional>
 #include <string_view>
 
-#include "protocols/protocols.h"
-#include "sim/run.h"
+#include "consensus/protocols/protocols.h"
+#include "testing/runs/run.h"
 
 namespace quorate {
 

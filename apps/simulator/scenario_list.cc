@@ -4,9 +4,9 @@
 #include <cstdio>
 #include <string>
 
-#include "command_line/output.h"
-#include "scenarios/catalogue.h"
+#include "server/command_line/output.h"
 #include "simulated_protocols.h"
+#include "testing/scenarios/catalogue.h"
 
 namespace quorate {
 namespace {

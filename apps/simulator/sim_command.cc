@@ -7,14 +7,14 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
-#include "command_line/output.h"
 #include "page_server.h"
 #include "printed_run.h"
 #include "scenario_list.h"
 #include "search_progress.h"
-#include "sim/search.h"
+#include "server/command_line/output.h"
 #include "sim_options.h"
 #include "sim_shrink.h"
+#include "testing/runs/search.h"
 
 namespace quorate {
 namespace {

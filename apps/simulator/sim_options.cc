@@ -6,9 +6,9 @@
 
 #include <CLI/CLI.hpp>
 
-#include "command_line/command_line.h"
-#include "sim/znode_run.h"
+#include "server/command_line/command_line.h"
 #include "simulated_protocols.h"
+#include "testing/runs/znode_run.h"
 
 namespace quorate {
 namespace {

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "protocols/protocols.h"
-#include "sim/run.h"
+#include "consensus/protocols/protocols.h"
+#include "testing/runs/run.h"
 
 namespace quorate {
 

@@ -4,12 +4,12 @@
 #include <deque>
 #include <string_view>
 
-#include "command_line/output.h"
 #include "isolated_run.h"
 #include "printed_run.h"
-#include "sim/shrink.h"
+#include "server/command_line/output.h"
 #include "sim_options.h"
 #include "simulated_protocols.h"
+#include "testing/runs/shrink.h"
 
 namespace quorate {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "sim/run.h"
+#include "testing/runs/run.h"
 
 namespace quorate {
 

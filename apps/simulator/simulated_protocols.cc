@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "tests/protocols/async_copy/async_copy.h"
+#include "tests/model/async_copy/async_copy.h"
 
 namespace quorate {
 

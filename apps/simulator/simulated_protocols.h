@@ -1,11 +1,11 @@
 #pragma once
-// The protocols of the simulator and its scenarios: those of real clusters (src/protocols), and some that only
-// demonstrate a problem.
+// The protocols of the simulator and its scenarios: those of real clusters (src/consensus/protocols), and some that
+// only demonstrate a problem.
 
 #include <span>
 #include <string_view>
 
-#include "protocols/protocols.h"
+#include "consensus/protocols/protocols.h"
 
 namespace quorate {
 

@@ -11,9 +11,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "command_line/own_program.h"
-#include "env_posix/files.h"
+#include "env/posix/files.h"
 #include "printed_run.h"
+#include "server/command_line/own_program.h"
 
 namespace quorate {
 namespace {

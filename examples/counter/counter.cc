@@ -12,11 +12,11 @@
 #include <string>
 #include <vector>
 
-#include "protocols/protocols.h"
-#include "server/flag_values.h"
+#include "consensus/protocols/protocols.h"
+#include "server/config/flag_values.h"
 #include "server/serve.h"
 #include "service/value_service.h"
-#include "sim/service_run.h"
+#include "testing/runs/service_run.h"
 
 namespace {
 

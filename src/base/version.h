@@ -3,7 +3,7 @@
 //
 // Each version that adds something to them has the next number. A node understands everything up to its own
 // number. The cluster's version is the lowest of its members' numbers; what a later version added is used only when the
-// cluster has reached that version. See docs/decisions/rolling-upgrades.md.
+// cluster has reached that version. See docs/internals/decisions/rolling-upgrades.md.
 
 #include <cstdint>
 

@@ -1,6 +1,7 @@
 #pragma once
 // Fields that a later version adds at the end of a message or a record. An older reader skips them. If a field is
-// critical, it refuses the whole message or record instead, and names the field. docs/formats/README.md has the rules.
+// critical, it refuses the whole message or record instead, and names the field. docs/internals/formats/README.md has
+// the rules.
 //
 // Layout of one field: varint number * 2, plus 1 if it is critical; varint size; so many bytes. The bytes of a critical
 // field begin with the version that added it, as a varint.

@@ -17,12 +17,12 @@
 
 #include "codec/reader.h"
 #include "codec/writer.h"
+#include "env/memory/record_store.h"
 #include "env/transport.h"
 #include "group/fakes_for_test.h"
-#include "group/host.h"
-#include "storage/memory_record_store.h"
-#include "storage/test_files.h"
-#include "storage/test_loop.h"
+#include "group/host/host.h"
+#include "testing/fakes/files.h"
+#include "testing/fakes/loop.h"
 
 namespace quorate::group {
 

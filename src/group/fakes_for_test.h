@@ -12,13 +12,13 @@
 
 #include "consensus/contract/core.h"
 #include "env/record_store.h"
-#include "group/host.h"
+#include "group/host/host.h"
+#include "group/machine/state_machine.h"
 #include "group/message.h"
 #include "group/node_parts.h"
-#include "peer/mesh.h"
-#include "state/state_machine.h"
-#include "storage/log.h"
-#include "storage/test_loop.h"
+#include "net/peer/mesh.h"
+#include "testing/fakes/loop.h"
+#include "wal/log.h"
 
 namespace quorate::group {
 

@@ -6,7 +6,7 @@
 // 1. Attached indexes have no gaps, so only the first is written. Equal terms are written once, with their count.
 // 2. Payloads are never copied: they are sent as parts of their own, and arrive as slices of the received buffer.
 // 3. Decoding reads only inside the message, and never allocates more than the received bytes justify.
-// Format, to the byte: docs/formats/group_message.md. Pure functions, used on the loop.
+// Format, to the byte: docs/internals/formats/group_message.md. Pure functions, used on the loop.
 
 #include <cstddef>
 #include <span>
@@ -16,7 +16,7 @@
 #include "base/bytes.h"
 #include "codec/added_fields.h"
 #include "consensus/contract/entry.h"
-#include "storage/log.h"
+#include "wal/log.h"
 
 namespace quorate::group {
 

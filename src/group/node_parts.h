@@ -18,10 +18,10 @@
 #include "env/loop.h"
 #include "env/record_store.h"
 #include "group/rate_limiter.h"
-#include "group/snapshot_limits.h"
-#include "group/write_throttle.h"
-#include "peer/mesh.h"
-#include "storage/log.h"
+#include "group/replica/write_throttle.h"
+#include "group/snapshot/limits.h"
+#include "net/peer/mesh.h"
+#include "wal/log.h"
 
 namespace quorate::group {
 

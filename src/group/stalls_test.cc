@@ -5,8 +5,8 @@
 
 #include <gtest/gtest.h>
 
+#include "consensus/protocols/each_protocol_for_test.h"
 #include "group/cluster_for_test.h"
-#include "protocols/each_protocol_for_test.h"
 
 namespace quorate::group {
 namespace {

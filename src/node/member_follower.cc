@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "peer/handshake.h"
-#include "service/member_plan.h"
+#include "net/peer/handshake.h"
+#include "service/members/plan.h"
 
 namespace quorate::node {
 namespace {

@@ -16,7 +16,7 @@
 #include <cstdint>
 #include <string>
 
-#include "group/replica.h"
+#include "group/replica/replica.h"
 #include "node/surroundings.h"
 #include "service/cluster_members.h"
 #include "service/replicated_service.h"

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/injected_bug.h"
-#include "service/member_plan.h"
+#include "service/members/plan.h"
 
 namespace quorate::node {
 namespace {

@@ -1,7 +1,7 @@
 #pragma once
 // The interface for programs that host a service of their own beside etcd's API: a replicated state, a front end for
-// its clients, flags and metrics. docs/services.md explains it. examples/counter speaks HTTP, examples/tickets a
-// protocol of its own.
+// its clients, flags and metrics. docs/library/services.md explains it. examples/counter speaks HTTP, examples/tickets
+// a protocol of its own.
 //
 // The server adds the flag --NAME-url, where the service listens.
 
@@ -12,9 +12,9 @@
 
 #include "base/ids.h"
 #include "env/clock.h"
-#include "rpc/server.h"
-#include "server/flag_table.h"
-#include "server/metrics.h"
+#include "net/rpc/server.h"
+#include "server/config/flag_table.h"
+#include "server/metrics/metrics.h"
 #include "service/replicated_service.h"
 
 namespace quorate::server {

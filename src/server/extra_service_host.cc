@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "protocols/protocols.h"
-#include "server/client_port.h"
-#include "server/no_calls.h"
+#include "consensus/protocols/protocols.h"
+#include "server/listen/client_port.h"
+#include "server/listen/no_calls.h"
 
 namespace quorate::server {
 

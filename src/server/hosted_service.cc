@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "server/node_config.h"
+#include "server/config/node_config.h"
 
 namespace quorate::server {
 

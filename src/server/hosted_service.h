@@ -13,17 +13,17 @@
 
 #include "base/trace.h"
 #include "consensus/contract/protocol.h"
-#include "group/host.h"
-#include "history/node_history.h"
+#include "etcd/store/store.h"
+#include "group/host/host.h"
+#include "node/history/node_history.h"
 #include "node/roster.h"
-#include "server/event_log.h"
-#include "server/identity.h"
-#include "server/metrics.h"
-#include "server/node_home.h"
+#include "server/config/options.h"
+#include "server/data/node_home.h"
+#include "server/logging/event_log.h"
+#include "server/members/identity.h"
+#include "server/metrics/metrics.h"
 #include "server/operator_page.h"
-#include "server/options.h"
 #include "service/replicated_service.h"
-#include "state/kv/store.h"
 
 namespace quorate::server {
 

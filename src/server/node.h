@@ -11,12 +11,12 @@
 #include "base/result.h"
 #include "base/trace.h"
 #include "consensus/contract/protocol.h"
-#include "group/host.h"
-#include "server/event_log.h"
+#include "group/host/host.h"
+#include "server/config/options.h"
 #include "server/extra_service.h"
 #include "server/hosted_service.h"
-#include "server/identity.h"
-#include "server/options.h"
+#include "server/logging/event_log.h"
+#include "server/members/identity.h"
 
 namespace quorate::server {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/options.h"
+#include "server/config/options.h"
 
 namespace quorate::server {
 namespace {

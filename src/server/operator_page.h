@@ -1,5 +1,6 @@
 #pragma once
-// The page of a running cluster at /ui. The program brings it (src/ui), because it asks all members as a client does.
+// The page of a running cluster at /ui. The program brings it (src/server/ui), because it asks all members as a client
+// does.
 
 #include <functional>
 #include <memory>
@@ -7,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "client/security.h"
-#include "env_posix/loop.h"
-#include "rpc/server.h"
-#include "service/znode/znode_report.h"
+#include "env/posix/loop.h"
+#include "net/client/security.h"
+#include "net/rpc/server.h"
+#include "zookeeper/service/znode_report.h"
 
 namespace quorate::server {
 

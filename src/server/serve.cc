@@ -11,12 +11,12 @@
 
 #include <unistd.h>
 
-#include "api/etcd/version.h"
-#include "server/discovery.h"
-#include "server/event_log.h"
-#include "server/flags.h"
+#include "etcd/api/version.h"
+#include "server/config/flags.h"
+#include "server/logging/event_log.h"
+#include "server/members/discovery.h"
 #include "server/node.h"
-#include "server/zookeeper_config.h"
+#include "zookeeper/config/config.h"
 
 namespace quorate::server {
 namespace {

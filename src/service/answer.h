@@ -9,7 +9,7 @@
 #include "base/callback.h"
 #include "base/ids.h"
 #include "base/time.h"
-#include "state/long_reply.h"
+#include "group/machine/long_reply.h"
 
 namespace quorate::service {
 

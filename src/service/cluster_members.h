@@ -9,7 +9,7 @@
 
 #include "consensus/contract/core.h"
 #include "service/answer.h"
-#include "service/member_change.h"
+#include "service/members/change.h"
 
 namespace quorate::service {
 
@@ -17,7 +17,7 @@ class ClusterMembers {
  public:
   virtual ~ClusterMembers() = default;
 
-  /// Changes the members; on any node. See service/members.h for the meaning of success.
+  /// Changes the members; on any node. See service/members/members.h for the meaning of success.
   virtual Ticket change(MemberChange wanted, Instant deadline, AnswerTo to) = 0;
   /// A read round. After its success status() has every change that was committed before this call.
   virtual Ticket confirm(Instant deadline, AnswerTo to) = 0;

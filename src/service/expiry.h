@@ -5,7 +5,7 @@
 //
 // Invariants:
 //   1. A renewal succeeds only on a node that a majority accepted as leader after the renewal came. Any later leader
-//      gives the full TTL again (E-03 to E-05 in docs/scenarios.md).
+//      gives the full TTL again (E-03 to E-05 in docs/internals/scenarios.md).
 //   2. For each id at most one command that ends it is in progress. It has no effect in any term but that of the leader
 //      that saw the id expire.
 //   3. The number of these commands in progress is bounded.

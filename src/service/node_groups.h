@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "consensus/contract/core.h"
-#include "quorum/phase_sizes.h"
+#include "consensus/quorum/phase_sizes.h"
 
 namespace quorate::service {
 

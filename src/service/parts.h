@@ -11,7 +11,7 @@
 #include "base/trace.h"
 #include "env/clock.h"
 #include "env/loop.h"
-#include "group/replica.h"
+#include "group/replica/replica.h"
 #include "service/answers.h"
 #include "service/catch_up.h"
 #include "service/leadership.h"

@@ -11,9 +11,9 @@
 #include "env/clock.h"
 #include "env/loop.h"
 #include "env/record_store.h"
-#include "group/host.h"
+#include "group/host/host.h"
 #include "service/answer.h"
-#include "service/member_change.h"
+#include "service/members/change.h"
 #include "service/service_config.h"
 
 namespace quorate::service {

@@ -17,15 +17,15 @@
 
 #include <vector>
 
-#include "group/host.h"
+#include "group/host/host.h"
+#include "group/machine/command.h"
 #include "service/expiry.h"
 #include "service/forwarder.h"
 #include "service/leadership_transfer.h"
-#include "service/members.h"
+#include "service/members/members.h"
 #include "service/parts.h"
 #include "service/reads.h"
 #include "service/writes.h"
-#include "state/command.h"
 
 namespace quorate::service {
 

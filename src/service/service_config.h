@@ -7,7 +7,7 @@
 
 #include "base/time.h"
 #include "base/version.h"
-#include "quorum/phase_sizes.h"
+#include "consensus/quorum/phase_sizes.h"
 
 namespace quorate::service {
 

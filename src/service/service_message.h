@@ -7,7 +7,7 @@
 //      receiver can refuse a repeated message, or one of another incarnation.
 //   2. Decoding reads only inside the message.
 //   3. Items of later versions have the same shape, so that a reader skips those that it does not know.
-// Format, to the byte: docs/formats/service_message.md. Pure functions, used on the loop.
+// Format, to the byte: docs/internals/formats/service_message.md. Pure functions, used on the loop.
 
 #include <cstdint>
 #include <string>

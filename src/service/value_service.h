@@ -1,5 +1,5 @@
 #pragma once
-// A replicated service around one small value: see state/value_machine.h for what the value must be.
+// A replicated service around one small value: see group/machine/value_machine.h for what the value must be.
 //
 //   const ServiceMaker maker = value_service<Counter>;
 //
@@ -8,9 +8,9 @@
 #include <memory>
 #include <utility>
 
+#include "group/machine/value_machine.h"
 #include "service/replicated_service.h"
 #include "service/request_engine.h"
-#include "state/value_machine.h"
 
 namespace quorate::service {
 

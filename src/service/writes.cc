@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/injected_bug.h"
-#include "state/command.h"
+#include "group/machine/command.h"
 
 namespace quorate::service {
 
@@ -55,7 +55,7 @@ bool Writes::is_behind() const {
   return replica.committed().value() > replica.executed().value() + parts_.config.max_unexecuted_entries;
 }
 
-/// New kinds of commands are used only when all members know them (docs/decisions/rolling-upgrades.md).
+/// New kinds of commands are used only when all members know them (docs/internals/decisions/rolling-upgrades.md).
 bool Writes::is_too_early(const Request& request) const {
   return !request.is_own &&
          !parts_.knows_command(request.operation, request.bytes.view(), parts_.replica->cluster_version());

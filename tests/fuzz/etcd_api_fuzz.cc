@@ -6,9 +6,9 @@
 #include <string_view>
 #include <vector>
 
-#include "api/etcd/api.h"
 #include "base/assert.h"
-#include "service/kv/fake_service_for_test.h"
+#include "etcd/api/api.h"
+#include "etcd/service/fake_service_for_test.h"
 
 namespace {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/assert.h"
-#include "codec/etcd_test_same.h"
+#include "etcd/wire/same_for_test.h"
 
 namespace quorate::codec {
 namespace {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "base/assert.h"
-#include "codec/jute.h"
+#include "zookeeper/tree/jute.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace quorate;

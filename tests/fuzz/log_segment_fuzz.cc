@@ -5,10 +5,10 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "storage/log.h"
-#include "storage/log_format.h"
-#include "storage/test_files.h"
-#include "storage/test_loop.h"
+#include "testing/fakes/files.h"
+#include "testing/fakes/loop.h"
+#include "wal/log.h"
+#include "wal/log_format.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace quorate;

@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "base/assert.h"
-#include "peer/frame.h"
-#include "peer/handshake.h"
-#include "peer/known_incarnations.h"
-#include "peer/mesh.h"
+#include "net/peer/frame.h"
+#include "net/peer/handshake.h"
+#include "net/peer/known_incarnations.h"
+#include "net/peer/mesh.h"
 
 namespace quorate::peer {
 namespace {

@@ -9,10 +9,10 @@
 #include <string_view>
 
 #include "base/assert.h"
-#include "rpc/gzip.h"
-#include "rpc/h2_test_client.h"
-#include "rpc/server.h"
-#include "rpc/test_service.h"
+#include "net/rpc/gzip.h"
+#include "net/rpc/h2_test_client.h"
+#include "net/rpc/server.h"
+#include "net/rpc/test_service.h"
 
 namespace {
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/assert.h"
-#include "rpc/websocket_frames.h"
+#include "net/rpc/websocket/frames.h"
 
 namespace {
 

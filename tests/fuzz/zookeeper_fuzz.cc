@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include "api/zookeeper/fake_service_for_test.h"
 #include "base/assert.h"
+#include "zookeeper/api/fake_service_for_test.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace quorate;

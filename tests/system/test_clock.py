@@ -11,7 +11,7 @@ import pytest
 from etcd_client import Client, pb
 from processes import Cluster, wait_for
 
-CLOCK_SOURCE = pathlib.Path(__file__).resolve().parents[1] / "nemesis" / "clock_step.c"
+CLOCK_SOURCE = pathlib.Path(__file__).resolve().parent / "nemesis" / "clock_step.c"
 TEN_YEARS = 10 * 365 * 86400
 
 

@@ -1,6 +1,6 @@
 """F-D6, C-02: bytes of a stopped node's log are changed. It gets its data from the others, or waits and gives the reason.
 
-Real processes, real disks. The log's bytes are those of docs/formats/log.md.
+Real processes, real disks. The log's bytes are those of docs/internals/formats/log.md.
 """
 
 import struct

@@ -1,4 +1,4 @@
-"""docs/services.md: the examples of services, in nodes and in the simulator."""
+"""docs/library/services.md: the examples of services, in nodes and in the simulator."""
 
 import socket
 import subprocess

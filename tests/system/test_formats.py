@@ -1,4 +1,4 @@
-"""A data directory of every earlier format opens: the first version with format N wrote tests/formats/N.tar.xz.base64.
+"""A data directory of every earlier format opens: the first version with format N wrote tests/system/formats/N.tar.xz.base64.
 
     tests/system/test_formats.py make N     writes the fixture for a new format with the present binary
 """
@@ -13,7 +13,7 @@ import pytest
 
 FOR_EVERY_PROTOCOL = False
 
-FORMATS = pathlib.Path(__file__).resolve().parents[1] / "formats"
+FORMATS = pathlib.Path(__file__).resolve().parent / "formats"
 ADVERTISED = "http://127.0.0.1:2380"  # part of the member's identity; nobody listens there
 
 
@@ -62,7 +62,7 @@ def test_a_data_directory_of_this_format_opens(tmp_path, fixture):  # O-03, F-U2
 
 def make(number):
     import tempfile
-    sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent))
+    sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
     from etcd_client import Client
     with tempfile.TemporaryDirectory() as directory:
         directory = pathlib.Path(directory)

@@ -1,4 +1,4 @@
-"""The JSON gateway on three nodes, and clients that use it badly. tests/clients/test_gateway_answers.py compares its answers with etcd's."""
+"""The JSON gateway on three nodes, and clients that use it badly. tests/compat/test_gateway_answers.py compares its answers with etcd's."""
 
 import base64
 import http.client

@@ -9,7 +9,7 @@ import sys
 from processes import BINARY, ROOT
 
 FOR_EVERY_PROTOCOL = False
-NEMESIS = ROOT / "tests" / "nemesis"
+NEMESIS = ROOT / "tests" / "system" / "nemesis"
 
 
 def test_a_seed_decides_the_schedule():

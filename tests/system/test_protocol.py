@@ -10,7 +10,7 @@ from processes import Cluster, consensus, protocols, wait_for
 
 
 def checksum(text):
-    """FNV-1a, as docs/formats/data_directory.md has it."""
+    """FNV-1a, as docs/internals/formats/data_directory.md has it."""
     total = 0xCBF29CE484222325
     for byte in text.encode():
         total = (total ^ byte) * 0x100000001B3 % 2**64

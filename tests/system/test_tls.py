@@ -18,7 +18,7 @@ from processes import BINARY, Cluster, wait_for
 
 FOR_EVERY_PROTOCOL = False
 
-HANDSHAKE_SECONDS = 5  # docs/limits.md
+HANDSHAKE_SECONDS = 5  # docs/reference/limits.md
 
 
 @pytest.fixture(scope="module")

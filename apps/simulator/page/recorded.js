@@ -1,6 +1,6 @@
 // A run of the simulator, from its text: the same steps as those of a playground, which a person can only look at.
 //
-// The text has one line for each event (src/sim/teller.h). Here the events of one group become steps: one cause, such as a
+// The text has one line for each event (src/testing/runs/teller.h). Here the events of one group become steps: one cause, such as a
 // message that arrives, with all that it leads to at its node. Logs are put together from what the nodes write.
 
 import { isChange, isRoutine } from "./run.js";

@@ -3,7 +3,7 @@ set(answers play_steps.cc printed_run.cc simulated_protocols.cc)
 list(TRANSFORM answers PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/../)
 add_executable(simulator simulator.cc ${answers})
 target_include_directories(simulator PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/..)
-target_link_libraries(simulator PRIVATE quorate_play quorate_sim quorate_scenarios quorate_protocols quorate_async_copy)
+target_link_libraries(simulator PRIVATE quorate_testing_play quorate_testing_sim quorate_testing_scenarios quorate_consensus_protocols quorate_tests_model_async_copy)
 target_compile_options(simulator PRIVATE ${QUORATE_WARNINGS} -fno-exceptions)
 # A stack that grows too far ends the run, and does not overwrite other data.
 target_link_options(simulator PRIVATE -mexec-model=reactor -Wl,--strip-all -Wl,--stack-first -Wl,-z,stack-size=1048576)

@@ -4,8 +4,8 @@
 // Invariants: 1. a core has no I/O, clock, thread, lock, log, callback or randomness: equal inputs give equal effects.
 //             2. effects are taken after every step and carried out in order, by the rules of executor.h.
 //             3. a core never reads payload bytes; it keeps a payload only until its Persist was taken.
-// A CoreFactory builds a core from CoreConfig and PersistedState. Only src/protocols knows all protocols by name;
-// protocol.h has what the other folders need of one. A core runs on the loop of its group's runtime.
+// A CoreFactory builds a core from CoreConfig and PersistedState. Only src/consensus/protocols knows all protocols by
+// name; protocol.h has what the other folders need of one. A core runs on the loop of its group's runtime.
 
 #include <algorithm>
 #include <cstdint>
@@ -21,7 +21,7 @@
 #include "base/version.h"
 #include "consensus/contract/effect.h"
 #include "consensus/contract/input.h"
-#include "quorum/phase_sizes.h"
+#include "consensus/quorum/phase_sizes.h"
 
 namespace quorate::consensus {
 

@@ -7,7 +7,7 @@
 
 #include "base/bytes.h"
 #include "base/ids.h"
-#include "quorum/weights.h"
+#include "consensus/quorum/weights.h"
 
 namespace quorate::consensus {
 

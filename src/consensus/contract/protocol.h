@@ -1,7 +1,7 @@
 #pragma once
 // Everything that the rest of the code needs from a protocol: a function that makes its cores, and texts for people.
 //
-// Each protocol's folder defines one Protocol; src/protocols has the list. Constants; functions are pure.
+// Each protocol's folder defines one Protocol; src/consensus/protocols has the list. Constants; functions are pure.
 
 #include <optional>
 #include <span>

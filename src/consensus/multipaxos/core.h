@@ -32,7 +32,7 @@
 #include "consensus/multipaxos/state.h"
 #include "consensus/multipaxos/trace_points.h"
 #include "consensus/multipaxos/wire.h"
-#include "quorum/quorum.h"
+#include "consensus/quorum/quorum.h"
 
 namespace quorate::multipaxos {
 

@@ -14,7 +14,7 @@
 
 #include "consensus/multipaxos/ballot.h"
 #include "consensus/multipaxos/wire.h"
-#include "scenarios/cluster.h"
+#include "testing/scenarios/cluster.h"
 
 namespace quorate::multipaxos {
 

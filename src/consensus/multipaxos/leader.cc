@@ -154,7 +154,7 @@ LogIndex MultiPaxosCore::chosen_until(LogIndex slot, std::span<const NodeId> vot
 }
 
 /// Each slot may have another quorum: the result is the prefix in which every slot has one. A change of the membership
-/// needs a quorum of the old voters and one of the new voters (docs/decisions/multipaxos.md).
+/// needs a quorum of the old voters and one of the new voters (docs/internals/decisions/multipaxos.md).
 void MultiPaxosCore::advance_chosen() {
   const LogIndex before = chosen_;
   const LogIndex limit = lead_->change ? lead_->change->previous() : lead_->last;

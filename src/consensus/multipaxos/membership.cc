@@ -1,6 +1,6 @@
 // Membership changes. One slot decides a change; a quorum of the old voters and a quorum of the new ones must accept
 // it. Nothing is proposed after it before it is committed. So each slot has one set of voters, and every proposer for
-// that slot knows it (docs/decisions/multipaxos.md has the argument).
+// that slot knows it (docs/internals/decisions/multipaxos.md has the argument).
 
 #include <algorithm>
 #include <utility>

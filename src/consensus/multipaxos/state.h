@@ -15,7 +15,7 @@
 #include "consensus/contract/input.h"
 #include "consensus/leadership/leader_state.h"
 #include "consensus/multipaxos/follower.h"
-#include "quorum/tally.h"
+#include "consensus/quorum/tally.h"
 
 namespace quorate::multipaxos {
 

@@ -16,7 +16,7 @@
 
 #include "consensus/paxos/cell.h"
 #include "consensus/paxos/wire.h"
-#include "scenarios/cluster.h"
+#include "testing/scenarios/cluster.h"
 
 namespace quorate::paxos {
 

@@ -12,7 +12,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "consensus/paxos/cell.h"
-#include "quorum/tally.h"
+#include "consensus/quorum/tally.h"
 
 namespace quorate::paxos {
 

@@ -34,7 +34,7 @@
 #include "consensus/prefix_log/messages.h"
 #include "consensus/prefix_log/roles.h"
 #include "consensus/prefix_log/state.h"
-#include "quorum/quorum.h"
+#include "consensus/quorum/quorum.h"
 
 namespace quorate::consensus {
 

@@ -3,7 +3,8 @@
 // vote.
 //
 // Invariants: 1. a core makes only the changes in this table (asserted in change_role()). 2. tests have seen
-//                every row happen, and no other change (raft/roles_test.cc, src/protocols/raft_roles_seen_test.cc).
+//                every row happen, and no other change (raft/roles_test.cc,
+//                src/consensus/protocols/raft_roles_seen_test.cc).
 // The diagram in ../raft/README.md is drawn from this table.
 
 #include <algorithm>

@@ -12,7 +12,7 @@
 #include "base/ids.h"
 #include "consensus/leadership/leader_state.h"
 #include "consensus/prefix_log/progress.h"
-#include "quorum/tally.h"
+#include "consensus/quorum/tally.h"
 
 namespace quorate::consensus {
 

@@ -1,5 +1,5 @@
 #pragma once
-// Raft (Ongaro's paper and thesis) as a protocol core, for the list in src/protocols.
+// Raft (Ongaro's paper and thesis) as a protocol core, for the list in src/consensus/protocols.
 //
 // README.md beside this file has the state diagram, the messages, and what differs from the paper and why.
 // Cores run on the loop of their group's runtime.

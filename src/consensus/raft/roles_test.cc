@@ -10,7 +10,7 @@
 
 #include <gtest/gtest.h>
 
-#include "scenarios/happening.h"
+#include "testing/scenarios/happening.h"
 
 namespace quorate::raft {
 namespace {

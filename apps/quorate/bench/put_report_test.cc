@@ -1,0 +1,30 @@
+#include "bench/put_report.h"
+
+#include <gtest/gtest.h>
+
+namespace quorate {
+namespace {
+
+StageFigures figures(double receive, double sync, double replication, double execution) {
+  return {.receive = {1, receive}, .sync = {1, sync}, .replication = {1, replication}, .execution = {1, execution}};
+}
+
+TEST(PutReportTest, StagesAddUpAlsoIfOneFollowerIsMuchSlowerThanTheOther) {
+  const std::vector<StageFigures> before(3);
+  // Seconds. The commit took 500 us: it waited for the follower with 300 us only.
+  const std::vector<StageFigures> after = {figures(10e-6, 400e-6, 500e-6, 20e-6), figures(0, 300e-6, 0, 0),
+                                           figures(0, 900e-6, 0, 0)};
+  EXPECT_EQ(stage_table(before, after, 0, {std::chrono::microseconds(600)}),
+            "stages of a put, microseconds on average:\n"
+            "  receive               10   leader: from the parsed request until it is appended to the log\n"
+            "  leader's sync        400   in parallel with the three below: write and sync\n"
+            "  send                   0   to the follower: half of the round trip without the sync\n"
+            "  follower's sync      500   mean of the followers, but at most the time to the commit\n"
+            "  response               0   back to the leader: the other half\n"
+            "  execution             20   leader: execution in the state machine\n"
+            "  client                70   the rest: the client's own work, the network to it, gRPC\n"
+            "  all                  600   receive + send + follower's sync + response + execution + client\n");
+}
+
+}  // namespace
+}  // namespace quorate

@@ -1,0 +1,157 @@
+#include "cluster/client.h"
+
+#include <algorithm>
+#include <future>
+#include <optional>
+
+#include "net/client/rpc_client.h"
+
+namespace quorate {
+namespace {
+
+constexpr std::string_view kDescribe = "/quorate.v1.Membership/Describe";
+constexpr int kChangeTimeoutMs = 10'000;
+
+/// "host:port", or "unix:PATH".
+std::string without_scheme(const std::string& url) {
+  const std::size_t scheme = url.find("://");
+  if (scheme == std::string::npos) {
+    return url;
+  }
+  return (url.starts_with("unix") ? url.substr(0, scheme + 1) : "") + url.substr(scheme + 3);
+}
+
+Result<MembershipView> describe(const std::string& endpoint, const client::Security& security, int timeout_ms,
+                                const std::string& request) {
+  const Result<std::string> answer = client::call_node(endpoint, kDescribe, request, timeout_ms, security);
+  if (!answer) {
+    return std::unexpected(answer.error());
+  }
+  std::optional<MembershipView> view = read_membership_view(*answer);
+  if (!view) {
+    return fail(ErrorCode::invalid, endpoint + " does not answer as a Quorate node");
+  }
+  return std::move(*view);
+}
+
+std::vector<NodeAnswer> ask_at_once(const std::vector<std::string>& endpoints, const client::Security& security,
+                                    int timeout_ms, const std::string& request) {
+  std::vector<std::future<Result<MembershipView>>> waiting;
+  for (const std::string& endpoint : endpoints) {
+    waiting.push_back(std::async(std::launch::async, describe, endpoint, security, timeout_ms, request));
+  }
+  std::vector<NodeAnswer> answers;
+  for (std::size_t i = 0; i < endpoints.size(); ++i) {
+    answers.push_back({endpoints[i], waiting[i].get()});
+  }
+  return answers;
+}
+
+/// Endpoints of members that have not answered yet.
+std::vector<std::string> unasked_endpoints(const std::vector<NodeAnswer>& answers) {
+  std::vector<std::string> endpoints;
+  const MembershipView* view = best_view(answers);
+  for (const MemberLine& member : view == nullptr ? std::vector<MemberLine>() : view->members) {
+    const auto knows = [&](const NodeAnswer& answer) { return answer.view && answer.view->node.id == member.id; };
+    if (std::ranges::any_of(answers, knows) || member.client_urls.empty()) {
+      continue;
+    }
+    const std::string endpoint = without_scheme(member.client_urls.front());
+    if (std::ranges::find(answers, endpoint, &NodeAnswer::endpoint) == answers.end()) {
+      endpoints.push_back(endpoint);
+    }
+  }
+  return endpoints;
+}
+
+}  // namespace
+
+std::vector<std::string> split_list(std::string_view list) {
+  std::vector<std::string> words;
+  while (!list.empty()) {
+    const std::size_t comma = list.find(',');
+    if (comma != 0) {
+      words.emplace_back(list.substr(0, comma));
+    }
+    list = comma == std::string_view::npos ? std::string_view() : list.substr(comma + 1);
+  }
+  return words;
+}
+
+const MembershipView* best_view(const std::vector<NodeAnswer>& answers) {
+  const auto rank = [](const MembershipView& view) {
+    return std::tuple(!view.members.empty(), view.told_by_leader, view.node.term, view.leader != 0, view.commit);
+  };
+  const MembershipView* best = nullptr;
+  for (const NodeAnswer& answer : answers) {
+    if (answer.view && (best == nullptr || rank(*answer.view) > rank(*best))) {
+      best = &*answer.view;
+    }
+  }
+  return best;
+}
+
+ClusterClient::ClusterClient(std::string_view endpoints, client::Security security, int timeout_ms)
+    : endpoints_(split_list(endpoints)), security_(std::move(security)), timeout_ms_(timeout_ms) {
+  const auto is_secure = [](const std::string& endpoint) { return endpoint.starts_with("https://"); };
+  security_.insecure_transport = security_.insecure_transport && std::ranges::none_of(endpoints_, is_secure);
+  std::ranges::transform(endpoints_, endpoints_.begin(), without_scheme);
+}
+
+std::vector<NodeAnswer> ClusterClient::ask_all(const std::string& request) {
+  std::vector<NodeAnswer> answers = ask_at_once(endpoints_, security_, timeout_ms_, request);
+  if (const MembershipView* best = best_view(answers); best != nullptr && best->members.empty()) {
+    for (NodeAnswer& answer : answers) {  // members that catch up tell nothing about the cluster
+      if (answer.view) {
+        answer.view = fail(ErrorCode::io, answer.endpoint + " is not ready: " + answer.view->node.not_ready);
+      }
+    }
+  }
+  std::vector<NodeAnswer> more = ask_at_once(unasked_endpoints(answers), security_, timeout_ms_, request);
+  std::ranges::move(more, std::back_inserter(answers));
+  return answers;
+}
+
+Result<MembershipView> ClusterClient::look() {
+  std::vector<NodeAnswer> answers = ask_all();
+  const MembershipView* best = best_view(answers);
+  if (best == nullptr) {
+    std::string why = answers.empty() ? "no endpoint given" : "no node answers";
+    for (const NodeAnswer& answer : answers) {
+      why += "; " + answer.view.error().text;
+    }
+    return fail(ErrorCode::io, why);
+  }
+  MembershipView result = *best;
+  std::ranges::stable_partition(answers, [&result](const NodeAnswer& answer) {
+    return answer.view && answer.view->node.id != 0 && answer.view->node.id == result.leader;
+  });
+  endpoints_.clear();
+  for (const NodeAnswer& answer : answers) {
+    endpoints_.push_back(answer.endpoint);
+  }
+  return result;
+}
+
+Result<std::string> ClusterClient::change(std::string_view path, std::string_view message) {
+  Result<std::string> answer = fail(ErrorCode::io, "no endpoint given");
+  for (const std::string& endpoint : endpoints_) {
+    const Result<client::Endpoint> where = client::Endpoint::parse(endpoint, security_);
+    Result<client::Socket> socket =
+        where ? client::connect_to(*where, kChangeTimeoutMs) : std::unexpected(where.error());
+    if (!socket) {
+      answer = std::unexpected(socket.error());
+      continue;
+    }
+    std::string last;
+    const Status done =
+        client::RpcClient(std::move(*socket), *where).call(path, message, [&last](std::string_view one) {
+          last = one;
+          return Status();
+        });
+    return done ? Result<std::string>(std::move(last)) : std::unexpected(done.error());
+  }
+  return answer;
+}
+
+}  // namespace quorate

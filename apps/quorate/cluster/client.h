@@ -1,0 +1,50 @@
+#pragma once
+// Sends requests to the nodes of a cluster, starting from the endpoints that the user gave.
+//
+// Blocking, with a timeout per node. Used by one thread.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "cluster/membership_view.h"
+#include "net/client/security.h"
+
+namespace quorate {
+
+struct NodeAnswer {
+  std::string endpoint;  ///< host:port
+  Result<MembershipView> view;
+};
+
+class ClusterClient {
+ public:
+  /// `endpoints`: "host:port", separated by commas. If one begins with https://, all are used with TLS.
+  explicit ClusterClient(std::string_view endpoints, client::Security security = {}, int timeout_ms = 5000);
+
+  /// The settings for other connections to the same nodes.
+  [[nodiscard]] const client::Security& security() const { return security_; }
+  [[nodiscard]] int timeout_ms() const { return timeout_ms_; }  ///< for each node
+  /// The answers of all nodes at the endpoints, and of the other members that they name.
+  /// `request`: a DescribeRequest (membership_view.h).
+  [[nodiscard]] std::vector<NodeAnswer> ask_all(const std::string& request = {});
+  /// The leader's answer, or else that of the node that knows most. An error if no node answered.
+  [[nodiscard]] Result<MembershipView> look();
+  /// Asks one node for a change: the leader, if look() has found it. Tries another node only if that one could not be
+  /// reached, because a request that was sent may have been carried out.
+  [[nodiscard]] Result<std::string> change(std::string_view path, std::string_view message);
+
+ private:
+  std::vector<std::string> endpoints_;
+  client::Security security_;
+  int timeout_ms_;
+};
+
+/// The leader's view, or else the one with most knowledge; null if there is none.
+[[nodiscard]] const MembershipView* best_view(const std::vector<NodeAnswer>& answers);
+
+/// "a,b" as a list, without empty words.
+[[nodiscard]] std::vector<std::string> split_list(std::string_view list);
+
+}  // namespace quorate

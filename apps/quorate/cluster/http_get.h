@@ -1,0 +1,20 @@
+#pragma once
+// One blocking HTTP/1.1 GET, with which `quorate dev` and `quorate bench` ask nodes for their state.
+
+#include <optional>
+#include <string>
+
+#include "net/client/tcp_connect.h"
+
+namespace quorate {
+
+struct HttpAnswer {
+  int status = 0;
+  std::string body;
+};
+
+/// None if the node does not answer within `timeout_ms`. `headers`: more lines, each with its line end.
+[[nodiscard]] std::optional<HttpAnswer> http_get(const client::Endpoint& endpoint, const std::string& path,
+                                                 int timeout_ms, const std::string& headers = "");
+
+}  // namespace quorate

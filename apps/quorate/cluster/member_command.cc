@@ -1,0 +1,348 @@
+#include "cluster/member_command.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdio>
+#include <iostream>
+#include <optional>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+#include <unistd.h>
+
+#include "cluster/client.h"
+#include "cluster/membership_view.h"
+#include "server/command_line/command_line.h"
+#include "server/command_line/json.h"
+#include "server/command_line/output.h"
+#include "server/config/options.h"
+
+namespace quorate {
+namespace {
+
+constexpr std::string_view kMemberCommand = "quorate member";
+
+using Clock = std::chrono::steady_clock;
+
+constexpr auto kLookPause = std::chrono::milliseconds(200);
+constexpr const char* kSet = "/quorate.v1.Membership/Set";
+constexpr const char* kAddLearner = "/quorate.v1.Membership/AddLearner";
+constexpr const char* kRemove = "/etcdserverpb.Cluster/MemberRemove";
+constexpr const char* kUpdate = "/etcdserverpb.Cluster/MemberUpdate";
+constexpr const char* kPromote = "/etcdserverpb.Cluster/MemberPromote";
+
+struct MemberOptions {
+  std::string endpoints = "127.0.0.1:2379";
+  client::Security security;
+  std::string format = "simple";
+  std::string member;  ///< name, id or peer URL
+  std::string voters;
+  std::string name;
+  std::string peer_urls;
+  bool dry_run = false;
+  int patience = 60;  ///< seconds
+
+  [[nodiscard]] bool is_json() const { return format == "json"; }
+};
+
+std::string hex_list(const std::vector<std::uint64_t>& ids) {
+  std::vector<std::string> texts;
+  for (const std::uint64_t id : ids) {
+    texts.push_back(hex_text(id));
+  }
+  return json::texts(texts);
+}
+
+/// Prints the JSON of every command. `changed`: the member that the command changed, 0 for none.
+void print_json(const MembershipView& view, std::uint64_t changed = 0) {
+  const std::size_t voters = view.voters.size();
+  json::Object answer;
+  if (changed != 0) {
+    answer.add("changed", json::text(hex_text(changed)));
+  }
+  answer.add("leader", json::text(view.leader == 0 ? "" : hex_text(view.leader)))
+      .add("members", members_as_json(view))
+      .add("voters", hex_list(view.voters))
+      .add("leaving_voters", hex_list(view.outgoing_voters))
+      .add("phase_1_quorum", std::to_string(view.quorum_sizes.phase_1_of(voters)))
+      .add("phase_2_quorum", std::to_string(view.quorum_sizes.phase_2_of(voters)));
+  std::puts(answer.done().c_str());
+}
+
+int list(ClusterClient& cluster, const MemberOptions& options) {
+  const Result<MembershipView> view = cluster.look();
+  if (!view) {
+    return complain(kMemberCommand, view.error().text);
+  }
+  if (options.is_json()) {
+    print_json(*view);
+    return 0;
+  }
+  std::printf("%s\nquorum: %s%s%s\n", describe_members(*view).c_str(), describe_quorum(*view, view->voters).c_str(),
+              view->outgoing_voters.empty() ? "" : " and ",
+              view->outgoing_voters.empty() ? "" : describe_quorum(*view, view->outgoing_voters).c_str());
+  if (const std::string lost = describe_lost_leader(*view); !lost.empty()) {
+    std::puts(lost.c_str());
+  }
+  return 0;
+}
+
+int add(ClusterClient& cluster, const MemberOptions& options) {
+  const Result<MembershipView> before = cluster.look();  // finds the leader
+  if (before && std::ranges::find(before->members, options.name, &MemberLine::name) != before->members.end()) {
+    return complain(kMemberCommand,
+                    "there is a member " + options.name + " already; choose another name, or remove that member first");
+  }
+  const Result<std::string> answer = before ? cluster.change(kAddLearner, encode_add_learner_request(options.peer_urls))
+                                            : std::unexpected(before.error());
+  if (!answer) {
+    return complain(kMemberCommand, answer.error().text);
+  }
+  const Result<MembershipView> view = cluster.look();
+  if (!view) {
+    return complain(kMemberCommand, "added, but the members are not known now: " + view.error().text);
+  }
+  const std::string url = split_list(options.peer_urls).front();
+  std::uint64_t id = 0;
+  std::string all;
+  for (const MemberLine& member : view->members) {
+    const bool is_new = std::ranges::find(member.peer_urls, url) != member.peer_urls.end();
+    id = is_new ? member.id : id;
+    for (const std::string& peer_url : member.peer_urls) {
+      all += (all.empty() ? "" : ",") + (is_new ? options.name : view->label(member.id)) + "=" + peer_url;
+    }
+  }
+  if (options.is_json()) {
+    print_json(*view, id);
+    return 0;
+  }
+  std::printf(
+      "added %s (%s) as a learner: it gets the data and does not vote yet. Start it with:\n"
+      "  quorate serve --name=%s --initial-cluster-state=existing \\\n"
+      "    --initial-cluster=%s \\\n    --initial-advertise-peer-urls=%s --listen-peer-urls=%s \\\n"
+      "    --listen-client-urls=... --advertise-client-urls=...\n"
+      "When it is up to date, let it vote: quorate member promote %s\n",
+      options.name.c_str(), hex_text(id).c_str(), options.name.c_str(), all.c_str(), options.peer_urls.c_str(),
+      options.peer_urls.c_str(), options.name.c_str());
+  return 0;
+}
+
+/// Sends one of etcd's changes of a single member. `done`: the word for the result, such as "removed".
+int change_one(ClusterClient& cluster, const MemberOptions& options, const char* path, const char* done) {
+  const Result<MembershipView> before = cluster.look();
+  const Result<const MemberLine*> member = before ? before->find(options.member) : std::unexpected(before.error());
+  const Result<std::string> answer = member
+                                         ? cluster.change(path, encode_member_request((*member)->id, options.peer_urls))
+                                         : std::unexpected(member.error());
+  if (!answer) {
+    return complain(kMemberCommand, answer.error().text);
+  }
+  const std::uint64_t id = (*member)->id;
+  if (!options.is_json()) {
+    std::printf("%s %s (%s)\n", done, before->label(id).c_str(), hex_text(id).c_str());
+    return 0;
+  }
+  const Result<MembershipView> view = cluster.look();
+  if (!view) {
+    return complain(kMemberCommand, std::string(done) + ", but the members are not known now: " + view.error().text);
+  }
+  print_json(*view, id);
+  return 0;
+}
+
+/// The ids of the requested voters, in rising order.
+Result<std::vector<std::uint64_t>> resolve(const MembershipView& view, const std::string& names) {
+  std::vector<std::uint64_t> ids;
+  for (const std::string& name : split_list(names)) {
+    const Result<const MemberLine*> member = view.find(name);
+    if (!member) {
+      return std::unexpected(member.error());
+    }
+    ids.push_back((*member)->id);
+  }
+  std::ranges::sort(ids);
+  ids.erase(std::ranges::unique(ids).begin(), ids.end());
+  return ids;
+}
+
+/// The requested voters that are too far behind, or an empty text.
+std::string who_is_behind(const MembershipView& view, const std::vector<std::uint64_t>& voters) {
+  std::string text;
+  for (const std::uint64_t id : voters) {
+    const MemberLine* member = view.find(id);
+    const bool is_up_to_date = member != nullptr && (view.votes(id) || member->match * 10 >= view.commit * 9);
+    if (!is_up_to_date) {
+      text += (text.empty() ? "" : ", ") + view.label(id) + " has " +
+              std::to_string(member == nullptr ? 0 : member->match) + " of " + std::to_string(view.commit) + " entries";
+    }
+  }
+  return text;
+}
+
+std::string describe_deciders(const MembershipView& view, const std::vector<std::uint64_t>& voters) {
+  return voters.size() == 1 ? view.label(voters.front()) + " decides alone" : describe_quorum(view, voters) + " decide";
+}
+
+/// Asks only a person. `leaving`: the voters that the change removes.
+bool is_confirmed(const std::string& leaving) {
+  if (leaving.empty() || ::isatty(STDIN_FILENO) == 0) {
+    return true;
+  }
+  std::fprintf(stderr, "Remove %s for good? Type yes: ", leaving.c_str());
+  std::string answer;
+  std::getline(std::cin, answer);
+  return answer == "yes";
+}
+
+/// Returns the names of the voters that leave. `out`: stderr if stdout has JSON.
+std::string print_plan(std::FILE* out, const MembershipView& view, const std::vector<std::uint64_t>& voters) {
+  std::fprintf(out, "now:     %s\n", describe_deciders(view, view.voters).c_str());
+  std::fprintf(out, "between: %s, and at the same time %s\n", describe_quorum(view, view.voters).c_str(),
+               describe_quorum(view, voters).c_str());
+  std::fprintf(out, "then:    %s\n", describe_deciders(view, voters).c_str());
+  std::string leaving;
+  for (const MemberLine& member : view.members) {
+    const bool votes_then = std::ranges::find(voters, member.id) != voters.end();
+    if (view.votes(member.id) && !votes_then) {
+      std::fprintf(out, "removed for good: %s (%s)\n", member.name.c_str(), hex_text(member.id).c_str());
+      leaving += (leaving.empty() ? "" : ", ") + view.label(member.id);
+    }
+  }
+  return leaving;
+}
+
+bool is_done(const MembershipView& view, const std::vector<std::uint64_t>& voters) {
+  std::vector<std::uint64_t> now = view.voters;
+  std::ranges::sort(now);
+  return view.outgoing_voters.empty() && now == voters;
+}
+
+int set(ClusterClient& cluster, const MemberOptions& options) {
+  Result<MembershipView> view = cluster.look();
+  const Result<std::vector<std::uint64_t>> voters =
+      view ? resolve(*view, options.voters) : std::unexpected(view.error());
+  if (!voters) {
+    return complain(kMemberCommand, voters.error().text);
+  }
+  if (!view->quorum_sizes.fit(voters->size())) {
+    return complain(kMemberCommand,
+                    "the cluster was founded with --phase-1-quorum=" + std::to_string(view->quorum_sizes.phase_1) +
+                        " and --phase-2-quorum=" + std::to_string(view->quorum_sizes.phase_2) + ", which do not fit " +
+                        std::to_string(voters->size()) +
+                        " voters: each must be at most their number, and both together more (0: a majority)");
+  }
+  std::FILE* const out = options.is_json() ? stderr : stdout;
+  const std::string leaving = print_plan(out, *view, *voters);
+  const auto finish = [&](const std::string& text) {
+    std::fprintf(out, "%s\n", text.c_str());
+    if (options.is_json()) {
+      print_json(*view);
+    }
+    return 0;
+  };
+  if (options.dry_run || is_done(*view, *voters)) {
+    return finish(options.dry_run ? "nothing was changed (--dry-run)" : "nothing to do: these members vote already");
+  }
+  if (!is_confirmed(leaving)) {
+    return complain(kMemberCommand, "nothing was changed");
+  }
+  const auto began = Clock::now();
+  const auto deadline = began + std::chrono::seconds(options.patience);
+  std::string said;
+  const auto say = [&said, out](const std::string& line) {
+    if (line != said) {
+      std::fprintf(out, "%s\n", line.c_str());
+      std::fflush(out);
+      said = line;
+    }
+  };
+  std::string last_error = "no answer";
+  while (Clock::now() < deadline) {
+    if (!view) {
+      last_error = view.error().text;
+    } else if (is_done(*view, *voters)) {
+      const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - began).count();
+      return finish("done in " + std::to_string(took) + " ms: " + describe_deciders(*view, *voters));
+    } else if (!view->outgoing_voters.empty()) {
+      say("in the joint state: " + describe_quorum(*view, view->outgoing_voters) + ", and " +
+          describe_quorum(*view, view->voters));
+    } else if (!view->told_by_leader) {
+      const std::string lost = describe_lost_leader(*view);
+      last_error = lost.empty() ? "the leader, " + view->label(view->leader) + ", does not answer" : lost;
+      say("waiting. " + last_error);
+    } else if (const std::string behind = who_is_behind(*view, *voters); !behind.empty()) {
+      last_error = behind;
+      say("waiting: " + behind);
+    } else {
+      say("asking the leader to exchange the voters");
+      if (const auto answer = cluster.change(kSet, encode_set_request(*voters)); !answer) {
+        // The request can be repeated safely: the same voters are the same change.
+        last_error = answer.error().text;
+        say("not yet: " + last_error);
+      } else {
+        view = cluster.look();
+        continue;
+      }
+    }
+    std::this_thread::sleep_for(kLookPause);
+    view = cluster.look();
+  }
+  return complain(kMemberCommand, "not done within " + std::to_string(options.patience) + " s (" + last_error +
+                                      "); `quorate member list` shows the present state");
+}
+
+}  // namespace
+
+int member_command(std::span<const std::string> arguments) {
+  MemberOptions options;
+  CLI::App app("the members of a cluster, and how to change them", "quorate member");
+  app.require_subcommand(1);
+  add_security_flags(app, options.security);
+  app.add_option("--endpoints", options.endpoints, "host:port of one node or several, separated by commas")
+      ->envname("ETCDCTL_ENDPOINTS")
+      ->capture_default_str();
+  app.add_option("-w,--write-out", options.format, "simple or json")
+      ->capture_default_str()
+      ->check(CLI::IsMember({"simple", "json"}));
+  app.fallthrough();
+  const auto take_member = [&options](CLI::App* command) {
+    command->add_option("MEMBER", options.member, "its name, id or peer URL, as `quorate member list` shows them")
+        ->required();
+    return command;
+  };
+  CLI::App* list_app = app.add_subcommand("list", "all members: role, state, addresses");
+  CLI::App* add_app = app.add_subcommand("add", "add a member that gets the data and does not vote yet");
+  add_app->add_option("NAME", options.name, "of the new member")->required();
+  add_app->add_option("PEER-URL", options.peer_urls, "where the others will find it: http://host:port")->required();
+  CLI::App* promote_app = take_member(app.add_subcommand("promote", "let a learner vote that is up to date"));
+  CLI::App* remove_app = take_member(app.add_subcommand("remove", "remove a member for good"));
+  CLI::App* update_app = take_member(app.add_subcommand("update", "tell the others a member's new peer URL"));
+  update_app->add_option("PEER-URL", options.peer_urls, "several are separated by commas")->required();
+  CLI::App* set_app = app.add_subcommand("set", "let exactly these members vote, through the joint state");
+  set_app->add_option("VOTERS", options.voters, "names or ids, separated by commas; other voters are removed")
+      ->required();
+  set_app->add_flag("--dry-run", options.dry_run, "only print the quorums before, between and after");
+  set_app->add_option("--wait", options.patience, "seconds to wait for members that are behind")
+      ->capture_default_str()
+      ->check(CLI::Range(1, 86'400));
+  if (const std::optional<int> ended = parse_command_line(app, arguments)) {
+    return *ended;
+  }
+  for (const std::string& url : split_list(options.peer_urls)) {
+    if (const Result<server::Url> parsed = server::parse_url("peer-urls", url); !parsed) {
+      complain(kMemberCommand, "PEER-URL " + parsed.error().text.substr(std::string_view("--peer-urls=").size()));
+      return 2;
+    }
+  }
+  ClusterClient cluster(options.endpoints, options.security);
+  return *list_app      ? list(cluster, options)
+         : *add_app     ? add(cluster, options)
+         : *remove_app  ? change_one(cluster, options, kRemove, "removed")
+         : *promote_app ? change_one(cluster, options, kPromote, "votes now:")
+         : *update_app  ? change_one(cluster, options, kUpdate, "updated")
+                        : set(cluster, options);
+}
+
+}  // namespace quorate

@@ -1,0 +1,130 @@
+#include "cluster/status.h"
+
+#include <algorithm>
+#include <cstdio>
+
+#include "doctor/member_problems.h"
+#include "server/command_line/json.h"
+
+namespace quorate {
+namespace {
+
+std::string size_text(std::uint64_t bytes) {
+  static constexpr const char* kUnits[] = {"B", "KiB", "MiB", "GiB", "TiB"};
+  auto size = static_cast<double>(bytes);
+  std::size_t unit = 0;
+  for (; size >= 1024 && unit + 1 < std::size(kUnits); ++unit) {
+    size /= 1024;
+  }
+  char text[32];
+  std::snprintf(text, sizeof text, unit == 0 ? "%.0f %s" : "%.1f %s", size, kUnits[unit]);
+  return text;
+}
+
+MemberStatus judge_member(const MembershipView& view, const MemberLine& member, const NodeAnswer* answer) {
+  const auto state = [&]() -> std::string {
+    if (answer == nullptr) {
+      return member.name.empty() ? "never started" : "down";
+    }
+    if (!answer->view->node.not_ready.empty()) {
+      return "not ready";
+    }
+    const std::string role = role_of(view, member);
+    return role == "voter" ? "follower" : role;
+  };
+  return {.member = &member, .answer = answer, .state = state()};
+}
+
+std::string log_of(const MembershipView& view, const MemberStatus& status) {
+  const std::string state = state_of(view, *status.member);
+  return state == "does not answer" || state == "never started" ? "-" : state;
+}
+
+}  // namespace
+
+ClusterStatus judge_cluster(const std::vector<NodeAnswer>& answers) {
+  ClusterStatus status;
+  status.view = best_view(answers);
+  if (status.view == nullptr) {
+    for (const NodeAnswer& answer : answers) {
+      status.problems.push_back(answer.view.error().text);
+    }
+    if (answers.empty()) {
+      status.problems.emplace_back("no endpoint was given; name one with --endpoints host:port");
+    }
+    return status;
+  }
+  const MembershipView& view = *status.view;
+  for (const MemberLine& member : view.members) {
+    status.members.push_back(judge_member(view, member, answer_of(answers, member.id)));
+  }
+  for (Finding& problem : find_member_problems(view, answers)) {
+    status.problems.push_back(std::move(problem.headline));
+  }
+  return status;
+}
+
+std::string describe_status(const ClusterStatus& status) {
+  std::vector<std::vector<std::string>> rows = {
+      {"NAME", "STATE", "REVISION", "LOG", "DATABASE", "DISK FREE", "VERSION", "ENDPOINT"}};
+  for (const MemberStatus& member : status.members) {
+    const std::string label = status.view->label(member.member->id);
+    if (member.answer == nullptr) {
+      const std::vector<std::string>& urls = member.member->client_urls;
+      rows.push_back({label, member.state, "-", "-", "-", "-", "-", urls.empty() ? "-" : urls.front()});
+      continue;
+    }
+    const NodeView& node = member.answer->view->node;
+    rows.push_back(
+        {label, member.state, std::to_string(node.revision), log_of(*status.view, member),
+         size_text(node.database_bytes) + (node.quota_bytes == 0 ? "" : " of " + size_text(node.quota_bytes)),
+         node.disk_bytes == 0 ? "-" : size_text(node.disk_free_bytes) + " of " + size_text(node.disk_bytes),
+         node.version, member.answer->endpoint});
+  }
+  std::string text =
+      table_of(std::move(rows)) + "\ncluster version " + std::to_string(status.view->node.cluster_version) + "\n";
+  if (status.problems.empty()) {
+    return text + "all is well\n";
+  }
+  text += "not well:\n";
+  for (const std::string& problem : status.problems) {
+    text += "  " + problem + "\n";
+  }
+  return text;
+}
+
+std::string status_as_json(const ClusterStatus& status) {
+  std::vector<std::string> members;
+  for (const MemberStatus& row : status.members) {
+    const MemberLine& member = *row.member;
+    json::Object out;
+    out.add("id", json::text(hex_text(member.id)))
+        .add("name", json::text(member.name))
+        .add("state", json::text(row.state))
+        .add("client_urls", json::texts(member.client_urls));
+    if (status.view->told_by_leader && !member.unreachable) {
+      out.add("entries_behind", std::to_string(status.view->commit - std::min(member.match, status.view->commit)));
+    }
+    if (row.answer != nullptr) {
+      const NodeView& node = row.answer->view->node;
+      out.add("endpoint", json::text(row.answer->endpoint))
+          .add("version", json::text(node.version))
+          .add("revision", std::to_string(node.revision))
+          .add("database_bytes", std::to_string(node.database_bytes))
+          .add("quota_bytes", std::to_string(node.quota_bytes))
+          .add("disk_free_bytes", std::to_string(node.disk_free_bytes))
+          .add("disk_bytes", std::to_string(node.disk_bytes));
+    }
+    members.push_back(out.done());
+  }
+  const bool has_leader = status.view != nullptr && status.view->leader != 0;
+  return json::Object()
+      .add("well", json::boolean(status.problems.empty()))
+      .add("cluster_version", std::to_string(status.view == nullptr ? 0 : status.view->node.cluster_version))
+      .add("leader", json::text(has_leader ? status.view->label(status.view->leader) : ""))
+      .add("members", json::list(members))
+      .add("problems", json::texts(status.problems))
+      .done();
+}
+
+}  // namespace quorate

@@ -1,0 +1,31 @@
+#pragma once
+// Summarises the answers of a cluster's nodes: a line for each member, and all problems. Pure.
+
+#include <string>
+#include <vector>
+
+#include "cluster/client.h"
+
+namespace quorate {
+
+/// A member in the output of `quorate status`.
+struct MemberStatus {
+  const MemberLine* member = nullptr;
+  const NodeAnswer* answer = nullptr;  ///< nullptr: it did not answer
+  std::string state;                   ///< "leader", "follower", "learner", "not ready", "down", "never started"
+};
+
+struct ClusterStatus {
+  const MembershipView* view = nullptr;  ///< nullptr: no node answered
+  std::vector<MemberStatus> members;
+  std::vector<std::string> problems;  ///< empty: all is well
+};
+
+/// The result points into `answers`.
+[[nodiscard]] ClusterStatus judge_cluster(const std::vector<NodeAnswer>& answers);
+
+/// The status as text. At least one node must have answered.
+[[nodiscard]] std::string describe_status(const ClusterStatus& status);
+[[nodiscard]] std::string status_as_json(const ClusterStatus& status);
+
+}  // namespace quorate

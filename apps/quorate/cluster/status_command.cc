@@ -1,0 +1,52 @@
+#include "cluster/status_command.h"
+
+#include <cstdio>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+
+#include "cluster/client.h"
+#include "cluster/status.h"
+#include "server/command_line/command_line.h"
+#include "server/command_line/output.h"
+
+namespace quorate {
+
+int status_command(std::span<const std::string> arguments) {
+  std::string endpoints = "127.0.0.1:2379";
+  std::string format = "simple";
+  int timeout = 5;
+  client::Security security;
+  CLI::App app("the state of all members, the leader, alarms and disks; the exit code is 0 if all is well, else 1",
+               "quorate status");
+  app.add_option("--endpoints", endpoints,
+                 "host:port of one node or several, separated by commas; the other members are asked too")
+      ->envname("ETCDCTL_ENDPOINTS")
+      ->capture_default_str();
+  add_security_flags(app, security);
+  app.add_option("-w,--write-out", format, "simple or json")
+      ->capture_default_str()
+      ->check(CLI::IsMember({"simple", "json"}));
+  app.add_option("--timeout", timeout, "seconds to wait for a node")->capture_default_str()->check(CLI::Range(1, 3600));
+  if (const std::optional<int> ended = parse_command_line(app, arguments)) {
+    return *ended;
+  }
+  const std::vector<NodeAnswer> answers = ClusterClient(endpoints, security, timeout * 1000).ask_all();
+  const ClusterStatus status = judge_cluster(answers);
+  if (format == "json") {
+    std::puts(status_as_json(status).c_str());
+  } else if (status.view == nullptr) {
+    std::string why;
+    for (const std::string& problem : status.problems) {
+      why += (why.empty() ? "" : "; ") + problem;
+    }
+    return complain("quorate status", (answers.empty() ? "" : "no node answers: ") + why);
+  } else {
+    std::fputs(describe_status(status).c_str(), stdout);
+  }
+  return status.problems.empty() ? 0 : 1;
+}
+
+}  // namespace quorate

@@ -1,0 +1,51 @@
+#include "data/export_command.h"
+
+#include <cstdio>
+#include <iostream>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+
+#include "server/command_line/command_line.h"
+#include "zookeeper/files/export.h"
+
+namespace quorate {
+
+int export_command(std::span<const std::string> words) {
+  std::vector<std::string> directories;
+  std::string target;
+  CLI::App app("quorate export: gives the data to another system", "quorate export");
+  app.require_subcommand(1);
+  CLI::App& zookeeper = *app.add_subcommand(
+      "zookeeper", "write the tree of stopped members as a snapshot from which ZooKeeper 3.5 to 3.9 starts");
+  zookeeper
+      .add_option("DIR", directories,
+                  "the --data-dir of a member. Of several, the one with the newest log is taken: only that is sure to "
+                  "have every acknowledged write")
+      ->required();
+  zookeeper.add_option("--to", target, "ZooKeeper's new dataDir; every server of the ensemble gets the same files")
+      ->required();
+  if (const std::optional<int> ended = parse_command_line(app, words)) {
+    return *ended;
+  }
+  const Result<server::ExportedTree> tree = server::export_zookeeper(directories, target);
+  if (!tree) {
+    std::cerr << "quorate export: " << tree.error().text << '\n';
+    return 1;
+  }
+  std::printf(
+      "%s: %llu nodes, %llu of them ephemeral, and %llu sessions, up to zxid 0x%llx; digest 0x%llx\n"
+      "exported to '%s'\n",
+      tree->source.c_str(), static_cast<unsigned long long>(tree->nodes),
+      static_cast<unsigned long long>(tree->ephemerals), static_cast<unsigned long long>(tree->sessions),
+      static_cast<unsigned long long>(tree->zxid), static_cast<unsigned long long>(tree->digest), tree->file.c_str());
+  if (tree->with_time_to_live > 0) {
+    std::cerr
+        << "quorate export: nodes with a time to live: " << tree->with_time_to_live
+        << ". Start all servers of ZooKeeper with extendedTypesEnabled=true in zoo.cfg. Without it, they take these "
+           "nodes for ephemeral ones, and delete them\n";
+  }
+  return 0;
+}
+
+}  // namespace quorate

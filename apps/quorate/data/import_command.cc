@@ -1,0 +1,208 @@
+#include "data/import_command.h"
+
+#include <cstdio>
+#include <cstdlib>
+#include <iostream>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+
+#include "data/live_move.h"
+#include "data/member_flags.h"
+#include "etcd/files/directory.h"
+#include "etcd/files/restore.h"
+#include "server/command_line/command_line.h"
+#include "server/members/identity.h"
+#include "zookeeper/config/config.h"
+#include "zookeeper/files/directory.h"
+#include "zookeeper/files/import.h"
+
+namespace quorate {
+namespace {
+
+struct ImportOptions {
+  std::vector<std::string> directories;
+  std::string etcd_wal_dir;       ///< --wal-dir is that of the new member
+  std::string zookeeper_log_dir;  ///< dataLogDir
+  LiveMove live;
+  server::ServeOptions member;
+};
+
+int refuse_import(const Error& error, int code) {
+  std::cerr << "quorate import: " << error.text << '\n';
+  return code;
+}
+
+int import_etcd(ImportOptions& options) {
+  if (!options.etcd_wal_dir.empty() && options.directories.size() > 1) {
+    return refuse_import({ErrorCode::invalid, "--etcd-wal-dir belongs to one directory: name only that one"}, 2);
+  }
+  if (const Status completed = complete_member(options.member); !completed) {
+    return refuse_import(completed.error(), 2);
+  }
+  std::vector<server::EtcdDirectory> directories;
+  for (const std::string& path : options.directories) {
+    Result<server::EtcdDirectory> directory = server::read_etcd_directory(path, options.etcd_wal_dir);
+    if (!directory) {
+      return refuse_import(directory.error(), 1);
+    }
+    std::printf("%s: the log ends with entry %llu of term %llu\n", path.c_str(),
+                static_cast<unsigned long long>(directory->last_index),
+                static_cast<unsigned long long>(directory->last_term));
+    directories.push_back(std::move(*directory));
+  }
+  const server::EtcdDirectory& source = newest(directories);
+  const Result<server::RestoredMember> member = server::restore_snapshot({.file = source.database,
+                                                                          .needs_sum = false,
+                                                                          .bump_revision = 0,
+                                                                          .later = source.later,
+                                                                          .member = options.member});
+  if (!member) {
+    return refuse_import(member.error(), 1);
+  }
+  std::printf("%s: revision %lld and %zu later requests imported into '%s', member %s (%s) of cluster %s\n",
+              source.path.c_str(), static_cast<long long>(member->revision), source.later.size(),
+              options.member.data_dir.c_str(), options.member.name.c_str(),
+              server::hex_id(member->member.value()).c_str(), server::hex_id(member->cluster.value()).c_str());
+  if (const std::size_t members = options.member.initial_cluster.size(); members > 1) {
+    std::printf("Each of the %zu members imports the same directory, with the same --initial-cluster.\n", members);
+  }
+  return 0;
+}
+
+/// Prints the figures that an operator compares. ZooKeeper also prints zxids and digests as hexadecimal numbers.
+void print_tree(const server::ZookeeperDirectory& source) {
+  const zookeeper_data::ServerState& state = *source.state;
+  std::printf("%s: %zu nodes, %llu of them ephemeral, and %zu sessions, up to zxid 0x%llx; digest 0x%llx\n",
+              source.path.c_str(), state.tree.nodes().size(), static_cast<unsigned long long>(state.tree.ephemerals()),
+              state.sessions.size(), static_cast<unsigned long long>(state.zxid),
+              static_cast<unsigned long long>(source.digest));
+  if (!source.has_log) {
+    std::printf("%s: this is the state of '%s': there is no log with later writes\n", source.path.c_str(),
+                source.snapshot.c_str());
+  }
+  if (source.logged_digest && *source.logged_digest != source.digest) {
+    std::cerr << "quorate import: " << source.path
+              << ": ZooKeeper logged another digest of this tree: compare its content before you use it\n";
+  }
+}
+
+int import_zookeeper(ImportOptions& options) {
+  server::ServeOptions& member = options.member;
+  if (options.live.takes_over) {
+    return take_over_ensemble(options.live);
+  }
+  if (!options.live.servers.empty()) {
+    if (const Status completed = complete_member(member); !completed) {
+      return refuse_import(completed.error(), 2);
+    }
+    const Status made = server::make_zookeeper_directories(member.zookeeper);
+    return made ? follow_ensemble(options.live, member) : refuse_import(made.error(), 1);
+  }
+  if (options.directories.empty() && !member.zookeeper.data_dir.empty()) {
+    options.directories = {member.zookeeper.data_dir};
+    options.zookeeper_log_dir =
+        options.zookeeper_log_dir.empty() ? member.zookeeper.log_dir : options.zookeeper_log_dir;
+  }
+  if (options.directories.empty()) {
+    return refuse_import({ErrorCode::invalid, "name ZooKeeper's dataDir, or its configuration with --zookeeper-config"},
+                         2);
+  }
+  if (!options.zookeeper_log_dir.empty() && options.directories.size() > 1) {
+    return refuse_import({ErrorCode::invalid, "--zookeeper-log-dir belongs to one directory: name only that one"}, 2);
+  }
+  if (const Status completed = complete_member(member); !completed) {
+    return refuse_import(completed.error(), 2);
+  }
+  std::vector<server::ZookeeperDirectory> directories;
+  for (const std::string& path : options.directories) {
+    Result<server::ZookeeperDirectory> directory = server::read_zookeeper_directory(path, options.zookeeper_log_dir);
+    if (!directory) {
+      return refuse_import(directory.error(), 1);
+    }
+    print_tree(*directory);
+    directories.push_back(std::move(*directory));
+  }
+  const server::ZookeeperDirectory& source = newest(directories);
+  if (const Status same = check_equally_new(source, directories); !same) {
+    return refuse_import(same.error(), 1);
+  }
+  if (const Status made = server::make_zookeeper_directories(member.zookeeper); !made) {
+    return refuse_import(made.error(), 1);
+  }
+  const Result<server::ImportedMember> imported = server::import_zookeeper(member, *source.state);
+  if (!imported) {
+    return refuse_import(imported.error(), 1);
+  }
+  std::printf("%s: imported into '%s', member %s (%s) of cluster %s\n", source.path.c_str(), member.data_dir.c_str(),
+              member.name.c_str(), server::hex_id(imported->member.value()).c_str(),
+              server::hex_id(imported->cluster.value()).c_str());
+  if (const std::size_t members = member.initial_cluster.size(); members > 1) {
+    std::printf(
+        "All %zu members must import the same zxid and digest. To be sure, name the directories of all servers.\n",
+        members);
+  }
+  return 0;
+}
+
+void add_zookeeper(CLI::App& app, ImportOptions& options) {
+  CLI::App& zookeeper = *app.add_subcommand(
+      "zookeeper",
+      "create the data directory of one member from that of a stopped ZooKeeper server: nodes with their "
+      "access lists and counters, and sessions with their ephemeral nodes");
+  zookeeper.add_option("DIR", options.directories,
+                       "ZooKeeper's dataDir (default: that of --zookeeper-config), or a folder with a copied snapshot. "
+                       "Of several, the one with the newest transaction is taken: only that is sure to have every "
+                       "acknowledged write");
+  zookeeper.add_option("--zookeeper-log-dir", options.zookeeper_log_dir, "ZooKeeper's dataLogDir, if it was used");
+  zookeeper.add_option_function<std::string>(
+      "--zookeeper-config",
+      [&options](const std::string& file) {  // comes first, so that the other flags have priority
+        const Result<std::string> java_flags = server::read_java_flags(file);
+        if (!java_flags) {
+          throw CLI::ValidationError(java_flags.error().text);
+        }
+        if (const auto read = server::apply_zookeeper_config(file, *java_flags, options.member); !read) {
+          throw CLI::ValidationError(read.error().text);
+        }
+      },
+      "the zoo.cfg with which the member will be started");
+  zookeeper
+      .add_option(
+          "--from", options.live.servers,
+          "HOST:PORT,... where the servers of a running ensemble serve their clients: follows the ensemble until "
+          "--take-over, and then makes the data directory")
+      ->delimiter(',');
+  zookeeper.add_option("--relay", options.live.listen,
+                       "with --from: HOST:PORT where clients connect already; their requests are passed on");
+  zookeeper.add_flag("--take-over", options.live.takes_over,
+                     "with --from: tells all members that follow the ensemble to take over now");
+  zookeeper.add_option("--zookeeper-consensus", options.member.zookeeper_consensus,
+                       "the protocol of the tree, as for `quorate serve` (default: zab)");
+  add_member_flags(zookeeper, options.member);
+}
+
+}  // namespace
+
+int import_command(std::span<const std::string> words) {
+  ImportOptions options;
+  CLI::App app("quorate import: takes over the data of another system", "quorate import");
+  app.require_subcommand(1);
+  CLI::App& etcd = *app.add_subcommand("etcd",
+                                       "create the data directory of one member from that of a stopped etcd member: "
+                                       "keys with their history, leases, users and roles");
+  etcd.add_option(
+          "DIR", options.directories,
+          "etcd's --data-dir. Of several, the one with the newest log is taken: only that is sure to have every "
+          "acknowledged write")
+      ->required();
+  etcd.add_option("--etcd-wal-dir", options.etcd_wal_dir, "etcd's --wal-dir, if it was used");
+  add_member_flags(etcd, options.member);
+  add_zookeeper(app, options);
+  if (const std::optional<int> ended = parse_command_line(app, words)) {
+    return *ended;
+  }
+  return etcd.parsed() ? import_etcd(options) : import_zookeeper(options);
+}
+
+}  // namespace quorate

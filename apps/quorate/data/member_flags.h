@@ -1,0 +1,16 @@
+#pragma once
+// The flags of `quorate serve` that identify a member, for commands that make its data directory.
+
+#include <CLI/CLI.hpp>
+
+#include "base/result.h"
+#include "server/config/options.h"
+
+namespace quorate {
+
+/// Adds them with the names and checks that `quorate serve` has.
+void add_member_flags(CLI::App& command, server::ServeOptions& member);
+/// Fills in what was not given, after all flags were read.
+[[nodiscard]] Status complete_member(server::ServeOptions& member);
+
+}  // namespace quorate

@@ -1,0 +1,175 @@
+#include "data/snapshot_command.h"
+
+#include <cstdio>
+#include <filesystem>
+#include <system_error>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+
+#include "cluster/http_get.h"
+#include "cluster/metrics_text.h"
+#include "data/member_flags.h"
+#include "data/snapshot_save.h"
+#include "etcd/files/restore.h"
+#include "etcd/files/snapshot_file.h"
+#include "server/command_line/command_line.h"
+#include "server/command_line/output.h"
+#include "server/members/identity.h"
+
+namespace quorate {
+namespace {
+
+struct SnapshotOptions {
+  std::string file;
+  std::vector<std::string> endpoints = {"127.0.0.1:2379"};
+  client::Security security;
+  std::string format = "simple";
+  bool skip_hash_check = false;
+  bool mark_compacted = false;
+  server::RestoreOptions restore;
+};
+
+int failed(const Error& error, int exit_code) { return complain("quorate snapshot", error.text, exit_code); }
+
+void print_json(const server::SnapshotStatus& status) {
+  const backup::Figures& figures = status.figures;
+  // The first four are those of etcdctl.
+  std::printf(
+      "{\"hash\":%u,\"revision\":%lld,\"totalKey\":%llu,\"totalSize\":%llu,\"compactRevision\":%lld,\"leases\":%llu}\n",
+      figures.hash, static_cast<long long>(figures.revision), static_cast<unsigned long long>(figures.items),
+      static_cast<unsigned long long>(status.database_bytes), static_cast<long long>(figures.compact_revision),
+      static_cast<unsigned long long>(figures.leases));
+}
+
+void print_text(const std::string& file, const server::SnapshotStatus& status) {
+  const backup::Figures& figures = status.figures;
+  std::printf("%s: complete; every record was read%s\n", file.c_str(),
+              status.has_sum ? ", and the SHA-256 is correct" : "; it has no SHA-256");
+  std::printf("hash       %08x\n", figures.hash);
+  std::printf("revision   %lld\n", static_cast<long long>(figures.revision));
+  if (figures.compact_revision > 0) {
+    std::printf("compacted  %lld\n", static_cast<long long>(figures.compact_revision));
+  }
+  std::printf("records    %llu, of which %llu are versions of keys\n", static_cast<unsigned long long>(figures.items),
+              static_cast<unsigned long long>(figures.revisions));
+  std::printf("leases     %llu\n", static_cast<unsigned long long>(figures.leases));
+  std::printf("size       %llu bytes\n", static_cast<unsigned long long>(status.database_bytes));
+  if (figures.auth_enabled) {
+    std::puts("authentication is on in it, and stays on after a restore");
+  }
+}
+
+/// ZooKeeper's tree is not in the backup: says so if a member has one with nodes of clients.
+void warn_of_tree(const std::string& file, const std::vector<client::Endpoint>& endpoints) {
+  constexpr int kTimeoutMs = 5000;
+  constexpr double kNodesOfNewTree = 4;
+  for (const client::Endpoint& endpoint : endpoints) {
+    if (const std::optional<HttpAnswer> answer = http_get(endpoint, "/metrics", kTimeoutMs)) {
+      const double nodes = value_of_metric(answer->body, "quorate_zookeeper_znodes").value_or(0);
+      if (nodes > kNodesOfNewTree) {
+        std::fprintf(stderr,
+                     "quorate snapshot: warning: '%s' has only the keys of etcd's API, and not the %.0f nodes of "
+                     "ZooKeeper's tree. To back up those, see \"Backups\" in docs/zookeeper/README.md\n",
+                     file.c_str(), nodes);
+      }
+      return;
+    }
+  }
+}
+
+int save(const SnapshotOptions& options) {
+  if (std::error_code error; std::filesystem::is_directory(options.file, error)) {
+    return failed({ErrorCode::invalid, "'" + options.file + "' is a folder; name the file to write"}, 2);
+  }
+  std::vector<client::Endpoint> endpoints;
+  for (const std::string& text : options.endpoints) {
+    const Result<client::Endpoint> endpoint = client::Endpoint::parse(text, options.security);
+    if (!endpoint) {
+      return failed(endpoint.error(), 2);
+    }
+    endpoints.push_back(*endpoint);
+  }
+  const Result<server::SnapshotStatus> status = save_snapshot(options.file, endpoints);
+  if (!status) {
+    return failed(status.error(), 1);
+  }
+  print_text(options.file, *status);
+  warn_of_tree(options.file, endpoints);
+  return 0;
+}
+
+int show_status(const SnapshotOptions& options) {
+  const Result<server::SnapshotStatus> status = server::read_snapshot_status(options.file, !options.skip_hash_check);
+  if (!status) {
+    return failed(status.error(), 1);
+  }
+  options.format == "json" ? print_json(*status) : print_text(options.file, *status);
+  return 0;
+}
+
+int restore(SnapshotOptions& options) {
+  server::RestoreOptions& wanted = options.restore;
+  if ((wanted.bump_revision != 0) != options.mark_compacted) {
+    return failed({ErrorCode::invalid,
+                   "--bump-revision and --mark-compacted go together: clients that watch an old "
+                   "revision must be told that it is gone"},
+                  2);
+  }
+  if (const Status completed = complete_member(wanted.member); !completed) {
+    return failed(completed.error(), 2);
+  }
+  wanted.file = options.file;
+  wanted.needs_sum = !options.skip_hash_check;
+  const Result<server::RestoredMember> member = restore_snapshot(wanted);
+  if (!member) {
+    return failed(member.error(), 1);
+  }
+  std::printf("%s: revision %lld restored into '%s', member %s (%s) of cluster %s\n", options.file.c_str(),
+              static_cast<long long>(member->revision), wanted.member.data_dir.c_str(), wanted.member.name.c_str(),
+              server::hex_id(member->member.value()).c_str(), server::hex_id(member->cluster.value()).c_str());
+  if (const std::size_t members = wanted.member.initial_cluster.size(); members > 1) {
+    std::printf("Each of the %zu members restores the same file, with the same --initial-cluster.\n", members);
+  }
+  return 0;
+}
+
+}  // namespace
+
+int snapshot_command(std::span<const std::string> words) {
+  SnapshotOptions options;
+  CLI::App app("quorate snapshot: backups of a whole cluster in etcd's format, and new clusters from them",
+               "quorate snapshot");
+  app.require_subcommand(1);
+  CLI::App& save_app = *app.add_subcommand("save", "write a backup from a running node to FILE, and check it");
+  CLI::App& status_app = *app.add_subcommand("status", "check FILE and print what it contains");
+  CLI::App& restore_app = *app.add_subcommand("restore", "create the data directory of one member of a new cluster");
+  for (CLI::App* command : {&save_app, &status_app, &restore_app}) {
+    command->add_option("FILE", options.file, "an etcd snapshot file")->required();
+  }
+  save_app
+      .add_option("--endpoints", options.endpoints,
+                  "client endpoints, separated by commas; the first one that answers is used")
+      ->delimiter(',')
+      ->envname("ETCDCTL_ENDPOINTS")
+      ->capture_default_str();
+  add_security_flags(save_app, options.security);
+  status_app.add_option("-w,--write-out", options.format, "simple or json")->check(CLI::IsMember({"simple", "json"}));
+  for (CLI::App* command : {&status_app, &restore_app}) {
+    command->add_flag("--skip-hash-check", options.skip_hash_check,
+                      "accept a FILE without SHA-256: a copy of etcd's member/snap/db");
+  }
+  add_member_flags(restore_app, options.restore.member);
+  restore_app
+      .add_option("--bump-revision", options.restore.bump_revision,
+                  "raise the revision by so much, for clients that have seen later revisions than the backup has")
+      ->check(CLI::Range(std::int64_t{1}, std::int64_t{1} << 62));
+  restore_app.add_flag("--mark-compacted", options.mark_compacted,
+                       "with --bump-revision: mark older revisions as compacted");
+  if (const std::optional<int> ended = parse_command_line(app, words)) {
+    return *ended;
+  }
+  return save_app.parsed() ? save(options) : status_app.parsed() ? show_status(options) : restore(options);
+}
+
+}  // namespace quorate

@@ -1,0 +1,18 @@
+#pragma once
+// Saves a node's state as an etcd snapshot file on this machine: Maintenance.Snapshot, for `quorate snapshot save`.
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "etcd/files/snapshot_file.h"
+#include "net/client/tcp_connect.h"
+
+namespace quorate {
+
+/// Uses the first endpoint that accepts a connection. The file gets its name, and replaces an earlier one, only when it
+/// is complete and durable and every record in it was read and checked.
+[[nodiscard]] Result<server::SnapshotStatus> save_snapshot(const std::string& path,
+                                                           const std::vector<client::Endpoint>& endpoints);
+
+}  // namespace quorate

@@ -1,0 +1,226 @@
+#include "dev/cluster.h"
+
+#include <filesystem>
+#include <fstream>
+#include <string_view>
+
+#include <arpa/inet.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#include "cluster/http_get.h"
+#include "dev/process.h"
+#include "env/posix/port_owner.h"
+#include "server/command_line/own_program.h"
+
+namespace quorate::dev {
+namespace {
+
+constexpr int kHttpTimeoutMs = 300;
+
+env_posix::SocketAddress loopback(std::uint16_t port) {
+  env_posix::SocketAddress address;
+  auto& inet = *static_cast<sockaddr_in*>(static_cast<void*>(&address.storage));
+  inet.sin_family = AF_INET;
+  inet.sin_port = htons(port);
+  inet.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  address.size = sizeof(inet);
+  return address;
+}
+
+}  // namespace
+
+bool port_is_free(std::uint16_t port) {
+  const env_posix::Descriptor socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const int reuse = 1;
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof(reuse));
+  const env_posix::SocketAddress address = loopback(port);
+  return socket.is_open() && ::bind(socket.get(), address.get(), address.size) == 0;
+}
+
+namespace {
+
+/// To be called before a node starts: another process on its port would answer in its place.
+Status check_ports(const NodePlan& node) {
+  for (const std::uint16_t port : {node.client_port, node.peer_port, node.zookeeper_port}) {
+    if (port != 0 && !port_is_free(port)) {
+      const std::string owner = env_posix::owner_of_port(loopback(port));
+      return fail(ErrorCode::busy, "cannot start " + node.name + ": its port " + std::to_string(port) +
+                                       " is in use by " + (owner.empty() ? "another program" : owner) +
+                                       ". Stop that, or start another cluster beside it, with a --data-dir of its own");
+    }
+  }
+  return {};
+}
+
+/// etcd's usual pair for a first node, and the pairs that its own examples use for the second and third.
+std::uint16_t usual_client_port(int index) {
+  return static_cast<std::uint16_t>(index == 0 ? 2379 : 2379 + (index + 1) * 10'000);
+}
+
+Result<NodePlan> plan_node(int index, std::vector<std::string>& notes) {
+  NodePlan node;
+  node.name = kNodeNames.at(static_cast<std::size_t>(index));
+  const std::uint16_t usual = usual_client_port(index);
+  for (int step = 0; step < 100; ++step) {
+    const auto port = static_cast<std::uint16_t>(usual + step * 10);
+    if (port_is_free(port) && port_is_free(static_cast<std::uint16_t>(port + 1))) {
+      node.client_port = port;
+      node.peer_port = static_cast<std::uint16_t>(port + 1);
+      if (step > 0) {
+        notes.push_back("ports " + std::to_string(usual) + "/" + std::to_string(usual + 1) +
+                        " are taken: " + node.name + " uses " + std::to_string(port) + "/" + std::to_string(port + 1));
+      }
+      return node;
+    }
+  }
+  return fail(ErrorCode::busy, "no free pair of ports for " + node.name + ": tried " + std::to_string(usual) + ", " +
+                                   std::to_string(usual + 10) + ", ... up to " + std::to_string(usual + 990) +
+                                   "; `ss -ltnp` shows who listens");
+}
+
+/// ZooKeeper's usual port for the first node, and the next ones for the others.
+Status plan_zookeeper_port(int index, NodePlan& node, std::vector<std::string>& notes) {
+  const int usual = 2181 + index;
+  for (int port = usual; port < usual + 1000; port += 10) {
+    if (port_is_free(static_cast<std::uint16_t>(port))) {
+      node.zookeeper_port = static_cast<std::uint16_t>(port);
+      if (port != usual) {
+        notes.push_back("port " + std::to_string(usual) + " is taken: " + node.name + " uses " + std::to_string(port));
+      }
+      return {};
+    }
+  }
+  return fail(ErrorCode::busy, "no free port for ZooKeeper's clients of " + node.name + ": tried " +
+                                   std::to_string(usual) + ", " + std::to_string(usual + 10) + " and so on");
+}
+
+std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan& node,
+                                         const std::vector<std::string>& flags) {
+  std::string members;
+  for (const NodePlan& member : cluster.nodes()) {
+    members += (members.empty() ? "" : ",") + member.name + "=" + member.peer_url();
+  }
+  std::vector<std::string> arguments = {own_program(),
+                                        "serve",
+                                        "--name=" + node.name,
+                                        "--data-dir=" + cluster.folder().data_directory(node),
+                                        "--listen-client-urls=" + node.client_url(),
+                                        "--advertise-client-urls=" + node.client_url(),
+                                        "--listen-peer-urls=" + node.peer_url(),
+                                        "--initial-advertise-peer-urls=" + node.peer_url(),
+                                        "--initial-cluster=" + members,
+                                        "--initial-cluster-token=quorate-dev"};
+  if (node.zookeeper_port != 0) {
+    arguments.push_back("--zookeeper-listen=" + node.zookeeper_address());
+  }
+  arguments.insert(arguments.end(), flags.begin(), flags.end());
+  return arguments;
+}
+
+}  // namespace
+
+Result<Cluster> Cluster::open(const std::string& directory, std::vector<std::string> flags, bool with_zookeeper,
+                              std::vector<std::string>& notes) {
+  Result<DevFolder> folder = DevFolder::make_and_lock(directory);
+  if (!folder) {
+    return std::unexpected(folder.error());
+  }
+  Cluster cluster(std::move(*folder));
+  cluster.flags_ = std::move(flags);
+  if (!cluster.nodes().empty()) {
+    return cluster;
+  }
+  cluster.is_new_ = true;
+  std::vector<NodePlan> nodes;
+  for (int i = 0; i < static_cast<int>(kNodeNames.size()); ++i) {
+    Result<NodePlan> made = plan_node(i, notes);
+    if (!made) {
+      return std::unexpected(made.error());
+    }
+    if (with_zookeeper) {
+      QUORATE_TRY(plan_zookeeper_port(i, *made, notes));
+    }
+    nodes.push_back(*made);
+  }
+  QUORATE_TRY(cluster.folder_.write_nodes(std::move(nodes)));
+  return cluster;
+}
+
+Result<NodePlan> Cluster::find(const std::string& name) const {
+  std::string names;
+  for (const NodePlan& node : nodes()) {
+    if (node.name == name) {
+      return node;
+    }
+    names += (names.empty() ? "" : ", ") + node.name;
+  }
+  return fail(ErrorCode::not_found, "no node is called `" + name + "`; there are " + names);
+}
+
+pid_t Cluster::running_pid(const NodePlan& node) const {
+  return process_of(folder_.pid_file(node), "--data-dir=" + folder_.data_directory(node));
+}
+
+Result<pid_t> Cluster::start(const NodePlan& node, bool dies_with_parent) {
+  if (const pid_t pid = running_pid(node); pid != 0) {
+    return pid;
+  }
+  QUORATE_TRY(check_ports(node));
+  const std::string log = folder_.log_file(node);
+  std::error_code no_log;
+  const std::uintmax_t log_bytes = std::filesystem::file_size(log, no_log);
+  log_begins_[node.name] = no_log ? 0 : log_bytes;
+  return start_process(
+      {node.name, serve_arguments(*this, node, flags_), log, folder_.pid_file(node), dies_with_parent});
+}
+
+Result<bool> Cluster::stop(const NodePlan& node) {
+  return stop_process(node.name, folder_.pid_file(node), "--data-dir=" + folder_.data_directory(node));
+}
+
+NodeState Cluster::state(const NodePlan& node) const {
+  NodeState state;
+  state.pid = running_pid(node);
+  if (state.pid == 0) {
+    return state;
+  }
+  const auto metrics = http_get({"127.0.0.1", node.client_port}, "/metrics", kHttpTimeoutMs);
+  state.answers = metrics.has_value();
+  state.is_leader = metrics && metrics->body.find("\netcd_server_is_leader 1") != std::string::npos;
+  state.ready = is_ready(node, kHttpTimeoutMs);
+  return state;
+}
+
+bool Cluster::answers(const NodePlan& node) const {
+  return http_get({"127.0.0.1", node.client_port}, "/metrics", kHttpTimeoutMs).has_value();
+}
+
+bool Cluster::is_ready(const NodePlan& node, int patience_ms) const {
+  const auto health = http_get({"127.0.0.1", node.client_port}, "/health", patience_ms);
+  return health && health->status == 200;
+}
+
+std::string Cluster::last_words(const NodePlan& node) const {
+  const std::string path = folder_.log_file(node);
+  std::ifstream file(path);
+  if (const auto begins = log_begins_.find(node.name); begins != log_begins_.end()) {
+    file.seekg(static_cast<std::streamoff>(begins->second));
+  }
+  constexpr std::string_view kSaidAtTheEnd = "quorate: ";  // by `quorate serve`, for a person
+  std::string line;
+  std::string last;
+  std::string error;
+  while (std::getline(file, line)) {
+    last = line.empty() ? last : line;
+    if (line.starts_with(kSaidAtTheEnd)) {
+      error = line.substr(kSaidAtTheEnd.size());
+    } else if (line.find("\"level\":\"error\"") != std::string::npos) {
+      error = line;
+    }
+  }
+  const std::string& words = error.empty() ? last : error;
+  return (words.empty() ? "it printed nothing" : words) + "\n  all it printed: " + path;
+}
+
+}  // namespace quorate::dev

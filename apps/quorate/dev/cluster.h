@@ -1,0 +1,71 @@
+#pragma once
+// A local cluster to try things out: three `quorate serve` processes in the folder of folder.h.
+//
+// Only the nodes keep running, so every `quorate dev` command works from any terminal.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <sys/types.h>
+
+#include "base/result.h"
+#include "dev/folder.h"
+
+namespace quorate::dev {
+
+struct NodeState {
+  pid_t pid = 0;         ///< 0: not running
+  bool answers = false;  ///< its HTTP port answers
+  bool ready = false;    ///< a linearizable read works through it
+  bool is_leader = false;
+};
+
+class Cluster {
+ public:
+  /// Opens the cluster in `directory`, or creates one with the usual ports. If these are in use, it takes others and
+  /// adds a note. New nodes get `flags`, which are flags of `quorate serve`; the nodes themselves check them.
+  /// `with_zookeeper`: a new cluster also serves clients of ZooKeeper.
+  [[nodiscard]] static Result<Cluster> open(const std::string& directory, std::vector<std::string> flags,
+                                            bool with_zookeeper, std::vector<std::string>& notes);
+  /// The cluster of a folder whose nodes are known.
+  explicit Cluster(DevFolder folder) : folder_(std::move(folder)) {}
+
+  [[nodiscard]] DevFolder& folder() { return folder_; }
+  [[nodiscard]] const DevFolder& folder() const { return folder_; }
+  [[nodiscard]] const std::vector<NodePlan>& nodes() const { return folder_.nodes(); }
+  /// True if open() created the cluster. None of its nodes has run yet.
+  [[nodiscard]] bool is_new() const { return is_new_; }
+  [[nodiscard]] Result<NodePlan> find(const std::string& name) const;
+
+  /// Starts the node unless it runs. With `dies_with_parent` the kernel kills it when this process ends.
+  [[nodiscard]] Result<pid_t> start(const NodePlan& node, bool dies_with_parent);
+  /// Sends SIGTERM, and SIGKILL after ten seconds. Returns false if the node was not running.
+  [[nodiscard]] Result<bool> stop(const NodePlan& node);
+  [[nodiscard]] NodeState state(const NodePlan& node) const;
+  /// True if its HTTP port answers, whether it may serve clients or not.
+  [[nodiscard]] bool answers(const NodePlan& node) const;
+  /// True if a linearizable read through this node is answered within `patience_ms`.
+  [[nodiscard]] bool is_ready(const NodePlan& node, int patience_ms) const;
+  /// The pid if the process runs and is a node of this folder.
+  [[nodiscard]] pid_t running_pid(const NodePlan& node) const;
+  /// The last output of a node that ended, and the path of its log. Only output of this start, if this object started
+  /// it.
+  [[nodiscard]] std::string last_words(const NodePlan& node) const;
+
+ private:
+  DevFolder folder_;
+  std::vector<std::string> flags_;
+  std::map<std::string, std::uintmax_t> log_begins_;  ///< size of a node's log when this object started the node
+  bool is_new_ = false;
+};
+
+/// True if a server could listen there on 127.0.0.1.
+[[nodiscard]] bool port_is_free(std::uint16_t port);
+
+/// Used without --data-dir.
+inline constexpr const char* kDefaultDirectory = ".quorate-dev";
+
+}  // namespace quorate::dev

@@ -1,0 +1,352 @@
+#include "dev/command.h"
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <csignal>
+#include <cstdio>
+#include <iostream>
+#include <map>
+#include <thread>
+
+#include <sys/wait.h>
+
+#include "consensus/protocols/protocols.h"
+#include "dev/cluster.h"
+#include "dev/options.h"
+#include "dev/play.h"
+#include "dev/print.h"
+
+namespace quorate::dev {
+namespace {
+
+constexpr auto kReadyPatience = std::chrono::seconds(30);
+constexpr int kReadyPatienceMs = 100;
+constexpr auto kReadyInterval = std::chrono::milliseconds(10);
+constexpr auto kFollowInterval = std::chrono::milliseconds(250);
+constexpr int kExitInterrupted = 130;  // like a shell after Ctrl-C
+
+std::atomic<bool> g_interrupted{false};
+
+int fail_with(const std::string& text) {
+  std::fflush(stdout);  // keeps the order of stdout and stderr
+  std::fprintf(stderr, "quorate dev: %s\n", text.c_str());
+  return 1;
+}
+
+int no_cluster(const DevOptions& options) {
+  return fail_with("there is no cluster in " + absolute_path(options.directory) +
+                   ". `quorate dev up` starts one; --data-dir DIR names the folder of another");
+}
+
+/// Loops that wait check for the interrupt, so that no node is left half started.
+void catch_interrupts() {
+  for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
+    std::signal(signal, [](int) { g_interrupted = true; });
+  }
+}
+
+// ---- starting -------------------------------------------------------------------------------------------
+
+enum class Started : std::uint8_t { ready, ended, silent, interrupted };
+
+/// Waits until `is_there` or the node's process ended.
+template <class Condition>
+Started wait_for_node(const Cluster& cluster, const NodePlan& node, Condition is_there) {
+  const auto deadline = std::chrono::steady_clock::now() + kReadyPatience;
+  while (!is_there()) {
+    if (cluster.running_pid(node) == 0) {
+      return Started::ended;
+    }
+    if (g_interrupted) {
+      return Started::interrupted;
+    }
+    if (std::chrono::steady_clock::now() > deadline) {
+      return Started::silent;
+    }
+    std::this_thread::sleep_for(kReadyInterval);
+  }
+  return Started::ready;
+}
+
+std::string describe_silence(const Cluster& cluster, const NodePlan& node, const std::string& what) {
+  return node.name + " runs, but " + what + " after " + std::to_string(kReadyPatience.count()) +
+         " s. It goes on; what it printed last: " + cluster.last_words(node);
+}
+
+/// Stops the nodes that this command started. If the cluster is new and was never ready, deletes everything but the
+/// logs.
+void undo_start(Cluster& cluster, const std::vector<NodePlan>& started) {
+  for (const NodePlan& node : started) {
+    (void)cluster.stop(node);
+  }
+  if (cluster.is_new()) {
+    if (const Status forgotten = cluster.folder().forget_nodes(); !forgotten) {
+      (void)fail_with(forgotten.error().text);
+    }
+  }
+}
+
+/// Starts every stopped node, and waits until each serves linearizable reads. If one fails, stops the others. Returns
+/// 0, or the exit code after reporting the failure.
+int start_all(Cluster& cluster, bool dies_with_parent) {
+  const auto began = std::chrono::steady_clock::now();
+  std::vector<NodePlan> started;
+  for (const NodePlan& node : std::vector<NodePlan>(cluster.nodes())) {
+    const bool ran = cluster.running_pid(node) != 0;
+    if (const Result<pid_t> pid = cluster.start(node, dies_with_parent); !pid) {
+      undo_start(cluster, started);
+      return fail_with(pid.error().text);
+    }
+    if (!ran) {
+      started.push_back(node);
+    }
+  }
+  for (const NodePlan& node : std::vector<NodePlan>(cluster.nodes())) {
+    // A read that began before the election may wait for a long time, so it is repeated.
+    const Started outcome = wait_for_node(cluster, node, [&] { return cluster.is_ready(node, kReadyPatienceMs); });
+    if (outcome == Started::silent) {
+      return fail_with(describe_silence(cluster, node, "serves no reads"));
+    }
+    if (outcome != Started::ready) {
+      const std::string words = outcome == Started::interrupted
+                                    ? "interrupted; the nodes that were starting are stopped"
+                                    : node.name + " ended at once: " + cluster.last_words(node);
+      undo_start(cluster, started);
+      return outcome == Started::interrupted ? (fail_with(words), kExitInterrupted) : fail_with(words);
+    }
+  }
+  const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::steady_clock::now() - began);
+  std::printf("ready after %d ms\n\n", static_cast<int>(took.count()));
+  return 0;
+}
+
+int start_nodes(Cluster& cluster, const std::vector<NodePlan>& nodes) {
+  for (const NodePlan& node : nodes) {
+    if (const pid_t pid = cluster.running_pid(node); pid != 0) {
+      std::printf("%s runs already, pid %d\n", node.name.c_str(), static_cast<int>(pid));
+      continue;
+    }
+    const Result<pid_t> pid = cluster.start(node, false);
+    if (!pid) {
+      return fail_with(pid.error().text);
+    }
+    switch (wait_for_node(cluster, node, [&] { return cluster.answers(node); })) {
+      case Started::ready: std::printf("%s runs, pid %d\n", node.name.c_str(), static_cast<int>(*pid)); break;
+      case Started::ended: return fail_with(node.name + " ended at once: " + cluster.last_words(node));
+      case Started::silent: return fail_with(describe_silence(cluster, node, "does not answer"));
+      case Started::interrupted: return kExitInterrupted;
+    }
+  }
+  return 0;
+}
+
+// ---- stopping -------------------------------------------------------------------------------------------
+
+/// Stops the page Play too. Returns how many nodes were running.
+Result<int> stop_all(Cluster& cluster) {
+  QUORATE_TRY(stop_play(cluster.folder()));
+  int stopped = 0;
+  for (const NodePlan& node : cluster.nodes()) {
+    const Result<bool> ran = cluster.stop(node);
+    if (!ran) {
+      return std::unexpected(ran.error());
+    }
+    stopped += *ran ? 1 : 0;
+  }
+  return stopped;
+}
+
+int bring_down(Cluster& cluster) {
+  const Result<int> stopped = stop_all(cluster);
+  if (!stopped) {
+    return fail_with(stopped.error().text);
+  }
+  std::printf("stopped %d of %d nodes; their data is kept in %s\n", *stopped, static_cast<int>(cluster.nodes().size()),
+              cluster.folder().path().c_str());
+  return 0;
+}
+
+int stop_nodes(Cluster& cluster, const std::vector<NodePlan>& nodes) {
+  for (const NodePlan& node : nodes) {
+    const Result<bool> ran = cluster.stop(node);
+    if (!ran) {
+      return fail_with(ran.error().text);
+    }
+    std::printf(*ran ? "%s stopped\n" : "%s was not running\n", node.name.c_str());
+  }
+  return 0;
+}
+
+int reset(Cluster& cluster, bool yes) {
+  const std::string path = cluster.folder().path();
+  if (!yes) {
+    std::printf("Stop the nodes in %s and delete their data? Type yes: ", path.c_str());
+    std::fflush(stdout);
+    std::string answer;
+    std::getline(std::cin, answer);
+    if (answer != "yes") {
+      std::printf("%snothing was deleted\n", std::cin ? "" : "\n");
+      return 1;
+    }
+  }
+  if (const Result<int> stopped = stop_all(cluster); !stopped) {
+    return fail_with(stopped.error().text + "; nothing was deleted");
+  }
+  const Result<std::vector<std::string>> left = cluster.folder().remove();
+  if (!left) {
+    return fail_with(left.error().text);
+  }
+  std::printf("deleted the cluster in %s\n", path.c_str());
+  if (!left->empty()) {
+    std::printf("kept, since `quorate dev` did not make it:\n");
+    for (const std::string& one : *left) {
+      std::printf("  %s\n", one.c_str());
+    }
+  }
+  return 0;
+}
+
+// ---- in the foreground ----------------------------------------------------------------------------------
+
+/// Reports each change since the last call once.
+void announce_changes(const Cluster& cluster, std::map<std::string, std::string>& last, const std::string& program) {
+  for (const NodePlan& node : cluster.nodes()) {
+    const NodeState state = cluster.state(node);
+    const std::string role = role_of(state);
+    std::string& known = last[node.name];
+    if (!known.empty() && known != role) {
+      if (role == "leader") {
+        std::printf("%s leads now (pid %d)\n", node.name.c_str(), static_cast<int>(state.pid));
+      } else if (role == "down") {
+        std::printf("%s is down and stays down; start it with: %s start %s\n", node.name.c_str(), program.c_str(),
+                    node.name.c_str());
+      } else {
+        std::printf("%s: %s -> %s\n", node.name.c_str(), known.c_str(), role.c_str());
+      }
+      std::fflush(stdout);
+    }
+    known = role;
+  }
+}
+
+int run_foreground(Cluster& cluster, const std::string& program) {
+  std::printf("\nCtrl-C ends all three.\n");
+  std::fflush(stdout);
+  cluster.folder().unlock();
+  std::map<std::string, std::string> last;
+  while (!g_interrupted) {
+    if (!DevFolder::find(cluster.folder().path())) {
+      std::printf("the cluster was deleted by another command\n");
+      return 0;
+    }
+    announce_changes(cluster, last, program);
+    while (::waitpid(-1, nullptr, WNOHANG) > 0) {
+    }
+    std::this_thread::sleep_for(kFollowInterval);
+  }
+  std::printf("\n");
+  return bring_down(cluster);
+}
+
+// ---- commands -------------------------------------------------------------------------------------------
+
+/// ZooKeeper's tree needs a protocol with a log.
+bool can_serve_zookeeper(const DevOptions& options) {
+  return std::ranges::none_of(options.node_flags, [](std::string_view flag) {
+    constexpr std::string_view kConsensus = "--consensus=";
+    return flag.starts_with(kConsensus) &&
+           protocols::find(flag.substr(kConsensus.size()), protocols::ordered()) == nullptr;
+  });
+}
+
+int bring_up(const DevOptions& options) {
+  std::vector<std::string> notes;
+  Result<Cluster> cluster = Cluster::open(options.directory, options.node_flags, can_serve_zookeeper(options), notes);
+  if (!cluster) {
+    return fail_with(cluster.error().text);
+  }
+  for (const std::string& note : notes) {
+    std::printf("%s\n", note.c_str());
+  }
+  const bool in_foreground = options.command.empty();
+  catch_interrupts();
+  if (const int code = start_all(*cluster, in_foreground); code != 0) {
+    return code;
+  }
+  const std::string program = command_for(cluster->folder().path());
+  print_table(*cluster);
+  print_what_next(*cluster, program);
+  const Result<std::string> play = start_play(cluster->folder(), in_foreground);
+  std::printf("Learn and play consensus:     %s\n", (play ? *play : play.error().text).c_str());
+  return in_foreground ? run_foreground(*cluster, program) : 0;
+}
+
+int show_environment(const DevOptions& options) {
+  std::optional<DevFolder> folder = DevFolder::find(options.directory);
+  if (!folder || folder->nodes().empty()) {
+    print_empty_environment();
+    return no_cluster(options);
+  }
+  const std::string path = folder->path();
+  if (!print_environment(Cluster(std::move(*folder)))) {
+    return fail_with("no node of the cluster in " + path + " runs; start them with: " + command_for(path) + " up");
+  }
+  return 0;
+}
+
+int change(const DevOptions& options) {
+  std::optional<DevFolder> folder = DevFolder::find_and_lock(options.directory);
+  const bool is_about_all = options.command == "down" || options.command == "reset";
+  if (!folder || (folder->nodes().empty() && options.command != "reset")) {
+    if (!is_about_all) {
+      return no_cluster(options);
+    }
+    std::printf("there is no cluster in %s: nothing to do\n", absolute_path(options.directory).c_str());
+    return 0;
+  }
+  Cluster cluster(std::move(*folder));
+  if (is_about_all) {
+    return options.command == "down" ? bring_down(cluster) : reset(cluster, options.yes);
+  }
+  std::vector<NodePlan> nodes;
+  for (const std::string& name : options.node_names) {
+    const Result<NodePlan> node = cluster.find(name);
+    if (!node) {
+      return fail_with(node.error().text);
+    }
+    nodes.push_back(*node);
+  }
+  return options.command == "start" ? start_nodes(cluster, nodes) : stop_nodes(cluster, nodes);
+}
+
+int show_status(const DevOptions& options) {
+  std::optional<DevFolder> folder = DevFolder::find(options.directory);
+  if (!folder || folder->nodes().empty()) {
+    return no_cluster(options);
+  }
+  print_table(Cluster(std::move(*folder)));
+  return 0;
+}
+
+}  // namespace
+
+int dev_main(std::span<const std::string> arguments) {
+  int exit_code = 0;
+  const std::optional<DevOptions> options = parse_dev_options(arguments, exit_code);
+  if (!options) {
+    if (exit_code != 0 && std::ranges::find(arguments, "env") != arguments.end()) {
+      print_empty_environment();
+    }
+    return exit_code;
+  }
+  if (options->command.empty() || options->command == "up") {
+    return bring_up(*options);
+  }
+  if (options->command == "env") {
+    return show_environment(*options);
+  }
+  return options->command == "status" ? show_status(*options) : change(*options);
+}
+
+}  // namespace quorate::dev

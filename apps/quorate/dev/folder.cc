@@ -1,0 +1,289 @@
+#include "dev/folder.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <sstream>
+#include <system_error>
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "env/posix/system_error.h"
+
+namespace quorate::dev {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view kMark = "quorate-dev 1\n";
+constexpr std::string_view kIdentityBegins = "quorate-data ";
+constexpr std::size_t kNamesShown = 3;  // of other files, in an error
+
+std::string read_text(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  std::stringstream text;
+  text << file.rdbuf();
+  return text.str();
+}
+
+/// Parses the lines after the mark. None if they are not a plan of `quorate dev`.
+std::optional<std::vector<NodePlan>> parse_nodes(const std::string& text) {
+  std::vector<NodePlan> nodes;
+  std::istringstream lines(text);
+  std::string line;
+  while (std::getline(lines, line)) {
+    std::istringstream words(line);
+    NodePlan node;
+    words >> node.name;
+    const std::vector<std::uint16_t> ports{std::istream_iterator<std::uint16_t>(words), {}};
+    if (!words.eof() || ports.size() < 2 || ports.size() > 3 || nodes.size() == kNodeNames.size() ||
+        node.name != kNodeNames.at(nodes.size())) {
+      return std::nullopt;
+    }
+    node.client_port = ports[0];
+    node.peer_port = ports[1];
+    node.zookeeper_port = ports.size() == 3 ? ports[2] : std::uint16_t{0};
+    nodes.push_back(std::move(node));
+  }
+  return nodes.empty() || nodes.size() == kNodeNames.size() ? std::optional(std::move(nodes)) : std::nullopt;
+}
+
+/// The content of the mark, or none if there is no mark.
+std::optional<std::vector<NodePlan>> read_mark(const std::string& folder) {
+  const std::string text = read_text(folder + "/cluster");
+  if (text.starts_with(kMark)) {
+    return parse_nodes(text.substr(kMark.size()));
+  }
+  std::optional<std::vector<NodePlan>> nodes = parse_nodes(text);  // written by the version before
+  return nodes && !nodes->empty() ? nodes : std::nullopt;
+}
+
+std::vector<std::string> names_in(const std::string& folder) {
+  std::vector<std::string> names;
+  std::error_code error;
+  for (fs::directory_iterator at(folder, error); !error && at != fs::directory_iterator(); at.increment(error)) {
+    names.push_back(at->path().filename().string());
+  }
+  std::ranges::sort(names);
+  return names;
+}
+
+Result<env_posix::Descriptor> lock_folder(const std::string& path) {
+  for (;;) {
+    env_posix::Descriptor folder(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!folder.is_open()) {
+      return std::unexpected(env_posix::system_error("open '" + path + "'", errno));
+    }
+    if (::flock(folder.get(), LOCK_EX | LOCK_NB) != 0) {
+      std::fprintf(stderr, "quorate dev: another command is at work in '%s'; waiting for it\n", path.c_str());
+      if (::flock(folder.get(), LOCK_EX) != 0) {
+        return std::unexpected(env_posix::system_error("lock '" + path + "'", errno));
+      }
+    }
+    struct stat locked{};
+    struct stat present{};
+    if (::fstat(folder.get(), &locked) == 0 && ::stat(path.c_str(), &present) == 0 && locked.st_ino == present.st_ino) {
+      return folder;
+    }
+    // Another command has deleted the folder and made a new one of that name.
+  }
+}
+
+/// The names that `quorate serve` makes in a data directory: docs/internals/formats/data_directory.md.
+bool is_name_of_node_data(std::string_view name) {
+  constexpr std::string_view kNames[] = {"log", "engine", "met_lives", "met_lives.new", "identity.new"};
+  return std::ranges::find(kNames, name) != std::end(kNames) || name.starts_with("engine.damaged-");
+}
+
+/// Deletes files and keeps the first error.
+class Remover {
+ public:
+  void file(const std::string& path) {
+    std::error_code error;
+    fs::remove(path, error);
+    note(path, error);
+  }
+  /// Deletes what a node made in its data directory, and the directory if it is then empty.
+  void node_data(const std::string& path) {
+    std::error_code error;
+    if (!fs::is_directory(fs::symlink_status(path, error))) {
+      return;
+    }
+    // The identity shows that the other files are a node's. So it is deleted last, and an interrupted deletion can be
+    // repeated.
+    if (read_text(path + "/identity").starts_with(kIdentityBegins)) {
+      for (const std::string& name : names_in(path)) {
+        if (is_name_of_node_data(name)) {
+          fs::remove_all(path + "/" + name, error);
+          note(path + "/" + name, error);
+        }
+      }
+      file(path + "/identity");
+    }
+    file(path + "/lock");
+    ::rmdir(path.c_str());  // fails if it has other files
+  }
+  [[nodiscard]] Status outcome() const { return outcome_; }
+
+ private:
+  void note(const std::string& path, const std::error_code& error) {
+    if (error && outcome_) {
+      outcome_ = std::unexpected(env_posix::system_error("delete '" + path + "'", error.value()));
+    }
+  }
+
+  Status outcome_;
+};
+
+Status write_whole(const std::string& path, const std::string& text) {
+  const std::string unfinished = path + ".new";
+  errno = 0;
+  const env_posix::Descriptor file(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  const bool is_written = file.is_open() &&
+                          ::write(file.get(), text.data(), text.size()) == static_cast<ssize_t>(text.size()) &&
+                          ::fsync(file.get()) == 0 && ::rename(unfinished.c_str(), path.c_str()) == 0;
+  if (!is_written) {
+    const int why = errno == 0 ? ENOSPC : errno;  // a short write sets no errno
+    ::unlink(unfinished.c_str());
+    return std::unexpected(env_posix::system_error("write '" + path + "'", why));
+  }
+  return {};
+}
+
+std::unexpected<Error> not_ours(const std::string& path, const std::vector<std::string>& names) {
+  std::string shown;
+  for (std::size_t i = 0; i < std::min(names.size(), kNamesShown); ++i) {
+    shown += (i == 0 ? "" : ", ") + names[i];
+  }
+  return fail(ErrorCode::foreign, "'" + path + "' holds files that are not of `quorate dev`: " + shown +
+                                      (names.size() > kNamesShown ? ", ..." : "") +
+                                      ". Nothing was changed. Name a new or an empty folder: --data-dir '" + path +
+                                      "/quorate-dev'");
+}
+
+}  // namespace
+
+std::string absolute_path(const std::string& path) {
+  std::error_code ignored;
+  fs::path whole = fs::absolute(path, ignored).lexically_normal();
+  return (whole.has_filename() ? whole : whole.parent_path()).string();  // "dir/" is "dir"
+}
+
+std::string NodePlan::client_url() const { return "http://127.0.0.1:" + std::to_string(client_port); }
+std::string NodePlan::zookeeper_address() const { return "127.0.0.1:" + std::to_string(zookeeper_port); }
+std::string NodePlan::peer_url() const { return "http://127.0.0.1:" + std::to_string(peer_port); }
+
+std::optional<DevFolder> DevFolder::find(const std::string& path) {
+  DevFolder folder(absolute_path(path));
+  std::optional<std::vector<NodePlan>> nodes = read_mark(folder.path_);
+  if (!nodes) {
+    return std::nullopt;
+  }
+  folder.nodes_ = std::move(*nodes);
+  return folder;
+}
+
+std::optional<DevFolder> DevFolder::find_and_lock(const std::string& path) {
+  if (!find(path)) {
+    return std::nullopt;
+  }
+  Result<env_posix::Descriptor> lock = lock_folder(absolute_path(path));
+  std::optional<DevFolder> folder = find(path);  // the lock is held now, so it cannot change any more
+  if (folder && lock) {
+    folder->lock_ = std::move(*lock);
+  }
+  return folder;
+}
+
+Result<DevFolder> DevFolder::make_and_lock(const std::string& path) {
+  DevFolder folder(absolute_path(path));
+  std::error_code error;
+  const bool is_made = fs::create_directories(folder.path_, error);
+  if (error) {
+    return std::unexpected(env_posix::system_error("make the folder '" + folder.path_ + "'", error.value()));
+  }
+  Result<env_posix::Descriptor> lock = lock_folder(folder.path_);
+  if (!lock) {
+    return std::unexpected(lock.error());
+  }
+  folder.lock_ = std::move(*lock);
+  if (std::optional<std::vector<NodePlan>> nodes = read_mark(folder.path_)) {
+    folder.nodes_ = std::move(*nodes);
+    return folder;
+  }
+  std::vector<std::string> names = names_in(folder.path_);
+  std::erase(names, "lost+found");  // in the root of a file system
+  if (!names.empty()) {
+    return not_ours(folder.path_, names);
+  }
+  if (const Status written = folder.write_nodes({}); !written) {
+    if (is_made) {
+      ::rmdir(folder.path_.c_str());
+    }
+    return std::unexpected(written.error());
+  }
+  return folder;
+}
+
+Status DevFolder::write_nodes(std::vector<NodePlan> nodes) {
+  std::string text(kMark);
+  for (const NodePlan& node : nodes) {
+    text += node.name + " " + std::to_string(node.client_port) + " " + std::to_string(node.peer_port) +
+            (node.zookeeper_port == 0 ? "" : " " + std::to_string(node.zookeeper_port)) + "\n";
+  }
+  QUORATE_TRY(write_whole(path_ + "/cluster", text));
+  nodes_ = std::move(nodes);
+  return {};
+}
+
+Status DevFolder::forget_nodes() {
+  Remover remover;
+  for (const std::string_view name : kNodeNames) {
+    const std::string path = path_ + "/" + std::string(name);
+    remover.node_data(path);
+    remover.file(path + ".pid");
+  }
+  QUORATE_TRY(remover.outcome());
+  return write_nodes({});
+}
+
+Result<std::vector<std::string>> DevFolder::remove() {
+  Remover remover;
+  for (const std::string_view name : kNodeNames) {
+    const std::string path = path_ + "/" + std::string(name);
+    remover.node_data(path);
+    remover.file(path + ".pid");
+    remover.file(path + ".log");
+  }
+  remover.file(play_file(".pid"));
+  remover.file(play_file(".log"));
+  if (const Status removed = remover.outcome(); !removed) {
+    return std::unexpected(removed.error());
+  }
+  remover.file(path_ + "/cluster.new");
+  remover.file(path_ + "/cluster");
+  std::vector<std::string> left;
+  for (const std::string& name : names_in(path_)) {
+    const std::string path = path_ + "/" + name;
+    const std::vector<std::string> below =
+        std::ranges::find(kNodeNames, name) == kNodeNames.end() ? std::vector<std::string>() : names_in(path);
+    for (const std::string& one : below) {
+      left.push_back(path + "/" + one);
+    }
+    if (below.empty()) {
+      left.push_back(path);
+    }
+  }
+  if (left.empty()) {
+    ::rmdir(path_.c_str());  // stays if it is a mount point: it is empty all the same
+  }
+  return left;
+}
+
+}  // namespace quorate::dev

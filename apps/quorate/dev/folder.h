@@ -1,0 +1,80 @@
+#pragma once
+// The folder of a local cluster: which folders `quorate dev` may use, and what it may delete there.
+//
+// cluster                 the mark: a first line, then name, client port, peer port and, if it has one, the port for
+//                         ZooKeeper's clients of each node, one node a line
+// n1/  n1.log  n1.pid     for each node: its data directory, its output, its process id
+// play.log  play.pid      the same of the page Play (play.h)
+//
+// Invariants: 1. a folder is used only if it was empty or has the mark.
+// 2. only files that `quorate dev` and its nodes made are deleted. Other files stay, and so do the folders above them.
+// 3. one command at a time changes the folder.
+// The previous version wrote the mark without its first line, and also into folders with other files.
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "env/posix/files.h"
+
+namespace quorate::dev {
+
+struct NodePlan {
+  std::string name;
+  std::uint16_t client_port = 0;
+  std::uint16_t peer_port = 0;
+  std::uint16_t zookeeper_port = 0;  ///< 0: the cluster has no tree for ZooKeeper's clients
+
+  [[nodiscard]] std::string client_url() const;
+  [[nodiscard]] std::string peer_url() const;
+  [[nodiscard]] std::string zookeeper_address() const;
+};
+
+inline constexpr std::array<std::string_view, 3> kNodeNames = {"n1", "n2", "n3"};
+
+/// Removes ".", ".." and a slash at the end.
+[[nodiscard]] std::string absolute_path(const std::string& path);
+
+class DevFolder {
+ public:
+  /// The folder at `path` if it has the mark. Creates nothing and waits for no lock.
+  [[nodiscard]] static std::optional<DevFolder> find(const std::string& path);
+  /// The same with a lock: no other command changes the folder until this object ends.
+  [[nodiscard]] static std::optional<DevFolder> find_and_lock(const std::string& path);
+  /// The same. A folder that is empty or does not exist gets the mark. An error if the folder has other files.
+  [[nodiscard]] static Result<DevFolder> make_and_lock(const std::string& path);
+
+  [[nodiscard]] const std::string& path() const { return path_; }
+  [[nodiscard]] std::string data_directory(const NodePlan& node) const { return path_ + "/" + node.name; }
+  [[nodiscard]] std::string log_file(const NodePlan& node) const { return path_ + "/" + node.name + ".log"; }
+  [[nodiscard]] std::string pid_file(const NodePlan& node) const { return path_ + "/" + node.name + ".pid"; }
+
+  [[nodiscard]] std::string play_file(std::string_view ending) const { return path_ + "/play" + std::string(ending); }
+
+  /// Empty before the first start.
+  [[nodiscard]] const std::vector<NodePlan>& nodes() const { return nodes_; }
+  /// Writes all nodes or nothing.
+  [[nodiscard]] Status write_nodes(std::vector<NodePlan> nodes);
+
+  /// Releases the lock, so that other commands may change the folder while this one continues.
+  void unlock() { lock_ = {}; }
+
+  /// Deletes the nodes' data and the plan, but keeps the mark and the logs.
+  [[nodiscard]] Status forget_nodes();
+  /// Deletes everything that `quorate dev` and its nodes made, and the folder if it is then empty. Returns the paths
+  /// that are left.
+  [[nodiscard]] Result<std::vector<std::string>> remove();
+
+ private:
+  explicit DevFolder(std::string path) : path_(std::move(path)) {}
+
+  std::string path_;  ///< absolute
+  std::vector<NodePlan> nodes_;
+  env_posix::Descriptor lock_;  ///< on the folder itself, so that no lock file is left
+};
+
+}  // namespace quorate::dev

@@ -1,0 +1,24 @@
+#pragma once
+// The command line of `quorate dev`.
+
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "dev/cluster.h"
+
+namespace quorate::dev {
+
+struct DevOptions {
+  std::string command;  ///< empty: in the foreground
+  std::string directory = kDefaultDirectory;
+  std::vector<std::string> node_names;  ///< for start and stop
+  std::vector<std::string> node_flags;  ///< flags of `quorate serve` for a new cluster
+  bool yes = false;
+};
+
+/// Nothing if the process shall end with `exit_code`. Mistakes were already reported.
+[[nodiscard]] std::optional<DevOptions> parse_dev_options(std::span<const std::string> words, int& exit_code);
+
+}  // namespace quorate::dev

@@ -1,0 +1,86 @@
+#include "dev/play.h"
+
+#include <chrono>
+#include <cstdint>
+#include <cstdio>
+#include <fstream>
+#include <string_view>
+#include <thread>
+
+#include "dev/cluster.h"
+#include "dev/process.h"
+#include "simulator_program.h"
+
+namespace quorate::dev {
+namespace {
+
+constexpr std::uint16_t kUsualPort = 7007;
+constexpr std::uint16_t kPortsToTry = 100;
+constexpr const char* kFlag = "--serve=127.0.0.1:";
+constexpr auto kPatience = std::chrono::seconds(10);
+
+/// The address that the process printed when it began to serve the page, or nothing.
+std::string address_in(const std::string& log_file) {
+  constexpr std::string_view kBegins = "Play consensus: ";
+  std::ifstream file(log_file);
+  std::string line;
+  while (std::getline(file, line)) {
+    if (line.starts_with(kBegins) && !file.eof()) {
+      return line.substr(kBegins.size(), line.find(' ', kBegins.size()) - kBegins.size());
+    }
+  }
+  return {};
+}
+
+/// A text that only the command line of this folder's page contains: its port, which no other process can use.
+std::string mark_in(const std::string& log_file) {
+  const std::string address = address_in(log_file);
+  constexpr std::string_view kScheme = "http://";
+  return address.empty() ? kFlag : "--serve=" + address.substr(kScheme.size(), address.size() - kScheme.size() - 1);
+}
+
+std::uint16_t free_port() {
+  for (std::uint16_t port = kUsualPort; port < kUsualPort + kPortsToTry; ++port) {
+    if (port_is_free(port)) {
+      return port;
+    }
+  }
+  return 0;  // the kernel chooses one
+}
+
+}  // namespace
+
+Result<std::string> start_play(const DevFolder& folder, bool dies_with_parent) {
+  const std::string program = simulator_program();
+  if (program.empty()) {
+    return fail(ErrorCode::not_found, "`./dev sim --serve` builds the page and serves it");
+  }
+  const std::string log = folder.play_file(".log");
+  const std::string pid_file = folder.play_file(".pid");
+  if (process_of(pid_file, mark_in(log)) == 0) {
+    std::remove(log.c_str());
+    const Result<pid_t> pid = start_process(
+        {"the page Play", {program, "sim", kFlag + std::to_string(free_port())}, log, pid_file, dies_with_parent});
+    if (!pid) {
+      return std::unexpected(pid.error());
+    }
+  }
+  const auto deadline = std::chrono::steady_clock::now() + kPatience;
+  std::string address = address_in(log);
+  while (address.empty() && process_of(pid_file, kFlag) != 0 && std::chrono::steady_clock::now() < deadline) {
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+    address = address_in(log);
+  }
+  if (address.empty()) {
+    return fail(ErrorCode::io, "the page Play did not start; what it printed is in " + log);
+  }
+  return address;
+}
+
+Status stop_play(const DevFolder& folder) {
+  const Result<bool> stopped =
+      stop_process("the page Play", folder.play_file(".pid"), mark_in(folder.play_file(".log")));
+  return stopped ? Status() : std::unexpected(stopped.error());
+}
+
+}  // namespace quorate::dev

@@ -1,0 +1,125 @@
+#include "dev/print.h"
+
+#include <cstdio>
+#include <filesystem>
+
+#include "consensus/protocols/protocols.h"
+#include "env/posix/data_directory.h"
+#include "server/command_line/own_program.h"
+
+namespace quorate::dev {
+namespace {
+
+std::string endpoint_of(const NodePlan& node) { return "127.0.0.1:" + std::to_string(node.client_port); }
+
+/// False if the cluster serves a register of keys and not etcd's API.
+bool keeps_log(const Cluster& cluster) {
+  const auto stored = env_posix::DataDirectory::look(cluster.folder().data_directory(cluster.nodes().front()));
+  if (!stored || !stored->has_value()) {
+    return true;
+  }
+  const consensus::Protocol* protocol = protocols::find((*stored)->who.protocol);
+  return protocol == nullptr || protocol->keeps_log();
+}
+
+void print_exports(const std::string& endpoints) {
+  std::printf("export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=%s\n", endpoints.c_str());
+}
+
+}  // namespace
+
+std::string role_of(const NodeState& state) {
+  if (state.pid == 0) {
+    return "down";
+  }
+  if (!state.answers) {
+    return "starting";
+  }
+  if (state.is_leader) {
+    return "leader";
+  }
+  return state.ready ? "follower" : "no-leader";
+}
+
+void print_table(const Cluster& cluster) {
+  std::printf("%-5s %-8s %-9s %-24s %-24s %s\n", "NAME", "PID", "ROLE", "CLIENT URL", "PEER URL", "DATA");
+  for (const NodePlan& node : cluster.nodes()) {
+    const NodeState state = cluster.state(node);
+    std::printf("%-5s %-8s %-9s %-24s %-24s %s\n", node.name.c_str(),
+                state.pid == 0 ? "-" : std::to_string(state.pid).c_str(), role_of(state).c_str(),
+                node.client_url().c_str(), node.peer_url().c_str(), cluster.folder().data_directory(node).c_str());
+  }
+}
+
+void print_what_next(const Cluster& cluster, const std::string& program) {
+  std::string endpoints;
+  std::string trees;  // the addresses for ZooKeeper's clients
+  pid_t leader = 0;
+  std::string leader_name = "n1";
+  for (const NodePlan& node : cluster.nodes()) {
+    endpoints += (endpoints.empty() ? "" : ",") + endpoint_of(node);
+    if (node.zookeeper_port != 0) {
+      trees += (trees.empty() ? "" : ",") + node.zookeeper_address();
+    }
+    const NodeState state = cluster.state(node);
+    if (state.is_leader) {
+      leader = state.pid;
+      leader_name = node.name;
+    }
+  }
+  std::printf("\nTry:\n");
+  if (!keeps_log(cluster)) {
+    const std::string quorate = program.substr(0, program.rfind(" dev"));
+    for (const char* words : {"propose colour red", "propose colour blue", "learn colour"}) {
+      std::printf("  %s paxos %s --endpoints %s\n", quorate.c_str(), words, endpoints.c_str());
+    }
+    std::printf("  %s stop n1\n", program.c_str());
+    std::fflush(stdout);
+    return;
+  }
+  std::printf("  export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=%s\n", endpoints.c_str());
+  std::printf("  etcdctl put greeting hello\n");
+  std::printf("  etcdctl get greeting\n");
+  if (!trees.empty()) {
+    std::printf("  zkCli.sh -server %s create /greeting hello\n", trees.c_str());
+  }
+  if (leader != 0) {
+    std::printf("  kill -9 %-8d                  # the leader, %s; then put again\n", static_cast<int>(leader),
+                leader_name.c_str());
+  }
+  std::printf("  %s start %s\n", program.c_str(), leader_name.c_str());
+  std::printf("\nSee the cluster in a browser: %s/ui\n", cluster.nodes().front().client_url().c_str());
+  std::fflush(stdout);
+}
+
+std::string command_for(const std::string& directory) {
+  std::error_code error;
+  const std::filesystem::path binary = own_program();
+  const std::filesystem::path here = std::filesystem::current_path(error);
+  const auto shorter = [&](const std::filesystem::path& path) {
+    const std::string relative = path.lexically_relative(here).string();
+    return relative.empty() || relative.starts_with("..") ? path.string() : relative;
+  };
+  const std::string shown = shorter(directory);
+  return shorter(binary) + " dev" + (shown == kDefaultDirectory ? "" : " --data-dir " + shown);
+}
+
+bool print_environment(const Cluster& cluster) {
+  std::string endpoints;
+  for (const NodePlan& node : cluster.nodes()) {
+    if (cluster.running_pid(node) != 0) {
+      endpoints += (endpoints.empty() ? "" : ",") + endpoint_of(node);
+    }
+  }
+  if (endpoints.empty()) {
+    print_empty_environment();
+    return false;
+  }
+  print_exports(endpoints);
+  return true;
+}
+
+/// No name that ends in .invalid ever has an address (RFC 2606).
+void print_empty_environment() { print_exports("no-node-of-quorate-dev-runs.invalid:2379"); }
+
+}  // namespace quorate::dev

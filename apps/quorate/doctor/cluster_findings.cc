@@ -1,0 +1,395 @@
+#include "doctor/cluster_findings.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <functional>
+#include <set>
+#include <utility>
+
+#include "cluster/metrics_text.h"
+#include "doctor/member_problems.h"
+#include "net/client/tcp_connect.h"
+#include "server/command_line/output.h"
+
+namespace quorate {
+namespace {
+
+constexpr double kFullShare = 0.8;         // of a quota or a limit
+constexpr double kFewestDescriptors = 64;  // that a member should have left
+constexpr double kManyLeaderChanges = 10;  // since the member has started
+constexpr double kSecondsPerChange = 600;  // if leaders last longer on average, that is no problem
+constexpr double kFewestRoundTrips = 10;   // for an average
+constexpr double kTripsPerElection = 10;   // etcd's rule: the election timeout is ten round trips
+constexpr auto kCertificateEnds = std::chrono::days(30);
+
+std::string number_text(double value) {
+  char text[32];
+  std::snprintf(text, sizeof text, "%.0f", value);
+  return text;
+}
+
+std::string milliseconds_text(double seconds) { return number_text(seconds * 1000) + " ms"; }
+
+std::string host_of(const std::string& url) {
+  const Result<client::Endpoint> endpoint = client::Endpoint::parse(url);
+  return endpoint ? endpoint->host : "";
+}
+
+bool is_own_host(const std::string& host) { return host == "localhost" || host == "[::1]" || host.starts_with("127."); }
+
+/// The members without a connection to each other, both of which answer. Only one of the two may have noticed it.
+std::set<std::pair<std::uint64_t, std::uint64_t>> cut_links(const std::vector<NodeAnswer>& answers) {
+  std::set<std::pair<std::uint64_t, std::uint64_t>> pairs;
+  for (const NodeAnswer& answer : answers) {
+    for (const MemberLine& other : answer.view ? answer.view->members : std::vector<MemberLine>()) {
+      const std::uint64_t self = answer.view->node.id;
+      if (other.unreachable && self != other.id && answer_of(answers, other.id) != nullptr) {
+        pairs.insert(std::minmax(self, other.id));
+      }
+    }
+  }
+  return pairs;
+}
+
+/// Collects the findings about one cluster.
+class Examination {
+ public:
+  Examination(const ClusterFacts& facts, const MembershipView& view) : facts_(facts), view_(view) {}
+
+  [[nodiscard]] std::vector<Finding> run() {
+    findings_ = find_member_problems(view_, facts_.answers);
+    merge_clocks();
+    look_at_links();
+    look_at_peer_urls();
+    look_at_client_urls();
+    look_at_voters();
+    look_at_tree();
+    compare_members();
+    for (const MemberLine& member : view_.members) {
+      if (const NodeAnswer* answer = answer_of(facts_.answers, member.id)) {
+        look_at_database(member, answer->view->node);
+        look_at_process(member);
+        look_at_log(member);
+        look_at_network(member);
+        look_at_certificate(member);
+      }
+    }
+    sort_by_urgency(findings_);
+    return std::move(findings_);
+  }
+
+ private:
+  void merge_clocks();
+  void look_at_links();
+  void look_at_peer_urls();
+  void look_at_client_urls();
+  void look_at_voters();
+  void look_at_tree();
+  void compare_members();
+  void look_at_database(const MemberLine& member, const NodeView& node);
+  void look_at_process(const MemberLine& member);
+  void look_at_log(const MemberLine& member);
+  void look_at_network(const MemberLine& member);
+  void look_at_certificate(const MemberLine& member);
+
+  /// Adds a finding if `text` differs between the members. An empty text is not known.
+  void compare(const std::function<std::string(const MemberLine&)>& text, Finding finding);
+
+  [[nodiscard]] const MemberProbe& probe(const MemberLine& member) const {
+    static const MemberProbe kNone;
+    const auto found = facts_.probes.find(member.id);
+    return found == facts_.probes.end() ? kNone : found->second;
+  }
+  [[nodiscard]] std::optional<double> metric(const MemberLine& member, const std::string& series) const {
+    return value_of_metric(probe(member).metrics, series);
+  }
+
+  const ClusterFacts& facts_;
+  const MembershipView& view_;
+  std::vector<Finding> findings_;
+};
+
+/// If one clock is wrong, all other members report it, and its own member reports all others.
+void Examination::merge_clocks() {
+  const auto is_clock = [](const Finding& finding) { return finding.kind == "clock_differs"; };
+  const auto first = std::ranges::find_if(findings_, is_clock);
+  if (first == findings_.end()) {
+    return;
+  }
+  Finding all = *first;
+  for (auto next = first + 1; next != findings_.end(); ++next) {
+    all.headline += is_clock(*next) ? "; " + next->headline : "";
+  }
+  std::erase_if(findings_, is_clock);
+  findings_.push_back(std::move(all));
+}
+
+/// Names the member with the most missing connections first: it is probably the cause.
+void Examination::look_at_links() {
+  std::set<std::pair<std::uint64_t, std::uint64_t>> pairs = cut_links(facts_.answers);
+  while (!pairs.empty()) {
+    std::map<std::uint64_t, std::vector<std::string>> missing;
+    for (const auto& [one, other] : pairs) {
+      missing[one].push_back(view_.label(other));
+      missing[other].push_back(view_.label(one));
+    }
+    const auto worst = std::ranges::max_element(missing, {}, [](const auto& entry) { return entry.second.size(); });
+    const std::uint64_t id = worst->first;
+    const MemberLine* member = view_.find(id);
+    findings_.push_back(
+        {.urgency = Urgency::soon,
+         .kind = "link_missing",
+         .headline = "member " + view_.label(id) + " has no connection to " + list_of_members(worst->second),
+         .means = "it answers clients, but cannot exchange log entries and votes with these members",
+         .advice = "its log names the reason. Check that the members reach each other's peer URLs (" +
+                   (member == nullptr ? "" : list_of_names(member->peer_urls)) +
+                   "): --initial-advertise-peer-urls, firewalls, certificates"});
+    std::erase_if(pairs, [id](const auto& pair) { return pair.first == id || pair.second == id; });
+  }
+}
+
+/// If no peer URL can be reached from here, the members have a network of their own.
+void Examination::look_at_peer_urls() {
+  const bool reaches_one = std::ranges::any_of(view_.members, [this](const MemberLine& member) {
+    return facts_.probes.contains(member.id) && probe(member).peer_url_error.empty();
+  });
+  for (const MemberLine& member : view_.members) {
+    if (reaches_one && !probe(member).peer_url_error.empty()) {
+      findings_.push_back({.urgency = Urgency::soon,
+                           .kind = "peer_url_unreachable",
+                           .headline = "nobody answers at the peer URL of member " + view_.label(member.id) + ": " +
+                                       probe(member).peer_url_error,
+                           .means = "connections that exist go on, but after a restart the others may not find it",
+                           .advice = "correct it: `quorate member update " + view_.label(member.id) +
+                                     " PEER-URL`, with an address of its --listen-peer-urls"});
+    }
+  }
+}
+
+void Examination::look_at_client_urls() {
+  std::set<std::string> hosts;
+  std::set<std::string> schemes;
+  for (const MemberLine& member : view_.members) {
+    for (const std::string& url : member.peer_urls) {
+      hosts.insert(host_of(url));
+      schemes.insert(url.substr(0, url.find(':')));
+    }
+  }
+  for (const MemberLine& member : view_.members) {
+    for (const std::string& url : member.client_urls) {
+      const std::string host = host_of(url);
+      if (host == "0.0.0.0" || host == "[::]" || (is_own_host(host) && hosts.size() > 1)) {
+        findings_.push_back(
+            {.urgency = Urgency::later,
+             .kind = "client_url_local",
+             .headline = "member " + view_.label(member.id) + " tells clients to use " + url,
+             .means = "this address means the client's own machine, so clients elsewhere cannot connect",
+             .advice = "start it with --advertise-client-urls=http://HOST:PORT, with its name or "
+                       "address as HOST"});
+      }
+    }
+  }
+  if (schemes.size() > 1) {
+    findings_.push_back({.urgency = Urgency::later,
+                         .kind = "peer_urls_mixed",
+                         .headline = "some peer URLs begin with https:// and others with http://",
+                         .means = "a part of the data travels between the members without encryption",
+                         .advice = "let all members use https: \"TLS\" in docs/reference/configuration.md"});
+  }
+}
+
+void Examination::look_at_voters() {
+  if (view_.voters.size() == 2) {
+    findings_.push_back({.urgency = Urgency::later,
+                         .kind = "two_voters",
+                         .headline = "only two members vote",
+                         .means = "if either fails, nothing can be written: that is less safe than one member",
+                         .advice = "add a third: `quorate member add`"});
+  }
+  if (!view_.outgoing_voters.empty()) {
+    findings_.push_back({.urgency = Urgency::later,
+                         .kind = "change_unfinished",
+                         .headline = "a change of the voters is not finished",
+                         .means = "until then " + describe_quorum(view_, view_.outgoing_voters) + " and " +
+                                  describe_quorum(view_, view_.voters) + " must agree to each write",
+                         .advice = "nothing if it has just begun; else start the members that are down"});
+  }
+}
+
+/// Members that were removed keep their weights until others take them over.
+void Examination::look_at_tree() {
+  for (const TreeMember& voter : view_.node.tree) {
+    if (voter.weight != 0 && view_.find(voter.id) == nullptr) {
+      findings_.push_back({.urgency = Urgency::soon,
+                           .kind = "removed_member_votes",
+                           .headline = "member " + hex_text(voter.id) +
+                                       " was removed, and still votes for ZooKeeper's " +
+                                       "tree: " + tree_role_of(view_, voter.id),
+                           .means = "the tree may need it, so it runs on",
+                           .advice = "let it run, and add a member that takes over its weight: `quorate member add`, "
+                                     "then `quorate member promote`"});
+    }
+  }
+}
+
+void Examination::compare(const std::function<std::string(const MemberLine&)>& text, Finding finding) {
+  std::map<std::string, std::vector<std::string>> members;
+  for (const MemberLine& member : view_.members) {
+    if (answer_of(facts_.answers, member.id) != nullptr && !text(member).empty()) {
+      members[text(member)].push_back(view_.label(member.id));
+    }
+  }
+  if (members.size() < 2) {
+    return;
+  }
+  std::string all;
+  for (const auto& [value, names] : members) {
+    all += (all.empty() ? "" : "; ") + value + " (" + list_of_members(names) + ")";
+  }
+  finding.headline += ": " + all;
+  findings_.push_back(std::move(finding));
+}
+
+void Examination::compare_members() {
+  const auto node_of = [this](const MemberLine& member) { return answer_of(facts_.answers, member.id)->view->node; };
+  const auto flag = [this](const std::string& series) {
+    return [this, series](const MemberLine& member) {
+      const std::optional<double> seconds = metric(member, series);
+      return seconds ? milliseconds_text(*seconds) : "";
+    };
+  };
+  compare([&](const MemberLine& member) { return node_of(member).version; },
+          {.urgency = Urgency::later,
+           .kind = "versions_differ",
+           .headline = "the members run different versions",
+           .means = "they work together, but what is new is not used yet",
+           .advice = "finish the upgrade: \"Upgrade\" in docs/operating/operations.md"});
+  compare(flag("quorate_election_timeout_seconds"),
+          {.urgency = Urgency::later,
+           .kind = "election_timeouts_differ",
+           .headline = "the members have different --election-timeout",
+           .means = "the member with the shortest one replaces a leader that is only slow for the others",
+           .advice = "restart the members one by one with the same value"});
+  compare(flag("quorate_heartbeat_interval_seconds"), {.urgency = Urgency::later,
+                                                       .kind = "heartbeat_intervals_differ",
+                                                       .headline = "the members have different --heartbeat-interval",
+                                                       .means = "how soon a failure is noticed depends on who leads",
+                                                       .advice = "restart the members one by one with the same value"});
+  compare([&](const MemberLine& member) { return std::to_string(node_of(member).quota_bytes) + " bytes"; },
+          {.urgency = Urgency::later,
+           .kind = "quotas_differ",
+           .headline = "the members have different --quota-backend-bytes",
+           .means = "the smallest quota stops the writes of the whole cluster",
+           .advice = "restart the members one by one with the same value"});
+}
+
+void Examination::look_at_database(const MemberLine& member, const NodeView& node) {
+  const double share =
+      node.quota_bytes == 0 ? 0 : static_cast<double>(node.database_bytes) / static_cast<double>(node.quota_bytes);
+  const auto is_no_space = [](const auto& alarm) { return alarm.second == "NOSPACE"; };
+  if (share >= kFullShare && std::ranges::none_of(node.alarms, is_no_space)) {
+    findings_.push_back(
+        {.urgency = Urgency::soon,
+         .kind = "quota_nearly_reached",
+         .headline = "the database of member " + view_.label(member.id) + " has " + number_text(100 * share) +
+                     " % of its quota",
+         .means = "at 100 % all members refuse writes, except deletions",
+         .advice = "compact, delete what is not needed, or raise --quota-backend-bytes on all members"});
+  }
+}
+
+void Examination::look_at_process(const MemberLine& member) {
+  const double open = metric(member, "process_open_fds").value_or(0);
+  const double limit = metric(member, "process_max_fds").value_or(0);
+  if (limit > 0 && limit - open < std::max(kFewestDescriptors, (1 - kFullShare) * limit)) {
+    findings_.push_back(
+        {.urgency = Urgency::soon,
+         .kind = "few_file_descriptors",
+         .headline = "member " + view_.label(member.id) + " has " + number_text(open) + " of at most " +
+                     number_text(limit) + " files and connections open",
+         .means = "at the limit it accepts no more clients, and may stop when it needs a new file",
+         .advice = "raise the limit: LimitNOFILE= of the systemd unit, or `ulimit -n`, and restart it"});
+  }
+  const double changes = metric(member, "etcd_server_leader_changes_seen_total").value_or(0);
+  const double started = metric(member, "process_start_time_seconds").value_or(0);
+  const double runs = facts_.now - started;
+  if (changes >= kManyLeaderChanges && started > 0 && runs > 0 && runs < changes * kSecondsPerChange) {
+    findings_.push_back(
+        {.urgency = Urgency::soon,
+         .kind = "leader_changes",
+         .headline = "member " + view_.label(member.id) + " has seen " + number_text(changes) +
+                     " changes of the leader in " + number_text(runs / 60) + " minutes",
+         .means = "writes wait during each change",
+         .advice = "look for slow disks and busy machines; else raise --election-timeout on all members"});
+  }
+}
+
+void Examination::look_at_log(const MemberLine& member) {
+  const double places = metric(member, "quorate_log_damaged_places").value_or(0);
+  if (places > 0) {
+    const bool waits = metric(member, "quorate_groups_in_repair").value_or(0) > 0;
+    findings_.push_back(
+        {.urgency = waits ? Urgency::now : Urgency::later,
+         .kind = waits ? "log_in_repair" : "log_was_damaged",
+         .headline = "the log of member " + view_.label(member.id) + " was damaged in " + number_text(places) +
+                     (places == 1 ? " place" : " places"),
+         .means = waits ? "the member waits until the others have repaired it, and does not lead"
+                        : "the other members have repaired it; nothing is missing",
+         .advice = waits ? "start all other members; \"When a log is damaged\" in docs/operating/operations.md"
+                         : "check its disk (SMART, kernel log), and replace it if errors repeat"});
+  }
+}
+
+void Examination::look_at_network(const MemberLine& member) {
+  const double timeout = metric(member, "quorate_election_timeout_seconds").value_or(0);
+  for (const MemberLine& peer : view_.members) {
+    const std::string id = hex_text(peer.id);
+    const std::string trips = "etcd_network_peer_round_trip_time_seconds";
+    const double count = metric(member, trips + "_count{To=\"" + id + "\"}").value_or(0);
+    const double average = metric(member, trips + "_sum{To=\"" + id + "\"}").value_or(0) / std::max(count, 1.0);
+    if (member.id == view_.leader && count >= kFewestRoundTrips && timeout > 0 &&
+        average * kTripsPerElection > timeout) {
+      findings_.push_back(
+          {.urgency = Urgency::soon,
+           .kind = "election_timeout_short",
+           .headline = "a message from " + view_.label(member.id) + " to " + view_.label(peer.id) + " and back takes " +
+                       milliseconds_text(average) + ", and --election-timeout is " + milliseconds_text(timeout),
+           .means = "a small delay is enough to replace a leader that works",
+           .advice = "start all members with --heartbeat-interval=" + number_text(average * 1000 + 1) +
+                     " and --election-timeout=" + number_text(average * 1000 * kTripsPerElection + 10) + " or more"});
+    }
+    const double damaged = metric(member, "etcd_network_peer_received_failures_total{From=\"" + id + "\"}").value_or(0);
+    if (damaged > 0) {
+      findings_.push_back({.urgency = Urgency::later,
+                           .kind = "messages_damaged",
+                           .headline = number_text(damaged) + " messages from " + view_.label(peer.id) + " to " +
+                                       view_.label(member.id) + " had a wrong checksum",
+                           .means = "they were sent again; nothing is lost",
+                           .advice = "check network cards, cables and memory of both machines"});
+    }
+  }
+}
+
+void Examination::look_at_certificate(const MemberLine& member) {
+  const std::optional<std::chrono::seconds> rest = probe(member).certificate_validity;
+  if (rest && *rest < kCertificateEnds) {
+    const auto days = std::chrono::duration_cast<std::chrono::days>(*rest).count();
+    findings_.push_back({.urgency = Urgency::soon,
+                         .kind = "certificate_ends",
+                         .headline = "the certificate of member " + view_.label(member.id) + " ends in " +
+                                     std::to_string(days) + " days",
+                         .means = "then clients, and members with the same certificate, refuse the connection",
+                         .advice = "replace the files of --cert-file and --key-file; a restart is not needed"});
+  }
+}
+
+}  // namespace
+
+std::vector<Finding> examine_cluster(const ClusterFacts& facts) {
+  const MembershipView* view = best_view(facts.answers);
+  return view == nullptr ? std::vector<Finding>() : Examination(facts, *view).run();
+}
+
+bool has_cut_links(const std::vector<NodeAnswer>& answers) { return !cut_links(answers).empty(); }
+
+}  // namespace quorate

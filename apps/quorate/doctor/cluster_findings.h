@@ -1,0 +1,35 @@
+#pragma once
+// Everything that `quorate doctor` finds wrong with a running cluster. Pure: command.cc collects the facts.
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "cluster/client.h"
+#include "doctor/finding.h"
+
+namespace quorate {
+
+/// Answers of one member to further questions, beside its own description.
+struct MemberProbe {
+  std::string metrics;                                       ///< the text of /metrics; empty: not known
+  std::string peer_url_error;                                ///< why its peer URL cannot be reached from here
+  std::optional<std::chrono::seconds> certificate_validity;  ///< of its client port; none: plaintext
+};
+
+struct ClusterFacts {
+  std::vector<NodeAnswer> answers;
+  std::map<std::uint64_t, MemberProbe> probes;  ///< by member
+  double now = 0;                               ///< Unix time in seconds
+};
+
+/// The most urgent first. `facts` must have an answer of at least one node.
+[[nodiscard]] std::vector<Finding> examine_cluster(const ClusterFacts& facts);
+
+/// True if members that answer have no connection to each other. After a start this may take a moment.
+[[nodiscard]] bool has_cut_links(const std::vector<NodeAnswer>& answers);
+
+}  // namespace quorate

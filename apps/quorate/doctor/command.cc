@@ -1,0 +1,97 @@
+#include "doctor/command.h"
+
+#include <chrono>
+#include <cstdio>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include <CLI/CLI.hpp>
+
+#include "doctor/diagnosis.h"
+#include "doctor/directory_findings.h"
+#include "server/command_line/command_line.h"
+#include "server/command_line/json.h"
+#include "server/command_line/output.h"
+
+namespace quorate {
+namespace {
+
+constexpr std::string_view kDoctor = "quorate doctor";
+/// Members that have just started may need this long to connect to each other.
+constexpr auto kLinkPatience = std::chrono::seconds(3);
+
+struct DoctorOptions {
+  std::string endpoints = "127.0.0.1:2379";
+  std::vector<std::string> directories;
+  client::Security security;
+  bool is_json = false;
+  int timeout = 5;  ///< seconds
+};
+
+Diagnosis examine_stopped(const DoctorOptions& options) {
+  Diagnosis diagnosis;
+  std::vector<server::StoppedDirectory> directories;
+  for (const std::string& path : options.directories) {
+    if (Result<server::StoppedDirectory> found = server::look_at_stopped(path)) {
+      directories.push_back(std::move(*found));
+    } else {
+      diagnosis.not_seen.push_back(found.error().text);
+    }
+  }
+  diagnosis.summary = describe_directories(directories);
+  diagnosis.findings = examine_directories(directories);
+  return diagnosis;
+}
+
+void print_diagnosis(const Diagnosis& diagnosis, bool is_json) {
+  if (is_json) {
+    std::puts(json::Object()
+                  .add("healthy", json::boolean(diagnosis.findings.empty() && diagnosis.not_seen.empty()))
+                  .add("findings", findings_as_json(diagnosis.findings))
+                  .add("not_seen", json::texts(diagnosis.not_seen))
+                  .done()
+                  .c_str());
+    return;
+  }
+  for (const std::string& why : diagnosis.not_seen) {
+    complain(kDoctor, why);
+  }
+  std::fputs(diagnosis.summary.c_str(), stdout);
+  std::fputs(describe_findings(diagnosis.findings).c_str(), stdout);
+  if (diagnosis.findings.empty() && diagnosis.not_seen.empty()) {
+    std::puts("nothing is wrong");
+  }
+}
+
+}  // namespace
+
+int doctor_command(std::span<const std::string> arguments) {
+  DoctorOptions options;
+  CLI::App app(
+      "a cluster's problems and what to do, the most urgent first; the exit code is 0 if nothing is wrong, 1 "
+      "if "
+      "something is, 2 if it could not look",
+      std::string(kDoctor));
+  app.add_option("--endpoints", options.endpoints,
+                 "host:port of one node or several, separated by commas; the other members are asked too")
+      ->envname("ETCDCTL_ENDPOINTS")
+      ->capture_default_str();
+  add_security_flags(app, options.security);
+  app.add_option("--data-dir", options.directories,
+                 "look at the data directories of stopped members instead; nothing is changed there");
+  app.add_flag("--json", options.is_json, "print JSON");
+  app.add_option("--timeout", options.timeout, "seconds to wait for a node")
+      ->capture_default_str()
+      ->check(CLI::Range(1, 3600));
+  if (const std::optional<int> ended = parse_command_line(app, arguments)) {
+    return *ended;
+  }
+  ClusterClient cluster(options.endpoints, options.security, options.timeout * 1000);
+  const Diagnosis diagnosis =
+      options.directories.empty() ? examine_running(cluster, kLinkPatience) : examine_stopped(options);
+  print_diagnosis(diagnosis, options.is_json);
+  return !diagnosis.findings.empty() ? 1 : diagnosis.not_seen.empty() ? 0 : 2;
+}
+
+}  // namespace quorate

@@ -1,0 +1,85 @@
+#include "doctor/diagnosis.h"
+
+#include <future>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include "cluster/http_get.h"
+#include "doctor/cluster_findings.h"
+#include "doctor/member_problems.h"
+
+namespace quorate {
+namespace {
+
+constexpr int kPeerTimeoutMs = 1000;
+
+MemberProbe probe_member(const std::string& endpoint, const MemberLine& member, const client::Security& security,
+                         int timeout_ms) {
+  MemberProbe probe;
+  if (const Result<client::Endpoint> clients = client::Endpoint::parse(endpoint, security)) {
+    if (const std::optional<HttpAnswer> answer = http_get(*clients, "/metrics", timeout_ms);
+        answer && answer->status == 200) {
+      probe.metrics = answer->body;
+    }
+    if (clients->security != nullptr) {
+      if (const Result<client::Socket> socket = client::connect_to(*clients, timeout_ms)) {
+        probe.certificate_validity = socket->certificate_validity();
+      }
+    }
+  }
+  for (const std::string& url : member.peer_urls) {
+    Result<client::Endpoint> peers = client::Endpoint::parse(url);
+    if (!peers) {
+      continue;
+    }
+    peers->security = nullptr;  // it only looks whether somebody listens
+    if (const Result<client::Socket> socket = client::connect_to(*peers, kPeerTimeoutMs); !socket) {
+      probe.peer_url_error = socket.error().text.substr(0, socket.error().text.find(';'));
+    }
+  }
+  return probe;
+}
+
+}  // namespace
+
+Diagnosis examine_running(ClusterClient& cluster, std::chrono::seconds link_patience) {
+  std::vector<NodeAnswer> answers = cluster.ask_all();
+  for (auto waited = std::chrono::seconds(0); waited < link_patience && has_cut_links(answers); ++waited) {
+    std::this_thread::sleep_for(std::chrono::seconds(1));
+    answers = cluster.ask_all();
+  }
+  if (best_view(answers) != nullptr) {
+    return examine_answers(cluster, std::move(answers));
+  }
+  std::string why = "no member answers";
+  for (const NodeAnswer& answer : answers) {
+    const std::string& text = answer.view.error().text;
+    why += (&answer == answers.data() ? ": " : "; ") + text.substr(0, text.find(';'));
+  }
+  return {.not_seen = {why + ". If all are stopped, look at their data: --data-dir DIRECTORY"}};
+}
+
+Diagnosis examine_answers(const ClusterClient& cluster, std::vector<NodeAnswer> answers) {
+  const int timeout_ms = cluster.timeout_ms();
+  ClusterFacts facts{.answers = std::move(answers)};
+  Diagnosis diagnosis;
+  const MembershipView* view = best_view(facts.answers);
+  diagnosis.summary = view->node.tree.empty() ? "" : describe_members(*view) + "\n";
+  std::vector<std::pair<std::uint64_t, std::future<MemberProbe>>> probes;
+  for (const MemberLine& member : view->members) {
+    if (const NodeAnswer* answer = answer_of(facts.answers, member.id)) {
+      probes.emplace_back(member.id, std::async(std::launch::async, [&cluster, &member, answer, timeout_ms] {
+                            return probe_member(answer->endpoint, member, cluster.security(), timeout_ms);
+                          }));
+    }
+  }
+  for (auto& [member, probe] : probes) {
+    facts.probes.emplace(member, probe.get());
+  }
+  facts.now = std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
+  diagnosis.findings = examine_cluster(facts);
+  return diagnosis;
+}
+
+}  // namespace quorate

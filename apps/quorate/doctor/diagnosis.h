@@ -1,0 +1,25 @@
+#pragma once
+// Asks a running cluster for everything that `quorate doctor` looks at, and examines it.
+
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "cluster/client.h"
+#include "doctor/finding.h"
+
+namespace quorate {
+
+/// The findings, and a list of everything that could not be examined.
+struct Diagnosis {
+  std::string summary;  ///< a table, or empty
+  std::vector<Finding> findings;
+  std::vector<std::string> not_seen;
+};
+
+/// Blocking. `link_patience`: how long members that answer may need to connect to each other.
+[[nodiscard]] Diagnosis examine_running(ClusterClient& cluster, std::chrono::seconds link_patience);
+/// The same for members that have answered already, at least one of them with a view.
+[[nodiscard]] Diagnosis examine_answers(const ClusterClient& cluster, std::vector<NodeAnswer> answers);
+
+}  // namespace quorate

@@ -1,0 +1,354 @@
+// Each test takes a healthy cluster, or healthy data directories, and breaks one thing.
+
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "doctor/cluster_findings.h"
+#include "doctor/directory_findings.h"
+
+namespace quorate {
+namespace {
+
+constexpr std::uint64_t kGibibyte = 1ULL << 30;
+
+/// "kind, kind": all findings, the most urgent first.
+std::string kinds_of(const std::vector<Finding>& findings) {
+  std::string kinds;
+  for (const Finding& finding : findings) {
+    kinds += (kinds.empty() ? "" : ", ") + finding.kind;
+    EXPECT_FALSE(finding.headline.empty() || finding.means.empty() || finding.advice.empty())
+        << finding.kind << ": " << finding.headline;
+  }
+  return kinds;
+}
+
+/// Three members, all well. n1 leads.
+class ClusterDoctorTest : public ::testing::Test {
+ protected:
+  ClusterDoctorTest() {
+    for (std::uint64_t id = 1; id <= 3; ++id) {
+      const std::string host = "10.0.0." + std::to_string(id);
+      MembershipView view;
+      view.leader = 1;
+      view.commit = 100;
+      view.told_by_leader = id == 1;
+      view.voters = {1, 2, 3};
+      for (std::uint64_t other = 1; other <= 3; ++other) {
+        const std::string other_host = "10.0.0." + std::to_string(other);
+        view.members.push_back({.id = other,
+                                .name = "n" + std::to_string(other),
+                                .peer_urls = {"http://" + other_host + ":2380"},
+                                .client_urls = {"http://" + other_host + ":2379"},
+                                .match = 100});
+      }
+      view.node = {.id = id,
+                   .version = "1.0.0",
+                   .term = 4,
+                   .revision = 50 + static_cast<std::uint64_t>(id),
+                   .database_bytes = kGibibyte,
+                   .quota_bytes = 2 * kGibibyte,
+                   .disk_free_bytes = 50 * kGibibyte,
+                   .disk_bytes = 100 * kGibibyte};
+      facts_.answers.push_back({host + ":2379", view});
+      facts_.probes[id].metrics =
+          "\nprocess_open_fds 50\nprocess_max_fds 1024\nprocess_start_time_seconds 1000\n"
+          "quorate_election_timeout_seconds 1\nquorate_heartbeat_interval_seconds 0.1\n"
+          "etcd_server_leader_changes_seen_total 3\nquorate_log_damaged_places 0\nquorate_groups_in_repair 0\n"
+          "etcd_network_peer_received_failures_total{From=\"2\"} 0\n"
+          "etcd_network_peer_round_trip_time_seconds_count{To=\"2\"} 100\n"
+          "etcd_network_peer_round_trip_time_seconds_sum{To=\"2\"} 0.1\n";
+    }
+    facts_.now = 5000;
+  }
+
+  MembershipView& view(std::uint64_t id) { return *facts_.answers[id - 1].view; }
+  void set_metric(std::uint64_t id, const std::string& series, const std::string& value) {
+    std::string& text = facts_.probes[id].metrics;
+    const std::size_t at = text.find("\n" + series + " ") + series.size() + 2;
+    text.replace(at, text.find('\n', at) - at, value);
+  }
+  void lose(std::uint64_t id) {
+    facts_.answers[id - 1].view = fail(ErrorCode::io, "cannot connect to 10.0.0." + std::to_string(id) + ":2379: gone");
+    for (NodeAnswer& answer : facts_.answers) {
+      if (answer.view) {
+        answer.view->members[id - 1].unreachable = true;
+      }
+    }
+  }
+  std::vector<Finding> examine() { return examine_cluster(facts_); }
+  std::string kinds() { return kinds_of(examine()); }
+
+  ClusterFacts facts_;
+};
+
+TEST_F(ClusterDoctorTest, a_healthy_cluster_has_no_findings) { EXPECT_EQ(kinds(), ""); }
+
+TEST_F(ClusterDoctorTest, a_member_that_is_down) {
+  lose(3);
+  EXPECT_EQ(kinds(), "member_silent");
+  EXPECT_NE(examine()[0].means.find("2 of 3 members reachable, 2 needed: if one more fails"), std::string::npos);
+}
+
+TEST_F(ClusterDoctorTest, without_a_majority_it_names_the_survivor_and_what_would_be_lost) {
+  lose(2);
+  lose(3);
+  view(1).leader = 0;
+  EXPECT_EQ(kinds(), "no_majority, member_silent, member_silent");
+  const Finding first = examine()[0];
+  EXPECT_EQ(first.headline, "No leader: 1 of 3 members reachable, 2 needed");
+  EXPECT_NE(first.means.find("only n1 answers; it has the data up to revision 51"), std::string::npos) << first.means;
+  EXPECT_NE(first.advice.find("start n2 and n3"), std::string::npos) << first.advice;
+  EXPECT_NE(first.advice.find("--endpoints 10.0.0.1:2379"), std::string::npos) << first.advice;
+}
+
+TEST_F(ClusterDoctorTest, of_several_survivors_it_names_the_one_with_the_newest_data) {
+  lose(3);
+  view(1).leader = view(2).leader = 0;
+  view(1).quorum_sizes = view(2).quorum_sizes = {3, 3};
+  EXPECT_EQ(kinds(), "no_majority, member_silent");
+  EXPECT_NE(examine()[0].means.find("n1 and n2 answer; n2 has the data up to revision 52"), std::string::npos);
+}
+
+TEST_F(ClusterDoctorTest, no_leader_although_a_majority_answers) {
+  view(1).leader = view(2).leader = view(3).leader = 0;
+  EXPECT_EQ(kinds(), "no_leader");
+}
+
+TEST_F(ClusterDoctorTest, alarms_are_named_once_with_their_remedy) {
+  for (std::uint64_t id = 1; id <= 3; ++id) {
+    view(id).node.alarms = {{2, "NOSPACE"}, {3, "CORRUPT"}};
+  }
+  EXPECT_EQ(kinds(), "alarm_no_space, alarm_corrupt");
+  EXPECT_NE(examine()[0].advice.find("raise the quota"), std::string::npos);
+}
+
+TEST_F(ClusterDoctorTest, what_members_say_of_themselves_is_explained) {
+  view(1).node.warnings = {"member n3 is behind by 5000 entries"};
+  view(2).node.warnings = {"the disk is slow"};
+  view(3).node.warnings = {"the disk is nearly full: 1.9 GiB of 40.0 GiB free", "something of a later version"};
+  view(3).node.not_ready = "";
+  const std::vector<Finding> findings = examine();
+  ASSERT_EQ(findings.size(), 4U);
+  EXPECT_EQ(findings[0].kind + findings[1].kind + findings[2].kind + findings[3].kind,
+            "member_behinddisk_slowdisk_nearly_fullwarning");
+  EXPECT_NE(findings[1].advice.find("faster"), std::string::npos);
+}
+
+TEST_F(ClusterDoctorTest, one_wrong_clock_is_one_finding) {
+  view(1).node.warnings = {"the clock of member n3 is 2.0 s ahead of that of this machine"};
+  view(2).node.warnings = {"the clock of member n3 is 2.1 s ahead of that of this machine"};
+  EXPECT_EQ(kinds(), "clock_differs");
+}
+
+TEST_F(ClusterDoctorTest, a_member_that_waits_for_a_majority) {
+  view(2).node.not_ready = "it has started and waits for a majority";
+  EXPECT_EQ(kinds(), "not_ready");
+}
+
+TEST_F(ClusterDoctorTest, a_member_that_never_started) {
+  lose(3);
+  facts_.answers.pop_back();
+  view(1).members[2].name = "";
+  view(1).members[2].client_urls.clear();
+  EXPECT_EQ(kinds(), "never_started");
+}
+
+TEST_F(ClusterDoctorTest, a_client_url_that_only_the_members_reach) {
+  lose(3);
+  view(1).members[2].unreachable = false;
+  EXPECT_EQ(kinds(), "client_url_unreachable");
+}
+
+TEST_F(ClusterDoctorTest, a_member_without_connections_is_named_and_not_its_peers) {
+  view(1).members[2].unreachable = view(3).members[1].unreachable = true;
+  EXPECT_EQ(kinds(), "link_missing");
+  EXPECT_EQ(examine()[0].headline, "member n3 has no connection to n1 and n2");
+}
+
+TEST_F(ClusterDoctorTest, a_peer_url_at_which_nobody_listens) {
+  facts_.probes[2].peer_url_error = "nobody listens there";
+  EXPECT_EQ(kinds(), "peer_url_unreachable");
+  facts_.probes[1].peer_url_error = facts_.probes[3].peer_url_error = "no answer";
+  EXPECT_EQ(kinds(), "") << "the members have a network of their own";
+}
+
+TEST_F(ClusterDoctorTest, client_urls_that_lead_to_the_clients_own_machine) {
+  for (std::uint64_t id = 1; id <= 3; ++id) {
+    view(id).members[0].client_urls = {"http://localhost:2379"};
+  }
+  EXPECT_EQ(kinds(), "client_url_local");
+  for (std::uint64_t id = 1; id <= 3; ++id) {
+    for (MemberLine& member : view(id).members) {
+      member.peer_urls = {"http://127.0.0.1:" + std::to_string(2380 + member.id)};
+    }
+  }
+  EXPECT_EQ(kinds(), "") << "all members are on one machine";
+}
+
+TEST_F(ClusterDoctorTest, peer_urls_of_which_some_have_tls) {
+  view(1).members[1].peer_urls = {"https://10.0.0.2:2380"};
+  EXPECT_EQ(kinds(), "peer_urls_mixed");
+}
+
+TEST_F(ClusterDoctorTest, two_voters) {
+  view(1).voters = {1, 2};
+  EXPECT_EQ(kinds(), "two_voters");
+}
+
+TEST_F(ClusterDoctorTest, a_change_of_the_voters_that_does_not_end) {
+  view(1).outgoing_voters = {1, 2};
+  EXPECT_EQ(kinds(), "change_unfinished");
+}
+
+TEST_F(ClusterDoctorTest, members_with_different_versions_and_flags) {
+  view(2).node.version = "1.1.0";
+  EXPECT_EQ(kinds(), "versions_differ");
+  EXPECT_EQ(examine()[0].headline, "the members run different versions: 1.0.0 (n1 and n3); 1.1.0 (n2)");
+  view(2).node.version = "1.0.0";
+  set_metric(3, "quorate_election_timeout_seconds", "3");
+  EXPECT_EQ(kinds(), "election_timeouts_differ");
+  set_metric(3, "quorate_election_timeout_seconds", "1");
+  set_metric(3, "quorate_heartbeat_interval_seconds", "0.2");
+  EXPECT_EQ(kinds(), "heartbeat_intervals_differ");
+  set_metric(3, "quorate_heartbeat_interval_seconds", "0.1");
+  view(1).node.quota_bytes = 8 * kGibibyte;
+  EXPECT_EQ(kinds(), "quotas_differ");
+}
+
+TEST_F(ClusterDoctorTest, a_database_that_comes_near_its_quota) {
+  view(2).node.database_bytes = 9 * kGibibyte / 5;
+  EXPECT_EQ(kinds(), "quota_nearly_reached");
+}
+
+TEST_F(ClusterDoctorTest, few_file_descriptors) {
+  set_metric(1, "process_open_fds", "900");
+  EXPECT_EQ(kinds(), "few_file_descriptors");
+}
+
+TEST_F(ClusterDoctorTest, leaders_that_change_often) {
+  set_metric(1, "etcd_server_leader_changes_seen_total", "12");
+  EXPECT_EQ(kinds(), "leader_changes");
+  facts_.now = 100'000;
+  EXPECT_EQ(kinds(), "") << "twelve changes in a day";
+}
+
+TEST_F(ClusterDoctorTest, a_network_that_is_slow_for_the_election_timeout) {
+  set_metric(1, "etcd_network_peer_round_trip_time_seconds_sum{To=\"2\"}", "15");
+  EXPECT_EQ(kinds(), "election_timeout_short");
+}
+
+TEST_F(ClusterDoctorTest, messages_with_wrong_checksums) {
+  set_metric(1, "etcd_network_peer_received_failures_total{From=\"2\"}", "7");
+  EXPECT_EQ(kinds(), "messages_damaged");
+}
+
+TEST_F(ClusterDoctorTest, a_damaged_log_that_waits_for_repair_and_one_that_was_repaired) {
+  set_metric(1, "quorate_log_damaged_places", "1");
+  EXPECT_EQ(kinds(), "log_was_damaged");
+  set_metric(1, "quorate_groups_in_repair", "1");
+  EXPECT_EQ(kinds(), "log_in_repair");
+}
+
+TEST_F(ClusterDoctorTest, a_certificate_that_ends_soon) {
+  facts_.probes[1].certificate_validity = std::chrono::days(200);
+  EXPECT_EQ(kinds(), "");
+  facts_.probes[1].certificate_validity = std::chrono::days(10);
+  EXPECT_EQ(kinds(), "certificate_ends");
+}
+
+TEST_F(ClusterDoctorTest, endpoints_that_do_not_belong_to_the_cluster) {
+  facts_.answers.push_back({"10.0.0.9:2379", fail(ErrorCode::io, "cannot connect to 10.0.0.9:2379")});
+  EXPECT_EQ(kinds(), "wrong_endpoint");
+  MembershipView other;
+  other.node.id = 77;
+  facts_.answers.back().view = other;
+  EXPECT_EQ(kinds(), "foreign_endpoint");
+}
+
+TEST_F(ClusterDoctorTest, a_removed_member_with_a_weight_in_zookeepers_tree) {
+  view(1).node.tree = {
+      {.id = 1, .votes = true, .group = 0, .weight = 2}, {.id = 2}, {.id = 3, .votes = true, .weight = 1}};
+  EXPECT_EQ(kinds(), "");
+  view(1).node.tree.push_back({.id = 10, .votes = true, .group = 0, .weight = 1});
+  ASSERT_EQ(kinds(), "removed_member_votes");
+  EXPECT_EQ(examine()[0].headline, "member a was removed, and still votes for ZooKeeper's tree: weight 1 in group 0");
+}
+
+TEST_F(ClusterDoctorTest, the_most_urgent_comes_first) {
+  set_metric(1, "process_open_fds", "900");
+  view(2).node.version = "1.1.0";
+  view(1).node.alarms = {{2, "CORRUPT"}};
+  EXPECT_EQ(kinds(), "alarm_corrupt, few_file_descriptors, versions_differ");
+}
+
+/// Two members of one cluster that do not run.
+class DirectoryDoctorTest : public ::testing::Test {
+ protected:
+  DirectoryDoctorTest() {
+    for (std::uint64_t id = 1; id <= 2; ++id) {
+      server::StoppedDirectory& directory = directories_.emplace_back();
+      directory.path = "/data/n" + std::to_string(id);
+      directory.identity = {.who = {.cluster = ClusterId(9), .member = NodeId(id), .protocol = "p"}, .origin = {}};
+      directory.last_entry = {LogIndex(70), Term(3)};
+      directory.space = {.free_bytes = 50 * kGibibyte, .total_bytes = 100 * kGibibyte};
+    }
+  }
+  std::string kinds() { return kinds_of(examine_directories(directories_)); }
+  void lose_identity(ErrorCode code) {
+    directories_[0].identity.reset();
+    directories_[0].identity_status = fail(code, "why");
+  }
+
+  std::vector<server::StoppedDirectory> directories_;
+};
+
+TEST_F(DirectoryDoctorTest, healthy_directories_have_no_findings) {
+  EXPECT_EQ(kinds(), "");
+  EXPECT_NE(describe_directories(directories_).find("index 70, term 3"), std::string::npos);
+}
+
+TEST_F(DirectoryDoctorTest, directories_with_which_no_node_starts) {
+  lose_identity(ErrorCode::corrupt);
+  EXPECT_EQ(kinds(), "identity_damaged");
+  lose_identity(ErrorCode::newer_format);
+  EXPECT_EQ(kinds(), "newer_version");
+  lose_identity(ErrorCode::not_found);
+  EXPECT_EQ(kinds(), "not_a_data_directory");
+  directories_[0].is_empty = true;
+  EXPECT_EQ(kinds(), "directory_empty");
+}
+
+TEST_F(DirectoryDoctorTest, logs_that_are_missing_unreadable_or_damaged) {
+  directories_[0].log = fail(ErrorCode::not_found, "'log' is missing");
+  EXPECT_EQ(kinds(), "log_missing");
+  directories_[0].log = fail(ErrorCode::corrupt, "segment 3 is missing");
+  EXPECT_EQ(kinds(), "log_unreadable");
+  directories_[0].log = {};
+  directories_[0].log_damage = {"log/1, offset 4096"};
+  EXPECT_EQ(kinds(), "log_damaged");
+}
+
+TEST_F(DirectoryDoctorTest, record_stores_that_are_damaged_or_left_over) {
+  directories_[1].records = fail(ErrorCode::corrupt, "000012.sst");
+  directories_[1].old_records = {"engine.damaged-4"};
+  EXPECT_EQ(kinds(), "records_damaged, old_records");
+}
+
+TEST_F(DirectoryDoctorTest, full_disks_and_wrong_owners) {
+  directories_[0].space.free_bytes = kGibibyte;
+  directories_[1].foreign_files = {"lock"};
+  EXPECT_EQ(kinds(), "wrong_owner, disk_nearly_full");
+}
+
+TEST_F(DirectoryDoctorTest, directories_that_do_not_fit_together) {
+  directories_[1].identity->who.protocol = "q";
+  EXPECT_EQ(kinds(), "protocols_differ");
+  directories_[1].identity->who.member = NodeId(1);
+  EXPECT_EQ(kinds(), "same_member");
+  directories_[1].identity->who.cluster = ClusterId(8);
+  EXPECT_EQ(kinds(), "clusters_differ");
+}
+
+}  // namespace
+}  // namespace quorate

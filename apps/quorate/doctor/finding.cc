@@ -1,0 +1,48 @@
+#include "doctor/finding.h"
+
+#include <algorithm>
+
+#include "server/command_line/json.h"
+
+namespace quorate {
+namespace {
+
+const char* text_of_urgency(Urgency urgency) {
+  switch (urgency) {
+    case Urgency::now: return "now";
+    case Urgency::soon: return "soon";
+    case Urgency::later: return "later";
+  }
+  return "";
+}
+
+}  // namespace
+
+void sort_by_urgency(std::vector<Finding>& findings) { std::ranges::stable_sort(findings, {}, &Finding::urgency); }
+
+std::string describe_findings(const std::vector<Finding>& findings) {
+  std::string text;
+  for (const Finding& finding : findings) {
+    text += std::to_string(&finding - findings.data() + 1) + ". [" + text_of_urgency(finding.urgency) + "] " +
+            finding.headline + "\n";
+    text += finding.means.empty() ? "" : "   means: " + finding.means + "\n";
+    text += finding.advice.empty() ? "" : "   do:    " + finding.advice + "\n";
+  }
+  return text;
+}
+
+std::string findings_as_json(const std::vector<Finding>& findings) {
+  std::vector<std::string> all;
+  for (const Finding& finding : findings) {
+    all.push_back(json::Object()
+                      .add("urgency", json::text(text_of_urgency(finding.urgency)))
+                      .add("kind", json::text(finding.kind))
+                      .add("headline", json::text(finding.headline))
+                      .add("means", json::text(finding.means))
+                      .add("do", json::text(finding.advice))
+                      .done());
+  }
+  return json::list(all);
+}
+
+}  // namespace quorate

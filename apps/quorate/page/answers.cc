@@ -1,0 +1,179 @@
+#include "page/answers.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cstdlib>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include "doctor/diagnosis.h"
+#include "net/client/rpc_client.h"
+#include "page/cluster_json.h"
+#include "page/key_change.h"
+#include "page/key_history.h"
+#include "page/member_answers.h"
+#include "server/command_line/json.h"
+
+namespace quorate {
+namespace {
+
+constexpr int kAskTimeoutMs = 1500;     // a member that does not answer must not stop the page
+constexpr int kOnceTimeoutMs = 10'000;  // logins and keys: asked once, of one member
+
+const ui::Answer kNoSuchQuestion{.status = 404, .json = R"({"error":"there is no such question"})"};
+
+/// The error of the node, without the address and without advice for command lines.
+std::string reason_of(const Error& error) {
+  constexpr std::string_view kRefused = " refused: ";
+  const std::size_t at = error.text.find(kRefused);
+  const std::string text = at == std::string::npos ? error.text : error.text.substr(at + kRefused.size());
+  return text.substr(0, text.find(';'));
+}
+
+ui::Answer failure(const Error& error) {
+  const std::string why = reason_of(error);
+  const bool needs_login = why == "etcdserver: user name is empty" || why == "etcdserver: invalid auth token" ||
+                           why == "etcdserver: revision of auth store is old";
+  return {.status = needs_login ? 401 : 503, .json = json::Object().add("error", json::text(why)).done()};
+}
+
+/// If no member answers, the reason of the first. It may be that the user has no right to ask.
+ui::Answer from_members(const std::vector<NodeAnswer>& answers,
+                        std::string (*as_json)(const std::vector<NodeAnswer>&)) {
+  return best_view(answers) != nullptr ? ui::Answer{.json = as_json(answers)} : failure(answers.front().view.error());
+}
+
+ui::Answer log_in(const std::string& endpoint, client::Security security, const ui::Question& question) {
+  client::Login login(std::string(question.parameter("name")), std::string(question.parameter("password")));
+  security.login = client::Login::forwarded("");
+  const Result<std::string> answer =
+      client::call_node(endpoint, "/etcdserverpb.Auth/Authenticate", login.request(), kOnceTimeoutMs, security);
+  if (!answer) {
+    return {.status = 403, .json = json::Object().add("error", json::text(reason_of(answer.error()))).done()};
+  }
+  login.take(*answer);
+  return {.json = json::Object().add("token", json::text(login.token())).done()};
+}
+
+ui::Answer find_problems(ClusterClient& cluster) {
+  std::vector<NodeAnswer> answers = cluster.ask_all();
+  if (best_view(answers) == nullptr) {
+    return failure(answers.front().view.error());
+  }
+  const Diagnosis diagnosis = examine_answers(cluster, std::move(answers));
+  return {.json = json::Object()
+                      .add("findings", findings_as_json(diagnosis.findings))
+                      .add("not_seen", json::texts(diagnosis.not_seen))
+                      .done()};
+}
+
+}  // namespace
+
+client::Security PageAnswers::security_for(const ui::Question& question) const {
+  client::Security security = source_.security;
+  if (!question.token.empty() || (security.login == nullptr && !source_.certificate_counts)) {
+    security.login = client::Login::forwarded(question.token);
+  }
+  return security;
+}
+
+/// Tells the page of `quorate ui` what it may offer. Only a member's own page shows the nodes of ZooKeeper's tree.
+ui::Answer PageAnswers::describe_page() const {
+  const ui::Answer member = ask_page_of_member(first_endpoint(), source_.security, kAskTimeoutMs, {.name = "page"});
+  return {.json = json::Object()
+                      .add("writes", json::boolean(source_.may_write))
+                      .add("znodes", json::boolean(member.json.contains(R"("znodes":true)")))
+                      .done()};
+}
+
+/// The messages that each member has sent. `after`: for each member the number of the last one, as "ID:NUMBER,...".
+ui::Answer PageAnswers::collect_messages(const ui::Question& question) const {
+  std::map<std::uint64_t, std::uint64_t> seen;
+  for (const std::string& pair : split_list(question.parameter("after"))) {
+    const char* const end = pair.data() + pair.size();
+    std::uint64_t member = 0;
+    const char* const colon = std::from_chars(pair.data(), end, member, 16).ptr;
+    if (colon != end) {
+      std::from_chars(colon + 1, end, seen[member]);
+    }
+  }
+  ClusterClient cluster(source_.endpoints, security_for(question), kAskTimeoutMs);
+  return from_members(cluster.ask_all(encode_messages_request(seen)), messages_as_json);
+}
+
+/// "put" and "delete" with `key`, `revision` and `value`, the bytes in hexadecimal; "lead" with `member`.
+ui::Answer PageAnswers::change(const ui::Question& question) const {
+  const client::Security security = security_for(question);
+  if (question.name == "lead") {
+    std::uint64_t member = 0;
+    const std::string_view id = question.parameter("member");
+    std::from_chars(id.data(), id.data() + id.size(), member, 16);
+    ClusterClient cluster(source_.endpoints, security, kAskTimeoutMs);
+    if (const Result<MembershipView> view = cluster.look(); !view) {  // the leader is asked
+      return failure(view.error());
+    }
+    const Result<std::string> moved =
+        cluster.change("/etcdserverpb.Maintenance/MoveLeader", encode_member_request(member));
+    return moved ? ui::Answer{.json = "{}"} : failure(moved.error());
+  }
+  if (question.name != "put" && question.name != "delete") {
+    return kNoSuchQuestion;
+  }
+  KeyChange wanted{.key = bytes_of_hex(question.parameter("key")),
+                   .revision = std::atoll(std::string(question.parameter("revision")).c_str())};
+  if (question.name == "put") {
+    wanted.value = bytes_of_hex(question.parameter("value"));
+  }
+  const ClusterClient cluster(source_.endpoints, security);
+  const Result<bool> changed = change_key(first_endpoint(), cluster.security(), kOnceTimeoutMs, wanted);
+  if (!changed) {
+    return failure(changed.error());
+  }
+  return *changed
+             ? ui::Answer{.json = "{}"}
+             : ui::Answer{.status = 409, .json = R"({"error":"somebody else has changed this key: look at it again"})"};
+}
+
+ui::Answer PageAnswers::answer(const ui::Question& question) const {
+  if (question.is_change) {
+    return change(question);
+  }
+  if (question.name == "page") {
+    return describe_page();
+  }
+  if (question.name == "znode") {
+    return ask_page_of_member(first_endpoint(), source_.security, kAskTimeoutMs, question);
+  }
+  if (question.name == "messages") {
+    return collect_messages(question);
+  }
+  ClusterClient cluster(source_.endpoints, security_for(question), kAskTimeoutMs);
+  if (question.name == "cluster") {
+    return from_members(cluster.ask_all(), cluster_as_json);
+  }
+  if (question.name == "history") {
+    const std::int64_t since = std::atoll(std::string(question.parameter("since")).c_str());
+    return from_members(cluster.ask_all(encode_history_request(since <= 0 ? 1 : since)), history_as_json);
+  }
+  if (question.name == "findings") {
+    return find_problems(cluster);
+  }
+  if (question.name == "login") {
+    return log_in(first_endpoint(), source_.security, question);
+  }
+  if (question.name == "keys" || question.name == "key") {
+    KeyReader reader(first_endpoint(), cluster.security(), kOnceTimeoutMs);
+    const Result<std::string> found =
+        question.name == "keys"
+            ? reader.list({.prefix = std::string(question.parameter("prefix")),
+                           .after = bytes_of_hex(question.parameter("after")),
+                           .revision = std::atoll(std::string(question.parameter("revision")).c_str())})
+            : reader.history(bytes_of_hex(question.parameter("key")),
+                             std::atoll(std::string(question.parameter("revision")).c_str()));
+    return found ? ui::Answer{.json = *found} : failure(found.error());
+  }
+  return kNoSuchQuestion;
+}
+
+}  // namespace quorate

@@ -1,0 +1,40 @@
+#pragma once
+// Answers the questions of a cluster's page (src/server/ui) by asking the members, as any client does. So the members
+// decide what a user may see.
+//
+// Blocking; used by several threads at once.
+
+#include <string>
+
+#include "cluster/client.h"
+#include "net/client/security.h"
+#include "server/ui/question.h"
+
+namespace quorate {
+
+struct PageSource {
+  std::string endpoints;  ///< as for ClusterClient; keys are read at the first one
+  /// Without a login, only the users of the page have rights. With one, or if `certificate_counts`, questions without a
+  /// token have these rights.
+  client::Security security;
+  bool certificate_counts = false;
+  bool may_write = false;  ///< for "page", which a member's page answers by itself
+};
+
+class PageAnswers {
+ public:
+  explicit PageAnswers(PageSource source) : source_(std::move(source)) {}
+
+  [[nodiscard]] ui::Answer answer(const ui::Question& question) const;
+
+ private:
+  [[nodiscard]] client::Security security_for(const ui::Question& question) const;
+  [[nodiscard]] ui::Answer change(const ui::Question& question) const;
+  [[nodiscard]] ui::Answer describe_page() const;
+  [[nodiscard]] ui::Answer collect_messages(const ui::Question& question) const;
+  [[nodiscard]] std::string first_endpoint() const { return source_.endpoints.substr(0, source_.endpoints.find(',')); }
+
+  const PageSource source_;
+};
+
+}  // namespace quorate

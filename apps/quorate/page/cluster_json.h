@@ -1,0 +1,21 @@
+#pragma once
+// Turns the answers of the members into the JSON that a cluster's page shows. Pure.
+//
+// Members are named by their ids in hexadecimal. Times are Unix times in milliseconds, latencies microseconds.
+
+#include <string>
+#include <vector>
+
+#include "cluster/client.h"
+
+namespace quorate {
+
+/// `answers` must have at least one view. The first is of the node that serves the page.
+[[nodiscard]] std::string cluster_as_json(const std::vector<NodeAnswer>& answers);
+/// Events and samples of all members that answered.
+[[nodiscard]] std::string history_as_json(const std::vector<NodeAnswer>& answers);
+/// The messages of all members that answered: {"members": [{"id", "sent": {"count", "now", "messages": [[number,
+/// member, time, text]]}}]}.
+[[nodiscard]] std::string messages_as_json(const std::vector<NodeAnswer>& answers);
+
+}  // namespace quorate

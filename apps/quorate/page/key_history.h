@@ -1,0 +1,48 @@
+#pragma once
+// Lists keys and tells the history of a key, for the page of a cluster. The answers are JSON; bytes are hexadecimal
+// there, because keys and values need not be text.
+//
+// Reads are serializable: they cost the other members nothing, and work without a majority. Blocking; one thread.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/result.h"
+#include "net/client/security.h"
+
+namespace quorate {
+
+struct KeyList {
+  std::string prefix;
+  std::string after;          ///< the last key of the page before; empty: the first page
+  std::int64_t revision = 0;  ///< 0: the present one
+};
+
+class KeyReader {
+ public:
+  static constexpr int kPageKeys = 100;
+  static constexpr int kMostVersions = 50;
+  static constexpr std::size_t kMostValueBytes = 16384;  ///< of each version; the rest is left out
+
+  KeyReader(std::string endpoint, client::Security security, int timeout_ms)
+      : endpoint_(std::move(endpoint)), security_(std::move(security)), timeout_ms_(timeout_ms) {}
+
+  /// {"revision", "count", "more", "keys": [{"key", "revision", "created", "version", "lease"}]}
+  [[nodiscard]] Result<std::string> list(const KeyList& wanted) const;
+  /// The versions since the key was last created, the newest first, at `revision` (0: now):
+  /// {"revision", "versions": [{"revision", "created", "version", "lease", "value", "bytes"}], "ended": why it ends
+  /// there}
+  [[nodiscard]] Result<std::string> history(const std::string& key, std::int64_t revision) const;
+
+ private:
+  const std::string endpoint_;
+  const client::Security security_;
+  const int timeout_ms_;
+};
+
+/// Stops at the first character that is no hexadecimal digit.
+[[nodiscard]] std::string bytes_of_hex(std::string_view text);
+
+}  // namespace quorate

@@ -1,1 +1,0 @@
-quorate_library(quorate_api_http COLD DEPS quorate_service_kv quorate_rpc quorate_codec quorate_env quorate_base)

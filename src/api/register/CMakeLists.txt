@@ -1,1 +1,0 @@
-quorate_library(quorate_api_register COLD DEPS quorate_service_register quorate_rpc quorate_codec quorate_env quorate_base)

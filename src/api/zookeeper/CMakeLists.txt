@@ -1,2 +1,0 @@
-quorate_library(quorate_api_zookeeper DEPS quorate_service_znode quorate_znode quorate_zookeeper_data quorate_rpc quorate_codec quorate_env quorate_base LIBS OpenSSL::Crypto
-  TEST_DEPS quorate_storage)

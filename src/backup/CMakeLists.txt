@@ -1,1 +1,0 @@
-quorate_library(quorate_backup PURE DEPS quorate_kv quorate_bbolt quorate_codec quorate_env quorate_state quorate_base)

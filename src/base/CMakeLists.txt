@@ -1,1 +1,0 @@
-quorate_library(quorate_base PURE)

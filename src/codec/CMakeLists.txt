@@ -1,1 +1,0 @@
-quorate_library(quorate_codec PURE DEPS quorate_base TEST_DEPS quorate_proto)

@@ -1,1 +1,0 @@
-quorate_library(quorate_contract PURE DEPS quorate_quorum quorate_codec quorate_base)

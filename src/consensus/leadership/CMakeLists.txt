@@ -1,1 +1,0 @@
-quorate_library(quorate_leadership PURE DEPS quorate_contract quorate_quorum quorate_codec quorate_base)

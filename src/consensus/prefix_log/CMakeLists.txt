@@ -1,1 +1,0 @@
-quorate_library(quorate_prefix_log PURE DEPS quorate_leadership quorate_contract quorate_codec quorate_quorum quorate_base)

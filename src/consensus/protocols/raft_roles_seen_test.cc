@@ -1,0 +1,51 @@
+// Compares the role changes in simulator runs with raft's table.
+
+#include <algorithm>
+#include <set>
+
+#include <gtest/gtest.h>
+
+#include "consensus/prefix_log/roles.h"
+#include "consensus/raft/raft.h"
+#include "testing/runs/run.h"
+#include "testing/scenarios/happening.h"
+
+namespace quorate::raft {
+namespace {
+
+using namespace consensus;  // NOLINT(google-build-using-namespace)
+
+constexpr std::uint64_t kRuns = 60;
+
+std::string words(const sim::RoleChange& change) {
+  return std::string(name_of(change.from)) + " -> " + std::string(name_of(change.to)) + ": " + std::string(change.why);
+}
+
+TEST(RolesSeenTest, EqualTheTable) {
+  std::set<sim::RoleChange> table;
+  for (const RoleTransition& one : kRoleTransitions) {
+    table.insert({one.from, one.to, words_of(one.cause)});
+  }
+  std::set<sim::RoleChange> seen;
+  for (std::uint64_t seed = 1; seed <= kRuns; ++seed) {
+    const sim::RunResult result = sim::run(sim::default_settings(seed, protocol().cores));
+    seen.insert(result.role_changes.begin(), result.role_changes.end());
+  }
+  for (const sim::RoleChange& change : seen) {
+    EXPECT_TRUE(table.contains(change)) << words(change);
+  }
+  // These runs show every change except the rare ones. Rare are those with a change of membership, with a snapshot that
+  // has a higher term or other members, and with a leader of a higher term whose campaign this candidate did not see.
+  using enum consensus::Role;
+  for (const sim::RoleChange& change : table) {
+    const bool is_rare = change.from == learner || change.to == learner ||
+                         change.why.find("snapshot") != std::string::npos ||
+                         (change.from == candidate && change.why == words_of(RoleCause::higher_message));
+    const bool needs_no_pre_vote =
+        change.from == follower && change.to == candidate && change.why != words_of(RoleCause::transferred_leadership);
+    EXPECT_TRUE(is_rare || needs_no_pre_vote || seen.contains(change)) << "not seen: " << words(change);
+  }
+}
+
+}  // namespace
+}  // namespace quorate::raft

@@ -1,0 +1,44 @@
+#pragma once
+// Which random schedules a test runs. QUORATE_RANDOM_RUNS and QUORATE_RANDOM_SEED choose them; a single schedule is
+// printed. In a build with injected bugs QUORATE_INJECTED_BUG names the bug that the test must find.
+
+#include <cstdio>
+#include <cstdlib>
+#include <string>
+
+#include "base/injected_bug.h"
+#include "testing/scenarios/cluster.h"
+
+namespace quorate::protocols {
+
+struct RandomRuns {
+  std::uint64_t first = 1;  ///< seed
+  std::uint64_t count = 0;
+
+  [[nodiscard]] bool are_told() const { return count == 1; }
+  /// The command that runs only this schedule.
+  [[nodiscard]] static std::string command(std::uint64_t seed) {
+    return "QUORATE_RANDOM_SEED=" + std::to_string(seed) + " QUORATE_RANDOM_RUNS=1";
+  }
+};
+
+/// The runs that the environment asks for, else `count` from seed 1 on.
+inline RandomRuns choose_runs(std::uint64_t count) {
+#ifdef QUORATE_INJECTED_BUGS
+  const char* injected_bug = std::getenv("QUORATE_INJECTED_BUG");
+  activate_injected_bug(injected_bug == nullptr ? "" : injected_bug);
+#endif
+  const auto from_environment = [](const char* variable, std::uint64_t otherwise) {
+    const char* text = std::getenv(variable);
+    return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
+  };
+  return {.first = from_environment("QUORATE_RANDOM_SEED", 1), .count = from_environment("QUORATE_RANDOM_RUNS", count)};
+}
+
+inline void tell(scenarios::Cluster& cluster) {
+  for (const scenarios::Happening& happening : cluster.take_happenings()) {
+    std::printf("%s\n", scenarios::line_of(happening).c_str());
+  }
+}
+
+}  // namespace quorate::protocols

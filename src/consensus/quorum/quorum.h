@@ -1,0 +1,103 @@
+#pragma once
+// Quorums and joint quorums: the result of a vote, and the highest index that a quorum has reached. A quorum is a
+// majority, unless the voters have weights (weights.h).
+//
+// Invariants: 1. any two winning sets of votes of one Voters share a voter. 2. during a joint change a decision needs
+//                a quorum of each half, never of their union (thesis 4.3). 3. nodes that are no voters never count.
+// Pure arithmetic on any thread; allocates nothing.
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+#include "base/ids.h"
+#include "consensus/quorum/outcome.h"
+#include "consensus/quorum/weights.h"
+
+namespace quorate::quorum {
+
+/// The size of a majority of `voters`. For no voters it is one, so that an empty group never decides.
+[[nodiscard]] constexpr std::size_t majority_of(std::size_t voters) { return voters / 2 + 1; }
+
+/// The voters. `outgoing` is empty unless the group is in a joint change of its voters.
+struct Voters {
+  std::span<const NodeId> incoming;
+  std::span<const NodeId> outgoing;
+  std::span<const VoterWeight> weights{};  ///< of the voters of both halves; empty: majorities decide
+
+  /// True while both sets must agree.
+  [[nodiscard]] bool is_joint() const { return !outgoing.empty(); }
+};
+
+/// The outcome among one set. `answer_of(NodeId)` gives each voter's Answer.
+template <class AnswerOf>
+[[nodiscard]] Outcome outcome_of_half(std::span<const NodeId> voters, std::span<const VoterWeight> weights,
+                                      const AnswerOf& answer_of) {
+  if (!weights.empty()) {
+    return outcome_by_weight(voters, weights, answer_of);
+  }
+  std::size_t granted = 0;
+  std::size_t missing = 0;
+  for (const NodeId voter : voters) {
+    const Answer answer = answer_of(voter);
+    granted += answer == Answer::granted ? 1U : 0U;
+    missing += answer == Answer::none ? 1U : 0U;
+  }
+  const std::size_t needed = majority_of(voters.size());
+  if (granted >= needed) {
+    return Outcome::won;
+  }
+  return granted + missing >= needed ? Outcome::pending : Outcome::lost;
+}
+
+/// The outcome among both halves: won if both are won, lost if one is lost.
+template <class AnswerOf>
+[[nodiscard]] Outcome outcome_of(const Voters& voters, const AnswerOf& answer_of) {
+  const Outcome incoming = outcome_of_half(voters.incoming, voters.weights, answer_of);
+  if (!voters.is_joint()) {
+    return incoming;
+  }
+  const Outcome outgoing = outcome_of_half(voters.outgoing, voters.weights, answer_of);
+  if (incoming == Outcome::lost || outgoing == Outcome::lost) {
+    return Outcome::lost;
+  }
+  return incoming == Outcome::won && outgoing == Outcome::won ? Outcome::won : Outcome::pending;
+}
+
+/// The highest value that at least `needed` of `voters` have reached. `value_of(NodeId)` gives a voter's value, Value{}
+/// if none.
+template <class Value, class ValueOf>
+[[nodiscard]] Value reached_by_count(std::span<const NodeId> voters, const ValueOf& value_of, std::size_t needed) {
+  Value best{};
+  for (const NodeId candidate : voters) {
+    const Value value = value_of(candidate);
+    if (value <= best) {
+      continue;
+    }
+    std::size_t reached = 0;
+    for (const NodeId voter : voters) {
+      reached += value_of(voter) >= value ? 1U : 0U;
+    }
+    if (reached >= needed) {
+      best = value;
+    }
+  }
+  return best;
+}
+
+/// The highest value that a quorum of each half has reached. For log indexes: the highest that may be committed.
+template <class Value, class ValueOf>
+[[nodiscard]] Value reached_by_quorum(const Voters& voters, const ValueOf& value_of) {
+  const auto reached_in = [&](std::span<const NodeId> half) {
+    return voters.weights.empty() ? reached_by_count<Value>(half, value_of, majority_of(half.size()))
+                                  : reached_by_weight<Value>(half, voters.weights, value_of);
+  };
+  const Value incoming = reached_in(voters.incoming);
+  if (!voters.is_joint()) {
+    return incoming;
+  }
+  const Value outgoing = reached_in(voters.outgoing);
+  return incoming < outgoing ? incoming : outgoing;
+}
+
+}  // namespace quorate::quorum

@@ -1,0 +1,21 @@
+#pragma once
+// Finds a voter that is a quorum alone. Such weights are not used: with the disk of that voter all data could be lost,
+// and an old copy of its directory would found another history.
+//
+// A pure function.
+
+#include "consensus/quorum/weights.h"
+
+namespace quorate::quorum {
+
+/// None if there is no such voter. `voters` and `weights` are sorted.
+[[nodiscard]] inline NodeId find_sole_quorum(std::span<const NodeId> voters, std::span<const VoterWeight> weights) {
+  const auto decides_alone = [&](NodeId voter) {
+    const auto answer_of = [voter](NodeId node) { return node == voter ? Answer::granted : Answer::rejected; };
+    return outcome_by_weight(voters, weights, answer_of) == Outcome::won;
+  };
+  const auto found = std::ranges::find_if(voters, decides_alone);
+  return found == voters.end() ? NodeId() : *found;
+}
+
+}  // namespace quorate::quorum

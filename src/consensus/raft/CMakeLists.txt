@@ -1,1 +1,0 @@
-quorate_library(quorate_raft PURE DEPS quorate_prefix_log quorate_leadership quorate_contract quorate_codec quorate_quorum quorate_base)

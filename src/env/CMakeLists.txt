@@ -1,1 +1,0 @@
-quorate_library(quorate_env PURE DEPS quorate_base)

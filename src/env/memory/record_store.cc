@@ -1,0 +1,128 @@
+#include "env/memory/record_store.h"
+
+#include <algorithm>
+
+#include "base/assert.h"
+
+namespace quorate::storage {
+namespace {
+constexpr std::size_t kMostFetchedKeys = 1024;
+}  // namespace
+
+MemoryRecordStore::~MemoryRecordStore() {
+  for (const auto& [token, fetch] : fetches_) {
+    loop_.cancel(fetch.timer);
+  }
+  for (const auto& [token, read] : page_reads_) {
+    loop_.cancel(read.timer);
+  }
+  for (const auto& [token, flush] : flushes_) {
+    loop_.cancel(flush.timer);
+  }
+  loop_.cancel(drain_timer_);
+}
+
+env::Lookup MemoryRecordStore::get(ByteView key, Callback<> ready) {
+  QUORATE_ASSERT(static_cast<bool>(ready), "a lookup may be pending: it needs a callback");
+  if (const auto warm = fetched_.find(key); warm != fetched_.end()) {
+    fetched_.erase(warm);
+  } else if (happens(behaviour.pending_per_million)) {
+    ++counters.pending_lookups;
+    const std::uint64_t token = ++last_token_;
+    const auto fired = Callback<>::to<&MemoryRecordStore::on_fetched>(this, token);
+    const env::TimerId timer = loop_.arm(clock_.now() + up_to(behaviour.lookup_delay), fired);
+    fetches_.emplace(token, Fetch{std::string(key), ready, timer});
+    return {env::Lookup::State::pending, {}};
+  }
+  if (std::optional<Buffer> value = records_.find(key)) {
+    return {env::Lookup::State::value, std::move(*value)};
+  }
+  return {env::Lookup::State::absent, {}};
+}
+
+void MemoryRecordStore::on_fetched(std::uint64_t token) {
+  auto node = fetches_.extract(token);
+  QUORATE_ASSERT(!node.empty(), "a fetch ends once", token);
+  if (fetched_.size() >= kMostFetchedKeys) {
+    fetched_.erase(fetched_.begin());  // its caller never asked again; a later caller waits once more
+  }
+  fetched_.insert(std::move(node.mapped().key));
+  node.mapped().ready();
+}
+
+Result<std::optional<Buffer>> MemoryRecordStore::get_blocking(ByteView key) { return records_.find(key); }
+
+std::unique_ptr<env::RecordCursor> MemoryRecordStore::scan(ByteView from, ByteView to) {
+  return records_.scan(from, to);
+}
+
+void MemoryRecordStore::read_page_async(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
+                                        Callback<Result<env::RecordPage>> done) {
+  const std::uint64_t token = ++last_token_;
+  const env::TimerId timer = loop_.arm(clock_.now() + up_to(behaviour.lookup_delay),
+                                       Callback<>::to<&MemoryRecordStore::on_page_due>(this, token));
+  page_reads_.emplace(token, PageRead{std::move(cursor), max_bytes, done, timer});
+}
+
+void MemoryRecordStore::on_page_due(std::uint64_t token) {
+  auto node = page_reads_.extract(token);
+  QUORATE_ASSERT(!node.empty(), "a page is read only once", token);
+  node.mapped().done(env::read_page(*node.mapped().cursor, node.mapped().max_bytes));
+}
+
+Status MemoryRecordStore::write(env::RecordBatch batch) {
+  records_.apply(batch);
+  return {};
+}
+
+void MemoryRecordStore::flush(Callback<Status> done) {
+  ++counters.flushes;
+  Instant due = clock_.now() + up_to(behaviour.flush_delay);
+  if (!flushes_.empty()) {
+    due = std::max(due, flushes_.rbegin()->second.due);  // flushes complete in order
+  }
+  const std::uint64_t token = ++last_token_;
+  const env::TimerId timer = loop_.arm(due, Callback<>::to<&MemoryRecordStore::on_flushed>(this, token));
+  flushes_.emplace(token, Flush{records_.applied(), done, timer, due});
+}
+
+void MemoryRecordStore::on_flushed(std::uint64_t token) {
+  auto node = flushes_.extract(token);
+  QUORATE_ASSERT(!node.empty(), "a flush ends once", token);
+  if (happens(behaviour.fail_flushes_per_million)) {
+    ++counters.failed_flushes;
+    node.mapped().done(fail(ErrorCode::io, "the engine could not flush: simulated I/O error"));
+    return;
+  }
+  records_.set_flushed(std::max(node.mapped().batches, records_.applied() - records_.unflushed()));
+  node.mapped().done(Status{});
+}
+
+void MemoryRecordStore::drain(Callback<> done) {
+  drains_.push_back({last_token_, done});
+  if (drain_timer_ == 0) {
+    drain_timer_ = loop_.arm(clock_.now(), Callback<>::to<&MemoryRecordStore::end_drains>(this));
+  }
+}
+
+void MemoryRecordStore::end_drains(std::uint64_t) {
+  constexpr Duration kLookInterval = std::chrono::milliseconds(1);
+  drain_timer_ = 0;
+  const auto oldest_of = [](const auto& calls) { return calls.empty() ? UINT64_MAX : calls.begin()->first; };
+  const std::uint64_t oldest = std::min({oldest_of(fetches_), oldest_of(page_reads_), oldest_of(flushes_)});
+  std::vector<Callback<>> due;
+  std::erase_if(drains_, [&](const Drain& drain) {
+    if (drain.last_token < oldest) {
+      due.push_back(drain.done);
+    }
+    return drain.last_token < oldest;
+  });
+  if (!drains_.empty()) {
+    drain_timer_ = loop_.arm(clock_.now() + kLookInterval, Callback<>::to<&MemoryRecordStore::end_drains>(this));
+  }
+  for (const Callback<>& done : due) {
+    done();
+  }
+}
+
+}  // namespace quorate::storage

@@ -1,0 +1,463 @@
+#include "env/posix/data_directory.h"
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <charconv>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include <dirent.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/version.h"
+#include "env/posix/entropy.h"
+#include "env/posix/system_error.h"
+
+namespace quorate::env_posix {
+namespace {
+
+constexpr std::string_view kMagic = "quorate-data";
+constexpr std::size_t kLargestIdentity = 1U << 20;
+constexpr std::uint64_t kVersionWithSizes = 3;  // without quorum sizes, version 2 was written
+constexpr std::uint64_t kVersionWithBirth = 4;
+
+std::string hex(std::uint64_t value) {
+  std::array<char, 16> digits{};
+  const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), value, 16).ptr;
+  return {digits.data(), end};
+}
+
+std::unexpected<Error> refused(const std::string& what, int number) {
+  return std::unexpected(system_error(what, number));
+}
+
+/// FNV-1a. It detects an edited or incomplete line; it need not protect against damage of the disk.
+std::uint64_t checksum_of(std::string_view text) {
+  std::uint64_t sum = 0xCBF29CE484222325ULL;
+  for (const char byte : text) {
+    sum = (sum ^ static_cast<unsigned char>(byte)) * 0x100000001B3ULL;
+  }
+  return sum;
+}
+
+struct Identity {
+  std::uint64_t version = 0;
+  DataIdentity who;
+  DataOrigin origin;
+  std::uint64_t birth = 0;  ///< 0: written by a version without it
+  std::uint64_t incarnation = 0;
+  std::string later_lines{};    ///< lines of a later version, which this one keeps
+  std::string critical_line{};  ///< the first of them that this version must know
+};
+
+/// An older program would count the vote of a member that has none. So the line is critical.
+std::string line_of_learner(const DataOrigin::Member& member) { return "!learner " + hex(member.node.value()) + "\n"; }
+
+/// Critical as well: an older program would let majorities decide.
+std::string line_of_weight(const quorum::VoterWeight& one) {
+  return "!weight " + hex(one.node.value()) + " " + hex(one.group) + " " + hex(one.weight) + "\n";
+}
+
+/// Nothing if it is another line.
+std::optional<quorum::VoterWeight> read_weight(std::string_view line) {
+  std::array<std::uint64_t, 3> numbers{};
+  std::size_t at = line.find(' ');
+  for (std::uint64_t& number : numbers) {
+    if (at >= line.size()) {
+      return std::nullopt;
+    }
+    const char* const end = std::from_chars(line.data() + at + 1, line.data() + line.size(), number, 16).ptr;
+    at = static_cast<std::size_t>(end - line.data());
+  }
+  const quorum::VoterWeight weight{numbers[1], NodeId(numbers[0]), static_cast<std::uint32_t>(numbers[2])};
+  return line_of_weight(weight) == line ? std::optional(weight) : std::nullopt;
+}
+
+std::string encode(const Identity& identity) {
+  std::string text(kMagic);
+  const quorum::PhaseSizes& sizes = identity.who.quorum_sizes;
+  const std::string quorums =
+      sizes.are_majorities() ? ""
+                             : "quorums " + std::to_string(sizes.phase_1) + " " + std::to_string(sizes.phase_2) + "\n";
+  const std::string restored = identity.who.restored == 0 ? "" : "restored " + hex(identity.who.restored) + "\n";
+  text += " " + std::to_string(kDataDirectoryVersion) + "\ncluster " + hex(identity.who.cluster.value()) + "\nmember " +
+          hex(identity.who.member.value()) + "\nprotocol " + identity.who.protocol + "\n" + quorums + "origin " +
+          (identity.origin.kind == DataOrigin::Kind::founded ? "founded" : "joined") + "\n";
+  for (const DataOrigin::Member& member : identity.origin.members) {
+    text += "known " + hex(member.node.value()) + " " + member.urls + "\n";
+  }
+  text += restored + "birth " + hex(identity.birth) + "\nincarnation " + std::to_string(identity.incarnation) + "\n";
+  for (const DataOrigin::Member& member : identity.origin.members) {
+    text += member.votes ? "" : line_of_learner(member);
+  }
+  for (const quorum::VoterWeight& one : identity.origin.weights) {
+    text += line_of_weight(one);
+  }
+  text += identity.later_lines;
+  return text + "checksum " + hex(checksum_of(text)) + "\n";
+}
+
+/// Removes "name value\n" from the front of `text` and returns the value; nullopt if it is not there.
+std::optional<std::string_view> take_line(std::string_view& text, std::string_view name) {
+  const std::size_t end = text.find('\n');
+  if (end == std::string_view::npos || !text.starts_with(name) || end <= name.size() || text[name.size()] != ' ') {
+    return std::nullopt;
+  }
+  const std::string_view value = text.substr(name.size() + 1, end - name.size() - 1);
+  text.remove_prefix(end + 1);
+  return value;
+}
+
+std::optional<std::uint64_t> take_number(std::string_view& text, std::string_view name, int base) {
+  const std::optional<std::string_view> line = take_line(text, name);
+  std::uint64_t value = 0;
+  if (!line.has_value()) {
+    return std::nullopt;
+  }
+  const auto [end, error] = std::from_chars(line->data(), line->data() + line->size(), value, base);
+  return error == std::errc() && end == line->data() + line->size() ? std::optional(value) : std::nullopt;
+}
+
+/// Reads the line that version 3 added. False if damaged.
+bool take_quorums(std::string_view& text, quorum::PhaseSizes& sizes) {
+  const std::optional<std::string_view> line = take_line(text, "quorums");
+  if (!line) {
+    return false;
+  }
+  const char* const end = line->data() + line->size();
+  const auto first = std::from_chars(line->data(), end, sizes.phase_1);
+  if (first.ec != std::errc() || first.ptr == end || *first.ptr != ' ') {
+    return false;
+  }
+  const auto second = std::from_chars(first.ptr + 1, end, sizes.phase_2);
+  return second.ec == std::errc() && second.ptr == end;
+}
+
+/// Reads the lines that version 2 added. False if damaged.
+bool take_origin(std::string_view& text, DataOrigin& origin) {
+  const std::optional<std::string_view> kind = take_line(text, "origin");
+  if (kind != "founded" && kind != "joined") {
+    return false;
+  }
+  origin.kind = kind == "founded" ? DataOrigin::Kind::founded : DataOrigin::Kind::joined;
+  while (text.starts_with("known ")) {
+    const std::optional<std::string_view> line = take_line(text, "known");
+    const std::size_t space = line ? line->find(' ') : std::string_view::npos;
+    std::uint64_t node = 0;
+    if (space == std::string_view::npos ||
+        std::from_chars(line->data(), line->data() + space, node, 16).ptr != line->data() + space) {
+      return false;
+    }
+    origin.members.push_back({NodeId(node), std::string(line->substr(space + 1))});
+  }
+  return true;
+}
+
+/// Takes the lines "+NAME VALUE" and "!NAME VALUE", which were added after format version 4. Unknown lines with "+"
+/// come from later programs and are kept. An unknown line with "!" is an error.
+void take_added_lines(std::string_view& text, Identity& identity) {
+  while (text.starts_with('+') || text.starts_with('!')) {
+    const std::string_view line = text.substr(0, std::min(text.find('\n'), text.size() - 1) + 1);
+    text.remove_prefix(line.size());
+    const auto learner = std::ranges::find(identity.origin.members, line, line_of_learner);
+    if (learner != identity.origin.members.end()) {
+      learner->votes = false;
+      continue;
+    }
+    if (const std::optional<quorum::VoterWeight> weight = read_weight(line)) {
+      identity.origin.weights.push_back(*weight);
+      continue;
+    }
+    if (line.front() == '!' && identity.critical_line.empty()) {
+      identity.critical_line = line.substr(1, line.size() - 2);
+    }
+    identity.later_lines += line;
+  }
+}
+
+/// nullopt: damaged. For a later version, only the version is set.
+std::optional<Identity> decode(std::string_view text) {
+  const std::string_view whole = text;
+  Identity identity;
+  const auto version = take_number(text, kMagic, 10);
+  if (!version.has_value()) {
+    return std::nullopt;
+  }
+  identity.version = *version;
+  if (identity.version > kDataDirectoryVersion) {
+    return identity;
+  }
+  const auto cluster = take_number(text, "cluster", 16);
+  const auto member = take_number(text, "member", 16);
+  const auto protocol = take_line(text, "protocol");
+  quorum::PhaseSizes sizes;
+  const bool has_sizes =
+      identity.version == kVersionWithSizes || (identity.version > kVersionWithSizes && text.starts_with("quorums "));
+  if (has_sizes && !take_quorums(text, sizes)) {
+    return std::nullopt;
+  }
+  if (identity.version >= 2 && !take_origin(text, identity.origin)) {
+    return std::nullopt;
+  }
+  const bool is_restored = identity.version >= 2 && text.starts_with("restored ");
+  const auto restored = is_restored ? take_number(text, "restored", 16) : std::optional<std::uint64_t>(0);
+  const auto birth =
+      identity.version >= kVersionWithBirth ? take_number(text, "birth", 16) : std::optional<std::uint64_t>(0);
+  const auto incarnation = take_number(text, "incarnation", 10);
+  take_added_lines(text, identity);
+  const std::string_view summed = whole.substr(0, whole.size() - text.size());
+  const auto checksum = take_number(text, "checksum", 16);
+  if (!cluster || !member || !protocol || !restored || !birth || !incarnation || !checksum ||
+      *checksum != checksum_of(summed) || !text.empty()) {
+    return std::nullopt;
+  }
+  identity.who = {ClusterId(*cluster), NodeId(*member), std::string(*protocol), *restored, sizes};
+  identity.birth = *birth;
+  identity.incarnation = *incarnation;
+  return identity;
+}
+
+/// The file's bytes, at most kLargestIdentity; nullopt if there is no such file.
+Result<std::optional<std::string>> read_small(int directory, const char* name, const std::string& path) {
+  const Descriptor file(::openat(directory, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+  if (!file.is_open()) {
+    return errno == ENOENT ? Result<std::optional<std::string>>(std::nullopt)
+                           : refused("open '" + path + "/" + name + "'", errno);
+  }
+  std::string bytes(kLargestIdentity, '\0');
+  const ssize_t got = ::pread(file.get(), bytes.data(), bytes.size(), 0);
+  if (got < 0) {
+    return refused("read '" + path + "/" + name + "'", errno);
+  }
+  bytes.resize(static_cast<std::size_t>(got));
+  return bytes;
+}
+
+/// The id of the process that holds the lock, or "unknown".
+std::string holder_of(int directory, const std::string& path) {
+  const Result<std::optional<std::string>> holder = read_small(directory, "lock", path);
+  const bool known = holder.has_value() && holder->has_value() && !(*holder)->empty();
+  return known ? (*holder)->substr(0, (*holder)->find('\n')) : "unknown";
+}
+
+/// True if the directory contains more than the lock and the remains of an interrupted start.
+bool holds_data(const std::string& path) {
+  DIR* stream = ::opendir(path.c_str());
+  bool found = false;
+  while (stream != nullptr && !found) {
+    const dirent* entry = ::readdir(stream);
+    if (entry == nullptr) {
+      break;
+    }
+    const std::string_view name = entry->d_name;
+    found = name != "." && name != ".." && name != "lock" && name != "identity.new" && name != "lost+found";
+  }
+  if (stream != nullptr) {
+    ::closedir(stream);
+  }
+  return found;
+}
+
+Result<Identity> read_identity(std::string_view text, const std::string& path) {
+  std::optional<Identity> found = decode(text);
+  if (!found.has_value()) {
+    return fail(ErrorCode::corrupt, "'" + path +
+                                        "/identity' is damaged; restore the directory from a copy taken "
+                                        "while the node was stopped, or let the node rejoin as a new member");
+  }
+  if (found->version > kDataDirectoryVersion) {
+    return fail(ErrorCode::newer_format, "data directory '" + path + "' has format version " +
+                                             std::to_string(found->version) + "; this program reads versions up to " +
+                                             std::to_string(kDataDirectoryVersion) + "; use the newer program");
+  }
+  if (!found->critical_line.empty()) {
+    return fail(ErrorCode::newer_format, "'" + path + "/identity' has a line that this program (version " +
+                                             std::to_string(kNewestVersion) + ") must know and does not: '" +
+                                             found->critical_line + "'; use the newer program");
+  }
+  return std::move(*found);
+}
+
+std::string describe(const DataIdentity& who) {
+  const std::string sizes = who.quorum_sizes.are_majorities() ? "" : ", quorums of " + who.quorum_sizes.text();
+  return "member " + hex(who.member.value()) + " of cluster " + hex(who.seen_cluster().value()) + " (" + who.protocol +
+         sizes + ")";
+}
+
+}  // namespace
+
+ClusterId DataIdentity::seen_cluster() const {
+  const ClusterId mixed(cluster.value() ^ restored);
+  return mixed.is_none() ? cluster : mixed;
+}
+
+Result<std::optional<StoredIdentity>> DataDirectory::look(const std::string& path) {
+  const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!directory.is_open()) {
+    return errno == ENOENT ? Result<std::optional<StoredIdentity>>(std::nullopt)
+                           : refused("open data directory '" + path + "'", errno);
+  }
+  const Result<std::optional<std::string>> text = read_small(directory.get(), "identity", path);
+  if (!text.has_value()) {
+    return std::unexpected(text.error());
+  }
+  if (!text->has_value()) {
+    return std::nullopt;  // open() decides whether that is an error
+  }
+  const Result<Identity> found = read_identity(**text, path);
+  if (!found) {
+    return std::unexpected(found.error());
+  }
+  return StoredIdentity{found->who, found->origin, found->birth};
+}
+
+Result<std::string> DataDirectory::process_using(const std::string& path) {
+  const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!directory.is_open()) {
+    return refused("open data directory '" + path + "'", errno);
+  }
+  const Descriptor lock(::openat(directory.get(), "lock", O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
+  if (!lock.is_open()) {
+    return errno == ENOENT ? Result<std::string>("") : refused("open '" + path + "/lock'", errno);
+  }
+  return ::flock(lock.get(), LOCK_SH | LOCK_NB) == 0 ? "" : holder_of(directory.get(), path);
+}
+
+Result<DataDirectory> DataDirectory::open(const std::string& path, const DataIdentity& identity,
+                                          const DataOrigin& origin, const std::function<bool()>& is_unused) {
+  DataDirectory directory;
+  directory.path_ = path;
+  QUORATE_TRY(directory.make_or_check());
+  QUORATE_TRY(directory.lock());
+  QUORATE_TRY(directory.check_identity(identity, origin, is_unused));
+  directory.incarnation_ = directory.incarnation_.next();
+  while (directory.birth_ == 0) {
+    directory.birth_ = SystemEntropy().next();
+  }
+  QUORATE_TRY(directory.write_identity());
+  return directory;
+}
+
+Status DataDirectory::make_or_check() {
+  const bool made = ::mkdir(path_.c_str(), 0700) == 0;
+  if (!made && errno != EEXIST) {
+    return refused("make data directory '" + path_ + "'", errno);
+  }
+  directory_ = Descriptor(::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!directory_.is_open()) {
+    return refused("open data directory '" + path_ + "'", errno);
+  }
+  if (made) {
+    // Without this a power loss could remove the whole directory, and the node would start as a new one.
+    const Descriptor parent(::openat(directory_.get(), "..", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (!parent.is_open() || ::fsync(parent.get()) != 0) {
+      return refused("sync the directory above '" + path_ + "'", errno);
+    }
+  }
+  struct stat about{};
+  if (::fstat(directory_.get(), &about) != 0) {
+    return refused("look at data directory '" + path_ + "'", errno);
+  }
+  open_to_others_ = (about.st_mode & 0077) != 0 ? about.st_mode & 0777 : 0;
+  if (::access(path_.c_str(), W_OK | X_OK) != 0) {
+    return refused("write to data directory '" + path_ + "'", errno);
+  }
+  return {};
+}
+
+Status DataDirectory::lock() {
+  lock_ = Descriptor(::openat(directory_.get(), "lock", O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600));
+  if (!lock_.is_open()) {
+    return refused("open '" + path_ + "/lock'", errno);
+  }
+  if (::flock(lock_.get(), LOCK_EX | LOCK_NB) != 0) {
+    if (errno != EWOULDBLOCK) {
+      return refused("lock '" + path_ + "/lock'", errno);
+    }
+    return fail(ErrorCode::busy, "data directory '" + path_ + "' is in use by another process (pid " +
+                                     holder_of(directory_.get(), path_) + "); stop it, or choose another directory");
+  }
+  const std::string pid = std::to_string(::getpid()) + "\n";
+  if (::ftruncate(lock_.get(), 0) != 0 ||
+      ::pwrite(lock_.get(), pid.data(), pid.size(), 0) != static_cast<ssize_t>(pid.size())) {
+    return refused("write '" + path_ + "/lock'", errno);
+  }
+  return {};
+}
+
+Status DataDirectory::check_identity(const DataIdentity& wanted, const DataOrigin& origin,
+                                     const std::function<bool()>& is_unused) {
+  const Result<std::optional<std::string>> text = read_small(directory_.get(), "identity", path_);
+  if (!text.has_value()) {
+    return std::unexpected(text.error());
+  }
+  if (!text->has_value()) {
+    if (::faccessat(directory_.get(), "member/snap/db", F_OK, 0) == 0) {
+      return fail(ErrorCode::invalid, "data directory '" + path_ +
+                                          "' is etcd's; to take its data over, import it into another directory, with "
+                                          "this node's --name and --initial-cluster: quorate import etcd '" +
+                                          path_ + "' --data-dir=DIRECTORY");
+    }
+    if (holds_data(path_)) {
+      return fail(ErrorCode::corrupt, "data directory '" + path_ +
+                                          "' holds files but no identity: it is not Quorate's, or its identity file "
+                                          "was removed; choose another directory");
+    }
+    is_new_ = true;
+    identity_ = wanted;
+    origin_ = origin;
+    return {};
+  }
+  const Result<Identity> found = read_identity(**text, path_);
+  if (!found.has_value()) {
+    return std::unexpected(found.error());
+  }
+  DataIdentity configured = wanted;
+  configured.restored = found->who.restored;
+  const bool is_replaced = found->who != configured && is_unused();
+  if (found->who != configured && !is_replaced) {
+    return fail(ErrorCode::foreign,
+                "data directory '" + path_ + "' belongs to " + describe(found->who) + "; this node is configured as " +
+                    describe(configured) +
+                    "; correct name, initial-cluster or data-dir, or, if this member was added later or has "
+                    "moved, start it with --initial-cluster-state=existing");
+  }
+  identity_ = is_replaced ? wanted : found->who;
+  origin_ = is_replaced || found->origin.members.empty() ? origin : found->origin;
+  incarnation_ = Incarnation(found->incarnation);
+  birth_ = found->birth;
+  later_lines_ = found->later_lines;
+  return {};
+}
+
+/// Atomic: a new file replaces the old one.
+Status DataDirectory::write_identity() {
+  const std::string text = encode({.version = kDataDirectoryVersion,
+                                   .who = identity_,
+                                   .origin = origin_,
+                                   .birth = birth_,
+                                   .incarnation = incarnation_.value(),
+                                   .later_lines = later_lines_});
+  const std::string what = "write '" + path_ + "/identity'";
+  const Descriptor file(
+      ::openat(directory_.get(), "identity.new", O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600));
+  if (!file.is_open()) {
+    return refused(what, errno);
+  }
+  const ssize_t written = ::pwrite(file.get(), text.data(), text.size(), 0);
+  if (written != static_cast<ssize_t>(text.size())) {
+    return refused(what, written < 0 ? errno : ENOSPC);
+  }
+  if (::fsync(file.get()) != 0 || ::renameat(directory_.get(), "identity.new", directory_.get(), "identity") != 0 ||
+      ::fsync(directory_.get()) != 0) {
+    return refused(what, errno);
+  }
+  return {};
+}
+
+}  // namespace quorate::env_posix

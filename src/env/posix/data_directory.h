@@ -1,0 +1,125 @@
+#pragma once
+// A node's data directory: locks it, checks its owner, and counts the node's starts.
+//
+// Invariants:
+// 1. One process at a time uses it: an exclusive lock is held as long as the object exists. The kernel releases it when
+//    the process dies.
+// 2. A directory belongs to one member of one cluster, with one protocol and its quorum sizes. This never changes once
+//    the member has taken part in anything.
+// 3. Every start gets an incarnation greater than all earlier ones, durable before it is used.
+// 4. Only the owner can read the content: files have mode 0600 and directories below it 0700, even if the directory
+//    itself is a volume that is open to others.
+// Owned by `server`. Format: docs/internals/formats/data_directory.md.
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "consensus/quorum/phase_sizes.h"
+#include "consensus/quorum/weights.h"
+#include "env/posix/files.h"
+
+namespace quorate::env_posix {
+
+inline constexpr std::uint32_t kDataDirectoryVersion = 4;
+
+/// The member that the directory belongs to.
+struct DataIdentity {
+  ClusterId cluster;  ///< as computed from the flags: see seen_cluster()
+  NodeId member;
+  std::string protocol;  ///< "raft", ...: lower-case letters and digits
+  /// Identifies the backup that the cluster was restored from; 0: it was not restored. An existing directory has its
+  /// own value, and this one is ignored.
+  std::uint64_t restored = 0;
+  quorum::PhaseSizes quorum_sizes{};  ///< of the cluster; they never change
+  friend bool operator==(const DataIdentity&, const DataIdentity&) = default;
+
+  /// The id that clients see and links check. It differs from `cluster` if the cluster was restored from a backup.
+  [[nodiscard]] ClusterId seen_cluster() const;
+};
+
+/// The members when the directory was created: all that a node knows of them before it has read its log.
+struct DataOrigin {
+  enum class Kind : std::uint8_t {
+    founded,  ///< the cluster began with these members
+    joined,   ///< the cluster existed already
+  };
+  struct Member {
+    NodeId node;
+    std::string urls;   ///< separated by commas, without spaces
+    bool votes = true;  ///< only false in a founded cluster
+    friend bool operator==(const Member&, const Member&) = default;
+  };
+  Kind kind = Kind::founded;
+  std::vector<Member> members;  ///< empty: written by a version that did not store them
+  /// The first voters of ZooKeeper's tree had these weights. Empty: majorities decide there.
+  std::vector<quorum::VoterWeight> weights{};
+};
+
+/// The content of an identity file.
+struct StoredIdentity {
+  DataIdentity who;
+  DataOrigin origin;
+  std::uint64_t birth = 0;  ///< see DataDirectory::birth()
+};
+
+class DataDirectory {
+ public:
+  /// Reads the identity; nothing if the directory is new. Takes no lock and changes nothing. Errors as for open().
+  [[nodiscard]] static Result<std::optional<StoredIdentity>> look(const std::string& path);
+
+  /// The id of the process that uses the directory, as text; empty: none. Locks it for a moment, with a lock that
+  /// open() may meet: it then says that the directory is in use.
+  [[nodiscard]] static Result<std::string> process_using(const std::string& path);
+
+  /// Creates the directory if it is missing (its parent must exist), locks it, and checks or writes its identity. Each
+  /// error names the path and what to do. busy: another process (with its pid) uses it. invalid: it is a data directory
+  /// of etcd. foreign: it belongs to another member, cluster or protocol, or has other quorum sizes. newer_format: a
+  /// later version wrote it; the text names both versions. corrupt: its identity is damaged, or missing although there
+  /// is data. io, no_space: it cannot be written.
+  /// `is_unused` is called, with the lock held, if the directory belongs to another member. True if that member has
+  /// never taken part in anything. Then this member takes the directory, with its birth and incarnation.
+  [[nodiscard]] static Result<DataDirectory> open(
+      const std::string& path, const DataIdentity& identity, const DataOrigin& origin,
+      const std::function<bool()>& is_unused = [] { return false; });
+
+  [[nodiscard]] const std::string& path() const { return path_; }
+  [[nodiscard]] const DataIdentity& identity() const { return identity_; }
+  /// The cluster id that this member's links require. Members that began with another restored state, or with none,
+  /// have another id, even with the same configuration.
+  [[nodiscard]] ClusterId cluster() const { return identity_.seen_cluster(); }
+  [[nodiscard]] Incarnation incarnation() const { return incarnation_; }
+  /// Drawn at random when the directory was created, so that another directory of the same member differs. Not 0.
+  [[nodiscard]] std::uint64_t birth() const { return birth_; }
+  /// As given to the first open().
+  [[nodiscard]] const DataOrigin& origin() const { return origin_; }
+  /// The directory's permission bits if other users have access, as with most container volumes; else 0.
+  [[nodiscard]] std::uint32_t open_to_others() const { return open_to_others_; }
+  /// The directory was new: this is the member's first start.
+  [[nodiscard]] bool is_new() const { return is_new_; }
+
+ private:
+  DataDirectory() = default;
+  [[nodiscard]] Status make_or_check();
+  [[nodiscard]] Status lock();
+  [[nodiscard]] Status check_identity(const DataIdentity& wanted, const DataOrigin& origin,
+                                      const std::function<bool()>& is_unused);
+  [[nodiscard]] Status write_identity();
+
+  std::string path_;
+  Descriptor directory_;
+  Descriptor lock_;
+  DataIdentity identity_;
+  DataOrigin origin_;
+  Incarnation incarnation_;
+  std::uint64_t birth_ = 0;
+  std::string later_lines_;  ///< of the identity file, from a later version
+  std::uint32_t open_to_others_ = 0;
+  bool is_new_ = false;
+};
+
+}  // namespace quorate::env_posix

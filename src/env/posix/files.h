@@ -1,0 +1,99 @@
+#pragma once
+// Files on a real file system, below one data directory.
+//
+// Invariants:
+// 1. A durable write is pwritev and fdatasync, one write at a time. It runs on the sync thread or, if the loop has
+//    nothing else to do, on the loop after the iteration's sends (sync_place.h). It completes on the loop.
+// 2. Files are prepared and closed on the background thread and read on the reader thread, so neither delays the other.
+// 3. No callback runs after the file or the file system was destroyed. Destroying a file waits for its durable write,
+//    so the caller's bytes may be freed after that.
+// 4. Directories get mode 0700 and files 0600. A file is never a symbolic link; a directory may be one (--wal-dir).
+// 5. A short write is continued; a failed write is never repeated.
+// Owned by `server`, on the loop. Paths are relative to the data directory.
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/histogram.h"
+#include "base/result.h"
+#include "env/files.h"
+#include "env/posix/file_worker.h"
+#include "env/posix/loop.h"
+#include "env/posix/sync_place.h"
+
+namespace quorate::env_posix {
+
+/// Of all durable writes, for metrics. Any thread may read it.
+struct FileStats {
+  std::atomic<std::uint64_t> written_bytes{0};  ///< passed to write_durably()
+  std::atomic<std::uint64_t> syncs{0};
+  std::atomic<std::uint64_t> syncs_on_loop{0};             ///< the part of them that ran on the loop
+  std::atomic<std::uint64_t> sync_nanoseconds{0};          ///< writes and syncs together
+  std::atomic<std::uint64_t> longest_sync_nanoseconds{0};  ///< since PosixFiles::take_longest_sync()
+  /// When the running write began, in nanoseconds of the monotonic clock; 0: none is running.
+  std::atomic<std::int64_t> writing_since{0};
+};
+
+/// How long the parts of all durable writes took. Only for the loop.
+struct WriteTimes {
+  Histogram writes{kLatencyBounds};
+  Histogram syncs{kLatencyBounds};
+};
+
+/// A file descriptor that closes itself.
+class Descriptor {
+ public:
+  Descriptor() = default;
+  explicit Descriptor(int number) : number_(number) {}
+  ~Descriptor();
+  Descriptor(Descriptor&& other) noexcept : number_(other.number_) { other.number_ = -1; }
+  Descriptor& operator=(Descriptor&& other) noexcept;
+  [[nodiscard]] int get() const { return number_; }
+  [[nodiscard]] bool is_open() const { return number_ >= 0; }
+
+ private:
+  int number_ = -1;
+};
+
+class PosixFiles final : public env::FileSystem {
+ public:
+  /// `root` must exist: DataDirectory has created and checked it. `loop` outlives the result.
+  [[nodiscard]] static Result<std::unique_ptr<PosixFiles>> open(const std::string& root, EventLoop& loop,
+                                                                SyncPlace place = SyncPlace());
+  ~PosixFiles() override;
+  PosixFiles(const PosixFiles&) = delete;
+  PosixFiles& operator=(const PosixFiles&) = delete;
+
+  [[nodiscard]] Result<std::vector<std::string>> list(std::string_view directory) override;
+  [[nodiscard]] Result<std::unique_ptr<env::File>> open(std::string_view path, env::OpenMode mode) override;
+  [[nodiscard]] Status make_directory(std::string_view path) override;
+  [[nodiscard]] Status rename(std::string_view from, std::string_view to) override;
+  [[nodiscard]] Status remove(std::string_view path) override;
+  [[nodiscard]] Status sync_directory(std::string_view directory) override;
+  void prepare_async(std::string path, std::uint64_t size, Callback<Status> done) override;
+
+  [[nodiscard]] const FileStats& stats() const { return *stats_; }
+  [[nodiscard]] const WriteTimes& write_times() const { return write_times_; }
+  /// The longest durable write since the last call. A running write counts with its time so far.
+  [[nodiscard]] Duration take_longest_sync();
+
+ private:
+  class OpenFile;
+  PosixFiles(Descriptor root, EventLoop& loop, SyncPlace place);
+
+  const Descriptor root_;
+  EventLoop& loop_;
+  const std::shared_ptr<Poster> poster_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< read and written on the loop only
+  const std::shared_ptr<FileStats> stats_ = std::make_shared<FileStats>();
+  WriteTimes write_times_;
+  SyncPlace sync_place_;
+  FileWorker syncing_{"log-sync"};
+  FileWorker reading_{"file-read"};
+  FileWorker background_{"file-background"};
+};
+
+}  // namespace quorate::env_posix

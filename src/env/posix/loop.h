@@ -1,0 +1,112 @@
+#pragma once
+// The event loop of a node: descriptors, timers, work from other threads, and deferred work.
+//
+// One loop iteration has these steps, in this order:
+// 1. one epoll_wait, and everything that it reported;
+// 2. work posted by other threads, then timers that were due when the wait ended, then deferred work;
+// 3. one write per stream;
+// 4. work that waited for these writes (a small sync), with its own deferred work and writes.
+// The iteration ends even if new events keep arriving. So batches stay limited, and replies leave.
+//
+// Invariants:
+// 1. Everything but post() and stop() runs on the thread that calls run().
+// 2. A detached Source is never called again, even if events for it were already reported.
+// 3. Arming a timer and watching a descriptor allocate nothing once the tables have grown. An iteration without due
+//    timers makes no system call but epoll_wait.
+// 4. A post to a loop that is awake makes no system call.
+// Owned by `server` or a test; outlives everything that is attached.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string_view>
+
+#include "base/result.h"
+#include "env/clock.h"
+#include "env/loop.h"
+#include "env/posix/poster.h"
+
+namespace quorate::env_posix {
+
+/// The operations for which a descriptor is ready. Edge-triggered: read or write until the system returns EAGAIN.
+struct Readiness {
+  bool readable = false;
+  bool writable = false;
+  bool hung_up = false;  ///< end of stream, reset or error; the next read tells which
+};
+
+/// Identifies an attached source; never used again after detach().
+using SourceId = std::uint64_t;
+
+/// An object with a descriptor. Called on the loop, only while attached.
+class Source {
+ public:
+  virtual ~Source() = default;
+  virtual void on_ready(Readiness readiness) = 0;
+  /// The loop iteration ends: write what was collected. Called once after each request_flush().
+  virtual void on_iteration_end() {}
+};
+
+/// Counters since the loop was created, for metrics and tests.
+struct LoopStats {
+  std::uint64_t iterations = 0;
+  std::uint64_t events = 0;
+  std::uint64_t timers_fired = 0;
+  std::uint64_t posted = 0;
+  std::uint64_t wakeups = 0;  ///< posts that had to wake the loop
+};
+
+class EventLoop final : public env::Loop, public env::Clock, public Poster {
+ public:
+  /// Fails only if the system has no free descriptors.
+  [[nodiscard]] static Result<std::unique_ptr<EventLoop>> make();
+  ~EventLoop() override;
+
+  EventLoop(const EventLoop&) = delete;
+  EventLoop& operator=(const EventLoop&) = delete;
+
+  /// Runs loop iterations until stop(). May be called again after it returned.
+  void run();
+  /// Runs one loop iteration and waits at most `longest` for an event. For tests and embedding.
+  void run_once(Duration longest);
+  /// Ends run() after the current loop iteration. Any thread; also from a signal handler.
+  void stop() noexcept;
+
+  env::TimerId arm(Instant deadline, Callback<> fired) override;
+  void cancel(env::TimerId timer) override;
+  void defer(Callback<> work) override;
+
+  /// Runs `work` after everything that this loop iteration sends has left. If called from such work, it runs in the
+  /// next one.
+  void after_writes(std::function<void()> work);
+
+  void post(std::function<void()> work) override;
+  /// A poster that may outlive the loop. Work posted after the loop's end is dropped.
+  [[nodiscard]] std::shared_ptr<Poster> shared_poster() const;
+
+  [[nodiscard]] Instant now() const override;
+  [[nodiscard]] WallTime wall() const override;
+
+  /// Registers a source without a descriptor yet.
+  [[nodiscard]] SourceId attach(Source& source);
+  /// Watches `descriptor` for reading and writing, edge-triggered, on behalf of the source.
+  [[nodiscard]] Status watch(SourceId source, int descriptor);
+  /// The source is not called again. Afterwards the caller must close its descriptor, if it has one.
+  void detach(SourceId source);
+  /// The source, or null if it was detached.
+  [[nodiscard]] Source* find(SourceId source) const;
+  /// Calls on_ready(readable) in the next loop iteration: for a source that stopped reading early.
+  void request_ready(SourceId source);
+  /// Calls on_iteration_end() after this iteration's deferred work. If called inside on_iteration_end(), it runs later,
+  /// in the next iteration at the latest.
+  void request_flush(SourceId source);
+
+  [[nodiscard]] const LoopStats& stats() const;
+
+ private:
+  struct State;
+  explicit EventLoop(std::unique_ptr<State> state);
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace quorate::env_posix

@@ -1,0 +1,15 @@
+#pragma once
+// Finds the process that listens on a port, for the error message of a server whose port is taken.
+//
+// Reads /proc. It can name another user's process only with sufficient rights. Blocking: only for start-up.
+
+#include <string>
+
+#include "env/posix/address.h"
+
+namespace quorate::env_posix {
+
+/// "etcd (pid 4711)", "a process of another user", or empty if no process is found.
+[[nodiscard]] std::string owner_of_port(const SocketAddress& address);
+
+}  // namespace quorate::env_posix

@@ -1,0 +1,93 @@
+#pragma once
+// One TCP connection as a byte stream, connecting or accepted.
+//
+// Invariants:
+// 1. Everything that send() collects in a loop iteration leaves in one system call at its end.
+// 2. on_closed is the last event. No event runs inside a call of the owner.
+// 3. Events may destroy the stream.
+// 4. An idle stream holds no buffer.
+// 5. A stream reads at most kReceiveBudget bytes per loop iteration, so that a fast sender does not delay the others.
+// Owned by its user, on the loop. Destroying an open stream writes what the system accepts at once, and closes it.
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "env/posix/address.h"
+#include "env/posix/loop.h"
+#include "env/posix/receive_blocks.h"
+#include "env/transport.h"
+
+namespace quorate::env_posix {
+
+class TcpStream final : public env::Stream, private Source {
+ public:
+  static constexpr std::size_t kReceiveBudget = 256U << 10;
+
+  /// A stream that waits for connect_to() or give_up(). `name`: the other side's address as the user wrote it.
+  TcpStream(EventLoop& loop, std::shared_ptr<ReceiveBlocks> blocks, env::StreamEvents& events, std::string name);
+  /// Takes ownership of an accepted, non-blocking socket. No events until start().
+  TcpStream(EventLoop& loop, std::shared_ptr<ReceiveBlocks> blocks, int descriptor, std::string name);
+  ~TcpStream() override;
+
+  void send(std::span<const Buffer> chunks) override;
+  [[nodiscard]] std::size_t unsent_bytes() const override { return unsent_bytes_; }
+  void set_reading(bool reads) override;
+
+  /// Identifies the stream in the loop, for users that must not keep a pointer to it.
+  [[nodiscard]] SourceId id() const { return id_; }
+  /// The stream with this id, or null if it was destroyed.
+  [[nodiscard]] static TcpStream* find(const EventLoop& loop, SourceId id);
+
+  /// Tries the addresses one after the other; on_opened or on_closed follows in a later loop iteration.
+  void connect_to(std::vector<SocketAddress> addresses);
+  /// on_closed follows in a later loop iteration.
+  void give_up(env::CloseReason reason, std::string detail);
+  /// For accepted streams: from now on `events` is called.
+  void start(env::StreamEvents& events);
+
+ private:
+  enum class State : std::uint8_t { connecting, open, closing, closed };
+
+  void on_ready(Readiness readiness) override;
+  void on_iteration_end() override;
+
+  void try_next_address();
+  void finish_connecting();
+  void receive();
+  /// Writes as much as the system accepts. False if the connection is broken, and `errno` says why.
+  bool write_some();
+  void consume(std::size_t size);
+  void flush();
+  void fail_with(int system_error);
+  void close(env::CloseReason reason, std::string detail);
+  void close_descriptor();
+
+  EventLoop& loop_;
+  const std::shared_ptr<ReceiveBlocks> blocks_;
+  env::StreamEvents* events_ = nullptr;
+  SourceId id_ = 0;
+  int descriptor_ = -1;
+  State state_ = State::connecting;
+  bool flush_requested_ = false;
+  bool blocked_ = false;  ///< the system's buffer is full: wait until writable
+  bool paused_ = false;   ///< see set_reading()
+  bool hung_up_ = false;  ///< end of stream or an error was reported: read until it comes
+  int write_error_ = 0;   ///< writing failed: nothing more is sent
+  env::CloseReason pending_reason_ = env::CloseReason::local;  ///< while closing
+
+  std::vector<Buffer> out_;  ///< valid from first_out_ on; sent_of_first_ bytes of that one were sent
+  std::size_t first_out_ = 0;
+  std::size_t sent_of_first_ = 0;
+  std::size_t unsent_bytes_ = 0;
+
+  std::string name_;
+  std::string detail_;                    ///< why the last address failed, or why the stream closes
+  std::vector<SocketAddress> addresses_;  ///< still to try; the last one is next
+};
+
+}  // namespace quorate::env_posix

@@ -1,0 +1,229 @@
+#include "env/posix/tcp_transport.h"
+
+#include <cerrno>
+#include <cstring>
+#include <string>
+#include <utility>
+
+#include <fcntl.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "env/posix/port_owner.h"
+#include "env/posix/tcp_stream.h"
+#include "env/posix/unix_socket.h"
+
+namespace quorate::env_posix {
+namespace {
+
+constexpr int kAcceptsPerIteration = 64;
+constexpr Duration kRetryAccept = std::chrono::milliseconds(100);
+
+void set_option(int descriptor, int level, int option, int value) {
+  ::setsockopt(descriptor, level, option, &value, sizeof value);  // if this fails, only speed suffers
+}
+
+/// A listening socket on `address`; if the system refuses, it is not open and errno is set. Accepted sockets inherit
+/// its options.
+Descriptor open_listener(const SocketAddress& address) {
+  Descriptor descriptor(::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!descriptor.is_open()) {
+    return descriptor;
+  }
+  if (address.family() == AF_INET6) {
+    set_option(descriptor.get(), IPPROTO_IPV6, IPV6_V6ONLY, 0);
+  }
+  set_option(descriptor.get(), SOL_SOCKET, SO_REUSEADDR, 1);
+  set_option(descriptor.get(), SOL_SOCKET, SO_KEEPALIVE, 1);
+  set_option(descriptor.get(), IPPROTO_TCP, TCP_NODELAY, 1);
+  set_option(descriptor.get(), IPPROTO_TCP, TCP_KEEPIDLE, 60);
+  set_option(descriptor.get(), IPPROTO_TCP, TCP_KEEPINTVL, 10);
+  set_option(descriptor.get(), IPPROTO_TCP, TCP_KEEPCNT, 3);
+  if (::bind(descriptor.get(), address.get(), address.size) != 0 || ::listen(descriptor.get(), SOMAXCONN) != 0) {
+    const int failure = errno;
+    descriptor = Descriptor();
+    errno = failure;
+  }
+  return descriptor;
+}
+
+/// As in Go and Java, 0.0.0.0 also means the IPv6 addresses of this machine, if it has any.
+Descriptor open_listener_for(const SocketAddress& address) {
+  if (address.family() == AF_INET && address.is_wildcard()) {
+    const Result<std::vector<SocketAddress>> every = look_up({"::", address.port()}, Lookup::numeric_only);
+    Descriptor both = every ? open_listener(every->front()) : Descriptor();
+    if (both.is_open()) {
+      return both;
+    }
+  }
+  return open_listener(address);
+}
+
+Error why_not_listening(std::string_view text, const SocketAddress& address, int failure) {
+  const std::string prefix = "cannot listen on " + std::string(text) + ": ";
+  if (failure == EADDRNOTAVAIL) {
+    return {ErrorCode::invalid, prefix + "this machine has no such address; `ip address` lists those that it has"};
+  }
+  if (failure == EACCES) {
+    return {ErrorCode::invalid, prefix + "ports below 1024 need root's rights; choose another port"};
+  }
+  if (failure != EADDRINUSE) {
+    return {ErrorCode::io, prefix + std::strerror(failure)};
+  }
+  const std::string owner = owner_of_port(address);
+  return {ErrorCode::busy, prefix + "port " + std::to_string(address.port()) + " is in use" +
+                               (owner.empty() ? std::string() : " by " + owner)};
+}
+
+}  // namespace
+
+class TcpTransport::Listener final : private Source {
+ public:
+  /// `path`: of a unix socket; its file is removed with the listener.
+  Listener(EventLoop& loop, std::shared_ptr<ReceiveBlocks> blocks, Descriptor descriptor, std::string path,
+           env::AcceptEvents& events)
+      : loop_(loop),
+        blocks_(std::move(blocks)),
+        events_(events),
+        descriptor_(std::move(descriptor)),
+        path_(std::move(path)),
+        id_(loop.attach(*this)) {
+    reserve();
+  }
+  ~Listener() override {
+    loop_.detach(id_);
+    loop_.cancel(retry_);
+    if (reserve_ >= 0) {
+      ::close(reserve_);
+    }
+    if (!path_.empty()) {
+      ::unlink(path_.c_str());
+    }
+  }
+  Listener(const Listener&) = delete;
+  Listener& operator=(const Listener&) = delete;
+
+  [[nodiscard]] Status start() { return loop_.watch(id_, descriptor_.get()); }
+
+ private:
+  void on_ready(Readiness /*readiness*/) override {
+    for (int i = 0; i < kAcceptsPerIteration; ++i) {
+      SocketAddress remote;
+      remote.size = sizeof remote.storage;
+      const int accepted = ::accept4(descriptor_.get(), remote.get(), &remote.size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+      if (accepted >= 0) {
+        adopt(accepted, remote);
+      } else if (errno == EMFILE || errno == ENFILE) {
+        if (!shed_one()) {
+          loop_.cancel(retry_);
+          retry_ = loop_.arm(loop_.now() + kRetryAccept, Callback<>::to<&Listener::retry>(this));
+          return;
+        }
+      } else if (errno == EAGAIN) {
+        return;
+      }  // otherwise only this connection failed, before it was accepted
+    }
+    loop_.request_ready(id_);
+  }
+
+  void adopt(int accepted, const SocketAddress& remote) {
+    std::string name = remote.text();
+    auto stream = std::make_unique<TcpStream>(loop_, blocks_, accepted, name);
+    TcpStream* const raw = stream.get();
+    const SourceId id = raw->id();
+    env::StreamEvents& events = events_.on_accepted(std::move(stream), name);
+    if (TcpStream::find(loop_, id) == raw) {  // otherwise the user closed it at once
+      raw->start(events);
+    }
+  }
+
+  /// No descriptor is left: closes the reserved one, then accepts and closes a connection, so that its client gets an
+  /// error at once.
+  bool shed_one() {
+    if (reserve_ < 0) {
+      return false;
+    }
+    ::close(reserve_);
+    const int accepted = ::accept4(descriptor_.get(), nullptr, nullptr, SOCK_CLOEXEC);
+    if (accepted >= 0) {
+      ::close(accepted);
+    }
+    reserve();
+    return accepted >= 0;
+  }
+  void retry(std::uint64_t /*token*/) { on_ready({}); }
+  void reserve() { reserve_ = ::open("/dev/null", O_RDONLY | O_CLOEXEC); }
+
+  EventLoop& loop_;
+  const std::shared_ptr<ReceiveBlocks> blocks_;
+  env::AcceptEvents& events_;
+  const Descriptor descriptor_;
+  const std::string path_;
+  const SourceId id_;
+  int reserve_ = -1;
+  env::TimerId retry_ = 0;
+};
+
+TcpTransport::TcpTransport(EventLoop& loop)
+    : loop_(loop), blocks_(std::make_shared<ReceiveBlocks>()), resolver_(loop.shared_poster()) {}
+TcpTransport::~TcpTransport() = default;
+
+std::unique_ptr<env::Stream> TcpTransport::connect(std::string_view address, env::StreamEvents& events) {
+  auto stream = std::make_unique<TcpStream>(loop_, blocks_, events, std::string(address));
+  const Result<HostPort> host = parse_host_port(address);
+  if (!host) {
+    stream->give_up(env::CloseReason::unreachable, host.error().text);
+    return stream;
+  }
+  if (Result<std::vector<SocketAddress>> numeric = look_up(*host, Lookup::numeric_only)) {
+    stream->connect_to(std::move(*numeric));
+    return stream;
+  }
+  resolver_.look_up(*host, [&loop = loop_, id = stream->id()](Result<std::vector<SocketAddress>> found) {
+    TcpStream* const waiting = TcpStream::find(loop, id);  // null: destroyed in the meantime
+    if (waiting == nullptr) {
+      return;
+    }
+    if (found) {
+      waiting->connect_to(std::move(*found));
+    } else {
+      waiting->give_up(env::CloseReason::unreachable, found.error().text);
+    }
+  });
+  return stream;
+}
+
+Status TcpTransport::listen(std::string_view address, env::AcceptEvents& events) {
+  if (address.starts_with(kUnixPrefix)) {
+    std::string path(address.substr(kUnixPrefix.size()));
+    Result<Descriptor> socket = listen_on_unix_socket(path);
+    return socket ? accept_from(std::move(*socket), std::move(path), events) : std::unexpected(socket.error());
+  }
+  const Result<HostPort> host = parse_host_port(address);
+  if (!host) {
+    return fail(host.error().code, "cannot listen: " + host.error().text);
+  }
+  const Result<std::vector<SocketAddress>> found = look_up(*host, Lookup::full);
+  if (!found) {
+    return fail(found.error().code, "cannot listen on " + std::string(address) + ": " + found.error().text);
+  }
+  Descriptor descriptor = open_listener_for(found->front());
+  if (!descriptor.is_open()) {
+    return std::unexpected<Error>(why_not_listening(address, found->front(), errno));
+  }
+  SocketAddress bound;
+  bound.size = sizeof bound.storage;
+  ::getsockname(descriptor.get(), bound.get(), &bound.size);
+  last_port_ = bound.port();
+  return accept_from(std::move(descriptor), {}, events);
+}
+
+Status TcpTransport::accept_from(Descriptor descriptor, std::string path, env::AcceptEvents& events) {
+  auto listener = std::make_unique<Listener>(loop_, blocks_, std::move(descriptor), std::move(path), events);
+  QUORATE_TRY(listener->start());
+  listeners_.push_back(std::move(listener));
+  return {};
+}
+
+}  // namespace quorate::env_posix

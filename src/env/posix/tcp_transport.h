@@ -1,0 +1,55 @@
+#pragma once
+// TCP as env::Transport: for the links between nodes and for the listeners of the front ends. Clients on the same
+// machine may also use a unix socket.
+//
+// Invariants:
+// 1. Accepted streams are already open: on_opened is only for connecting ones.
+// 2. If descriptors run out, new connections are refused at once, and existing ones are not affected.
+// 3. Names are resolved off the loop, except by listen(), which is for start-up.
+// Sockets have TCP_NODELAY. Accepted ones also have TCP keep-alive, which detects a lost client within 90 s.
+// Owned by `server`, on the loop. The loop outlives transport and streams; streams may outlive the transport.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "env/posix/files.h"
+#include "env/posix/loop.h"
+#include "env/posix/receive_blocks.h"
+#include "env/posix/resolver.h"
+#include "env/transport.h"
+
+namespace quorate::env_posix {
+
+class TcpTransport final : public env::Transport {
+ public:
+  explicit TcpTransport(EventLoop& loop);
+  ~TcpTransport() override;
+  TcpTransport(const TcpTransport&) = delete;
+  TcpTransport& operator=(const TcpTransport&) = delete;
+
+  [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override;
+
+  /// `address`: "host:port" or "unix:path". Port 0 takes a free one: see last_port(). ErrorCode::busy: the port is
+  /// taken; the text names the process if the system tells. ErrorCode::not_found: the host does not resolve.
+  /// ErrorCode::io: any other system error.
+  [[nodiscard]] Status listen(std::string_view address, env::AcceptEvents& events) override;
+
+  /// The port of the last successful listen() on a TCP address.
+  [[nodiscard]] std::uint16_t last_port() const { return last_port_; }
+
+ private:
+  class Listener;
+
+  [[nodiscard]] Status accept_from(Descriptor descriptor, std::string path, env::AcceptEvents& events);
+
+  EventLoop& loop_;
+  std::shared_ptr<ReceiveBlocks> blocks_;
+  Resolver resolver_;
+  std::vector<std::unique_ptr<Listener>> listeners_;
+  std::uint16_t last_port_ = 0;
+};
+
+}  // namespace quorate::env_posix

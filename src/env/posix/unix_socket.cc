@@ -1,0 +1,55 @@
+#include "env/posix/unix_socket.h"
+
+#include <cerrno>
+#include <cstring>
+
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "env/posix/system_error.h"
+
+namespace quorate::env_posix {
+namespace {
+
+const sockaddr* as_any(const sockaddr_un& address) {
+  return static_cast<const sockaddr*>(static_cast<const void*>(&address));
+}
+
+/// Removes the socket file if no process listens there any more.
+Status make_room(const std::string& path, const sockaddr_un& address) {
+  struct stat about{};
+  if (::lstat(path.c_str(), &about) != 0) {
+    return {};  // otherwise bind() reports the problem
+  }
+  if (!S_ISSOCK(about.st_mode)) {
+    return fail(ErrorCode::busy, "cannot listen on '" + path + "': it exists and is no socket");
+  }
+  const Descriptor probe(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (::connect(probe.get(), as_any(address), sizeof address) == 0 || errno != ECONNREFUSED) {
+    return fail(ErrorCode::busy, "cannot listen on '" + path + "': another process does");
+  }
+  ::unlink(path.c_str());
+  return {};
+}
+
+}  // namespace
+
+Result<Descriptor> listen_on_unix_socket(const std::string& path) {
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  if (path.size() > kMaxSocketPathBytes) {
+    return fail(ErrorCode::invalid, "cannot listen on '" + path + "': the path of a socket has at most " +
+                                        std::to_string(kMaxSocketPathBytes) + " bytes");
+  }
+  std::memcpy(address.sun_path, path.data(), path.size());
+  QUORATE_TRY(make_room(path, address));
+  Descriptor descriptor(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!descriptor.is_open() || ::bind(descriptor.get(), as_any(address), sizeof address) != 0 ||
+      ::listen(descriptor.get(), SOMAXCONN) != 0) {
+    return std::unexpected(system_error("listen on '" + path + "'", errno));
+  }
+  return descriptor;
+}
+
+}  // namespace quorate::env_posix

@@ -1,0 +1,23 @@
+#pragma once
+// Listens on a unix socket: a file that clients on the same machine connect to.
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include <sys/un.h>
+
+#include "base/result.h"
+#include "env/posix/files.h"
+
+namespace quorate::env_posix {
+
+/// Prefix of a unix socket's address; the path follows.
+inline constexpr std::string_view kUnixPrefix = "unix:";
+inline constexpr std::size_t kMaxSocketPathBytes = sizeof(sockaddr_un::sun_path) - 1;
+
+/// Replaces a socket file that a dead process left behind. ErrorCode::busy: a process listens there, or the path is not
+/// a socket. ErrorCode::invalid: the path is too long. ErrorCode::io: any other system error.
+[[nodiscard]] Result<Descriptor> listen_on_unix_socket(const std::string& path);
+
+}  // namespace quorate::env_posix

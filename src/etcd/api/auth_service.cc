@@ -1,0 +1,273 @@
+#include "etcd/api/auth_service.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "codec/base64.h"
+#include "etcd/api/credentials.h"
+#include "etcd/api/generated.h"
+#include "etcd/rpc.pb.h"
+
+namespace quorate::etcd {
+namespace {
+
+namespace pb = etcdserverpb;
+using auth::Operation;
+using auth::Refusal;
+
+/// Overwrites a password that is not needed any more.
+void wipe(std::string& secret) {
+  volatile char* at = secret.data();
+  for (std::size_t i = 0; i < secret.size(); ++i) {
+    at[i] = '\0';
+  }
+  secret.clear();
+}
+
+/// The first part of a simple token: 16 letters, as in etcd, so about 91 random bits.
+std::string new_token(env::Entropy& entropy) {
+  constexpr std::string_view kLetters = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
+  std::string token(16, ' ');
+  for (char& letter : token) {
+    letter = kLetters[entropy.between(0, kLetters.size() - 1)];
+  }
+  return token;
+}
+
+/// `fill` copies the fields of the generated message.
+template <class Message, class Fill>
+std::optional<AuthRequest> read(Operation operation, ByteView bytes, Fill fill) {
+  google::protobuf::Arena arena;
+  auto& message = make<Message>(arena);
+  if (!parse(message, bytes)) {
+    return std::nullopt;
+  }
+  AuthRequest request{.operation = operation, .fields = {}, .password = {}};
+  fill(message, request);
+  return request;
+}
+
+template <class Message>
+std::optional<AuthRequest> read_empty(Operation operation, ByteView bytes) {
+  return read<Message>(operation, bytes, [](const Message&, AuthRequest&) {});
+}
+
+template <class Message>
+std::optional<AuthRequest> read_named(Operation operation, ByteView bytes) {
+  return read<Message>(operation, bytes,
+                       [](const Message& message, AuthRequest& to) { to.fields.name = message.name(); });
+}
+
+template <class Message>
+std::optional<AuthRequest> read_role(Operation operation, ByteView bytes) {
+  return read<Message>(operation, bytes,
+                       [](const Message& message, AuthRequest& to) { to.fields.name = message.role(); });
+}
+
+}  // namespace
+
+std::optional<AuthRequest> read_auth_request(MethodId method, ByteView message) {
+  switch (method) {
+    case MethodId::auth_enable: return read_empty<pb::AuthEnableRequest>(Operation::enable, message);
+    case MethodId::auth_disable: return read_empty<pb::AuthDisableRequest>(Operation::disable, message);
+    case MethodId::auth_status: return read_empty<pb::AuthStatusRequest>(Operation::status, message);
+    case MethodId::user_list: return read_empty<pb::AuthUserListRequest>(Operation::user_list, message);
+    case MethodId::role_list: return read_empty<pb::AuthRoleListRequest>(Operation::role_list, message);
+    case MethodId::user_get: return read_named<pb::AuthUserGetRequest>(Operation::user_get, message);
+    case MethodId::user_delete: return read_named<pb::AuthUserDeleteRequest>(Operation::user_delete, message);
+    case MethodId::role_add: return read_named<pb::AuthRoleAddRequest>(Operation::role_add, message);
+    case MethodId::role_get: return read_role<pb::AuthRoleGetRequest>(Operation::role_get, message);
+    case MethodId::role_delete: return read_role<pb::AuthRoleDeleteRequest>(Operation::role_delete, message);
+    case MethodId::authenticate:
+      return read<pb::AuthenticateRequest>(Operation::authenticate, message, [](auto& from, AuthRequest& to) {
+        to.fields.name = from.name();
+        to.password = from.password();
+      });
+    case MethodId::user_add:
+      return read<pb::AuthUserAddRequest>(Operation::user_add, message, [](auto& from, AuthRequest& to) {
+        to.fields.name = from.name();
+        to.fields.no_password = from.options().no_password();
+        to.password = from.password();
+      });
+    case MethodId::user_change_password:
+      return read<pb::AuthUserChangePasswordRequest>(
+          Operation::user_change_password, message, [](auto& from, AuthRequest& to) {
+            to.fields.name = from.name();
+            // A client may send a hash that it made itself. If the hash is malformed, no password matches it.
+            to.fields.password = from.password().empty() ? codec::from_base64(from.hashedpassword()).value_or("") : "";
+            to.password = from.password();
+          });
+    case MethodId::user_grant_role:
+      return read<pb::AuthUserGrantRoleRequest>(Operation::user_grant_role, message, [](auto& from, AuthRequest& to) {
+        to.fields.name = from.user();
+        to.fields.role = from.role();
+      });
+    case MethodId::user_revoke_role:
+      return read<pb::AuthUserRevokeRoleRequest>(Operation::user_revoke_role, message, [](auto& from, AuthRequest& to) {
+        to.fields.name = from.name();
+        to.fields.role = from.role();
+      });
+    case MethodId::role_grant_permission:
+      return read<pb::AuthRoleGrantPermissionRequest>(
+          Operation::role_grant_permission, message, [](auto& from, AuthRequest& to) {
+            to.fields.name = from.name();
+            to.fields.has_permission = from.has_perm();
+            to.fields.permission = {from.perm().permtype(), from.perm().key(), from.perm().range_end()};
+          });
+    case MethodId::role_revoke_permission:
+      return read<pb::AuthRoleRevokePermissionRequest>(
+          Operation::role_revoke_permission, message, [](auto& from, AuthRequest& to) {
+            to.fields.name = from.role();
+            to.fields.has_permission = true;
+            to.fields.permission = {auth::Permission::read, from.key(), from.range_end()};
+          });
+    default: return std::nullopt;
+  }
+}
+
+// ---- calls with a password --------------------------------------------------------------------------------------
+
+void AuthService::begin(rpc::Call& call, Group& group, MethodId method, const service::Client& client,
+                        ByteView message) {
+  std::optional<AuthRequest> request = read_auth_request(method, message);
+  if (!request) {
+    api_.finish(call, kMalformed);
+    return;
+  }
+  waiting_.push_back(std::make_unique<Waiting>(Waiting{
+      .number = ++last_number_, .call = &call, .group = &group, .client = client, .request = std::move(*request)}));
+  Waiting& waiting = *waiting_.back();
+  const auth::AuthState& state = group.service->store().auth();
+  if (method == MethodId::authenticate) {
+    state.is_enabled() ? check_password(waiting) : finish(waiting, status_of(Refusal::not_enabled));
+    return;
+  }
+  // Others are refused before they cost the time of a hash.
+  if (const Refusal refusal = state.check_root(client.caller()); refusal != Refusal::none) {
+    finish(waiting, status_of(refusal));
+    return;
+  }
+  const bool has_password =
+      method == MethodId::user_add ? !waiting.request.fields.no_password : !waiting.request.password.empty();
+  if (!has_password) {
+    ask(waiting);
+  } else if (waiting.request.password.size() > kMaxPasswordBytes) {
+    finish(waiting, status_of(Refusal::password_too_long));
+  } else if (!api_.config_.passwords->hash(std::exchange(waiting.request.password, {}),
+                                           Callback<std::string>::to<&AuthService::on_hashed>(this, waiting.number))) {
+    finish(waiting, kTooManyRequests);
+  }
+}
+
+void AuthService::on_hashed(std::uint64_t number, std::string hash) {
+  if (Waiting* waiting = find(number); waiting != nullptr) {
+    waiting->request.fields.password = std::move(hash);
+    ask(*waiting);
+  }
+}
+
+void AuthService::check_password(Waiting& waiting) {
+  const auth::AuthState& state = waiting.group->service->store().auth();
+  const auth::User* user = state.find_user(waiting.request.fields.name);
+  waiting.checked_revision = state.revision();
+  if (!api_.config_.passwords->check(waiting.request.password, user == nullptr ? std::string() : user->password,
+                                     Callback<bool>::to<&AuthService::on_checked>(this, waiting.number))) {
+    finish(waiting, kTooManyRequests);
+  }
+}
+
+void AuthService::on_checked(std::uint64_t number, bool fits) {
+  Waiting* waiting = find(number);
+  if (waiting == nullptr) {
+    return;
+  }
+  const auth::AuthState& state = waiting->group->service->store().auth();
+  if (!state.is_enabled()) {
+    finish(*waiting, status_of(Refusal::not_enabled));
+  } else if (state.revision() != waiting->checked_revision) {
+    check_password(*waiting);
+  } else if (fits) {
+    give_token(*waiting);
+  } else {
+    const auth::User* user = state.find_user(waiting->request.fields.name);
+    finish(*waiting, status_of(user != nullptr && user->no_password ? Refusal::no_password_user
+                                                                    : Refusal::authentication_failed));
+  }
+}
+
+void AuthService::give_token(Waiting& waiting) {
+  const service::KvService& service = *waiting.group->service;
+  if (SignedTokens* tokens = api_.config_.signed_tokens; tokens != nullptr) {
+    const Result<std::string> token = tokens->sign(waiting.request.fields.name, waiting.checked_revision);
+    if (!token) {
+      finish(waiting, {rpc::Code::unknown, token.error().text});
+      return;
+    }
+    answer(waiting, service.store().revision(), service.status().term, auth::token_reply(*token));
+    return;
+  }
+  waiting.request.fields.token = new_token(*api_.config_.entropy);
+  waiting.client = service::Client::node(waiting.call->deadline());
+  waiting.client.auth_revision = waiting.checked_revision;
+  ask(waiting);
+}
+
+void AuthService::ask(Waiting& waiting) {
+  waiting.ticket = waiting.group->service->auth(waiting.request.operation, waiting.request.fields, waiting.client,
+                                                service::AnswerTo::to<&AuthService::on_answer>(this, waiting.number));
+}
+
+void AuthService::on_answer(std::uint64_t number, const service::Answer& answer_of_service) {
+  Waiting* waiting = find(number);
+  if (waiting == nullptr) {
+    return;
+  }
+  waiting->ticket = 0;
+  if (answer_of_service.outcome == service::Outcome::ok) {
+    answer(*waiting, answer_of_service.revision, answer_of_service.term, answer_of_service.body);
+  } else if (waiting->request.operation == Operation::authenticate &&
+             answer_of_service.failure == kv::failure_of(Refusal::old_revision)) {
+    check_password(*waiting);
+  } else {
+    finish(*waiting, api_.status_for(*waiting->call, answer_of_service));
+  }
+}
+
+void AuthService::answer(Waiting& waiting, std::int64_t revision, Term term, Buffer body) {
+  const std::array<Buffer, 2> parts = {waiting.group->headers.header(revision, term), std::move(body)};
+  api_.answer(*waiting.call, parts);
+  finish(waiting, {});
+}
+
+void AuthService::finish(Waiting& waiting, RpcStatus status) {
+  rpc::Call& call = *waiting.call;
+  wipe(waiting.request.password);
+  std::erase_if(waiting_, [&](const auto& each) { return each.get() == &waiting; });
+  api_.finish(call, status);
+}
+
+AuthService::Waiting* AuthService::find(std::uint64_t number) {
+  const auto found = std::ranges::find_if(waiting_, [&](const auto& each) { return each->number == number; });
+  return found == waiting_.end() ? nullptr : found->get();
+}
+
+void AuthService::forget(const rpc::Call& call) {
+  const auto found = std::ranges::find_if(waiting_, [&](const auto& each) { return each->call == &call; });
+  if (found == waiting_.end()) {
+    return;
+  }
+  if ((*found)->ticket != 0) {
+    (*found)->group->service->abandon((*found)->ticket);
+  }
+  wipe((*found)->request.password);
+  waiting_.erase(found);
+}
+
+void AuthService::shut_down() {
+  while (!waiting_.empty()) {
+    finish(*waiting_.back(), kStopped);
+  }
+}
+
+}  // namespace quorate::etcd

@@ -1,0 +1,73 @@
+#pragma once
+// The calls of etcd's Auth service. Calls with a password wait until it is hashed.
+//
+//   Authenticate: read round --> check the password --> give out a token through the log --> answer
+//                                  ^                       | users or roles have changed meanwhile
+//                                  +-----------------------+
+//   UserAdd, UserChangePassword: hash the password --> command --> answer
+//
+// Invariants:
+//   1. A password leaves this class only to be hashed. The log and the other members never see it (CVE-2021-28235).
+//   2. A wrong password and an unknown user take the same time.
+// Owned by the Api, on the loop.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "etcd/api/api.h"
+#include "etcd/auth/auth_state.h"
+
+namespace quorate::etcd {
+
+/// A request of the Auth service, decoded.
+struct AuthRequest {
+  auth::Operation operation = auth::Operation::status;
+  auth::Request fields;
+  std::string password;
+};
+/// Nothing if malformed.
+[[nodiscard]] std::optional<AuthRequest> read_auth_request(MethodId method, ByteView message);
+
+class AuthService {
+ public:
+  explicit AuthService(Api& api) : api_(api) {}
+  AuthService(const AuthService&) = delete;
+  AuthService& operator=(const AuthService&) = delete;
+
+  /// Authenticate, UserAdd or UserChangePassword. For Authenticate the state must be the newest.
+  void begin(rpc::Call& call, Group& group, MethodId method, const service::Client& client, ByteView message);
+  /// The client went away.
+  void forget(const rpc::Call& call);
+  void shut_down();
+  [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
+
+ private:
+  struct Waiting {
+    std::uint64_t number = 0;
+    rpc::Call* call = nullptr;
+    Group* group = nullptr;
+    service::Client client;
+    AuthRequest request;
+    std::uint64_t checked_revision = 0;  ///< the auth revision at which the password was checked
+    service::Ticket ticket = 0;
+  };
+
+  [[nodiscard]] Waiting* find(std::uint64_t number);
+  void check_password(Waiting& waiting);
+  void on_checked(std::uint64_t number, bool fits);
+  void give_token(Waiting& waiting);
+  void on_hashed(std::uint64_t number, std::string hash);
+  void ask(Waiting& waiting);
+  void on_answer(std::uint64_t number, const service::Answer& answer);
+  void answer(Waiting& waiting, std::int64_t revision, Term term, Buffer body);
+  void finish(Waiting& waiting, RpcStatus status);
+
+  Api& api_;
+  std::vector<std::unique_ptr<Waiting>> waiting_;
+  std::uint64_t last_number_ = 0;
+};
+
+}  // namespace quorate::etcd

@@ -1,0 +1,44 @@
+#pragma once
+// With this the API checks who a client is. The server implements it: etcd/api has no cryptography of its own.
+//
+// Owned by the server, on the node's loop; outlives the Api.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/bytes.h"
+#include "base/callback.h"
+#include "base/result.h"
+
+namespace quorate::etcd {
+
+/// Hashes passwords with bcrypt. One hash takes some 50 ms, so this happens on a thread of its own.
+class Passwords {
+ public:
+  virtual ~Passwords() = default;
+  /// Answers with the hash as etcd stores it. False if too many passwords wait already; then `done` is not called.
+  [[nodiscard]] virtual bool hash(std::string password, Callback<std::string> done) = 0;
+  /// Answers whether the password has this hash. An empty hash fits none, and takes as long as any other.
+  [[nodiscard]] virtual bool check(std::string password, std::string hash, Callback<bool> done) = 0;
+};
+
+/// JSON Web Tokens, which prove by a signature who a client is.
+class SignedTokens {
+ public:
+  struct Claims {
+    Buffer user;
+    std::uint64_t revision = 0;  ///< the auth revision at which the token was made
+  };
+  virtual ~SignedTokens() = default;
+  /// Fails if this node has only the public key.
+  [[nodiscard]] virtual Result<std::string> sign(std::string_view user, std::uint64_t revision) = 0;
+  /// Nothing if the signature is wrong, or the token has expired.
+  [[nodiscard]] virtual std::optional<Claims> verify(std::string_view token) = 0;
+};
+
+/// bcrypt uses no more bytes of a password. etcd refuses longer ones.
+inline constexpr std::size_t kMaxPasswordBytes = 72;
+
+}  // namespace quorate::etcd

@@ -1,0 +1,389 @@
+// Requests about the members: ids, URLs, and changes of the membership. They are rare, so they use generated protobuf.
+//
+// quorate.v1.Membership is Quorate's own API: proto/quorate/membership.proto.
+
+#include <algorithm>
+#include <charconv>
+
+#include "base/assert.h"
+#include "etcd/api/api.h"
+#include "etcd/api/generated.h"
+#include "etcd/rpc.pb.h"
+#include "etcd/service/watch_hub.h"
+#include "node/history/node_history.h"
+#include "node/history/sent_messages.h"
+#include "quorate/membership.pb.h"
+
+namespace quorate::etcd {
+namespace {
+
+namespace pb = etcdserverpb;
+using service::MemberChange;
+
+constexpr RpcStatus kBadUrls = {rpc::Code::invalid_argument, "etcdserver: given member URLs are invalid"};
+constexpr RpcStatus kManyGroups = {
+    rpc::Code::unimplemented, "quorate: the members of a cluster with several groups (--groups) cannot be changed yet"};
+
+/// Accepts "http://host:port" and "https://host:port" without a path.
+RpcStatus check_url(std::string_view url) {
+  const std::size_t scheme = url.find("://");
+  if (scheme == std::string_view::npos) {
+    return kBadUrls;
+  }
+  const std::string_view address = url.substr(scheme + 3);
+  const std::size_t colon = address.rfind(':');
+  if ((!url.starts_with("http://") && !url.starts_with("https://")) || colon == std::string_view::npos || colon == 0 ||
+      address.find_first_of("/?#, ") != std::string_view::npos) {
+    return kBadUrls;
+  }
+  std::uint16_t port = 0;
+  const std::string_view digits = address.substr(colon + 1);
+  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
+  return error == std::errc() && end == digits.data() + digits.size() ? RpcStatus{} : kBadUrls;
+}
+
+template <class Urls>
+RpcStatus take_urls(const Urls& urls, std::string& out) {
+  for (const std::string& url : urls) {
+    if (const RpcStatus bad = check_url(url); bad.code != rpc::Code::ok) {
+      return bad;
+    }
+    out += (out.empty() ? "" : ",") + url;
+  }
+  return out.empty() ? kBadUrls : RpcStatus{};
+}
+
+RpcStatus read_change(MethodId method, const Buffer& message, std::uint32_t max_learners, MemberChange& change) {
+  google::protobuf::Arena arena;
+  if (method == MethodId::member_add) {
+    auto& request = make<pb::MemberAddRequest>(arena);
+    if (!parse(request, message.view())) {
+      return kMalformed;
+    }
+    change.kind = request.islearner() ? MemberChange::Kind::add_learner : MemberChange::Kind::add;
+    change.max_learners = max_learners;
+    return take_urls(request.peerurls(), change.urls);
+  }
+  if (method == MethodId::membership_add_learner) {
+    auto& request = make<quorate::v1::AddLearnerRequest>(arena);
+    if (!parse(request, message.view())) {
+      return kMalformed;
+    }
+    change.kind = MemberChange::Kind::add_learner;
+    return take_urls(request.peer_urls(), change.urls);
+  }
+  if (method == MethodId::member_update) {
+    auto& request = make<pb::MemberUpdateRequest>(arena);
+    if (!parse(request, message.view())) {
+      return kMalformed;
+    }
+    change.kind = MemberChange::Kind::update;
+    change.node = NodeId(request.id());
+    return take_urls(request.peerurls(), change.urls);
+  }
+  if (method == MethodId::membership_set) {
+    auto& request = make<quorate::v1::SetRequest>(arena);
+    if (!parse(request, message.view()) || request.voters_size() == 0) {
+      return kMalformed;
+    }
+    change.kind = MemberChange::Kind::set;
+    for (const std::uint64_t voter : request.voters()) {
+      change.voters.emplace_back(voter);
+    }
+    std::ranges::sort(change.voters);
+    const auto repeated = std::ranges::unique(change.voters);
+    change.voters.erase(repeated.begin(), repeated.end());
+    return {};
+  }
+  auto& request = make<pb::MemberRemoveRequest>(arena);  // MemberPromoteRequest has the same single field
+  if (!parse(request, message.view())) {
+    return kMalformed;
+  }
+  change.kind = method == MethodId::member_remove ? MemberChange::Kind::remove : MemberChange::Kind::promote;
+  change.node = NodeId(request.id());
+  return change.node.is_none() ? status_of(kv::Failure::member_not_found) : RpcStatus{};
+}
+
+void add_urls(pb::Member& member, std::string_view urls) {
+  while (!urls.empty()) {
+    const std::size_t comma = urls.find(',');
+    member.add_peerurls(std::string(urls.substr(0, comma)));
+    urls = comma == std::string_view::npos ? std::string_view() : urls.substr(comma + 1);
+  }
+}
+
+/// All members by ascending id. Name and client URLs are those that each member published at its start. A member that
+/// never started has neither.
+std::vector<pb::Member> members_of(const service::KvService& service) {
+  const consensus::Membership membership = service.status().membership;
+  const std::map<NodeId, Buffer>& published = service.store().members();
+  const std::vector<consensus::MemberUrls> member_urls = service.member_urls();
+  std::vector<pb::Member> result;
+  for (const NodeId node : membership.all_nodes()) {
+    pb::Member& member = result.emplace_back();
+    if (const auto own = published.find(node); own != published.end()) {
+      const bool is_parsed = parse(member, own->second.view());
+      QUORATE_ASSERT(is_parsed, "members publish an etcdserverpb.Member", node);
+      member.DiscardUnknownFields();  // the member's version, which is no field of etcd's
+    }
+    member.set_id(node.value());
+    member.clear_peerurls();
+    const auto found = std::ranges::find(member_urls, node, &consensus::MemberUrls::node);
+    bool will_vote = false;
+    if (found != member_urls.end()) {
+      add_urls(member, found->urls);
+      will_vote = found->will_vote;  // it was added as a voter; clients need not know that it must catch up first
+    }
+    member.set_islearner(!membership.is_voter(node) && !will_vote);
+  }
+  return result;
+}
+
+template <class Response>
+void list_members(const service::KvService& service, Response& response) {
+  for (pb::Member& member : members_of(service)) {
+    *response.add_members() = std::move(member);
+  }
+}
+
+std::uint64_t microseconds(Duration time) {
+  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(time).count());
+}
+
+void describe_history(const history::NodeHistory& history, std::int64_t since_ms, quorate::v1::Node& out) {
+  for (const history::Event& event : history.events()) {
+    if (event.unix_ms > since_ms) {
+      quorate::v1::Event& told = *out.add_events();
+      told.set_time_ms(event.unix_ms);
+      told.set_kind(std::string(history::name_of(event.kind)));
+      told.set_text(event.text);
+      told.set_times(event.times);
+      told.set_leader(event.leader.value());
+      told.set_term(event.term.value());
+    }
+  }
+  for (const history::Sample& sample : history.samples()) {
+    if (sample.unix_ms > since_ms) {
+      quorate::v1::Sample& told = *out.add_samples();
+      told.set_time_ms(sample.unix_ms);
+      told.set_mean_sync(microseconds(sample.mean_sync));
+      told.set_longest_sync(microseconds(sample.longest_sync));
+      told.set_committed(sample.committed);
+      for (const history::RoundTrip& trip : sample.round_trips) {
+        quorate::v1::RoundTrip& one = *told.add_round_trips();
+        one.set_member(trip.node.value());
+        one.set_time(microseconds(trip.time));
+      }
+    }
+  }
+}
+
+void describe_sent(const history::SentReport& report, quorate::v1::SentMessages& out) {
+  out.set_count(report.count);
+  out.set_now_ms(report.unix_ms);
+  for (const history::SentMessage& message : report.messages) {
+    quorate::v1::SentMessage& listed = *out.add_messages();
+    listed.set_number(message.number);
+    listed.set_to(message.to.value());
+    listed.set_time_ms(message.unix_ms);
+    listed.set_text(message.text);
+  }
+}
+
+void describe_tree(const consensus::Membership& tree, quorate::v1::Node& out) {
+  if (tree.weights.empty() && tree.learners.empty()) {
+    return;  // the same members vote as for the keys
+  }
+  for (const NodeId node : tree.all_nodes()) {
+    quorate::v1::TreeMember& member = *out.add_tree();
+    member.set_id(node.value());
+    member.set_votes(tree.is_voter(node));
+    if (const auto* const weight = quorum::find_weight(tree.weights, node); weight != nullptr && member.votes()) {
+      member.set_group(weight->group);
+      member.set_weight(weight->weight);
+    }
+  }
+}
+
+/// For a member that cannot know yet who may see the cluster. /version and /readyz tell everybody as much.
+void describe_unready_node(const ApiConfig& config, quorate::v1::Node& out) {
+  const NodeReport report = config.report_node ? config.report_node() : NodeReport();
+  out.set_id(config.self.value());
+  out.set_version(report.version);
+  out.set_not_ready(report.not_ready.empty() ? "it is catching up" : report.not_ready);
+}
+
+void describe_node(const ApiConfig& config, service::KvService& service, const quorate::v1::DescribeRequest& request,
+                   quorate::v1::Node& out) {
+  const kv::Store& store = service.store();
+  out.set_id(config.self.value());
+  out.set_term(service.status().term.value());
+  out.set_cluster_version(service.cluster_version());
+  out.set_revision(store.revision());
+  out.set_database_bytes(store.size_bytes());
+  out.set_quota_bytes(static_cast<std::uint64_t>(config.quota_bytes));
+  out.set_applied(store.executed().value());
+  out.set_keys(store.key_count());
+  out.set_watchers(service.watches().watcher_count());
+  if (config.history != nullptr) {
+    out.set_leader_since_ms(config.history->leadership().since_ms);
+    out.set_leader_cause(config.history->leadership().cause);
+    if (request.history_since_ms() > 0) {
+      out.set_leases(store.leases().size());  // leases() lists them all: too slow for every second
+      describe_history(*config.history, request.history_since_ms(), out);
+    }
+  }
+  if (config.sent_messages != nullptr && request.has_seen_messages()) {
+    const auto& numbers = request.seen_messages().numbers();
+    const auto last = numbers.find(config.self.value());
+    describe_sent(config.sent_messages->watch(last == numbers.end() ? 0 : last->second), *out.mutable_sent());
+  }
+  for (const kv::Alarm& alarm : store.alarms()) {
+    quorate::v1::Alarm& listed = *out.add_alarms();
+    listed.set_member(alarm.member);
+    listed.set_name(pb::AlarmType_Name(static_cast<pb::AlarmType>(alarm.type)));
+  }
+  if (config.report_node) {
+    const NodeReport report = config.report_node();
+    out.set_version(report.version);
+    out.set_not_ready(report.not_ready);
+    out.set_disk_free_bytes(report.disk_free_bytes);
+    out.set_disk_bytes(report.disk_bytes);
+    for (const std::string& warning : report.warnings) {
+      out.add_warnings(warning);
+    }
+    describe_tree(report.tree, out);
+  }
+}
+
+}  // namespace
+
+bool is_member_change(MethodId method) {
+  return method == MethodId::member_add || method == MethodId::member_remove || method == MethodId::member_update ||
+         method == MethodId::member_promote || method == MethodId::membership_add_learner ||
+         method == MethodId::membership_set;
+}
+
+bool is_linearizable_member_list(ByteView request) {
+  google::protobuf::Arena arena;
+  auto& message = make<pb::MemberListRequest>(arena);
+  return parse(message, request) && message.linearizable();
+}
+
+Buffer encode_published_member(std::string_view name, std::span<const std::string> client_urls) {
+  pb::Member member;
+  member.set_name(std::string(name));
+  for (const std::string& url : client_urls) {
+    member.add_clienturls(url);
+  }
+  return encode(member);
+}
+
+void Api::answer_members(rpc::Call& call, Group& group) {
+  google::protobuf::Arena arena;
+  auto& list = make<pb::MemberListResponse>(arena);
+  list_members(*group.service, list);
+  const std::array<Buffer, 2> parts = {group.headers.header(0, group.service->status().term), encode(list)};
+  answer(call, parts);
+  finish(call, {});
+}
+
+void Api::on_member_change(rpc::Call& call, Group& group, MethodId method, const service::Client& client,
+                           Buffer message) {
+  MemberChange change;
+  const RpcStatus refusal =
+      groups_.size() > 1 ? kManyGroups : read_change(method, message, config_.max_learners, change);
+  if (refusal.code != rpc::Code::ok) {
+    finish(call, refusal);
+    return;
+  }
+  Request& request = begin_request(call, group, method, client);
+  request.ticket = group.authorizer->change_members(std::move(change), client,
+                                                    service::AnswerTo::to<&Api::on_answer>(this, request.slot));
+}
+
+/// The answer's bytes are the id of the changed member. A client that has lost its rights since the change is told of
+/// the success, but not of the members.
+void Api::answer_member_change(rpc::Call& call, Group& group, MethodId method, const service::Client& client,
+                               const service::Answer& done) {
+  const bool may_see =
+      group.authorizer->check(service::Authorizer::Subject::members, client).outcome == service::Outcome::ok;
+  google::protobuf::Arena arena;
+  Buffer body;
+  if (method == MethodId::member_add || method == MethodId::membership_add_learner) {
+    auto& response = make<pb::MemberAddResponse>(arena);
+    const std::uint64_t id = service::read_member_answer(done.body.view()).value();
+    response.mutable_member()->set_id(id);
+    if (may_see) {
+      list_members(*group.service, response);
+    }
+    for (const pb::Member& member : response.members()) {
+      if (member.id() == id) {
+        *response.mutable_member() = member;
+      }
+    }
+    body = encode(response);
+  } else if (may_see) {  // MemberRemove, MemberUpdate, MemberPromote and Set have the same answer
+    auto& response = make<pb::MemberRemoveResponse>(arena);
+    list_members(*group.service, response);
+    body = encode(response);
+  }
+  const std::array<Buffer, 2> parts = {group.headers.header(0, done.term), body};
+  answer(call, parts);
+  finish(call, {});
+}
+
+void Api::answer_membership(rpc::Call& call, Group& group, const service::Client& client, ByteView message) {
+  google::protobuf::Arena arena;
+  auto& request = make<quorate::v1::DescribeRequest>(arena);
+  if (!parse(request, message)) {
+    finish(call, kMalformed);
+    return;
+  }
+  auto& response = make<quorate::v1::DescribeResponse>(arena);
+  const consensus::CoreStatus status = group.service->status();
+  const service::Answer verdict = group.authorizer->check(service::Authorizer::Subject::members, client);
+  if (verdict.outcome == service::Outcome::failed) {
+    finish(call, status_for(call, verdict));
+    return;
+  }
+  // A founder without a state knows only its flags, and shows which of the others are missing.
+  const bool is_founding = verdict.outcome == service::Outcome::waits_for_leader && config_.is_founder;
+  if (verdict.outcome != service::Outcome::ok && !is_founding) {
+    describe_unready_node(config_, *response.mutable_node());
+    const Buffer body = encode(response);
+    answer(call, {&body, 1});
+    finish(call, {});
+    return;
+  }
+  const std::vector<consensus::MemberProgress> progress = group.service->progress();
+  response.set_leader(status.leader.value());
+  response.set_commit(status.commit.value());
+  response.set_told_by_leader(status.role == consensus::Role::leader);
+  response.set_phase_1_quorum(group.service->quorum_sizes().phase_1);
+  response.set_phase_2_quorum(group.service->quorum_sizes().phase_2);
+  for (const NodeId node : status.membership.voters) {
+    response.add_voters(node.value());
+  }
+  for (const NodeId node : status.membership.outgoing_voters) {
+    response.add_outgoing_voters(node.value());
+  }
+  for (const pb::Member& member : members_of(*group.service)) {
+    quorate::v1::Member& out = *response.add_members();
+    out.set_id(member.id());
+    out.set_name(member.name());
+    *out.mutable_peer_urls() = member.peerurls();
+    *out.mutable_client_urls() = member.clienturls();
+    const auto known = std::ranges::find(progress, NodeId(member.id()), &consensus::MemberProgress::node);
+    const bool is_self = NodeId(member.id()) == config_.self;
+    out.set_joining(!member.islearner() && !status.membership.is_voter(NodeId(member.id())));
+    out.set_match(known != progress.end() ? known->match.value() : is_self ? status.last.value() : 0);
+    out.set_unreachable(!group.service->is_linked(NodeId(member.id())));
+  }
+  describe_node(config_, *group.service, request, *response.mutable_node());
+  const Buffer body = encode(response);
+  answer(call, {&body, 1});
+  finish(call, {});
+}
+
+}  // namespace quorate::etcd

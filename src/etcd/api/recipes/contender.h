@@ -1,0 +1,64 @@
+#pragma once
+// A client that waits for a lock (Lock), or for the leadership of an election (Campaign).
+//
+// Its key keeps its place in the queue. If the client gives up or its time is over, the key is deleted first, so that
+// the others need not wait for the end of its lease. Owned by the RecipeService, on the loop.
+
+#include <cstdint>
+#include <string>
+
+#include "etcd/api/recipes/recipe.h"
+#include "etcd/election.pb.h"
+#include "etcd/lock.pb.h"
+
+namespace quorate::etcd {
+
+class Contender final : public Recipe {
+ public:
+  Contender(RecipeService& service, rpc::Call& call, const v3lockpb::LockRequest& request);
+  Contender(RecipeService& service, rpc::Call& call, const v3electionpb::CampaignRequest& request);
+
+  ~Contender() override;
+
+  void begin() override;
+  [[nodiscard]] bool on_client_gone() override;
+  void on_drain() override;
+
+ protected:
+  void on_message(ByteView message) override;
+  void on_failure(rpc::Code code, const std::string& text) override;
+
+ private:
+  enum class Stage : std::uint8_t {
+    granting,    ///< a lease, if the client has none
+    entering,    ///< creates the key, or finds it
+    changing,    ///< its value, if the key existed with another one
+    looking,     ///< for the newest older key
+    waiting,     ///< for that key's deletion
+    confirming,  ///< that its own key still exists
+    leaving,     ///< deletes the key, then fails
+  };
+
+  void enter();
+  void on_deadline(std::uint64_t);
+  void on_entered(const etcdserverpb::TxnResponse& answer);
+  void look();
+  void wait_for(const std::string& key, std::int64_t revision);
+  void on_deleted_before();
+  void leave(rpc::Code code, std::string_view text);
+  void succeed(const etcdserverpb::ResponseHeader& header);
+
+  const bool is_lock_;
+  const std::string name_;
+  const std::string value_;
+  std::int64_t lease_;
+  env::TimerId deadline_timer_ = 0;
+  Stage stage_ = Stage::granting;
+  std::string key_;
+  std::int64_t revision_ = 0;  ///< the create revision of the key
+  etcdserverpb::ResponseHeader entered_;
+  rpc::Code failure_ = rpc::Code::ok;
+  std::string failure_text_;
+};
+
+}  // namespace quorate::etcd

@@ -1,0 +1,102 @@
+#include "etcd/api/recipes/inner_call.h"
+
+#include <utility>
+#include <vector>
+
+#include "etcd/api/api.h"
+
+namespace quorate::etcd {
+namespace {
+
+std::size_t size_of(const std::vector<Buffer>& parts) {
+  std::size_t size = 0;
+  for (const Buffer& part : parts) {
+    size += part.size();
+  }
+  return size;
+}
+
+}  // namespace
+
+Caller::Caller(const rpc::Call& call) : common_name(call.peer_common_name()) {
+  for (std::size_t i = 0; i < kKeys.size(); ++i) {
+    values[i] = call.metadata(kKeys[i]);
+  }
+}
+
+InnerCall::InnerCall(Api& api, const Caller& caller, std::string_view path, Buffer request, Instant deadline,
+                     Callback<> told)
+    : api_(api), caller_(caller), method_(*api.find(path)), deadline_(deadline), told_(told) {
+  api_.on_call(*this);
+  if (!is_finished_) {
+    api_.on_message(*this, std::move(request));
+  }
+}
+
+InnerCall::~InnerCall() {
+  api_.loop_.cancel(timer_);
+  if (!is_finished_) {
+    api_.on_call_gone(*this);
+  }
+}
+
+std::string_view InnerCall::metadata(std::string_view key) const {
+  for (std::size_t i = 0; i < Caller::kKeys.size(); ++i) {
+    if (Caller::kKeys[i] == key) {
+      return caller_.values[i];
+    }
+  }
+  return {};
+}
+
+void InnerCall::send(std::span<const Buffer> parts) {
+  messages_.emplace_back(parts.begin(), parts.end());
+  waiting_bytes_ += size_of(messages_.back());
+  tell_later();
+}
+
+void InnerCall::finish(rpc::Code code, std::string_view text) {
+  if (!long_message_.empty()) {
+    waiting_bytes_ += long_message_.size();
+    messages_.push_back({Buffer::adopt(std::exchange(long_message_, {}))});
+  }
+  is_finished_ = true;
+  code_ = code;
+  text_ = text;
+  tell_later();
+}
+
+void InnerCall::tell_later() {
+  if (timer_ == 0) {
+    timer_ = api_.loop_.arm(api_.clock_.now(), Callback<>::to<&InnerCall::on_next_iteration>(this));
+  }
+}
+
+void InnerCall::on_next_iteration(std::uint64_t) {
+  timer_ = 0;
+  const Callback<> told = told_;
+  told();  // the owner may destroy this object
+}
+
+std::optional<Buffer> InnerCall::next_message() {
+  if (messages_.empty()) {
+    return std::nullopt;
+  }
+  std::vector<ByteView> parts;
+  for (const Buffer& part : messages_.front()) {
+    parts.push_back(part.view());
+  }
+  Buffer message = Buffer::concat(parts);
+  messages_.pop_front();
+  const bool was_full = waiting_bytes_ > rpc::kResumeBelowBytes;
+  waiting_bytes_ -= message.size();
+  if (!messages_.empty() || is_finished_) {
+    tell_later();
+  }
+  if (was_full && waiting_bytes_ <= rpc::kResumeBelowBytes && !is_finished_) {
+    api_.on_writable(*this);
+  }
+  return message;
+}
+
+}  // namespace quorate::etcd

@@ -1,0 +1,84 @@
+#pragma once
+// A call that this server makes to itself for a client's call. So the services that are built from keys and leases use
+// the same requests as clients do, with the client's rights.
+//
+// Invariants:
+//   1. The owner hears of answers in a later loop iteration, never inside a call of the Api.
+//   2. Destroying the object cancels the call.
+// Owned by a recipe, on the loop.
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/callback.h"
+#include "env/loop.h"
+#include "net/rpc/server.h"
+
+namespace quorate::etcd {
+
+class Api;
+
+/// The data of the client's call that the inner calls need. Copied, because they may outlive that call.
+struct Caller {
+  explicit Caller(const rpc::Call& call);
+
+  static constexpr std::array<std::string_view, 4> kKeys = {"token", "authorization", "grpcgateway-accept",
+                                                            "quorate-group"};
+  std::array<std::string, kKeys.size()> values;  ///< of kKeys
+  std::string common_name;
+};
+
+class InnerCall final : public rpc::Call {
+ public:
+  /// `told` is called when a message or the end of the call waits, and again when the owner has taken a message and
+  /// more waits.
+  InnerCall(Api& api, const Caller& caller, std::string_view path, Buffer request, Instant deadline, Callback<> told);
+  ~InnerCall() override;
+  InnerCall(const InnerCall&) = delete;
+  InnerCall& operator=(const InnerCall&) = delete;
+
+  /// None if no message waits.
+  [[nodiscard]] std::optional<Buffer> next_message();
+  [[nodiscard]] bool is_finished() const { return is_finished_; }
+  [[nodiscard]] rpc::Code code() const { return code_; }
+  [[nodiscard]] const std::string& text() const { return text_; }
+
+  // ---- rpc::Call
+  [[nodiscard]] const rpc::Method& method() const override { return method_; }
+  [[nodiscard]] std::string_view metadata(std::string_view key) const override;
+  [[nodiscard]] Instant deadline() const override { return deadline_; }
+  [[nodiscard]] std::string_view peer_common_name() const override { return caller_.common_name; }
+  void send(std::span<const Buffer> parts) override;
+  void begin_message(std::size_t /*size*/) override { long_message_.clear(); }
+  void add_part(Buffer bytes) override { long_message_.append(bytes.view()); }
+  [[nodiscard]] std::size_t unsent_bytes() const override { return waiting_bytes_; }
+  void pause_messages() override {}
+  void resume_messages() override {}
+  void finish(rpc::Code code, std::string_view text) override;
+
+ private:
+  void tell_later();
+  void on_next_iteration(std::uint64_t);
+
+  Api& api_;
+  const Caller& caller_;
+  const rpc::Method& method_;
+  const Instant deadline_;
+  const Callback<> told_;
+  env::TimerId timer_ = 0;
+  std::deque<std::vector<Buffer>> messages_;  ///< in parts: thousands of calls can share an event
+  std::size_t waiting_bytes_ = 0;
+  std::string long_message_;
+  bool is_finished_ = false;
+  rpc::Code code_ = rpc::Code::ok;
+  std::string text_;
+};
+
+}  // namespace quorate::etcd

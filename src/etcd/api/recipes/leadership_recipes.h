@@ -1,0 +1,103 @@
+#pragma once
+// The calls of the Lock and Election services that do not wait in a queue: Unlock, Proclaim, Resign, Leader, Observe.
+//
+// Owned by the RecipeService, on the loop.
+
+#include <string>
+#include <utility>
+
+#include "etcd/api/recipes/recipe.h"
+#include "etcd/election.pb.h"
+
+namespace quorate::etcd {
+
+/// A recipe with one request. Its failure is that of the call.
+class OneStep : public Recipe {
+ public:
+  using Recipe::Recipe;
+
+ protected:
+  void on_failure(rpc::Code code, const std::string& text) override;
+};
+
+class Unlock final : public OneStep {
+ public:
+  Unlock(RecipeService& service, rpc::Call& call, std::string key) : OneStep(service, call), key_(std::move(key)) {}
+  void begin() override;
+
+ protected:
+  void on_message(ByteView message) override;
+
+ private:
+  const std::string key_;
+};
+
+/// The leader changes its value.
+class Proclaim final : public OneStep {
+ public:
+  Proclaim(RecipeService& service, rpc::Call& call, v3electionpb::ProclaimRequest request)
+      : OneStep(service, call), request_(std::move(request)) {}
+  void begin() override;
+
+ protected:
+  void on_message(ByteView message) override;
+
+ private:
+  const v3electionpb::ProclaimRequest request_;
+};
+
+class Resign final : public OneStep {
+ public:
+  Resign(RecipeService& service, rpc::Call& call, v3electionpb::LeaderKey leader)
+      : OneStep(service, call), leader_(std::move(leader)) {}
+  void begin() override;
+
+ protected:
+  void on_message(ByteView message) override;
+
+ private:
+  const v3electionpb::LeaderKey leader_;
+};
+
+class Leader final : public OneStep {
+ public:
+  Leader(RecipeService& service, rpc::Call& call, const std::string& name)
+      : OneStep(service, call), prefix_(name + "/") {}
+  void begin() override;
+
+ protected:
+  void on_message(ByteView message) override;
+
+ private:
+  const std::string prefix_;
+};
+
+/// Sends the leader, each new value of it, and each new leader.
+class Observer final : public Recipe {
+ public:
+  Observer(RecipeService& service, rpc::Call& call, const std::string& name)
+      : Recipe(service, call), prefix_(name + "/") {}
+  void begin() override;
+  void on_drain() override;
+
+ protected:
+  void on_message(ByteView message) override;
+  void on_failure(rpc::Code code, const std::string& text) override;
+
+ private:
+  enum class Stage : std::uint8_t {
+    looking,   ///< for the leader
+    waiting,   ///< for the first key, because there is none
+    following  ///< the leader's key
+  };
+
+  void on_first_keys(const etcdserverpb::WatchResponse& seen);
+  void on_changes(const etcdserverpb::WatchResponse& seen);
+  void show(const etcdserverpb::ResponseHeader& header, const mvccpb::KeyValue& leader);
+  void follow(const std::string& key, std::int64_t from_revision);
+
+  const std::string prefix_;
+  Stage stage_ = Stage::looking;
+};
+
+}  // namespace quorate::etcd

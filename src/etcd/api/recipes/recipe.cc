@@ -1,0 +1,92 @@
+#include "etcd/api/recipes/recipe.h"
+
+#include <optional>
+
+#include "etcd/api/recipes/recipe_service.h"
+
+namespace quorate::etcd {
+
+namespace pb = etcdserverpb;
+
+std::string end_of_prefix(std::string prefix) {
+  while (!prefix.empty() && static_cast<unsigned char>(prefix.back()) == 0xFF) {
+    prefix.pop_back();
+  }
+  if (prefix.empty()) {
+    return std::string(1, '\0');
+  }
+  ++prefix.back();
+  return prefix;
+}
+
+pb::RangeRequest first_created(const std::string& prefix) {
+  pb::RangeRequest request;
+  request.set_key(prefix);
+  request.set_range_end(end_of_prefix(prefix));
+  request.set_limit(1);
+  request.set_sort_target(pb::RangeRequest::CREATE);
+  request.set_sort_order(pb::RangeRequest::ASCEND);
+  return request;
+}
+
+pb::RangeRequest last_created(const std::string& prefix, std::int64_t max_create_revision) {
+  pb::RangeRequest request = first_created(prefix);
+  request.set_sort_order(pb::RangeRequest::DESCEND);
+  request.set_max_create_revision(max_create_revision);
+  return request;
+}
+
+pb::TxnRequest if_created_at(const std::string& key, std::int64_t create_revision) {
+  pb::TxnRequest request;
+  pb::Compare& compare = *request.add_compare();
+  compare.set_key(key);
+  compare.set_target(pb::Compare::CREATE);
+  compare.set_result(pb::Compare::EQUAL);
+  compare.set_create_revision(create_revision);
+  return request;
+}
+
+Recipe::Recipe(RecipeService& service, rpc::Call& call)
+    : service_(service), deadline_(call.deadline()), call_(&call), caller_(call) {}
+
+void Recipe::ask(std::string_view path, const google::protobuf::Message& request) {
+  inner_.reset();
+  inner_ =
+      std::make_unique<InnerCall>(service_.api(), caller_, path, encode(request),
+                                  has_deadline_ ? deadline_ : Instant::max(), Callback<>::to<&Recipe::on_inner>(this));
+}
+
+void Recipe::watch(const pb::WatchCreateRequest& request) {
+  pb::WatchRequest whole;
+  *whole.mutable_create_request() = request;
+  ask("/etcdserverpb.Watch/Watch", whole);
+}
+
+void Recipe::on_inner(std::uint64_t) {
+  if (inner_ == nullptr || (call_ != nullptr && call_->unsent_bytes() > rpc::kResumeBelowBytes)) {
+    return;  // on_writable() continues
+  }
+  if (const std::optional<Buffer> message = inner_->next_message(); message.has_value()) {
+    on_message(message->view());
+  } else if (inner_->is_finished() && inner_->code() != rpc::Code::ok) {
+    const rpc::Code code = inner_->code();
+    const std::string text = inner_->text();
+    on_failure(code, text);
+  }
+}
+
+void Recipe::send(const google::protobuf::Message& response) {
+  const Buffer message = encode(response);
+  service_.answer(*call_, message);
+}
+
+void Recipe::finish(const google::protobuf::Message& response) {
+  if (call_ != nullptr) {
+    send(response);
+  }
+  service_.end(*this, {});
+}
+
+void Recipe::fail(rpc::Code code, std::string_view text) { service_.end(*this, {code, text}); }
+
+}  // namespace quorate::etcd

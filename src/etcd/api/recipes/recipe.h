@@ -1,0 +1,84 @@
+#pragma once
+// One call of etcd's Lock or Election service. Like etcd's client libraries, they are built from ordinary keys, so
+// their locks and elections exclude each other.
+//
+// A contender for a lock or for leadership has the key NAME/LEASE, with the lease in hexadecimal digits. The one with
+// the smallest create revision is the owner. The others wait until all older keys are deleted. Owned by the
+// RecipeService, on the loop.
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/assert.h"
+#include "etcd/api/api.h"
+#include "etcd/api/generated.h"
+#include "etcd/api/recipes/inner_call.h"
+#include "etcd/rpc.pb.h"
+
+namespace quorate::etcd {
+
+class RecipeService;
+
+class Recipe {
+ public:
+  Recipe(RecipeService& service, rpc::Call& call);
+  virtual ~Recipe() = default;
+  Recipe(const Recipe&) = delete;
+  Recipe& operator=(const Recipe&) = delete;
+
+  virtual void begin() = 0;
+  /// The client went away. Returns false if nothing is left to do.
+  [[nodiscard]] virtual bool on_client_gone() { return false; }
+  /// The node stops, and a waiting call should end now.
+  virtual void on_drain() {}
+  void on_writable() { on_inner(0); }
+
+  [[nodiscard]] rpc::Call* call() const { return call_; }
+  void forget_call() { call_ = nullptr; }
+
+  std::size_t place = 0;  ///< its index in the list of the RecipeService, which sets it
+
+ protected:
+  /// Sends a request to this server. Each call of on_message() or on_failure() may ask the next one, or end the recipe.
+  void ask(std::string_view path, const google::protobuf::Message& request);
+  void watch(const etcdserverpb::WatchCreateRequest& request);
+  void stop_asking() { inner_.reset(); }
+  virtual void on_message(ByteView message) = 0;
+  virtual void on_failure(rpc::Code code, const std::string& text) = 0;
+
+  void send(const google::protobuf::Message& response);
+  /// Ends the recipe, which is destroyed. Without a client, there is no answer.
+  void finish(const google::protobuf::Message& response);
+  void fail(rpc::Code code, std::string_view text);
+
+  RecipeService& service_;
+  const Instant deadline_;    ///< of the client's call
+  bool has_deadline_ = true;  ///< inner calls end with the client's deadline
+
+ private:
+  void on_inner(std::uint64_t);
+
+  rpc::Call* call_;
+  const Caller caller_;
+  std::unique_ptr<InnerCall> inner_;
+};
+
+/// Decodes an answer of this server.
+template <class Message>
+[[nodiscard]] Message read(ByteView bytes) {
+  Message message;
+  const bool is_parsed = parse(message, bytes);
+  QUORATE_ASSERT(is_parsed, "this server's answers are valid messages", bytes.size());
+  return message;
+}
+
+/// Ranges of the keys with a prefix.
+[[nodiscard]] etcdserverpb::RangeRequest first_created(const std::string& prefix);
+[[nodiscard]] etcdserverpb::RangeRequest last_created(const std::string& prefix, std::int64_t max_create_revision);
+[[nodiscard]] std::string end_of_prefix(std::string prefix);
+
+/// A transaction that runs only if the key still has this create revision; 0: if there is no such key.
+[[nodiscard]] etcdserverpb::TxnRequest if_created_at(const std::string& key, std::int64_t create_revision);
+
+}  // namespace quorate::etcd

@@ -1,0 +1,39 @@
+#pragma once
+// Errors with etcd's texts. Clients compare these texts exactly. Pure.
+
+#include <string_view>
+
+#include "etcd/service/kv_service.h"
+#include "net/rpc/server.h"
+
+namespace quorate::etcd {
+
+struct RpcStatus {
+  rpc::Code code = rpc::Code::ok;
+  std::string_view text;  ///< a literal
+};
+
+inline constexpr RpcStatus kNoLeader = {rpc::Code::unavailable, "etcdserver: no leader"};
+inline constexpr RpcStatus kWaitsForLeader = {
+    rpc::Code::unavailable,
+    "quorate: this member has restarted, and its state may be older than what clients have seen: it waits for a "
+    "leader, and there is none until a majority of the members runs"};
+inline constexpr RpcStatus kCatchingUp = {rpc::Code::unavailable,
+                                          "quorate: this member is still catching up with what the cluster has "
+                                          "committed; ask another member, or try again"};
+inline constexpr RpcStatus kNotForLearners = {rpc::Code::failed_precondition,
+                                              "etcdserver: rpc not supported for learner"};
+inline constexpr RpcStatus kStopped = {rpc::Code::unavailable, "etcdserver: server stopped"};
+inline constexpr RpcStatus kTooManyRequests = {rpc::Code::resource_exhausted, "etcdserver: too many requests"};
+inline constexpr RpcStatus kDeadlinePassed = {rpc::Code::deadline_exceeded, "context deadline exceeded"};
+inline constexpr RpcStatus kInvalidApiVersion = {rpc::Code::invalid_argument, "etcdserver: invalid client api version"};
+inline constexpr RpcStatus kMalformed = {rpc::Code::internal, "grpc: error unmarshalling request: not a valid message"};
+
+[[nodiscard]] RpcStatus status_of(kv::Failure failure);
+[[nodiscard]] RpcStatus status_of(auth::Refusal refusal);
+[[nodiscard]] RpcStatus status_of(service::Outcome outcome, kv::Failure failure);
+
+/// "OK", "NotFound", ...: the names in gRPC metrics.
+[[nodiscard]] std::string_view name_of(rpc::Code code);
+
+}  // namespace quorate::etcd

@@ -1,0 +1,131 @@
+#pragma once
+// Users, roles and permissions with etcd's rules, and the checks of requests against them.
+//
+// Invariants:
+//   1. Equal commands in equal order give equal states and results. Nothing here depends on a node.
+//   2. While authentication is on, there is a user root with the role root.
+//   3. The auth revision rises with each change. A request that was authenticated at an earlier one is refused, and the
+//      client authenticates again. So no request is executed with rights that were withdrawn before.
+// Owned by the store, pure.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/hash.h"
+#include "etcd/auth/caller.h"
+#include "etcd/auth/key_intervals.h"
+#include "etcd/auth/messages.h"
+#include "etcd/auth/refusal.h"
+
+namespace quorate::auth {
+
+inline constexpr ByteView kRoot = "root";  ///< the name of the user and of the role
+
+/// The requests of the Auth service. Operations up to `authenticate` are commands, the others are reads.
+enum class Operation : std::uint8_t {
+  enable = 1,
+  disable = 2,
+  user_add = 3,
+  user_delete = 4,
+  user_change_password = 5,
+  user_grant_role = 6,
+  user_revoke_role = 7,
+  role_add = 8,
+  role_delete = 9,
+  role_grant_permission = 10,
+  role_revoke_permission = 11,
+  authenticate = 12,  ///< gives a token to a user whose password was checked; changes nothing
+  status = 64,
+  user_get = 65,
+  user_list = 66,
+  role_get = 67,
+  role_list = 68,
+};
+[[nodiscard]] constexpr bool is_command(Operation operation) {
+  return operation >= Operation::enable && operation <= Operation::authenticate;
+}
+
+/// A record that a command has changed.
+struct ChangedRecord {
+  enum class Kind : std::uint8_t { status, user, role };
+  Kind kind = Kind::status;
+  std::string name;             ///< of the user or role
+  std::optional<Buffer> value;  ///< nothing: it was removed
+};
+
+/// The record of kind `status`.
+struct AuthStatus {
+  bool is_enabled = false;
+  std::uint64_t revision = 1;
+};
+[[nodiscard]] Buffer encode_status(const AuthStatus& status);
+/// Nothing if malformed, or with a critical field of a later version.
+[[nodiscard]] std::optional<AuthStatus> read_status(ByteView value);
+
+enum class Access : std::uint8_t { read, write };
+
+class AuthState {
+ public:
+  [[nodiscard]] bool is_enabled() const { return status_.is_enabled; }
+  [[nodiscard]] std::uint64_t revision() const { return status_.revision; }
+  /// Null if there is no such user.
+  [[nodiscard]] const User* find_user(ByteView name) const;
+
+  /// Executes a command other than `authenticate`. If it succeeds, the changed records are appended to `changed`.
+  [[nodiscard]] Refusal execute(Operation operation, const Request& request, std::vector<ChangedRecord>& changed);
+  /// Answers a read.
+  [[nodiscard]] Refusal read(Operation operation, const Request& request, Buffer& body) const;
+
+  // ---- checks. All of them pass while authentication is off, and for the cluster's own nodes.
+  [[nodiscard]] Refusal check_range(const Caller& caller, ByteView key, ByteView range_end, Access access) const;
+  [[nodiscard]] Refusal check_root(const Caller& caller) const;
+  /// Refuses callers that are not an existing user.
+  [[nodiscard]] Refusal check_user(const Caller& caller) const;
+  /// Checks the rights for a request of the Auth service.
+  [[nodiscard]] Refusal check_operation(const Caller& caller, Operation operation, const Request& request) const;
+
+  /// Adds a record. False if it is not readable.
+  [[nodiscard]] bool restore(ChangedRecord::Kind kind, ByteView name, ByteView value);
+
+  void hash_into(Hasher& hasher) const;
+
+ private:
+  /// The keys that a user may read and write. Made at the first check after a change.
+  struct Rights {
+    std::uint64_t revision = 0;  ///< 0: not made
+    bool is_root = false;
+    KeyIntervals read;
+    KeyIntervals write;
+  };
+  struct Entry {
+    User user;
+    mutable Rights rights;
+  };
+  using Users = std::map<std::string, Entry, std::less<>>;
+  using Roles = std::map<std::string, Role, std::less<>>;
+
+  [[nodiscard]] bool is_free_for_all(const Caller& caller) const {
+    return !status_.is_enabled || caller.kind == Caller::Kind::node;
+  }
+  [[nodiscard]] const Rights& rights_of(const Entry& entry) const;
+  [[nodiscard]] Refusal enable();
+  [[nodiscard]] Refusal add_user(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] Refusal delete_user(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] Refusal change_password(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] Refusal grant_role(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] Refusal revoke_role(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] Refusal add_role(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] Refusal delete_role(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] Refusal grant_permission(const Request& request, std::vector<ChangedRecord>& changed);
+  [[nodiscard]] Refusal revoke_permission(const Request& request, std::vector<ChangedRecord>& changed);
+
+  AuthStatus status_;
+  Users users_;
+  Roles roles_;
+};
+
+}  // namespace quorate::auth

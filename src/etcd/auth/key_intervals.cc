@@ -1,0 +1,45 @@
+#include "etcd/auth/key_intervals.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::auth {
+
+void KeyIntervals::add(ByteView key, ByteView range_end) {
+  Interval interval{.from = std::string(key), .to = std::string(range_end), .is_open = range_end == kOpenEnd};
+  if (range_end.empty()) {
+    interval.to = interval.from + '\0';  // the next possible key
+  }
+  intervals_.push_back(std::move(interval));
+}
+
+void KeyIntervals::merge() {
+  std::ranges::sort(intervals_, {}, &Interval::from);
+  std::vector<Interval> merged;
+  for (Interval& next : intervals_) {
+    if (merged.empty() || (!merged.back().is_open && merged.back().to < next.from)) {
+      merged.push_back(std::move(next));
+      continue;
+    }
+    Interval& last = merged.back();
+    last.is_open = last.is_open || next.is_open;
+    last.to = std::max(last.to, next.to);
+  }
+  intervals_ = std::move(merged);
+}
+
+bool KeyIntervals::contains(ByteView key, ByteView range_end) const {
+  const auto behind =
+      std::ranges::upper_bound(intervals_, key, {}, [](const Interval& one) { return ByteView(one.from); });
+  if (behind == intervals_.begin()) {
+    return false;
+  }
+  const Interval& found = *std::prev(behind);
+  if (found.is_open) {
+    return true;
+  }
+  const bool is_point = range_end.empty() || (range_end != kOpenEnd && range_end <= key);
+  return is_point ? key < found.to : range_end != kOpenEnd && range_end <= found.to;
+}
+
+}  // namespace quorate::auth

@@ -1,0 +1,157 @@
+#include "etcd/files/backup/command.h"
+
+#include <string>
+#include <utility>
+
+#include "codec/proto_fields.h"
+#include "codec/sha256.h"
+#include "etcd/auth/caller.h"
+#include "etcd/store/command.h"
+#include "etcd/wire/request.h"
+#include "group/machine/command.h"
+
+namespace quorate::backup {
+namespace {
+
+// The fields of etcdserverpb.InternalRaftRequest.
+constexpr std::uint32_t kId = 1;
+constexpr std::uint32_t kRange = 3;
+constexpr std::uint32_t kPut = 4;
+constexpr std::uint32_t kDeleteRange = 5;
+constexpr std::uint32_t kTxn = 6;
+constexpr std::uint32_t kCompaction = 7;
+constexpr std::uint32_t kLeaseGrant = 8;
+constexpr std::uint32_t kLeaseRevoke = 9;
+constexpr std::uint32_t kAlarm = 10;
+constexpr std::uint32_t kLeaseCheckpoint = 11;  // the rest of a lease's time; an import does not keep it
+constexpr std::uint32_t kHeader = 100;
+constexpr std::uint32_t kFirstOfAuth = 1000;
+constexpr std::uint32_t kLastOfAuth = 1299;
+constexpr std::uint32_t kFirstOfVersions = 1300;  // the cluster's version, and the members' names
+constexpr std::uint32_t kLastOfVersions = 9999;
+
+constexpr std::string_view kStartOnceMore =
+    ": start this etcd member once more, wait until it serves, stop it with SIGTERM, and import again";
+
+Buffer command(kv::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
+  return state::encode_command({.kind = std::to_underlying(kind), .request = {}, .time = {}, .decided = decided},
+                               request);
+}
+
+Buffer command(const auth::Caller& caller, kv::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
+  if (caller.kind == auth::Caller::Kind::anonymous) {
+    return command(kind, request, decided);
+  }
+  const Buffer inner = auth::encode({.caller = caller, .kind = std::to_underlying(kind), .request = request});
+  return command(kv::CommandKind::as_caller, inner.view(), decided);
+}
+
+/// etcd checks the rights for these before they reach its log, so its log has only those that were allowed.
+Buffer allowed(kv::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
+  return command(auth::Caller::node(), kind, request, decided);
+}
+
+/// etcdserverpb.RequestHeader
+struct Header {
+  std::uint64_t id = 0;
+  auth::Caller caller;
+};
+
+Header read_header(ByteView bytes) {
+  codec::FieldReader fields(bytes);
+  Header header;
+  while (fields.next()) {
+    header.id = fields.is_varint(1) ? fields.value() : header.id;
+    header.caller.user = fields.is_bytes(2) ? fields.bytes() : header.caller.user;
+    header.caller.revision = fields.is_varint(3) ? fields.value() : header.caller.revision;
+  }
+  if (!header.caller.user.empty()) {
+    header.caller.kind = auth::Caller::Kind::user;
+  }
+  return header;
+}
+
+/// Unique to the entry, the same for all members that import it, and without any relation to the password.
+std::string salt_of(const EtcdEntry& entry, const Header& header) {
+  codec::Sha256 sum;
+  sum.add(std::to_string(entry.term) + "/" + std::to_string(entry.index) + "/" + std::to_string(header.id));
+  return sum.finish().substr(0, 16);
+}
+
+std::unexpected<Error> cannot_convert(const EtcdEntry& entry, const std::string& what) {
+  return fail(ErrorCode::invalid,
+              "entry " + std::to_string(entry.index) + " of etcd's log " + what + std::string(kStartOnceMore));
+}
+
+}  // namespace
+
+Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
+  if (entry.changes_members || entry.data.empty()) {
+    return std::nullopt;
+  }
+  codec::FieldReader fields(entry.data);
+  std::uint32_t number = 0;
+  ByteView request;
+  Header header;
+  while (fields.next()) {
+    if (fields.is_bytes(kHeader)) {
+      header = read_header(fields.bytes());
+    } else if (fields.number() != kId) {
+      number = fields.number();
+      request = fields.bytes();
+    }
+  }
+  if (!fields.ok()) {
+    return fail(ErrorCode::corrupt, "entry " + std::to_string(entry.index) + " of etcd's log is not readable");
+  }
+  switch (number) {
+    case kPut: return no_space_ ? std::nullopt : std::optional(command(header.caller, kv::CommandKind::put, request));
+    case kDeleteRange: return command(header.caller, kv::CommandKind::delete_range, request);
+    case kTxn:
+      if (no_space_) {
+        return cannot_convert(entry, "is a transaction during the alarm NOSPACE");
+      }
+      return command(header.caller, kv::CommandKind::txn, request);
+    case kCompaction: return allowed(kv::CommandKind::compact, request);
+    case kLeaseGrant: {
+      codec::LeaseGrantRequest lease;
+      if (!codec::read_request(request, lease)) {
+        return cannot_convert(entry, "is not readable");
+      }
+      return no_space_
+                 ? std::nullopt
+                 : std::optional(allowed(kv::CommandKind::lease_grant, request, static_cast<std::uint64_t>(lease.ttl)));
+    }
+    case kLeaseRevoke: return command(header.caller, kv::CommandKind::lease_revoke, request);
+    case kAlarm: {
+      codec::AlarmRequest alarm;
+      if (!codec::read_request(request, alarm)) {
+        return cannot_convert(entry, "is not readable");
+      }
+      if (alarm.alarm == codec::AlarmRequest::no_space && alarm.action != codec::AlarmRequest::get) {
+        no_space_ = alarm.action == codec::AlarmRequest::activate;
+      }
+      return std::nullopt;
+    }
+    case 0:
+    case kRange:
+    case kLeaseCheckpoint: return std::nullopt;
+    default: break;
+  }
+  if (number >= kFirstOfAuth && number <= kLastOfAuth) {
+    AuthConversion conversion = convert_auth_request(number, request, salt_of(entry, header), hash_);
+    switch (conversion.outcome) {
+      case AuthConversion::Outcome::command:
+        return command(header.caller, kv::CommandKind::auth, conversion.request.view());
+      case AuthConversion::Outcome::no_effect: return std::nullopt;
+      case AuthConversion::Outcome::malformed: return cannot_convert(entry, "is not readable");
+      case AuthConversion::Outcome::unknown: break;
+    }
+  }
+  if (number >= kFirstOfVersions && number <= kLastOfVersions) {
+    return std::nullopt;
+  }
+  return cannot_convert(entry, "has the unknown request " + std::to_string(number));
+}
+
+}  // namespace quorate::backup

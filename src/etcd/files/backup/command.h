@@ -1,0 +1,31 @@
+#pragma once
+// Converts the entries of etcd's log to commands of the key-value store.
+//
+// Invariant: executing the commands in order gives the state that etcd has after the entries, with the same revisions.
+// So a request keeps its user, whose rights are checked when it is executed. docs/internals/formats/etcd_log.md names
+// the one exception. A value type, owned by one function.
+
+#include <optional>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "etcd/files/backup/auth.h"
+#include "etcd/files/backup/log.h"
+
+namespace quorate::backup {
+
+class EtcdCommands {
+ public:
+  /// `no_space`: the alarm NOSPACE is in the database. While it is active, etcd refuses writes that take space.
+  EtcdCommands(bool no_space, HashPassword hash) : no_space_(no_space), hash_(hash) {}
+
+  /// Nothing if the entry changes no key, lease, user or role. invalid: etcd's answer depended on something that is not
+  /// imported, or the entry is of a later version of etcd; the text says what to do.
+  [[nodiscard]] Result<std::optional<Buffer>> convert(const EtcdEntry& entry);
+
+ private:
+  bool no_space_;
+  HashPassword hash_;
+};
+
+}  // namespace quorate::backup

@@ -1,0 +1,82 @@
+#pragma once
+// Converts the buckets of an untrusted etcd database to the records of a key-value store.
+//
+// Invariants: 1. the result is a complete state: no revision above the compacted one is missing, and every key and
+//                value can be read.
+//             2. the figures equal those of `etcdctl snapshot status`, whatever else the database has.
+//             3. memory is one record.
+// The membership is left out, and alarms too, because they belong to members. A value type, owned by one function.
+// docs/internals/formats/etcd_snapshot.md has the format.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "etcd/files/bbolt/reader.h"
+#include "etcd/store/records/record.h"
+
+namespace quorate::backup {
+
+struct Figures {
+  std::uint32_t hash = 0;  ///< CRC-32C over the buckets' names, keys and values
+  std::int64_t revision = 1;
+  std::int64_t compact_revision = -1;
+  std::uint64_t items = 0;  ///< of all buckets: `etcdctl` calls it the total of keys
+  std::uint64_t revisions = 0;
+  std::uint64_t leases = 0;
+  std::uint64_t alarms = 0;
+  bool auth_enabled = false;
+  std::uint64_t applied = 0;  ///< the last entry of etcd's log that the database has
+};
+
+class RecordSink {
+ public:
+  virtual ~RecordSink() = default;
+  [[nodiscard]] virtual Status put(Buffer key, Buffer value) = 0;
+};
+
+class Importer final : public bbolt::Visitor {
+ public:
+  /// The records get keys of `space`, and contain the state of a log up to index `applied`. `sink` null: only checks
+  /// and counts. `bump`: raises the revision by this number and marks everything before as compacted; 0: neither.
+  Importer(state::RecordSpace space, LogIndex applied, RecordSink* sink, std::int64_t bump = 0)
+      : keys_(space), applied_(applied), sink_(sink), bump_(bump) {}
+
+  [[nodiscard]] Status on_bucket(ByteView name) override;
+  [[nodiscard]] Status on_item(ByteView key, ByteView value) override;
+  /// Call it after the whole database was read. Only then the sink has all records.
+  [[nodiscard]] Result<Figures> finish();
+
+ private:
+  /// The last change read. The next one shows whether it was the last of its revision.
+  struct Change {
+    kv::Revision at;
+    bool tombstone = false;
+    std::string key_value;
+  };
+
+  [[nodiscard]] Status on_revision(ByteView key, ByteView value);
+  [[nodiscard]] Status on_lease(ByteView key, ByteView value);
+  [[nodiscard]] Status on_meta(ByteView key, ByteView value);
+  [[nodiscard]] Status on_auth(ByteView key, ByteView value);
+  [[nodiscard]] Status on_user_or_role(ByteView name, ByteView value);
+  void look_for_gap(kv::Revision at);
+  [[nodiscard]] Status pass_on_last(bool is_last_of_revision);
+  [[nodiscard]] Status put(Buffer key, Buffer value) {
+    return sink_ == nullptr ? Status() : sink_->put(std::move(key), std::move(value));
+  }
+
+  kv::RecordKeys keys_;
+  LogIndex applied_;
+  RecordSink* sink_;
+  std::int64_t bump_;
+  std::string bucket_;
+  std::optional<Change> last_;
+  std::int64_t incomplete_ = -1;  ///< the highest revision that is missing or incomplete; -1: none
+  auth::AuthStatus auth_;
+  Figures figures_;
+};
+
+}  // namespace quorate::backup

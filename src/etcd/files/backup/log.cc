@@ -1,0 +1,131 @@
+#include "etcd/files/backup/log.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "codec/crc32c.h"
+#include "codec/proto_fields.h"
+
+namespace quorate::backup {
+namespace {
+
+constexpr std::size_t kLengthBytes = 8;
+/// A disk writes whole sectors. So an incomplete write leaves sectors that have only zeros.
+constexpr std::size_t kSectorBytes = 512;
+
+// The types of walpb.Record. The others are the member's ids, raft's term and vote, and the positions of snapshots.
+constexpr std::int64_t kEntryRecord = 2;
+constexpr std::int64_t kChecksumRecord = 4;
+
+std::uint64_t read_length(ByteView bytes) {
+  std::uint64_t length = 0;
+  for (std::size_t i = kLengthBytes; i > 0; --i) {
+    length = length << 8 | static_cast<unsigned char>(bytes[i - 1]);
+  }
+  return length;
+}
+
+/// True if a sector of the record was not written.
+bool has_empty_sector(ByteView file, std::size_t offset, std::size_t size) {
+  const std::size_t end = std::min(file.size(), offset + size);
+  while (offset < end) {
+    const std::size_t sector_end = std::min(end, (offset / kSectorBytes + 1) * kSectorBytes);
+    const ByteView sector = file.substr(offset, sector_end - offset);
+    if (sector.find_first_not_of('\0') == ByteView::npos) {
+      return true;
+    }
+    offset = sector_end;
+  }
+  return false;
+}
+
+std::unexpected<Error> damaged_log(const std::string& what) { return fail(ErrorCode::corrupt, "etcd's log: " + what); }
+
+}  // namespace
+
+Status EtcdLog::add_file(ByteView bytes, bool is_last) {
+  std::size_t offset = 0;
+  while (offset + kLengthBytes <= bytes.size()) {
+    const std::uint64_t field = read_length(bytes.substr(offset, kLengthBytes));
+    if (field == 0) {
+      break;  // the rest of the file was prepared and not used
+    }
+    // The upper byte has the number of bytes that align the next record.
+    const std::uint64_t size = field & 0x00FF'FFFF'FFFF'FFFFU;
+    const std::uint64_t padding = (field >> 63U) != 0 ? (field >> 56U) & 7U : 0;
+    const std::size_t begin = offset + kLengthBytes;
+    if (size + padding > bytes.size() - begin) {
+      if (is_last) {
+        break;
+      }
+      return damaged_log("a record at offset " + std::to_string(offset) + " is longer than its file");
+    }
+    const auto length = static_cast<std::size_t>(size);
+    if (const Status added = add_record(bytes.substr(begin, length)); !added) {
+      if (is_last && has_empty_sector(bytes, begin, length)) {
+        break;
+      }
+      return damaged_log(added.error().text + " at offset " + std::to_string(offset));
+    }
+    offset = begin + length + static_cast<std::size_t>(padding);
+  }
+  return {};
+}
+
+Status EtcdLog::add_record(ByteView record) {
+  codec::FieldReader fields(record);
+  std::int64_t type = 0;
+  std::uint32_t checksum = 0;
+  ByteView data;
+  while (fields.next()) {
+    type = fields.is_varint(1) ? fields.int64() : type;
+    checksum = fields.is_varint(2) ? static_cast<std::uint32_t>(fields.value()) : checksum;
+    data = fields.is_bytes(3) ? fields.bytes() : data;
+  }
+  if (!fields.ok()) {
+    return fail(ErrorCode::corrupt, "a record is not readable");
+  }
+  if (type == kChecksumRecord) {  // each file begins with the checksum of those before it
+    checksum_ = checksum;
+    return {};
+  }
+  const std::uint32_t expected = codec::crc32c(data, checksum_);
+  if (checksum != expected) {
+    return fail(ErrorCode::corrupt, "a record has a wrong checksum");
+  }
+  checksum_ = expected;
+  return type == kEntryRecord ? add_entry(data) : Status();
+}
+
+Status EtcdLog::add_entry(ByteView message) {
+  codec::FieldReader fields(message);
+  EtcdEntry entry;
+  while (fields.next()) {
+    entry.changes_members = fields.is_varint(1) ? fields.value() != 0 : entry.changes_members;
+    entry.term = fields.is_varint(2) ? fields.value() : entry.term;
+    entry.index = fields.is_varint(3) ? fields.value() : entry.index;
+    if (fields.is_bytes(4)) {
+      entry.data = fields.bytes();
+    }
+  }
+  if (!fields.ok()) {
+    return fail(ErrorCode::corrupt, "an entry is not readable");
+  }
+  if (entry.index <= applied_) {
+    entries_.clear();
+    last_index_ = applied_;
+    last_term_ = entry.term;
+    return {};
+  }
+  const std::uint64_t place = entry.index - applied_ - 1;
+  if (place > entries_.size()) {
+    return fail(ErrorCode::corrupt, "entry " + std::to_string(applied_ + entries_.size() + 1) + " is missing");
+  }
+  entries_.resize(static_cast<std::size_t>(place));
+  last_term_ = entry.term;
+  last_index_ = entry.index;
+  entries_.push_back(std::move(entry));
+  return {};
+}
+
+}  // namespace quorate::backup

@@ -1,0 +1,49 @@
+#pragma once
+// Reads the write-ahead log of a stopped etcd member: the files of member/wal, in the order of their names.
+//
+// Invariants: 1. the entries have no gap. An entry that was written again replaces the first one and all after it.
+//             2. an incomplete last write ends the log. All other damage is an error.
+//             3. the files are untrusted: nothing outside them is read.
+// A value type, owned by one function. docs/internals/formats/etcd_log.md has the format.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/result.h"
+
+namespace quorate::backup {
+
+struct EtcdEntry {
+  std::uint64_t index = 0;
+  std::uint64_t term = 0;
+  bool changes_members = false;
+  std::string data;  ///< an encoded etcdserverpb.InternalRaftRequest, unless it changes members; may be empty
+};
+
+class EtcdLog {
+ public:
+  /// Entries up to index `applied` are skipped.
+  explicit EtcdLog(std::uint64_t applied) : applied_(applied), last_index_(applied) {}
+
+  /// Adds the next file. `is_last`: the file may end with an incomplete write.
+  [[nodiscard]] Status add_file(ByteView bytes, bool is_last);
+
+  [[nodiscard]] const std::vector<EtcdEntry>& entries() const { return entries_; }
+  /// Of the newest entry, also of a skipped one; 0 if there is none.
+  [[nodiscard]] std::uint64_t last_term() const { return last_term_; }
+  [[nodiscard]] std::uint64_t last_index() const { return last_index_; }
+
+ private:
+  [[nodiscard]] Status add_record(ByteView record);
+  [[nodiscard]] Status add_entry(ByteView message);
+
+  std::uint64_t applied_;
+  std::uint64_t last_index_;
+  std::uint64_t last_term_ = 0;
+  std::uint32_t checksum_ = 0;  ///< of all data since the last checksum record, and that record's
+  std::vector<EtcdEntry> entries_;
+};
+
+}  // namespace quorate::backup

@@ -1,0 +1,139 @@
+#include "etcd/files/directory.h"
+
+#include <algorithm>
+#include <charconv>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <sstream>
+#include <tuple>
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "env/posix/system_error.h"
+#include "etcd/files/backup/command.h"
+#include "etcd/files/backup/log.h"
+#include "etcd/files/snapshot_file.h"
+#include "etcd/hosting/password_thread.h"
+
+namespace quorate::server {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::uint32_t kEtcdBcryptCost = 10;  // etcd's default
+
+/// While etcd runs, it holds a lock on its database.
+Status check_stopped(const std::string& database) {
+  const env_posix::Descriptor file(::open(database.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file.is_open()) {
+    return std::unexpected(env_posix::system_error("open '" + database + "'", errno));
+  }
+  if (::flock(file.get(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    return fail(ErrorCode::invalid, "etcd still runs on '" + database + "'; stop it first");
+  }
+  return {};
+}
+
+/// A file of the log is named after the first index that it may have: SEQUENCE-INDEX.wal, in hexadecimal.
+std::optional<std::uint64_t> first_index(const fs::path& file) {
+  const std::string name = file.filename().string();
+  constexpr std::size_t kDigits = 16;
+  std::uint64_t index = 0;
+  const char* begin = name.data() + kDigits + 1;
+  if (name.size() != 2 * kDigits + 5 || !name.ends_with(".wal") ||
+      std::from_chars(begin, begin + kDigits, index, 16).ptr != begin + kDigits) {
+    return std::nullopt;
+  }
+  return index;
+}
+
+/// The files that may have entries after `applied`, in order.
+Result<std::vector<fs::path>> log_files(const fs::path& directory, std::uint64_t applied) {
+  std::vector<fs::path> files;
+  std::error_code error;
+  for (fs::directory_iterator at(directory, error); !error && at != fs::directory_iterator(); at.increment(error)) {
+    if (first_index(at->path())) {
+      files.push_back(at->path());
+    }
+  }
+  std::ranges::sort(files);
+  if (files.empty()) {
+    return fail(ErrorCode::invalid, "there are no log files of etcd in '" + directory.string() +
+                                        "'; if etcd had a --wal-dir, name it with --etcd-wal-dir");
+  }
+  const auto later =
+      std::ranges::find_if(files, [&](const fs::path& file) { return *first_index(file) > applied + 1; });
+  if (later == files.begin()) {
+    return fail(ErrorCode::corrupt, "etcd's log in '" + directory.string() + "' begins after entry " +
+                                        std::to_string(applied) + ", where its database ends");
+  }
+  files.erase(files.begin(), later - 1);
+  return files;
+}
+
+Result<backup::EtcdLog> read_log(const fs::path& directory, std::uint64_t applied) {
+  const Result<std::vector<fs::path>> files = log_files(directory, applied);
+  if (!files) {
+    return std::unexpected(files.error());
+  }
+  backup::EtcdLog log(applied);
+  for (const fs::path& path : *files) {
+    std::ostringstream bytes;
+    std::ifstream file(path, std::ios::binary);
+    bytes << file.rdbuf();
+    if (!file) {
+      return fail(ErrorCode::io, "'" + path.string() + "' cannot be read");
+    }
+    if (const Status added = log.add_file(bytes.view(), path == files->back()); !added) {
+      return fail(added.error().code, "'" + path.string() + "': " + added.error().text);
+    }
+  }
+  return log;
+}
+
+}  // namespace
+
+Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::string& wal_dir) {
+  const fs::path member = fs::path(path) / "member";
+  EtcdDirectory directory{.path = path, .database = (member / "snap" / "db").string()};
+  std::error_code error;
+  if (!fs::exists(directory.database, error)) {
+    return fail(ErrorCode::invalid,
+                "'" + path + "' is not the data directory of an etcd member: it has no member/snap/db");
+  }
+  QUORATE_TRY(check_stopped(directory.database));
+  const Result<SnapshotStatus> status = read_snapshot_status(directory.database, false);
+  if (!status) {
+    return std::unexpected(status.error());
+  }
+  const Result<backup::EtcdLog> log =
+      read_log(wal_dir.empty() ? member / "wal" : fs::path(wal_dir), status->figures.applied);
+  if (!log) {
+    return std::unexpected(log.error());
+  }
+  backup::EtcdCommands commands(status->figures.alarms != 0, [](const std::string& password, ByteView salt) {
+    return bcrypt_hash(password, kEtcdBcryptCost, salt);
+  });
+  for (const backup::EtcdEntry& entry : log->entries()) {
+    Result<std::optional<Buffer>> command = commands.convert(entry);
+    if (!command) {
+      return fail(command.error().code, "'" + path + "': " + command.error().text);
+    }
+    if (*command) {
+      directory.later.push_back(std::move(**command));
+    }
+  }
+  directory.last_index = log->last_index();
+  directory.last_term = log->last_term();
+  return directory;
+}
+
+const EtcdDirectory& newest(const std::vector<EtcdDirectory>& directories) {
+  return *std::ranges::max_element(
+      directories, {}, [](const EtcdDirectory& each) { return std::tuple(each.last_term, each.last_index); });
+}
+
+}  // namespace quorate::server

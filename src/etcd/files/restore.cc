@@ -1,0 +1,56 @@
+#include "etcd/files/restore.h"
+
+#include <utility>
+
+#include "codec/crc32c.h"
+#include "etcd/files/snapshot_file.h"
+#include "group/host/restored_log.h"
+#include "server/data/new_member.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr GroupId kRestoredGroup{1};  // the first group, because a backup contains one group
+
+}  // namespace
+
+Result<RestoredMember> restore_snapshot(const RestoreOptions& options) {
+  Result<MemberPlan> plan = plan_member(options.member);
+  if (!plan) {
+    return std::unexpected(plan.error());
+  }
+  // Reads the whole file before anything is created from it.
+  const Result<SnapshotStatus> checked = read_snapshot_status(options.file, options.needs_sum);
+  if (!checked) {
+    return std::unexpected(checked.error());
+  }
+  const std::int64_t revision = checked->figures.revision + options.bump_revision;
+  std::uint32_t hash = checked->figures.hash;
+  for (const Buffer& command : options.later) {
+    hash = codec::crc32c(command.view(), hash);
+  }
+  plan->restored = std::uint64_t{hash} << 32U | (static_cast<std::uint64_t>(revision) & 0xFFFF'FFFFU);
+  RestoredMember member{.revision = revision, .cluster = {}, .member = plan->identity.self};
+  const auto write_records = [&](backup::RecordSink& sink) -> Status {
+    Result<SnapshotFile> file = SnapshotFile::open(options.file);
+    if (!file) {
+      return std::unexpected(file.error());
+    }
+    const Result<backup::Figures> figures = file->import(backup::Importer(
+        {kRestoredGroup, state::kFirstGeneration}, group::kRestoredEntry.index, &sink, options.bump_revision));
+    if (!figures) {
+      return std::unexpected(figures.error());
+    }
+    member.revision = figures->revision;
+    return {};
+  };
+  const NewGroup groups[] = {{kRestoredGroup, plan->protocol, write_records, options.later}};
+  const Result<ClusterId> cluster = create_member(*plan, groups);
+  if (!cluster) {
+    return std::unexpected(cluster.error());
+  }
+  member.cluster = *cluster;
+  return member;
+}
+
+}  // namespace quorate::server

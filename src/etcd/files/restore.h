@@ -1,0 +1,38 @@
+#pragma once
+// `quorate snapshot restore`: creates the data directory of one member of a new cluster from a snapshot file. An
+// incomplete snapshot file is refused. server/data/new_member.h lists the other invariants. Owned by the command, on
+// its thread; blocking.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "server/config/options.h"
+
+namespace quorate::server {
+
+struct RestoreOptions {
+  std::string file;
+  bool needs_sum = true;
+  /// Added to the revision; all earlier revisions are marked as compacted. So clients that saw later revisions of the
+  /// lost cluster notice that these are gone. 0: revisions continue where the snapshot ends.
+  std::int64_t bump_revision = 0;
+  /// Commands that the new cluster executes after the snapshot's state, in order.
+  std::vector<Buffer> later;
+  ServeOptions member;  ///< completed; name, data directory, initial cluster and token are used
+};
+
+struct RestoredMember {
+  std::int64_t revision = 1;
+  ClusterId cluster;
+  NodeId member;
+};
+
+/// ErrorCode::already_exists: the directory is not empty. corrupt: the file is damaged, or a revision is missing.
+/// Other codes come from the disk. Users, roles and the auth revision are restored, and authentication stays on.
+[[nodiscard]] Result<RestoredMember> restore_snapshot(const RestoreOptions& options);
+
+}  // namespace quorate::server

@@ -1,0 +1,96 @@
+#include "etcd/gateway/gateway.h"
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "etcd/gateway/gateway_call.h"
+#include "etcd/gateway/http_status.h"
+#include "etcd/gateway/routes.h"
+#include "net/rpc/grpc_message.h"
+#include "net/rpc/http_lists.h"
+#include "net/rpc/websocket/websocket.h"
+
+namespace quorate::gateway {
+namespace {
+
+constexpr std::string_view kPrefix = "/v3/";
+constexpr std::string_view kOldPrefix = "/v3beta/";  // etcd still serves it
+
+/// A web page cannot set headers for a WebSocket. So etcd takes the token from the cookie `token`, or else from the
+/// list of subprotocols: "Bearer, TOKEN". Null if the request was refused.
+std::shared_ptr<rpc::WebSocket> accept_with_token(rpc::HttpRequest& request,
+                                                  const std::shared_ptr<rpc::HttpResponder>& responder) {
+  constexpr std::string_view kBearer = "Bearer";
+  constexpr std::string_view kCookie = "token=";
+  const std::vector<std::string_view> protocols = rpc::items_of(request.header("sec-websocket-protocol"), ',');
+  const bool has_bearer = !protocols.empty() && protocols[0] == kBearer;
+  std::string token(has_bearer && protocols.size() > 1 ? protocols[1] : "");
+  for (const std::string_view cookie : rpc::items_of(request.header("cookie"), ';')) {
+    if (cookie.starts_with(kCookie)) {
+      token = cookie.substr(kCookie.size());
+      break;
+    }
+  }
+  if (!token.empty()) {
+    request.headers.emplace(request.headers.begin(), "authorization", std::move(token));
+  }
+  return rpc::WebSocket::accept(request, responder, has_bearer ? kBearer : "");
+}
+
+}  // namespace
+
+Gateway::Gateway(rpc::Handler& calls, rpc::HttpHandler& pages, env::Loop& loop, const env::Clock& clock)
+    : calls_(calls), pages_(pages), loop_(loop), clock_(clock) {}
+
+Gateway::~Gateway() = default;
+
+void Gateway::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
+  if (request.target.starts_with(kOldPrefix)) {
+    request.target.replace(0, kOldPrefix.size(), kPrefix);
+  }
+  const std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
+  if (!path.starts_with(kPrefix)) {
+    pages_.on_request(std::move(request), std::move(responder));
+    return;
+  }
+  const Route* route = find_route(path);
+  const rpc::Method* method = route == nullptr ? nullptr : calls_.find(route->method);
+  if (method == nullptr) {
+    responder->respond(error_page(rpc::Code::not_found, "Not Found"));
+    return;
+  }
+  const bool is_websocket = rpc::asks_for_websocket(request);
+  if (request.method != "POST" && !is_websocket) {
+    responder->respond(error_page(rpc::Code::unimplemented, "Method Not Allowed"));
+    return;
+  }
+  Instant deadline = Instant::max();
+  if (const std::string_view timeout = request.header("grpc-timeout"); !timeout.empty()) {
+    const std::optional<Duration> allowed = rpc::parse_timeout(timeout);
+    if (!allowed.has_value()) {
+      responder->respond(error_page(rpc::Code::invalid_argument, "invalid grpc-timeout: " + std::string(timeout)));
+      return;
+    }
+    deadline = clock_.now() + *allowed;
+  }
+  std::shared_ptr<rpc::WebSocket> socket;
+  if (is_websocket) {
+    socket = accept_with_token(request, responder);
+    if (socket == nullptr) {
+      return;
+    }
+    responder = socket;
+  }
+  const auto call =
+      std::make_shared<GatewayCall>(*this, *route, *method, std::move(request), std::move(responder), deadline);
+  open_.emplace(call.get(), call);
+  if (socket != nullptr) {
+    call->read_from(*socket);
+  }
+  call->feed();
+}
+
+}  // namespace quorate::gateway

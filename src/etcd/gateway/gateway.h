@@ -1,0 +1,46 @@
+#pragma once
+// etcd's JSON gateway: every gRPC method as an HTTP request to /v3/..., on the same port.
+//
+// It turns a request into a call for the handler that serves gRPC, so no method exists twice. docs/reference/limits.md
+// has its limits. Owned by `server`, on the node's loop; outlives its connections.
+
+#include <cstddef>
+#include <memory>
+#include <unordered_map>
+
+#include "env/clock.h"
+#include "env/loop.h"
+#include "net/rpc/server.h"
+
+namespace quorate::gateway {
+
+class GatewayCall;
+
+class Gateway : public rpc::HttpHandler {
+ public:
+  /// `calls` serves the methods. `pages` gets the requests for all other paths.
+  Gateway(rpc::Handler& calls, rpc::HttpHandler& pages, env::Loop& loop, const env::Clock& clock);
+  ~Gateway() override;
+  Gateway(const Gateway&) = delete;
+  Gateway& operator=(const Gateway&) = delete;
+
+  void on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) override;
+
+  [[nodiscard]] std::size_t call_count() const { return open_.size(); }
+
+ private:
+  friend class GatewayCall;
+
+  [[nodiscard]] rpc::Handler& calls() { return calls_; }
+  [[nodiscard]] env::Loop& loop() { return loop_; }
+  [[nodiscard]] const env::Clock& clock() const { return clock_; }
+  void release(const GatewayCall& call) { open_.erase(&call); }
+
+  rpc::Handler& calls_;
+  rpc::HttpHandler& pages_;
+  env::Loop& loop_;
+  const env::Clock& clock_;
+  std::unordered_map<const GatewayCall*, std::shared_ptr<GatewayCall>> open_;
+};
+
+}  // namespace quorate::gateway

@@ -1,0 +1,95 @@
+#pragma once
+// A call that came as an HTTP request with JSON. To the handler it is like any gRPC call.
+//
+// Invariants:
+//   1. The handler sees the call only if its first message could be translated.
+//   2. Messages are translated when the handler accepts them, a few in each loop iteration.
+//   3. A unary answer is sent whole at the end of the call, unless it is large: then it is translated in parts.
+//   4. Messages of a stream are sent one a line, each as {"result": ...}; an error is a line {"error": ...}.
+//   5. On a WebSocket each message is like a body, with whole JSON values. A stream is never half-closed there.
+// Owned by the Gateway until the call ends; on the loop.
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "env/loop.h"
+#include "etcd/gateway/long_message.h"
+#include "etcd/gateway/routes.h"
+#include "net/rpc/server.h"
+#include "net/rpc/websocket/websocket.h"
+
+namespace quorate::gateway {
+
+class Gateway;
+
+class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std::enable_shared_from_this<GatewayCall> {
+ public:
+  GatewayCall(Gateway& gateway, const Route& route, const rpc::Method& method, rpc::HttpRequest request,
+              std::shared_ptr<rpc::HttpResponder> responder, Instant deadline);
+  ~GatewayCall() override;
+  GatewayCall(const GatewayCall&) = delete;
+  GatewayCall& operator=(const GatewayCall&) = delete;
+
+  /// The request comes from `socket`, which is also the responder.
+  void read_from(rpc::WebSocket& socket);
+  /// Translates the next messages and passes them on.
+  void feed();
+
+  // ---- rpc::Call
+  [[nodiscard]] const rpc::Method& method() const override { return method_; }
+  /// Request headers `Grpc-Metadata-NAME` are the metadata NAME. `Authorization` is passed on under its own name.
+  [[nodiscard]] std::string_view metadata(std::string_view key) const override;
+  [[nodiscard]] Instant deadline() const override { return deadline_; }
+  void send(std::span<const Buffer> parts) override;
+  void begin_message(std::size_t size) override;
+  void add_part(Buffer bytes) override;
+  [[nodiscard]] std::size_t unsent_bytes() const override { return responder_->unsent_bytes(); }
+  void pause_messages() override { is_paused_ = true; }
+  void resume_messages() override;
+  void finish(rpc::Code code, std::string_view text) override;
+
+  // ---- rpc::HttpProducer
+  void on_client_gone() override;
+  void on_writable() override;
+
+ private:
+  /// False if no message waits in the WebSocket.
+  [[nodiscard]] bool take_body_from_socket();
+  void end_request();
+  /// The next message. None if there is no more, or `error` says what is wrong with it.
+  [[nodiscard]] std::optional<Buffer> next_message(std::string& error);
+  /// Tells the handler of the call. False if it ended the call at once.
+  [[nodiscard]] bool begin_call();
+  void feed_later();
+  void on_next_iteration(std::uint64_t);
+  void on_deadline(std::uint64_t);
+  /// Ends the call without the handler.
+  void refuse(rpc::Code code, std::string_view text);
+  void send_text(std::string text);
+  void answer_end(rpc::Code code, std::string_view text);
+  void leave();
+
+  Gateway& gateway_;
+  const Route& route_;
+  const rpc::Method& method_;
+  rpc::HttpRequest request_;
+  std::string_view rest_;  ///< of the request's body
+  const std::shared_ptr<rpc::HttpResponder> responder_;
+  rpc::WebSocket* socket_ = nullptr;  ///< responder_, if that is a WebSocket
+  const Instant deadline_;
+  env::TimerId deadline_timer_ = 0;
+  env::TimerId next_iteration_ = 0;  ///< armed while further messages wait for the next loop iteration
+
+  bool has_begun_ = false;       ///< the handler knows the call
+  bool is_over_ = false;         ///< the handler must not hear of it any more
+  bool is_half_closed_ = false;  ///< the handler has all messages
+  bool is_paused_ = false;
+  bool has_head_ = false;   ///< a part of the answer was sent
+  bool is_broken_ = false;  ///< the answer could not be translated
+  std::string answer_;      ///< of a unary call
+  std::optional<LongMessage> long_answer_;
+};
+
+}  // namespace quorate::gateway

@@ -1,0 +1,244 @@
+#include "etcd/gateway/gateway.h"
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "etcd/rpc.pb.h"
+#include "etcd/service/fake_service_for_test.h"
+#include "net/rpc/test_service.h"
+
+namespace quorate::gateway {
+namespace {
+
+namespace pb = etcdserverpb;
+using rpc::testing::TestResponder;
+
+/// Keeps the calls. The test answers them.
+class Calls : public rpc::Handler {
+ public:
+  const rpc::Method* find(std::string_view path) const override {
+    const auto found = methods.find(path);
+    return found == methods.end() ? nullptr : &found->second;
+  }
+  bool serves(std::string_view) const override { return true; }
+  void on_call(rpc::Call& call) override {
+    ++begun;
+    last = &call;
+    if (pauses_first) {
+      call.pause_messages();
+    }
+  }
+  void on_message(rpc::Call& call, Buffer message) override {
+    messages.emplace_back(message.view());
+    if (pauses) {
+      call.pause_messages();
+    }
+  }
+  void on_half_close(rpc::Call&) override { ++half_closed; }
+  void on_call_gone(rpc::Call&) override { ++gone; }
+  void on_writable(rpc::Call&) override { ++writable; }
+
+  std::map<std::string, rpc::Method, std::less<>> methods = {
+      {"/etcdserverpb.KV/Range", {"/etcdserverpb.KV/Range", false, false, 1}},
+      {"/etcdserverpb.Lease/LeaseKeepAlive", {"/etcdserverpb.Lease/LeaseKeepAlive", true, true, 2}},
+      {"/etcdserverpb.Maintenance/Snapshot", {"/etcdserverpb.Maintenance/Snapshot", false, true, 3}},
+  };
+  rpc::Call* last = nullptr;
+  std::vector<std::string> messages;
+  bool pauses = false;
+  bool pauses_first = false;  ///< already when the call begins
+  int begun = 0;
+  int half_closed = 0;
+  int gone = 0;
+  int writable = 0;
+};
+
+class GatewayTest : public ::testing::Test {
+ protected:
+  using Headers = std::vector<std::pair<std::string, std::string>>;
+
+  std::shared_ptr<TestResponder> ask(std::string_view target, std::string_view body, Headers headers = {},
+                                     std::string_view method = "POST") {
+    auto responder = std::make_shared<TestResponder>();
+    gateway.on_request({.method = std::string(method),
+                        .target = std::string(target),
+                        .headers = std::move(headers),
+                        .body = std::string(body)},
+                       responder);
+    return responder;
+  }
+  void send(const google::protobuf::Message& message) {
+    const Buffer bytes = Buffer::copy_of(message.SerializeAsString());
+    calls.last->send({&bytes, 1});
+  }
+  void renewals(std::int64_t id) {
+    pb::LeaseKeepAliveResponse response;
+    response.set_id(id);
+    send(response);
+  }
+
+  Calls calls;
+  rpc::testing::TestHttp pages;
+  service::testing::FakeTime time;
+  Gateway gateway{calls, pages, time, time};
+};
+
+TEST_F(GatewayTest, TranslatesAUnaryCall) {
+  const auto page = ask("/v3/kv/range?pretty", R"({"key":"Zm9v"} and more)");
+  pb::RangeRequest request;
+  ASSERT_EQ(calls.messages.size(), 1U);
+  EXPECT_TRUE(request.ParseFromString(calls.messages[0]));
+  EXPECT_EQ(request.key(), "foo");
+  EXPECT_EQ(page->answers, 0);
+  pb::RangeResponse response;
+  response.set_count(3);
+  send(response);
+  calls.last->finish(rpc::Code::ok);
+  EXPECT_EQ(page->answers, 1);
+  EXPECT_EQ(page->response.status, 200);
+  EXPECT_EQ(page->response.content_type, "application/json");
+  EXPECT_EQ(page->response.body, R"({"count":"3"})");
+  EXPECT_EQ(page->response.headers.at(0),
+            (std::pair<std::string, std::string>("Grpc-Metadata-Content-Type", "application/grpc")));
+  EXPECT_EQ(gateway.call_count(), 0U);
+}
+
+TEST_F(GatewayTest, TranslatesErrors) {
+  const auto page = ask("/v3/kv/range", "");
+  EXPECT_EQ(calls.messages, std::vector<std::string>{""}) << "no body is an empty message";
+  calls.last->finish(rpc::Code::out_of_range, "etcdserver: \"x\"");
+  EXPECT_EQ(page->response.status, 400);
+  EXPECT_EQ(page->response.body, R"({"code":11,"message":"etcdserver: \"x\""})");
+}
+
+TEST_F(GatewayTest, RefusesWhatItCannotTranslate) {
+  EXPECT_EQ(ask("/v3/kv/range", "{")->response.body, R"({"code":3,"message":"unexpected EOF"})");
+  EXPECT_EQ(ask("/v3/kv/range", R"({"key":5})")->response.status, 400);
+  EXPECT_EQ(ask("/v3/kv/nothing", "{}")->response.status, 404);
+  EXPECT_EQ(ask("/v3/kv/put", "{}")->response.status, 404) << "the handler has no such method";
+  EXPECT_EQ(ask("/v3/kv/range", "", {}, "GET")->response.status, 501);
+  EXPECT_EQ(ask("/v3/kv/range", "", {{"grpc-timeout", "soon"}})->response.status, 400);
+  EXPECT_EQ(calls.begun, 0);
+  ask("/v3beta/kv/range", "{}");
+  EXPECT_EQ(calls.begun, 1);
+  ask("/other", "", {}, "GET");
+  EXPECT_EQ(pages.requests.at(0).target, "/other");
+}
+
+TEST_F(GatewayTest, PassesMetadataOn) {
+  ask("/v3/kv/range", "{}", {{"authorization", "secret"}, {"grpc-metadata-hasleader", "true"}, {"token", "no"}});
+  EXPECT_EQ(calls.last->metadata("authorization"), "secret");
+  EXPECT_EQ(calls.last->metadata("hasleader"), "true");
+  EXPECT_EQ(calls.last->metadata("token"), "") << "an HTTP header of this name is no metadata";
+  EXPECT_EQ(calls.last->metadata("grpcgateway-accept"), "*/*") << "shows that the call came through the gateway";
+}
+
+TEST_F(GatewayTest, StreamsInBothDirections) {
+  const auto page = ask("/v3/lease/keepalive", "{\"ID\":5} {\"ID\":\"6\"}\n");
+  EXPECT_EQ(calls.messages.size(), 2U);
+  EXPECT_EQ(calls.half_closed, 1);
+  renewals(5);
+  EXPECT_EQ(page->response.body, "{\"result\":{\"ID\":\"5\"}}\n");
+  EXPECT_EQ(page->answers, 0);
+  renewals(6);
+  calls.last->finish(rpc::Code::unavailable, "etcdserver: no leader");
+  EXPECT_EQ(page->response.status, 200) << "the head was sent before";
+  EXPECT_EQ(page->response.body,
+            "{\"result\":{\"ID\":\"5\"}}\n{\"result\":{\"ID\":\"6\"}}\n"
+            "{\"error\":{\"code\":14,\"message\":\"etcdserver: no leader\"}}\n");
+  EXPECT_EQ(page->answers, 1);
+}
+
+TEST_F(GatewayTest, AStreamMayFailBeforeItsFirstMessage) {
+  const auto page = ask("/v3/maintenance/snapshot", "{}");
+  EXPECT_EQ(calls.half_closed, 0) << "the client sends one message";
+  calls.last->finish(rpc::Code::unavailable, "etcdserver: server stopped");
+  EXPECT_EQ(page->response.status, 503);
+  EXPECT_TRUE(page->response.body.starts_with("{\"error\":{\"code\":14,")) << page->response.body;
+}
+
+TEST_F(GatewayTest, AnErrorInTheMiddleOfARequestEndsTheCall) {
+  const auto page = ask("/v3/lease/keepalive", "{\"ID\":5} {bad");
+  EXPECT_EQ(calls.gone, 1);
+  EXPECT_EQ(page->response.status, 400);
+  EXPECT_EQ(gateway.call_count(), 0U);
+}
+
+TEST_F(GatewayTest, FeedsAFewMessagesInEachLoopIteration) {
+  std::string body;
+  for (int i = 0; i < 100; ++i) {
+    body += "{}";
+  }
+  ask("/v3/lease/keepalive", body);
+  EXPECT_EQ(calls.messages.size(), 64U);
+  time.pass({});
+  EXPECT_EQ(calls.messages.size(), 100U);
+  EXPECT_EQ(calls.half_closed, 1);
+}
+
+TEST_F(GatewayTest, StopsFeedingAPausedCall) {
+  calls.pauses = true;
+  ask("/v3/lease/keepalive", "{}{}");
+  EXPECT_EQ(calls.messages.size(), 1U);
+  calls.last->resume_messages();
+  EXPECT_EQ(calls.messages.size(), 1U) << "never inside the handler's call";
+  time.pass({});
+  EXPECT_EQ(calls.messages.size(), 2U);
+}
+
+TEST_F(GatewayTest, KeepsTheFirstMessageOfACallThatBeginsPaused) {
+  calls.pauses_first = true;
+  for (const char* target : {"/v3/lease/keepalive", "/v3/maintenance/snapshot"}) {
+    calls.messages.clear();
+    ask(target, "{}");
+    EXPECT_EQ(calls.messages.size(), 0U);
+    calls.last->resume_messages();
+    time.pass({});
+    EXPECT_EQ(calls.messages.size(), 1U);
+  }
+  EXPECT_EQ(calls.begun, 2);
+  EXPECT_EQ(calls.half_closed, 1);
+}
+
+TEST_F(GatewayTest, TranslatesALargeAnswerInParts) {
+  pb::RangeResponse response;
+  response.add_kvs()->set_key("a");
+  response.add_kvs()->set_key("b");
+  const std::string bytes = response.SerializeAsString();
+  const auto page = ask("/v3/kv/range", "{}");
+  calls.last->begin_message(bytes.size());
+  calls.last->add_part(Buffer::copy_of(bytes.substr(0, 7)));
+  EXPECT_EQ(page->response.body, R"({"kvs":[{"key":"YQ=="})");
+  calls.last->add_part(Buffer::copy_of(bytes.substr(7)));
+  calls.last->finish(rpc::Code::ok);
+  EXPECT_EQ(page->response.body, R"({"kvs":[{"key":"YQ=="},{"key":"Yg=="}]})");
+  EXPECT_EQ(page->answers, 1);
+  const auto broken = ask("/v3/kv/range", "{}");
+  calls.last->begin_message(bytes.size());
+  calls.last->add_part(Buffer::copy_of(bytes.substr(0, 7)));
+  calls.last->finish(rpc::Code::unavailable);
+  EXPECT_TRUE(broken->is_aborted);
+}
+
+TEST_F(GatewayTest, TellsTheHandlerOfTheClient) {
+  const auto page = ask("/v3/kv/range", "{}");
+  page->producer->on_writable();
+  EXPECT_EQ(calls.writable, 1);
+  page->producer->on_client_gone();
+  EXPECT_EQ(calls.gone, 1);
+  EXPECT_EQ(gateway.call_count(), 0U);
+}
+
+TEST_F(GatewayTest, KeepsTheClientsDeadline) {
+  const auto page = ask("/v3/kv/range", "{}", {{"grpc-timeout", "2S"}});
+  EXPECT_EQ(calls.last->deadline(), time.now() + std::chrono::seconds(2));
+  time.pass(std::chrono::seconds(3));
+  EXPECT_EQ(calls.gone, 1);
+  EXPECT_EQ(page->response.status, 504);
+}
+
+}  // namespace
+}  // namespace quorate::gateway

@@ -1,0 +1,103 @@
+#include <algorithm>
+#include <utility>
+
+#include "etcd/hosting/metrics.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr std::string_view kCodeNames[] = {
+    "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
+    "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
+    "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
+    "DataLoss", "Unauthenticated"};
+
+double count_of(std::uint64_t count) { return static_cast<double>(count); }
+std::string success_text(std::size_t succeeded) { return succeeded == 0 ? "false" : "true"; }
+
+void add_method(Metrics& metrics, const etcd::MethodStats& stats, bool is_extensive) {
+  const Metrics::Labels labels = {{"grpc_method", std::string(stats.method)},
+                                  {"grpc_service", std::string(stats.service)},
+                                  {"grpc_type", std::string(stats.type)}};
+  metrics.counter("grpc_server_started_total", "Total number of RPCs started on the server.", count_of(stats.started),
+                  labels);
+  metrics.counter("grpc_server_msg_received_total", "Total number of RPC stream messages received on the server.",
+                  count_of(stats.received), labels);
+  metrics.counter("grpc_server_msg_sent_total", "Total number of gRPC stream messages sent by the server.",
+                  count_of(stats.sent), labels);
+  for (std::size_t code = 0; code < stats.handled.size(); ++code) {
+    Metrics::Labels with_code = labels;
+    with_code.insert(with_code.begin(), {"grpc_code", std::string(kCodeNames[code])});
+    metrics.counter("grpc_server_handled_total",
+                    "Total number of RPCs completed on the server, regardless of success or failure.",
+                    count_of(stats.handled[code]), std::move(with_code));
+  }
+  if (is_extensive) {
+    metrics.histogram("grpc_server_handling_seconds",
+                      "Histogram of response latency (seconds) of gRPC that had been application-level handled by the "
+                      "server.",
+                      stats.times, kNsPerSecond, labels);
+  }
+}
+
+void add_times(Metrics& metrics, std::string_view name, std::string_view help, const etcd::TimesBySuccess& times,
+               const Metrics::Labels& labels) {
+  for (std::size_t succeeded = 0; succeeded < times.histograms.size(); ++succeeded) {
+    if (const Histogram& histogram = times.histograms[succeeded]; histogram.count() > 0) {
+      Metrics::Labels with_success = labels;
+      with_success.emplace_back("success", success_text(succeeded));
+      metrics.histogram(name, help, histogram, kNsPerSecond, std::move(with_success));
+    }
+  }
+}
+
+/// The type of a request, as etcd names it: "Put", "Compaction", "AuthUserAdd". Empty if it has no times there.
+std::string request_type(const etcd::MethodStats& stats) {
+  if (stats.service == "etcdserverpb.Auth") {
+    return (stats.method.starts_with("Auth") ? "" : "Auth") + std::string(stats.method);
+  }
+  static constexpr std::string_view kSame[] = {"Range",      "Put",         "DeleteRange", "Txn",
+                                               "LeaseGrant", "LeaseRevoke", "Alarm"};
+  const bool is_same = std::ranges::find(kSame, stats.method) != std::end(kSame);
+  return is_same ? std::string(stats.method) : stats.method == "Compact" ? "Compaction" : "";
+}
+
+}  // namespace
+
+void add_call_metrics(Metrics& metrics, const etcd::Api& api, bool is_extensive) {
+  constexpr std::string_view kRequests = "etcd_server_request_duration_seconds";
+  constexpr std::string_view kRequestsHelp = "Response latency distribution in seconds for each type.";
+  for (const etcd::MethodStats& stats : api.method_stats()) {
+    add_method(metrics, stats, is_extensive);
+    if (const std::string type = request_type(stats); !type.empty()) {
+      add_times(metrics, kRequests, kRequestsHelp, stats.requests, {{"type", type}});
+    }
+  }
+  const etcd::CallTimes& times = api.call_times();
+  add_times(metrics, kRequests, kRequestsHelp, times.read_txns, {{"type", "ReadonlyTxn"}});
+  add_times(metrics, "etcd_server_range_duration_seconds", "The latency distributions of txn.Range", times.ranges, {});
+  metrics.histogram("etcd_mvcc_hash_duration_seconds", "The latency distribution of storage hash operation.",
+                    times.hashes, kNsPerSecond);
+  metrics.histogram("etcd_mvcc_hash_rev_duration_seconds",
+                    "The latency distribution of storage hash by revision operation.", times.hashes_at_revision,
+                    kNsPerSecond);
+  metrics.histogram("etcd_disk_backend_snapshot_duration_seconds", "The latency distribution of backend snapshots.",
+                    times.backups, kNsPerSecond);
+  for (const etcd::ClientVersions::Row& row : api.client_versions().rows()) {
+    for (const auto& [type, count] : {std::pair("unary", row.unary), std::pair("stream", row.stream)}) {
+      if (count > 0) {
+        metrics.counter("etcd_server_client_requests_total", "The total number of client requests per client version.",
+                        count_of(count), {{"type", type}, {"client_api_version", row.version}});
+      }
+    }
+  }
+  for (const etcd::MethodStats& stats : api.method_stats()) {
+    if (stats.method == "MemberPromote") {
+      metrics.counter("etcd_server_learner_promote_successes",
+                      "The total number of successful learner promotions while this member is leader.",
+                      count_of(stats.handled[0]));
+    }
+  }
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,75 @@
+#pragma once
+// JSON Web Tokens (RFC 7519) as etcd uses them: the claims are `username`, `revision` and `exp`.
+//
+// Invariants:
+//   1. The configured algorithm decides how a signature is checked. A token that names another one is refused, so a
+//      public key can never serve as the secret of HS256.
+//   2. Nothing of a token is parsed before its signature was found correct.
+// Owned by the node's etcd service, on the loop. A check takes up to 0.1 ms, so tokens that were checked are
+// remembered.
+
+#include <map>
+#include <memory>
+#include <string>
+
+#include "env/clock.h"
+#include "etcd/api/credentials.h"
+
+struct evp_pkey_st;
+
+namespace quorate::server {
+
+/// --auth-token, split.
+struct AuthTokenOptions {
+  bool is_jwt = false;
+  std::string method;       ///< sign-method
+  std::string public_key;   ///< a file
+  std::string private_key;  ///< a file; for HS256 and its like the file has the secret
+  Duration time_to_live = std::chrono::minutes(5);
+};
+/// "simple", or "jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=5m".
+[[nodiscard]] Result<AuthTokenOptions> parse_auth_token(std::string_view text);
+
+class Jwt final : public etcd::SignedTokens {
+ public:
+  /// Reads the keys. An error names the option and the file.
+  [[nodiscard]] static Result<std::unique_ptr<Jwt>> open(const AuthTokenOptions& options, const env::Clock& clock);
+
+  [[nodiscard]] Result<std::string> sign(std::string_view user, std::uint64_t revision) override;
+  [[nodiscard]] std::optional<Claims> verify(std::string_view token) override;
+
+ private:
+  static constexpr std::size_t kMaxKnown = 4096;
+
+  enum class Family : std::uint8_t { rsa, rsa_pss, ecdsa, ed25519, hmac };
+  struct Method {
+    Family family = Family::rsa;
+    std::string_view digest;     ///< empty: the algorithm has its own
+    int key_bits = 0;            ///< of the curve
+    std::size_t part_bytes = 0;  ///< of an ECDSA signature's two numbers
+  };
+  struct Known {
+    Claims claims;
+    std::int64_t expires = 0;  ///< seconds since 1970
+    std::int64_t begins = 0;
+  };
+  using Key = std::unique_ptr<evp_pkey_st, void (*)(evp_pkey_st*)>;
+
+  Jwt(const AuthTokenOptions& options, const env::Clock& clock);
+  [[nodiscard]] static std::optional<Method> method_of(std::string_view name);
+  [[nodiscard]] Status read_keys(const AuthTokenOptions& options);
+  [[nodiscard]] std::string signature_of(std::string_view text) const;
+  [[nodiscard]] bool is_signed(std::string_view text, std::string signature) const;
+  [[nodiscard]] std::optional<Known> read_claims(std::string_view head, std::string_view payload) const;
+
+  const std::string name_;  ///< of the method
+  const Duration time_to_live_;
+  const env::Clock& clock_;
+  Method method_;
+  Key private_;
+  Key public_;
+  std::string secret_;
+  std::map<std::string, Known> known_;  ///< by SHA-256 of the token
+};
+
+}  // namespace quorate::server

@@ -1,0 +1,38 @@
+#pragma once
+// The metrics of a node with etcd's API, under etcd's names. They describe the first group.
+
+#include <cstdint>
+
+#include "etcd/api/api.h"
+#include "etcd/http/pages.h"
+#include "etcd/service/kv_service.h"
+#include "group/replica/put_stages.h"
+#include "server/config/feature_gates.h"
+#include "server/metrics/metrics.h"
+#include "server/metrics/snapshot_counts.h"
+
+namespace quorate::server {
+
+struct EtcdFigures {
+  NodeId self;
+  const etcd::Api& api;
+  const http::HealthCounts& health;
+  std::uint64_t engine_bytes = 0;
+  std::int64_t quota_bytes = 0;  ///< negative: none
+  std::uint64_t leader_changes = 0;
+  const SnapshotCounts& snapshots;
+  const group::PutStages& stages;
+  service::KvService& service;
+  const FeatureGates& features;
+  bool is_extensive = false;  ///< --metrics=extensive: with the times of all calls
+};
+
+void add_etcd_metrics(Metrics& metrics, const EtcdFigures& figures);
+/// The calls of each gRPC method, and how long requests took.
+void add_call_metrics(Metrics& metrics, const etcd::Api& api, bool is_extensive);
+
+/// The metrics of parts of etcd that do not exist here. They are 0, as in an etcd that does not use these parts, so
+/// that no panel of a dashboard is empty.
+void add_metrics_without_subject(Metrics& metrics);
+
+}  // namespace quorate::server

@@ -1,0 +1,58 @@
+#pragma once
+// Hashes and checks the passwords of users with bcrypt, on a thread of its own. It has the priority of
+// the node: on a busy machine, clients with a lower one would never get in.
+//
+// Invariants:
+//   1. The loop never waits for a hash, and at most kMaxWaiting passwords wait for one. So logins cost other clients
+//      nothing, however many there are.
+//   2. Clients that log in with the same password at the same time share one hash. So a thousand clients of one user,
+//      which come back after a failure, wait for one.
+//   3. Checking against an empty hash takes as long as against a real one.
+// The hashes are etcd's ($2a$). libcrypt computes them. Owned by the node's etcd service, on the loop.
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "env/posix/file_worker.h"
+#include "env/posix/poster.h"
+#include "etcd/api/credentials.h"
+
+namespace quorate::server {
+
+class PasswordThread final : public etcd::Passwords {
+ public:
+  static constexpr std::size_t kMaxWaiting = 64;
+  static constexpr std::size_t kMaxSharers = 4096;  ///< clients that wait for one check
+
+  /// `cost`: the logarithm of bcrypt's work, 4 to 31.
+  PasswordThread(std::uint32_t cost, std::shared_ptr<env_posix::Poster> loop);
+
+  [[nodiscard]] bool hash(std::string password, Callback<std::string> done) override;
+  [[nodiscard]] bool check(std::string password, std::string hash, Callback<bool> done) override;
+
+ private:
+  struct State {
+    std::map<std::string, std::vector<Callback<bool>>> checks;  ///< by hash and password
+    std::size_t waiting = 0;
+  };
+  [[nodiscard]] const std::string& decoy();
+
+  const std::uint32_t cost_;
+  std::shared_ptr<env_posix::Poster> loop_;
+  std::shared_ptr<State> state_ = std::make_shared<State>();  ///< used only on the loop
+  std::string decoy_;                                         ///< a hash that no password fits
+  env_posix::FileWorker worker_;
+};
+
+/// "$2a$10$..." of `password`; the salt has 16 random bytes. Blocking. Empty if the password has a zero byte.
+[[nodiscard]] std::string bcrypt_hash(const std::string& password, std::uint32_t cost);
+/// `salt`: 16 bytes, which no other password may have.
+[[nodiscard]] std::string bcrypt_hash(const std::string& password, std::uint32_t cost, ByteView salt);
+/// Blocking. False also for a hash that is not readable.
+[[nodiscard]] bool bcrypt_matches(const std::string& password, const std::string& hash);
+
+}  // namespace quorate::server

@@ -1,0 +1,57 @@
+#include "etcd/hosting/slow_requests.h"
+
+#include <optional>
+
+#include "server/config/flag_values.h"
+
+namespace quorate::server {
+
+void SlowRequests::on_slow(const etcd::SlowCall& call) {
+  const Instant now = clock_.now();
+  const group::StageTimeline::Times times = stages_.during(now - call.took, now);
+  const auto time_of = [&times](group::PutStages::Stage stage) { return times[static_cast<std::size_t>(stage)]; };
+  const Duration execution = time_of(group::PutStages::Stage::execution);
+  const bool is_slow_apply = (call.is_read ? call.took : execution) > limits_.apply;
+  if (!is_slow_apply && call.took <= limits_.unary) {
+    return;
+  }
+  const std::optional<std::uint64_t> lines_left_out = lines_.admit(now);
+  if (!lines_left_out) {
+    return;
+  }
+  const std::string took = duration_text(call.took);
+  const std::string request = etcd::request_text(call.method, call.request);
+  const std::string queue = duration_text(time_of(group::PutStages::Stage::receive));
+  const std::string consensus = duration_text(time_of(group::PutStages::Stage::replication));
+  const std::string disk = duration_text(time_of(group::PutStages::Stage::sync));
+  const std::string apply = duration_text(execution);
+  const std::string left_out = std::to_string(*lines_left_out);
+  const std::string answer =
+      call.is_abandoned ? "none: the client did not wait longer" : "size:" + std::to_string(call.answer_bytes);
+  if (call.took <= limits_.unary) {
+    log_.warn("apply request took too long", {{"took", took},
+                                              {"expected-duration", duration_text(limits_.apply)},
+                                              {"prefix", call.is_read ? "read-only range " : ""},
+                                              {"request", request},
+                                              {"response", answer},
+                                              {"queue", queue},
+                                              {"consensus", consensus},
+                                              {"disk", disk},
+                                              {"apply", apply},
+                                              {"left-out", left_out}});
+    return;
+  }
+  log_.warn("request stats", {{"time spent", took},
+                              {"remote", std::string(call.remote)},
+                              {"response type", std::string(call.method)},
+                              {"request size", std::to_string(call.request.size())},
+                              {"response", answer},
+                              {"request content", request},
+                              {"queue", queue},
+                              {"consensus", consensus},
+                              {"disk", disk},
+                              {"apply", apply},
+                              {"left-out", left_out}});
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,103 @@
+#pragma once
+// The HTTP pages beside the gRPC API: health, liveness, readiness, version and metrics, as in etcd.
+//
+// Invariants:
+//   1. A health check reads through the service, like a client's request.
+//   2. At most kMaxInquiries checks wait at a time; further ones get 503 at once.
+// Owned by `server`, on the node's loop; outlives its connections.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "env/clock.h"
+#include "env/loop.h"
+#include "etcd/service/kv_service.h"
+#include "net/rpc/http_target.h"
+#include "net/rpc/server.h"
+
+namespace quorate::http {
+
+/// The versions of etcd in /version, by which clients choose features. The version of the cluster itself is beside
+/// them.
+struct Versions {
+  std::string server;
+  std::string cluster;
+  std::string storage;
+};
+
+/// Results of the health checks since the start, for /metrics.
+struct HealthCounts {
+  struct Check {
+    std::uint64_t successes = 0;
+    std::uint64_t failures = 0;
+    bool is_ok = true;  ///< the last result
+  };
+  std::uint64_t successes = 0;  ///< of /health
+  std::uint64_t failures = 0;
+  std::uint64_t metrics_reads = 0;                                        ///< of /metrics, with the one in progress
+  std::map<std::pair<std::string_view, std::string_view>, Check> checks;  ///< by "livez" or "readyz", and name
+};
+
+class Pages : public rpc::HttpHandler {
+ public:
+  /// Turns on /debug/vars: `vars` returns its JSON.
+  void serve_vars(std::function<std::string()> vars) { vars_ = std::move(vars); }
+  /// Turns on /debug/pprof, which says what to use in place of Go's profiles.
+  void serve_profiles() { serves_profiles_ = true; }
+  /// `metrics` returns the text of /metrics.
+  Pages(service::KvService& service, const env::Clock& clock, std::function<std::string()> metrics, Versions versions);
+  ~Pages() override;
+  Pages(const Pages&) = delete;
+  Pages& operator=(const Pages&) = delete;
+
+  void on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) override;
+
+  [[nodiscard]] const HealthCounts& health_counts() const { return counts_; }
+
+ private:
+  enum class Check : std::uint8_t { data_corruption, serializable_read, linearizable_read, non_learner };
+  struct Outcome {
+    Check check;
+    bool excluded = false;
+    std::string failure;  ///< empty: healthy
+  };
+  /// One request that waits for reads.
+  struct Inquiry {
+    std::shared_ptr<rpc::HttpResponder> responder;
+    bool is_health = false;  ///< /health, else /livez and /readyz
+    std::string_view type;   ///< "livez" or "readyz"
+    bool verbose = false;
+    std::vector<Outcome> outcomes;
+    std::vector<service::Ticket> tickets;
+    std::size_t waiting = 0;
+  };
+
+  [[nodiscard]] static std::string_view name_of(Check check);
+  void begin_health(const Target& target, std::shared_ptr<rpc::HttpResponder> responder);
+  void begin_checks(const Target& target, std::string_view root, std::vector<Check> checks,
+                    std::shared_ptr<rpc::HttpResponder> responder);
+  void run(std::unique_ptr<Inquiry> inquiry);
+  void on_read(std::uint64_t token, const service::Answer& answer);
+  void complete(std::size_t slot);
+  [[nodiscard]] rpc::HttpResponse health_page(std::string_view failure);
+  void count(const Inquiry& inquiry);
+  [[nodiscard]] static rpc::HttpResponse checks_page(const Inquiry& inquiry);
+  [[nodiscard]] bool has_alarm(std::int32_t type) const;
+
+  service::KvService& service_;
+  const env::Clock& clock_;
+  std::function<std::string()> metrics_;
+  Versions versions_;
+  std::function<std::string()> vars_;
+  bool serves_profiles_ = false;
+  std::vector<std::unique_ptr<Inquiry>> inquiries_;  ///< by slot; null: free
+  HealthCounts counts_;
+};
+
+}  // namespace quorate::http

@@ -1,0 +1,107 @@
+// Users and their rights in a cluster whose log the test controls.
+
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "etcd/service/auth_fixture_for_test.h"
+
+namespace quorate::service::test {
+namespace {
+
+using auth::Operation;
+using auth::Refusal;
+using std::chrono::seconds;
+
+class AuthTest : public AuthFixture {
+ protected:
+  AuthTest() { manage(Operation::enable, {}); }
+};
+
+TEST_F(AuthTest, a_read_is_checked_against_the_state_that_answers_it) {
+  EXPECT_EQ(range(2, "a", client(2, "u")), kv::Failure::none);
+  EXPECT_EQ(range(2, "b", client(2, "u")), kv::failure_of(Refusal::permission_denied));
+  EXPECT_EQ(range(2, "a", cluster.loop.now() + seconds(5)), kv::failure_of(Refusal::user_name_empty));
+  // The read begins with the right, and the round ends behind the withdrawal.
+  const Client before = client(2, "u");
+  manage(Operation::user_revoke_role, {.name = "u", .role = "r"});
+  EXPECT_EQ(range(2, "a", before), kv::failure_of(Refusal::old_revision));
+}
+
+TEST_F(AuthTest, the_nodes_own_requests_need_no_user) {
+  cluster[1].service->compact(codec::encode_request(codec::CompactionRequest{.revision = 1}),
+                              Client::node(cluster.loop.now() + seconds(5)), to());
+  EXPECT_EQ(result(), kv::Failure::none);
+  cluster[1].service->compact(codec::encode_request(codec::CompactionRequest{.revision = 1}),
+                              cluster.loop.now() + seconds(5), to());
+  EXPECT_EQ(result(), kv::failure_of(Refusal::user_name_empty));
+}
+
+TEST_F(AuthTest, a_lease_keeps_the_ttl_that_the_leader_decides) {
+  cluster[2].service->lease_grant(codec::encode_request(codec::LeaseGrantRequest{.ttl = 1, .id = 5}), client(2, "u"),
+                                  to());
+  EXPECT_EQ(result(), kv::Failure::none);
+  kv::LeaseInfo lease;
+  EXPECT_TRUE(cluster[2].store->find_lease(5, lease));
+  EXPECT_EQ(lease.granted_ttl, 2);
+}
+
+TEST_F(AuthTest, waits_until_all_members_have_published_that_they_know_it) {
+  const int before = answers;
+  cluster[1].known_cluster_version = 0;
+  cluster[1].service->auth(Operation::disable, {}, client(1, "root"), to());
+  cluster.pass(seconds(1));
+  EXPECT_EQ(answers, before);
+  cluster[1].known_cluster_version = 1;
+  EXPECT_EQ(result(), kv::Failure::none);
+}
+
+TEST_F(AuthTest, fails_if_a_member_does_not_know_it) {
+  const int before = answers;
+  cluster[1].known_cluster_version = 0;
+  cluster[1].service->auth(Operation::disable, {}, client(1, "root"), to());
+  cluster.pass(seconds(4));
+  EXPECT_EQ(answers, before + 1);
+  EXPECT_EQ(last.failure, kv::failure_of(Refusal::members_too_old));
+}
+
+TEST_F(AuthTest, every_member_knows_a_token_until_the_password_changes) {
+  Client node = Client::node(cluster.loop.now() + seconds(5));
+  node.auth_revision = cluster[1].store->auth().revision();
+  cluster[1].service->auth(Operation::authenticate, {.name = "u", .token = "random"}, node, to());
+  EXPECT_EQ(result(), kv::Failure::none);
+  const std::string token(last.body.view().substr(2));
+  for (int i = 1; i <= 3; ++i) {
+    const std::optional<Buffer> user = cluster[i].service->tokens().use(token, cluster.loop.now());
+    ASSERT_TRUE(user);
+    EXPECT_EQ(user->view(), "u");
+  }
+  manage(Operation::user_change_password, {.name = "u", .password = "new"});
+  EXPECT_FALSE(cluster[3].service->tokens().use(token, cluster.loop.now()));
+}
+
+TEST(SimpleTokens, live_as_long_as_they_are_used) {
+  SimpleTokens tokens(seconds(10));
+  Instant now = Instant() + seconds(100);
+  tokens.add("u", "t.1", seconds(4), now);
+  tokens.add("old", "t.2", seconds(10), now);
+  EXPECT_EQ(tokens.size(), 1U) << "given out before a restart";
+  now += seconds(5);
+  EXPECT_TRUE(tokens.use("t.1", now));
+  now += seconds(9);
+  EXPECT_TRUE(tokens.use("t.1", now));
+  now += seconds(10);
+  EXPECT_FALSE(tokens.use("t.1", now));
+  for (int i = 0; i < 1000; ++i) {
+    tokens.add("u", "t." + std::to_string(i), {}, now += seconds(1));
+  }
+  EXPECT_LT(tokens.size(), 200U) << "expired tokens are removed";
+  tokens.end_tokens_of("u");
+  EXPECT_EQ(tokens.size(), 0U);
+  EXPECT_EQ(index_of_token("abc.17"), 17U);
+  EXPECT_FALSE(index_of_token("abc.17x"));
+  EXPECT_FALSE(index_of_token("abc"));
+}
+
+}  // namespace
+}  // namespace quorate::service::test

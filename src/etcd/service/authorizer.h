@@ -1,0 +1,84 @@
+#pragma once
+// Decides about the calls of clients that are neither a command nor a read of the store: status, members, backups. A
+// front end only says who the client is.
+//
+// Invariants:
+//   1. A check counts only on a state that is at least as new as the data of the answer. So the rights are checked
+//      again in the step in which the answer is made.
+//   2. A change is checked after a read round, also while authentication is off in this member's state. The leader
+//      checks a membership change again when it appends it (service/members/members.h).
+//   3. A member without any state of the cluster gives no data.
+//   4. A member without a leader shows its members and gives a backup by the rights in its own state. If the majority
+//      is lost for ever, this is what can be saved.
+// Pure. Owned by the front end, on the node's loop; the service must not answer after its end.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+
+#include "etcd/service/kv_service.h"
+
+namespace quorate::service {
+
+class Authorizer {
+ public:
+  /// The answers that a front end makes from this member's own state.
+  enum class Subject : std::uint8_t {
+    status,          ///< for any user, when this member has caught up
+    members,         ///< for any user, also without a leader
+    newest_members,  ///< for any user, after a read round
+    maintenance,     ///< for root, also without a leader
+  };
+
+  explicit Authorizer(KvService& service) : service_(service) {}
+  Authorizer(const Authorizer&) = delete;
+  Authorizer& operator=(const Authorizer&) = delete;
+
+  /// `ok` if the client may see `subject` as it is in this step. Never waits.
+  [[nodiscard]] Answer check(Subject subject, const Client& client) const;
+  /// True if waiting for a newer state may change the result of check(). Then use admit().
+  [[nodiscard]] bool must_wait(Subject subject) const;
+
+  // ---- requests, as those of KvService
+  /// Waits for a state that is new enough, and answers as check(). The answer is valid only inside the callback.
+  Ticket admit(Subject subject, const Client& client, AnswerTo to);
+  /// Calls either `pinned` or `refused`.
+  Ticket back_up(const Client& client, Callback<group::PinnedRecords> pinned, AnswerTo refused);
+  Ticket change_members(MemberChange change, const Client& client, AnswerTo to);
+  Ticket move_leader(NodeId transferee, const Client& client, AnswerTo to);
+  /// The answer may name keys, and comes from the leader's state.
+  Ticket lease_time_to_live(Buffer request, const Client& client, AnswerTo to);
+  /// Takes the tickets of the service too.
+  void abandon(Ticket ticket);
+
+ private:
+  /// Tickets of this class are above those of the service.
+  static constexpr Ticket kFirstTicket = Ticket{1} << 63U;
+
+  struct Call {
+    Client client;
+    AnswerTo to;
+    Ticket ticket = 0;  ///< of the request that the service works on; 0: none
+    Subject subject = Subject::maintenance;
+    std::function<Ticket(AnswerTo)> change;  ///< begins the change, when it is allowed
+    Callback<group::PinnedRecords> pinned;   ///< set for a backup
+    Answer lease;                            ///< the leader's answer, until it is checked
+  };
+
+  [[nodiscard]] Answer check_rights(Subject subject, const Client& client) const;
+  [[nodiscard]] Ticket add(Call call);
+  Ticket change(const Client& client, AnswerTo to, std::function<Ticket(AnswerTo)> begin);
+  void on_state(Ticket number, const Answer& waited);
+  void on_pinned(Ticket number, group::PinnedRecords records);
+  void on_newest(Ticket number, const Answer& round);
+  void on_lease(Ticket number, const Answer& answer);
+  void on_lease_confirmed(Ticket number, const Answer& round);
+  void finish(Ticket number, const Answer& answer);
+
+  KvService& service_;
+  std::map<Ticket, Call> calls_;
+  Ticket next_ticket_ = kFirstTicket;
+};
+
+}  // namespace quorate::service

@@ -1,0 +1,267 @@
+// Clients without rights at members whose state is old or empty.
+
+#include "etcd/service/authorizer.h"
+
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "etcd/service/auth_fixture_for_test.h"
+#include "etcd/service/lease_messages.h"
+
+namespace quorate::service::test {
+namespace {
+
+using Subject = Authorizer::Subject;
+
+const kv::Failure kNoUser = kv::failure_of(auth::Refusal::user_name_empty);
+const kv::Failure kDenied = kv::failure_of(auth::Refusal::permission_denied);
+
+/// Authentication is off at the start.
+class AuthorizerTest : public AuthFixture {
+ protected:
+  Authorizer& at(int node) { return authorizers_.try_emplace(node, *cluster[node].service).first->second; }
+  [[nodiscard]] Client nobody() const { return cluster.loop.now() + std::chrono::seconds(5); }
+  /// The node does not execute the command.
+  void enable_without(int node) {
+    cluster[node].executes = false;
+    manage(auth::Operation::enable, {});
+  }
+  void restart(int node) {
+    cluster[node].restart();
+    cluster.announce(cluster[node], cluster[node].is_cut_off ? NodeId() : cluster.leader);
+  }
+  void catch_up(int node) {
+    cluster[node].executes = true;
+    cluster.commit();
+  }
+  void back_up(int node, const Client& by) {
+    at(node).back_up(by, Callback<group::PinnedRecords>::to<&AuthorizerTest::on_pinned>(this), to());
+  }
+  void on_pinned(std::uint64_t, group::PinnedRecords) { ++backups; }
+  void grant_lease() {
+    cluster[1].service->lease_grant(codec::encode_request(codec::LeaseGrantRequest{.ttl = 100, .id = 5}),
+                                    client(1, "root"), to());
+    EXPECT_EQ(result(), kv::Failure::none);
+  }
+  void attach(std::string_view key) {
+    cluster[1].service->put(codec::encode_request(codec::PutRequest{.key = key, .lease = 5}), client(1, "root"), to());
+    EXPECT_EQ(result(), kv::Failure::none);
+  }
+
+  const MemberChange removal{.kind = MemberChange::Kind::remove, .node = NodeId(2)};
+  int backups = 0;
+
+ private:
+  std::map<int, Authorizer> authorizers_;
+};
+
+TEST_F(AuthorizerTest, each_subject_needs_its_right) {
+  manage(auth::Operation::enable, {});
+  for (const Subject subject : {Subject::status, Subject::members, Subject::newest_members, Subject::maintenance}) {
+    EXPECT_EQ(at(2).check(subject, nobody()).failure, kNoUser);
+    EXPECT_EQ(at(2).check(subject, client(2, "u")).failure,
+              subject == Subject::maintenance ? kDenied : kv::Failure::none);
+    EXPECT_EQ(at(2).check(subject, client(2, "root")).outcome, Outcome::ok);
+  }
+}
+
+TEST_F(AuthorizerTest, a_member_that_was_down_checks_when_it_has_caught_up) {
+  enable_without(3);
+  restart(3);
+  const int before = answers;
+  for (const Subject subject : {Subject::status, Subject::members, Subject::newest_members, Subject::maintenance}) {
+    EXPECT_TRUE(at(3).must_wait(subject));
+    EXPECT_EQ(at(3).check(subject, nobody()).outcome, Outcome::catching_up);
+    at(3).admit(subject, nobody(), to());
+  }
+  back_up(3, nobody());
+  cluster.settle();
+  catch_up(3);
+  cluster.pass(std::chrono::seconds(1));
+  EXPECT_EQ(answers, before + 5);
+  EXPECT_EQ(refusals, 5);
+  EXPECT_TRUE(cluster[3].pins.empty());
+}
+
+TEST_F(AuthorizerTest, a_backup_is_checked_again_when_its_records_are_pinned) {
+  back_up(2, nobody());
+  back_up(2, client(2, "root"));
+  manage(auth::Operation::enable, {});
+  for (const Callback<group::PinnedRecords>& pin : cluster[2].pins) {
+    pin({});
+  }
+  EXPECT_EQ(last.failure, kNoUser);
+  EXPECT_EQ(backups, 1);
+}
+
+TEST_F(AuthorizerTest, a_survivor_answers_by_the_rights_in_its_own_state) {
+  manage(auth::Operation::enable, {});
+  cluster[3].is_cut_off = true;
+  restart(3);
+  back_up(3, client(3, "u"));
+  back_up(3, client(3, "root"));
+  cluster.pass(std::chrono::seconds(6));
+  EXPECT_EQ(last.failure, kDenied);
+  EXPECT_EQ(cluster[3].pins.size(), 1U);
+  EXPECT_EQ(at(3).check(Subject::members, client(3, "u")).outcome, Outcome::ok);
+  EXPECT_EQ(at(3).check(Subject::status, client(3, "u")).outcome, Outcome::waits_for_leader);
+  at(3).change_members(removal, client(3, "root"), to());
+  cluster.pass(std::chrono::seconds(6));
+  EXPECT_EQ(last.outcome, Outcome::no_leader);
+}
+
+TEST(Authorizer, a_member_without_any_state_gives_no_data) {
+  Cluster cluster;
+  Authorizer authorizer(*cluster[1].service);
+  const Asked& backup = cluster.ask([&](AnswerTo to) { return authorizer.back_up(Instant::max(), {}, to); });
+  cluster.pass(std::chrono::seconds(6));
+  EXPECT_EQ(backup.answer.outcome, Outcome::waits_for_leader);
+  EXPECT_TRUE(cluster[1].pins.empty());
+  EXPECT_EQ(authorizer.check(Subject::members, Instant::max()).outcome, Outcome::waits_for_leader);
+}
+
+TEST_F(AuthorizerTest, a_change_waits_for_the_newest_state) {
+  enable_without(3);
+  const std::size_t sent = cluster.flights.size();
+  at(3).change_members(removal, nobody(), to());
+  cluster.settle();
+  EXPECT_EQ(cluster.flights.size(), sent) << "a leader of an older version would not check it";
+  catch_up(3);
+  EXPECT_EQ(result(), kNoUser);
+  at(1).move_leader(NodeId(2), client(1, "u"), to());
+  EXPECT_EQ(result(), kDenied);
+  EXPECT_TRUE(cluster[1].changes.empty() && cluster[1].transfers.empty());
+}
+
+TEST_F(AuthorizerTest, the_leader_checks_a_change_that_was_allowed_before) {
+  enable_without(3);
+  MemberChange change = removal;
+  change.caller = auth::encode_caller({});
+  cluster[3].service->change_members(change, nobody().deadline, to());
+  cluster.settle();
+  catch_up(3);
+  EXPECT_EQ(result(), kNoUser);
+  EXPECT_TRUE(cluster[1].changes.empty());
+}
+
+TEST_F(AuthorizerTest, a_change_that_waits_for_another_one_is_checked_again) {
+  cluster[1].own.membership.outgoing_voters = cluster[1].own.membership.voters;
+  at(1).change_members(removal, nobody(), to());
+  cluster.settle();
+  cluster[1].executes = false;
+  cluster[2].service->auth(auth::Operation::enable, {}, nobody(), to());
+  EXPECT_EQ(result(), kv::Failure::none);
+  cluster[1].own.membership.outgoing_voters.clear();
+  cluster.pass(std::chrono::seconds(1));
+  EXPECT_TRUE(cluster[1].changes.empty()) << "the leader has not executed what is committed";
+  catch_up(1);
+  EXPECT_EQ(result(), kNoUser);
+}
+
+TEST_F(AuthorizerTest, root_changes_the_members_through_a_follower) {
+  manage(auth::Operation::enable, {});
+  at(3).change_members(removal, client(3, "root"), to());
+  cluster.settle();
+  EXPECT_EQ(cluster[1].changes.size(), 1U);
+}
+
+TEST_F(AuthorizerTest, an_abandoned_change_is_not_made) {
+  const int before = answers;
+  at(1).abandon(at(1).change_members(removal, nobody(), to()));
+  cluster.settle();
+  EXPECT_EQ(answers, before);
+  EXPECT_TRUE(cluster[1].changes.empty());
+}
+
+TEST_F(AuthorizerTest, the_leader_checks_a_renewal) {
+  grant_lease();
+  enable_without(3);
+  const Buffer forged = encode_lease_question({.id = 5, .caller = auth::Caller::node()});
+  cluster[3].service->lease_keep_alive(forged, nobody(), to());
+  cluster.settle();
+  catch_up(3);
+  EXPECT_EQ(result(), kNoUser);
+  EXPECT_EQ(cluster[1].service->stats().renewals, 0U);
+}
+
+TEST_F(AuthorizerTest, a_renewal_needs_the_right_to_write_every_key_of_the_lease) {
+  manage(auth::Operation::enable, {});
+  permit("b", auth::Permission::read);
+  grant_lease();
+  attach("a");
+  cluster[2].service->lease_keep_alive(encode_lease_question({.id = 5}), client(2, "u"), to());
+  EXPECT_EQ(result(), kv::Failure::none);
+  attach("b");
+  cluster[2].service->lease_keep_alive(encode_lease_question({.id = 5}), client(2, "u"), to());
+  EXPECT_EQ(result(), kDenied);
+  at(2).lease_time_to_live(encode_lease_question({.id = 5, .keys = true}), client(2, "u"), to());
+  EXPECT_EQ(result(), kv::Failure::none);
+  at(2).lease_time_to_live(encode_lease_question({.id = 5}), nobody(), to());
+  EXPECT_EQ(result(), kNoUser);
+}
+
+TEST_F(AuthorizerTest, the_keys_of_a_lease_are_checked_on_a_state_as_new_as_the_leaders) {
+  manage(auth::Operation::enable, {});
+  grant_lease();
+  cluster[3].executes = false;
+  manage(auth::Operation::user_revoke_role, {.name = "u", .role = "r"});
+  attach("a");
+  at(3).lease_time_to_live(encode_lease_question({.id = 5, .keys = true}), client(1, "u"), to());
+  cluster.settle();
+  catch_up(3);
+  EXPECT_EQ(result(), kDenied);
+  EXPECT_TRUE(last.body.empty());
+}
+
+class RefusedWatchers final : public WatchSink {
+ public:
+  bool can_take() const override { return true; }
+  void on_events(WatcherId, std::int64_t, std::span<const WatchEvent>) override {}
+  void on_compacted(WatcherId, std::int64_t) override {}
+  void on_progress(WatcherId, std::int64_t) override {}
+  void on_refused(WatcherId watcher, auth::Refusal) override { refused.push_back(watcher); }
+  std::vector<WatcherId> refused;
+};
+
+TEST_F(AuthorizerTest, each_watcher_keeps_its_own_client) {
+  RefusedWatchers sink;
+  WatchHub& hub = cluster[2].service->watches();
+  const WatcherId of_user = hub.create({.key = Buffer::copy_of("a"), .client = client(2, "u")}, sink);
+  const WatchSpec wide{.key = Buffer::copy_of("a"), .range_end = Buffer::copy_of("c"), .client = client(2, "u")};
+  const WatcherId too_wide = hub.create(wide, sink);
+  const WatcherId of_nobody = hub.create({.key = Buffer::copy_of("a")}, sink);
+  manage(auth::Operation::enable, {});
+  manage(auth::Operation::role_add, {.name = "other"});
+  EXPECT_EQ(sink.refused, (std::vector{too_wide, of_nobody}));
+  EXPECT_EQ(hub.check({.key = wide.key, .range_end = wide.range_end, .client = client(2, "u")}),
+            auth::Refusal::permission_denied);
+  permit("a", auth::Permission::write);
+  EXPECT_EQ(sink.refused, (std::vector{too_wide, of_nobody, of_user}));
+  EXPECT_EQ(hub.check({.key = wide.key, .client = client(2, "u")}), auth::Refusal::permission_denied);
+  EXPECT_EQ(hub.watcher_count(), 0U);
+}
+
+class SmallQuotaTest : public AuthFixture {
+ protected:
+  SmallQuotaTest() : AuthFixture(config()) {}
+  static KvConfig config() {
+    KvConfig config;
+    config.quota_bytes = 10'000;
+    return config;
+  }
+};
+
+TEST_F(SmallQuotaTest, a_client_without_rights_raises_no_alarm) {
+  manage(auth::Operation::enable, {});
+  const Buffer large = codec::encode_request(codec::PutRequest{.key = "b", .value = std::string(20'000, 'x')});
+  for (const std::string_view user : {"u", "root"}) {
+    EXPECT_TRUE(cluster[1].store->alarms().empty());
+    cluster[1].service->put(large, client(1, user), to());
+    cluster.settle();
+  }
+  EXPECT_EQ(cluster[1].store->alarms().size(), 1U);
+}
+
+}  // namespace
+}  // namespace quorate::service::test

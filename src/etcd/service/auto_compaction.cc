@@ -1,0 +1,91 @@
+#include "etcd/service/auto_compaction.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+#include "etcd/wire/request.h"
+
+namespace quorate::service {
+namespace {
+
+constexpr Duration kLongestPause = std::chrono::hours(1);
+constexpr int kLooksPerPause = 10;
+constexpr Duration kRevisionInterval = std::chrono::minutes(5);
+constexpr Duration kShortestInterval = std::chrono::milliseconds(1);
+constexpr Duration kCompactionTimeout = std::chrono::seconds(10);
+
+}  // namespace
+
+AutoCompaction::AutoCompaction(const AutoCompactionConfig& config, KvService& service, env::Loop& loop,
+                               const env::Clock& clock, Callback<const Report&> reports)
+    : config_(config),
+      service_(service),
+      loop_(loop),
+      clock_(clock),
+      reports_(reports),
+      interval_(is_periodic() ? std::max(std::min(config.period, kLongestPause) / kLooksPerPause, kShortestInterval)
+                              : kRevisionInterval),
+      pause_(config.period),
+      kept_(is_periodic() ? static_cast<std::size_t>(config.period / interval_) + 1 : 1),
+      last_success_(clock.now()) {
+  QUORATE_ASSERT(config_.is_on(), "there is something to do");
+  wait();
+}
+
+AutoCompaction::~AutoCompaction() {
+  loop_.cancel(timer_);
+  if (ticket_ != 0) {
+    service_.abandon(ticket_);
+  }
+}
+
+void AutoCompaction::wait() {
+  noted_.push_back(service_.store().revision());
+  if (noted_.size() > kept_) {
+    noted_.pop_front();
+  }
+  timer_ = loop_.arm(clock_.now() + interval_, Callback<>::to<&AutoCompaction::look>(this));
+}
+
+void AutoCompaction::look(std::uint64_t) {
+  timer_ = 0;
+  const std::optional<std::int64_t> revision =
+      service_.status().role == consensus::Role::leader ? choose() : std::nullopt;
+  if (!revision) {
+    wait();
+    return;
+  }
+  if (is_periodic()) {
+    pause_ = std::min(config_.period, kLongestPause);  // only the first compaction waits for a whole period
+  }
+  asked_ = *revision;
+  ticket_ =
+      service_.compact(codec::encode_request(codec::CompactionRequest{.revision = asked_}),
+                       Client::node(clock_.now() + kCompactionTimeout), AnswerTo::to<&AutoCompaction::on_answer>(this));
+}
+
+/// The revision to compact now. Nothing if it is compacted already, or if it is too early.
+std::optional<std::int64_t> AutoCompaction::choose() const {
+  const std::int64_t revision = is_periodic() ? noted_.front() : service_.store().revision() - config_.revisions;
+  const bool is_early = is_periodic() && clock_.now() - last_success_ < pause_;
+  return is_early || revision <= 0 || revision == compacted_ ? std::nullopt : std::optional(revision);
+}
+
+void AutoCompaction::on_answer(std::uint64_t, const Answer& answer) {
+  ticket_ = 0;
+  if (answer.outcome == Outcome::stopped) {
+    return;
+  }
+  // A client may have compacted more.
+  const bool done =
+      answer.outcome == Outcome::ok || (answer.outcome == Outcome::failed && answer.failure == kv::Failure::compacted);
+  if (done) {
+    compacted_ = asked_;
+    last_success_ = clock_.now();
+  }
+  reports_(Report{asked_, done});
+  wait();
+}
+
+}  // namespace quorate::service

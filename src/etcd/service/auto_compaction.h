@@ -1,0 +1,70 @@
+#pragma once
+// Compacts the store automatically, as etcd's --auto-compaction-mode and --auto-compaction-retention do.
+//
+//   periodic  Keeps the history of the last `period`. The revision is noted ten times a period, at least every six
+//             minutes. The first compaction comes after one period, the next ones every period, at least every hour.
+//   revision  Keeps the last `revisions` revisions. Checks every five minutes.
+//
+// Every member notes revisions, but only the leader compacts, through the log like a client. So a new leader knows at
+// once which revisions are old enough. The notes are in memory only: after a restart a whole period passes before the
+// first compaction. The rules are those of etcd 3.7, server/etcdserver/api/v3compactor.
+// Owned by `server`, one for each group, on the loop.
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+
+#include "env/clock.h"
+#include "env/loop.h"
+#include "etcd/service/kv_service.h"
+
+namespace quorate::service {
+
+struct AutoCompactionConfig {
+  Duration period{};           ///< periodic mode; 0: not this mode
+  std::int64_t revisions = 0;  ///< revision mode; 0: not this mode
+
+  [[nodiscard]] bool is_on() const { return period > Duration() || revisions > 0; }
+  friend bool operator==(const AutoCompactionConfig&, const AutoCompactionConfig&) = default;
+};
+
+class AutoCompaction {
+ public:
+  /// The result of one compaction.
+  struct Report {
+    std::int64_t revision = 0;  ///< the compaction's revision: older history is removed
+    bool done = false;          ///< false: it will be tried again
+  };
+
+  /// `reports` is called after each compaction. `config.is_on()` must be true.
+  AutoCompaction(const AutoCompactionConfig& config, KvService& service, env::Loop& loop, const env::Clock& clock,
+                 Callback<const Report&> reports);
+  ~AutoCompaction();
+  AutoCompaction(const AutoCompaction&) = delete;
+  AutoCompaction& operator=(const AutoCompaction&) = delete;
+
+ private:
+  [[nodiscard]] bool is_periodic() const { return config_.period > Duration(); }
+  void wait();
+  void look(std::uint64_t);
+  [[nodiscard]] std::optional<std::int64_t> choose() const;
+  void on_answer(std::uint64_t, const Answer& answer);
+
+  const AutoCompactionConfig config_;
+  KvService& service_;
+  env::Loop& loop_;
+  const env::Clock& clock_;
+  const Callback<const Report&> reports_;
+  Duration interval_;  ///< between two checks
+  Duration pause_;     ///< between two compactions, periodic mode
+  std::size_t kept_;   ///< the most revisions that are noted
+
+  std::deque<std::int64_t> noted_;  ///< the store's revisions, one for each check, oldest first
+  Instant last_success_;            ///< or the start of this object
+  std::int64_t compacted_ = 0;      ///< the last revision that this object compacted
+  std::int64_t asked_ = 0;          ///< the revision of the compaction in progress
+  Ticket ticket_ = 0;               ///< of that compaction; 0: none
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace quorate::service

@@ -1,0 +1,36 @@
+#pragma once
+// The client that asks, and the time until which the answer is useful to it.
+//
+// A front end sets the user only while authentication is on. Everywhere else a time is enough: it means a client
+// without a user. A value type.
+
+#include <cstdint>
+#include <utility>
+
+#include "base/bytes.h"
+#include "base/time.h"
+#include "etcd/auth/caller.h"
+
+namespace quorate::service {
+
+struct Client {
+  Client(Instant the_deadline) : deadline(the_deadline) {}  // NOLINT(google-explicit-constructor)
+  /// A client that was authenticated as `the_user` at this auth revision.
+  Client(Instant the_deadline, Buffer the_user, std::uint64_t revision)
+      : deadline(the_deadline), kind(auth::Caller::Kind::user), user(std::move(the_user)), auth_revision(revision) {}
+  /// The node itself, which needs no rights.
+  [[nodiscard]] static Client node(Instant deadline) {
+    Client client(deadline);
+    client.kind = auth::Caller::Kind::node;
+    return client;
+  }
+
+  [[nodiscard]] auth::Caller caller() const { return {.kind = kind, .user = user.view(), .revision = auth_revision}; }
+
+  Instant deadline;
+  auth::Caller::Kind kind = auth::Caller::Kind::anonymous;
+  Buffer user;
+  std::uint64_t auth_revision = 0;
+};
+
+}  // namespace quorate::service

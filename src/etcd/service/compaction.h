@@ -1,0 +1,80 @@
+#pragma once
+// Removes compacted history in slices between loop iterations. Physical compactions are answered when all is removed.
+//
+// Invariant: a slice is bounded, and a loop iteration passes between two slices.
+// Owned by the group's service, on the loop.
+
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "etcd/service/kv_parts.h"
+
+namespace quorate::service {
+
+class Compaction {
+ public:
+  static constexpr std::size_t kSliceRecords = 1000;
+  static constexpr Duration kPause = std::chrono::milliseconds(10);
+
+  explicit Compaction(KvParts& parts) : parts_(parts) {}
+
+  /// Called when there may be work: after a compaction was executed, and at the start.
+  void begin() {
+    if (timer_ == 0 && !parts_.is_stopped) {
+      timer_ = parts_.loop.arm(parts_.clock.now() + kPause, Callback<>::to<&Compaction::step>(this));
+    }
+  }
+  /// A compaction was executed: there is history to remove.
+  void on_executed() {
+    began_ = began_.value_or(parts_.clock.now());
+    begin();
+  }
+  /// Answers the executed compaction when nothing is left to remove, however long that takes.
+  void wait(Request& request, Answer answer) {
+    request.stage = Stage::executed;
+    parts_.requests.forget_deadline(request);
+    request.result = std::move(answer);
+    waiting_.push_back(request.number);
+    begin();
+  }
+  void shut_down() { parts_.loop.cancel(std::exchange(timer_, 0)); }
+
+ private:
+  void measure(Instant before, bool has_more) {
+    if (!began_) {
+      return;  // only a HashKV, or what a restart has left
+    }
+    const Instant now = parts_.clock.now();
+    KvStats& stats = parts_.kv_stats;
+    stats.index_pauses.add(now - before);
+    stats.compaction_pauses.add(now - before);
+    if (!has_more) {
+      stats.compactions.add(now - *std::exchange(began_, std::nullopt));
+      stats.last_compaction_ms = parts_.clock.wall().unix_ms;
+    }
+  }
+  void step(std::uint64_t) {
+    timer_ = 0;
+    const Instant before = parts_.clock.now();
+    const bool has_more = parts_.store->compact_step(kSliceRecords);
+    measure(before, has_more);
+    if (has_more) {
+      begin();
+      return;
+    }
+    for (const Ticket number : std::exchange(waiting_, {})) {
+      if (Request* request = parts_.requests.find_waiting(number); request != nullptr) {
+        Answer answer = std::move(request->result);
+        parts_.finish(*request, std::move(answer));
+      }
+    }
+  }
+
+  KvParts& parts_;
+  env::TimerId timer_ = 0;
+  std::optional<Instant> began_;  ///< when the compaction in progress was executed
+  std::vector<Ticket> waiting_;
+};
+
+}  // namespace quorate::service

@@ -1,0 +1,215 @@
+#include "etcd/service/corruption_check.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "codec/proto_fields.h"
+#include "codec/writer.h"
+#include "etcd/wire/request.h"
+
+namespace quorate::service {
+namespace {
+
+/// A member that has not answered by then is left out.
+constexpr Duration kHashPatience = std::chrono::minutes(2);
+/// A member without a connection is asked again for so long.
+constexpr Duration kConnectPatience = std::chrono::seconds(2);
+constexpr Duration kAskAgain = std::chrono::milliseconds(100);
+/// The time after which a difference is compared again, before the alarm is raised.
+constexpr Duration kSecondLook = std::chrono::seconds(1);
+
+/// etcdserverpb.HashKVRequest.
+Buffer hash_request(std::int64_t revision) {
+  codec::Writer writer;
+  if (revision != 0) {
+    writer.u8(0x08);
+    writer.varint(static_cast<std::uint64_t>(revision));
+  }
+  return writer.take_buffer();
+}
+
+}  // namespace
+
+CorruptionCheck::CorruptionCheck(const CorruptionCheckConfig& config, KvService& service, NodeId self, env::Loop& loop,
+                                 const env::Clock& clock, Callback<const Report&> reports)
+    : config_(config), service_(service), self_(self), loop_(loop), clock_(clock), reports_(reports) {
+  if (config_.interval > Duration()) {
+    periodic_timer_ = loop_.arm(clock_.now() + config_.interval, Callback<>::to<&CorruptionCheck::on_periodic>(this));
+  }
+  if (config_.compacted_interval > Duration()) {
+    compacted_timer_ =
+        loop_.arm(clock_.now() + config_.compacted_interval, Callback<>::to<&CorruptionCheck::on_compacted>(this));
+  }
+}
+
+CorruptionCheck::~CorruptionCheck() {
+  loop_.cancel(periodic_timer_);
+  loop_.cancel(compacted_timer_);
+  loop_.cancel(ask_timer_);
+  if (run_) {
+    for (const Ticket ticket : run_->tickets) {
+      service_.abandon(ticket);
+    }
+  }
+}
+
+void CorruptionCheck::on_periodic(std::uint64_t) {
+  periodic_timer_ = loop_.arm(clock_.now() + config_.interval, Callback<>::to<&CorruptionCheck::on_periodic>(this));
+  if (service_.status().role == consensus::Role::leader) {
+    begin(Why::periodic, 0);
+  }
+}
+
+void CorruptionCheck::on_compacted(std::uint64_t) {
+  compacted_timer_ =
+      loop_.arm(clock_.now() + config_.compacted_interval, Callback<>::to<&CorruptionCheck::on_compacted>(this));
+  const std::int64_t revision = service_.store().compact_revision();
+  if (revision > compared_until_ && service_.status().role == consensus::Role::leader) {
+    begin(Why::compacted, revision);
+  }
+}
+
+void CorruptionCheck::compare_once() { begin(Why::once, 0); }
+
+/// Revision 0: the current one.
+void CorruptionCheck::begin(Why why, std::int64_t revision) {
+  if (run_) {
+    return;  // the one in progress is as good
+  }
+  run_.emplace(Run{.why = why, .waiting = 1});
+  run_->tickets.push_back(service_.hash_kv(hash_request(revision), Client::node(clock_.now() + kHashPatience),
+                                           AnswerTo::to<&CorruptionCheck::on_own_hash>(this)));
+}
+
+std::optional<CorruptionCheck::Hash> CorruptionCheck::read(const Answer& answer) {
+  if (answer.outcome != Outcome::ok) {
+    return std::nullopt;
+  }
+  Hash hash;
+  for (codec::FieldReader fields(answer.body.view()); fields.next();) {
+    if (fields.is_varint(2)) {
+      hash.hash = static_cast<std::uint32_t>(fields.int64());
+    } else if (fields.is_varint(3)) {
+      hash.compact_revision = fields.int64();
+    } else if (fields.is_varint(4)) {
+      hash.revision = fields.int64();
+    }
+  }
+  return hash;
+}
+
+void CorruptionCheck::on_own_hash(std::uint64_t, const Answer& answer) {
+  run_->own = read(answer);
+  run_->waiting = 0;
+  run_->tickets.clear();
+  if (!run_->own) {  // the revision was compacted in the meantime, or this node stops
+    const Report nothing{.members = service_.status().membership.all_nodes().size()};
+    run_.reset();
+    reports_(nothing);
+    return;
+  }
+  std::vector<NodeId> others;
+  for (const NodeId member : service_.status().membership.all_nodes()) {
+    if (member != self_) {
+      others.push_back(member);
+      run_->others.emplace(member, std::nullopt);
+    }
+  }
+  run_->asked = clock_.now();
+  others.empty() ? finish() : ask(others);
+}
+
+void CorruptionCheck::ask(const std::vector<NodeId>& members) {
+  run_->waiting = members.size();
+  const Buffer request = hash_request(run_->own->revision);
+  for (const NodeId member : members) {
+    run_->tickets.push_back(service_.hash_kv_of(member, request, clock_.now() + kHashPatience,
+                                                AnswerTo::to<&CorruptionCheck::on_hash>(this, member.value())));
+  }
+}
+
+void CorruptionCheck::ask_again(std::uint64_t) {
+  ask_timer_ = 0;
+  ask(std::exchange(run_->unreached, {}));
+}
+
+void CorruptionCheck::on_hash(std::uint64_t member, const Answer& answer) {
+  if (answer.outcome == Outcome::timed_out_connection) {
+    run_->unreached.push_back(NodeId(member));
+  } else {
+    run_->others[NodeId(member)] = read(answer);
+  }
+  if (--run_->waiting > 0) {
+    return;
+  }
+  if (!run_->unreached.empty() && clock_.now() - run_->asked < kConnectPatience) {
+    ask_timer_ = loop_.arm(clock_.now() + kAskAgain, Callback<>::to<&CorruptionCheck::ask_again>(this));
+    return;
+  }
+  finish();
+}
+
+/// The members whose hash differs from that of a majority.
+std::vector<NodeId> CorruptionCheck::find_different(const Run& run, std::size_t& compared) const {
+  std::map<Hash, std::vector<NodeId>> groups = {{*run.own, {self_}}};
+  compared = 1;
+  for (const auto& [member, hash] : run.others) {
+    if (hash && hash->revision == run.own->revision && hash->compact_revision == run.own->compact_revision) {
+      groups[*hash].push_back(member);
+      ++compared;
+    }
+  }
+  if (groups.size() == 1) {
+    return {};
+  }
+  const std::size_t majority = (run.others.size() + 1) / 2 + 1;
+  const auto equal = std::ranges::find_if(groups, [&](const auto& group) { return group.second.size() >= majority; });
+  if (equal == groups.end()) {
+    return {kWholeCluster};
+  }
+  std::vector<NodeId> different;
+  for (const auto& [hash, members] : groups) {
+    if (hash != equal->first) {
+      different.insert(different.end(), members.begin(), members.end());
+    }
+  }
+  std::ranges::sort(different);
+  return different;
+}
+
+void CorruptionCheck::finish() {
+  const Run run = *std::exchange(run_, std::nullopt);
+  Report report{.revision = run.own->revision, .members = run.others.size() + 1};
+  report.differs = find_different(run, report.compared);
+  report.is_own_data_bad =
+      !report.differs.empty() &&
+      (report.differs.front() == kWholeCluster || std::ranges::find(report.differs, self_) != report.differs.end());
+  if (report.differs.empty() && run.why == Why::compacted && report.compared == report.members) {
+    compared_until_ = std::max(compared_until_, run.own->compact_revision);
+  }
+  if (run.why != Why::once) {
+    std::vector<NodeId> confirmed;
+    std::ranges::set_intersection(report.differs, suspects_, std::back_inserter(confirmed));
+    report.is_alarmed = !confirmed.empty();
+    for (const NodeId member : confirmed) {
+      raise_alarm(member);
+    }
+    suspects_ = report.is_alarmed ? std::vector<NodeId>() : report.differs;
+    if (!suspects_.empty()) {
+      env::TimerId& timer = run.why == Why::periodic ? periodic_timer_ : compacted_timer_;
+      loop_.cancel(timer);
+      timer = loop_.arm(clock_.now() + kSecondLook, run.why == Why::periodic
+                                                        ? Callback<>::to<&CorruptionCheck::on_periodic>(this)
+                                                        : Callback<>::to<&CorruptionCheck::on_compacted>(this));
+    }
+  }
+  reports_(report);
+}
+
+void CorruptionCheck::raise_alarm(NodeId member) {
+  const codec::AlarmRequest alarm{
+      .action = codec::AlarmRequest::activate, .member = member.value(), .alarm = codec::AlarmRequest::corrupt};
+  service_.alarm(codec::encode_request(alarm), Client::node(clock_.now() + kHashPatience), AnswerTo());
+}
+
+}  // namespace quorate::service

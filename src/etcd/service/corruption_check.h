@@ -1,0 +1,100 @@
+#pragma once
+// Compares the members' data, as etcd's corruption checks do: each member hashes its whole state at the same revision.
+//
+//   periodic  (--corrupt-check-time)  The leader compares at its current revision.
+//   compacted (--feature-gates=CompactHashCheck=true, --compact-hash-check-time)  At the last compacted revision.
+//   at start  (--feature-gates=InitialCorruptCheck=true)  A member compares its own data before it is ready.
+//
+// Invariants:
+//   1. Hashes are compared only if both members have compacted up to the same revision.
+//   2. The alarm stops all writes of the cluster. So a difference must be seen in two comparisons in a row.
+//   3. The alarm names the members that differ from a majority. Without a majority of equal members it names member 0,
+//      which means the whole cluster, as in etcd.
+// A comparison reads everything. It runs in slices between loop iterations.
+// Owned by `server`, one for each group, on the loop.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "env/clock.h"
+#include "env/loop.h"
+#include "etcd/service/kv_service.h"
+
+namespace quorate::service {
+
+struct CorruptionCheckConfig {
+  Duration interval{};            ///< of periodic comparisons; 0: none
+  Duration compacted_interval{};  ///< of comparisons at the compacted revision; 0: none
+};
+
+class CorruptionCheck {
+ public:
+  /// The result of one comparison.
+  struct Report {
+    std::int64_t revision = 0;
+    std::size_t compared = 0;     ///< members with a hash that can be compared, this one included
+    std::size_t members = 0;      ///< all
+    std::vector<NodeId> differs;  ///< from a majority; only `kWholeCluster`: no majority is equal
+    bool is_alarmed = false;      ///< the alarm is raised now
+    /// This member's data differ from the others'.
+    bool is_own_data_bad = false;
+  };
+  static constexpr NodeId kWholeCluster{};
+
+  /// `reports` is called after each comparison.
+  CorruptionCheck(const CorruptionCheckConfig& config, KvService& service, NodeId self, env::Loop& loop,
+                  const env::Clock& clock, Callback<const Report&> reports);
+  ~CorruptionCheck();
+  CorruptionCheck(const CorruptionCheck&) = delete;
+  CorruptionCheck& operator=(const CorruptionCheck&) = delete;
+
+  /// Compares now, on any member, without raising an alarm. For the check at start.
+  void compare_once();
+
+ private:
+  enum class Why : std::uint8_t { periodic, compacted, once };
+  struct Hash {
+    std::uint32_t hash = 0;
+    std::int64_t compact_revision = 0;
+    std::int64_t revision = 0;
+    friend auto operator<=>(const Hash&, const Hash&) = default;
+  };
+  struct Run {
+    Why why = Why::periodic;
+    std::optional<Hash> own;
+    std::map<NodeId, std::optional<Hash>> others;
+    std::vector<Ticket> tickets;
+    std::size_t waiting = 0;
+    std::vector<NodeId> unreached;  ///< to be asked again
+    Instant asked;
+  };
+
+  void on_periodic(std::uint64_t);
+  void on_compacted(std::uint64_t);
+  void begin(Why why, std::int64_t revision);
+  void on_own_hash(std::uint64_t, const Answer& answer);
+  void ask(const std::vector<NodeId>& members);
+  void ask_again(std::uint64_t);
+  void on_hash(std::uint64_t member, const Answer& answer);
+  void finish();
+  [[nodiscard]] std::vector<NodeId> find_different(const Run& run, std::size_t& compared) const;
+  void raise_alarm(NodeId member);
+  [[nodiscard]] static std::optional<Hash> read(const Answer& answer);
+
+  const CorruptionCheckConfig config_;
+  KvService& service_;
+  const NodeId self_;
+  env::Loop& loop_;
+  const env::Clock& clock_;
+  const Callback<const Report&> reports_;
+  env::TimerId periodic_timer_ = 0;
+  env::TimerId compacted_timer_ = 0;
+  env::TimerId ask_timer_ = 0;
+  std::optional<Run> run_;           ///< the comparison in progress
+  std::vector<NodeId> suspects_;     ///< differed in the last comparison
+  std::int64_t compared_until_ = 0;  ///< the last compacted revision at which all members were equal
+};
+
+}  // namespace quorate::service

@@ -1,0 +1,247 @@
+#pragma once
+// A key-value service whose answers the test chooses, for tests of front ends.
+//
+// Requests are recorded in order and wait until answer(). Not part of the server. Owned by a test.
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "env/clock.h"
+#include "env/loop.h"
+#include "etcd/service/kv_service.h"
+#include "etcd/service/watch_hub.h"
+
+namespace quorate::service::testing {
+
+class FakeStore final : public kv::Store {
+ public:
+  std::int64_t revision_now = 1;
+  LogIndex executed_now{41};
+  auth::AuthState auth_now;
+  std::int64_t compact_now = 0;
+  std::vector<kv::Alarm> alarms_now;
+  std::map<NodeId, Buffer> members_now;
+  std::map<NodeId, Buffer> member_urls_now;
+  kv::StoreStats stats_now;
+
+  Result<LogIndex> recover(Generation) override { return LogIndex(0); }
+  void begin_restore(Generation) override {}
+  Status restore(ByteView, ByteView) override { return {}; }
+  Result<LogIndex> finish_restore() override { return LogIndex(0); }
+  void adopt_restored() override {}
+  void abandon_restore() override {}
+  state::Execution execute(const EntryId&, const Buffer&, state::Work&, Callback<>) override {
+    return state::Execution::done;
+  }
+  void skip(LogIndex) override {}
+  LogIndex executed() const override { return executed_now; }
+  LogIndex collect(LogIndex durable, env::RecordBatch&) override { return durable; }
+  void hash_into(Hasher&) const override {}
+  state::Execution range(ByteView, kv::Reply&, Callback<>) override { return state::Execution::done; }
+  state::Execution read_txn(ByteView, kv::Reply&, Callback<>) override { return state::Execution::done; }
+  std::shared_ptr<kv::RangeWalk> walk(Buffer) override { return nullptr; }
+  std::shared_ptr<kv::RangeWalk> walk_txn(Buffer) override { return nullptr; }
+  state::Execution hash_kv(std::int64_t, kv::Reply&, Callback<>) override { return state::Execution::done; }
+  kv::HistoryPage history(kv::Revision, ByteView, ByteView, std::size_t, Callback<>) override { return {}; }
+  env::Lookup record_at(std::int64_t, std::int64_t, kv::Event&, Callback<>) override { return {}; }
+  std::int64_t revision() const override { return revision_now; }
+  std::int64_t compact_revision() const override { return compact_now; }
+  std::vector<kv::LeaseInfo> leases() const override { return {}; }
+  bool find_lease(std::int64_t, kv::LeaseInfo&) const override { return false; }
+  std::vector<Buffer> lease_keys(std::int64_t) const override { return {}; }
+  std::vector<kv::Alarm> alarms() const override { return alarms_now; }
+  [[nodiscard]] const std::map<NodeId, Buffer>& members() const override { return members_now; }
+  [[nodiscard]] const std::map<NodeId, Buffer>& member_urls() const override { return member_urls_now; }
+  [[nodiscard]] Version cluster_version() const override { return 1; }
+  [[nodiscard]] const auth::AuthState& auth() const override { return auth_now; }
+  [[nodiscard]] kv::Failure may_execute(const auth::Caller&, kv::CommandKind, ByteView) const override {
+    return kv::Failure::none;
+  }
+  [[nodiscard]] kv::Failure may_use_lease(const auth::Caller&, std::int64_t, auth::Access) const override {
+    return kv::Failure::none;
+  }
+  bool compact_step(std::size_t) override { return false; }
+  std::uint64_t size_bytes() const override { return 12'345; }
+  std::uint64_t key_count() const override { return 0; }
+  const kv::StoreStats& stats() const override { return stats_now; }
+};
+
+class FakeHub final : public WatchHub {
+ public:
+  struct Watcher {
+    WatcherId id = 0;
+    WatchSpec spec;
+    WatchSink* sink = nullptr;
+  };
+
+  WatcherId create(const WatchSpec& spec, WatchSink& sink) override {
+    watchers.push_back({++last_id, spec, &sink});
+    return last_id;
+  }
+  void cancel(WatcherId watcher) override {
+    std::erase_if(watchers, [&](const Watcher& each) { return each.id == watcher; });
+  }
+  auth::Refusal check(const WatchSpec&) const override { return auth::Refusal::none; }
+  bool all_synced(std::span<const WatcherId>, std::int64_t& revision) const override {
+    revision = synced_revision;
+    return is_synced;
+  }
+  void on_sink_ready(WatchSink&) override { ++ready; }
+  std::size_t watcher_count() const override { return watchers.size(); }
+  std::size_t slow_watcher_count() const override { return 0; }
+
+  std::vector<Watcher> watchers;
+  WatcherId last_id = 100;
+  bool is_synced = true;
+  std::int64_t synced_revision = 1;
+  int ready = 0;
+};
+
+class FakeService final : public KvService {
+ public:
+  struct Asked {
+    std::string what;
+    std::string request;
+    Instant deadline;
+    AnswerTo to;
+    Ticket ticket = 0;
+    bool waits = true;
+  };
+
+  /// Answers the `index`-th request.
+  void answer(std::size_t index, const Answer& answer) {
+    asked.at(index).waits = false;
+    const AnswerTo to = asked[index].to;
+    to(answer);
+  }
+
+  std::vector<Asked> asked;
+  std::vector<Ticket> abandoned;
+  std::vector<Callback<group::PinnedRecords>> pins;
+  consensus::CoreStatus core;
+  FakeStore fake_store;
+  FakeHub hub;
+  SimpleTokens known_tokens{std::chrono::minutes(5)};
+  int status_calls = 0;
+  Outcome catch_up = Outcome::ok;
+
+  void attach(group::Replica&, kv::Store&) override {}
+  group::GroupEvents& events() override { QUORATE_UNREACHABLE("a fake has no replica"); }
+  Ticket range(Buffer r, const Client& c, AnswerTo to) override { return ask("range", r, c.deadline, to); }
+  Ticket put(Buffer r, const Client& c, AnswerTo to) override { return ask("put", r, c.deadline, to); }
+  Ticket delete_range(Buffer r, const Client& c, AnswerTo to) override {
+    return ask("delete_range", r, c.deadline, to);
+  }
+  Ticket txn(Buffer r, const Client& c, AnswerTo to) override { return ask("txn", r, c.deadline, to); }
+  Ticket compact(Buffer r, const Client& c, AnswerTo to) override { return ask("compact", r, c.deadline, to); }
+  Ticket lease_grant(Buffer r, const Client& c, AnswerTo to) override { return ask("lease_grant", r, c.deadline, to); }
+  Ticket lease_revoke(Buffer r, const Client& c, AnswerTo to) override {
+    return ask("lease_revoke", r, c.deadline, to);
+  }
+  Ticket lease_keep_alive(Buffer r, const Client& c, AnswerTo to) override {
+    return ask("lease_keep_alive", r, c.deadline, to);
+  }
+  Ticket lease_time_to_live(Buffer r, const Client& c, AnswerTo to) override {
+    return ask("lease_time_to_live", r, c.deadline, to);
+  }
+  Ticket lease_leases(Buffer r, const Client& c, AnswerTo to) override {
+    return ask("lease_leases", r, c.deadline, to);
+  }
+  Ticket alarm(Buffer r, const Client& c, AnswerTo to) override { return ask("alarm", r, c.deadline, to); }
+  Ticket hash_kv(Buffer r, const Client& c, AnswerTo to) override { return ask("hash_kv", r, c.deadline, to); }
+  Ticket auth(auth::Operation operation, const auth::Request& request, const Client& c, AnswerTo to) override {
+    return ask("auth " + std::to_string(static_cast<int>(operation)), auth::encode_request(request), c.deadline, to);
+  }
+  Ticket hash_kv_of(NodeId member, Buffer r, Instant d, AnswerTo to) override {
+    return ask("hash_kv of " + std::to_string(member.value()), r, d, to);
+  }
+  SimpleTokens& tokens() override { return known_tokens; }
+  Ticket barrier_read(Instant d, AnswerTo to) override { return ask("barrier_read", {}, d, to); }
+  Outcome catch_up_state() const override { return catch_up; }
+  Ticket await_catch_up(Instant d, AnswerTo to) override { return ask("await_catch_up", {}, d, to); }
+  Ticket publish_member(Buffer r, Instant d, AnswerTo to) override {
+    return ask("publish_member", std::move(r), d, to);
+  }
+  Ticket move_leader(NodeId to, Instant d, AnswerTo to_whom) override {
+    return ask("move_leader", Buffer::copy_of(std::to_string(to.value())), d, to_whom);
+  }
+  void pin_records(Callback<group::PinnedRecords> to) override { pins.push_back(to); }
+  Ticket change_members(MemberChange change, Instant d, AnswerTo to) override {
+    return ask("change_members", encode_member_change(change), d, to);
+  }
+  Version cluster_version() const override { return 1; }
+  std::vector<consensus::MemberUrls> member_urls() const override { return member_urls_now; }
+  std::vector<consensus::MemberProgress> progress() const override { return {}; }
+  bool is_linked(NodeId) const override { return true; }
+  void abandon(Ticket ticket) override { abandoned.push_back(ticket); }
+  WatchHub& watches() override { return hub; }
+  quorum::PhaseSizes quorum_sizes() const override { return {}; }
+  Duration time_without_leader() const override { return without_leader; }
+  bool is_learner() const override { return learns; }
+  consensus::CoreStatus status() const override {
+    ++const_cast<FakeService*>(this)->status_calls;
+    return core;
+  }
+  const kv::Store& store() const override { return fake_store; }
+  KvStats stats() const override { return {}; }
+  void shut_down() override {}
+
+  std::vector<consensus::MemberUrls> member_urls_now;
+  Duration without_leader{};
+  bool learns = false;
+
+  bool wants_reply(const kv::RequestOrigin&) const override { return false; }
+  void on_reply(const kv::RequestOrigin&, kv::Reply) override {}
+  void on_events(std::int64_t, std::span<const kv::Event>) override {}
+  void on_lease_granted(const kv::LeaseInfo&) override {}
+  void on_lease_revoked(std::int64_t) override {}
+  void on_compacted(std::int64_t) override {}
+  void on_replaced(std::int64_t) override {}
+
+ private:
+  Ticket ask(std::string what, const Buffer& request, Instant deadline, AnswerTo to) {
+    asked.push_back({std::move(what), std::string(request.view()), deadline, to, asked.size() + 1});
+    return asked.back().ticket;
+  }
+};
+
+/// A clock that the test moves, with its timers.
+class FakeTime final : public env::Clock, public env::Loop {
+ public:
+  Instant now() const override { return instant; }
+  WallTime wall() const override { return {}; }
+  env::TimerId arm(Instant deadline, Callback<> fired) override {
+    timers.push_back({++last_timer, deadline, fired});
+    return last_timer;
+  }
+  void cancel(env::TimerId timer) override {
+    std::erase_if(timers, [&](const Timer& each) { return each.id == timer; });
+  }
+  void defer(Callback<> work) override { work(); }
+
+  void pass(Duration time) {
+    instant += time;
+    for (std::size_t i = 0; i < timers.size();) {
+      if (timers[i].deadline <= instant) {
+        const Callback<> fired = timers[i].fired;
+        timers.erase(timers.begin() + static_cast<std::ptrdiff_t>(i));
+        fired();
+        i = 0;
+      } else {
+        ++i;
+      }
+    }
+  }
+
+  struct Timer {
+    env::TimerId id = 0;
+    Instant deadline;
+    Callback<> fired;
+  };
+  std::vector<Timer> timers;
+  env::TimerId last_timer = 0;
+  Instant instant = Instant{} + std::chrono::seconds(1000);
+};
+
+}  // namespace quorate::service::testing

@@ -1,0 +1,33 @@
+#pragma once
+// Objects that the classes of the key-value service share, beside the parts that every service has.
+//
+// Owned by the group's GroupService, which outlives the classes that use it; on the loop.
+
+#include <utility>
+
+#include "etcd/service/kv_config.h"
+#include "etcd/service/kv_stats.h"
+#include "etcd/store/store.h"
+#include "service/parts.h"
+
+namespace quorate::service {
+
+struct KvParts : Parts {
+  KvParts(const KvConfig& the_settings, GroupId the_group, NodeId the_self, Incarnation the_incarnation,
+          const env::Clock& the_clock, env::Loop& the_loop, TraceSink& the_traces, ServiceState& the_state)
+      : Parts(the_settings, the_group, the_self, the_incarnation, the_clock, the_loop, the_traces, the_state),
+        settings(the_settings) {}
+
+  [[nodiscard]] static Answer answer_of(kv::Reply reply) {
+    return {.outcome = reply.failure == kv::Failure::none ? Outcome::ok : Outcome::failed,
+            .failure = reply.failure,
+            .revision = reply.revision,
+            .body = std::move(reply.body)};
+  }
+
+  const KvConfig settings;
+  kv::Store* store = nullptr;  ///< set by attach()
+  KvStats kv_stats;            ///< without its RequestStats, which are in `stats`
+};
+
+}  // namespace quorate::service

@@ -1,0 +1,114 @@
+#pragma once
+// The interface for front ends: the replicated key-value store of one group, on any node.
+//
+// Each request is validated here, and then served as request_engine.h says. Bytes are the client's protobuf messages,
+// unchanged. Requests without a Client are the node's own, and nobody checks them: a front end makes them for a client
+// only through the Authorizer. Owned by `server` or `sim`, on the node's loop.
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/time.h"
+#include "env/clock.h"
+#include "env/entropy.h"
+#include "env/loop.h"
+#include "etcd/service/client.h"
+#include "etcd/service/kv_config.h"
+#include "etcd/service/kv_stats.h"
+#include "etcd/service/simple_tokens.h"
+#include "etcd/store/store.h"
+#include "group/host/host.h"
+#include "service/answer.h"
+#include "service/members/change.h"
+
+namespace quorate::service {
+
+class WatchHub;  // etcd/service/watch_hub.h
+
+class KvService : public kv::StoreObserver {
+ public:
+  [[nodiscard]] static std::unique_ptr<KvService> make(const KvConfig& config, GroupId group, NodeId self,
+                                                       Incarnation incarnation, const env::Clock& clock,
+                                                       env::Loop& loop, TraceSink& traces);
+
+  /// Connects the service to its replica and state machine. Call before Host::start().
+  virtual void attach(group::Replica& replica, kv::Store& store) = 0;
+  /// Must get the events of that replica.
+  [[nodiscard]] virtual group::GroupEvents& events() = 0;
+
+  // ---- requests. `request` is the encoded etcdserverpb message. The answer comes later, never inside the call. While
+  // authentication is on, each is checked where and when it is executed.
+  virtual Ticket range(Buffer request, const Client& client, AnswerTo to) = 0;
+  virtual Ticket put(Buffer request, const Client& client, AnswerTo to) = 0;
+  virtual Ticket delete_range(Buffer request, const Client& client, AnswerTo to) = 0;
+  virtual Ticket txn(Buffer request, const Client& client, AnswerTo to) = 0;
+  virtual Ticket compact(Buffer request, const Client& client, AnswerTo to) = 0;
+  virtual Ticket lease_grant(Buffer request, const Client& client, AnswerTo to) = 0;
+  virtual Ticket lease_revoke(Buffer request, const Client& client, AnswerTo to) = 0;
+  /// LeaseKeepAliveRequest: forwarded to the leader. TTL is 0 if the lease is unknown or expired.
+  virtual Ticket lease_keep_alive(Buffer request, const Client& client, AnswerTo to) = 0;
+  /// The keys in the answer are not checked here: see Authorizer.
+  virtual Ticket lease_time_to_live(Buffer request, const Client& client, AnswerTo to) = 0;
+  virtual Ticket lease_leases(Buffer request, const Client& client, AnswerTo to) = 0;
+  /// AlarmRequest: GET is a local read; the other actions are replicated.
+  virtual Ticket alarm(Buffer request, const Client& client, AnswerTo to) = 0;
+  virtual Ticket hash_kv(Buffer request, const Client& client, AnswerTo to) = 0;
+  /// The same on another member, for the comparison of their data. No answer but a failure if it cannot be reached.
+  virtual Ticket hash_kv_of(NodeId member, Buffer request, Instant deadline, AnswerTo to) = 0;
+  /// A request of the Auth service. Passwords are hashed already.
+  virtual Ticket auth(auth::Operation operation, const auth::Request& request, const Client& client, AnswerTo to) = 0;
+  /// The tokens of --auth-token=simple.
+  [[nodiscard]] virtual SimpleTokens& tokens() = 0;
+  /// A linearizable read round without a read, for MemberList, health and readiness.
+  virtual Ticket barrier_read(Instant deadline, AnswerTo to) = 0;
+  /// `ok`: this member may show its own state (catch_up.h), from now on always. Otherwise the reason why not yet:
+  /// `waits_for_leader` or `catching_up`. Serializable reads and lists check this by themselves.
+  [[nodiscard]] virtual Outcome catch_up_state() const = 0;
+  /// Answered when catch_up_state() is `ok`, or with the state at the end of the waiting time.
+  virtual Ticket await_catch_up(Instant deadline, AnswerTo to) = 0;
+  /// Replicates this node's etcdserverpb.Member (name and client URLs). Its success also proves that a majority can
+  /// write. Used at every start ("ready to serve client requests"). Publishing the same member again changes nothing.
+  /// It also tells as which version this node runs; when all members have a newer version, the cluster gets it.
+  virtual Ticket publish_member(Buffer member, Instant deadline, AnswerTo to) = 0;
+
+  /// Transfers leadership to `to`. Only on the leader. Answered when `to` leads.
+  virtual Ticket move_leader(NodeId to, Instant deadline, AnswerTo to_whom) = 0;
+
+  /// Pins a view of the group's records for a backup: see group::Replica. `to` must ignore a view that it no longer
+  /// needs.
+  virtual void pin_records(Callback<group::PinnedRecords> to) = 0;
+  /// Changes the membership; on any node. Success means: the change is committed, the joint configuration is left, and
+  /// this node has executed it.
+  virtual Ticket change_members(MemberChange change, Instant deadline, AnswerTo to) = 0;
+  /// The cluster's version (base/version.h), the same for all groups of a node. Commands and formats of a later version
+  /// must not be used yet.
+  [[nodiscard]] virtual Version cluster_version() const = 0;
+  /// The URLs of the members, as this node knows them.
+  [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
+  /// On the leader: the replication progress of every other member.
+  [[nodiscard]] virtual std::vector<consensus::MemberProgress> progress() const = 0;
+  /// True if the link of this node to `node` works. Always true for itself.
+  [[nodiscard]] virtual bool is_linked(NodeId node) const = 0;
+  [[nodiscard]] virtual quorum::PhaseSizes quorum_sizes() const = 0;
+  /// How long this node has known no leader; 0 if it knows one.
+  [[nodiscard]] virtual Duration time_without_leader() const = 0;
+  /// True if this node has no vote until an operator promotes it. A newly added voter has no vote either until it has
+  /// caught up, but it is not a learner.
+  [[nodiscard]] virtual bool is_learner() const = 0;
+
+  /// The client went away: no answer will be given. A proposed command may still be executed.
+  virtual void abandon(Ticket ticket) = 0;
+
+  [[nodiscard]] virtual WatchHub& watches() = 0;
+  [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
+  [[nodiscard]] virtual const kv::Store& store() const = 0;
+  [[nodiscard]] virtual KvStats stats() const = 0;
+  /// Answers all waiting requests with `stopped`, and refuses new ones.
+  virtual void shut_down() = 0;
+};
+
+}  // namespace quorate::service

@@ -1,0 +1,34 @@
+#pragma once
+// The lease messages of etcdserverpb that the service itself reads and writes. Pure functions.
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "base/bytes.h"
+#include "etcd/auth/caller.h"
+#include "service/expiry_times.h"
+
+namespace quorate::service {
+
+/// LeaseKeepAliveRequest and LeaseTimeToLiveRequest have the same first fields.
+struct LeaseQuestion {
+  std::int64_t id = 0;
+  bool keys = false;  ///< only of LeaseTimeToLiveRequest
+  /// Added by the node that was asked. An older node adds none, and checks the rights alone.
+  auth::Caller caller = auth::Caller::node();
+};
+
+/// Nothing if malformed.
+[[nodiscard]] std::optional<LeaseQuestion> read_lease_question(ByteView bytes);
+/// The question as it goes to the leader.
+[[nodiscard]] Buffer encode_lease_question(const LeaseQuestion& question);
+
+// The fields of the responses without their headers.
+[[nodiscard]] Buffer keep_alive_reply(std::int64_t id, const ExpiryTimes::View& times);
+[[nodiscard]] Buffer time_to_live_reply(std::int64_t id, const ExpiryTimes::View& times, std::span<const Buffer> keys);
+[[nodiscard]] Buffer lease_list_reply(std::span<const std::int64_t> ids);
+[[nodiscard]] std::vector<ByteView> keys_in_time_to_live_reply(ByteView reply);
+
+}  // namespace quorate::service

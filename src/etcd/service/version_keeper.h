@@ -1,0 +1,38 @@
+#pragma once
+// Raises the cluster's version (base/version.h) when all members have published that they run as a newer one.
+//
+// The first group has the version in its state. The leader checks it whenever a member publishes itself, joins or
+// leaves, and when it is elected. Every replica tells its node, which refuses older programs from then on.
+// Owned by the group's service, on the loop.
+
+#include "base/version.h"
+#include "etcd/service/kv_parts.h"
+#include "etcd/store/command.h"
+#include "service/next_version_mark.h"
+#include "service/request_engine.h"
+
+namespace quorate::service {
+
+class VersionKeeper {
+ public:
+  VersionKeeper(KvParts& parts, RequestEngine& engine) : parts_(parts), engine_(engine) {}
+
+  /// Call after anything that may let the version rise.
+  void look();
+  void shut_down();
+
+ private:
+  /// The least version of all members; 0 if one of them has published none.
+  [[nodiscard]] Version lowest_of(const std::vector<NodeId>& members) const;
+  void raise(Version version, std::vector<NodeId> members);
+  void on_raised(std::uint64_t, const Answer& answer);
+  void look_again(std::uint64_t);
+
+  KvParts& parts_;
+  RequestEngine& engine_;
+  bool is_raising_ = false;  ///< a command is on its way through the log
+  env::TimerId retry_timer_ = 0;
+  NextVersionMark mark_{parts_, engine_, std::to_underlying(kv::CommandKind::next_version_mark)};
+};
+
+}  // namespace quorate::service

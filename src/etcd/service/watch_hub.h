@@ -1,0 +1,81 @@
+#pragma once
+// Watches of one group on one node.
+//
+// A watcher that is synced gets each new revision when it is executed; an index over keys finds it. A watcher that is
+// behind reads the store's history in bounded slices, outside the apply path.
+//
+// Invariants:
+//   1. A watcher gets every matching event with mod_revision >= its start revision exactly once and in order. All
+//      events of a revision come together.
+//   2. A progress notification for revision R is sent only after all events <= R were delivered.
+//   3. A full sink (can_take() is false) is skipped and catches up later. Its memory is bounded.
+//   4. A watcher gets no event that was executed after its client lost the right to read its keys.
+// Owned by the group's KvService, on the loop.
+
+#include <cstdint>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+#include "etcd/service/client.h"
+#include "etcd/store/store.h"
+
+namespace quorate::service {
+
+using WatcherId = std::uint64_t;  ///< unique in the hub; 0 is none
+
+/// One event, with its previous version if the watcher asked for it. `encoded` is the mvccpb.Event. All watchers that
+/// want the same form share it.
+struct WatchEvent {
+  const kv::Event* event = nullptr;
+  Buffer encoded;
+};
+
+/// The stream of one client. It receives the events of its watchers. Called on the loop.
+class WatchSink {
+ public:
+  virtual ~WatchSink() = default;
+  /// False if the client does not read fast enough. Its watchers fall behind and read from the history later.
+  [[nodiscard]] virtual bool can_take() const = 0;
+  /// Events of one watcher: whole revisions, ascending. `header_revision` as in etcd.
+  virtual void on_events(WatcherId watcher, std::int64_t header_revision, std::span<const WatchEvent> events) = 0;
+  /// The watcher's next revision was compacted; the watcher is removed.
+  virtual void on_compacted(WatcherId watcher, std::int64_t compact_revision) = 0;
+  /// The client may not read the keys any more; the watcher is removed.
+  virtual void on_refused(WatcherId /*watcher*/, auth::Refusal /*refusal*/) {}
+  /// All events <= revision of this watcher were delivered (progress_notify).
+  virtual void on_progress(WatcherId watcher, std::int64_t revision) = 0;
+};
+
+struct WatchSpec {
+  Buffer key;
+  /// as in the request: empty for one key, "\0" for all keys from `key` on, else the exclusive end
+  Buffer range_end;
+  std::int64_t start_revision = 0;  ///< 0: the next revision
+  bool prev_kv = false;
+  bool no_put = false;
+  bool no_delete = false;
+  bool progress_notify = false;
+  /// Stays the watcher's client, also when its token expires.
+  Client client{Instant::max()};
+};
+
+class WatchHub {
+ public:
+  virtual ~WatchHub() = default;
+  /// Why the client of `spec` may not watch its keys now.
+  [[nodiscard]] virtual auth::Refusal check(const WatchSpec& spec) const = 0;
+  /// Only when KvService::catch_up_state() is ok, and check() has passed. The front end must have validated `spec`.
+  /// Events come later, never inside the call.
+  virtual WatcherId create(const WatchSpec& spec, WatchSink& sink) = 0;
+  virtual void cancel(WatcherId watcher) = 0;
+  /// True if every one of `watchers` got everything up to the current revision, which `revision` then is.
+  [[nodiscard]] virtual bool all_synced(std::span<const WatcherId> watchers, std::int64_t& revision) const = 0;
+  /// The sink can take events again.
+  virtual void on_sink_ready(WatchSink& sink) = 0;
+  [[nodiscard]] virtual std::size_t watcher_count() const = 0;
+  [[nodiscard]] virtual std::size_t slow_watcher_count() const = 0;
+};
+
+}  // namespace quorate::service

@@ -1,0 +1,578 @@
+#include "etcd/service/watchers.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "base/injected_bug.h"
+
+namespace quorate::service {
+namespace {
+
+std::uint64_t salt_of(const Parts& parts) {
+  Hasher hasher;
+  hasher.add(parts.group);
+  hasher.add(parts.self);
+  hasher.add(parts.incarnation);
+  hasher.add(static_cast<std::uint64_t>(parts.clock.wall().unix_ms));
+  return hasher.value();
+}
+
+/// How many of the events go into the next response. A revision is never divided, so a response is larger than
+/// kPartBytes only if it has one revision. Many clients take at most 4 MiB.
+std::size_t size_of_part(std::span<const WatchEvent> events) {
+  constexpr std::size_t kPartBytes = 1U << 20;
+  std::size_t bytes = 0;
+  std::size_t revision_begin = 0;
+  for (std::size_t i = 0; i < events.size(); ++i) {
+    if (i > 0 && events[i].event->mod_revision != events[i - 1].event->mod_revision) {
+      revision_begin = i;
+    }
+    bytes += events[i].encoded.size();
+    if (bytes > kPartBytes && revision_begin > 0) {
+      return revision_begin;
+    }
+  }
+  return events.size();
+}
+
+}  // namespace
+
+Watchers::Watchers(KvParts& parts) : parts_(parts), index_(salt_of(parts)) {}
+
+void Watchers::shut_down() {
+  parts_.loop.cancel(std::exchange(pump_timer_, 0));
+  for (auto& [number, sink] : sinks_) {
+    parts_.loop.cancel(std::exchange(streams_.at(sink).timer, 0));
+  }
+}
+
+Watchers::Watcher* Watchers::find(WatcherId id) {
+  const auto slot = static_cast<std::size_t>(id & ((1U << kSlotBits) - 1));
+  return id != 0 && slot < slots_.size() && slots_[slot].id == id ? &slots_[slot] : nullptr;
+}
+
+const Watchers::Watcher* Watchers::find(WatcherId id) const {
+  const auto slot = static_cast<std::size_t>(id & ((1U << kSlotBits) - 1));
+  return id != 0 && slot < slots_.size() && slots_[slot].id == id ? &slots_[slot] : nullptr;
+}
+
+// ---- rights -------------------------------------------------------------------------------------------------
+
+auth::Refusal Watchers::check(const WatchSpec& spec) const {
+  return parts_.store->auth().check_range(spec.client.caller(), spec.key.view(), spec.range_end.view(),
+                                          auth::Access::read);
+}
+
+void Watchers::on_auth_changed() {
+  const auth::AuthState& state = parts_.store->auth();
+  if (!state.is_enabled() || QUORATE_INJECTED_BUG(watch_outlives_its_right)) {
+    return;
+  }
+  for (std::size_t slot = 0; slot < slots_.size(); ++slot) {  // a sink may add slots
+    Watcher& watcher = slots_[slot];
+    if (watcher.id == 0) {
+      continue;
+    }
+    const auth::Caller caller{.kind = watcher.caller, .user = watcher.user.view(), .revision = state.revision()};
+    const auth::Refusal refusal = state.check_range(caller, watcher.key.view(), watcher.end.view(), auth::Access::read);
+    if (refusal != auth::Refusal::none) {
+      const WatcherId id = watcher.id;
+      WatchSink* sink = watcher.sink;
+      remove(watcher);
+      sink->on_refused(id, refusal);
+    }
+  }
+}
+
+// ---- creating and cancelling --------------------------------------------------------------------------------
+
+WatcherId Watchers::create(const WatchSpec& spec, WatchSink& sink) {
+  QUORATE_ASSERT(parts_.catch_up.is_done(), "a watch shows this member's own state", parts_.group);
+  QUORATE_ASSERT(check(spec) == auth::Refusal::none, "the client may read the keys", parts_.group);
+  std::size_t slot = slots_.size();
+  if (free_.empty()) {
+    QUORATE_ASSERT(slot < (1U << kSlotBits), "front ends bound the number of watchers", slot);
+    slots_.emplace_back();
+  } else {
+    slot = free_.back();
+    free_.pop_back();
+  }
+  Watcher& watcher = slots_[slot];
+  watcher = Watcher{};
+  watcher.id = ++sequence_ << kSlotBits | slot;
+  watcher.prev_kv = spec.prev_kv;
+  watcher.no_put = spec.no_put;
+  watcher.no_delete = spec.no_delete;
+  watcher.progress_notify = spec.progress_notify;
+  watcher.sink = &sink;
+  watcher.key = spec.key;
+  watcher.end = spec.range_end;
+  watcher.caller = spec.client.kind;
+  watcher.user = spec.client.user;
+  ++count_;
+  const std::int64_t now = parts_.store->revision();
+  watcher.next = spec.start_revision == 0 ? now + 1 : spec.start_revision;
+  ++behind_count_;
+  if (watcher.next > now && growing_ == 0) {
+    become_synced(watcher);
+  } else {
+    queue(watcher);
+  }
+  Stream& stream = streams_[&sink];
+  if (stream.number == 0) {
+    stream.number = ++streams_made_;
+    sinks_.emplace(stream.number, &sink);
+  }
+  stream.watchers.insert(watcher.id);
+  if (spec.progress_notify && stream.timer == 0) {
+    arm_progress(stream);
+  }
+  return watcher.id;
+}
+
+void Watchers::cancel(WatcherId id) {
+  if (Watcher* watcher = find(id); watcher != nullptr) {
+    remove(*watcher);
+  }
+}
+
+void Watchers::remove(Watcher& watcher) {
+  if (watcher.is_synced) {
+    index_.remove(watcher.key.view(), watcher.end.view(), watcher.id);
+  } else {
+    --behind_count_;
+  }
+  const auto stream = streams_.find(watcher.sink);
+  stream->second.watchers.erase(watcher.id);
+  if (stream->second.watchers.empty()) {
+    parts_.loop.cancel(stream->second.timer);
+    sinks_.erase(stream->second.number);
+    streams_.erase(stream);
+  }
+  --count_;
+  free_.push_back(static_cast<std::uint32_t>(watcher.id & ((1U << kSlotBits) - 1)));
+  watcher = Watcher{};
+}
+
+bool Watchers::all_synced(std::span<const WatcherId> watchers, std::int64_t& revision) const {
+  revision = parts_.store->revision();
+  return std::ranges::all_of(watchers, [&](WatcherId id) {
+    const Watcher* watcher = find(id);
+    return watcher != nullptr && watcher->is_synced && watcher->first_hit == kNone && watcher->next <= revision + 1;
+  });
+}
+
+void Watchers::on_sink_ready(WatchSink& sink) {
+  const auto stream = streams_.find(&sink);
+  if (stream == streams_.end()) {
+    return;
+  }
+  for (const WatcherId id : stream->second.watchers) {
+    if (Watcher& watcher = *find(id); !watcher.is_synced && !watcher.is_fetching) {
+      queue(watcher);
+    }
+  }
+}
+
+// ---- synced watchers ----------------------------------------------------------------------------------------
+
+bool Watchers::wants(const Watcher& watcher, const kv::Event& event) const {
+  return event.type == kv::Event::Type::put ? !watcher.no_put : !watcher.no_delete;
+}
+
+void Watchers::on_replaced(std::int64_t revision) {
+  QUORATE_ASSERT(!is_flushing_ && revision >= executed_, "a state is replaced by a later one", revision, executed_);
+  executed_ = revision;
+  if (!index_.empty() && !QUORATE_INJECTED_BUG(watch_forgets_snapshot)) {
+    resync_all();
+  }
+  serve_late();
+}
+
+void Watchers::serve_late() {
+  growing_ = 0;
+  for (const WatcherId id : std::exchange(late_, {})) {
+    if (Watcher* watcher = find(id); watcher != nullptr && !watcher->is_synced) {
+      queue(*watcher);
+    }
+  }
+}
+
+void Watchers::on_first_events(std::int64_t revision, std::span<const kv::Event> events) {
+  growing_ = revision;
+  for (const kv::Event& event : events) {
+    found_.clear();
+    index_.find(event.key.view(), found_);
+    for (const WatcherId id : found_) {
+      Watcher& watcher = *find(id);
+      if (event.mod_revision >= watcher.next && wants(watcher, event)) {
+        const bool has_hits = watcher.first_hit != kNone;
+        fall_behind(watcher, has_hits ? new_events_[hits_[watcher.first_hit].event].event().mod_revision : revision);
+        late_.push_back(id);
+      }
+    }
+  }
+}
+
+void Watchers::on_executed(std::int64_t revision, std::span<const kv::Event> events) {
+  QUORATE_ASSERT(!is_flushing_, "nothing is executed while watchers are told", revision);
+  QUORATE_ASSERT(executed_ == 0 || revision == executed_ + 1, "no revision is left out", revision, executed_);
+  executed_ = revision;
+  serve_late();
+  if (index_.empty()) {
+    return;
+  }
+  for (const kv::Event& event : events) {
+    found_.clear();
+    index_.find(event.key.view(), found_);
+    bool is_kept = false;
+    for (const WatcherId id : found_) {
+      hit(id, event, is_kept);
+    }
+  }
+  if (!touched_.empty() && !std::exchange(is_flush_scheduled_, true)) {
+    parts_.loop.defer(Callback<>::to<&Watchers::flush>(this));
+  }
+}
+
+void Watchers::hit(WatcherId id, const kv::Event& event, bool& is_kept) {
+  Watcher& watcher = *find(id);
+  if (event.mod_revision < watcher.next || !wants(watcher, event)) {
+    return;
+  }
+  if (!std::exchange(is_kept, true)) {
+    new_events_.emplace_back(event);
+  }
+  const auto made = static_cast<std::uint32_t>(hits_.size());
+  hits_.push_back({static_cast<std::uint32_t>(new_events_.size() - 1), kNone});
+  if (watcher.first_hit == kNone) {
+    watcher.first_hit = made;
+    touched_.push_back(id);
+  } else {
+    hits_[watcher.last_hit].next = made;
+  }
+  watcher.last_hit = made;
+}
+
+void Watchers::flush(std::uint64_t) {
+  is_flush_scheduled_ = false;
+  is_flushing_ = true;
+  std::vector<SharedEvent> events = std::exchange(new_events_, {});
+  std::vector<Hit> hits = std::exchange(hits_, {});
+  const std::vector<WatcherId> touched = std::exchange(touched_, {});
+  for (const WatcherId id : touched) {
+    flush_watcher(id, events, hits);
+  }
+  events.clear();
+  hits.clear();
+  new_events_ = std::move(events);
+  hits_ = std::move(hits);
+  is_flushing_ = false;
+}
+
+void Watchers::flush_watcher(WatcherId id, std::vector<SharedEvent>& events, const std::vector<Hit>& hits) {
+  Watcher* watcher = find(id);
+  if (watcher == nullptr || watcher->first_hit == kNone) {
+    return;  // cancelled, or behind by now
+  }
+  const std::uint32_t first = std::exchange(watcher->first_hit, kNone);
+  watcher->last_hit = kNone;
+  const std::int64_t from = events[hits[first].event].event().mod_revision;
+  if (!watcher->sink->can_take()) {
+    parts_.trace(TracePoint::watcher_sink_full, id);
+    fall_behind(*watcher, from);
+    return;
+  }
+  out_.clear();
+  for (std::uint32_t at = first; at != kNone; at = hits[at].next) {
+    SharedEvent& event = events[hits[at].event];
+    if (watcher->prev_kv && !event.fetch_previous(*parts_.store, Callback<>::to<&Watchers::on_fetched>(this, id))) {
+      parts_.trace(TracePoint::watcher_fetches, id);
+      fall_behind(*watcher, from);
+      watcher->is_fetching = true;
+      return;
+    }
+    out_.push_back({&event.event(), watcher->prev_kv ? event.with_previous() : event.plain()});
+  }
+  watcher->next = out_.back().event->mod_revision + 1;
+  send(*watcher, 0);
+}
+
+/// Gives the sink the events in out_, in parts of about kPartBytes. The sink may cancel the watcher meanwhile.
+void Watchers::send(Watcher& watcher, std::int64_t header_revision) {
+  const WatcherId id = watcher.id;
+  watcher.had_events = true;
+  parts_.kv_stats.events_sent += out_.size();
+  std::span<const WatchEvent> left = out_;
+  while (!left.empty() && watcher.id == id) {
+    const std::span<const WatchEvent> part = left.first(size_of_part(left));
+    left = left.subspan(part.size());
+    watcher.sink->on_events(id, header_revision == 0 ? part.back().event->mod_revision : header_revision, part);
+  }
+}
+
+void Watchers::fall_behind(Watcher& watcher, std::int64_t next) {
+  index_.remove(watcher.key.view(), watcher.end.view(), watcher.id);
+  watcher.is_synced = false;
+  watcher.first_hit = kNone;
+  watcher.last_hit = kNone;
+  watcher.next = next;
+  if (QUORATE_INJECTED_BUG(watch_skips_revision_on_resync)) {
+    ++watcher.next;
+  } else if (QUORATE_INJECTED_BUG(watch_duplicate_on_resync)) {
+    --watcher.next;
+  }
+  watcher.slice_events = kFirstSlice;
+  ++behind_count_;
+}
+
+void Watchers::resync_all() {
+  parts_.trace(TracePoint::watchers_resynced, count_);
+  for (Watcher& watcher : slots_) {
+    if (watcher.id != 0 && watcher.is_synced) {
+      const bool has_hits = watcher.first_hit != kNone;
+      fall_behind(watcher, has_hits ? new_events_[hits_[watcher.first_hit].event].event().mod_revision : watcher.next);
+      queue(watcher);
+    }
+  }
+}
+
+// ---- watchers that are behind -------------------------------------------------------------------------------
+
+void Watchers::become_synced(Watcher& watcher) {
+  index_.add(watcher.key.view(), watcher.end.view(), watcher.id);
+  watcher.is_synced = true;
+  watcher.slice.reset();
+  --behind_count_;
+}
+
+void Watchers::queue(Watcher& watcher) {
+  if (!std::exchange(watcher.is_queued, true)) {
+    queue_.push_back(watcher.id);
+    schedule_pump();
+  }
+}
+
+void Watchers::schedule_pump() {
+  if (pump_timer_ == 0 && !parts_.is_stopped) {
+    pump_timer_ = parts_.loop.arm(parts_.clock.now(), Callback<>::to<&Watchers::pump>(this));
+  }
+}
+
+void Watchers::pump(std::uint64_t) {
+  pump_timer_ = 0;
+  std::size_t slices = 0;
+  for (std::size_t left = queue_.size(); left > 0 && slices < kSlicesPerIteration; --left) {
+    Watcher* watcher = find(queue_.front());
+    queue_.pop_front();
+    if (watcher == nullptr) {
+      continue;
+    }
+    watcher->is_queued = false;
+    if (watcher->is_synced || watcher->is_fetching || !watcher->sink->can_take()) {
+      continue;  // on_sink_ready() or on_fetched() queues it again
+    }
+    if (growing_ != 0 && watcher->next >= growing_) {
+      late_.push_back(watcher->id);
+      continue;
+    }
+    const bool is_shared = last_slice_ != nullptr && last_slice_->from == watcher->next &&
+                           last_slice_->key == watcher->key && last_slice_->end == watcher->end;
+    slices += is_shared ? 0 : 1;
+    serve_slice(*watcher);
+  }
+  last_slice_.reset();
+  if (!queue_.empty()) {
+    schedule_pump();
+  }
+}
+
+void Watchers::serve_slice(Watcher& watcher) {
+  const WatcherId id = watcher.id;
+  if (watcher.slice == nullptr) {
+    if (watcher.next < parts_.store->compact_revision()) {
+      end_compacted(watcher);
+      return;
+    }
+    watcher.slice = read_slice(watcher);
+    if (watcher.slice == nullptr) {
+      return;
+    }
+  } else if (watcher.slice->next_sub > 0) {
+    if (watcher.slice->next < parts_.store->compact_revision()) {
+      end_compacted(watcher);
+      return;
+    }
+    if (!extend_slice(watcher)) {
+      return;
+    }
+  }
+  if (watcher.slice->next_sub > 0) {
+    queue(watcher);
+    return;
+  }
+  const std::shared_ptr<Slice> slice = watcher.slice;
+  const std::int64_t next = deliver(watcher, *slice);
+  if (find(id) == nullptr) {
+    return;  // the sink cancelled the watcher
+  }
+  watcher.next = next;
+  if (watcher.is_fetching) {
+    return;
+  }
+  watcher.slice.reset();
+  if (slice->bytes < kSmallSliceBytes) {
+    watcher.slice_events = static_cast<std::uint16_t>(std::min<std::size_t>(watcher.slice_events * 2U, kLargestSlice));
+  } else if (slice->bytes > kLargeSliceBytes) {
+    watcher.slice_events = static_cast<std::uint16_t>(std::max<std::size_t>(watcher.slice_events / 2U, 1));
+  }
+  if (watcher.next > parts_.store->revision() && growing_ == 0) {
+    parts_.trace(TracePoint::watcher_caught_up, id);
+    become_synced(watcher);
+  } else {
+    queue(watcher);
+  }
+}
+
+std::shared_ptr<Watchers::Slice> Watchers::read_slice(Watcher& watcher) {
+  if (last_slice_ != nullptr && last_slice_->from == watcher.next && last_slice_->key == watcher.key &&
+      last_slice_->end == watcher.end) {
+    parts_.trace(TracePoint::slice_shared, watcher.id);
+    return last_slice_;
+  }
+  kv::HistoryPage page =
+      parts_.store->history({watcher.next, 0}, watcher.key.view(), watcher.end.view(), watcher.slice_events,
+                            Callback<>::to<&Watchers::on_fetched>(this, watcher.id));
+  if (page.pending) {
+    parts_.trace(TracePoint::watcher_fetches, watcher.id);
+    watcher.is_fetching = true;
+    watcher.next = std::max(watcher.next, page.next_revision);  // there are no matching events before it
+    return nullptr;
+  }
+  QUORATE_ASSERT(
+      page.next_revision > watcher.next || page.next_sub > 0 || page.next_revision > parts_.store->revision(),
+      "a page of history goes on", watcher.next, page.next_revision);
+  auto slice = std::make_shared<Slice>();
+  slice->key = watcher.key;
+  slice->end = watcher.end;
+  slice->from = watcher.next;
+  add_page(*slice, std::move(page));
+  if (slice->next_sub == 0) {
+    last_slice_ = slice;
+  }
+  return slice;
+}
+
+void Watchers::add_page(Slice& slice, kv::HistoryPage page) {
+  slice.next = page.next_revision;
+  slice.next_sub = page.next_sub;
+  for (kv::Event& event : page.events) {
+    slice.events.emplace_back(std::move(event));
+    slice.bytes += slice.events.back().bytes();
+    if (slice.next_sub > 0) {
+      (void)slice.events.back().plain();  // encodes it now, because at the end there may be very many events
+    }
+  }
+}
+
+bool Watchers::extend_slice(Watcher& watcher) {
+  Slice& slice = *watcher.slice;
+  kv::HistoryPage page = parts_.store->history({slice.next, slice.next_sub}, watcher.key.view(), watcher.end.view(),
+                                               kLargestSlice, Callback<>::to<&Watchers::on_fetched>(this, watcher.id));
+  if (page.pending) {
+    parts_.trace(TracePoint::watcher_fetches, watcher.id);
+    watcher.is_fetching = true;
+    return false;
+  }
+  add_page(slice, std::move(page));
+  return true;
+}
+
+std::int64_t Watchers::deliver(Watcher& watcher, Slice& slice) {
+  const WatcherId id = watcher.id;
+  std::int64_t next = slice.next;
+  out_.clear();
+  for (SharedEvent& event : slice.events) {
+    if (event.event().mod_revision < watcher.next || !wants(watcher, event.event())) {
+      continue;
+    }
+    if (watcher.prev_kv && !event.fetch_previous(*parts_.store, Callback<>::to<&Watchers::on_fetched>(this, id))) {
+      parts_.trace(TracePoint::watcher_fetches, id);
+      watcher.is_fetching = true;
+      next = event.event().mod_revision;  // only whole revisions are delivered; this one must wait
+      break;
+    }
+    out_.push_back({&event.event(), watcher.prev_kv ? event.with_previous() : event.plain()});
+  }
+  while (!out_.empty() && out_.back().event->mod_revision >= next) {
+    out_.pop_back();
+  }
+  if (!out_.empty()) {
+    send(watcher, parts_.store->revision());
+  }
+  return next;
+}
+
+void Watchers::on_fetched(std::uint64_t id) {
+  if (Watcher* watcher = find(id); watcher != nullptr && watcher->is_fetching) {
+    watcher->is_fetching = false;
+    queue(*watcher);
+  }
+}
+
+void Watchers::end_compacted(Watcher& watcher) {
+  const WatcherId id = watcher.id;
+  WatchSink* sink = watcher.sink;
+  parts_.trace(TracePoint::watcher_compacted, id);
+  remove(watcher);
+  sink->on_compacted(id, parts_.store->compact_revision());
+}
+
+// ---- progress notifications ---------------------------------------------------------------------------------
+
+void Watchers::arm_progress(Stream& stream) {
+  constexpr Duration kShortest = std::chrono::milliseconds(100);
+  if (stream.interval == Duration()) {
+    const Duration base = std::max(parts_.settings.progress_interval, kShortest);
+    Hasher jitter;  // up to a tenth, so that the streams of a node do not send at the same time
+    jitter.add(salt_of(parts_));
+    jitter.add(stream.number);
+    stream.interval = base + Duration(static_cast<std::int64_t>(jitter.value() % 1000) * (base.count() / 10'000));
+  }
+  stream.timer = parts_.loop.arm(parts_.clock.now() + stream.interval,
+                                 Callback<>::to<&Watchers::on_progress_timer>(this, stream.number));
+}
+
+void Watchers::on_progress_timer(std::uint64_t number) {
+  const auto named = sinks_.find(number);
+  if (named == sinks_.end()) {
+    return;
+  }
+  WatchSink* sink = named->second;
+  if (!touched_.empty()) {
+    flush(0);  // a notification must cover only delivered events
+  }
+  const auto stream = streams_.find(sink);
+  if (stream == streams_.end() || stream->second.number != number) {
+    return;
+  }
+  stream->second.timer = 0;
+  arm_progress(stream->second);
+  const std::vector<WatcherId> ids(stream->second.watchers.begin(), stream->second.watchers.end());
+  const std::int64_t revision = parts_.store->revision();
+  for (const WatcherId id : ids) {
+    Watcher* watcher = find(id);
+    if (watcher == nullptr || !watcher->progress_notify) {
+      continue;
+    }
+    const bool had_events = std::exchange(watcher->had_events, false);
+    const bool is_due = watcher->is_synced && watcher->next <= revision + 1 && !had_events;
+    if ((is_due && watcher->sink->can_take()) || QUORATE_INJECTED_BUG(progress_too_early)) {
+      watcher->sink->on_progress(id, revision);
+    }
+  }
+}
+
+}  // namespace quorate::service

@@ -1,0 +1,172 @@
+#pragma once
+// The watchers of one group. A synced watcher gets the events of a loop iteration at its end. A watcher that is behind
+// reads the store's history, one slice at a time, between loop iterations.
+//
+//                     caught up                 sink full, previous version not in memory
+//   behind ------------------------> synced -----------------------------------------> behind
+//     | history compacted: removed
+//
+// Invariants: those of watch_hub.h, and:
+//   1. A synced watcher has got everything below `next`, or gets it at the end of this loop iteration.
+//   2. A watcher that is behind has got everything below `next` and nothing above. It becomes synced only in a step in
+//      which nothing is executed.
+//   3. Sinks may create and cancel watchers while they receive events.
+// Owned by the group's service, on the loop.
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "etcd/service/event_encoding.h"
+#include "etcd/service/kv_parts.h"
+#include "etcd/service/watch_hub.h"
+#include "etcd/service/watcher_index.h"
+
+namespace quorate::service {
+
+class Watchers final : public WatchHub {
+ public:
+  explicit Watchers(KvParts& parts);
+
+  void attach() { executed_ = parts_.store->revision(); }
+  void shut_down();
+  void on_executed(std::int64_t revision, std::span<const kv::Event> events);
+  /// The first changes of a large revision; on_executed() brings the last ones. Watchers read such a revision from the
+  /// history, so that its events and their bytes are not made in one step.
+  void on_first_events(std::int64_t revision, std::span<const kv::Event> events);
+  /// A snapshot brought the store to `revision`. Watchers read the missing revisions from the history (W-05).
+  void on_replaced(std::int64_t revision);
+  /// Users or roles have changed: removes the watchers whose clients may not read their keys any more.
+  void on_auth_changed();
+
+  // WatchHub
+  [[nodiscard]] auth::Refusal check(const WatchSpec& spec) const override;
+  WatcherId create(const WatchSpec& spec, WatchSink& sink) override;
+  void cancel(WatcherId watcher) override;
+  [[nodiscard]] bool all_synced(std::span<const WatcherId> watchers, std::int64_t& revision) const override;
+  void on_sink_ready(WatchSink& sink) override;
+  [[nodiscard]] std::size_t watcher_count() const override { return count_; }
+  [[nodiscard]] std::size_t slow_watcher_count() const override { return behind_count_; }
+
+ private:
+  static constexpr std::uint32_t kSlotBits = 28;
+  static constexpr std::uint32_t kNone = 0xFFFF'FFFF;
+  static constexpr std::size_t kSlicesPerIteration = 16;
+  static constexpr std::size_t kFirstSlice = 64;  ///< events; doubled while the events are small
+  static constexpr std::size_t kLargestSlice = 1024;
+  static constexpr std::size_t kSmallSliceBytes = 256U << 10;
+  static constexpr std::size_t kLargeSliceBytes = 1U << 20;
+
+  /// Events from the history, shared by all watchers that read from the same revision.
+  struct Slice {
+    Buffer key;
+    Buffer end;
+    std::int64_t from = 0;
+    std::int64_t next = 0;
+    std::int64_t next_sub = 0;  ///< > 0: the last revision is not complete yet, and no watcher gets it
+    std::size_t bytes = 0;
+    std::vector<SharedEvent> events;
+  };
+
+  struct Watcher {
+    WatcherId id = 0;  ///< 0: the slot is free
+    bool is_synced = false;
+    bool is_queued = false;    ///< in queue_
+    bool is_fetching = false;  ///< waits for records
+    bool had_events = false;   ///< since the last progress notification was due
+    bool prev_kv = false;
+    bool no_put = false;
+    bool no_delete = false;
+    bool progress_notify = false;
+    auth::Caller::Kind caller = auth::Caller::Kind::anonymous;
+    std::uint16_t slice_events = kFirstSlice;
+    std::uint32_t first_hit = kNone;  ///< the first event of this loop iteration, in hits_
+    std::uint32_t last_hit = kNone;
+    std::int64_t next = 0;
+    WatchSink* sink = nullptr;
+    Buffer key;
+    Buffer end;
+    Buffer user;
+    std::shared_ptr<Slice> slice;  ///< while previous versions are being fetched for it
+  };
+
+  struct Hit {
+    std::uint32_t event = 0;  ///< in new_events_
+    std::uint32_t next = kNone;
+  };
+
+  struct Stream {
+    std::uint64_t number = 0;
+    std::set<WatcherId> watchers;
+    env::TimerId timer = 0;
+    Duration interval{};
+  };
+
+  [[nodiscard]] Watcher* find(WatcherId id);
+  [[nodiscard]] const Watcher* find(WatcherId id) const;
+  [[nodiscard]] bool wants(const Watcher& watcher, const kv::Event& event) const;
+
+  // ---- synced watchers
+  void hit(WatcherId id, const kv::Event& event, bool& is_kept);
+  void flush(std::uint64_t);
+  void flush_watcher(WatcherId id, std::vector<SharedEvent>& events, const std::vector<Hit>& hits);
+  /// `header_revision` 0: that of the last event in each response.
+  void send(Watcher& watcher, std::int64_t header_revision);
+  void fall_behind(Watcher& watcher, std::int64_t next);
+  void resync_all();
+
+  // ---- watchers that are behind
+  void become_synced(Watcher& watcher);
+  void queue(Watcher& watcher);
+  void schedule_pump();
+  void pump(std::uint64_t);
+  void serve_slice(Watcher& watcher);
+  [[nodiscard]] std::shared_ptr<Slice> read_slice(Watcher& watcher);
+  /// Reads more of a large revision. False if records are being fetched.
+  [[nodiscard]] bool extend_slice(Watcher& watcher);
+  void add_page(Slice& slice, kv::HistoryPage page);
+  /// Serves the watchers that waited for the end of a large revision.
+  void serve_late();
+  /// Delivers the events of the slice that are in memory. Returns the first revision that was not delivered.
+  [[nodiscard]] std::int64_t deliver(Watcher& watcher, Slice& slice);
+  void on_fetched(std::uint64_t id);
+  void end_compacted(Watcher& watcher);
+  void remove(Watcher& watcher);
+
+  // ---- progress notifications
+  void arm_progress(Stream& stream);
+  void on_progress_timer(std::uint64_t number);
+
+  KvParts& parts_;
+  WatcherIndex index_;
+  std::deque<Watcher> slots_{1};
+  std::vector<std::uint32_t> free_;
+  std::uint64_t sequence_ = 0;
+  std::size_t count_ = 0;
+  std::size_t behind_count_ = 0;
+  std::int64_t executed_ = 0;  ///< the last revision seen
+
+  std::vector<SharedEvent> new_events_;  ///< events of this loop iteration that some watcher wants
+  std::vector<Hit> hits_;
+  std::vector<WatcherId> touched_;  ///< watchers with hits, in order of their first hit
+  std::vector<WatcherId> found_;    ///< kept for its memory
+  std::vector<WatchEvent> out_;
+  bool is_flush_scheduled_ = false;
+  bool is_flushing_ = false;
+
+  std::deque<WatcherId> queue_;  ///< watchers that are behind and can continue
+  std::int64_t growing_ = 0;     ///< the large revision that is being executed; 0: none
+  std::vector<WatcherId> late_;  ///< watchers that wait for its end
+  env::TimerId pump_timer_ = 0;
+  std::shared_ptr<Slice> last_slice_;  ///< the last slice of this pump, for the next watcher at the same revision
+
+  /// Only for look-ups: its order is not deterministic, so it is never iterated
+  std::map<WatchSink*, Stream> streams_;
+  std::map<std::uint64_t, WatchSink*> sinks_;  ///< by stream number
+  std::uint64_t streams_made_ = 0;
+};
+
+}  // namespace quorate::service

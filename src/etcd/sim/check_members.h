@@ -1,0 +1,16 @@
+#pragma once
+// V-04, L-08: what one member shows never goes back, not even over its restarts. An answer has at least the highest
+// revision that the same member had shown before the request.
+//
+// So the state cannot go back either, because check_reads() compares each answer with the state at its revision.
+
+#include <string>
+
+#include "testing/sim/history.h"
+
+namespace quorate::sim {
+
+/// The first violation, or empty.
+[[nodiscard]] std::string check_members(const History& history);
+
+}  // namespace quorate::sim

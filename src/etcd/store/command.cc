@@ -1,0 +1,46 @@
+#include "etcd/store/command.h"
+
+#include <algorithm>
+
+#include "etcd/auth/auth_state.h"
+
+namespace quorate::kv {
+
+std::optional<quorate::Version> first_version_of(std::uint8_t kind, ByteView request) {
+  const std::optional<quorate::Version> first = first_version_of(kind);
+  if (kind == std::to_underlying(CommandKind::auth)) {
+    const bool is_known = !request.empty() && auth::is_command(static_cast<auth::Operation>(request.front()));
+    return is_known ? first : std::nullopt;
+  }
+  if (kind != std::to_underlying(CommandKind::as_caller)) {
+    return first;
+  }
+  const std::optional<auth::CallersRequest> inner = auth::read_callers_request(request);
+  if (!inner || inner->kind == kind) {
+    return std::nullopt;
+  }
+  const std::optional<quorate::Version> first_inside = first_version_of(inner->kind, inner->request);
+  return first_inside ? std::max(first, first_inside) : std::nullopt;
+}
+
+Result<Command> decode_command(ByteView bytes, quorate::Version runs_as) {
+  const Result<state::Command> read = state::decode_command(bytes);
+  if (!read) {
+    return std::unexpected(read.error());
+  }
+  Command command{*read, {}};
+  if (command.header.kind == std::to_underlying(CommandKind::as_caller)) {
+    QUORATE_TRY(state::check_kind(command.header.kind, first_version_of(command.header.kind), runs_as));
+    const std::optional<auth::CallersRequest> inner = auth::read_callers_request(command.request);
+    if (!inner || inner->kind == command.header.kind) {
+      return fail(ErrorCode::newer_format, "the caller of a command is not readable: a newer version has written it");
+    }
+    command.header.kind = inner->kind;
+    command.request = inner->request;
+    command.caller = inner->caller;
+  }
+  QUORATE_TRY(state::check_kind(command.header.kind, first_version_of(command.header.kind, command.request), runs_as));
+  return command;
+}
+
+}  // namespace quorate::kv

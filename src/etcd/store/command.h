@@ -1,0 +1,69 @@
+#pragma once
+// The commands of the key-value store (docs/internals/formats/command.md).
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "base/version.h"
+#include "etcd/auth/caller.h"
+#include "group/machine/command.h"
+
+namespace quorate::kv {
+
+using state::RequestOrigin;
+
+enum class CommandKind : std::uint8_t {
+  put = 1,             ///< etcdserverpb.PutRequest
+  delete_range = 2,    ///< etcdserverpb.DeleteRangeRequest
+  txn = 3,             ///< etcdserverpb.TxnRequest
+  compact = 4,         ///< etcdserverpb.CompactionRequest
+  lease_grant = 5,     ///< etcdserverpb.LeaseGrantRequest with its ID filled in; decided: the TTL in seconds
+  lease_revoke = 6,    ///< etcdserverpb.LeaseRevokeRequest; decided: see expired_in()
+  alarm = 7,           ///< etcdserverpb.AlarmRequest (ACTIVATE or DEACTIVATE)
+  publish_member = 8,  ///< etcdserverpb.Member: the origin's own name and client URLs, and as which version it runs
+  // since version 1
+  raise_version = 9,  ///< VersionRaise (records/version_record.h): the cluster has a new version
+  // since kNextVersion
+  next_version_mark = 10,  ///< empty; stands for the commands of the next version, in tests of upgrades
+  // since version 1
+  auth = 11,       ///< one byte auth::Operation, then an auth::Request (etcd/auth/messages.h)
+  as_caller = 12,  ///< a command of another kind with its caller: etcd/auth/caller.h
+};
+
+/// The first version that can execute commands of this kind. Nothing if this program knows no such version.
+[[nodiscard]] constexpr std::optional<quorate::Version> first_version_of(std::uint8_t kind) {
+  switch (static_cast<CommandKind>(kind)) {
+    case CommandKind::put:
+    case CommandKind::delete_range:
+    case CommandKind::txn:
+    case CommandKind::compact:
+    case CommandKind::lease_grant:
+    case CommandKind::lease_revoke:
+    case CommandKind::alarm:
+    case CommandKind::publish_member: return 0;
+    case CommandKind::raise_version:
+    case CommandKind::auth:
+    case CommandKind::as_caller: return 1;
+    case CommandKind::next_version_mark: return kNextVersion;
+  }
+  return std::nullopt;
+}
+
+/// Also looks at what the command contains: another command with its caller, or an operation on users and roles.
+[[nodiscard]] std::optional<quorate::Version> first_version_of(std::uint8_t kind, ByteView request);
+
+struct Command : state::Command {
+  auth::Caller caller;
+};
+
+/// For the revocation of an expired lease: the term of the leader that saw the lease expire. The command has effect
+/// only if its entry has this term. So a deposed leader cannot revoke a lease that its successor renewed. None if a
+/// client requested the revocation.
+[[nodiscard]] inline Term expired_in(const state::CommandHeader& lease_revoke) { return Term(lease_revoke.decided); }
+
+/// As state::decode_command; also fails on an unknown kind. A command with a caller is returned with its own kind.
+/// `runs_as`: as which version this node runs.
+[[nodiscard]] Result<Command> decode_command(ByteView bytes, quorate::Version runs_as = kNewestVersion);
+
+}  // namespace quorate::kv

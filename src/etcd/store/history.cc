@@ -1,0 +1,136 @@
+#include "base/assert.h"
+#include "etcd/store/store_impl.h"
+
+namespace quorate::kv {
+namespace {
+
+constexpr std::int64_t kRevisionsAPage = 4096;  ///< checked in one call, whether they match or not
+constexpr std::int64_t kRecordsAPage = 4096;    ///< the same for records, because a revision may have very many
+/// Revisions that are requested together when the first is not in memory
+constexpr std::int64_t kRevisionsAhead = 256;
+
+}  // namespace
+
+/// `value` is the whole record; the event shares its bytes.
+Event StoreImpl::make_event(const RecordView& view, Revision at, const Buffer& value) const {
+  Event event{.type = view.tombstone ? Event::Type::erase : Event::Type::put,
+              .key = value.slice_of(view.kv.key),
+              .value = value.slice_of(view.kv.value),
+              .create_revision = view.kv.create_revision,
+              .mod_revision = at.main,
+              .sub_revision = at.sub,
+              .version = view.kv.version,
+              .lease = view.kv.lease};
+  // prev_kv is the pair that a read at the previous revision sees. There is none if that revision is compacted.
+  if (at.main - 1 >= compact_revision_ && (view.tombstone || view.kv.version > 1)) {
+    const KeyEntry* entry = index_.find(view.kv.key);
+    if (const Version* before = entry == nullptr ? nullptr : entry->before(at);
+        before != nullptr && !before->tombstone) {
+      event.previous_revision = before->main;
+      event.previous_sub = before->sub;
+    }
+  }
+  return event;
+}
+
+HistoryPage StoreImpl::history(Revision from, ByteView key, ByteView end, std::size_t max_events, Callback<> ready) {
+  QUORATE_ASSERT(from.main >= compact_revision_, "history begins after the compacted revision", from.main,
+                 compact_revision_);
+  HistoryPage page;
+  page.next_revision = std::max<std::int64_t>(from.main, 2);  // the first write has revision 2
+  if (page.next_revision == revision_without_records_) {
+    ++page.next_revision;
+  }
+  page.next_sub = from.sub;
+  const KeyRange range = key_range(key, end);
+  const std::int64_t last = std::min(revision_, page.next_revision + kRevisionsAPage - 1);
+  std::int64_t records = 0;
+  reader_.begin();
+  for (std::int64_t main = page.next_revision;
+       main <= last && page.events.size() < max_events && records < kRecordsAPage; ++main) {
+    const std::size_t complete_events = page.events.size();
+    const std::int64_t first = page.next_sub;
+    std::int64_t sub = first;
+    bool whole = false;
+    bool waits = false;
+    for (; !whole && sub - first < kRecordsAPage; ++sub) {
+      Buffer value;
+      const env::Lookup::State state = reader_.read({main, sub}, value);
+      if (state == env::Lookup::State::pending) {
+        waits = true;
+        break;
+      }
+      if (state == env::Lookup::State::absent) {
+        // A record may be missing only at the compacted revision, and only if a later change of the same revision
+        // replaced it.
+        QUORATE_ASSERT(main == compact_revision_ && sub < INT32_MAX, "a revision ends with a last change", main, sub);
+        continue;
+      }
+      const Result<RecordView> view = read_record(value.view());
+      QUORATE_ASSERT(view.has_value(), "a record of the engine is readable", main, sub);
+      whole = view->last;
+      const KeyEntry* entry = range.contains(view->kv.key) ? index_.find(view->kv.key) : nullptr;
+      if (entry != nullptr &&
+          entry->is_kept({.main = main, .sub = static_cast<std::uint32_t>(sub)}, compact_revision_)) {
+        page.events.push_back(make_event(*view, {main, sub}, value));
+      }
+    }
+    records += sub - first;
+    if (!whole) {
+      // The events of a small revision are left for the next page, which will have all of them. The events of a large
+      // revision are returned now.
+      const bool is_large = sub - first >= kRevisionsAhead || (waits && first > 0 && sub > first);
+      if (is_large) {
+        page.next_sub = sub;
+      } else {
+        page.events.resize(complete_events);
+      }
+      if (waits) {
+        fetch_history(main, sub, last);
+        page.pending = page.events.empty() && !is_large;
+      }
+      break;
+    }
+    page.next_revision = main + 1;
+    page.next_sub = 0;
+  }
+  // If there are events to return, the caller asks for the rest anyway and needs no callback.
+  (void)reader_.finish(page.pending ? ready : Callback<>());
+  return page;
+}
+
+/// Requests the records for the next page, while the record at (main, sub) must be fetched anyway.
+void StoreImpl::fetch_history(std::int64_t main, std::int64_t sub, std::int64_t last) {
+  constexpr std::int64_t kManyChanges = 16;  // changes of one revision; if it has so many, it probably has more
+  Buffer ignored;
+  if (sub >= kManyChanges) {
+    for (std::int64_t ahead = sub + 1; ahead <= sub + kRevisionsAhead; ++ahead) {
+      (void)reader_.read({main, ahead}, ignored);
+    }
+    return;
+  }
+  for (std::int64_t ahead = main + 1; ahead <= std::min(last, main + kRevisionsAhead); ++ahead) {
+    (void)reader_.read({ahead, 0}, ignored);
+  }
+}
+
+env::Lookup StoreImpl::record_at(std::int64_t main, std::int64_t sub, Event& out, Callback<> ready) {
+  reader_.begin();
+  env::Lookup result;
+  result.state = main > revision_ || main < 2 ? env::Lookup::State::absent : reader_.read({main, sub}, result.value);
+  if (result.state == env::Lookup::State::value) {
+    const Result<RecordView> view = read_record(result.value.view());
+    QUORATE_ASSERT(view.has_value(), "a record of the engine is readable", main, sub);
+    const KeyEntry* entry = index_.find(view->kv.key);
+    if (entry != nullptr && entry->is_kept({.main = main, .sub = static_cast<std::uint32_t>(sub)}, compact_revision_)) {
+      out = make_event(*view, {main, sub}, result.value);
+      result.value = result.value.slice(1, result.value.size() - 1);
+    } else {
+      result = {};
+    }
+  }
+  (void)reader_.finish(ready);
+  return result;
+}
+
+}  // namespace quorate::kv

@@ -1,0 +1,68 @@
+#pragma once
+// The state of a store, built from its records one by one: at start from the engine, and from the chunks of an arriving
+// snapshot. In the second case the old state still serves.
+//
+// Invariants:
+//   1. Records are added in the order of their keys, so the meta record is the first.
+//   2. finish() succeeds only if no record above the compacted revision is missing. A state that lost a record is not
+//      used.
+// Owned by the store. The bytes are in docs/internals/formats/records.md.
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "etcd/auth/auth_state.h"
+#include "etcd/store/index/key_index.h"
+#include "etcd/store/lease_table.h"
+#include "etcd/store/records/record.h"
+#include "etcd/store/records/version_record.h"
+
+namespace quorate::kv {
+
+class Image {
+ public:
+  /// `runs_as`: as which version this node runs. Records that need a newer one are refused.
+  explicit Image(quorate::Version runs_as) : runs_as_(runs_as) {}
+
+  /// `key` is without group and generation.
+  [[nodiscard]] Status add(ByteView key, ByteView value);
+  /// Call after all records were added.
+  [[nodiscard]] Status finish() const;
+
+  /// Frees at most `max_keys` keys. Freeing the memory of millions of keys at once would block the loop. Returns false
+  /// if nothing is left.
+  bool release(std::size_t max_keys);
+
+  Meta meta;
+  KeyIndex index;
+  LeaseTable leases;
+  std::set<Alarm> alarms;
+  std::map<NodeId, Buffer> members;
+  std::map<NodeId, Buffer> member_urls;
+  VersionRecord version_record;
+  auth::AuthState auth;
+  std::uint64_t size_bytes = 0;
+  /// False for a cluster that was restored with a raised revision, until the next compaction.
+  bool has_compacted_revision = false;
+
+ private:
+  [[nodiscard]] Status add_meta(ByteView key, ByteView value);
+  [[nodiscard]] Status add_lease(ByteView key, ByteView value);
+  [[nodiscard]] Status add_alarm(ByteView key, ByteView value);
+  [[nodiscard]] static Status add_member(std::map<NodeId, Buffer>& to, ByteView key, ByteView value);
+  [[nodiscard]] Status add_version(ByteView key, ByteView value);
+  [[nodiscard]] Status add_auth(auth::ChangedRecord::Kind kind, ByteView name, ByteView value);
+  [[nodiscard]] Status add_revision(ByteView key, ByteView value);
+  void index_record(Revision at, const RecordView& view, std::size_t size);
+
+  quorate::Version runs_as_;
+  bool has_meta_ = false;
+  std::string last_key_;
+  Revision expected_{2, 0};  ///< the next expected one above the compacted revision
+};
+
+}  // namespace quorate::kv

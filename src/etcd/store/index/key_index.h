@@ -1,0 +1,106 @@
+#pragma once
+// All keys in byte order, in memory: a B+tree whose inner nodes count the live keys below them.
+//
+// Invariants:
+//   1. Point operations, counting a range and finding the n-th live key are O(log n).
+//   2. A leaf has one bit for each key that is live at the current revision. Inner nodes have the sums.
+//   3. Iteration is in byte order and depends on nothing else.
+//   4. Entries do not move. A cursor is valid until the next insert() or remove().
+// Beside its pointers, a node keeps eight bytes of each key, after the prefix that all its keys share. So a search
+// reads an entry only if these bytes are equal. Owned by the store, on the loop.
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "etcd/store/index/key_entry.h"
+
+namespace quorate::kv {
+
+class KeyIndex {
+ private:
+  struct Node;
+  struct Leaf;
+  struct Inner;
+
+ public:
+  /// Points to a key of the index, or behind the last one.
+  class Cursor {
+   public:
+    [[nodiscard]] bool valid() const { return leaf_ != nullptr; }
+    [[nodiscard]] KeyEntry& entry() const;
+    void next();
+    /// Moves to the next live key, unless the current one is live.
+    void skip_dead();
+
+   private:
+    friend class KeyIndex;
+    Cursor(Leaf* leaf, unsigned position);
+    Leaf* leaf_ = nullptr;
+    unsigned position_ = 0;
+  };
+
+  KeyIndex() = default;
+  ~KeyIndex();
+  KeyIndex(const KeyIndex&) = delete;
+  KeyIndex& operator=(const KeyIndex&) = delete;
+  /// Entries do not move in memory.
+  void swap(KeyIndex& other) noexcept;
+
+  [[nodiscard]] KeyEntry* find(ByteView key) const;
+  /// The key's entry, created without versions if there was none. From now on it counts as live.
+  [[nodiscard]] KeyEntry& insert_live(ByteView key);
+  /// Destroys the entry.
+  void remove(ByteView key);
+  /// Sets whether the key counts as live. It must be in the index.
+  void set_live(ByteView key, bool live);
+
+  /// The first key >= `key`.
+  [[nodiscard]] Cursor lower_bound(ByteView key) const;
+  [[nodiscard]] Cursor first() const { return lower_bound({}); }
+  /// The live key that has `rank` live keys before it in the whole index; not valid if there is none.
+  [[nodiscard]] Cursor select_live(std::uint64_t rank) const;
+  /// The number of live keys < `key`.
+  [[nodiscard]] std::uint64_t rank(ByteView key) const;
+  [[nodiscard]] std::uint64_t live_count() const { return live_count_; }
+  /// The number of keys with any version left, live or not.
+  [[nodiscard]] std::uint64_t size() const { return size_; }
+  /// Memory of nodes and entries, without the lists of older versions.
+  [[nodiscard]] std::uint64_t memory_bytes() const { return memory_bytes_; }
+
+  /// Walks the whole tree and asserts its invariants; for tests.
+  void check() const;
+
+ private:
+  struct Step {
+    Inner* node = nullptr;
+    unsigned child = 0;
+  };
+  static constexpr unsigned kMaxHeight = 16;
+  struct Path {
+    std::array<Step, kMaxHeight> steps;
+    unsigned height = 0;
+  };
+
+  static void fetch_words(const Node* node);
+  [[nodiscard]] Leaf* descend(ByteView key) const;
+  [[nodiscard]] Leaf* descend(ByteView key, Path& path) const;
+  void split_leaf(Leaf& leaf, unsigned position, ByteView key, const Path& path);
+  void insert_child(const Path& path, unsigned level, Node* right, std::string separator, std::uint64_t right_live);
+  void shrink_leaf(Leaf& leaf, const Path& path);
+  void remove_child(const Path& path, unsigned level, unsigned child);
+  void shrink_inner(Inner& inner, const Path& path, unsigned level);
+  void drop_idle_root();
+  std::uint64_t check_node(const Node& node, ByteView low, const std::string* high, unsigned depth) const;
+  void destroy_below(Node* node, unsigned depth);
+
+  Node* root_ = nullptr;
+  unsigned height_ = 0;  ///< levels of inner nodes above the leaves
+  std::uint64_t size_ = 0;
+  std::uint64_t live_count_ = 0;
+  std::uint64_t memory_bytes_ = 0;
+};
+
+}  // namespace quorate::kv

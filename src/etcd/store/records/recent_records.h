@@ -1,0 +1,77 @@
+#pragma once
+// The newest records in memory: all that the engine does not have yet, and some older ones up to a limit in bytes. So
+// recently written records are read without the engine.
+//
+// Invariants:
+//   1. Records are in the order of revisions, and only whole main revisions are removed. Finding a record is O(1),
+//      because main revisions are consecutive and subs count from 0.
+//   2. A record is removed only after it was collected.
+//   3. After trim(), the collected records are within the limit.
+// Owned by the store.
+
+#include <algorithm>
+#include <cstdint>
+
+#include "base/bytes.h"
+#include "etcd/store/index/key_entry.h"
+#include "etcd/store/ring.h"
+
+namespace quorate::kv {
+
+class RecentRecords {
+ public:
+  RecentRecords(std::int64_t next_main, std::size_t bound_bytes) : bound_bytes_(bound_bytes) { restart(next_main); }
+
+  /// Becomes empty, as if everything below `next_main` had been collected and removed.
+  void restart(std::int64_t next_main);
+  /// Adds the next record: the next sub of the newest main revision, or sub 0 of the next one.
+  void append(Revision at, Buffer block);
+  /// The record's block (key and value), or null.
+  [[nodiscard]] const Buffer* find(Revision at) const;
+
+  /// Main revisions up to this one are in the engine.
+  [[nodiscard]] std::int64_t collected() const { return collected_; }
+  /// Collects the records up to main revision `last`. It stops when their cost has used up `room`, so a large revision
+  /// takes several calls. Calls visit(block) for each record. Returns true when all of them are collected.
+  template <class Visit>
+  bool collect(std::int64_t last, std::size_t& room, Visit visit) {
+    for (const std::uint64_t end = first_of(last + 1); next_ < end; ++next_) {
+      if (room == 0) {
+        return false;
+      }
+      const Buffer& block = blocks_[next_ - begin_];
+      room -= std::min(room, block.size() + kRecordCost);
+      visit(block);
+    }
+    mark_collected(last);
+    return true;
+  }
+  /// Removes the oldest collected records until the rest is within the limit. Call it after the engine has received
+  /// them.
+  void trim();
+  /// The oldest main revision that is here; if there is none, the next one that will be added.
+  [[nodiscard]] std::int64_t oldest() const { return first_main_; }
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+
+ private:
+  /// Cost of writing a record to the engine, given as the number of bytes that could be copied in the same time
+  static constexpr std::size_t kRecordCost = 400;
+
+  void mark_collected(std::int64_t last);
+  [[nodiscard]] std::int64_t next_main() const { return first_main_ + static_cast<std::int64_t>(firsts_.size()); }
+  /// The running number of the main revision's first record.
+  [[nodiscard]] std::uint64_t first_of(std::int64_t main) const {
+    return main >= next_main() ? begin_ + blocks_.size() : firsts_[static_cast<std::size_t>(main - first_main_)];
+  }
+
+  Ring<Buffer> blocks_;
+  Ring<std::uint64_t> firsts_;   ///< for each main revision here, the running number of its first record
+  std::uint64_t begin_ = 0;      ///< running number of blocks_[0]
+  std::int64_t first_main_ = 0;  ///< main revision of firsts_[0]
+  std::int64_t collected_ = 0;
+  std::uint64_t next_ = 0;  ///< running number of the first record that was not collected
+  std::size_t bytes_ = 0;
+  std::size_t bound_bytes_ = 0;
+};
+
+}  // namespace quorate::kv

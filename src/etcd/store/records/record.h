@@ -1,0 +1,139 @@
+#pragma once
+// The bytes of the store's records. docs/internals/formats/records.md describes them.
+//
+// Invariants:
+//   1. Keys begin with (group, generation) and the kind. Numbers in keys are big-endian, so that records are ordered by
+//      revision.
+//   2. A revision's value is one flag byte and the encoded mvccpb.KeyValue, as in etcd. Responses and hashes copy it
+//      unchanged.
+// Pure.
+
+#include <array>
+#include <cstdint>
+#include <optional>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "etcd/auth/auth_state.h"
+#include "etcd/store/index/key_entry.h"
+#include "etcd/wire/reply.h"
+#include "group/machine/state_machine.h"
+
+namespace quorate::kv {
+
+enum class RecordKind : std::uint8_t {
+  meta = 0x01,
+  lease = 0x02,
+  alarm = 0x03,
+  member = 0x04,
+  member_urls = 0x05,
+  version = 0x06,
+  auth = 0x07,
+  user = 0x08,
+  role = 0x09,
+  revision = 0x10
+};
+
+/// Later versions may add kinds that older ones skip. Another unknown kind stops the start.
+[[nodiscard]] constexpr bool is_skipped_if_unknown(RecordKind kind) { return static_cast<std::uint8_t>(kind) >= 0x80; }
+
+using state::kSpaceBytes;
+inline constexpr std::size_t kRevisionKeyBytes = kSpaceBytes + 1 + 12;  ///< kind, main, sub
+using RevisionKey = std::array<char, kRevisionKeyBytes>;
+
+inline constexpr unsigned char kTombstoneFlag = 1;
+inline constexpr unsigned char kLastFlag = 2;  ///< the last change of its main revision
+
+/// The content of the meta record. All other records are complete up to the command at `applied`.
+struct Meta {
+  LogIndex applied;
+  std::int64_t revision = 1;
+  std::int64_t compact_revision = -1;
+};
+
+/// Keys of one group's records.
+class RecordKeys {
+ public:
+  explicit RecordKeys(state::RecordSpace space);
+
+  [[nodiscard]] Buffer meta() const { return make(RecordKind::meta, {}); }
+  [[nodiscard]] Buffer lease(std::int64_t id) const;
+  [[nodiscard]] Buffer alarm(std::uint64_t member, std::int32_t type) const;
+  [[nodiscard]] Buffer member(NodeId member) const;
+  [[nodiscard]] Buffer member_urls(NodeId member) const;
+  [[nodiscard]] Buffer version() const { return make(RecordKind::version, {}); }
+  /// `name`: of the user or role.
+  [[nodiscard]] Buffer auth(auth::ChangedRecord::Kind kind, ByteView name) const;
+  [[nodiscard]] RevisionKey revision(Revision at) const;
+  /// The first key of a kind, and the first key after all records of that kind in this group's generation.
+  [[nodiscard]] Buffer first(RecordKind kind) const { return make(kind, {}); }
+  [[nodiscard]] Buffer behind(RecordKind kind) const;
+
+ private:
+  [[nodiscard]] Buffer make(RecordKind kind, ByteView rest) const;
+  [[nodiscard]] Buffer of_member(RecordKind kind, NodeId member) const;
+  std::array<char, kSpaceBytes> space_{};
+};
+
+/// A revision's record while its command is executed: key and value in one block.
+class NewRecord {
+ public:
+  /// The KeyValue of a tombstone has only the key.
+  [[nodiscard]] static NewRecord make(const RevisionKey& key, const codec::KeyValue& kv, bool tombstone);
+
+  void mark_last() { block_[kRevisionKeyBytes] = static_cast<char>(block_[kRevisionKeyBytes] | kLastFlag); }
+  [[nodiscard]] ByteView key_value() const { return all_.substr(kRevisionKeyBytes + 1); }
+  [[nodiscard]] std::size_t size_bytes() const { return all_.size(); }
+  /// The user's key and value inside the record.
+  [[nodiscard]] ByteView user_key() const { return all_.substr(key_offset_, key_size_); }
+  [[nodiscard]] ByteView user_value() const { return all_.substr(value_offset_, value_size_); }
+  /// The block as a Buffer. After that only mark_last() may change it, before anyone reads the flags.
+  [[nodiscard]] Buffer buffer() const { return Buffer::share(block_, all_); }
+
+ private:
+  std::shared_ptr<char[]> block_;
+  ByteView all_;
+  std::size_t key_offset_ = 0;
+  std::size_t key_size_ = 0;
+  std::size_t value_offset_ = 0;
+  std::size_t value_size_ = 0;
+};
+
+/// A revision's value, decoded.
+struct RecordView {
+  bool tombstone = false;
+  bool last = false;
+  ByteView key_value;  ///< marshalled
+  codec::KeyValue kv;  ///< the same, decoded
+};
+[[nodiscard]] Result<RecordView> read_record(ByteView value);
+[[nodiscard]] Revision revision_of(ByteView record_key);
+
+/// A revision's key as etcd stores and hashes it: main, '_', sub, both numbers big-endian, and 't' for a tombstone.
+class EtcdRevisionKey {
+ public:
+  EtcdRevisionKey(Revision at, bool tombstone);
+  [[nodiscard]] ByteView view() const { return {bytes_.data(), size_}; }
+
+  struct Parts {
+    Revision at;
+    bool tombstone = false;
+  };
+  /// Nothing if `key` is not such a key, or its sub-revision does not fit into a record's key.
+  [[nodiscard]] static std::optional<Parts> parse(ByteView key);
+
+ private:
+  std::array<char, 18> bytes_;
+  std::size_t size_;
+};
+
+[[nodiscard]] Buffer encode_meta(const Meta& meta);
+[[nodiscard]] Result<Meta> decode_meta(ByteView value);
+[[nodiscard]] Buffer encode_lease(std::int64_t granted_ttl);
+/// Returns the granted TTL.
+[[nodiscard]] Result<std::int64_t> decode_lease(ByteView value);
+/// The value of an alarm's record says nothing but that the alarm is there.
+[[nodiscard]] Status check_alarm(ByteView value);
+
+}  // namespace quorate::kv

@@ -1,0 +1,87 @@
+#pragma once
+// Reads records by revision without blocking. A record that is not in memory is fetched from the engine, and the caller
+// tries again.
+//
+// One attempt is: begin(), any number of read(), finish(). If a record was not in memory, finish() returns `pending`,
+// and `ready` is called once when all missing records have arrived. They are kept for the next attempt, however small
+// the caches are. So each attempt gets further than the one before.
+//
+// Invariants:
+//   1. At most kMaxFetches records of an attempt are being fetched.
+//   2. Records kept for the next attempt take at most kHeldBytes. The newest one may exceed it, because it is needed
+//      for the response anyway.
+// Owned by the store; the engine calls it back on the loop.
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "base/callback.h"
+#include "base/result.h"
+#include "env/record_store.h"
+#include "etcd/store/records/recent_records.h"
+#include "etcd/store/records/record.h"
+#include "etcd/store/records/value_cache.h"
+#include "group/machine/state_machine.h"
+
+namespace quorate::kv {
+
+class RecordReader {
+ public:
+  static constexpr std::size_t kMaxFetches = 4096;
+  static constexpr std::size_t kHeldBytes = 32U << 20;
+
+  RecordReader(const RecordKeys& keys, env::RecordStore& records, const RecentRecords& recent, ValueCache& cache)
+      : keys_(keys), records_(records), recent_(recent), cache_(cache) {}
+
+  /// Starts an attempt. `keep_all`: all records that were read stay in memory until finish(), so that they can be read
+  /// again.
+  void begin(bool keep_all = false);
+  /// The record's value. `pending`: it is being fetched; continue with other records, then call finish().
+  env::Lookup::State read(Revision at, Buffer& value);
+  /// True if every read of this attempt found its record.
+  [[nodiscard]] bool complete() const { return missed_ == 0; }
+  /// Ends the attempt: `done` if it was complete. Otherwise `ready` will be called once.
+  state::Execution finish(Callback<> ready);
+
+  /// True if the record is in memory, so that read() returns it at once.
+  [[nodiscard]] bool is_at_hand(Revision at) const;
+  /// For readers that go through the revisions in order. Loads the records from `from` to the end of `last` with one
+  /// read of the engine, about `max_bytes` of them; then calls `ready`. Only one such read at a time.
+  void read_ahead(Revision from, std::int64_t last, std::size_t max_bytes, Callback<> ready);
+
+ private:
+  struct Round {
+    Callback<> ready;
+    std::size_t outstanding = 0;
+    std::vector<Revision> wanted;
+  };
+  struct Held {
+    Buffer value;
+    std::uint64_t round = 0;
+    bool is_of_page = false;  ///< its records share the memory of a whole page, so they must not go to the cache
+  };
+
+  void on_arrived(std::uint64_t round);
+  void on_late(std::uint64_t) {}
+  void on_page(std::uint64_t, Result<env::RecordPage> page);
+  void hold(Revision at, Held held);
+  void drop_old(std::uint64_t newest_round);
+
+  const RecordKeys& keys_;
+  env::RecordStore& records_;
+  const RecentRecords& recent_;
+  ValueCache& cache_;  ///< shared by all readers of a store
+
+  /// Attempts that wait for records, and the current one if a record was missing
+  std::map<std::uint64_t, Round> rounds_;
+  std::uint64_t round_ = 0;  ///< number of the current attempt
+  std::map<Revision, Held> held_;
+  std::size_t held_bytes_ = 0;
+  Callback<> ahead_;            ///< waits for the page that is read ahead; not set if there is none
+  std::vector<Revision> used_;  ///< kept values that the current attempt read
+  std::size_t missed_ = 0;
+  bool keep_all_ = false;
+};
+
+}  // namespace quorate::kv

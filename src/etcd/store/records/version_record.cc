@@ -1,0 +1,98 @@
+#include "etcd/store/records/version_record.h"
+
+#include <array>
+#include <limits>
+#include <string>
+
+#include "codec/added_fields.h"
+#include "codec/proto_fields.h"
+#include "codec/reader.h"
+#include "codec/writer.h"
+
+namespace quorate::kv {
+namespace {
+
+/// Far above the fields that etcd may add to its Member.
+constexpr std::uint32_t kVersionOfMember = 1000;
+constexpr std::uint64_t kNextVersionMarks = 63;  // an added field of the version record
+
+void write_number(codec::Writer& out, std::uint32_t field, std::uint64_t value) {
+  out.varint(std::uint64_t{field} << 3);
+  out.varint(value);
+}
+
+}  // namespace
+
+Buffer with_version(Buffer member, quorate::Version version) {
+  if (version == 0) {
+    return member;
+  }
+  codec::Writer field;
+  write_number(field, kVersionOfMember, version);
+  const std::string bytes = field.take();
+  const std::array<ByteView, 2> parts = {member.view(), bytes};
+  return Buffer::concat(parts);
+}
+
+quorate::Version published_version(ByteView member) {
+  quorate::Version version = 0;
+  codec::FieldReader fields(member);
+  while (fields.next()) {
+    if (fields.is_varint(kVersionOfMember)) {
+      version = static_cast<quorate::Version>(fields.value());
+    }
+  }
+  return version;
+}
+
+Buffer encode_version_raise(const VersionRaise& raise) {
+  codec::Writer out;
+  write_number(out, 1, raise.version);
+  for (const NodeId member : raise.members) {
+    write_number(out, 2, member.value());
+  }
+  return out.take_buffer();
+}
+
+std::optional<VersionRaise> read_version_raise(ByteView request) {
+  VersionRaise raise;
+  codec::FieldReader fields(request);
+  while (fields.next()) {
+    if (fields.is_varint(1)) {
+      raise.version = static_cast<quorate::Version>(fields.value());
+    } else if (fields.is_varint(2)) {
+      raise.members.emplace_back(fields.value());
+    }
+  }
+  return fields.ok() && raise.version != 0 && !raise.members.empty() ? std::optional(std::move(raise)) : std::nullopt;
+}
+
+Buffer encode_version_record(const VersionRecord& record) {
+  codec::Writer out;
+  out.varint(record.version);
+  if (record.next_version_marks != 0) {
+    codec::Writer marks;
+    marks.varint(record.next_version_marks);
+    codec::write_critical_field(out, kNextVersionMarks, kNextVersion, marks.view());
+  }
+  return out.take_buffer();
+}
+
+std::optional<VersionRecord> read_version_record(ByteView value, quorate::Version runs_as) {
+  codec::Reader in(value);
+  const std::uint64_t version = in.varint();
+  if (!in.ok() || version == 0 || version > std::numeric_limits<quorate::Version>::max()) {
+    return std::nullopt;
+  }
+  VersionRecord record{.version = static_cast<quorate::Version>(version)};
+  if (version > runs_as) {
+    return record;  // the caller refuses it, whatever fields it has
+  }
+  codec::AddedFields fields;
+  if (const std::optional<ByteView> marks = fields.find(in, kNextVersionMarks)) {
+    record.next_version_marks = codec::Reader(*marks).varint();
+  }
+  return fields.finish(in) ? std::optional(record) : std::nullopt;
+}
+
+}  // namespace quorate::kv

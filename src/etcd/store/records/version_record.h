@@ -1,0 +1,42 @@
+#pragma once
+// The bytes by which the cluster's version (base/version.h) is replicated and stored.
+//
+// Each member publishes at every start as which version it runs: a field of its etcdserverpb.Member that clients never
+// see. When all members have a newer version than the cluster, the leader appends a VersionRaise.
+// docs/internals/formats/command.md and docs/internals/formats/records.md describe them. Pure.
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/version.h"
+
+namespace quorate::kv {
+
+/// `member`, an encoded etcdserverpb.Member, with the version that it runs as.
+[[nodiscard]] Buffer with_version(Buffer member, quorate::Version version);
+/// 0 if the member published none, as all programs did before versions were counted.
+[[nodiscard]] quorate::Version published_version(ByteView member);
+
+/// The request of CommandKind::raise_version.
+struct VersionRaise {
+  quorate::Version version = 0;
+  std::vector<NodeId> members;  ///< all members, as the leader knew them
+};
+[[nodiscard]] Buffer encode_version_raise(const VersionRaise& raise);
+/// Nothing if malformed.
+[[nodiscard]] std::optional<VersionRaise> read_version_raise(ByteView request);
+
+/// The value of the version record.
+struct VersionRecord {
+  quorate::Version version = 0;          ///< programs that run as an older version cannot read the records
+  std::uint64_t next_version_marks = 0;  ///< how many CommandKind::next_version_mark were executed
+};
+[[nodiscard]] Buffer encode_version_record(const VersionRecord& record);
+/// Nothing if malformed. Of a record that needs a newer version than `runs_as` only the version is read.
+[[nodiscard]] std::optional<VersionRecord> read_version_record(ByteView value,
+                                                               quorate::Version runs_as = kNewestVersion);
+
+}  // namespace quorate::kv

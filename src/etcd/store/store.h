@@ -1,0 +1,203 @@
+#pragma once
+// The key-value store with etcd's semantics: every revision kept until compaction, transactions, leases.
+//
+// Invariants:
+//   1. One command makes at most one main revision; sub-revisions count its changes in order.
+//   2. execute() never leaves a command half done: all checks come before the first change.
+//   3. Everything that the reply and the next read need is in memory before the reply: the key index always, recent
+//      records until the engine has them.
+// Records are keyed by revision. Owned by a replica's runtime, on the loop.
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/callback.h"
+#include "base/ids.h"
+#include "base/version.h"
+#include "env/record_store.h"
+#include "etcd/auth/auth_state.h"
+#include "etcd/store/command.h"
+#include "etcd/store/index/key_entry.h"
+#include "etcd/store/store_stats.h"
+#include "group/machine/state_machine.h"
+
+namespace quorate::kv {
+
+/// Why a request failed. `etcd/api` maps each value to its gRPC code and etcd's text. The values of auth::Refusal are
+/// values of this type too.
+enum class Failure : std::uint8_t {
+  none,
+  empty_key,      // key is not provided
+  key_not_found,  // also an op without a request
+  value_provided,
+  lease_provided,
+  too_many_ops,
+  duplicate_key,
+  invalid_sort_option,
+  compacted,
+  future_revision,
+  no_space,
+  lease_not_found,
+  lease_exists,
+  lease_ttl_too_large,
+  malformed,  // the request cannot be decoded
+  member_not_found,
+};
+
+[[nodiscard]] constexpr Failure failure_of(auth::Refusal refusal) { return static_cast<Failure>(refusal); }
+/// `none` if the failure is none of the Auth service's.
+[[nodiscard]] constexpr auth::Refusal refusal_of(Failure failure) {
+  const auto refusal = static_cast<auth::Refusal>(failure);
+  return refusal >= auth::Refusal::root_user_missing ? refusal : auth::Refusal::none;
+}
+
+/// A response without its header: the encoded other fields, and the revision for the header.
+struct Reply {
+  Failure failure = Failure::none;
+  std::int64_t revision = 0;  ///< for the response header
+  Buffer body;                ///< encoded fields of the response other than `header`
+};
+
+/// One change, as watchers receive it. The fields are those of mvccpb.KeyValue.
+struct Event {
+  enum class Type : std::uint8_t { put = 0, erase = 1 };
+  Type type = Type::put;
+  Buffer key;
+  Buffer value;  ///< put only
+  std::int64_t create_revision = 0;
+  std::int64_t mod_revision = 0;  ///< main revision
+  std::int64_t sub_revision = 0;
+  std::int64_t version = 0;
+  std::int64_t lease = 0;
+  /// mod_revision of the previous version, for prev_kv; 0 if the key is new.
+  std::int64_t previous_revision = 0;
+  std::int64_t previous_sub = 0;
+};
+
+struct LeaseInfo {
+  std::int64_t id = 0;
+  std::int64_t granted_ttl = 0;  ///< seconds
+};
+
+/// Receives the effects of executed commands, in order, on every replica. Called inside execute().
+class StoreObserver {
+ public:
+  virtual ~StoreObserver() = default;
+  /// True if a client of this node waits for the reply. Otherwise no reply is built.
+  [[nodiscard]] virtual bool wants_reply(const RequestOrigin& request) const = 0;
+  virtual void on_reply(const RequestOrigin& request, Reply reply) = 0;
+  /// All changes of one main revision, in sub-revision order. The span is valid only during the call.
+  virtual void on_events(std::int64_t revision, std::span<const Event> events) = 0;
+  /// The first changes of a revision with more than StoreLimits::max_events, before it can be read. on_events() brings
+  /// the last ones.
+  virtual void on_first_events(std::int64_t /*revision*/, std::span<const Event> /*events*/) {}
+  virtual void on_lease_granted(const LeaseInfo& lease) = 0;
+  virtual void on_lease_revoked(std::int64_t lease) = 0;
+  virtual void on_compacted(std::int64_t revision) = 0;
+  /// A member has published as which version it runs, or the cluster's version was raised.
+  virtual void on_versions_changed() {}
+  /// Users, roles, permissions have changed, or authentication is on or off now. `logged_out`: a user whose tokens end;
+  /// may be empty.
+  virtual void on_auth_changed(ByteView /*logged_out*/) {}
+  /// A client has proved by its password that it is `user`, at this time of the leader's clock.
+  virtual void on_token(ByteView /*user*/, ByteView /*token*/, WallTime /*since*/) {}
+  /// A snapshot replaced the state, which is now at `revision`. The revisions between are in the history, or compacted.
+  virtual void on_replaced(std::int64_t revision) = 0;
+};
+
+struct Alarm {
+  std::uint64_t member = 0;
+  std::int32_t type = 0;  ///< etcdserverpb.AlarmType
+  friend auto operator<=>(const Alarm&, const Alarm&) = default;
+};
+
+/// Seconds, as in etcd. A greater TTL is refused.
+inline constexpr std::int64_t kMaxLeaseTtl = 9'000'000'000;
+
+/// Settings of one replica. Only min_lease_ttl can change the state, and only for entries from before version 1.
+struct StoreLimits {
+  quorate::Version version = kNewestVersion;  ///< as which this node runs
+  std::int64_t min_lease_ttl = 2;             ///< seconds; only for entries that a program before version 1 wrote
+  std::size_t recent_bytes = 64U << 20;       ///< written records kept in memory after the engine has them
+  std::size_t cache_bytes = 32U << 20;        ///< records read from the engine kept in memory
+  std::size_t max_read_keys = 4096;           ///< keys that a Range may look at in one step,
+  std::size_t max_read_bytes = 1U << 20;      ///< and bytes of records that it may read
+  std::size_t max_events = 4096;              ///< reported to the observer in one call
+  Duration slow_command = std::chrono::milliseconds(100);  ///< counted in StoreStats
+};
+
+/// A page of history for a watcher that is behind.
+struct HistoryPage {
+  std::vector<Event> events;       ///< ascending; whole revisions, except for next_sub
+  std::int64_t next_revision = 0;  ///< continue from here; > current revision when all was read
+  std::int64_t next_sub = 0;       ///< > 0: the events end inside that revision, which is larger than a page
+  bool pending = false;            ///< records are being fetched; ask again after the callback
+};
+
+class RangeWalk;
+
+class Store : public state::StateMachine {
+ public:
+  [[nodiscard]] static std::unique_ptr<Store> make(GroupId group, env::RecordStore& records, StoreLimits limits,
+                                                   StoreObserver& observer);
+
+  // ---- reads of the executed state; `request` is the client's encoded message ----
+  // etcdserverpb.RangeRequest. `pending`: call again after `ready`. `paused`: the response takes more than one step;
+  // use walk().
+  [[nodiscard]] virtual state::Execution range(ByteView request, Reply& reply, Callback<> ready) = 0;
+  [[nodiscard]] virtual std::shared_ptr<RangeWalk> walk(Buffer request) = 0;
+  /// A TxnRequest that changes nothing. `paused`: the response takes more than one step; call walk_txn() at once,
+  /// before anything is executed.
+  [[nodiscard]] virtual state::Execution read_txn(ByteView request, Reply& reply, Callback<> ready) = 0;
+  [[nodiscard]] virtual std::shared_ptr<RangeWalk> walk_txn(Buffer request) = 0;
+  /// HashKVRequest at `revision` (0: current); the reply has the encoded body. It reads all records. For a large store
+  /// it returns `pending`, continues with each compact_step(), and calls `ready` at the end.
+  [[nodiscard]] virtual state::Execution hash_kv(std::int64_t revision, Reply& reply, Callback<> ready) = 0;
+
+  // ---- for watchers ----
+  // Events from `from` on whose keys are in [key, end), with etcd's meaning of range_end; about `max_events` of them.
+  // `from` must not be compacted.
+  [[nodiscard]] virtual HistoryPage history(Revision from, ByteView key, ByteView end, std::size_t max_events,
+                                            Callback<> ready) = 0;
+  /// The record at exactly this revision (for prev_kv); absent if compacted.
+  [[nodiscard]] virtual env::Lookup record_at(std::int64_t main, std::int64_t sub, Event& out, Callback<> ready) = 0;
+
+  [[nodiscard]] virtual std::int64_t revision() const = 0;
+  [[nodiscard]] virtual std::int64_t compact_revision() const = 0;
+
+  // ---- leases and alarms ----------------------------------------------------------------------------------------
+  [[nodiscard]] virtual std::vector<LeaseInfo> leases() const = 0;  ///< sorted by id
+  [[nodiscard]] virtual bool find_lease(std::int64_t id, LeaseInfo& out) const = 0;
+  [[nodiscard]] virtual std::vector<Buffer> lease_keys(std::int64_t id) const = 0;
+  [[nodiscard]] virtual std::vector<Alarm> alarms() const = 0;
+  /// The encoded etcdserverpb.Member that each member published, by member id.
+  [[nodiscard]] virtual const std::map<NodeId, Buffer>& members() const = 0;
+  /// The least version that a program must have for this state. In the first group this is the cluster's version.
+  [[nodiscard]] virtual quorate::Version cluster_version() const = 0;
+  /// The members' URLs from membership changes: consensus::member_urls_text(). A removed member keeps its URLs, behind
+  /// a space. An empty text also means that it was removed. Members of the initial cluster may be missing.
+  [[nodiscard]] virtual const std::map<NodeId, Buffer>& member_urls() const = 0;
+
+  // ---- users and roles
+  [[nodiscard]] virtual const auth::AuthState& auth() const = 0;
+  /// `none` if the caller may execute this command or transaction on the present state.
+  [[nodiscard]] virtual Failure may_execute(const auth::Caller& caller, CommandKind kind, ByteView request) const = 0;
+  /// The same for reading or changing all keys of a lease. An unknown lease has none.
+  [[nodiscard]] virtual Failure may_use_lease(const auth::Caller& caller, std::int64_t lease,
+                                              auth::Access access) const = 0;
+
+  /// Does a bounded slice of background work: physical compaction, or a HashKV that a client waits for. True while more
+  /// is left. Call it between loop iterations after a Compact, a pending hash_kv, recover() and on_replaced().
+  virtual bool compact_step(std::size_t max_records) = 0;
+  /// Approximate bytes of all live records, for quota and status.
+  [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;
+  [[nodiscard]] virtual std::uint64_t key_count() const = 0;
+  [[nodiscard]] virtual const StoreStats& stats() const = 0;
+};
+
+}  // namespace quorate::kv

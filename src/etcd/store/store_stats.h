@@ -1,0 +1,48 @@
+#pragma once
+// Counters of a store since the node started, for /metrics. Operations in transactions count too, as in etcd.
+
+#include <cstdint>
+#include <map>
+#include <utility>
+
+#include "base/assert.h"
+#include "base/histogram.h"
+#include "etcd/store/command.h"
+
+namespace quorate::kv {
+
+/// Nanoseconds, 0.1 ms to 52 s.
+inline constexpr auto kExecutionBounds = doubling_bounds<20>(100'000);
+
+struct StoreStats {
+  std::uint64_t ranges = 0;
+  std::uint64_t puts = 0;
+  std::uint64_t deletes = 0;
+  std::uint64_t txns = 0;  ///< with at least two operations
+  std::uint64_t put_bytes = 0;
+  std::uint64_t compacted_records = 0;
+  std::uint64_t slow_commands = 0;  ///< took longer than StoreLimits::slow_command
+  /// By kind of command and success. A loop iteration measures all its commands together, and each counts with their
+  /// average.
+  std::map<std::pair<CommandKind, bool>, Histogram> execution_times;
+};
+
+/// Counts executed commands until their time is known.
+class ExecutionCounts {
+ public:
+  void add(CommandKind kind, bool succeeded) {
+    QUORATE_ASSERT(static_cast<std::size_t>(kind) < kKinds, "there is room for every kind", static_cast<int>(kind));
+    ++counts_[2 * static_cast<std::size_t>(kind) + (succeeded ? 1 : 0)];
+    ++total_;
+  }
+  /// The commands since the last call took this long together. Without any, the time belongs to an unfinished command.
+  void on_time(Duration took, Duration slow, StoreStats& stats);
+
+ private:
+  static constexpr std::size_t kKinds = 16;
+  std::array<std::uint32_t, 2 * kKinds> counts_{};
+  std::uint32_t total_ = 0;
+  Duration unfinished_{};
+};
+
+}  // namespace quorate::kv

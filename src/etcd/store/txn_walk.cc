@@ -1,0 +1,144 @@
+#include "etcd/store/txn_walk.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+#include "codec/varint.h"
+
+namespace quorate::kv {
+namespace {
+
+using codec::RequestOp;
+
+// Protobuf: number and type of a field
+constexpr char kSucceeded = 0x10;      // TxnResponse
+constexpr char kResponses = 0x1A;      // TxnResponse
+constexpr char kHeader = 0x0A;         // of every response
+constexpr char kRevision = 0x18;       // ResponseHeader
+constexpr char kRangeResponse = 0x0A;  // ResponseOp
+constexpr char kTxnResponse = 0x22;    // ResponseOp
+
+void put_size(std::string& to, char tag, std::uint64_t size) {
+  to.push_back(tag);
+  codec::append_varint(to, size);
+}
+
+std::uint64_t with_size(std::uint64_t size) { return 1 + codec::varint_size(size) + size; }
+
+/// The beginning of a response in the list of a transaction, up to the fields behind its header. They have `size`
+/// bytes.
+std::string head_of(char response, std::int64_t revision, std::uint64_t size) {
+  std::string header;
+  if (revision != 0) {
+    put_size(header, kRevision, static_cast<std::uint64_t>(revision));
+  }
+  const std::uint64_t response_size = with_size(header.size()) + size;
+  std::string head;
+  put_size(head, kResponses, with_size(response_size));
+  put_size(head, response, response_size);
+  put_size(head, kHeader, header.size());
+  return head + header;
+}
+
+}  // namespace
+
+TxnWalk::TxnWalk(Buffer request, std::vector<bool> branches, std::int64_t revision, const BeginWalk& begin_walk)
+    : bytes_(std::move(request)), branches_(std::move(branches)), revision_(revision) {
+  const bool is_read = codec::read_request(bytes_.view(), request_);
+  QUORATE_ASSERT(is_read, "only a valid request begins a walk", bytes_.size());
+  std::size_t transaction = 0;
+  begin_ranges(request_, transaction, begin_walk);
+}
+
+void TxnWalk::begin_ranges(const codec::TxnRequest& txn, std::size_t& transaction, const BeginWalk& begin_walk) {
+  RequestOp op;
+  for (codec::TxnFields ops = txn.branch(branches_[transaction++]); ops.next(op);) {
+    if (op.kind == RequestOp::Kind::range) {
+      ranges_.push_back(begin_walk(codec::encode_request(op.range)));
+    } else if (op.kind == RequestOp::Kind::txn) {
+      begin_ranges(op.txn, transaction, begin_walk);
+    }
+  }
+}
+
+state::Execution TxnWalk::prepare(state::Work& work, Callback<> ready) {
+  while (prepared_ < ranges_.size() && !is_lost()) {
+    if (const state::Execution execution = ranges_[prepared_]->prepare(work, ready);
+        execution != state::Execution::done) {
+      return execution;
+    }
+    prepared_ += ranges_[prepared_]->is_lost() ? 0 : 1;
+    work.spend(1);  // there may be very many that find nothing
+    if (work.is_used_up()) {
+      return state::Execution::paused;
+    }
+  }
+  if (!is_lost()) {
+    std::size_t transaction = 0;
+    std::size_t range = 0;
+    response_ = encode(request_, transaction, range);
+  }
+  return state::Execution::done;
+}
+
+/// The store loses all of them together, and each may lose itself while it is prepared or read.
+bool TxnWalk::is_lost() const {
+  const auto loses = [this](std::size_t range) { return range < ranges_.size() && ranges_[range]->is_lost(); };
+  return loses(0) || loses(prepared_) || loses(range_);
+}
+
+TxnWalk::Message TxnWalk::encode(const codec::TxnRequest& txn, std::size_t& transaction, std::size_t& range) const {
+  Message message;
+  const bool succeeded = branches_[transaction++];
+  if (succeeded) {
+    message.bytes = {kSucceeded, 1};
+  }
+  std::uint64_t ranges_size = 0;
+  RequestOp op;
+  for (codec::TxnFields ops = txn.branch(succeeded); ops.next(op);) {
+    switch (op.kind) {
+      case RequestOp::Kind::range: {
+        const std::uint64_t size = ranges_[range++]->size_bytes();
+        message.bytes += head_of(kRangeResponse, revision_, size);
+        message.ranges.push_back(message.bytes.size());
+        ranges_size += size;
+        break;
+      }
+      case RequestOp::Kind::txn: {
+        const Message nested = encode(op.txn, transaction, range);
+        message.bytes += head_of(kTxnResponse, 0, nested.size);
+        for (const std::size_t at : nested.ranges) {
+          message.ranges.push_back(message.bytes.size() + at);
+        }
+        message.bytes += nested.bytes;
+        ranges_size += nested.size - nested.bytes.size();
+        break;
+      }
+      case RequestOp::Kind::none: put_size(message.bytes, kResponses, 0); break;
+      case RequestOp::Kind::put:
+      case RequestOp::Kind::delete_range: QUORATE_UNREACHABLE("a transaction of reads has a write", revision_);
+    }
+  }
+  message.size = message.bytes.size() + ranges_size;
+  return message;
+}
+
+state::Execution TxnWalk::read(Buffer& piece, Callback<> ready) {
+  while (range_ < ranges_.size() && sent_ == response_.ranges[range_]) {
+    RangeWalk& range = *ranges_[range_];
+    if (range_sent_ < range.size_bytes()) {
+      const state::Execution execution = range.read(piece, ready);
+      range_sent_ += execution == state::Execution::done ? piece.size() : 0;
+      return execution;
+    }
+    ++range_;
+    range_sent_ = 0;
+  }
+  const std::size_t end = range_ < ranges_.size() ? response_.ranges[range_] : response_.bytes.size();
+  piece = Buffer::copy_of(ByteView(response_.bytes).substr(sent_, end - sent_));
+  sent_ = end;
+  return state::Execution::done;
+}
+
+}  // namespace quorate::kv

@@ -1,0 +1,31 @@
+#pragma once
+// Checks of a client's request that need no state. The node that was asked makes them once, before it proposes or reads
+// anything. The errors and their order are etcd's.
+
+#include <cstdint>
+
+#include "base/bytes.h"
+#include "etcd/store/store.h"
+
+namespace quorate::kv {
+
+[[nodiscard]] Failure validate_range(ByteView request);
+[[nodiscard]] Failure validate_put(ByteView request);
+[[nodiscard]] Failure validate_delete_range(ByteView request);
+[[nodiscard]] Failure validate_txn(ByteView request, std::uint32_t max_ops);
+
+/// True if a valid RangeRequest accepts local, possibly stale state.
+[[nodiscard]] bool is_serializable_range(ByteView request);
+
+enum class TxnClass : std::uint8_t { write, linearizable_read, serializable_read };
+/// A txn of Range ops only is a read; an empty one counts as serializable (etcd's quirk).
+[[nodiscard]] TxnClass classify_txn(ByteView request);
+
+/// The bytes that the request adds to the quota: 256 + key + value for a put, the larger branch of a txn, 64 for a
+/// lease grant.
+[[nodiscard]] std::uint64_t quota_cost(CommandKind kind, ByteView request);
+/// True if the request may grow the store: it contains a Put, or is a LeaseGrant. Such requests are refused while
+/// NOSPACE is raised.
+[[nodiscard]] bool may_grow(CommandKind kind, ByteView request);
+
+}  // namespace quorate::kv

@@ -1,1 +1,0 @@
-quorate_library(quorate_explore PURE DEPS quorate_contract quorate_quorum quorate_base TEST_DEPS quorate_raft quorate_prefix_log)

@@ -1,0 +1,214 @@
+#include "group/host/engine_writer.h"
+
+#include <utility>
+
+#include "base/assert.h"
+#include "base/injected_bug.h"
+
+namespace quorate::group {
+namespace {
+
+/// The time until the next batch. The last one had `records` from `entries`. If many entries have changed the
+/// same few records, a longer wait saves work and makes the next batch hardly larger.
+Duration interval_after(std::uint64_t entries, std::size_t records, Duration usual) {
+  constexpr std::uint64_t kManyEntries = 256;
+  constexpr std::uint64_t kEntriesPerRecord = 4;
+  constexpr int kLonger = 5;
+  return entries >= kManyEntries && entries >= kEntriesPerRecord * records ? kLonger * usual : usual;
+}
+
+}  // namespace
+
+EngineWriter::EngineWriter(EngineWriterConfig config, env::Clock& clock, env::Loop& loop, env::RecordStore& records,
+                           const storage::Log& log, TraceSink& traces, Callback<const Error&> failed)
+    : config_(config),
+      clock_(clock),
+      loop_(loop),
+      records_(records),
+      log_(log),
+      traces_(traces),
+      failed_(failed),
+      write_interval_(config.write_interval),
+      log_bytes_at_flush_(log.stats().bytes_written) {}
+
+void EngineWriter::add(EngineClient& client, LogIndex recovered) {
+  client.account = {.written = recovered, .flushing = recovered, .durable = recovered};
+  // The engine may contain more than its disk has. Only after the first flush may the log be discarded up to
+  // `recovered`.
+  client.account.durable = LogIndex();
+  if (!recovered.is_none()) {
+    wait_flush(client);
+  }
+}
+
+void EngineWriter::remove(EngineClient& client) {
+  QUORATE_ASSERT(round_.empty(), "a client is removed between two rounds", round_.size());
+  std::erase(to_write_, &client);
+  std::erase(to_flush_, &client);
+}
+
+void EngineWriter::on_executed(EngineClient& client) {
+  if (client.account.waits_write || stopped_) {
+    return;
+  }
+  client.account.waits_write = true;
+  to_write_.push_back(&client);
+  arm_write(write_interval_);
+}
+
+void EngineWriter::arm_write(Duration after) {
+  if (write_timer_ == 0 && !stopped_) {
+    write_timer_ = loop_.arm(clock_.now() + after, Callback<>::to<&EngineWriter::on_write_due>(this));
+  }
+}
+
+void EngineWriter::arm_flush() {
+  if (flush_timer_ == 0 && !flush_runs_ && !stopped_) {
+    flush_timer_ = loop_.arm(clock_.now() + config_.flush_interval, Callback<>::to<&EngineWriter::on_flush_due>(this));
+  }
+}
+
+void EngineWriter::on_write_due(std::uint64_t) {
+  write_timer_ = 0;
+  write();
+  if (log_.stats().bytes_written - log_bytes_at_flush_ >= config_.flush_after_log_bytes ||
+      entries_since_flush_ >= config_.flush_after_entries) {
+    start_flush();
+  }
+}
+
+void EngineWriter::write() {
+  if (stopped_) {
+    return;
+  }
+  env::RecordBatch batch;
+  std::uint64_t entries = 0;
+  bool has_more = false;
+  round_.swap(to_write_);
+  for (EngineClient* client : round_) {
+    const LogIndex limit = QUORATE_INJECTED_BUG(engine_ahead_of_log) ? client->executed() : client->writable();
+    if (limit > client->account.written) {
+      const std::size_t before = batch.ops.size();
+      const LogIndex written_before = std::exchange(client->account.written, client->collect(limit, batch));
+      entries += client->account.written.value() - written_before.value();
+      const std::uint64_t additional = client->additional_writes();
+      entries += additional - std::exchange(client->account.additional_writes, additional);
+      has_more = has_more || (client->account.written < limit && batch.ops.size() > before);
+      wait_flush(*client);
+    }
+    client->account.waits_write = client->account.written < client->executed();
+    if (client->account.waits_write) {
+      to_write_.push_back(client);  // its log is still being synced, or it has more than one iteration may write
+    }
+  }
+  if (entries > 0) {
+    entries_since_flush_ += entries;
+    write_interval_ = interval_after(entries, batch.ops.size(), config_.write_interval);
+  }
+  if (!to_write_.empty()) {
+    arm_write(has_more ? Duration() : write_interval_);
+  }
+  if (!batch.empty()) {
+    traces_.trace({"group.engine_written", batch.ops.size(), 0});
+    if (const Status written = records_.write(std::move(batch)); !written) {
+      round_.clear();
+      fail(written.error());
+      return;
+    }
+  }
+  for (EngineClient* client : round_) {
+    client->on_written();
+  }
+  round_.clear();
+}
+
+void EngineWriter::wait_flush(EngineClient& client) {
+  if (!client.account.waits_flush) {
+    client.account.waits_flush = true;
+    to_flush_.push_back(&client);
+  }
+  arm_flush();
+}
+
+void EngineWriter::on_flush_due(std::uint64_t) {
+  flush_timer_ = 0;
+  write();
+  start_flush();
+}
+
+void EngineWriter::start_flush() {
+  if (stopped_ || flush_runs_ || to_flush_.empty()) {
+    return;
+  }
+  if (flush_timer_ != 0) {
+    loop_.cancel(flush_timer_);
+    flush_timer_ = 0;
+  }
+  bool anything = false;
+  for (EngineClient* client : to_flush_) {
+    client->account.flushing = client->account.written;
+    anything = anything || client->account.written > client->account.durable;
+  }
+  log_bytes_at_flush_ = log_.stats().bytes_written;
+  entries_since_flush_ = 0;
+  flush_runs_ = true;
+  if (!anything) {  // only logs that could not be discarded yet, because a member was behind
+    on_flushed(0, Status());
+    return;
+  }
+  if (QUORATE_INJECTED_BUG(discard_too_early)) {
+    on_flushed(0, Status());
+    return;
+  }
+  flush_began_ = clock_.now();
+  records_.flush(Callback<Status>::to<&EngineWriter::on_records_flushed>(this));
+}
+
+void EngineWriter::on_records_flushed(std::uint64_t, Status flushed) {
+  flush_times_.add(clock_.now() - flush_began_);
+  on_flushed(0, std::move(flushed));
+}
+
+void EngineWriter::on_flushed(std::uint64_t, Status flushed) {
+  flush_runs_ = false;
+  if (stopped_) {
+    return;
+  }
+  if (!flushed) {
+    fail(flushed.error());
+    return;
+  }
+  traces_.trace({"group.engine_flushed", to_flush_.size(), 0});
+  round_.swap(to_flush_);
+  for (EngineClient* client : round_) {
+    EngineClient::Account& account = client->account;
+    account.durable = account.flushing > account.durable ? account.flushing : account.durable;
+    const bool discarded = client->discard(account.durable);
+    account.waits_flush = !discarded || account.written > account.durable;
+    if (account.waits_flush) {
+      to_flush_.push_back(client);
+    }
+  }
+  round_.clear();
+  if (!to_flush_.empty()) {
+    arm_flush();
+  }
+}
+
+void EngineWriter::fail(const Error& why) {
+  const Error copy = why;
+  stop();
+  failed_(copy);
+}
+
+void EngineWriter::stop() {
+  stopped_ = true;
+  for (env::TimerId* timer : {&write_timer_, &flush_timer_}) {
+    if (*timer != 0) {
+      loop_.cancel(*timer);
+      *timer = 0;
+    }
+  }
+}
+
+}  // namespace quorate::group

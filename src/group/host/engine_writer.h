@@ -1,0 +1,115 @@
+#pragma once
+// Writes what the node's replicas have executed into the record store, and makes it durable. Clients do not wait for
+// this.
+//
+// Order of durability: log durable >= engine written >= engine durable >= log discarded.
+// Invariants:
+// 1. A replica's records are written only up to what its log has durable.
+// 2. Its log is discarded only up to what a completed flush contains.
+// 3. A replica without anything to write, flush or discard costs nothing.
+// Owned by the host, on the node's loop. The first failure is reported, and ends all work.
+
+#include <vector>
+
+#include "base/callback.h"
+#include "base/histogram.h"
+#include "base/result.h"
+#include "base/trace.h"
+#include "env/clock.h"
+#include "env/loop.h"
+#include "env/record_store.h"
+#include "wal/log.h"
+
+namespace quorate::group {
+
+/// A replica as the engine writer sees it.
+class EngineClient {
+ public:
+  virtual ~EngineClient() = default;
+  [[nodiscard]] virtual LogIndex executed() const = 0;
+  /// See state::StateMachine::additional_writes().
+  [[nodiscard]] virtual std::uint64_t additional_writes() const = 0;
+  /// The last index whose records may be written now: executed, and durable in the log.
+  [[nodiscard]] virtual LogIndex writable() const = 0;
+  /// Moves the records up to `limit` to `batch`, but no more than one loop iteration can write. Returns the last index
+  /// whose records were moved.
+  [[nodiscard]] virtual LogIndex collect(LogIndex limit, env::RecordBatch& batch) = 0;
+  /// The engine has got everything up to `account.written`.
+  virtual void on_written() = 0;
+  /// The engine has everything up to `durable` durably, so the log may be discarded up to there. Returns true when
+  /// nothing is left to discard.
+  [[nodiscard]] virtual bool discard(LogIndex durable) = 0;
+
+  /// The writer's record of this client.
+  struct Account {
+    LogIndex written;
+    LogIndex flushing;  ///< `written` when the running flush began
+    LogIndex durable;
+    std::uint64_t additional_writes = 0;  ///< those that the writer has counted
+    bool waits_write = false;             ///< it is in the list of clients with records to write
+    bool waits_flush = false;             ///< it is in the list of clients with records to flush, or a log to discard
+  } account;
+};
+
+struct EngineWriterConfig {
+  Duration write_interval = std::chrono::milliseconds(10);  ///< longer while many entries change few records
+  Duration flush_interval = std::chrono::milliseconds(5000);
+  /// Flush early when the log has grown by this much since the last flush.
+  std::uint64_t flush_after_log_bytes = 256U << 20;
+  /// The same in entries, or in their writes. Each takes memory in the log and in the engine until the flush, however
+  /// small it is.
+  std::uint64_t flush_after_entries = 65'536;
+};
+
+class EngineWriter {
+ public:
+  EngineWriter(EngineWriterConfig config, env::Clock& clock, env::Loop& loop, env::RecordStore& records,
+               const storage::Log& log, TraceSink& traces, Callback<const Error&> failed);
+  ~EngineWriter() { stop(); }
+  EngineWriter(const EngineWriter&) = delete;
+  EngineWriter& operator=(const EngineWriter&) = delete;
+
+  /// The engine has the client's records up to `recovered` durably. Call this before anything else.
+  void add(EngineClient& client, LogIndex recovered);
+  /// Forgets the client. Never called from one of its functions.
+  void remove(EngineClient& client);
+  /// The client has executed something: the next round writes it.
+  void on_executed(EngineClient& client);
+  void stop();
+  /// How long it took to make records durable in the engine.
+  [[nodiscard]] const Histogram& flush_times() const { return flush_times_; }
+
+ private:
+  void on_write_due(std::uint64_t);
+  void on_flush_due(std::uint64_t);
+  void on_records_flushed(std::uint64_t, Status flushed);
+  void on_flushed(std::uint64_t, Status flushed);
+  void write();
+  void start_flush();
+  void wait_flush(EngineClient& client);
+  void arm_write(Duration after);
+  void arm_flush();
+  void fail(const Error& why);
+
+  EngineWriterConfig config_;
+  env::Clock& clock_;
+  env::Loop& loop_;
+  env::RecordStore& records_;
+  const storage::Log& log_;
+  TraceSink& traces_;
+  Callback<const Error&> failed_;
+  std::vector<EngineClient*> to_write_;
+  std::vector<EngineClient*> to_flush_;
+  std::vector<EngineClient*> round_;  ///< its memory is used again
+  Duration write_interval_;           ///< before the next batch
+  env::TimerId write_timer_ = 0;
+  env::TimerId flush_timer_ = 0;
+  bool flush_runs_ = false;
+  Instant flush_began_;
+  Histogram flush_times_{kLatencyBounds};
+  bool stopped_ = false;
+  std::uint64_t log_bytes_at_flush_ = 0;
+  std::uint64_t entries_since_flush_ = 0;
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,68 @@
+#include "group/host/group_removals.h"
+
+#include <utility>
+
+#include "group/machine/record_space.h"
+
+namespace quorate::group {
+
+using storage::LogOp;
+
+void GroupRemovals::begin(GroupId group, std::unique_ptr<CoreRuntime> replica, Generation next, Callback<> removed) {
+  // The log confirms only numbered frames. No replica waits for this number any more.
+  node_.log.append(group, WriteSeq(1), {{.kind = LogOp::Kind::remove_group, .generation = next}});
+  removals_.insert_or_assign(
+      group, Removal{.replica = std::move(replica), .removed = removed, .noted_by = node_.log.added_frames()});
+  node_.traces.trace({"group.removal_begun", group.value()});
+}
+
+void GroupRemovals::resume(GroupId group) {
+  removals_.try_emplace(group);
+  node_.traces.trace({"group.removal_resumed", group.value()});
+  delete_records(group);
+}
+
+void GroupRemovals::on_durable(GroupId group) {
+  const auto found = removals_.find(group);
+  if (found == removals_.end() || found->second.noted_by == 0 || node_.log.durable_frames() < found->second.noted_by) {
+    return;  // a frame from before the removal
+  }
+  found->second.noted_by = 0;
+  delete_records(group);
+}
+
+void GroupRemovals::delete_records(GroupId group) {
+  env::RecordBatch batch;
+  batch.erase_range(state::RecordSpace::first_of(group), state::RecordSpace::behind_all(group));
+  if (const Status written = node_.records.write(std::move(batch)); !written) {
+    node_.owner.on_fatal(written.error());
+    return;
+  }
+  node_.records.flush(Callback<Status>::to<&GroupRemovals::on_deleted>(this, group.value()));
+}
+
+void GroupRemovals::on_deleted(std::uint64_t group, Status flushed) {
+  if (is_stopped_) {
+    return;
+  }
+  if (!flushed) {
+    node_.owner.on_fatal(flushed.error());
+    return;
+  }
+  node_.log.append(GroupId(group), WriteSeq(0), {{.kind = LogOp::Kind::remove_group}});
+  node_.records.drain(Callback<>::to<&GroupRemovals::on_drained>(this, group));
+}
+
+void GroupRemovals::on_drained(std::uint64_t group) {
+  if (is_stopped_) {
+    return;
+  }
+  const Callback<> removed = removals_.extract(GroupId(group)).mapped().removed;
+  node_.traces.trace({"group.removed", group});
+  ended_(GroupId(group));
+  if (removed) {
+    removed();
+  }
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,57 @@
+#pragma once
+// Deletes groups from this node's log and record store, in steps between which the node may crash.
+//
+//  log: removed; a new group with this id begins with generation g    (a crash before that is durable: it is whole)
+//    -> record store: all records are deleted, durably                (a crash from here on: the next start goes on)
+//    -> log: forgets the group
+//    -> the replica is destroyed, and the caller is told
+//
+// Invariants:
+// 1. No record is deleted before the log has the removal durably.
+// 2. The log forgets a group only when the record store has nothing of it any more.
+// 3. A replica is destroyed when no callback for it is left.
+// Owned by the host, on the node's loop.
+
+#include <cstdint>
+#include <map>
+#include <memory>
+
+#include "base/callback.h"
+#include "group/node_parts.h"
+#include "group/replica/core_runtime.h"
+
+namespace quorate::group {
+
+class GroupRemovals {
+ public:
+  /// `ended` is called for each group, before the callback of its removal.
+  GroupRemovals(NodeParts& node, Callback<GroupId> ended) : node_(node), ended_(ended) {}
+
+  /// `replica` is stopped; null if this node had none. `next`: a generation above all that the group has used.
+  void begin(GroupId group, std::unique_ptr<CoreRuntime> replica, Generation next, Callback<> removed);
+  /// The log says that the group was removed before this node started.
+  void resume(GroupId group);
+  /// The log has a frame of the group durably.
+  void on_durable(GroupId group);
+  [[nodiscard]] bool contains(GroupId group) const { return removals_.contains(group); }
+  /// The node cannot go on. The next start finishes what has begun.
+  void stop() { is_stopped_ = true; }
+
+ private:
+  struct Removal {
+    std::unique_ptr<CoreRuntime> replica;
+    Callback<> removed;
+    std::uint64_t noted_by = 0;  ///< the log's frame; 0: it is durable
+  };
+
+  void delete_records(GroupId group);
+  void on_deleted(std::uint64_t group, Status flushed);
+  void on_drained(std::uint64_t group);
+
+  NodeParts& node_;
+  Callback<GroupId> ended_;
+  std::map<GroupId, Removal> removals_;
+  bool is_stopped_ = false;
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,192 @@
+#pragma once
+// The host of a node's groups: one log, one mesh, one record store, many replicas.
+//
+// Invariants:
+// 1. No replica knows the host's other replicas.
+// 2. Each group's log is discarded only up to what the engine has durable; of that a tail is kept for members that lack
+//    it.
+// 3. If the log or the engine fails, every replica stops. Nothing is acknowledged any more, and `on_stopped` says why.
+// Recovery order: log, known incarnations, engine, then per group the state machine and the core, replay, and last the
+// links.
+// Owned by `server` or `sim`, on the node's loop.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "base/trace.h"
+#include "consensus/contract/core.h"
+#include "env/clock.h"
+#include "env/entropy.h"
+#include "env/files.h"
+#include "env/loop.h"
+#include "env/record_store.h"
+#include "env/transport.h"
+#include "group/host/member_url_book.h"
+#include "group/machine/cell_machine.h"
+#include "group/machine/state_machine.h"
+#include "group/replica/cell_replica.h"
+#include "group/replica/put_stages.h"
+#include "group/replica/replica.h"
+#include "group/snapshot/limits.h"
+#include "net/peer/mesh.h"
+#include "wal/log.h"
+
+namespace quorate::group {
+
+/// The objects that a node needs from outside. They outlive the host.
+struct Environment {
+  env::Clock& clock;
+  env::Loop& loop;
+  env::Entropy& entropy;
+  env::FileSystem& files;
+  env::Transport& transport;
+  env::RecordStore& records;
+  TraceSink& traces;
+};
+
+/// One group that this node takes part in.
+struct GroupConfig {
+  GroupId group;
+  consensus::CoreFactory factory;
+  consensus::CoreConfig core;
+};
+
+struct HostConfig {
+  peer::MeshConfig mesh;  ///< `peers` is filled in from the member URLs
+  /// The members' URLs, as far as they are known before the log is read.
+  std::vector<consensus::MemberUrls> member_urls;
+  storage::LogOptions log;
+  std::string log_directory = "log";
+  std::string known_incarnations_file = "met_lives";
+  /// Longest delay before executed records are written to the engine.
+  Duration engine_write_interval = std::chrono::milliseconds(10);
+  Duration engine_flush_interval =
+      std::chrono::milliseconds(5000);            ///< longest delay before they are durable there, under load
+  std::size_t max_uncommitted_bytes = 64U << 20;  ///< of all groups' proposals; above it a proposal is `busy`
+  std::size_t max_unsynced_bytes = 64U << 20;     ///< waiting for the log's sync; above it a proposal is `busy`
+  std::uint64_t execution_slice_work = 2048;      ///< first estimate of the work of one slice; see ReplicaLimits
+  /// Entries that each group's log keeps for members that are away, though the engine has them. A member that needs
+  /// more gets a snapshot. The groups share the bytes evenly.
+  std::uint64_t log_tail_entries = 250'000;
+  std::uint64_t log_tail_bytes = 64U << 20;
+  /// A member may catch up from the log or from a snapshot. The log keeps everything that it still needs, until the
+  /// node's log reaches one of these limits. Each entry also takes about 64 bytes of memory.
+  std::uint64_t log_catch_up_entries = 1'000'000;
+  std::uint64_t log_catch_up_bytes = 2ULL << 30;
+  /// For a member that lost its link less than this ago, the tail may grow to log_catch_up_bytes, so that a restart
+  /// needs no snapshot.
+  Duration away_after = std::chrono::seconds(60);
+  /// The records were damaged and moved aside. A replica whose log has discarded entries then starts empty, and other
+  /// members send its state. If false, such a log is refused.
+  bool records_laid_aside = false;
+  bool forgets_other_members = false;  ///< this node becomes the only member of its groups: sole_member.h
+  Duration scrub_interval{};           ///< interval at which log and records are read again to find damage; 0: never
+  SnapshotLimits snapshots;
+  std::uint64_t snapshot_bytes_per_second = 0;  ///< all snapshots of the node together; 0: no limit
+};
+
+/// Progress of a snapshot transfer, for log lines: reported at its start, at its end, and at intervals in between.
+struct SnapshotNews {
+  enum class What : std::uint8_t { sending, sent, not_sent, receiving, received, not_received };
+  What what = What::sending;
+  NodeId peer;
+  LogIndex index;
+  std::uint64_t records = 0;
+  std::uint64_t bytes = 0;
+  Duration took{};
+  std::string_view why;  ///< for not_received: the reason
+};
+
+/// The events that a group reports to its service. Called on the loop.
+class GroupEvents {
+ public:
+  virtual ~GroupEvents() = default;
+  virtual void on_role_changed(const consensus::RoleChanged& change) = 0;
+  /// See consensus::Dropped; for proposals and for reads.
+  virtual void on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome) = 0;
+  /// The first entry of this term was executed here. An entry of an earlier term that was neither executed nor in a
+  /// snapshot never will be. Protocols that cannot guarantee this do not call it (ids_identify_prefix).
+  virtual void on_term_executed(Term /*term*/) {}
+  /// The read may be served now: everything up to its index was executed here.
+  virtual void on_read_ready(RequestId request_id) = 0;
+  /// A message of this group's service from the same group's service on another node.
+  virtual void on_service_message(NodeId from, Buffer message) = 0;
+  virtual void on_peer_down(NodeId node) = 0;
+  /// See consensus::ConfigurationChanged: called when the configuration takes effect, and again when it is committed.
+  virtual void on_configuration_changed(const consensus::ConfigurationChanged& /*change*/) {}
+  /// The requested change of the membership was not appended.
+  virtual void on_reconfiguration_refused(RequestId /*request_id*/, consensus::ReconfigureRefusal /*why*/) {}
+  virtual void on_snapshot_news(const SnapshotNews& /*news*/) {}
+  /// Other members have sent back everything that damage had destroyed (consensus::Loss).
+  virtual void on_loss_made_good() {}
+};
+
+/// Called when the node must stop: what failed, what it means and what to do. The host is still running when it calls
+/// this: destroy it later.
+class HostEvents {
+ public:
+  virtual ~HostEvents() = default;
+  virtual void on_stopped(const Error& why) = 0;
+  virtual void on_peer_rejected(NodeId node, std::string_view why) = 0;
+  /// This node is no longer a member of the cluster. It may run until it is stopped, but the members ignore it.
+  virtual void on_removed(std::string_view why) = 0;
+  /// A node with these peer URLs has no data, and asks to be added to the cluster.
+  virtual Standing on_join_asked(std::string_view /*urls*/) { return Standing::unknown; }
+};
+
+class Host {
+ public:
+  /// Blocking: recovers the log. add_group() recovers each group, and start() starts the links.
+  [[nodiscard]] static Result<std::unique_ptr<Host>> open(HostConfig config, Environment environment,
+                                                          HostEvents& events);
+  virtual ~Host() = default;
+
+  /// Adds a group with its state machine (already constructed over environment.records) and its service. Both outlive
+  /// the host, or the group's removal. Blocking: recovers the group. If the node runs already, the replica starts in
+  /// the next loop iteration, so that its service can be attached before. ErrorCode::busy: the group is still being
+  /// removed.
+  [[nodiscard]] virtual Status add_group(GroupConfig config, state::StateMachine& machine, GroupEvents& events) = 0;
+  /// The same for a protocol without a log.
+  [[nodiscard]] virtual Status add_cells(GroupConfig config, state::CellMachine& machine, CellEvents& events) = 0;
+  /// Stops this node's replica of a group, and deletes its data from the log and the record store. Other members are
+  /// not asked: for them this node has failed, until they remove it from the membership. Do not use the id again:
+  /// the group would begin without the promises that it gave to other members, and late messages would reach it.
+  /// Requests in progress are dropped. The service must begin no more reads of the record store. `removed` is called
+  /// when everything is deleted, durably; then state machine and service may be destroyed. After a crash before that,
+  /// the next start finds the group either whole or removed.
+  [[nodiscard]] virtual Status remove_group(GroupId group, Callback<> removed) = 0;
+  /// The groups of which the log has data, but which were not added. The log keeps their data, and with it old
+  /// segments, until they are added or removed. Meanwhile damage that recovery found is reported by each start.
+  [[nodiscard]] virtual std::vector<GroupId> absent_groups() const = 0;
+  /// The member URLs that the state machine has stored; a member without URLs was removed. Called before start(), and
+  /// after a snapshot brought a newer state. URLs in the log are newer and win.
+  virtual void learn_member_urls(std::span<const consensus::MemberUrls> member_urls) = 0;
+  /// The URLs of the members and of other nodes that were linked, ordered by node.
+  [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
+  /// Joins the cluster: listens, connects, starts the cores.
+  [[nodiscard]] virtual Status start() = 0;
+
+  /// The replica of a group that add_group() or add_cells() has added.
+  [[nodiscard]] virtual Replica& replica(GroupId group) = 0;
+  [[nodiscard]] virtual CellReplica& cells(GroupId group) = 0;
+  /// The status of a replica of either kind, with or without a log.
+  [[nodiscard]] virtual consensus::CoreStatus status(GroupId group) const = 0;
+  [[nodiscard]] virtual const PutStages& put_stages(GroupId group) const = 0;
+  [[nodiscard]] virtual std::vector<peer::LinkStatus> links() const = 0;
+  [[nodiscard]] virtual const storage::LogStats& log_stats() const = 0;
+  /// See EngineWriter::flush_times().
+  [[nodiscard]] virtual const Histogram& flush_times() const = 0;
+  [[nodiscard]] virtual const storage::Recovery& recovery() const = 0;
+  /// True if damaged records are the reason why add_group() failed or this host stopped.
+  [[nodiscard]] virtual bool found_damaged_records() const = 0;
+  /// Number of groups whose replica here lost data that others must send. Settled losses are recorded in the log.
+  [[nodiscard]] virtual std::size_t groups_in_repair() const = 0;
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,85 @@
+#include "group/host/member_url_book.h"
+
+#include <utility>
+
+#include "codec/reader.h"
+#include "codec/writer.h"
+#include "consensus/contract/membership_codec.h"
+#include "env/transport.h"
+
+namespace quorate::group {
+
+bool MemberUrlBook::learn(const consensus::MemberUrls& member) {
+  consensus::MemberUrls& known = member_urls_[member.node];
+  const bool is_news = known != member;
+  known = member;
+  return is_news;
+}
+
+std::vector<consensus::MemberUrls> MemberUrlBook::all() const {
+  std::vector<consensus::MemberUrls> result;
+  for (const auto& [node, member] : member_urls_) {
+    result.push_back(member);
+  }
+  return result;
+}
+
+std::string address_of(const consensus::MemberUrls& member) {
+  const std::string first = member.urls.substr(0, member.urls.find(','));
+  const std::size_t scheme = first.find("://");
+  const std::string place = scheme == std::string::npos ? first : first.substr(scheme + 3);
+  return first.starts_with("https://") ? std::string(env::kTlsPrefix) + place : place;
+}
+
+namespace {
+
+/// Marks that quorum sizes follow. A configuration cannot begin with this byte.
+constexpr char kSizesFollow = 's';
+/// The same for the standing. Only nodes that know this byte ask to be added.
+constexpr char kStandingFollows = 'j';
+
+}  // namespace
+
+Buffer encode_members_answer(const MembersAnswer& answer) {
+  codec::Writer writer;
+  writer.u64(answer.cluster.value());
+  if (answer.standing != Standing::unknown) {
+    writer.u8(kStandingFollows);
+    writer.u8(std::to_underlying(answer.standing));
+  }
+  if (!answer.quorum_sizes.are_majorities()) {
+    writer.u8(kSizesFollow);
+    writer.u32(answer.quorum_sizes.phase_1);
+    writer.u32(answer.quorum_sizes.phase_2);
+  }
+  writer.bytes(consensus::encode_configuration(answer.configuration).view());
+  return writer.take_buffer();
+}
+
+std::optional<MembersAnswer> decode_members_answer(ByteView bytes, codec::UnknownField* unknown) {
+  codec::Reader reader(bytes);
+  const ClusterId cluster(reader.u64());
+  if (!reader.ok() || cluster.is_none()) {
+    return std::nullopt;
+  }
+  Standing standing = Standing::unknown;
+  if (bytes.substr(reader.offset()).starts_with(kStandingFollows)) {
+    (void)reader.u8();
+    const std::uint8_t told = reader.u8();
+    standing = told <= std::to_underlying(Standing::not_listed) ? Standing(told) : Standing::unknown;
+  }
+  quorum::PhaseSizes sizes;
+  if (bytes.substr(reader.offset()).starts_with(kSizesFollow)) {
+    (void)reader.u8();
+    sizes.phase_1 = reader.u32();
+    sizes.phase_2 = reader.u32();
+  }
+  std::optional<consensus::Configuration> configuration =
+      consensus::decode_configuration(reader.bytes(reader.remaining()), unknown);
+  if (!configuration) {
+    return std::nullopt;
+  }
+  return MembersAnswer{cluster, std::move(*configuration), sizes, standing};
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,55 @@
+#pragma once
+// The peer URLs of the cluster's nodes. The host makes its links from them, and tells them to nodes that want to join.
+//
+// Invariant: the address of a member is that of its first URL.
+// Owned by the host, on the loop. Format of the answer to a joining node: docs/internals/formats/peer.md.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "codec/added_fields.h"
+#include "consensus/contract/entry.h"
+#include "consensus/quorum/phase_sizes.h"
+
+namespace quorate::group {
+
+class MemberUrlBook {
+ public:
+  /// True if something changed.
+  bool learn(const consensus::MemberUrls& member);
+  void forget(NodeId node) { member_urls_.erase(node); }
+  [[nodiscard]] std::vector<consensus::MemberUrls> all() const;
+
+ private:
+  std::map<NodeId, consensus::MemberUrls> member_urls_;
+};
+
+/// The first URL as an address for env::Transport: "host:port", after env::kTlsPrefix for https.
+[[nodiscard]] std::string address_of(const consensus::MemberUrls& member);
+
+/// Whether a node that asks to be added is a member. If several nodes answer, the greatest value says most.
+enum class Standing : std::uint8_t {
+  unknown = 0,     ///< the asked node does not add others, or its program is older than this field
+  no_data = 1,     ///< this cluster has no data yet
+  member = 2,      ///< it is a member, and has never started
+  awaited = 3,     ///< it will be added, or replaced if it was a member, as soon as the cluster can do it
+  not_listed = 4,  ///< the asked node's configuration lacks it
+};
+
+/// The answer to a node that asks for the members of this cluster.
+struct MembersAnswer {
+  ClusterId cluster;
+  consensus::Configuration configuration;
+  quorum::PhaseSizes quorum_sizes{};
+  Standing standing = Standing::unknown;
+};
+[[nodiscard]] Buffer encode_members_answer(const MembersAnswer& answer);
+[[nodiscard]] std::optional<MembersAnswer> decode_members_answer(ByteView bytes,
+                                                                 codec::UnknownField* unknown = nullptr);
+
+}  // namespace quorate::group

@@ -1,0 +1,285 @@
+// How a host recovers its groups: what each replica starts with, which payloads other nodes must send first, and what
+// must be recorded in the log.
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/assert.h"
+#include "base/injected_bug.h"
+#include "consensus/contract/membership_codec.h"
+#include "group/host/recovered_state.h"
+#include "group/host/runtime.h"
+#include "group/host/sole_member.h"
+#include "group/repair/log_repair.h"
+#include "group/snapshot/receiver.h"
+
+namespace quorate::group {
+namespace {
+
+constexpr Duration kRecoveredCheckInterval = std::chrono::milliseconds(100);
+
+/// The log says which generation of records belongs to the group.
+Generation generation_of(const storage::RecoveredGroup* recovered) {
+  if (recovered == nullptr || recovered->generation.is_none()) {
+    return state::kFirstGeneration;
+  }
+  return QUORATE_INJECTED_BUG(keeps_old_generation) ? recovered->generation.previous() : recovered->generation;
+}
+
+/// The membership changes in the log, by index.
+std::vector<std::pair<LogIndex, consensus::Membership>> changes_in(const consensus::PersistedState& state) {
+  std::vector<std::pair<LogIndex, consensus::Membership>> changes;
+  for (const consensus::PersistedState::Slot& slot : state.log) {
+    if (slot.kind == consensus::EntryKind::configuration) {
+      if (std::optional<consensus::Configuration> read = consensus::decode_configuration(slot.payload.view())) {
+        changes.emplace_back(slot.id.index, std::move(read->membership));
+      }
+    }
+  }
+  return changes;
+}
+
+/// The membership at the index that the state machine has executed. It is committed.
+consensus::Membership executed_membership(const ReplicaStart& start) {
+  const auto later =
+      std::ranges::find_if(start.changes, [&start](const auto& change) { return change.first > start.executed; });
+  return later == start.changes.begin() ? start.membership : std::prev(later)->second;
+}
+
+bool is_membership_change(const storage::LogEntry& entry) {
+  return entry.kind == static_cast<std::uint8_t>(consensus::EntryKind::configuration);
+}
+
+/// The entries with damaged payloads that the records do not contain.
+std::vector<storage::LogEntry> lacking(const storage::RecoveredGroup& group, LogIndex applied) {
+  std::vector<storage::LogEntry> entries;
+  for (const storage::LogEntry& entry : group.entries) {
+    if (entry.id.index > applied && std::ranges::binary_search(group.unreadable, entry.id.index)) {
+      entries.push_back(entry);
+    }
+  }
+  return entries;
+}
+
+/// Changes `group` as the log was changed by PayloadRepair::replace_payloads().
+void begin_behind_snapshot(storage::RecoveredGroup& group, const consensus::SnapshotReceived& snapshot) {
+  const LogIndex last = snapshot.id.index;
+  std::erase_if(group.entries, [last](const storage::LogEntry& entry) { return entry.id.index <= last; });
+  std::erase_if(group.unreadable, [last](LogIndex index) { return index <= last; });
+  group.discarded = snapshot.id;
+  group.discarded_blob = consensus::encode_membership(snapshot.membership);
+  group.generation = snapshot.generation;
+}
+
+}  // namespace
+
+// ---- what a replica starts with ---------------------------------------------------------------------------
+
+Result<ReplicaStart> HostRuntime::recover_group(const GroupConfig& config, state::StateMachine* machine) {
+  const auto recover_machine = [machine](Generation generation) {
+    return machine == nullptr ? Result<LogIndex>() : machine->recover(generation);
+  };
+  storage::RecoveredGroup* recovered = find_recovered(config.group);
+  Generation generation = generation_of(recovered);
+  Result<LogIndex> applied = recover_machine(generation);
+  if (!applied) {
+    found_damaged_records_ = applied.error().code == ErrorCode::corrupt;
+    return std::unexpected<Error>(applied.error());
+  }
+  if (recovered == nullptr && !applied->is_none()) {
+    recovered = &note_lost_log(config.group);
+  }
+  const Generation highest = highest_generation(environment_.records, config.group, generation);
+  if (recovered == nullptr) {
+    return make_start(config, nullptr, {}, {*applied, generation, highest});
+  }
+  std::vector<storage::LogEntry> lost = lacking(*recovered, *applied);
+  storage::RecoveredGroup whole = lost.empty() ? storage::RecoveredGroup() : *recovered;
+  LogRepair rest = repair_log(*recovered, *applied, config_.records_laid_aside);
+  if (rest.blank) {
+    generation = highest.next();
+    begin_blank(*recovered, rest, generation);
+    applied = recover_machine(generation);
+    QUORATE_ASSERT(applied == LogIndex(), "an unused generation is empty", config.group, generation);
+  }
+  if (config_.forgets_other_members) {
+    if (!config.factory.uses_members_before_commit) {
+      return fail(ErrorCode::invalid,
+                  "--force-new-cluster: not possible with --consensus " + std::string(config.factory.protocol) +
+                      "; take a snapshot from this member and restore it (docs/operating/operations.md, \"When the "
+                      "majority is lost for good\")");
+    }
+    if (!lost.empty() || rest.loss.kind != consensus::Loss::Kind::none) {
+      return fail(ErrorCode::corrupt,
+                  "--force-new-cluster: this member's own data are damaged, and without the others "
+                  "they cannot be repaired; restore a backup (quorate snapshot restore)");
+    }
+    keep_only(config.core.self, config.core.initial_membership, *recovered, rest);
+  }
+  const Records records{*applied, generation, rest.blank ? generation : highest};
+  if (!lost.empty() && !rest.blank) {
+    forget_commands(whole);
+    payload_repair_.lacks(config.group, std::move(lost), config.factory.ids_identify_prefix);
+    repairing_.insert_or_assign(config.group, Repairing{config, std::move(whole), records});
+  }
+  return make_start(config, recovered, std::move(rest), records);
+}
+
+/// Drops the payloads of commands: the core needs only their ids, and the log has the payloads.
+void HostRuntime::forget_commands(storage::RecoveredGroup& group) {
+  for (storage::LogEntry& entry : group.entries) {
+    if (!is_membership_change(entry)) {
+      entry.payload = {};
+    }
+  }
+}
+
+/// `recovered`: null for a group that is new on this node; otherwise what group/repair/log_repair.h has left of it.
+Result<ReplicaStart> HostRuntime::make_start(GroupConfig config, storage::RecoveredGroup* recovered, LogRepair rest,
+                                             const Records& records) {
+  Result<consensus::PersistedState> state =
+      make_persisted_state(config.group, recovered, records.applied, recovery_.uncertain_tail);
+  if (!state) {
+    return std::unexpected<Error>(std::move(state).error());
+  }
+  state->loss = rest.loss;
+  if (rest.loss.kind == consensus::Loss::Kind::none) {
+    QUORATE_TRY(drop_other_generations(environment_.records, config.group, records.generation));
+  }
+  keep_member_urls(*state);
+  if (recovered != nullptr) {
+    recovered->entries = {};
+  }
+  ReplicaStart start{
+      .group = config.group,
+      .self = config.core.self,
+      .incarnation = config_.mesh.instance.incarnation,
+      .generation = records.generation,
+      .executed = records.applied,
+      .discarded = state->discarded,
+      .membership = state->membership.all_nodes().empty() ? config.core.initial_membership : state->membership,
+      .changes = changes_in(*state),
+      .last_generation = records.highest,
+      .repair_log = std::move(rest.ops),
+      .terms_rise = config.factory.ids_identify_prefix};
+  committed_.try_emplace(config.group, executed_membership(start));  // after a repair, the replica reports changes
+  config.core.incarnation = config_.mesh.instance.incarnation;
+  start.core = consensus::make_core(config.factory, config.core, std::move(*state));
+  return start;
+}
+
+/// The group's records in the log; null if it is new on this node. Lost frames may have had all of its records.
+storage::RecoveredGroup* HostRuntime::find_recovered(GroupId group) {
+  const auto found = std::ranges::find(recovery_.groups, group, &storage::RecoveredGroup::group);
+  if (found != recovery_.groups.end()) {
+    return &*found;
+  }
+  return recovery_.lost_frames ? &note_lost_log(group) : nullptr;
+}
+
+storage::RecoveredGroup& HostRuntime::note_lost_log(GroupId group) {
+  return recovery_.groups.emplace_back(storage::RecoveredGroup{.group = group, .log_lost = true, .state_lost = true});
+}
+
+// ---- payloads from other nodes ------------------------------------------------------------------------------
+
+bool HostRuntime::goes_on_without(GroupId group, const EntryId& entry, NodeId asking) const {
+  const auto found = groups_.find(group);
+  return found != groups_.end() && found->second.replica != nullptr &&
+         found->second.replica->goes_on_without(entry, asking);
+}
+
+bool HostRuntime::must_replace_payload(GroupId group, const EntryId& entry, NodeId asking) const {
+  const auto found = groups_.find(group);
+  return found != groups_.end() && found->second.replica != nullptr &&
+         found->second.replica->must_replace_payload(entry, asking);
+}
+
+void HostRuntime::offer_snapshot(GroupId group, LogIndex at_least, NodeId to) {
+  groups_.at(group).replica->offer_snapshot_for_payloads(to, at_least);
+}
+
+bool HostRuntime::receives_snapshot(GroupId group) const {
+  const auto found = groups_.find(group);
+  return found != groups_.end() && found->second.replica != nullptr &&
+         found->second.replica->receives_snapshot_since().has_value();
+}
+
+/// The log ends where it ended before the damage, so the replica starts as if there had been none.
+void HostRuntime::on_repaired(GroupId group, std::span<const storage::LogEntry> entries,
+                              const std::optional<consensus::SnapshotReceived>& snapshot) {
+  auto node = repairing_.extract(group);
+  Repairing& repairing = node.mapped();
+  if (snapshot) {
+    begin_behind_snapshot(repairing.whole, *snapshot);
+    repairing.records = {snapshot->id.index, snapshot->generation, snapshot->generation};
+  }
+  for (const storage::LogEntry& entry : entries) {
+    const auto at = std::ranges::lower_bound(repairing.whole.entries, entry.id.index, {},
+                                             [](const storage::LogEntry& other) { return other.id.index; });
+    at->payload = is_membership_change(entry) ? entry.payload : Buffer();
+    std::erase(repairing.whole.unreadable, entry.id.index);
+  }
+  const LogIndex applied = repairing.records.applied;
+  LogRepair rest = repair_log(repairing.whole, applied, config_.records_laid_aside);
+  Result<ReplicaStart> start = make_start(repairing.config, &repairing.whole, std::move(rest), repairing.records);
+  if (!start) {
+    on_fatal(start.error());
+    return;
+  }
+  ReplicaRuntime& replica = *groups_.at(group).replica;
+  replica.begin_with(std::move(*start));
+  learn_member_urls(std::exchange(logged_member_urls_, {}));  // they are newer than those of a snapshot
+  begin(replica);
+}
+
+void HostRuntime::on_needless(GroupId group) {
+  repairing_.erase(group);
+  begin(*groups_.at(group).runtime);
+}
+
+/// This replica starts later than the others, so it must be told which nodes are linked.
+void HostRuntime::begin(CoreRuntime& replica) {
+  replica.start();
+  for (const auto& [node, incarnation] : peers_) {
+    if (mesh_->is_up(node)) {
+      replica.on_peer_up(node, incarnation);
+    }
+  }
+}
+
+// ---- what must be recorded in the log -------------------------------------------------------------------------
+
+std::size_t HostRuntime::groups_in_repair() const {
+  return static_cast<std::size_t>(
+      std::ranges::count_if(groups_, [](const auto& one) { return one.second.runtime->has_loss(); }));
+}
+
+void HostRuntime::check_recovered(std::uint64_t) {
+  recovered_timer_ = 0;
+  for (const auto& [group, hosted] : groups_) {
+    hosted.runtime->tell_loss_made_good();
+  }
+  if (stopped_ || (!is_tail_open_ && !is_damage_open_ && groups_in_repair() == 0)) {
+    return;
+  }
+  // An absent group can neither ask others about its end nor record its losses.
+  const auto all = [this, is_any_absent = !absent_groups().empty()](const auto& holds) {
+    return !is_any_absent && std::ranges::all_of(groups_, [&](const auto& one) { return holds(*one.second.runtime); });
+  };
+  if (is_tail_open_ && all([](const CoreRuntime& one) { return !one.core().status().uncertain_tail; })) {
+    is_tail_open_ = false;
+    environment_.traces.trace({"group.tail_settled"});
+    log_->tail_settled();
+  }
+  if (is_damage_open_ && all([](const CoreRuntime& one) { return one.has_noted_loss(); })) {
+    is_damage_open_ = false;
+    environment_.traces.trace({"group.damage_noted"});
+    log_->damage_noted();
+  }
+  recovered_timer_ = environment_.loop.arm(environment_.clock.now() + kRecoveredCheckInterval,
+                                           Callback<>::to<&HostRuntime::check_recovered>(this));
+}
+
+}  // namespace quorate::group

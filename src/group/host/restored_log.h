@@ -1,0 +1,41 @@
+#pragma once
+// The first content of a member's log when its state comes from a backup.
+//
+// Pure; used by the restore command before the node's first start.
+
+#include <utility>
+#include <vector>
+
+#include "consensus/contract/membership_codec.h"
+#include "group/machine/record_space.h"
+#include "wal/log.h"
+
+namespace quorate::group {
+
+/// The log begins behind this entry, which represents the whole backup.
+inline constexpr EntryId kRestoredEntry{LogIndex(1), Term(1)};
+
+/// The first frame. It makes the log look like that of a member which got a snapshot up to kRestoredEntry and discarded
+/// everything up to there. `state`: consensus::CoreFactory::state_behind(kRestoredEntry).
+[[nodiscard]] inline std::vector<storage::LogOp> restored_log(const consensus::Membership& membership, Buffer state) {
+  storage::LogOp begin{.kind = storage::LogOp::Kind::reset_to, .generation = state::kFirstGeneration};
+  begin.entry.id = kRestoredEntry;
+  begin.blob = consensus::encode_membership(membership);
+  storage::LogOp state_op{.kind = storage::LogOp::Kind::set_state};
+  state_op.blob = std::move(state);
+  std::vector<storage::LogOp> ops;
+  ops.push_back(std::move(begin));
+  ops.push_back(std::move(state_op));
+  return ops;
+}
+
+/// The entry of a command that comes after the backup, and is committed again in the new cluster. `number`: 1 for the
+/// first.
+[[nodiscard]] inline storage::LogOp restored_command(std::uint64_t number, Buffer command) {
+  return {.kind = storage::LogOp::Kind::put,
+          .entry = {.id = {LogIndex(kRestoredEntry.index.value() + number), kRestoredEntry.term},
+                    .kind = std::to_underlying(consensus::EntryKind::command),
+                    .payload = std::move(command)}};
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,40 @@
+#include "group/host/sole_member.h"
+
+#include <algorithm>
+#include <ranges>
+
+#include "consensus/contract/membership_codec.h"
+
+namespace quorate::group {
+namespace {
+
+constexpr auto kConfiguration = static_cast<std::uint8_t>(consensus::EntryKind::configuration);
+
+consensus::Membership latest_membership(const consensus::Membership& initial, const storage::RecoveredGroup& group) {
+  for (const storage::LogEntry& entry : group.entries | std::views::reverse) {
+    if (entry.kind == kConfiguration) {
+      if (std::optional<consensus::Configuration> read = consensus::decode_configuration(entry.payload.view())) {
+        return std::move(read->membership);
+      }
+    }
+  }
+  const std::optional<consensus::Membership> first = consensus::decode_membership(group.discarded_blob.view());
+  return first && !first->voters.empty() ? *first : initial;
+}
+
+}  // namespace
+
+void keep_only(NodeId self, const consensus::Membership& initial, storage::RecoveredGroup& group, LogRepair& repair) {
+  const consensus::Membership sole{.voters = {self}, .outgoing_voters = {}, .learners = {}};
+  if (latest_membership(initial, group) == sole) {
+    return;
+  }
+  const EntryId last = group.entries.empty() ? group.discarded : group.entries.back().id;
+  const storage::LogEntry entry{.id = {last.index.next(), std::max(last.term, Term(1))},
+                                .kind = kConfiguration,
+                                .payload = consensus::encode_configuration({.membership = sole, .member_urls = {}})};
+  repair.ops.push_back({.kind = storage::LogOp::Kind::put, .entry = entry});
+  group.entries.push_back(entry);
+}
+
+}  // namespace quorate::group

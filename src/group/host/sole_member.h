@@ -1,0 +1,16 @@
+#pragma once
+// Makes a replica the only voter of its group, after the others were lost for good (etcd's --force-new-cluster).
+//
+// The change is an entry at the end of the recovered log. A replica uses the latest membership of its log at once, so
+// it elects itself and commits everything before that entry. Entries that no majority had are then committed too:
+// nothing that was acknowledged and is on this disk is lost. The others must never run again: they could still form a
+// majority without this one. Pure functions, used at start.
+
+#include "group/repair/log_repair.h"
+
+namespace quorate::group {
+
+/// `initial`: the membership if the log has none. Does nothing if `self` is the only member already.
+void keep_only(NodeId self, const consensus::Membership& initial, storage::RecoveredGroup& group, LogRepair& repair);
+
+}  // namespace quorate::group

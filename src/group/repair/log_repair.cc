@@ -1,0 +1,164 @@
+#include "group/repair/log_repair.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "codec/added_fields.h"
+#include "codec/reader.h"
+#include "codec/writer.h"
+#include "consensus/contract/core.h"
+#include "consensus/contract/membership_codec.h"
+
+namespace quorate::group {
+namespace {
+
+using consensus::EntryKind;
+using consensus::Loss;
+using storage::LogEntry;
+using storage::LogOp;
+using storage::RecoveredGroup;
+
+constexpr std::uint8_t kNoteVersion = 1;
+
+/// The runtime keeps its own record in the cell without a key.
+LogOp note_of(const Loss& loss) {
+  codec::Writer writer;
+  writer.u8(kNoteVersion);
+  writer.u8(static_cast<std::uint8_t>(loss.kind));
+  writer.varint(loss.end.index.value());
+  writer.varint(loss.end.term.value());
+  return {.kind = LogOp::Kind::set_cell, .blob = writer.take_buffer()};
+}
+
+/// Removes and returns the loss that an earlier incarnation recorded. An unreadable record counts as the greatest loss.
+Loss take_note(RecoveredGroup& group) {
+  const auto note = std::ranges::find_if(group.cells, [](const auto& cell) { return cell.first.empty(); });
+  if (note == group.cells.end()) {
+    return {};
+  }
+  const Buffer bytes = note->second;
+  group.cells.erase(note);
+  codec::Reader reader(bytes.view());
+  const std::uint8_t version = reader.u8();
+  const std::uint8_t kind = reader.u8();
+  const LogIndex index(reader.varint());
+  const Term term(reader.varint());
+  if (version != kNoteVersion || kind > static_cast<std::uint8_t>(Loss::Kind::promises) ||
+      !codec::skip_added_fields(reader)) {
+    return {.kind = Loss::Kind::promises, .end = {}};
+  }
+  return {.kind = static_cast<Loss::Kind>(kind), .end = {index, term}};
+}
+
+Loss worse_of(const Loss& a, const Loss& b) {
+  return {.kind = std::max(a.kind, b.kind),
+          .end = std::pair(a.end.term, a.end.index) < std::pair(b.end.term, b.end.index) ? b.end : a.end};
+}
+
+bool is_configuration(const LogEntry& entry) {
+  return entry.kind == static_cast<std::uint8_t>(EntryKind::configuration);
+}
+
+/// Lets the log begin after the last index that the records contain. Returns nothing if the membership there is
+/// unreadable.
+bool begin_behind(RecoveredGroup& group, LogIndex applied) {
+  while (!group.entries.empty() && group.entries.front().id.index <= applied) {
+    const LogEntry& entry = group.entries.front();
+    if (is_configuration(entry)) {
+      const auto read = consensus::decode_configuration(entry.payload.view());
+      if (std::ranges::binary_search(group.unreadable, entry.id.index) || !read) {
+        return false;
+      }
+      group.discarded_blob = consensus::encode_membership(read->membership);
+    }
+    group.discarded = entry.id;
+    group.entries.erase(group.entries.begin());
+  }
+  return group.discarded.index == applied;
+}
+
+EntryId end_of(const RecoveredGroup& group) {
+  return group.entries.empty() ? group.discarded : group.entries.back().id;
+}
+
+/// True if the log lacks an entry that the records contain. Protocols whose logs may have gaps can still have later
+/// ones.
+bool lacks_executed(const RecoveredGroup& group, LogIndex applied) {
+  const auto index_of = [](const LogEntry& entry) { return entry.id.index; };
+  const auto later = std::ranges::upper_bound(group.entries, applied, {}, index_of);
+  const auto present = static_cast<std::uint64_t>(later - group.entries.begin());
+  return applied.value() > group.discarded.index.value() + present;
+}
+
+/// For damaged payloads of known entries.
+void log_repair_around_payloads(RecoveredGroup& group, LogIndex applied, LogRepair& result) {
+  const EntryId end = end_of(group);
+  if (group.unreadable.front() <= applied) {
+    if (!begin_behind(group, applied)) {
+      result.blank = true;
+      result.loss = worse_of(result.loss, {.kind = Loss::Kind::tail, .end = end});
+      return;
+    }
+    result.ops.push_back({.kind = LogOp::Kind::discard_below,
+                          .entry = {.id = group.discarded},
+                          .generation = group.generation,
+                          .blob = group.discarded_blob});
+  }
+  const auto bad = std::ranges::upper_bound(group.unreadable, applied);
+  if (bad != group.unreadable.end()) {
+    const auto cut = std::ranges::lower_bound(group.entries, *bad, {}, [](const LogEntry& e) { return e.id.index; });
+    group.entries.erase(cut, group.entries.end());
+    result.ops.push_back({.kind = LogOp::Kind::truncate_from, .entry = {.id = {*bad, Term()}}});
+    result.loss = worse_of(result.loss, {.kind = Loss::Kind::tail, .end = end});
+  }
+}
+
+}  // namespace
+
+LogRepair repair_log(RecoveredGroup& group, LogIndex applied, bool records_laid_aside) {
+  LogRepair result{.loss = take_note(group)};
+  if (group.log_lost) {
+    result.blank = true;
+    result.loss = worse_of(result.loss, {.kind = Loss::Kind::promises, .end = group.lost_end});
+    return result;
+  }
+  if (group.state_lost) {
+    result.loss = worse_of(result.loss, {.kind = Loss::Kind::promises, .end = end_of(group)});
+    result.ops.push_back({.kind = LogOp::Kind::set_state, .blob = group.state});
+  }
+  if (records_laid_aside && applied < group.discarded.index) {
+    result.blank = true;
+    result.loss = worse_of(result.loss, {.kind = Loss::Kind::tail, .end = end_of(group)});
+    return result;
+  }
+  if (lacks_executed(group, applied)) {
+    const EntryId end = end_of(group);
+    result.blank = true;
+    result.loss =
+        worse_of(result.loss, {.kind = Loss::Kind::promises, .end = {std::max(applied, end.index), end.term}});
+    return result;
+  }
+  if (!group.unreadable.empty()) {
+    log_repair_around_payloads(group, applied, result);
+  }
+  if (!result.blank && !result.ops.empty()) {
+    result.ops.push_back(note_of(result.loss));
+  }
+  return result;
+}
+
+void begin_blank(RecoveredGroup& group, LogRepair& repair_log, Generation unused) {
+  group.discarded = {};
+  group.discarded_blob = {};
+  group.generation = unused;
+  group.entries.clear();
+  group.unreadable.clear();
+  repair_log.ops = {{.kind = LogOp::Kind::reset_to, .generation = unused},
+                    {.kind = LogOp::Kind::set_state, .blob = group.state},
+                    note_of(repair_log.loss)};
+}
+
+std::vector<LogOp> loss_made_good() { return {note_of({})}; }
+
+}  // namespace quorate::group

@@ -1,0 +1,41 @@
+#pragma once
+// Decides what a replica may start with when its node's log or records are damaged, and which loss it must remember.
+//
+//  what is damaged                                    what the replica starts with
+//  payloads that the records contain already     ->  the log begins behind them; nothing is lost
+//  a later payload                               ->  the log ends before it: Loss::tail
+//  the group's state may have been replaced      ->  Loss::promises
+//  frames that may belong to the group           ->  an empty replica in a new generation: Loss::promises
+//  the log's end, and the records contain more   ->  an empty replica in a new generation: Loss::promises
+//  the records, and entries were discarded       ->  an empty replica in a new generation: Loss::tail
+//
+// Invariants:
+// 1. A core never gets an entry that the log may have removed or replaced later.
+// 2. A loss is remembered until it is repaired: one frame of the log replaces the damaged part and records the loss.
+//    Every later incarnation starts with it.
+// 3. Records are not dropped before the loss is repaired: they may be the last copy.
+// Pure functions, used at start. docs/internals/decisions/damaged-logs.md shows why this is safe.
+
+#include <vector>
+
+#include "consensus/contract/core.h"
+#include "wal/log.h"
+
+namespace quorate::group {
+
+struct LogRepair {
+  consensus::Loss loss;
+  bool blank = false;               ///< neither the log nor the records can be used
+  std::vector<storage::LogOp> ops;  ///< one frame, written before everything else that the replica writes
+};
+
+/// Removes from `group` everything that cannot be trusted. `applied`: the last index that the records contain. If the
+/// damaged records were moved aside, the entries that the log has discarded are missing.
+[[nodiscard]] LogRepair repair_log(storage::RecoveredGroup& group, LogIndex applied, bool records_laid_aside);
+/// The replica starts empty, in the generation `unused`, which must never have been used.
+void begin_blank(storage::RecoveredGroup& group, LogRepair& repair_log, Generation unused);
+
+/// The frame that records the end of a loss.
+[[nodiscard]] std::vector<storage::LogOp> loss_made_good();
+
+}  // namespace quorate::group

@@ -1,0 +1,276 @@
+#include "group/repair/payload_repair.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+#include "base/injected_bug.h"
+#include "base/match.h"
+#include "consensus/contract/membership_codec.h"
+
+namespace quorate::group {
+void PayloadRepair::lacks(GroupId group, std::vector<storage::LogEntry> entries, bool ids_identify_prefix) {
+  QUORATE_ASSERT(!entries.empty(), "a repair needs a missing payload", group);
+  Gap& gap = gaps_[group];
+  gap.missing = entries.size();
+  gap.ids_identify_prefix = ids_identify_prefix;
+  gap.is_there.assign(entries.size(), false);
+  gap.entries = std::move(entries);
+}
+
+void PayloadRepair::start() {
+  if (!gaps_.empty()) {
+    node_.loop.cancel(timer_);
+    ask_again(0);
+  }
+}
+
+void PayloadRepair::stop() {
+  is_stopped_ = true;
+  gaps_.clear();
+  debts_.clear();
+  node_.loop.cancel(timer_);
+  timer_ = 0;
+}
+
+// ---- payloads that this node lacks ----------------------------------------------------------------------------
+
+void PayloadRepair::ask_again(std::uint64_t) {
+  timer_ = 0;
+  end_repaired();
+  end_needless();
+  if (gaps_.empty() || is_stopped_) {
+    return;
+  }
+  for (const peer::LinkStatus& link : node_.mesh->links()) {
+    if (link.up) {
+      on_peer_up(link.node);
+    }
+  }
+  if (QUORATE_INJECTED_BUG(payloads_asked_once)) {
+    return;
+  }
+  timer_ = node_.loop.arm(node_.clock.now() + intervals_.ask_every, Callback<>::to<&PayloadRepair::ask_again>(this));
+}
+
+void PayloadRepair::on_peer_up(NodeId node) {
+  for (const auto& [group, gap] : gaps_) {
+    ask(node, group, gap);
+  }
+}
+
+/// Asks for the last missing payloads, so that a snapshot with the question's last entry contains all of them.
+void PayloadRepair::ask(NodeId node, GroupId group, const Gap& gap) {
+  PayloadQuestion question{.entries = {}, .takes_snapshot = true};
+  for (std::size_t i = gap.entries.size(); i > 0 && question.entries.size() < kMostAskedAtOnce; --i) {
+    if (!gap.is_there[i - 1]) {
+      question.entries.push_back(gap.entries[i - 1].id);
+    }
+  }
+  std::ranges::reverse(question.entries);
+  if (!question.entries.empty() && send(node, group, question)) {
+    trace("group.payloads_asked", group, question.entries.size());
+  }
+}
+
+/// Writes the entry to the log again, as when a record is moved: only its place changes.
+void PayloadRepair::take(NodeId from, GroupId group, const PayloadAnswer& answer) {
+  const auto gap = gaps_.find(group);
+  if (gap == gaps_.end()) {
+    return;
+  }
+  std::vector<storage::LogEntry>& entries = gap->second.entries;
+  const auto at = std::ranges::lower_bound(entries, answer.entry.index, {},
+                                           [](const storage::LogEntry& entry) { return entry.id.index; });
+  const auto index = static_cast<std::size_t>(at - entries.begin());
+  if (at == entries.end() || at->id != answer.entry || gap->second.is_there[index]) {
+    return;  // a second answer to the same question
+  }
+  if (!node_.log.is_payload_of(group, answer.entry, answer.payload.view())) {
+    trace("group.payload_refused", group, from.value());
+    return;
+  }
+  at->payload = Buffer::copy_of(answer.payload.view());
+  gap->second.is_there[index] = true;
+  gap->second.needless_since.reset();
+  --gap->second.missing;
+  node_.log.append(group, WriteSeq(0), {{.kind = storage::LogOp::Kind::put, .entry = *at}});
+  gap->second.last_frame = node_.log.added_frames();
+  trace("group.payload_repaired", group, answer.entry.index.value());
+  if (gap->second.missing > 0 && (entries.size() - gap->second.missing) % kMostAskedAtOnce == 0) {
+    ask(from, group, gap->second);  // the last question is answered in full: ask for more
+  }
+}
+
+bool PayloadRepair::Gap::ends_by(LogIndex index) const {
+  for (std::size_t i = entries.size(); i > 0; --i) {
+    if (!is_there[i - 1]) {
+      return entries[i - 1].id.index <= index;
+    }
+  }
+  return false;
+}
+
+/// If this log lacks the snapshot's last entry, the sender is ahead of it, and can be elected with this replica's vote.
+/// That is not so if a protocol accepts each index on its own. There a loss forbids a vote, and any snapshot fits.
+bool PayloadRepair::on_snapshot_offered(GroupId group, EntryId id) {
+  const auto gap = gaps_.find(group);
+  if (gap == gaps_.end() || !gap->second.ends_by(id.index)) {
+    return false;
+  }
+  if (gap->second.ids_identify_prefix && node_.log.term_of(group, id.index) != id.term) {
+    note_needless(group);
+    return false;
+  }
+  gap->second.needless_since.reset();
+  return true;
+}
+
+/// The log and the records become what they would be if this replica had executed and discarded the entries itself.
+bool PayloadRepair::replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot) {
+  const auto found = gaps_.find(group);
+  if (found == gaps_.end() || !found->second.ends_by(snapshot.id.index)) {
+    return false;
+  }
+  Gap& gap = found->second;
+  node_.log.append(group, WriteSeq(0),
+                   {{.kind = storage::LogOp::Kind::discard_below,
+                     .entry = {.id = snapshot.id},
+                     .generation = snapshot.generation,
+                     .blob = consensus::encode_membership(snapshot.membership)}});
+  gap.last_frame = node_.log.added_frames();
+  std::erase_if(gap.entries,
+                [&snapshot](const storage::LogEntry& entry) { return entry.id.index <= snapshot.id.index; });
+  gap.is_there.assign(gap.entries.size(), true);
+  gap.missing = 0;
+  gap.snapshot = snapshot;
+  trace("group.payloads_replaced", group, snapshot.id.index.value());
+  return true;
+}
+
+/// Finds one group at a time, because the callback for it may stop the node and clear all the others.
+template <class Condition>
+std::optional<GroupId> PayloadRepair::find_gap(Condition condition) const {
+  const auto found = std::ranges::find_if(gaps_, [&condition](const auto& one) { return condition(one.second); });
+  return found == gaps_.end() ? std::nullopt : std::optional(found->first);
+}
+
+void PayloadRepair::end_repaired() {
+  const auto is_whole = [this](const Gap& gap) {
+    return gap.missing == 0 && node_.log.durable_frames() >= gap.last_frame;
+  };
+  while (const std::optional<GroupId> group = find_gap(is_whole)) {
+    const Gap gap = std::move(gaps_.extract(*group).mapped());
+    trace("group.log_repaired", *group, gap.entries.size());
+    owner_.on_repaired(*group, gap.entries, gap.snapshot);
+  }
+}
+
+void PayloadRepair::note_needless(GroupId group) {
+  if (const auto gap = gaps_.find(group); gap != gaps_.end() && !gap->second.needless_since) {
+    gap->second.needless_since = node_.clock.now();
+  }
+}
+
+/// No other node sends the payloads any more, and one can do without them. So the other members have enough to restore
+/// this replica.
+void PayloadRepair::end_needless() {
+  for (auto& [group, gap] : gaps_) {
+    if (owner_.receives_snapshot(group)) {
+      gap.needless_since.reset();  // the answer may have come from a node that has not yet missed its leader
+    }
+  }
+  const auto is_given_up = [this](const Gap& gap) {
+    return gap.missing > 0 && gap.needless_since && node_.clock.now() - *gap.needless_since >= intervals_.patience;
+  };
+  while (const std::optional<GroupId> group = find_gap(is_given_up)) {
+    gaps_.erase(*group);
+    trace("group.repair_needless", *group, 0);
+    owner_.on_needless(*group);
+  }
+}
+
+void PayloadRepair::on_message(NodeId from, GroupId group, const PayloadRepairMessage& message) {
+  if (is_stopped_) {
+    return;
+  }
+  std::visit(Match{[&](const PayloadQuestion& one) { answer(from, group, one); },
+                   [&](const PayloadAnswer& one) { take(from, group, one); },
+                   [&](const PayloadNeedless&) { note_needless(group); }},
+             message);
+}
+
+// ---- payloads that other nodes lack -----------------------------------------------------------------------
+
+void PayloadRepair::answer(NodeId from, GroupId group, const PayloadQuestion& question) {
+  if (QUORATE_INJECTED_BUG(waiting_replica_gives_no_payload) && !gaps_.empty()) {
+    return;
+  }
+  for (const EntryId& entry : question.entries) {
+    const Debt asked{from, group, entry, question.takes_snapshot, entry == question.entries.back()};
+    if (node_.log.term_of(group, entry.index) == entry.term) {
+      const bool is_owed = std::ranges::any_of(
+          debts_, [&](const Debt& debt) { return debt.to == from && debt.group == group && debt.entry == entry; });
+      if (!is_owed && debts_.size() < kMostAskedAtOnce) {
+        debts_.push_back(asked);
+      }
+    } else if (answer_without_payload(asked)) {
+      return;
+    }
+  }
+  pay_debts();
+}
+
+/// A snapshot is offered for the last entry of a question. So the other node first gets the payloads that are here.
+bool PayloadRepair::answer_without_payload(const Debt& debt) {
+  if (debt.takes_snapshot && owner_.must_replace_payload(debt.group, debt.entry, debt.to)) {
+    if (debt.is_last) {
+      owner_.offer_snapshot(debt.group, debt.entry.index, debt.to);
+    }
+    return false;
+  }
+  if (!owner_.goes_on_without(debt.group, debt.entry, debt.to)) {
+    return false;
+  }
+  static_cast<void>(send(debt.to, debt.group, PayloadNeedless{}));  // if this is lost, the other node asks again
+  return true;
+}
+
+/// Reads one payload at a time, so that the disk stays free for other work.
+void PayloadRepair::pay_debts() {
+  while (!debts_.empty() && !is_fetching_) {
+    const Debt debt = debts_.front();
+    read_.clear();
+    const LogIndex at = debt.entry.index;
+    if (node_.log.term_of(debt.group, at) != debt.entry.term) {
+      debts_.pop_front();  // removed from the log in the meantime
+    } else if (node_.log.cached(debt.group, at, at, SIZE_MAX, read_)) {
+      static_cast<void>(send(debt.to, debt.group, PayloadAnswer{debt.entry, read_.front().payload}));
+      debts_.pop_front();
+    } else {
+      is_fetching_ = true;
+      node_.log.fetch(debt.group, at, at, 1, Callback<Status>::to<&PayloadRepair::on_fetched>(this));
+    }
+  }
+}
+
+void PayloadRepair::on_fetched(std::uint64_t, Status status) {
+  is_fetching_ = false;
+  if (is_stopped_ || debts_.empty()) {
+    return;
+  }
+  if (!status) {
+    const Debt debt = debts_.front();
+    debts_.pop_front();
+    trace("group.payload_lost_here_too", debt.group, debt.entry.index.value());
+    answer_without_payload(debt);
+  }
+  pay_debts();
+}
+
+bool PayloadRepair::send(NodeId to, GroupId group, const PayloadRepairMessage& message) {
+  const std::vector<Buffer> parts = encode_payload_repair_message(message);
+  return node_.mesh != nullptr && node_.mesh->send(to, peer::Channel::repairing, group, parts);
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,137 @@
+#pragma once
+// Gets payloads that damage destroyed in this node's log from other nodes, before the affected replicas start. An entry
+// with the same id has the same payload on every node. So each payload needs to be intact on one node only.
+//
+//  this node                                    another node
+//  PayloadQuestion{entries}         -------->   looks into its log, even if its own replica waits for repair
+//  checks size and checksum         <--------   PayloadAnswer{entry, payload}, one for each that it has
+//  replaces the log up to there     <--------   a snapshot, if it has discarded the entry and no leader may come
+//  gives up after `patience`,       <--------   PayloadNeedless, if it lacks an entry and does not need it
+//  if no payload arrives
+//
+// Invariants:
+// 1. A payload is accepted only if it has the size and checksum that the log has recorded.
+// 2. on_repaired() is called when all missing payloads of a group are durable, or a snapshot in their place. The log
+//    keeps its entries behind the snapshot.
+// 3. A question is repeated until the payloads are repaired or needless, however long that takes. While no other node
+//    can do without the entry, it may be committed.
+// 4. At most kMostAskedAtOnce answers wait to be sent, over all nodes.
+// Owned by a host, on its loop. docs/internals/decisions/damaged-logs.md shows why this is safe.
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include "base/callback.h"
+#include "base/ids.h"
+#include "group/node_parts.h"
+#include "group/repair/payload_repair_message.h"
+#include "wal/log.h"
+
+namespace quorate::group {
+
+/// The host, as the payload repair sees it.
+class PayloadRepairOwner {
+ public:
+  virtual ~PayloadRepairOwner() = default;
+  /// True if this node's replica needs neither the entry nor the node `asking`: it has executed that index, or has an
+  /// entry of a later term there or at its log's end, or knows a leader other than `asking`. Never true if `asking` is
+  /// the only voter.
+  [[nodiscard]] virtual bool goes_on_without(GroupId group, const EntryId& entry, NodeId asking) const = 0;
+  /// True if `asking` needs a snapshot of this node's replica in place of the entry.
+  [[nodiscard]] virtual bool must_replace_payload(GroupId group, const EntryId& entry, NodeId asking) const = 0;
+  virtual void offer_snapshot(GroupId group, LogIndex at_least, NodeId to) = 0;
+  [[nodiscard]] virtual bool receives_snapshot(GroupId group) const = 0;
+  /// All payloads that the group lacked, in the order of its entries. With a `snapshot`, only those behind it.
+  virtual void on_repaired(GroupId group, std::span<const storage::LogEntry> entries,
+                           const std::optional<consensus::SnapshotReceived>& snapshot) = 0;
+  virtual void on_needless(GroupId group) = 0;
+};
+
+class PayloadRepair {
+ public:
+  struct Intervals {
+    Duration ask_every;
+    Duration patience;  ///< after one node has answered PayloadNeedless, wait this long for a payload from others
+  };
+
+  PayloadRepair(Intervals intervals, NodeParts& node, PayloadRepairOwner& owner)
+      : intervals_(intervals), node_(node), owner_(owner) {}
+  ~PayloadRepair() { stop(); }
+  PayloadRepair(const PayloadRepair&) = delete;
+  PayloadRepair& operator=(const PayloadRepair&) = delete;
+
+  /// The log has these entries of the group, but not their payloads. Their indexes rise. `ids_identify_prefix`: see
+  /// consensus::CoreFactory.
+  void lacks(GroupId group, std::vector<storage::LogEntry> entries, bool ids_identify_prefix);
+  /// Gives up all questions: there is no other node to ask.
+  void forget() { gaps_.clear(); }
+  void forget(GroupId group) { gaps_.erase(group); }
+  [[nodiscard]] bool is_repairing(GroupId group) const { return gaps_.contains(group); }
+  /// Begins to ask every node that is linked now or later. Call it again when further groups lack payloads.
+  void start();
+  void stop();
+
+  void on_peer_up(NodeId node);
+  void on_message(NodeId from, GroupId group, const PayloadRepairMessage& message);
+  /// True if the snapshot up to `id` should be received in place of the group's missing payloads.
+  [[nodiscard]] bool on_snapshot_offered(GroupId group, EntryId id);
+  /// The snapshot's records are durable. Lets the log begin behind it; false if it is not needed any more.
+  [[nodiscard]] bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot);
+
+ private:
+  /// The missing payloads of one group.
+  struct Gap {
+    std::vector<storage::LogEntry> entries;
+    std::vector<bool> is_there;  ///< by entry: the log has its payload again
+    std::size_t missing = 0;
+    bool ids_identify_prefix = false;
+    std::uint64_t last_frame = 0;           ///< the last frame of the log that contains a repaired payload
+    std::optional<Instant> needless_since;  ///< a node has answered PayloadNeedless, and no payload has come since
+    std::optional<consensus::SnapshotReceived> snapshot;  ///< has replaced the first entries
+
+    /// Some payloads are missing, and none behind `index`.
+    [[nodiscard]] bool ends_by(LogIndex index) const;
+  };
+  /// One entry that another node has asked for.
+  struct Debt {
+    NodeId to;
+    GroupId group;
+    EntryId entry;
+    bool takes_snapshot = false;
+    bool is_last = false;  ///< of its question
+  };
+
+  void ask_again(std::uint64_t);
+  void ask(NodeId node, GroupId group, const Gap& gap);
+  void answer(NodeId from, GroupId group, const PayloadQuestion& question);
+  /// This node lacks the payload. True if it has answered PayloadNeedless.
+  bool answer_without_payload(const Debt& debt);
+  void take(NodeId from, GroupId group, const PayloadAnswer& answer);
+  void note_needless(GroupId group);
+  template <class Condition>
+  [[nodiscard]] std::optional<GroupId> find_gap(Condition condition) const;
+  void end_repaired();
+  void end_needless();
+  void pay_debts();
+  void on_fetched(std::uint64_t, Status status);
+  [[nodiscard]] bool send(NodeId to, GroupId group, const PayloadRepairMessage& message);
+  void trace(std::string_view name, GroupId group, std::uint64_t number) {
+    node_.traces.trace({name, group.value(), number});
+  }
+
+  const Intervals intervals_;
+  NodeParts& node_;
+  PayloadRepairOwner& owner_;
+  std::map<GroupId, Gap> gaps_;
+  std::deque<Debt> debts_;
+  bool is_fetching_ = false;  ///< a fetch for the first debt is running
+  bool is_stopped_ = false;
+  env::TimerId timer_ = 0;
+  std::vector<storage::LogEntry> read_;  ///< its memory is used again
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,106 @@
+#include "group/repair/payload_repair_message.h"
+
+#include <cstdint>
+#include <utility>
+
+#include "base/match.h"
+#include "codec/reader.h"
+#include "codec/writer.h"
+
+namespace quorate::group {
+namespace {
+
+/// Only later versions write the last one: an answer whose added fields are before its payload.
+enum class RepairKind : std::uint8_t { question = 1, answer = 2, needless = 3, answer_with_added_fields = 4 };
+
+constexpr std::uint64_t kTakesSnapshotField = 1;
+
+void write_id(codec::Writer& writer, const EntryId& id) {
+  writer.varint(id.index.value());
+  writer.varint(id.term.value());
+}
+
+/// EntryId() if the bytes are not a valid id.
+EntryId read_id(codec::Reader& reader) {
+  const LogIndex index(reader.varint());
+  const Term term(reader.varint());
+  return index.is_none() || term.is_none() ? EntryId() : EntryId{index, term};
+}
+
+std::optional<PayloadRepairMessage> decode_question(codec::Reader& reader, codec::UnknownField* unknown) {
+  const std::uint64_t count = reader.varint();
+  if (count == 0 || count > kMostAskedAtOnce) {
+    return std::nullopt;
+  }
+  PayloadQuestion question;
+  for (std::uint64_t i = 0; i < count; ++i) {
+    question.entries.push_back(read_id(reader));
+    if (question.entries.back() == EntryId()) {
+      return std::nullopt;
+    }
+  }
+  codec::AddedFields fields;
+  question.takes_snapshot = fields.find(reader, kTakesSnapshotField).has_value();
+  if (fields.finish(reader)) {
+    return question;
+  }
+  if (unknown != nullptr) {
+    *unknown = fields.unknown();
+  }
+  return std::nullopt;
+}
+
+/// The payload is the rest of the message.
+std::optional<PayloadRepairMessage> decode_answer(codec::Reader& reader, const Buffer& message, bool has_added_fields,
+                                                  codec::UnknownField* unknown) {
+  const EntryId id = read_id(reader);
+  if (id == EntryId() || !reader.ok() || (has_added_fields && !codec::skip_sized_added_fields(reader, unknown))) {
+    return std::nullopt;
+  }
+  return PayloadAnswer{id, message.slice_of(reader.rest())};
+}
+
+}  // namespace
+
+std::vector<Buffer> encode_payload_repair_message(const PayloadRepairMessage& message) {
+  codec::Writer writer;
+  std::vector<Buffer> parts;
+  std::visit(Match{[&](const PayloadQuestion& one) {
+                     writer.u8(static_cast<std::uint8_t>(RepairKind::question));
+                     writer.varint(one.entries.size());
+                     for (const EntryId& id : one.entries) {
+                       write_id(writer, id);
+                     }
+                     if (one.takes_snapshot) {
+                       codec::write_added_field(writer, kTakesSnapshotField, {});
+                     }
+                     parts.push_back(writer.take_buffer());
+                   },
+                   [&](const PayloadAnswer& one) {
+                     writer.u8(static_cast<std::uint8_t>(RepairKind::answer));
+                     write_id(writer, one.entry);
+                     parts.push_back(writer.take_buffer());
+                     parts.push_back(one.payload);
+                   },
+                   [&](const PayloadNeedless&) {
+                     writer.u8(static_cast<std::uint8_t>(RepairKind::needless));
+                     parts.push_back(writer.take_buffer());
+                   }},
+             message);
+  return parts;
+}
+
+std::optional<PayloadRepairMessage> decode_payload_repair_message(const Buffer& bytes, codec::UnknownField* unknown) {
+  codec::Reader reader(bytes.view());
+  switch (static_cast<RepairKind>(reader.u8())) {
+    case RepairKind::question: return decode_question(reader, unknown);
+    case RepairKind::answer: return decode_answer(reader, bytes, false, unknown);
+    case RepairKind::answer_with_added_fields: return decode_answer(reader, bytes, true, unknown);
+    case RepairKind::needless:
+      return codec::skip_added_fields(reader, unknown) ? std::optional<PayloadRepairMessage>(PayloadNeedless{})
+                                                       : std::nullopt;
+  }
+  return std::nullopt;
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,189 @@
+#include "group/replica/applier.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+#include "base/injected_bug.h"
+#include "consensus/contract/membership_codec.h"
+
+namespace quorate::group {
+
+using consensus::EntryKind;
+using storage::LogEntry;
+
+/// Changes by at most a factor of two per slice: a single slice may have been slow for other reasons.
+void SliceWork::on_slice(std::uint64_t used, Duration took) {
+  constexpr std::uint64_t kLeast = 64;
+  constexpr std::uint64_t kMost = 1U << 18;
+  if (used < units_ / 2 || took <= Duration()) {
+    return;
+  }
+  const auto fitting = used * static_cast<std::uint64_t>(time_.count()) / static_cast<std::uint64_t>(took.count());
+  units_ = std::clamp(std::clamp(fitting, units_ / 2, units_ * 2), kLeast, kMost);
+}
+
+Applier::Applier(GroupId group, NodeParts& node, const ReplicaLimits& limits, state::StateMachine& machine,
+                 Proposals& proposals, LogIndex executed, Callback<> resume)
+    : group_(group),
+      node_(node),
+      limits_(limits),
+      machine_(machine),
+      proposals_(proposals),
+      resume_(resume),
+      committed_(executed),
+      executed_(executed),
+      slice_work_(limits.slice_work, limits.slice_time) {}
+
+void Applier::commit(LogIndex up_to) {
+  QUORATE_ASSERT(up_to >= committed_, "the commit index never falls", group_, up_to, committed_);
+  committed_ = up_to;
+  const bool are_many = committed_.value() - executed_.value() >= limits_.postponed_entries;
+  if (are_many && waiting_ == Waiting::nothing && !stopped_) {
+    wait_for_next_iteration();
+  }
+}
+
+void Applier::run(std::vector<consensus::Dropped>& dropped) {
+  if (waiting_ != Waiting::nothing || stopped_ || executed_ >= committed_) {
+    return;
+  }
+  state::Work work{slice_work_.units()};
+  const Instant began = node_.clock.now();
+  run_slice(work, dropped);
+  const Duration took = node_.clock.now() - began;
+  slice_work_.on_slice(slice_work_.units() - work.left, took);
+  machine_.on_time_spent(took);
+}
+
+void Applier::run_slice(state::Work& work, std::vector<consensus::Dropped>& dropped) {
+  // Copying and checking this many bytes costs about as much as changing a key.
+  constexpr std::size_t kBytesAUnit = 4096;
+  std::size_t entries = 0;
+  std::size_t bytes = 0;
+  while (waiting_ == Waiting::nothing && !stopped_ && executed_ < committed_) {
+    if (entries >= limits_.slice_entries || bytes >= limits_.slice_bytes || work.is_used_up()) {
+      wait_for_next_iteration();
+      return;
+    }
+    const LogIndex last(std::min(committed_.value(), executed_.value() + (limits_.slice_entries - entries)));
+    slice_.clear();
+    if (!node_.log.cached(group_, executed_.next(), last, limits_.slice_bytes - bytes, slice_)) {
+      fetch();
+      return;
+    }
+    QUORATE_ASSERT(!slice_.empty(), "the log's cache gives at least the first entry", group_, executed_);
+    for (const LogEntry& entry : slice_) {
+      if (stopped_ || work.is_used_up() || !execute(entry, work)) {
+        break;
+      }
+      ++entries;
+      work.spend(entry.payload.size() / kBytesAUnit);
+      bytes += entry.payload.size();
+      executed_term_ = entry.id.term;
+      proposals_.on_executed(entry.id, dropped);
+    }
+    slice_.clear();
+  }
+}
+
+/// A wake-up for the old state may still come. It only makes the applier try too early, which is harmless.
+void Applier::reset(LogIndex index) {
+  waiting_ = Waiting::nothing;
+  node_.loop.cancel(std::exchange(next_iteration_, 0));
+  committed_ = index;
+  executed_ = index;
+}
+
+bool Applier::execute(const LogEntry& entry, state::Work& work) {
+  QUORATE_ASSERT(entry.id.index == executed_.next(), "entries are executed in order, once each", group_, entry.id.index,
+                 executed_);
+  QUORATE_ASSERT(entry.id.index <= committed_, "only committed entries are executed", group_, entry.id.index);
+  if (static_cast<EntryKind>(entry.kind) == EntryKind::configuration) {
+    configure(entry);
+    executed_ = entry.id.index;
+    return true;
+  }
+  if (static_cast<EntryKind>(entry.kind) != EntryKind::command) {
+    machine_.skip(entry.id.index);
+    executed_ = entry.id.index;
+    return true;
+  }
+  const state::Execution execution =
+      machine_.execute(entry.id, entry.payload, work, Callback<>::to<&Applier::on_ready>(this));
+  if (execution == state::Execution::paused) {
+    wait_for_next_iteration();
+    return false;
+  }
+  if (execution == state::Execution::pending) {
+    if (!QUORATE_INJECTED_BUG(skip_entry_on_pending)) {
+      waiting_ = Waiting::record;
+      node_.traces.trace({"group.execution_pending", group_.value(), entry.id.index.value()});
+      return false;
+    }
+    machine_.skip(entry.id.index);
+  }
+  executed_ = entry.id.index;
+  return true;
+}
+
+void Applier::configure(const LogEntry& entry) {
+  const std::optional<consensus::Configuration> read = consensus::decode_configuration(entry.payload.view());
+  QUORATE_ASSERT(read.has_value(), "the core accepts only valid configurations", group_, entry.id.index);
+  const std::vector<NodeId> members = read->membership.all_nodes();
+  std::vector<std::string> texts;
+  for (const consensus::MemberUrls& member : read->member_urls) {
+    texts.push_back(consensus::member_urls_text(member));
+  }
+  std::vector<state::MemberWithUrls> member_urls;
+  for (std::size_t i = 0; i < texts.size(); ++i) {
+    member_urls.push_back({read->member_urls[i].node, texts[i]});
+  }
+  machine_.configure(entry.id.index, members, member_urls);
+}
+
+void Applier::fetch() {
+  waiting_ = Waiting::disk;
+  node_.traces.trace({"group.execution_fetches", group_.value(), executed_.next().value()});
+  node_.log.fetch(group_, executed_.next(), committed_, limits_.slice_bytes,
+                  Callback<Status>::to<&Applier::on_fetched>(this));
+}
+
+void Applier::wait_for_next_iteration() {
+  waiting_ = Waiting::next_iteration;
+  node_.traces.trace({"group.execution_sliced", group_.value(), committed_.value() - executed_.value()});
+  next_iteration_ = node_.loop.arm(node_.clock.now(), Callback<>::to<&Applier::on_next_iteration>(this));
+}
+
+void Applier::wake(Waiting from) {
+  if (waiting_ != from || stopped_) {
+    return;
+  }
+  waiting_ = Waiting::nothing;
+  resume_();
+}
+
+void Applier::on_ready(std::uint64_t) { wake(Waiting::record); }
+
+void Applier::on_fetched(std::uint64_t, Status fetched) {
+  if (!fetched && !stopped_) {
+    node_.owner.on_fatal(fetched.error());
+    return;
+  }
+  wake(Waiting::disk);
+}
+
+void Applier::on_next_iteration(std::uint64_t) {
+  next_iteration_ = 0;
+  wake(Waiting::next_iteration);
+}
+
+void Applier::stop() {
+  stopped_ = true;
+  if (next_iteration_ != 0) {
+    node_.loop.cancel(next_iteration_);
+    next_iteration_ = 0;
+  }
+}
+
+}  // namespace quorate::group

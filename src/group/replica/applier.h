@@ -1,0 +1,93 @@
+#pragma once
+// Executes the committed entries of one replica, in order and once each.
+//
+// Invariants:
+// 1. Nothing above committed() is executed.
+// 2. An entry that must wait is tried again before any later entry. Waiting never blocks the loop.
+// 3. A loop iteration executes at most one slice, limited in entries, bytes and work: neither a long catch-up nor one
+//    large entry delays heartbeats.
+// 4. Payloads come from the log's cache. Missing ones are first read from the disk into it.
+// Owned by the replica's runtime, on the node's loop. After a wait it calls `resume`, and the runtime calls run()
+// again.
+
+#include <vector>
+
+#include "base/callback.h"
+#include "base/ids.h"
+#include "consensus/contract/entry.h"
+#include "group/machine/state_machine.h"
+#include "group/node_parts.h"
+#include "group/replica/proposals.h"
+#include "wal/log.h"
+
+namespace quorate::group {
+
+/// The amount of work that one slice may do. It is counted, not timed, so that a run of the simulator can be repeated.
+/// Earlier slices show how many units fit into the time of a slice.
+class SliceWork {
+ public:
+  SliceWork(std::uint64_t units, Duration time) : units_(units), time_(time) {}
+  [[nodiscard]] std::uint64_t units() const { return units_; }
+  void on_slice(std::uint64_t used, Duration took);
+
+ private:
+  std::uint64_t units_;
+  Duration time_;
+};
+
+class Applier {
+ public:
+  Applier(GroupId group, NodeParts& node, const ReplicaLimits& limits, state::StateMachine& machine,
+          Proposals& proposals, LogIndex executed, Callback<> resume);
+  ~Applier() { stop(); }
+  Applier(const Applier&) = delete;
+  Applier& operator=(const Applier&) = delete;
+
+  /// Everything up to `up_to` is committed. Many entries wait for the next loop iteration: see ReplicaLimits.
+  void commit(LogIndex up_to);
+  /// Executes until nothing committed is left, the slice is used up, or an entry must wait. Appends to `dropped` the
+  /// proposals that this replica will not execute any more.
+  void run(std::vector<consensus::Dropped>& dropped);
+  /// The state machine's state was replaced by a snapshot that ends at `index`.
+  void reset(LogIndex index);
+  void stop();
+
+  [[nodiscard]] LogIndex committed() const { return committed_; }
+  [[nodiscard]] LogIndex executed() const { return executed_; }
+  /// Term of the last entry that this incarnation executed; none: it executed nothing yet.
+  [[nodiscard]] Term executed_term() const { return executed_term_; }
+  [[nodiscard]] bool is_waiting() const { return waiting_ != Waiting::nothing; }
+
+ private:
+  /// The event that the next entry waits for. Any other wake-up is ignored: a machine that asked for several records is
+  /// woken once for each.
+  enum class Waiting : std::uint8_t { nothing, record, disk, next_iteration };
+
+  void run_slice(state::Work& work, std::vector<consensus::Dropped>& dropped);
+  /// False if the entry must wait, or is not finished.
+  [[nodiscard]] bool execute(const storage::LogEntry& entry, state::Work& work);
+  void configure(const storage::LogEntry& entry);
+  void fetch();
+  void wait_for_next_iteration();
+  void wake(Waiting from);
+  void on_ready(std::uint64_t);
+  void on_fetched(std::uint64_t, Status fetched);
+  void on_next_iteration(std::uint64_t);
+
+  GroupId group_;
+  NodeParts& node_;
+  const ReplicaLimits& limits_;
+  state::StateMachine& machine_;
+  Proposals& proposals_;
+  Callback<> resume_;
+  LogIndex committed_;
+  LogIndex executed_;
+  Term executed_term_;
+  Waiting waiting_ = Waiting::nothing;
+  bool stopped_ = false;
+  env::TimerId next_iteration_ = 0;
+  std::vector<storage::LogEntry> slice_;  ///< empty between runs
+  SliceWork slice_work_;
+};
+
+}  // namespace quorate::group

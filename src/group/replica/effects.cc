@@ -1,0 +1,184 @@
+// How a replica carries out each effect of its core. The executor decides the order of the calls.
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+#include <variant>
+
+#include "base/assert.h"
+#include "base/injected_bug.h"
+#include "base/match.h"
+#include "consensus/contract/membership_codec.h"
+#include "group/replica/runtime.h"
+
+namespace quorate::group {
+
+using namespace consensus;  // this file uses the contract's types throughout
+using storage::LogOp;
+
+namespace {
+
+constexpr LogIndex kNoIndex{std::numeric_limits<std::uint64_t>::max()};
+
+}  // namespace
+
+void ReplicaRuntime::carry_out(Effect& effect) {
+  std::visit([this](auto& one) { carry_out(one); }, effect);
+}
+
+void ReplicaRuntime::carry_out(Persist& effect) {
+  std::vector<LogOp>& ops = node_.log_ops;
+  ops.reserve(effect.ops.size());
+  LogIndex lowest = kNoIndex;
+  for (PersistOp& op : effect.ops) {
+    ops.push_back(to_log_op(op, lowest));
+  }
+  if (lowest != kNoIndex) {
+    durable_.on_write(effect.write_seq, lowest);
+  }
+  stages_.on_write(effect.write_seq);
+  write_log_repair();
+  node_.log.append(group_, effect.write_seq, std::move(ops));
+  ops.clear();
+  const auto reset =
+      std::ranges::find_if(effect.ops, [](const PersistOp& op) { return std::holds_alternative<ResetTo>(op); });
+  if (reset != effect.ops.end()) {
+    adopting_ = effect.write_seq;
+    adopt(std::get<ResetTo>(*reset).snapshot);
+  }
+}
+
+void ReplicaRuntime::on_loss_made_good() {
+  events_.on_loss_made_good();
+  if (const Status dropped = receiver_.drop_others(); !dropped) {
+    node_.owner.on_fatal(dropped.error());
+  }
+}
+
+LogOp ReplicaRuntime::to_log_op(PersistOp& op, LogIndex& lowest) {
+  const auto touches = [&lowest](LogIndex index) { lowest = index < lowest ? index : lowest; };
+  return std::visit(
+      Match{[](SetState& one) { return LogOp{.kind = LogOp::Kind::set_state, .blob = std::move(one.blob)}; },
+            [this, &touches](Put& one) {
+              touches(one.entry.id.index);
+              throttle_.on_appended(one.entry.id.index, one.entry.payload.size());
+              return LogOp{
+                  .kind = LogOp::Kind::put,
+                  .entry = {one.entry.id, static_cast<std::uint8_t>(one.entry.kind), std::move(one.entry.payload)}};
+            },
+            [this, &touches](TruncateFrom& one) {
+              QUORATE_ASSERT(one.index > applier_.executed(), "executed entries are never truncated", group_, one.index,
+                             applier_.executed());
+              touches(one.index);
+              return LogOp{.kind = LogOp::Kind::truncate_from, .entry = {.id = {one.index, Term()}}};
+            },
+            [this](DiscardBelow& one) {
+              QUORATE_ASSERT(one.id.index > discarded_.index, "the discarded index only rises", group_, one.id.index,
+                             discarded_.index);
+              base_membership_ = std::move(one.membership);
+              std::erase_if(changes_, [&one](const auto& change) { return change.first <= one.id.index; });
+              discarded_ = one.id;
+              throttle_.on_discarded(one.id.index);
+              return LogOp{.kind = LogOp::Kind::discard_below,
+                           .entry = {.id = one.id},
+                           .blob = encode_membership(base_membership_)};
+            },
+            [this, &touches](ResetTo& one) {
+              touches(LogIndex(1));
+              base_membership_ = one.membership;
+              std::erase_if(changes_, [&one](const auto& change) {
+                return !one.keeps_later || change.first <= one.snapshot.index;
+              });
+              discarded_ = one.snapshot;
+              throttle_.on_discarded(one.snapshot.index);
+              return LogOp{.kind = one.keeps_later ? LogOp::Kind::discard_below : LogOp::Kind::reset_to,
+                           .entry = {.id = one.snapshot},
+                           .generation = one.generation,
+                           .blob = encode_membership(one.membership)};
+            },
+            [](SetCell& one) {
+              return LogOp{.kind = LogOp::Kind::set_cell, .key = std::move(one.key), .blob = std::move(one.blob)};
+            }},
+      op);
+}
+
+void ReplicaRuntime::carry_out(Send& effect) { outbox_.send(std::move(effect)); }
+
+void ReplicaRuntime::carry_out(Commit& effect) {
+  stages_.on_commit(effect.up_to);
+  applier_.commit(effect.up_to);
+  apply();
+}
+
+void ReplicaRuntime::carry_out(Appended& effect) {
+  proposals_.on_appended(effect.request_id, effect.id);
+  stages_.on_appended(effect.id.index);
+}
+
+void ReplicaRuntime::carry_out(Dropped& effect) {
+  if (effect.refusal != ReconfigureRefusal::none) {
+    proposals_.on_dropped(effect.request_id);
+    events_.on_reconfiguration_refused(effect.request_id, effect.refusal);
+    return;
+  }
+  request_ids_.clear();
+  if (!reads_.on_dropped(effect.request_id, request_ids_)) {
+    proposals_.on_dropped(effect.request_id);
+    request_ids_.push_back(effect.request_id);
+  }
+  for (const RequestId request_id : request_ids_) {
+    events_.on_dropped(request_id, effect.outcome);
+  }
+}
+
+void ReplicaRuntime::carry_out(ServeRead& effect) {
+  if (!reads_.on_serve(effect.request_id, effect.index)) {
+    return;
+  }
+  if (effect.index > applier_.executed()) {
+    trace("group.read_waits", effect.index.value() - applier_.executed().value());
+    if (QUORATE_INJECTED_BUG(read_before_applied)) {
+      request_ids_.clear();
+      reads_.take_served(effect.index, request_ids_);
+      for (const RequestId request_id : request_ids_) {
+        events_.on_read_ready(request_id);
+      }
+      return;
+    }
+  }
+  serve_reads();
+}
+
+void ReplicaRuntime::carry_out(ConfigurationChanged& effect) {
+  node_.owner.on_configuration_changed(group_, effect);
+  events_.on_configuration_changed(effect);
+  if (effect.id.index <= discarded_.index) {
+    base_membership_ = std::move(effect.membership);
+    changes_.clear();
+    return;
+  }
+  // After a change that was replaced, the core reports the earlier membership again. That removes the change here.
+  std::erase_if(changes_, [&effect](const auto& change) { return change.first >= effect.id.index; });
+  changes_.emplace_back(effect.id.index, std::move(effect.membership));
+}
+
+void ReplicaRuntime::carry_out(SetTimer& effect) { timers_.set(effect); }
+
+void ReplicaRuntime::carry_out(CancelTimer& effect) { timers_.cancel(effect.kind); }
+
+void ReplicaRuntime::carry_out(RoleChanged& effect) {
+  if (effect.from == Role::leader && effect.to != Role::leader) {
+    proposals_.forgive_bytes();
+    stages_.on_leadership_lost();
+    sender_.cancel_all();
+  }
+  if (proposals_.has_batch()) {
+    drop_batch();
+  }
+  trace("group.role_changed", effect.term.value());
+  events_.on_role_changed(effect);
+}
+
+void ReplicaRuntime::carry_out(Trace& effect) { node_.traces.trace(effect.event); }
+
+}  // namespace quorate::group

@@ -1,0 +1,71 @@
+#pragma once
+// Measures which stages of a put take how long on this replica: sums over samples, for `quorate bench put --stages` and
+// /metrics.
+//
+// Only one batch of proposals and one write of the log are measured at a time. So the cost is a few clock reads per
+// loop iteration, under load too. Clocks of different nodes are never compared: each follower counts its own syncs.
+// Invariant: a stage is counted only when it has ended; a leader that loses its role forgets its samples.
+// Owned by the replica's runtime, on the node's loop.
+
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+#include "base/histogram.h"
+#include "base/ids.h"
+#include "base/time.h"
+#include "env/clock.h"
+#include "group/replica/stage_timeline.h"
+
+namespace quorate::group {
+
+class PutStages {
+ public:
+  enum class Stage : std::uint8_t {
+    receive,      ///< leader: from the proposal until it is appended, at the end of the loop iteration
+    sync,         ///< any node: from giving a write to the log until it is durable
+    replication,  ///< leader: from append to commit
+    execution,    ///< leader: from commit until the state machine has executed the entry
+  };
+  static constexpr std::array<std::string_view, 4> kNames = {"receive", "sync", "replication", "execution"};
+
+  struct Sum {
+    std::uint64_t count = 0;
+    Duration total{};
+  };
+
+  explicit PutStages(const env::Clock& clock) : clock_(clock) {}
+
+  void on_proposed();
+  void on_appended(LogIndex index);
+  /// The core got the iteration's proposals; those that were not appended were refused.
+  void on_iteration_end();
+  void on_write(WriteSeq write_seq);
+  void on_durable(WriteSeq write_seq);
+  void on_commit(LogIndex up_to);
+  void on_executed(LogIndex up_to);
+  void on_leadership_lost() { phase_ = Phase::idle; }
+
+  [[nodiscard]] const std::array<Sum, kNames.size()>& sums() const { return sums_; }
+  /// The samples of `replication`, in nanoseconds.
+  [[nodiscard]] const Histogram& commit_times() const { return commit_times_; }
+  /// How much time the slow stages took between two instants. A stage that has not ended counts too.
+  [[nodiscard]] StageTimeline::Times during(Instant from, Instant to) const;
+
+ private:
+  enum class Phase : std::uint8_t { idle, proposed, appended, committed };
+  /// Counts the stage that began at `since`, and sets `since` to now. Returns how long it took.
+  Duration count(Stage stage, Instant& since);
+
+  const env::Clock& clock_;
+  Phase phase_ = Phase::idle;
+  LogIndex index_;  ///< of the batch's first entry, once it is appended
+  Instant since_;   ///< when the current stage began
+  WriteSeq write_;  ///< none: no write is measured
+  Instant write_began_;
+  std::array<Sum, kNames.size()> sums_;
+  Histogram commit_times_{kFineLatencyBounds};
+  StageTimeline timeline_;
+};
+
+}  // namespace quorate::group

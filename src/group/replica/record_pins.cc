@@ -1,0 +1,29 @@
+#include "group/replica/record_pins.h"
+
+#include "base/injected_bug.h"
+
+namespace quorate::group {
+
+void RecordPins::serve(const state::RecordSpace& space, LogIndex written) {
+  std::vector<Waiting> due;
+  std::erase_if(waiting_, [&](const Waiting& each) {
+    const bool is_due = each.at_least <= written || QUORATE_INJECTED_BUG(backup_not_awaited);
+    if (is_due) {
+      due.push_back(each);
+    }
+    return is_due;
+  });
+  if (due.empty()) {
+    return;
+  }
+  const Buffer from = space.first();
+  const Buffer to = space.behind();
+  for (const Waiting& each : due) {
+    each.to(PinnedRecords{.index = written,
+                          .first = store_.scan(from.view(), to.view()),
+                          .second = store_.scan(from.view(), to.view()),
+                          .store = &store_});
+  }
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,49 @@
+#pragma once
+// Views of one replica's records for backups. A view contains at least everything that was executed when it was asked
+// for.
+//
+// Invariants:
+// 1. Both cursors of a view walk over the same records.
+// 2. No callback runs inside ask().
+// 3. Each callback runs at most once, and never after the replica has stopped.
+// Owned by the replica's runtime, on the node's loop.
+
+#include <memory>
+#include <vector>
+
+#include "base/callback.h"
+#include "base/ids.h"
+#include "env/record_store.h"
+#include "group/machine/record_space.h"
+
+namespace quorate::group {
+
+/// Two cursors over all records of a group's state at `index`. `store` reads their pages off the loop; the cursors must
+/// not outlive it.
+struct PinnedRecords {
+  LogIndex index;
+  std::shared_ptr<env::RecordCursor> first;
+  std::shared_ptr<env::RecordCursor> second;  ///< over the same records
+  env::RecordStore* store = nullptr;
+};
+
+class RecordPins {
+ public:
+  explicit RecordPins(env::RecordStore& store) : store_(store) {}
+
+  void ask(LogIndex at_least, Callback<PinnedRecords> to) { waiting_.push_back({at_least, to}); }
+  /// The records in `space` contain everything up to `written`: gives a view to each caller that waits for no more.
+  void serve(const state::RecordSpace& space, LogIndex written);
+  void stop() { waiting_.clear(); }
+
+ private:
+  struct Waiting {
+    LogIndex at_least;
+    Callback<PinnedRecords> to;
+  };
+
+  env::RecordStore& store_;
+  std::vector<Waiting> waiting_;
+};
+
+}  // namespace quorate::group

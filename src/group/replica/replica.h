@@ -1,0 +1,77 @@
+#pragma once
+// One replica of one group: the runtime that drives a core, its executor and its state machine.
+//
+// Invariants:
+// 1. All proposals of a loop iteration reach the core as one batch, all reads as one Read.
+// 2. Only committed entries are executed: in order, once each.
+// 3. A read is served only after the entry at its index was executed.
+// Owned by the host, on the node's loop.
+
+#include <cstdint>
+#include <optional>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/time.h"
+#include "base/version.h"
+#include "consensus/contract/core.h"
+#include "group/replica/record_pins.h"
+
+namespace quorate::group {
+
+class Replica {
+ public:
+  virtual ~Replica() = default;
+
+  /// Proposes a command at the end of this loop iteration. The outcome is either its execution by the state machine
+  /// (the command's bytes contain the request id) or GroupEvents::on_dropped. `origin`: the other node whose client
+  /// waits, or none. If the role or term changes before the iteration ends, nothing is appended. False if too much is
+  /// uncommitted; then nothing was proposed; try later.
+  [[nodiscard]] virtual bool propose(RequestId request_id, Buffer command, NodeId origin) = 0;
+
+  /// Asks for a linearizable read; on_read_ready or on_dropped follows. Reads of one loop iteration share a quorum
+  /// round.
+  virtual void read(RequestId request_id) = 0;
+
+  /// `to` none: the reachable member with the longest log.
+  virtual void transfer_leadership(NodeId to) = 0;
+
+  /// Leader only: asks for another membership at the end of this loop iteration. A change of several voters goes
+  /// through a joint configuration. `member_urls`: of all the target's members, or empty. The answer is
+  /// GroupEvents::on_configuration_changed or on_reconfiguration_refused; on_dropped with `never`: another entry was
+  /// committed at its index.
+  virtual void reconfigure(RequestId request_id, consensus::Membership target,
+                           std::vector<consensus::MemberUrls> member_urls) = 0;
+
+  /// Sends bytes to the same group's service on another node. False if not sent.
+  virtual bool send_service_message(NodeId to, Buffer message) = 0;
+
+  /// Gives `to` a view of the group's records for a backup, in a later loop iteration, when the engine has everything
+  /// that is executed now. Needs no leader. `to` is not called if the replica stops before.
+  virtual void pin_records(Callback<PinnedRecords> to) = 0;
+
+  [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
+  /// See consensus::Core::progress().
+  [[nodiscard]] virtual std::vector<consensus::MemberProgress> progress() const = 0;
+  /// The peer URLs of the cluster's nodes.
+  [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
+  /// When the link to `node` came up; none: it is down. A hint, never a proof.
+  [[nodiscard]] virtual std::optional<Instant> linked_since(NodeId node) const = 0;
+  /// When this replica began to receive the present snapshot; none: it receives none. Until it has the whole snapshot,
+  /// it executes no committed entry.
+  [[nodiscard]] virtual std::optional<Instant> receives_snapshot_since() const { return std::nullopt; }
+  /// The version as which this node runs.
+  [[nodiscard]] virtual Version version() const { return kNewestVersion; }
+  /// The cluster's version as this node knows it, the same for all its groups. Features of later versions must not be
+  /// used yet.
+  [[nodiscard]] virtual Version cluster_version() const { return 0; }
+  /// Called by the service of the first group, whose state machine has it.
+  virtual void set_cluster_version(Version /*version*/) {}
+  /// The last index known to be committed; never below executed().
+  [[nodiscard]] virtual LogIndex committed() const = 0;
+  /// The last index that the state machine has executed.
+  [[nodiscard]] virtual LogIndex executed() const = 0;
+  [[nodiscard]] virtual NodeId self() const = 0;
+};
+
+}  // namespace quorate::group

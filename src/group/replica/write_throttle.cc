@@ -1,0 +1,72 @@
+#include "group/replica/write_throttle.h"
+
+#include <algorithm>
+
+namespace quorate::group {
+namespace {
+
+constexpr std::uint64_t kMarksPerNear = 256;  // marks per near_bytes: the accuracy of a lag
+constexpr std::uint64_t kSparePart = 8;       // the goal is above the lag by this part of near_bytes
+
+}  // namespace
+
+void WriteThrottle::on_appended(LogIndex index, std::size_t bytes) {
+  while (!marks_.empty() && marks_.back().index >= index) {
+    marks_.pop_back();  // its entries are being replaced
+    total_ = marks_.empty() ? base_ : marks_.back().total;
+    lowest_ = std::min(lowest_, total_);
+  }
+  total_ += bytes;
+  const std::uint64_t last = marks_.empty() ? base_ : marks_.back().total;
+  if (total_ - last >= std::max<std::uint64_t>(limits_.near_bytes / kMarksPerNear, 1)) {
+    marks_.push_back({index, total_});
+  }
+}
+
+void WriteThrottle::on_discarded(LogIndex index) {
+  while (!marks_.empty() && marks_.front().index <= index) {
+    base_ = marks_.front().total;
+    marks_.pop_front();
+  }
+}
+
+std::uint64_t WriteThrottle::total_at(LogIndex index) const {
+  const auto behind = std::ranges::upper_bound(marks_, index, {}, &Mark::index);
+  return behind == marks_.begin() ? base_ : std::prev(behind)->total;
+}
+
+bool WriteThrottle::must_wait(Instant now, std::span<const Follower> followers) {
+  lowest_ = total_;
+  bool any = false;
+  for (const Follower& follower : followers) {
+    const std::uint64_t taken = total_at(follower.last);
+    lowest_ = std::min(lowest_, taken);
+    any = holds_up(now, follower, taken) || any;
+  }
+  if (!any) {
+    return false;
+  }
+  if (!waits_since_) {
+    waits_since_ = now;
+  }
+  return now - *waits_since_ < limits_.longest_wait;
+}
+
+bool WriteThrottle::holds_up(Instant now, const Follower& follower, std::uint64_t taken) {
+  const std::uint64_t lag = total_ - taken;
+  if (follower.gets_snapshot) {
+    followers_.erase(follower.node);
+    return lag > limits_.snapshot_bytes;
+  }
+  Known& known = followers_.try_emplace(follower.node, Known{.taken = taken, .goal = lag, .moved = {}}).first->second;
+  const auto moves = [&] { return known.moved && now - *known.moved <= limits_.patience; };
+  if (taken > known.taken) {
+    known.goal = moves() ? known.goal - std::min(known.goal, (taken - known.taken) / 2) : lag;
+    known.moved = now;
+  }
+  known.taken = taken;
+  known.goal = std::max(limits_.near_bytes, std::min(known.goal, lag + limits_.near_bytes / kSparePart));
+  return lag > known.goal && moves();
+}
+
+}  // namespace quorate::group

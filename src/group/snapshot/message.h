@@ -1,0 +1,88 @@
+#pragma once
+// The messages by which one replica of a group sends a snapshot to another.
+//
+//  sender                                   receiver
+//  SnapshotOffer{id, membership}  -------->  asks its core
+//                                 <--------  SnapshotWant{from chunk 0, up to the window's end}
+//  SnapshotChunk 0, 1, ...        -------->  checks and stores; each chunk allows one more
+//                                 <--------  SnapshotWant{from chunk 1, ...}
+//  last chunk: checksum of all    -------->  makes everything durable, then uses it as its state
+//                                 <--------  SnapshotEnd{has_it}
+//
+// Invariants:
+// 1. A damaged chunk, or one of another session or number, does not decode: its checksum covers session, number and
+//    content.
+// 2. Decoding reads only inside the message, and allocates no more than the received bytes justify.
+// Format, to the byte: docs/internals/formats/snapshot_message.md. Pure functions, used on the loop.
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <variant>
+#include <vector>
+
+#include "base/bytes.h"
+#include "codec/added_fields.h"
+#include "consensus/contract/entry.h"
+#include "env/record_store.h"
+
+namespace quorate::group {
+
+/// Identifies one attempt to send a snapshot to one receiver; rises with each attempt and each incarnation of the
+/// sender.
+using SnapshotSession = std::uint64_t;
+
+/// To the receiver: offers a snapshot of everything up to `id`. Repeated until the receiver answers.
+struct SnapshotOffer {
+  SnapshotSession session = 0;
+  EntryId id;
+  consensus::Membership membership;  ///< in force at `id`
+  /// The answer to a PayloadQuestion: the snapshot is for a replica that has not started, and no core has asked for it.
+  bool replaces_payloads = false;
+};
+
+/// To the sender: chunks below `next` have arrived; those from `next` to below `end` may be sent.
+struct SnapshotWant {
+  SnapshotSession session = 0;
+  std::uint64_t next = 0;
+  std::uint64_t end = 0;
+  bool again = false;  ///< chunks from `next` on seem to be lost: send them again
+};
+
+/// To the receiver: consecutive records. Their keys are without group and generation.
+struct SnapshotChunk {
+  SnapshotSession session = 0;
+  std::uint64_t number = 0;
+  std::vector<env::RecordPage::Sizes> sizes;
+  Buffer bytes;           ///< keys and values, concatenated
+  std::uint32_t sum = 0;  ///< checksum of the content, for the checksum of the whole snapshot
+  /// Only in the last chunk: the checksum of all contents, and the number of records.
+  struct Whole {
+    std::uint32_t sum = 0;
+    std::uint64_t records = 0;
+  };
+  std::optional<Whole> whole;
+};
+
+/// In both directions: the session has ended.
+struct SnapshotEnd {
+  enum class Outcome : std::uint8_t { has_it = 1, failed = 2 };
+  SnapshotSession session = 0;
+  Outcome outcome = Outcome::failed;
+};
+
+using SnapshotMessage = std::variant<SnapshotOffer, SnapshotWant, SnapshotChunk, SnapshotEnd>;
+
+/// The parts of the message on the wire. A chunk's `sum` is ignored here; see sum_of_chunk().
+[[nodiscard]] std::vector<Buffer> encode_snapshot_message(const SnapshotMessage& message);
+/// Nothing if the bytes break the format, a checksum does not match, or there is a critical field that this program
+/// does not know; then `unknown` names it.
+[[nodiscard]] std::optional<SnapshotMessage> decode_snapshot_message(const Buffer& bytes,
+                                                                     codec::UnknownField* unknown = nullptr);
+
+/// The checksum of a chunk's content.
+[[nodiscard]] std::uint32_t sum_of_chunk(std::span<const env::RecordPage::Sizes> sizes, ByteView bytes);
+/// The checksum of all chunks so far, from that of the earlier ones and that of the next chunk.
+[[nodiscard]] std::uint32_t add_to_sum(std::uint32_t before, std::uint32_t chunk);
+
+}  // namespace quorate::group

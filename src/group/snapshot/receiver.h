@@ -1,0 +1,128 @@
+#pragma once
+// Receives a snapshot. Its chunks become a new generation of records, and a second state in memory, while the old state
+// still serves. One frame of the log then replaces the old state by the new one.
+//
+//  nothing  --an offer that the core accepts-->  arriving   (timeout, failure or another offer: back to nothing)
+//  arriving --last chunk, checksums right---->   settling   (the engine makes the records durable)
+//  settling --records durable---------------->   adopted    (the core has written the frame that adopts the snapshot)
+//  adopted  --frame durable------------------>   nothing    (the old generation is dropped, and the sender is told)
+//
+// Invariants:
+// 1. Until the frame is durable, the old state is complete in memory and on disk.
+// 2. Chunks are accepted only in order, and the snapshot only if the checksum of the whole is right.
+// 3. A snapshot is adopted only after the engine has all of it durably.
+// 4. An incarnation never uses a generation twice. If a crash leaves a part of a generation, the next start drops it.
+// Owned by the replica's runtime, on the node's loop.
+
+#include <optional>
+
+#include "consensus/contract/input.h"
+#include "env/record_store.h"
+#include "group/machine/state_machine.h"
+#include "group/node_parts.h"
+#include "group/snapshot/message.h"
+#include "group/snapshot/sender.h"
+
+namespace quorate::group {
+
+/// The replica, as the receiver sees it.
+class SnapshotTaker {
+ public:
+  virtual ~SnapshotTaker() = default;
+  /// Asks the core whether it accepts an offer.
+  [[nodiscard]] virtual bool wants(NodeId from, const SnapshotOffer& offer) = 0;
+  /// Gives the core a complete and durable snapshot. True if it was adopted, and on_adopted_durable() follows.
+  [[nodiscard]] virtual bool adopts(const consensus::SnapshotReceived& snapshot) = 0;
+};
+
+class SnapshotReceiver {
+ public:
+  /// `last_used`: the highest generation of which the engine may have records.
+  SnapshotReceiver(GroupId group, Generation present, Generation last_used, NodeParts& node,
+                   const SnapshotLimits& limits, state::StateMachine& machine, SnapshotTaker& taker,
+                   Callback<const SnapshotNews&> news)
+      : group_(group),
+        node_(node),
+        limits_(limits),
+        machine_(machine),
+        taker_(taker),
+        news_(news),
+        present_(present),
+        last_used_(last_used) {}
+  ~SnapshotReceiver() { stop(); }
+  SnapshotReceiver(const SnapshotReceiver&) = delete;
+  SnapshotReceiver& operator=(const SnapshotReceiver&) = delete;
+
+  void on_offer(NodeId from, const SnapshotOffer& offer);
+  void on_chunk(NodeId from, const SnapshotChunk& chunk);
+  void on_end(NodeId from, const SnapshotEnd& end);
+  /// The frame that adopts the snapshot is durable.
+  void on_adopted_durable();
+  /// Ends the present transfer, if there is one. Its snapshot must not be adopted yet.
+  void cancel();
+  void stop();
+  /// Drops the records of every generation but the present one. Does nothing while a snapshot arrives: then the next
+  /// start drops them.
+  [[nodiscard]] Status drop_others();
+
+  /// The generation of the records that the state is made of.
+  [[nodiscard]] Generation present() const { return present_; }
+  /// The highest generation of which the engine may have records.
+  [[nodiscard]] Generation last_used() const { return last_used_; }
+  /// When the present transfer began; none: no snapshot is arriving.
+  [[nodiscard]] std::optional<Instant> receives_since() const {
+    return incoming_ ? std::optional(incoming_->began) : std::nullopt;
+  }
+  [[nodiscard]] bool receives_from_other_than(NodeId node) const { return incoming_ && incoming_->from != node; }
+
+ private:
+  enum class Stage : std::uint8_t { arriving, settling, adopted };
+  struct Incoming {
+    NodeId from;
+    SnapshotOffer offer;
+    Generation generation;
+    Stage stage = Stage::arriving;
+    std::uint64_t next = 0;
+    std::uint32_t sum = 0;
+    std::uint64_t records = 0;
+    std::uint64_t bytes = 0;
+    Instant began;
+    Instant heard;  ///< when the last chunk came
+    Instant asked;
+    Instant told;
+    env::TimerId timer = 0;
+  };
+
+  void begin(NodeId from, const SnapshotOffer& offer);
+  void want(bool again);
+  [[nodiscard]] Status take(const SnapshotChunk& chunk);
+  void settle(const SnapshotChunk& last);
+  void on_durable(std::uint64_t generation, Status flushed);
+  void on_timer(std::uint64_t generation);
+  void arm();
+  void refuse(std::string_view why);
+  /// Drops what has arrived, and tells the sender.
+  void give_up(SnapshotEnd::Outcome outcome);
+  void end(SnapshotEnd::Outcome outcome);
+  void drop(Generation generation);
+  void tell(SnapshotNews::What what, std::string_view why = {});
+  void send(NodeId to, const SnapshotMessage& message);
+
+  GroupId group_;
+  NodeParts& node_;
+  const SnapshotLimits& limits_;
+  state::StateMachine& machine_;
+  SnapshotTaker& taker_;
+  Callback<const SnapshotNews&> news_;
+  Generation present_;
+  Generation last_used_;
+  std::optional<Incoming> incoming_;
+  bool stopped_ = false;
+};
+
+/// The highest generation of the group that has records in the engine; at least `least`.
+[[nodiscard]] Generation highest_generation(env::RecordStore& records, GroupId group, Generation least);
+/// At start: drops the group's records of other generations from the engine.
+[[nodiscard]] Status drop_other_generations(env::RecordStore& records, GroupId group, Generation present);
+
+}  // namespace quorate::group

@@ -1,0 +1,104 @@
+#pragma once
+// Sends snapshots of one replica's records to followers that need entries which the log no longer has.
+//
+// There is no snapshot file. A session reads a pinned view of the group's records in the engine, off the loop, chunk by
+// chunk.
+// Invariants:
+// 1. At most a window of a session's chunks is in memory, and no chunk is sent before the receiver asks for it.
+// 2. Each session that the core asked for ends once, delivered or not. A session that a newer view replaces ends
+//    without a report.
+// 3. The log keeps all entries behind a snapshot that is being sent: see oldest().
+// Owned by the replica's runtime, on the node's loop.
+
+#include <deque>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "consensus/contract/input.h"
+#include "env/record_store.h"
+#include "group/host/host.h"
+#include "group/node_parts.h"
+#include "group/snapshot/message.h"
+
+namespace quorate::group {
+
+class SnapshotSender {
+ public:
+  /// `ended` tells the core how a session ended. `news` reports its beginning, its progress and its end.
+  SnapshotSender(GroupId group, Incarnation incarnation, NodeParts& node, const SnapshotLimits& limits,
+                 Callback<const consensus::SnapshotSent&> ended, Callback<const SnapshotNews&> news)
+      : group_(group),
+        node_(node),
+        limits_(limits),
+        ended_(ended),
+        news_(news),
+        last_session_(incarnation.value() << 24) {}
+  ~SnapshotSender() { stop(); }
+  SnapshotSender(const SnapshotSender&) = delete;
+  SnapshotSender& operator=(const SnapshotSender&) = delete;
+
+  /// `records` reads all records of the state at `content.id`. The sender chooses the session's number.
+  void begin(NodeId to, SnapshotOffer content, std::shared_ptr<env::RecordCursor> records);
+  void on_want(NodeId from, const SnapshotWant& want);
+  void on_end(NodeId from, const SnapshotEnd& end);
+  /// This replica no longer leads: its sessions end.
+  void cancel_all();
+  void stop();
+
+  /// The log must keep everything behind this index, because a receiver continues there. None if nothing is being sent.
+  [[nodiscard]] std::optional<LogIndex> oldest() const;
+  /// The last entry in the snapshot that `node` is being sent; none if it is being sent none.
+  [[nodiscard]] std::optional<LogIndex> index_for(NodeId node) const;
+
+ private:
+  struct Chunk {
+    std::vector<Buffer> parts;
+    std::size_t bytes = 0;
+  };
+  struct Session {
+    SnapshotSession number = 0;
+    NodeId to;
+    EntryId id;
+    consensus::Membership membership;
+    bool replaces_payloads = false;  ///< see SnapshotOffer
+    std::shared_ptr<env::RecordCursor> records;
+    std::deque<Chunk> held;  ///< read, but not known to have arrived
+    std::uint64_t first_held = 0;
+    std::uint64_t next = 0;  ///< to be sent
+    std::uint64_t wanted_end = 0;
+    bool is_reading = false;
+    bool is_read = false;  ///< all records were read
+    std::uint32_t sum = 0;
+    std::uint64_t sent_records = 0;
+    std::uint64_t sent_bytes = 0;
+    Instant began;
+    Instant progressed;  ///< when the receiver last asked for a further chunk
+    Instant offered;
+    Instant told;  ///< when the last progress report was made
+    env::TimerId timer = 0;
+  };
+
+  [[nodiscard]] Session* find(SnapshotSession number);
+  void offer(Session& session);
+  void pump(Session& session);
+  void read_ahead(Session& session);
+  void on_page(std::uint64_t number, Result<env::RecordPage> page);
+  void add_chunk(Session& session, env::RecordPage page);
+  void on_timer(std::uint64_t number);
+  void arm(Session& session, Instant due);
+  bool send(NodeId to, const SnapshotMessage& message);
+  void tell(Session& session, SnapshotNews::What what);
+  void end(Session& session, bool delivered);
+  void erase(Session& session);
+
+  GroupId group_;
+  NodeParts& node_;
+  const SnapshotLimits& limits_;
+  Callback<const consensus::SnapshotSent&> ended_;
+  Callback<const SnapshotNews&> news_;
+  SnapshotSession last_session_;
+  std::vector<std::unique_ptr<Session>> sessions_;  ///< at most one per follower
+};
+
+}  // namespace quorate::group

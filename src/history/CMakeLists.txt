@@ -1,1 +1,0 @@
-quorate_library(quorate_history PURE COLD DEPS quorate_contract quorate_env quorate_base)

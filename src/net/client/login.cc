@@ -1,0 +1,29 @@
+#include "net/client/login.h"
+
+#include "codec/proto_fields.h"
+#include "codec/writer.h"
+
+namespace quorate::client {
+
+std::string Login::request() const {
+  codec::Writer out;
+  out.varint(1U << 3U | 2U);
+  out.sized_bytes(user_);
+  out.varint(2U << 3U | 2U);
+  out.sized_bytes(password_);
+  return std::string(out.view());
+}
+
+void Login::take(std::string_view answer) {
+  codec::FieldReader fields(answer);
+  std::string token;
+  while (fields.next()) {
+    if (fields.is_bytes(2)) {
+      token = fields.bytes();
+    }
+  }
+  const std::scoped_lock lock(mutex_);
+  token_ = std::move(token);
+}
+
+}  // namespace quorate::client

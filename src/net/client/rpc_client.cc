@@ -1,0 +1,233 @@
+#include "net/client/rpc_client.h"
+
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <vector>
+
+namespace quorate::client {
+namespace {
+
+constexpr std::size_t kPrefixBytes = 5;  // of a gRPC message: a compression flag and the length
+constexpr std::uint32_t kStreamWindowBytes = 1U << 20;
+constexpr std::int32_t kConnectionWindowBytes = 4 << 20;
+
+constexpr std::string_view kNotEnabled = "etcdserver: authentication is not enabled";
+constexpr std::string_view kInvalidToken = "etcdserver: invalid auth token";
+constexpr std::string_view kOldRevision = "etcdserver: revision of auth store is old";
+
+/// The message with gRPC's prefix.
+std::string framed(std::string_view message) {
+  std::string result(1, '\0');
+  for (int shift = 24; shift >= 0; shift -= 8) {
+    result.push_back(static_cast<char>((message.size() >> shift) & 0xFF));
+  }
+  return result.append(message);
+}
+
+nghttp2_nv field(std::string_view name, std::string_view value) {
+  // nghttp2 only reads the bytes, although its type is not const.
+  const auto bytes = [](std::string_view text) {
+    return const_cast<std::uint8_t*>(reinterpret_cast<const std::uint8_t*>(text.data()));
+  };
+  return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
+}
+
+}  // namespace
+
+RpcClient::RpcClient(Socket socket, const Endpoint& endpoint)
+    : socket_(std::move(socket)),
+      authority_(endpoint.authority()),
+      scheme_(endpoint.security == nullptr ? "http" : "https"),
+      login_(endpoint.login) {
+  nghttp2_session_callbacks* callbacks = nullptr;
+  nghttp2_session_callbacks_new(&callbacks);
+  nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
+  nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
+  nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_closed);
+  nghttp2_session_client_new(&session_, callbacks, this);
+  nghttp2_session_callbacks_del(callbacks);
+  const nghttp2_settings_entry window = {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, kStreamWindowBytes};
+  nghttp2_submit_settings(session_, NGHTTP2_FLAG_NONE, &window, 1);
+  nghttp2_session_set_local_window_size(session_, NGHTTP2_FLAG_NONE, 0, kConnectionWindowBytes);
+}
+
+RpcClient::~RpcClient() { nghttp2_session_del(session_); }
+
+Status RpcClient::call(std::string_view path, std::string_view message, const OnMessage& on_message) {
+  if (login_ == nullptr) {
+    return call_with({}, path, message, on_message);
+  }
+  if (login_->is_forwarded()) {
+    return call_with(login_->token(), path, message, on_message);
+  }
+  const std::string known = login_->token();
+  if (known.empty()) {
+    QUORATE_TRY(log_in());
+  }
+  Status done = call_with(login_->token(), path, message, on_message);
+  // A token ends when it was not used for some minutes, or when users have changed.
+  if (!done && !known.empty() && (text_ == kInvalidToken || text_ == kOldRevision)) {
+    QUORATE_TRY(log_in());
+    done = call_with(login_->token(), path, message, on_message);
+  }
+  return done;
+}
+
+Status RpcClient::log_in() {
+  const Status done =
+      call_with({}, "/etcdserverpb.Auth/Authenticate", login_->request(), [this](std::string_view answer) {
+        login_->take(answer);
+        return Status();
+      });
+  return done || text_ != kNotEnabled ? done : Status();
+}
+
+Status RpcClient::call_with(std::string_view token, std::string_view path, std::string_view message,
+                            const OnMessage& on_message) {
+  body_ = framed(message);
+  sent_ = 0;
+  on_message_ = &on_message;
+  received_.clear();
+  taken_ = {};
+  status_.clear();
+  text_.clear();
+  answered_ = false;
+  std::vector<nghttp2_nv> headers = {field(":method", "POST"),
+                                     field(":scheme", scheme_),
+                                     field(":path", path),
+                                     field(":authority", authority_),
+                                     field("content-type", "application/grpc"),
+                                     field("te", "trailers")};
+  if (!token.empty()) {
+    headers.push_back(field("token", token));
+  }
+  if (login_ != nullptr && login_->is_forwarded()) {
+    headers.push_back(field("grpcgateway-accept", "application/json"));  // as etcd's gateway, which has no user either
+  }
+  nghttp2_data_provider body{};
+  body.read_callback = read_body;
+  if (nghttp2_submit_request(session_, nullptr, headers.data(), headers.size(), &body, nullptr) < 0) {
+    return fail(ErrorCode::io, authority_ + " takes no more requests on this connection");
+  }
+  while (!answered_ && taken_) {
+    if (!send_pending() || !receive_some()) {
+      return taken_ ? fail(ErrorCode::io, authority_ + " closed the connection or did not answer") : taken_;
+    }
+  }
+  if (taken_ && status_ != "0") {
+    return fail(ErrorCode::io, authority_ + " refused: " + explain_refusal(path));
+  }
+  return taken_;
+}
+
+std::string RpcClient::explain_refusal(std::string_view path) const {
+  if (text_.starts_with("unknown service ")) {
+    return text_ + "; its cluster has another --consensus, or it is not Quorate";
+  }
+  if (text_ == "etcdserver: user name is empty") {
+    return text_ + "; authentication is on: say who you are with --user NAME:PASSWORD, or with ETCDCTL_USER";
+  }
+  if (text_ == "etcdserver: permission denied" && !path.starts_with("/etcdserverpb.KV/")) {
+    return text_ + "; " + (login_ == nullptr ? "the certificate's user" : "user " + login_->user()) +
+           " needs the role root for this";
+  }
+  return status_.empty() ? "no status" : text_;
+}
+
+bool RpcClient::send_pending() {
+  std::string bytes;
+  const std::uint8_t* part = nullptr;
+  for (ssize_t size = 0; (size = nghttp2_session_mem_send(session_, &part)) > 0;) {
+    bytes.append(reinterpret_cast<const char*>(part), static_cast<std::size_t>(size));
+  }
+  return socket_.send_all(bytes);
+}
+
+bool RpcClient::receive_some() {
+  std::array<char, 65536> block;
+  const std::size_t got = socket_.receive(block);
+  return got > 0 && nghttp2_session_mem_recv(session_, reinterpret_cast<const std::uint8_t*>(block.data()), got) ==
+                        static_cast<ssize_t>(got);
+}
+
+/// Passes every complete message to on_message.
+Status RpcClient::take_messages() {
+  std::string_view rest = received_;
+  while (rest.size() >= kPrefixBytes) {
+    std::size_t size = 0;
+    for (std::size_t i = 1; i < kPrefixBytes; ++i) {
+      size = size << 8 | static_cast<unsigned char>(rest[i]);
+    }
+    if (rest[0] != 0 || size > kMaxMessageBytes) {
+      return fail(ErrorCode::invalid, authority_ + " sent a message of " + std::to_string(size) +
+                                          " bytes, or a compressed one; the limit is " +
+                                          std::to_string(kMaxMessageBytes));
+    }
+    if (rest.size() < kPrefixBytes + size) {
+      break;
+    }
+    QUORATE_TRY((*on_message_)(rest.substr(kPrefixBytes, size)));
+    rest.remove_prefix(kPrefixBytes + size);
+  }
+  received_.erase(0, received_.size() - rest.size());
+  return {};
+}
+
+int RpcClient::on_header(nghttp2_session*, const nghttp2_frame*, const std::uint8_t* name, std::size_t name_size,
+                         const std::uint8_t* value, std::size_t value_size, std::uint8_t, void* self) {
+  const std::string_view key(reinterpret_cast<const char*>(name), name_size);
+  const std::string_view text(reinterpret_cast<const char*>(value), value_size);
+  auto& client = *static_cast<RpcClient*>(self);
+  if (key == "grpc-status") {
+    client.status_ = text;
+  } else if (key == "grpc-message") {
+    client.text_ = text;
+  }
+  return 0;
+}
+
+int RpcClient::on_data(nghttp2_session*, std::uint8_t, std::int32_t, const std::uint8_t* bytes, std::size_t size,
+                       void* self) {
+  auto& client = *static_cast<RpcClient*>(self);
+  client.received_.append(reinterpret_cast<const char*>(bytes), size);
+  client.taken_ = client.take_messages();
+  return client.taken_ ? 0 : NGHTTP2_ERR_CALLBACK_FAILURE;
+}
+
+int RpcClient::on_closed(nghttp2_session*, std::int32_t, std::uint32_t, void* self) {
+  static_cast<RpcClient*>(self)->answered_ = true;
+  return 0;
+}
+
+ssize_t RpcClient::read_body(nghttp2_session*, std::int32_t, std::uint8_t* to, std::size_t room, std::uint32_t* flags,
+                             nghttp2_data_source*, void* self) {
+  auto& client = *static_cast<RpcClient*>(self);
+  const std::size_t size = std::min(room, client.body_.size() - client.sent_);
+  std::memcpy(to, client.body_.data() + client.sent_, size);
+  client.sent_ += size;
+  if (client.sent_ == client.body_.size()) {
+    *flags |= NGHTTP2_DATA_FLAG_EOF;
+  }
+  return static_cast<ssize_t>(size);
+}
+
+Result<std::string> call_node(const std::string& endpoint, std::string_view path, std::string_view message,
+                              int timeout_ms, const Security& security) {
+  const Result<Endpoint> where = Endpoint::parse(endpoint, security);
+  if (!where) {
+    return std::unexpected(where.error());
+  }
+  Result<Socket> socket = connect_to(*where, timeout_ms);
+  if (!socket) {
+    return std::unexpected(socket.error());
+  }
+  std::string answer;
+  const Status done = RpcClient(std::move(*socket), *where).call(path, message, [&answer](std::string_view one) {
+    answer = one;
+    return Status();
+  });
+  return done ? Result<std::string>(std::move(answer)) : std::unexpected(done.error());
+}
+
+}  // namespace quorate::client

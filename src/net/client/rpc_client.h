@@ -1,0 +1,72 @@
+#pragma once
+// A blocking gRPC client, for programs that send requests to nodes: one call at a time on one connection.
+//
+// Invariants:
+//   1. A message larger than kMaxMessageBytes ends the call before its bytes are stored.
+//   2. After a connection error the client cannot be used any more.
+// Owned by its caller, on one thread.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include <nghttp2/nghttp2.h>
+
+#include "base/result.h"
+#include "net/client/tcp_connect.h"
+
+namespace quorate::client {
+
+class RpcClient {
+ public:
+  static constexpr std::size_t kMaxMessageBytes = 16U << 20;
+  /// Receives one message of the answer, which is valid only during the call. An error ends the RPC.
+  using OnMessage = std::function<Status(std::string_view)>;
+
+  explicit RpcClient(Socket socket, const Endpoint& endpoint);
+  ~RpcClient();
+  RpcClient(const RpcClient&) = delete;
+  RpcClient& operator=(const RpcClient&) = delete;
+
+  /// Sends one message and returns when the node has answered. If the endpoint has a user, the call logs this user in
+  /// first. `path` is for example "/etcdserverpb.KV/Put". An error comes from the node, from on_message, or from the
+  /// connection.
+  [[nodiscard]] Status call(std::string_view path, std::string_view message, const OnMessage& on_message);
+
+ private:
+  [[nodiscard]] Status log_in();
+  [[nodiscard]] Status call_with(std::string_view token, std::string_view path, std::string_view message,
+                                 const OnMessage& on_message);
+  [[nodiscard]] std::string explain_refusal(std::string_view path) const;
+  [[nodiscard]] bool send_pending();
+  [[nodiscard]] bool receive_some();
+  [[nodiscard]] Status take_messages();
+  static int on_header(nghttp2_session*, const nghttp2_frame*, const std::uint8_t* name, std::size_t name_size,
+                       const std::uint8_t* value, std::size_t value_size, std::uint8_t, void* self);
+  static int on_data(nghttp2_session*, std::uint8_t, std::int32_t, const std::uint8_t* bytes, std::size_t size,
+                     void* self);
+  static int on_closed(nghttp2_session*, std::int32_t, std::uint32_t, void* self);
+  static ssize_t read_body(nghttp2_session*, std::int32_t, std::uint8_t* to, std::size_t room, std::uint32_t* flags,
+                           nghttp2_data_source*, void* self);
+
+  Socket socket_;
+  std::string authority_;
+  std::string_view scheme_;
+  std::shared_ptr<Login> login_;
+  nghttp2_session* session_ = nullptr;
+  std::string body_;                       ///< of the request, framed
+  std::size_t sent_ = 0;                   ///< of body_
+  const OnMessage* on_message_ = nullptr;  ///< of the current call
+  std::string received_;                   ///< bytes of the answer that are not a complete message yet
+  Status taken_;                           ///< the result of on_message
+  std::string status_;                     ///< grpc-status of the answer
+  std::string text_;                       ///< grpc-message of the answer
+  bool answered_ = false;                  ///< the stream has ended
+};
+
+/// Makes one call to a node, over a new connection. Returns the answer's last message. `endpoint` is host:port.
+[[nodiscard]] Result<std::string> call_node(const std::string& endpoint, std::string_view path,
+                                            std::string_view message, int timeout_ms, const Security& security = {});
+
+}  // namespace quorate::client

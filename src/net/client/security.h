@@ -1,0 +1,34 @@
+#pragma once
+// How a client checks a node, and shows who it is: etcdctl's flags --cacert, --cert, --key, --insecure-transport,
+// --insecure-skip-tls-verify, --user and --password.
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "net/client/login.h"
+
+using SSL = struct ssl_st;  // of OpenSSL
+
+namespace quorate::client {
+
+struct Security {
+  std::string ca_file;  ///< PEM; empty: the authorities of this machine
+  std::string cert_file;
+  std::string key_file;
+  bool insecure_transport = true;  ///< without a file above, an endpoint without https:// is used in plaintext
+  bool skip_verify = false;
+  std::string own_endpoint;      ///< host:port where this process itself serves; its certificate is not checked
+  std::shared_ptr<Login> login;  ///< null: no user
+
+  /// True if the connection to `endpoint` needs TLS.
+  [[nodiscard]] bool applies_to(std::string_view endpoint) const;
+};
+
+/// Does a TLS handshake on a connected socket. `host`: what the node's certificate must name. `protocol`: "h2" or
+/// "http/1.1".
+[[nodiscard]] Result<std::shared_ptr<SSL>> secure_socket(int descriptor, const Security& security,
+                                                         const std::string& host, std::string_view protocol);
+
+}  // namespace quorate::client

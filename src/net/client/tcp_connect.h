@@ -1,0 +1,69 @@
+#pragma once
+// A blocking connection, over TCP or a unix socket, with or without TLS, for programs that send requests to nodes. Its
+// calls end after a time-out.
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/result.h"
+#include "net/client/security.h"
+
+namespace quorate::client {
+
+struct Endpoint {
+  std::string host = "127.0.0.1";  ///< "localhost" for a unix socket
+  std::uint16_t port = 0;
+  std::string socket_path;                   ///< of a unix socket; empty: TCP
+  std::shared_ptr<const Security> security;  ///< null: plaintext
+  std::shared_ptr<Login> login;              ///< null: no user
+
+  /// `host:port`, optionally with `http://` or `https://` before it, `unix:PATH` or `unix://PATH`. As with etcdctl, a
+  /// `unixs:` socket has TLS.
+  [[nodiscard]] static Result<Endpoint> parse(std::string_view text, const Security& security = {});
+  /// For people.
+  [[nodiscard]] std::string text() const {
+    return socket_path.empty() ? host + ":" + std::to_string(port) : "unix:" + socket_path;
+  }
+  /// The host that requests name.
+  [[nodiscard]] std::string authority() const { return socket_path.empty() ? text() : host; }
+};
+
+/// Owns a descriptor and closes it.
+class Socket {
+ public:
+  explicit Socket(int descriptor) : descriptor_(descriptor) {}
+  /// From now on everything is encrypted.
+  void use_tls(std::shared_ptr<SSL> tls) { tls_ = std::move(tls); }
+  ~Socket();
+  Socket(const Socket&) = delete;
+  Socket& operator=(const Socket&) = delete;
+  Socket(Socket&& other) noexcept : tls_(std::move(other.tls_)), descriptor_(other.descriptor_) {
+    other.descriptor_ = -1;
+  }
+
+  [[nodiscard]] int get() const { return descriptor_; }
+  /// How long the node's certificate is still valid; none for plaintext.
+  [[nodiscard]] std::optional<std::chrono::seconds> certificate_validity() const;
+  /// The time-out of each call on it.
+  void set_timeout(int timeout_ms) const;
+  /// False if the other side closed the connection, or did not read within the time-out.
+  [[nodiscard]] bool send_all(std::string_view bytes) const;
+  /// The number of bytes that were received, at least one; 0 if the connection ended or nothing came within the
+  /// time-out.
+  [[nodiscard]] std::size_t receive(std::span<char> to) const;
+
+ private:
+  std::shared_ptr<SSL> tls_;  ///< null: plaintext
+  int descriptor_;
+};
+
+/// `protocol`: what is spoken over TLS, "h2" for gRPC or "http/1.1".
+[[nodiscard]] Result<Socket> connect_to(const Endpoint& endpoint, int timeout_ms, std::string_view protocol = "h2");
+
+}  // namespace quorate::client

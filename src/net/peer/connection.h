@@ -1,0 +1,74 @@
+#pragma once
+// One stream between two nodes, as frames. Its owner knows which node it belongs to and whether it is accepted.
+//
+// Invariants:
+// 1. No frame is delivered after close() or on_lost.
+// 2. Each call of send() leaves as whole frames in one Stream::send.
+// 3. A connection is never destroyed inside its own events: the owner keeps it until the end of the loop iteration.
+// Owned by a link, or by the mesh until the other side has identified itself. On the loop.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "base/bytes.h"
+#include "env/transport.h"
+#include "net/peer/frame.h"
+#include "net/peer/handshake.h"
+
+namespace quorate::peer {
+
+class Connection;
+
+/// Why a connection ended that its owner did not close.
+struct Loss {
+  bool by_damage = false;  ///< the bytes broke the format; otherwise the stream closed
+  env::CloseReason reason = env::CloseReason::local;
+  std::string_view detail;  ///< text for log lines
+};
+
+class ConnectionOwner {
+ public:
+  virtual ~ConnectionOwner() = default;
+  virtual void on_connected(Connection& connection) = 0;
+  /// Valid bytes arrived; frames follow once they are complete.
+  virtual void on_heard(Connection& connection, std::size_t bytes) = 0;
+  virtual void on_frame(Connection& connection, Frame& frame) = 0;
+  /// The last event. The connection is closed.
+  virtual void on_lost(Connection& connection, const Loss& loss) = 0;
+};
+
+class Connection final : public env::StreamEvents {
+ public:
+  /// Frames may have at most the size of a handshake until allow_messages() is called.
+  explicit Connection(ConnectionOwner& owner) : owner_(&owner), reader_(kMaxHandshakeBytes) {}
+
+  void connect(env::Transport& transport, std::string_view address) { stream_ = transport.connect(address, *this); }
+  void accept(std::unique_ptr<env::Stream> stream) { stream_ = std::move(stream); }
+
+  void set_owner(ConnectionOwner& owner) { owner_ = &owner; }
+  void allow_messages(std::size_t max_frame_bytes) { reader_.set_limit(max_frame_bytes); }
+
+  void send(FrameBatch& batch);
+  /// Sends a single frame.
+  void send(FrameType type, Incarnation sender, std::string body);
+  [[nodiscard]] std::size_t unsent_bytes() const { return stream_ == nullptr ? 0 : stream_->unsent_bytes(); }
+
+  /// No event follows. The stream itself is closed when this object is destroyed.
+  void close() { closed_ = true; }
+  [[nodiscard]] bool is_closed() const { return closed_; }
+
+ private:
+  void on_opened() override;
+  void on_bytes(Buffer bytes) override;
+  void on_drained() override {}
+  void on_closed(env::CloseReason reason, std::string_view detail) override;
+
+  ConnectionOwner* owner_;
+  std::unique_ptr<env::Stream> stream_;
+  FrameReader reader_;
+  bool closed_ = false;
+};
+
+}  // namespace quorate::peer

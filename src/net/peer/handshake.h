@@ -1,0 +1,100 @@
+#pragma once
+// The handshake of a link: the hello of either side, and the rules by which it is accepted or refused.
+//
+// Invariants:
+// 1. A link comes up only between two members of one cluster with the same protocol and quorum sizes, if each named the
+//    other.
+// 2. A hello and a refusal have the same layout in every version. So any two versions can tell each other why they do
+//    not fit.
+// 3. An older instance of a node, or one with another data directory, never replaces an instance that this node has
+//    accepted.
+// Pure; docs/internals/formats/peer.md has the bytes.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "base/version.h"
+#include "consensus/quorum/phase_sizes.h"
+#include "net/peer/process_instance.h"
+
+namespace quorate::peer {
+
+inline constexpr std::uint16_t kProtocolVersion = 1;        ///< the version of this code
+inline constexpr std::uint16_t kOldestProtocolVersion = 1;  ///< the oldest version that it understands
+inline constexpr std::size_t kMaxHandshakeBytes = 512;      ///< of the body of a hello or a refusal
+inline constexpr std::size_t kMaxConsensusName = 64;
+
+struct Hello {
+  std::uint16_t version = kProtocolVersion;
+  std::uint16_t oldest_version = kOldestProtocolVersion;
+  ClusterId cluster;
+  NodeId from;
+  NodeId to;
+  ProcessInstance instance;   ///< of `from`
+  std::uint64_t attempt = 0;  ///< rises with each connection that one instance of `from` makes to `to`
+  /// The consensus protocol of the sender's groups. Empty if the sender's version is older than this field, and knows
+  /// one protocol only.
+  std::string consensus;
+  quorum::PhaseSizes quorum_sizes{};  ///< of that protocol, in those groups
+  /// As which version the sender runs (base/version.h). 0 also if the hello does not have this field.
+  Version runs_as = 0;
+
+  friend bool operator==(const Hello&, const Hello&) = default;
+};
+
+enum class RefusalCode : std::uint8_t {
+  version = 1,        ///< no version that both sides understand
+  wrong_cluster = 2,  ///< the other side belongs to another cluster
+  wrong_node = 3,     ///< the hello is for another node: its address belongs to this one now
+  unknown_node = 4,   ///< this side does not know the other as a member
+  same_node = 5,      ///< the other side has this side's own id
+  /// A newer instance of the same node was accepted before, or another one with the same incarnation.
+  older_incarnation = 6,
+  older_attempt = 7,     ///< a newer connection of the same instance exists; needs no operator
+  wrong_side = 8,        ///< the node with the greater id connected, but must wait for the other
+  removed = 9,           ///< the other side was removed from the cluster for good
+  wrong_consensus = 10,  ///< the other side's groups run another consensus protocol
+  wrong_quorums = 11,    ///< the other side's groups have other quorum sizes
+  another_birth = 12,    ///< the same node was accepted before with another data directory
+  old_program = 13,      ///< the other side runs as an older version than the cluster has
+};
+
+struct Refusal {
+  RefusalCode code = RefusalCode::version;
+  std::string text;  ///< text for the refused side's log
+};
+
+[[nodiscard]] std::string encode_hello(const Hello& hello);
+[[nodiscard]] Result<Hello> decode_hello(ByteView body);
+[[nodiscard]] std::string encode_refusal(const Refusal& refusal);
+[[nodiscard]] Result<Refusal> decode_refusal(ByteView body);
+
+/// The question of a node that is not a member yet. `joining`: its peer URLs, if it wants to be added; may be empty.
+[[nodiscard]] std::string encode_question(std::string_view joining);
+[[nodiscard]] bool is_question(ByteView body);
+/// `joining` of a question.
+[[nodiscard]] std::string_view joining_urls(ByteView question);
+
+/// Checks the hello of another node. `self` is this side's own hello; its `to` is the expected node, or none if any
+/// known node may connect. `is_known`: hello.from is a known node.
+[[nodiscard]] std::optional<Refusal> judge_hello(const Hello& hello, const Hello& self, bool is_known);
+
+/// Checks the hello of a node whose instance `met` this node, `self`, has accepted before: the sender must not be older
+/// than that.
+[[nodiscard]] std::optional<Refusal> judge_incarnation(const Hello& hello, const ProcessInstance& met, NodeId self);
+
+/// Checks the hello of a known node: it must not run as an older version than the cluster has.
+[[nodiscard]] std::optional<Refusal> judge_version(const Hello& hello, Version cluster_version);
+
+/// The name of the trace for such a refusal.
+[[nodiscard]] std::string_view trace_name(RefusalCode code);
+
+/// Ids in log lines are hexadecimal, as etcd prints member ids.
+[[nodiscard]] std::string hex(std::uint64_t value);
+
+}  // namespace quorate::peer

@@ -1,0 +1,78 @@
+#pragma once
+// The last accepted instance of each other node, stored on disk. A member may come back with an empty data directory or
+// an old copy of it. Then it has forgotten its promises, and only other nodes can notice that.
+//
+// Invariants:
+// 1. An instance is durable here before its link comes up, so before any of its messages counts.
+// 2. The file has two copies of its content, written one after the other. An incomplete write or damage in one copy
+//    loses no recorded instance.
+// Owned by the node's host, on the loop. Format: docs/internals/formats/known_incarnations.md.
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/callback.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "env/files.h"
+#include "net/peer/process_instance.h"
+
+namespace quorate::peer {
+
+class KnownIncarnations {
+ public:
+  static constexpr std::size_t kMaxNodes = 500;  ///< limit for the links that a node has at a time
+
+  /// Keeps the instances in memory only.
+  KnownIncarnations() = default;
+  /// Blocking. Creates the file if it is missing. ErrorCode::corrupt: neither copy is readable. ErrorCode::io,
+  /// no_space: errors of the file system.
+  [[nodiscard]] static Result<std::unique_ptr<KnownIncarnations>> open(env::FileSystem& files, std::string_view path);
+
+  /// `noted`: an instance is durable now; call note() again. `failed`: no instance can be recorded any more.
+  void set_events(Callback<NodeId> noted, Callback<const Error&> failed) {
+    noted_ = noted;
+    failed_ = failed;
+  }
+
+  /// The last accepted instance, even if it is not durable yet; null: none.
+  [[nodiscard]] const ProcessInstance* find(NodeId node) const;
+  /// Records the instance. Returns true if it is durable already. Else `noted` is called when it is.
+  [[nodiscard]] bool note(NodeId node, const ProcessInstance& instance);
+  /// The node will never connect again.
+  void forget(NodeId node);
+
+ private:
+  using Incarnations = std::map<NodeId, ProcessInstance>;
+
+  /// The content of the file; empty if it was never written.
+  struct Kept {
+    std::uint64_t sequence = 0;
+    Incarnations instances;
+  };
+
+  [[nodiscard]] static std::string encode(const Kept& kept);
+  /// ErrorCode::newer_format: it has a critical field that this program does not know.
+  [[nodiscard]] static Result<Kept> decode(ByteView copy);
+  [[nodiscard]] Status read();
+  [[nodiscard]] Status write_both_copies();
+  void write();
+  void write_copy(std::uint64_t copy);
+  void on_written(std::uint64_t copy, Status status);
+
+  std::unique_ptr<env::File> file_;  ///< null: nothing is stored on disk
+  Kept kept_;
+  Callback<NodeId> noted_;
+  Callback<const Error&> failed_;
+  std::vector<NodeId> waiting_;   ///< for the next write
+  std::vector<NodeId> in_write_;  ///< for the running write
+  std::string written_;           ///< its bytes
+  ByteView written_view_;
+};
+
+}  // namespace quorate::peer

@@ -1,0 +1,168 @@
+// The known instances of other nodes, on real files: they survive restarts of this node and damage of one copy, in the
+// right order.
+
+#include "net/peer/known_incarnations.h"
+
+#include <cstdlib>
+#include <filesystem>
+#include <fstream>
+
+#include <gtest/gtest.h>
+
+#include "codec/added_fields.h"
+#include "codec/crc32c.h"
+#include "env/posix/files.h"
+#include "env/posix/loop.h"
+
+namespace quorate::peer {
+namespace {
+
+constexpr ProcessInstance kIncarnation{Incarnation(3), 0xB1, 0x57};
+constexpr std::size_t kFileBytes = std::size_t{32} << 10;
+
+class KnownIncarnationsTest : public testing::Test {
+ public:
+  KnownIncarnationsTest() {
+    char name[] = "/tmp/quorate-instances-XXXXXX";
+    root_ = ::mkdtemp(name);
+    loop_ = *env_posix::EventLoop::make();
+    files_ = *env_posix::PosixFiles::open(root_, *loop_);
+  }
+  ~KnownIncarnationsTest() override {
+    files_.reset();
+    std::filesystem::remove_all(root_);
+  }
+
+ protected:
+  [[nodiscard]] Result<std::unique_ptr<KnownIncarnations>> open() {
+    Result<std::unique_ptr<KnownIncarnations>> instances = KnownIncarnations::open(*files_, "known_incarnations");
+    if (instances) {
+      (*instances)
+          ->set_events(Callback<NodeId>::to<&KnownIncarnationsTest::on_noted>(this),
+                       Callback<const Error&>::to<&KnownIncarnationsTest::on_failed>(this));
+    }
+    return instances;
+  }
+  void on_noted(std::uint64_t, NodeId node) { noted_.push_back(node); }
+  void on_failed(std::uint64_t, const Error& why) { ADD_FAILURE() << why.text; }
+  void wait_for(std::size_t count) {
+    for (int iteration = 0; iteration < 1000 && noted_.size() < count; ++iteration) {
+      loop_->run_once(std::chrono::milliseconds(10));
+    }
+    ASSERT_EQ(noted_.size(), count);
+  }
+  [[nodiscard]] std::string path() const { return root_ + "/known_incarnations"; }
+  [[nodiscard]] std::string bytes() const {
+    std::ifstream file(path(), std::ios::binary);
+    return {std::istreambuf_iterator<char>(file), {}};
+  }
+  void put(const std::string& bytes) const { std::ofstream(path(), std::ios::binary) << bytes; }
+
+  std::string root_;
+  std::unique_ptr<env_posix::EventLoop> loop_;
+  std::unique_ptr<env_posix::PosixFiles> files_;
+  std::vector<NodeId> noted_;
+};
+
+TEST_F(KnownIncarnationsTest, AreKeptOnceRecorded) {
+  {
+    const std::unique_ptr<KnownIncarnations> instances = std::move(*open());
+    EXPECT_EQ(instances->find(NodeId(1)), nullptr);
+    EXPECT_FALSE(instances->note(NodeId(1), kIncarnation));
+    EXPECT_FALSE(instances->note(NodeId(2), {Incarnation(1)})) << "waits for the next write";
+    EXPECT_EQ(*instances->find(NodeId(1)), kIncarnation) << "no other instance is accepted in the meantime";
+    EXPECT_FALSE(instances->note(NodeId(1), kIncarnation)) << "not durable yet";
+    wait_for(2);
+    EXPECT_TRUE(instances->note(NodeId(1), kIncarnation));
+    EXPECT_FALSE(instances->note(NodeId(2), {Incarnation(2)})) << "a later instance is news again";
+    wait_for(3);
+    instances->forget(NodeId(9));
+  }
+  const std::unique_ptr<KnownIncarnations> again = std::move(*open());
+  EXPECT_EQ(*again->find(NodeId(1)), kIncarnation);
+  EXPECT_EQ(again->find(NodeId(2))->incarnation, Incarnation(2));
+  EXPECT_TRUE(again->note(NodeId(1), kIncarnation));
+  again->forget(NodeId(1));
+  EXPECT_EQ(again->find(NodeId(1)), nullptr);
+  EXPECT_EQ(bytes().size(), kFileBytes);
+}
+
+TEST_F(KnownIncarnationsTest, DamageInOneCopyIsRepairedFromTheOther) {
+  {
+    const std::unique_ptr<KnownIncarnations> instances = std::move(*open());
+    (void)instances->note(NodeId(1), kIncarnation);
+    wait_for(1);
+  }
+  const std::string whole = bytes();
+  const std::size_t written = 24 + 32 + 4;
+  for (std::size_t copy = 0; copy < 2; ++copy) {
+    for (std::size_t at = 0; at < written; ++at) {
+      std::string damaged = whole;
+      damaged[copy * kFileBytes / 2 + at] ^= 1;
+      put(damaged);
+      const Result<std::unique_ptr<KnownIncarnations>> instances = open();
+      ASSERT_TRUE(instances) << instances.error().text;
+      ASSERT_NE((*instances)->find(NodeId(1)), nullptr) << at;
+      EXPECT_EQ(*(*instances)->find(NodeId(1)), kIncarnation);
+      EXPECT_TRUE(bytes() == whole) << "written again, byte " << at;
+    }
+  }
+  std::string damaged = whole;
+  damaged[30] ^= 1;
+  damaged[kFileBytes / 2 + 30] ^= 1;
+  put(damaged);
+  const Result<std::unique_ptr<KnownIncarnations>> instances = open();
+  ASSERT_FALSE(instances);
+  EXPECT_EQ(instances.error().code, ErrorCode::corrupt);
+  EXPECT_NE(instances.error().text.find("remove the file and start again"), std::string::npos)
+      << instances.error().text;
+}
+
+TEST_F(KnownIncarnationsTest, AddedFieldsOfALaterVersionAreSkippedUnlessTheyAreCritical) {
+  for (const bool is_critical : {false, true}) {
+    codec::Writer fields;
+    codec::write_added_field(fields, 1, "skipped");
+    if (is_critical) {
+      codec::write_critical_field(fields, 4, 9, "");
+    }
+    codec::Writer writer;
+    writer.bytes("quorlife");
+    writer.u32(2);
+    writer.u32(1);
+    writer.u64(5);
+    for (const std::uint64_t value : {std::uint64_t{1}, std::uint64_t{3}, std::uint64_t{0xB1}, std::uint64_t{0x57}}) {
+      writer.u64(value);
+    }
+    writer.sized_bytes(fields.view());
+    writer.u32(codec::crc32c(writer.view()));
+    std::string copy = writer.take();
+    copy.resize(kFileBytes / 2, '\0');
+    put(copy + copy);
+    const Result<std::unique_ptr<KnownIncarnations>> instances = open();
+    ASSERT_EQ(instances.has_value(), !is_critical);
+    if (is_critical) {
+      EXPECT_EQ(instances.error().code, ErrorCode::newer_format);
+      EXPECT_NE(instances.error().text.find("field 4, which version 9 has added"), std::string::npos)
+          << instances.error().text;
+    } else {
+      EXPECT_EQ(*(*instances)->find(NodeId(1)), kIncarnation);
+    }
+  }
+}
+
+TEST_F(KnownIncarnationsTest, AFileFromAnInterruptedCreationIsEmpty) {
+  {
+    (void)open();
+  }
+  const std::string whole = bytes();
+  for (const std::size_t size : {std::size_t{0}, std::size_t{20}, kFileBytes / 2}) {
+    put(whole.substr(0, size));
+    const Result<std::unique_ptr<KnownIncarnations>> instances = open();
+    ASSERT_TRUE(instances) << size << ": " << instances.error().text;
+    EXPECT_EQ((*instances)->find(NodeId(1)), nullptr);
+    EXPECT_TRUE(bytes() == whole) << size;
+  }
+}
+
+}  // namespace
+}  // namespace quorate::peer

@@ -1,0 +1,152 @@
+#pragma once
+// The link to one peer: connects or waits for a connection, does the handshake, carries messages, and detects silence.
+//
+//           connect          opened, hello          their hello        their instance is recorded
+//  waiting ---------> connecting ---------> greeting ---------> noting ----------------------> up
+//           adopt()          their instance is recorded, hello        their first frame
+//  waiting ---------> noting --------------------------> answered -------------------> up
+//           connect          opened, hello          their refusal
+//  waiting ---------> connecting ---------> greeting -------------> waiting
+//  any: closed, damaged, silent, refused ---> waiting
+//  any: close() ---> closed
+// Line 1 is the node with the smaller id. It tries again after a back-off with jitter. Line 2 is the node with the
+// greater id. Line 3 is the same node after a long wait: it connects only to learn whether it is still a member.
+//
+// Invariants:
+// 1. Messages are delivered only while the link is up, and only from the instance that did the handshake.
+// 2. At most max_queue_bytes wait to be sent.
+// 3. on_peer_up and on_peer_down alternate.
+// Owned by the mesh, on the loop.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "net/peer/connection.h"
+#include "net/peer/frame.h"
+#include "net/peer/handshake.h"
+#include "net/peer/mesh.h"
+
+namespace quorate::peer {
+
+/// Destroys the elements from the first to the last. Standard libraries use different orders, but a run of the
+/// simulator must be the same with each of them: the peers notice closed connections in this order.
+template <class Element>
+void clear_in_order(std::vector<std::unique_ptr<Element>>& list) {
+  for (std::unique_ptr<Element>& element : list) {
+    element.reset();
+  }
+  list.clear();
+}
+
+/// Shared by all links of a node.
+struct MeshContext {
+  const MeshConfig config;
+  env::Loop& loop;
+  const env::Clock& clock;
+  env::Entropy& entropy;
+  env::Transport& transport;
+  KnownIncarnations& met;
+  MeshEvents& events;
+  TraceSink& traces;
+  std::vector<std::unique_ptr<Connection>> ended;  ///< destroyed by the mesh at the end of the loop iteration
+  Version cluster_version = 0;                     ///< peers that run as an older version are refused
+
+  /// Keeps a closed connection, which may be inside its own event, until the end of the loop iteration.
+  void lay_aside(std::unique_ptr<Connection> connection);
+  void clear_ended(std::uint64_t token);
+};
+
+class Link final : public ConnectionOwner {
+ public:
+  Link(MeshContext& context, Peer peer);
+  ~Link() override;
+  Link(const Link&) = delete;
+  Link& operator=(const Link&) = delete;
+
+  void start();
+  /// Sets the peer's address for later connections. A link that is up stays up.
+  void set_address(std::string address) { peer_.address = std::move(address); }
+  /// Closes the link for good. It is destroyed at the end of the loop iteration at the earliest.
+  void close();
+  bool send(Channel channel, GroupId group, std::span<const Buffer> parts);
+
+  /// The hello that this node sends to the peer.
+  [[nodiscard]] Hello own_hello() const;
+  /// Checks a hello that judge_hello() accepted: it must be newer than the connection that this link has.
+  [[nodiscard]] std::optional<Refusal> judge_again(const Hello& hello) const;
+  /// Takes over an accepted connection whose hello was accepted.
+  void adopt(std::unique_ptr<Connection> connection, const Hello& hello);
+  /// The peer's instance is durable here: the handshake continues.
+  void on_incarnation_noted();
+  /// Reports once that this node and the peer do not fit; again only after the text changed or the link was up.
+  void report_rejection(std::string_view text);
+
+  [[nodiscard]] const Peer& peer() const { return peer_; }
+  [[nodiscard]] bool is_up() const { return state_ == State::up; }
+  [[nodiscard]] Instant up_since() const { return up_since_; }
+  [[nodiscard]] LinkStatus status() const;
+
+ private:
+  enum class State : std::uint8_t { waiting, connecting, greeting, noting, answered, up, closed };
+
+  void on_connected(Connection& connection) override;
+  void on_heard(Connection& connection, std::size_t bytes) override;
+  void on_frame(Connection& connection, Frame& frame) override;
+  void on_lost(Connection& connection, const Loss& loss) override;
+
+  [[nodiscard]] bool has_room(Channel channel, std::size_t bytes) const;
+  [[nodiscard]] bool connects() const { return context_.config.self < peer_.node; }
+  void connect(std::uint64_t token);
+  void handle_greeting(const Frame& frame);
+  void handle_refusal(const Frame& frame);
+  /// Refuses a peer that is older than the instance recorded here, or runs as an older version than the cluster has.
+  [[nodiscard]] std::optional<Refusal> judge_met(const Hello& hello) const;
+  void handle_answered(Frame& frame);
+  /// Records the peer's instance, and continues only when it is durable.
+  void meet(const Hello& hello);
+  void handle_established(Frame& frame);
+  void deliver(Frame& frame);
+  void handle_heartbeat(const Frame& frame);
+  void send_heartbeat(FrameType type, Instant now);
+  void come_up();
+  /// Closes the connection. `patient`: wait long before the next attempt, because an early one cannot succeed.
+  void go_down(std::string why, bool patient);
+  void damaged(std::string_view what);
+  void schedule_connect(bool patient);
+  void schedule_question();
+  void arm(Instant deadline);
+  void on_timer(std::uint64_t token);
+  void request_flush();
+  void flush(std::uint64_t token);
+  void trace(std::string_view name, std::uint64_t b = 0) const;
+
+  MeshContext& context_;
+  Peer peer_;
+  LinkStatus status_;
+  State state_ = State::waiting;
+  std::unique_ptr<Connection> connection_;
+  FrameBatch batch_;  ///< of this loop iteration
+  bool flush_requested_ = false;
+
+  ProcessInstance peer_instance_;   ///< the newest instance of the peer that did a handshake
+  Version peer_version_ = 0;        ///< as which that instance runs
+  std::uint64_t peer_attempt_ = 0;  ///< the newest connection of that instance
+  bool accepted_ = false;           ///< the peer made this connection
+  std::uint64_t attempt_ = 0;       ///< counts this node's own connections
+  std::string reported_rejection_;
+
+  env::TimerId timer_ = 0;
+  Duration back_off_{};
+  Instant up_since_;
+  Instant down_since_;
+  Instant last_heard_;
+  Instant next_heartbeat_;
+  std::uint64_t echo_ = 0;  ///< the peer's time stamp that the next heartbeat returns; 0: none
+  Instant echo_since_;      ///< when it arrived
+};
+
+}  // namespace quorate::peer

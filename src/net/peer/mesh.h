@@ -1,0 +1,141 @@
+#pragma once
+// The links of a node: one connection per pair of nodes, which carries the messages of all groups.
+//
+// Invariants:
+// 1. A frame is delivered only if its checksum matches and the handshake named this cluster, this node and a known
+//    peer.
+// 2. Queues are limited in bytes. Messages beyond the limit are dropped and counted: links do not guarantee delivery.
+// 3. Each pair has one heartbeat. A peer is down after a reset, or after a silence longer than the limit.
+// 4. An instance older than one that this node has ever accepted is refused, also after a restart.
+// 5. All messages of a loop iteration leave in one write per peer.
+// Of two nodes, the one with the smaller id connects. Format: docs/internals/formats/peer.md.
+// Owned by the node's host, on the loop.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/histogram.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "base/trace.h"
+#include "base/version.h"
+#include "consensus/quorum/phase_sizes.h"
+#include "env/clock.h"
+#include "env/entropy.h"
+#include "env/loop.h"
+#include "env/transport.h"
+#include "net/peer/known_incarnations.h"
+#include "net/peer/process_instance.h"
+
+namespace quorate::peer {
+
+/// The receiver of a message within the other node.
+enum class Channel : std::uint8_t {
+  consensus = 1,  ///< the cores of groups
+  service = 2,    ///< forwarded requests and their answers
+  snapshot = 3,   ///< states of groups, in chunks
+  repairing = 4,  ///< payloads that a damaged log has lost
+};
+
+struct Peer {
+  NodeId node;
+  std::string address;  ///< "host:port"
+};
+
+struct MeshConfig {
+  ClusterId cluster;
+  NodeId self;
+  ProcessInstance instance;
+  std::string consensus;  ///< as Hello::consensus
+  quorum::PhaseSizes quorum_sizes{};
+  Version version = kNewestVersion;           ///< as which this node runs
+  Version cluster_version = 0;                ///< at the start; see set_cluster_version()
+  std::vector<std::string> listen_addresses;  ///< "host:port"
+  std::vector<Peer> peers;                    ///< without self
+  std::vector<NodeId> removed;                ///< former members, which can never be members again
+  Duration heartbeat_interval = std::chrono::milliseconds(100);
+  Duration silence_limit = std::chrono::milliseconds(1000);  ///< without a frame for this long, the link is down
+  Duration reconnect_min = std::chrono::milliseconds(10);
+  Duration reconnect_max = std::chrono::milliseconds(1000);
+  std::size_t max_frame_bytes = 16U << 20;
+  std::size_t max_queue_bytes = 64U << 20;  ///< per peer; entries and snapshots may use a quarter of it
+};
+
+/// Nanoseconds, 0.1 ms to 3.3 s.
+inline constexpr auto kRoundTripBounds = doubling_bounds<16>(100'000);
+
+/// The state of a link for log lines, status and metrics.
+struct LinkStatus {
+  NodeId node;
+  bool up = false;
+  ProcessInstance instance;  ///< the peer's last accepted instance
+  Version version = 0;       ///< as which that instance runs
+  std::string last_error;    ///< "refused", "timed out", "does not resolve", "wrong cluster ..."
+  Duration round_trip{};     ///< of the last heartbeat
+  Histogram round_trips{kRoundTripBounds};
+  /// The peer's wall clock minus ours, with an error of up to half a round trip; none: not known.
+  std::optional<Duration> clock_offset;
+  std::uint64_t sent_bytes = 0;
+  std::uint64_t received_bytes = 0;
+  std::uint64_t dropped_frames = 0;   ///< not sent: link down, queue full or message too long
+  std::uint64_t damaged_frames = 0;   ///< received with a wrong checksum or format; each ended its connection
+  std::uint64_t stale_frames = 0;     ///< received from another instance of the peer, and ignored
+  std::uint64_t losses = 0;           ///< how often the link went down
+  std::uint64_t late_heartbeats = 0;  ///< sent more than an interval too late: this node lacks CPU time
+  Duration unreachable{};             ///< all time without a link, since this node started
+};
+
+/// The lowest version of this node, which runs as `own`, and of the peers that are linked.
+[[nodiscard]] Version lowest_version(Version own, std::span<const LinkStatus> links);
+
+class MeshEvents {
+ public:
+  virtual ~MeshEvents() = default;
+  /// One message. The receiver may slice and keep it, which also keeps the block that it arrived in.
+  virtual void on_message(NodeId from, Channel channel, GroupId group, Buffer message) = 0;
+  virtual void on_peer_up(NodeId node, Incarnation incarnation) = 0;
+  virtual void on_peer_down(NodeId node, Incarnation incarnation, std::string_view why) = 0;
+  /// One side refused the other for a reason that an operator must repair (wrong cluster, same id twice).
+  virtual void on_peer_rejected(NodeId node, std::string_view why) = 0;
+  /// A peer says that this node was removed from the cluster.
+  virtual void on_removed(std::string_view why) = 0;
+  /// The answer to a node that wants to join: the members, in the host's own format. `joining`: see encode_question().
+  [[nodiscard]] virtual Buffer describe_members(std::string_view joining) = 0;
+};
+
+class Mesh {
+ public:
+  [[nodiscard]] static Result<std::unique_ptr<Mesh>> start(MeshConfig config, env::Loop& loop, const env::Clock& clock,
+                                                           env::Entropy& entropy, env::Transport& transport,
+                                                           KnownIncarnations& met, MeshEvents& events,
+                                                           TraceSink& traces);
+  virtual ~Mesh() = default;
+
+  /// Queues one message, the concatenation of `parts`. Only small parts are copied. False if it was dropped, because
+  /// the link is down or the queue is full.
+  virtual bool send(NodeId to, Channel channel, GroupId group, std::span<const Buffer> parts) = 0;
+
+  /// Adds a link to a new node, or changes a node's address. Ignored for a retired node.
+  virtual void set_peer(Peer peer) = 0;
+  /// The node is no longer a member. Its link stays up for one silence limit, so that it can learn this. After that the
+  /// node is refused forever.
+  virtual void retire(NodeId node) = 0;
+
+  /// From now on peers that run as an older version are refused.
+  virtual void set_cluster_version(Version version) = 0;
+
+  /// The event `noted` of KnownIncarnations: a link that waited for it continues.
+  virtual void on_incarnation_noted(NodeId node) = 0;
+
+  [[nodiscard]] virtual bool is_up(NodeId node) const = 0;
+  /// When the link came up; none: it is down.
+  [[nodiscard]] virtual std::optional<Instant> up_since(NodeId node) const = 0;
+  [[nodiscard]] virtual std::vector<LinkStatus> links() const = 0;
+};
+
+}  // namespace quorate::peer

@@ -1,0 +1,70 @@
+#pragma once
+// Limits the rate of client actions that are not requests: resets, control frames and pings.
+//
+// The limits depend on what the server sent, because honest clients react to it:
+//   - Clients answer our frames with PING and SETTINGS, to measure the bandwidth. So each frame of a response allows
+//     one control frame.
+//   - Clients cancel calls that we did not answer in time. A call that waited for kPatience may always be cancelled:
+//     the limit of concurrent calls bounds their number. Each answered call allows one reset.
+//   - After the process or its loop was suspended, all calls that clients cancelled meanwhile arrive at once.
+//
+// Invariant: every check costs a few additions. A client over the limit gets ENHANCE_YOUR_CALM, and its connection is
+// closed. Resets count if the client sends them or provokes them by bad frames (CVE-2023-44487, CVE-2025-8671). Pings
+// follow gRPC's keepalive rule: not more often than the minimum interval, rarely without a call, three strikes.
+
+#include "base/time.h"
+#include "net/rpc/server.h"
+#include "net/rpc/token_bucket.h"
+
+namespace quorate::rpc {
+
+class AbuseGuard {
+ public:
+  explicit AbuseGuard(const ServerLimits& limits)
+      : resets_(limits.reset_burst, limits.resets_per_second),
+        control_frames_(limits.control_frames_per_second, limits.control_frames_per_second),
+        keepalive_min_time_(limits.keepalive_min_time) {}
+
+  /// `waited`: how long the call has been waiting.
+  [[nodiscard]] bool allows_reset(Instant now, Duration waited) { return waited >= kPatience || resets_.take(now); }
+  [[nodiscard]] bool allows_control_frame(Instant now) { return control_frames_.take(now); }
+
+  /// The server sent a frame of a response. The next ping is allowed, because clients measure the bandwidth after data.
+  void on_response_sent() {
+    is_ping_excused_ = true;
+    control_frames_.earn();
+  }
+  void on_call_answered() { resets_.earn(); }
+
+  /// Nothing was read for `away`. Clients whose calls time out after kPatience may have cancelled all their calls
+  /// several times in it.
+  void on_stall(Duration away) { resets_.allow(kCallsAtATime * static_cast<double>(away / kPatience)); }
+
+  [[nodiscard]] bool allows_ping(Instant now, bool has_calls) {
+    if (is_ping_excused_) {
+      is_ping_excused_ = false;
+      strikes_ = 0;
+    } else if (has_pinged_ && now - last_ping_ < (has_calls ? keepalive_min_time_ : kIdlePingTime)) {
+      ++strikes_;
+    }
+    has_pinged_ = true;
+    last_ping_ = now;
+    return strikes_ <= kMaxStrikes;
+  }
+
+ private:
+  static constexpr Duration kPatience = std::chrono::milliseconds(100);
+  static constexpr double kCallsAtATime = 256;  ///< of a busy client, all with short time-outs
+  static constexpr Duration kIdlePingTime = std::chrono::hours(2);
+  static constexpr int kMaxStrikes = 2;
+
+  TokenBucket resets_;
+  TokenBucket control_frames_;
+  Duration keepalive_min_time_;
+  bool is_ping_excused_ = false;
+  bool has_pinged_ = false;
+  Instant last_ping_;
+  int strikes_ = 0;
+};
+
+}  // namespace quorate::rpc

@@ -1,0 +1,142 @@
+#include "net/rpc/grpc_message.h"
+
+#include <algorithm>
+
+namespace quorate::rpc {
+namespace {
+
+// The work of unpacking, beside that for each unpacked byte. Packed bytes can make zlib build tables again and again.
+constexpr std::size_t kWorkOfPackedByte = 8;
+constexpr std::size_t kWorkOfStep = 512;
+
+std::uint32_t read_length(const char* bytes) {
+  std::uint32_t length = 0;
+  for (int i = 0; i < 4; ++i) {
+    length = length << 8 | static_cast<unsigned char>(bytes[i]);
+  }
+  return length;
+}
+
+}  // namespace
+
+MessageReader::Event MessageReader::next(ByteView& input, std::size_t max_bytes, Buffer& message) {
+  if (prefix_filled_ < kMessagePrefixBytes) {
+    const std::size_t size = std::min<std::size_t>(input.size(), kMessagePrefixBytes - prefix_filled_);
+    std::copy_n(input.data(), size, prefix_.data() + prefix_filled_);
+    prefix_filled_ = static_cast<std::uint8_t>(prefix_filled_ + size);
+    input.remove_prefix(size);
+    if (prefix_filled_ < kMessagePrefixBytes) {
+      return Event::needs_more;
+    }
+    length_ = read_length(prefix_.data() + 1);
+    if (length_ > max_bytes) {
+      return Event::too_large;
+    }
+    if (prefix_[0] != 0) {
+      return prefix_[0] == 1 ? Event::compressed : Event::bad_flag;
+    }
+  }
+  if (partial_.empty() && input.size() >= length_) {
+    message = Buffer::copy_of(input.substr(0, length_));
+    input.remove_prefix(length_);
+    prefix_filled_ = 0;
+    return Event::message;
+  }
+  const std::size_t size = std::min<std::size_t>(input.size(), length_ - partial_.size());
+  const std::size_t needed = partial_.size() + size;
+  if (needed > partial_.capacity()) {
+    partial_.reserve(std::min<std::size_t>(length_, needed * 2));
+  }
+  partial_.append(input.substr(0, size));
+  input.remove_prefix(size);
+  if (partial_.size() < length_) {
+    return Event::needs_more;
+  }
+  message = Buffer::adopt(std::move(partial_));
+  partial_ = {};
+  prefix_filled_ = 0;
+  return Event::message;
+}
+
+MessageReader::Event MessageReader::unpack(ByteView& input, std::size_t max_bytes, std::ptrdiff_t& budget,
+                                           Buffer& message) {
+  if (unpacker_ == nullptr) {
+    unpacker_ = std::make_unique<Unpacker>();
+  }
+  ByteView packed = input.substr(0, length_ - packed_bytes_);
+  const std::size_t offered = packed.size();
+  const std::size_t had = partial_.size();
+  const bool is_gzip = unpacker_->step(packed, partial_);
+  const std::size_t taken = offered - packed.size();
+  input.remove_prefix(taken);
+  packed_bytes_ += taken;
+  budget -= static_cast<std::ptrdiff_t>(partial_.size() - had + taken * kWorkOfPackedByte + kWorkOfStep);
+  if (partial_.size() > max_bytes) {
+    return Event::unpacks_too_large;
+  }
+  // The checksum comes last. So when all bytes are consumed, zlib holds nothing back.
+  if (!is_gzip || (packed_bytes_ == length_ && !unpacker_->is_complete())) {
+    return Event::bad_gzip;
+  }
+  if (packed_bytes_ < length_) {
+    return Event::needs_more;
+  }
+  message = Buffer::adopt(std::move(partial_));
+  reset();
+  return Event::message;
+}
+
+void MessageReader::reset() {
+  unpacker_ = nullptr;
+  packed_bytes_ = 0;
+  prefix_filled_ = 0;
+  length_ = 0;
+  std::string().swap(partial_);  // an assignment would keep the memory
+}
+
+std::array<char, kMessagePrefixBytes> message_prefix(std::size_t size) {
+  return {0, static_cast<char>(size >> 24), static_cast<char>(size >> 16), static_cast<char>(size >> 8),
+          static_cast<char>(size)};
+}
+
+std::string percent_encode(std::string_view text) {
+  constexpr std::string_view kDigits = "0123456789ABCDEF";
+  std::string encoded;
+  encoded.reserve(text.size());
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (byte >= 0x20 && byte <= 0x7E && c != '%') {
+      encoded.push_back(c);
+    } else {
+      encoded.push_back('%');
+      encoded.push_back(kDigits[byte >> 4]);
+      encoded.push_back(kDigits[byte & 15]);
+    }
+  }
+  return encoded;
+}
+
+std::optional<Duration> parse_timeout(std::string_view text) {
+  if (text.size() < 2 || text.size() > 9) {
+    return std::nullopt;
+  }
+  std::int64_t value = 0;
+  for (const char c : text.substr(0, text.size() - 1)) {
+    if (c < '0' || c > '9') {
+      return std::nullopt;
+    }
+    value = value * 10 + (c - '0');
+  }
+  switch (text.back()) {
+    case 'H':  // 99,999,999 hours would overflow; a century is long enough
+      return std::chrono::hours(std::min<std::int64_t>(value, 876'000));
+    case 'M': return std::chrono::minutes(std::min<std::int64_t>(value, 52'560'000));
+    case 'S': return std::chrono::seconds(value);
+    case 'm': return std::chrono::milliseconds(value);
+    case 'u': return std::chrono::microseconds(value);
+    case 'n': return std::chrono::nanoseconds(value);
+    default: return std::nullopt;
+  }
+}
+
+}  // namespace quorate::rpc

@@ -1,0 +1,42 @@
+#pragma once
+// gzip (RFC 1952), with zlib: unpacks the messages of gRPC clients, and packs pages for clients that ask for it.
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "base/bytes.h"
+#include "net/rpc/server.h"
+
+struct z_stream_s;
+
+namespace quorate::rpc {
+
+/// Unpacks in short steps, because a few bytes can stand for a thousand times as many.
+class Unpacker {
+ public:
+  static constexpr std::size_t kOwnBytes = 48U << 10;  ///< zlib's window and tables
+
+  Unpacker();
+  ~Unpacker();
+  Unpacker(const Unpacker&) = delete;
+  Unpacker& operator=(const Unpacker&) = delete;
+
+  /// Consumes at most 1 KiB from the front of `input`, and appends at most 16 KiB to `output`. False if the bytes are
+  /// not gzip.
+  [[nodiscard]] bool step(ByteView& input, std::string& output);
+  /// True if the bytes so far end with a checksum that was right.
+  [[nodiscard]] bool is_complete() const { return is_complete_; }
+
+ private:
+  std::unique_ptr<z_stream_s> stream_;
+  bool is_complete_ = false;
+};
+
+[[nodiscard]] std::string gzip(ByteView bytes);
+
+/// `response`, packed if the Accept-Encoding of `request` allows gzip.
+[[nodiscard]] HttpResponse packed_for(const HttpRequest& request, HttpResponse response);
+
+}  // namespace quorate::rpc

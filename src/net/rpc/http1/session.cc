@@ -1,0 +1,278 @@
+#include "net/rpc/http1/session.h"
+
+#include <array>
+#include <charconv>
+#include <utility>
+
+namespace quorate::rpc {
+namespace {
+
+constexpr std::size_t kMaxWaitingBytes = 64U << 10;
+constexpr Duration kIdleTimeout = std::chrono::minutes(2);
+
+}  // namespace
+
+/// Shared with the handler. It forgets the session when that is destroyed, or when the answer is complete.
+class Http1Session::Responder : public Upgradable {
+ public:
+  explicit Responder(Http1Session& session) : session_(&session) {}
+
+  void respond(HttpResponse response) override {
+    if (Http1Session* session = std::exchange(session_, nullptr); session != nullptr) {
+      session->write_response(response);
+      session->end_response();
+    }
+  }
+  void set_producer(HttpProducer* producer) override { producer_ = producer; }
+  void begin(HttpResponse head) override {
+    if (session_ != nullptr) {
+      session_->write_head(head, {});
+      session_->write_piece(head.body);
+    }
+  }
+  void add(std::string piece) override {
+    if (session_ != nullptr) {
+      session_->write_piece(piece);
+    }
+  }
+  void end() override {
+    if (Http1Session* session = std::exchange(session_, nullptr); session != nullptr) {
+      session->out_ += session->has_chunks_ && !session->is_head_request_ ? "0\r\n\r\n" : "";
+      session->end_response();
+    }
+  }
+  void abort() override {
+    if (Http1Session* session = std::exchange(session_, nullptr); session != nullptr) {
+      session->is_closing_ = true;
+      session->end_response();
+    }
+  }
+  [[nodiscard]] std::size_t unsent_bytes() const override { return session_ == nullptr ? 0 : session_->unsent_bytes(); }
+  void upgrade(const HttpResponse& head, std::shared_ptr<WebSocket> socket) override {
+    if (session_ != nullptr) {
+      session_->upgrade(head, std::move(socket));
+    }
+  }
+  void set_reading(bool reads) override {
+    if (session_ != nullptr) {
+      session_->output_.set_reading(reads);
+    }
+  }
+  [[nodiscard]] ServerLimits limits() const override {
+    return session_ == nullptr ? ServerLimits() : session_->limits_;
+  }
+
+  void on_writable() {
+    if (producer_ != nullptr) {
+      producer_->on_writable();
+    }
+  }
+  void forget() {
+    if (std::exchange(session_, nullptr) != nullptr && producer_ != nullptr) {
+      producer_->on_client_gone();
+    }
+  }
+
+ private:
+  Http1Session* session_;
+  HttpProducer* producer_ = nullptr;
+};
+
+Http1Session::Http1Session(const ServerLimits& limits, HttpHandler& handler, Output& output, Instant now)
+    : limits_(limits),
+      handler_(handler),
+      output_(output),
+      parser_(limits.max_header_bytes, limits.max_http_body_bytes),
+      waits_since_(now) {}
+
+Http1Session::~Http1Session() {
+  if (const std::shared_ptr<Responder> responder = std::move(responder_); responder != nullptr) {
+    responder->forget();
+  }
+}
+
+bool Http1Session::receive(std::string_view bytes, Instant now) {
+  if (is_closing_) {
+    return false;
+  }
+  if (parser_.is_idle() && socket_ == nullptr) {
+    waits_since_ = now;
+  }
+  is_calling_ = true;
+  if (responder_ == nullptr) {
+    read_requests(bytes);
+  } else {
+    keep_for_later(bytes);
+  }
+  is_calling_ = false;
+  return !is_closing_;
+}
+
+void Http1Session::read_requests(std::string_view input) {
+  while (!input.empty() && responder_ == nullptr && !is_closing_) {
+    const Http1Parser::State state = parser_.feed(input);
+    if (state == Http1Parser::State::refused) {
+      keeps_alive_ = false;
+      is_head_request_ = false;
+      output_.on_connection_ended(http_reason(parser_.status()));
+      write_response({.status = parser_.status(), .body = std::string(http_reason(parser_.status())) + "\n"});
+      is_closing_ = true;
+      return;
+    }
+    if (parser_.take_expects_continue()) {
+      out_ += "HTTP/1.1 100 Continue\r\n\r\n";
+    }
+    if (state == Http1Parser::State::needs_more) {
+      return;
+    }
+    HttpRequest request = parser_.take_request();
+    request.is_encrypted = output_.is_encrypted();
+    keeps_alive_ = parser_.keeps_alive();
+    has_chunks_ = !parser_.is_http_1_0();
+    is_head_request_ = request.method == "HEAD";
+    parser_.reset();
+    responder_ = std::make_shared<Responder>(*this);
+    const std::shared_ptr<Responder> responder = responder_;
+    handler_.on_request(std::move(request), responder);
+  }
+  if (responder_ != nullptr) {
+    keep_for_later(input);
+  }
+}
+
+/// Bytes after the request that the handler has: frames of its WebSocket, or further requests.
+void Http1Session::keep_for_later(std::string_view bytes) {
+  if (socket_ != nullptr) {
+    socket_->receive(bytes);
+  } else if (waiting_.size() + bytes.size() > kMaxWaitingBytes) {
+    is_closing_ = true;
+    output_.on_connection_ended("too_many_waiting_requests");
+  } else {
+    waiting_.append(bytes);
+  }
+}
+
+void Http1Session::end_response() {
+  responder_ = nullptr;
+  is_congested_ = false;
+  is_closing_ = is_closing_ || !keeps_alive_ || is_draining_;
+  if (!is_calling_) {
+    is_calling_ = true;
+    read_requests(std::exchange(waiting_, {}));
+    is_calling_ = false;
+    output_.request_flush();
+  }
+}
+
+void Http1Session::request_flush() {
+  if (!is_calling_) {
+    output_.request_flush();
+  }
+}
+
+void Http1Session::upgrade(const HttpResponse& head, std::shared_ptr<WebSocket> socket) {
+  keeps_alive_ = has_chunks_ = false;
+  out_.append("HTTP/1.1 101 ").append(http_reason(head.status)).append("\r\n");
+  write_fields(head);
+  out_ += "\r\n";
+  socket_ = std::move(socket);
+  socket_->receive(std::exchange(waiting_, {}));
+  request_flush();
+}
+
+void Http1Session::write_fields(const HttpResponse& response) {
+  for (const auto& [name, value] : response.headers) {
+    out_.append(name).append(": ").append(value).append("\r\n");
+  }
+}
+
+void Http1Session::write_head(const HttpResponse& response, std::string_view length) {
+  if (length.empty() && !has_chunks_) {
+    keeps_alive_ = false;
+  }
+  keeps_alive_ = keeps_alive_ && !is_draining_;
+  out_ += "HTTP/1.1 " + std::to_string(response.status) + " " + std::string(http_reason(response.status)) + "\r\n";
+  out_ += "Content-Type: " + response.content_type + "\r\n";
+  if (!length.empty()) {
+    out_.append("Content-Length: ").append(length).append("\r\n");
+  } else if (has_chunks_) {
+    out_ += "Transfer-Encoding: chunked\r\n";
+  }
+  write_fields(response);
+  out_ += keeps_alive_ ? "\r\n" : "Connection: close\r\n\r\n";
+}
+
+void Http1Session::write_response(const HttpResponse& response) {
+  write_head(response, std::to_string(response.body.size()));
+  if (!is_head_request_) {
+    out_ += response.body;
+  }
+}
+
+void Http1Session::write_piece(std::string_view piece) {
+  if (!piece.empty() && !is_head_request_) {
+    std::array<char, 2 * sizeof(std::size_t)> digits{};
+    const auto end = std::to_chars(digits.begin(), digits.end(), piece.size(), 16).ptr;
+    if (has_chunks_) {
+      out_.append(digits.begin(), end).append("\r\n");
+    }
+    out_.append(piece).append(has_chunks_ ? "\r\n" : "");
+  }
+  request_flush();
+}
+
+std::size_t Http1Session::unsent_bytes() {
+  const std::size_t unsent = out_.size() + output_.unsent_bytes();
+  is_congested_ = is_congested_ || unsent > kResumeBelowBytes;
+  return unsent;
+}
+
+void Http1Session::resume_producer() {
+  if (is_congested_ && out_.size() + output_.unsent_bytes() <= kResumeBelowBytes) {
+    is_congested_ = false;
+    if (const std::shared_ptr<Responder> responder = responder_; responder != nullptr) {
+      responder->on_writable();
+    }
+  }
+}
+
+bool Http1Session::flush() {
+  if (!out_.empty()) {
+    const Buffer bytes = Buffer::adopt(std::exchange(out_, {}));
+    output_.write({&bytes, 1});
+  }
+  resume_producer();
+  return !(is_closing_ && out_.empty() && output_.unsent_bytes() == 0);
+}
+
+bool Http1Session::check_timeouts(Instant now) {
+  if (socket_ != nullptr && !socket_->check_timeouts(now)) {
+    return false;
+  }
+  const std::size_t unsent = output_.unsent_bytes();
+  if (unsent > 0) {
+    if (unsent != unsent_) {
+      waits_since_ = now;
+    }
+    unsent_ = unsent;
+    return now - waits_since_ <= limits_.stall_timeout;
+  }
+  if (unsent_ > 0 || responder_ != nullptr) {
+    unsent_ = 0;
+    waits_since_ = now;
+    return true;
+  }
+  return now - waits_since_ <= (parser_.is_idle() ? kIdleTimeout : limits_.header_timeout);
+}
+
+void Http1Session::shut_down() {
+  is_draining_ = true;
+  if (socket_ != nullptr) {
+    socket_->shut_down();
+  } else if (responder_ == nullptr && parser_.is_idle()) {
+    is_closing_ = true;
+    output_.request_flush();
+  }
+}
+
+}  // namespace quorate::rpc

@@ -1,0 +1,72 @@
+#pragma once
+// An HTTP/1.1 connection: requests one after the other, each answered before the next is read.
+//
+// Invariants:
+//   1. The handler has at most one request. Bytes after it wait, within a limit.
+//   2. A response that comes after the connection was closed is dropped.
+//   3. After a refused request the connection is closed.
+//   4. An answer in pieces is sent in chunks. Its producer sees how much the client has not read, and hears when it may
+//      continue.
+//   5. After an upgrade, all bytes belong to the WebSocket, and the connection ends with it.
+// Owned by its Connection, on the loop.
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "net/rpc/http1/parser.h"
+#include "net/rpc/server.h"
+#include "net/rpc/websocket/websocket.h"
+
+namespace quorate::rpc {
+
+class Http1Session {
+ public:
+  Http1Session(const ServerLimits& limits, HttpHandler& handler, Output& output, Instant now);
+  ~Http1Session();
+  Http1Session(const Http1Session&) = delete;
+  Http1Session& operator=(const Http1Session&) = delete;
+
+  [[nodiscard]] bool receive(std::string_view bytes, Instant now);
+  [[nodiscard]] bool flush();
+  void on_drained() { resume_producer(); }
+  [[nodiscard]] bool check_timeouts(Instant now);
+  void shut_down();
+  [[nodiscard]] bool wants_flush() const { return !out_.empty(); }
+
+ private:
+  class Responder;
+
+  void read_requests(std::string_view input);
+  void keep_for_later(std::string_view bytes);
+  void upgrade(const HttpResponse& head, std::shared_ptr<WebSocket> socket);
+  void write_fields(const HttpResponse& response);
+  void write_head(const HttpResponse& response, std::string_view length);
+  void write_response(const HttpResponse& response);
+  void write_piece(std::string_view piece);
+  [[nodiscard]] std::size_t unsent_bytes();
+  void resume_producer();
+  /// The answer is complete: reads the next request.
+  void end_response();
+  void request_flush();
+
+  ServerLimits limits_;
+  HttpHandler& handler_;
+  Output& output_;
+  Http1Parser parser_;
+  std::shared_ptr<Responder> responder_;  ///< for the request that the handler has
+  std::string waiting_;                   ///< bytes after that request
+  std::shared_ptr<WebSocket> socket_;     ///< after an upgrade
+  std::string out_;
+  bool is_head_request_ = false;
+  bool keeps_alive_ = true;
+  bool has_chunks_ = true;     ///< false for HTTP/1.0: the end of the connection ends the answer
+  bool is_congested_ = false;  ///< the producer saw more unsent bytes than it may queue
+  bool is_calling_ = false;    ///< true inside receive(), where a flush follows anyway
+  bool is_closing_ = false;
+  bool is_draining_ = false;
+  Instant waits_since_;  ///< for the rest of a request, for the next one, or for the client to read
+  std::size_t unsent_ = 0;
+};
+
+}  // namespace quorate::rpc

@@ -1,0 +1,239 @@
+// Back-pressure: calls, messages and producers wait while the client leaves too many answers unread, or while it has
+// too many calls at a time. So the memory of a connection is bounded.
+
+#include <algorithm>
+#include <utility>
+
+#include "net/rpc/http2/session.h"
+
+namespace quorate::rpc {
+namespace {
+
+// Of a call, and of the socket: together they are below the limit.
+constexpr std::size_t kShortQueue = kResumeBelowBytes / 2;
+constexpr std::size_t kResumedAtATime = 256;  // producers; the next ones follow in the next loop iteration
+// The handler may keep a stream's messages, as the key of a watch. It does not say for how long.
+constexpr std::size_t kSmallStreamMessage = 4U << 10;
+
+}  // namespace
+
+// ---- producers
+
+bool Http2Session::has_room() const { return queued_total_ + output_.unsent_bytes() <= limits_.max_unsent_bytes; }
+
+// Many calls with a little each are much together. A call that has nothing queued may always send something, because
+// its client may read that first. Streams that last, such as watches, have a second limit: a connection can have
+// thousands of them, but other answers must not stop them.
+bool Http2Session::has_room_for(const ServerCall& call) const {
+  const bool lasts = call.method_->server_streams && !call.is_counted_;
+  const bool may_pass = !lasts || queued_total_ + output_.unsent_bytes() <= 2 * limits_.max_unsent_bytes;
+  return has_room() || (call.queued_bytes_ == 0 && may_pass);
+}
+
+std::size_t Http2Session::unsent_bytes_of(const ServerCall& call) const {
+  return output_.unsent_bytes() + (has_room_for(call) ? call.queued_bytes_ : queued_total_);
+}
+
+void Http2Session::note_congestion(const ServerCall& call) {
+  if (call.congestion_ == 0) {
+    call.congestion_ = ++last_congestion_;
+    await_connection(call);
+  }
+}
+
+void Http2Session::await_connection(const ServerCall& call) {
+  if (call.queued_bytes_ <= kShortQueue) {
+    (has_room_for(call) ? await_output_ : await_room_).emplace(call.congestion_, call.stream_);
+  }
+}
+
+void Http2Session::forget_congestion(ServerCall& call) {
+  if (const std::uint64_t number = std::exchange(call.congestion_, 0); number != 0) {
+    await_output_.erase(number);
+    await_room_.erase(number);
+  }
+}
+
+bool Http2Session::can_resume_producers() const {
+  const bool has_next = !await_output_.empty() || (!await_room_.empty() && has_room());
+  return has_next && !is_broken_ && output_.unsent_bytes() <= kShortQueue;
+}
+
+void Http2Session::resume_producers() {
+  for (std::size_t left = kResumedAtATime; left > 0 && can_resume_producers(); --left) {
+    auto& waiting = !await_room_.empty() && has_room() ? await_room_ : await_output_;
+    const auto first = waiting.begin();
+    ServerCall& call = *call_of(first->second);
+    if (unsent_bytes_of(call) > kResumeBelowBytes) {  // it has sent more, or the connection is full now
+      waiting.erase(first);
+      await_connection(call);
+      continue;
+    }
+    forget_congestion(call);
+    if (std::exchange(call.must_read_first_, false)) {
+      deliver_later(call);
+    }
+    if (call.http_ != nullptr) {
+      call.http_->on_writable();
+    } else if (call.is_dispatched_ && !call.is_finished_) {
+      handler_.on_writable(call);
+    }
+  }
+  if (can_resume_producers()) {
+    output_.request_later_flush();
+  }
+}
+
+// ---- messages
+
+// Each message may cause an answer. A client that does not read them could otherwise fill the memory with small
+// requests on one stream.
+bool Http2Session::hold_back_unread(ServerCall& call) {
+  const bool is_full = call.queued_bytes_ > 0 && !has_room();
+  if (!call.method_->client_streams || (!is_full && output_.unsent_bytes() + call.queued_bytes_ <= kMaxUnreadBytes)) {
+    return false;
+  }
+  call.must_read_first_ = true;
+  note_congestion(call);
+  return true;
+}
+
+void Http2Session::consume(ServerCall& call, std::size_t size) {
+  const std::size_t lent = std::min(size, call.lent_bytes_);
+  call.lent_bytes_ -= lent;
+  lent_bytes_ -= lent;
+  nghttp2_session_consume_stream(session_, call.stream_, size);
+  nghttp2_session_consume_connection(session_, size - lent);
+}
+
+// The calls that began may need the connection's window for the rest of their messages. So the bytes of a call that
+// waits leave it, and only fill the window of its own stream.
+void Http2Session::lend_window(ServerCall& call) {
+  const std::size_t more = call.held_.size() - call.lent_bytes_;
+  call.lent_bytes_ += more;
+  lent_bytes_ += more;
+  nghttp2_session_consume_connection(session_, more);
+  if (lent_bytes_ > limits_.max_waiting_bytes) {
+    waiting_.erase(call.stream_);
+    call.waits_for_place_ = false;
+    call.is_finished_ = true;
+    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_REFUSED_STREAM);
+  }
+}
+
+void Http2Session::deliver_later(ServerCall& call) {
+  if (!std::exchange(call.is_resumed_, true)) {
+    resumed_.insert(call.stream_);
+    request_flush();
+  }
+}
+
+void Http2Session::deliver_held() {
+  while (!resumed_.empty()) {
+    ServerCall& call = *call_of(*resumed_.begin());
+    resumed_.erase(resumed_.begin());
+    call.is_resumed_ = false;
+    if (call.holds_messages()) {
+      continue;  // it was paused again
+    }
+    call.waits_since_ = now_;
+    take_data(call, std::exchange(call.held_, {}));
+    if (call.is_half_closed_ && !call.holds_messages()) {
+      request_ended(call);
+    }
+  }
+}
+
+// ---- compressed messages
+// They cost their client a thousandth of what they cost us. So the work of a loop iteration and the memory have limits.
+
+bool Http2Session::has_room_to_unpack() const { return unpacked_bytes_ < limits_.max_partial_bytes / 2; }
+
+bool Http2Session::may_unpack() const { return unpack_budget_ > 0 && has_room_to_unpack(); }
+
+bool Http2Session::hold_back_compressed(ServerCall& call) {
+  if (may_unpack()) {
+    return false;
+  }
+  call.waits_to_unpack_ = true;
+  compressed_.insert(call.stream_);
+  return true;
+}
+
+void Http2Session::count_unpacked(ServerCall& call, std::size_t size) {
+  if (call.ends_by_itself()) {
+    call.unpacked_bytes_ = size;
+    unpacked_bytes_ += size;
+  } else if (call.method_->client_streams && size > kSmallStreamMessage) {
+    call.kept_bytes_ += size;
+    held_bytes_ += size;
+  }
+}
+
+// The oldest call comes first, so few messages are incomplete at a time.
+void Http2Session::continue_unpacking() {
+  unpack_budget_ = kUnpackBudget;
+  while (!compressed_.empty() && may_unpack()) {
+    ServerCall& call = *call_of(compressed_.extract(compressed_.begin()).value());
+    call.waits_to_unpack_ = false;
+    deliver_later(call);
+    deliver_held();
+  }
+}
+
+// ---- calls
+
+bool Http2Session::may_begin(const ServerCall& call) const {
+  return has_room() && (!call.ends_by_itself() || served_calls_ < limits_.max_served_calls);
+}
+
+void Http2Session::begin_or_wait(ServerCall& call) {
+  const bool is_overtaking = call.ends_by_itself() && !waiting_.empty();
+  if (may_begin(call) && !is_overtaking) {
+    begin_call(call);
+  } else {
+    call.waits_for_place_ = true;
+    waiting_.insert(call.stream_);
+  }
+}
+
+void Http2Session::begin_call(ServerCall& call) {
+  if (call.ends_by_itself()) {
+    call.is_counted_ = true;
+    ++served_calls_;
+  }
+  if (call.http_ != nullptr) {
+    pass_request(call);
+  } else {
+    call.is_dispatched_ = true;
+    handler_.on_call(call);
+  }
+}
+
+void Http2Session::leave_place(ServerCall& call) {
+  served_calls_ -= std::exchange(call.is_counted_, false) ? 1 : 0;
+  unpacked_bytes_ -= std::exchange(call.unpacked_bytes_, 0);
+}
+
+// In the order in which they came.
+void Http2Session::begin_waiting_calls() {
+  while (!waiting_.empty()) {
+    ServerCall& call = *call_of(*waiting_.begin());
+    if (!may_begin(call)) {
+      return;
+    }
+    waiting_.erase(waiting_.begin());
+    call.waits_for_place_ = false;
+    begin_call(call);
+    if (call.http_ == nullptr) {
+      deliver_later(call);
+    }
+  }
+}
+
+bool Http2Session::can_continue() const {
+  return !resumed_.empty() || (!compressed_.empty() && has_room_to_unpack()) ||
+         (!waiting_.empty() && may_begin(*call_of(*waiting_.begin())));
+}
+
+}  // namespace quorate::rpc

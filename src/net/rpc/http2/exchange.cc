@@ -1,0 +1,175 @@
+// HTTP requests that are no gRPC calls: pages and the JSON gateway, over HTTP/2.
+
+#include "net/rpc/http2/exchange.h"
+
+#include <utility>
+#include <vector>
+
+#include "net/rpc/http2/session.h"
+
+namespace quorate::rpc {
+namespace {
+
+nghttp2_nv copied_field(const std::string& name, const std::string& value) {
+  auto bytes = [](const std::string& text) {  // nghttp2 only reads the bytes, although its type is not const
+    return const_cast<std::uint8_t*>(reinterpret_cast<const std::uint8_t*>(text.data()));
+  };
+  return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
+}
+
+std::string in_lower_case(std::string text) {
+  for (char& c : text) {
+    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  }
+  return text;
+}
+
+}  // namespace
+
+// ---- the request
+
+void Http2Session::begin_exchange(ServerCall& call) {
+  static const Method kNoMethod{.server_streams = true};
+  HttpRequest request;
+  request.method = call.is_post_ ? "POST" : call.http_method_;
+  request.target = std::exchange(call.path_, {});
+  request.is_encrypted = output_.is_encrypted();
+  const std::string_view all = call.metadata_;
+  for (const ServerCall::Entry& entry : call.entries_) {
+    request.headers.emplace_back(all.substr(entry.name_begin, entry.name_size),
+                                 all.substr(entry.value_begin, entry.value_size));
+  }
+  if (!call.fields_.is_valid_request(request)) {
+    reset_malformed(call);
+    return;
+  }
+  call.method_ = &kNoMethod;
+  call.http_ = std::make_shared<Http2Exchange>(*this, call);
+  call.http_->request = std::move(request);
+}
+
+void Http2Session::take_body(ServerCall& call, ByteView bytes) {
+  std::string& body = call.http_->request.body;
+  if (call.is_finished_) {
+    return;  // it was refused
+  }
+  if (body.size() + bytes.size() > limits_.max_http_body_bytes ||
+      held_bytes_ + bytes.size() > limits_.max_partial_bytes) {
+    held_bytes_ -= std::exchange(body, {}).size();
+    call.http_->respond({.status = 413, .body = "Content Too Large\n"});
+    return;
+  }
+  body.append(bytes);
+  held_bytes_ += bytes.size();
+}
+
+void Http2Session::exchange_ended(ServerCall& call) {
+  if (call.is_finished_) {
+    return;
+  }
+  if (has_announced_length(call.http_->request)) {
+    begin_or_wait(call);
+  } else {
+    reset_malformed(call);
+  }
+}
+
+void Http2Session::pass_request(ServerCall& call) {
+  const std::shared_ptr<Http2Exchange> exchange = call.http_;
+  held_bytes_ -= exchange->request.body.size();
+  http_.on_request(std::exchange(exchange->request, {}), exchange);
+}
+
+// ---- the answer
+
+void Http2Session::begin_page(ServerCall& call, const HttpResponse& head) {
+  call.is_submitted_ = true;
+  std::vector<std::pair<std::string, std::string>> fields = {{":status", std::to_string(head.status)},
+                                                             {"content-type", head.content_type}};
+  for (const auto& [name, value] : head.headers) {
+    fields.emplace_back(in_lower_case(name), value);
+  }
+  std::vector<nghttp2_nv> headers;
+  for (const auto& [name, value] : fields) {
+    headers.push_back(copied_field(name, value));
+  }
+  submit_with_body(call, headers);
+  request_flush();
+}
+
+void Http2Session::add_to_page(ServerCall& call, std::string piece) {
+  if (piece.empty() || call.http_method_ == "HEAD") {
+    return;
+  }
+  call.queued_bytes_ += piece.size();
+  queued_total_ += piece.size();
+  call.queue_.push_back({.bytes = Buffer::adopt(std::move(piece))});
+  part_queued(call);
+}
+
+void Http2Session::end_page(ServerCall& call, bool is_complete) {
+  call.is_finished_ = true;
+  if (is_complete) {
+    call_finished(call);
+  } else if (!is_broken_) {
+    nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_INTERNAL_ERROR);
+    request_flush();
+  }
+}
+
+void Http2Exchange::respond(HttpResponse response) {
+  std::string body = std::move(response.body);
+  response.headers.emplace_back("content-length", std::to_string(body.size()));
+  response.body = {};
+  begin(std::move(response));
+  add(std::move(body));
+  end();
+}
+
+void Http2Exchange::begin(HttpResponse head) {
+  if (call_ != nullptr) {
+    session_.begin_page(*call_, head);
+    session_.add_to_page(*call_, std::move(head.body));
+  }
+}
+
+void Http2Exchange::add(std::string piece) {
+  if (call_ != nullptr) {
+    session_.add_to_page(*call_, std::move(piece));
+  }
+}
+
+void Http2Exchange::end() {
+  if (ServerCall* call = std::exchange(call_, nullptr); call != nullptr) {
+    session_.end_page(*call, true);
+  }
+}
+
+void Http2Exchange::let_last() {
+  if (call_ != nullptr) {
+    session_.leave_place(*call_);
+    session_.request_flush();
+  }
+}
+
+void Http2Exchange::abort() {
+  if (ServerCall* call = std::exchange(call_, nullptr); call != nullptr) {
+    session_.end_page(*call, false);
+  }
+}
+
+std::size_t Http2Exchange::unsent_bytes() const { return call_ == nullptr ? 0 : call_->unsent_bytes(); }
+
+void Http2Exchange::on_writable() {
+  if (call_ != nullptr && producer_ != nullptr) {
+    producer_->on_writable();
+  }
+}
+
+void Http2Exchange::forget() {
+  if (std::exchange(call_, nullptr) != nullptr && producer_ != nullptr) {
+    producer_->on_client_gone();
+  }
+}
+
+}  // namespace quorate::rpc

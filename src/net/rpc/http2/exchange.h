@@ -1,0 +1,43 @@
+#pragma once
+// An HTTP request on an HTTP/2 stream that is no gRPC call, and the answer to it.
+//
+// The body is collected before the handler gets the request. After the stream has ended, all methods do nothing.
+// Shared by its ServerCall and the handler; on the loop.
+
+#include <memory>
+#include <string>
+
+#include "net/rpc/server.h"
+
+namespace quorate::rpc {
+
+class Http2Session;
+class ServerCall;
+
+class Http2Exchange final : public HttpResponder {
+ public:
+  Http2Exchange(Http2Session& session, ServerCall& call) : session_(session), call_(&call) {}
+
+  // ---- HttpResponder
+  void respond(HttpResponse response) override;
+  void set_producer(HttpProducer* producer) override { producer_ = producer; }
+  void begin(HttpResponse head) override;
+  void add(std::string piece) override;
+  void end() override;
+  void abort() override;
+  void let_last() override;
+  [[nodiscard]] std::size_t unsent_bytes() const override;
+
+  void on_writable();
+  /// The stream has ended.
+  void forget();
+
+  HttpRequest request;  ///< until the handler gets it
+
+ private:
+  Http2Session& session_;
+  ServerCall* call_;  ///< null: the answer is complete, or the stream has ended
+  HttpProducer* producer_ = nullptr;
+};
+
+}  // namespace quorate::rpc

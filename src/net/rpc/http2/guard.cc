@@ -1,0 +1,127 @@
+// The session's protection against abuse, slow clients and dead connections.
+
+#include <algorithm>
+#include <string_view>
+
+#include "net/rpc/http2/session.h"
+
+namespace quorate::rpc {
+namespace {
+
+constexpr Duration kDeadlineGrace = std::chrono::seconds(1);  // time for the handler to answer first
+constexpr Duration kOverfullPatience = std::chrono::seconds(5);
+constexpr Duration kCheckInterval = std::chrono::seconds(1);  // the interval of check_timeouts()
+// If a check is later than this, the loop was suspended
+constexpr Duration kCheckLateness = std::chrono::milliseconds(100);
+
+}  // namespace
+
+void Http2Session::calm_down(std::string_view why) {
+  if (is_closing_) {
+    return;
+  }
+  is_closing_ = true;
+  end_reason_ = why;
+  go_away(NGHTTP2_ENHANCE_YOUR_CALM, why);
+}
+
+void Http2Session::count_reset(const ServerCall* call) {
+  if (!guard_.allows_reset(now_, call == nullptr ? Duration::zero() : now_ - call->began_)) {
+    calm_down("too_many_resets");
+  }
+}
+
+void Http2Session::count_control_frame() {
+  if (!guard_.allows_control_frame(now_)) {
+    calm_down("too_many_control_frames");
+  }
+}
+
+// In a loop iteration, sockets are read before timers run. So after a suspension this code runs before the late
+// check_timeouts().
+void Http2Session::notice_stall(Instant now) {
+  if (now - checked_ > kCheckInterval + kCheckLateness) {
+    guard_.on_stall(now - checked_);
+    checked_ = now;
+  }
+}
+
+bool Http2Session::check_timeouts(Instant now) {
+  now_ = now;
+  checked_ = now;
+  if (is_broken_) {
+    return false;
+  }
+  std::string_view reason;
+  if ((!has_settings_ && now - born_ > limits_.header_timeout) ||
+      (is_in_headers_ && now - headers_began_ > limits_.header_timeout)) {
+    reason = "headers_timeout";
+  } else if (!check_stall(now)) {
+    reason = "answers_not_read";
+  } else if (!check_keepalive(now)) {
+    reason = "keepalive_timeout";
+  }
+  if (!reason.empty()) {
+    output_.on_connection_ended(reason);
+    return false;
+  }
+  for (std::size_t i = 0; i < calls_.size(); ++i) {
+    check_call(*calls_[i], now);
+  }
+  check_drain(now);
+  return true;
+}
+
+void Http2Session::check_call(ServerCall& call, Instant now) {
+  if (call.is_finished_) {
+    if (call.queued_bytes_ > 0 && now - call.progressed_ > limits_.stall_timeout) {
+      nghttp2_submit_rst_stream(session_, NGHTTP2_FLAG_NONE, call.stream_, NGHTTP2_CANCEL);
+      request_flush();
+    }
+    return;
+  }
+  if (call.http_ != nullptr && !call.is_half_closed_ && now - call.waits_since_ > limits_.message_timeout) {
+    call.http_->respond({.status = 408, .body = "Request Timeout\n"});
+    return;
+  }
+  if (!call.is_dispatched_) {
+    return;
+  }
+  const bool waits =
+      (!call.reader_.at_boundary() && !call.holds_messages()) || (!call.has_message_ && !call.method_->client_streams);
+  if (call.deadline_ != Instant::max() && now - call.deadline_ >= kDeadlineGrace) {
+    refuse(call, Code::deadline_exceeded, "context deadline exceeded");
+  } else if (waits && now - call.waits_since_ > limits_.message_timeout) {
+    refuse(call, Code::deadline_exceeded, "quorate: the request's message did not arrive in time");
+  }
+}
+
+bool Http2Session::check_stall(Instant now) {
+  const std::size_t unsent = output_.unsent_bytes();
+  const std::uint64_t taken = written_bytes_ - std::min<std::uint64_t>(unsent, written_bytes_);
+  if (taken != taken_bytes_ || queued_total_ + unsent == 0) {
+    taken_bytes_ = taken;
+    taken_at_ = now;
+    return true;
+  }
+  const Duration stalled = now - taken_at_;
+  if (queued_total_ + unsent > limits_.max_unsent_bytes && stalled > kOverfullPatience) {
+    return false;
+  }
+  return unsent == 0 || stalled <= limits_.stall_timeout;
+}
+
+bool Http2Session::check_keepalive(Instant now) {
+  if (has_pinged_) {
+    return now - pinged_ <= limits_.keepalive_timeout;
+  }
+  if (now - heard_ > limits_.keepalive_interval) {
+    has_pinged_ = true;
+    pinged_ = now;
+    nghttp2_submit_ping(session_, NGHTTP2_FLAG_NONE, nullptr);
+    request_flush();
+  }
+  return true;
+}
+
+}  // namespace quorate::rpc

@@ -1,0 +1,198 @@
+#pragma once
+// An HTTP/2 connection of a client: nghttp2's session, the calls on it, and the limits of both.
+//
+// Invariants:
+//   1. The limits of ServerLimits are checked before anything is allocated for a request.
+//   2. Handlers are called from receive(), flush(), on_drained(), check_timeouts() and the destructor, never after
+//      their call ended.
+//   3. flush() stops taking frames while the socket is slow. The rest waits in the calls, where producers see it.
+//   4. In the steady state, a unary call allocates only its message and its answer on the heap.
+// Owned by its Connection, on the loop. Sources: RFC 9113 (HTTP/2); the public description of gRPC over HTTP/2.
+
+#include <cstdint>
+#include <limits>
+#include <map>
+#include <memory>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <nghttp2/nghttp2.h>
+
+#include "base/bytes.h"
+#include "base/time.h"
+#include "net/rpc/abuse_guard.h"
+#include "net/rpc/http2/exchange.h"
+#include "net/rpc/output_blocks.h"
+#include "net/rpc/server.h"
+#include "net/rpc/server_call.h"
+
+namespace quorate::rpc {
+
+class Http2Session {
+ public:
+  Http2Session(const ServerLimits& limits, Handler& handler, HttpHandler& http, Output& output, Instant now);
+  ~Http2Session();
+  Http2Session(const Http2Session&) = delete;
+  Http2Session& operator=(const Http2Session&) = delete;
+
+  [[nodiscard]] bool receive(ByteView bytes, Instant now);
+  [[nodiscard]] bool flush();
+  void on_drained();
+  [[nodiscard]] bool check_timeouts(Instant now);
+  void shut_down();
+  [[nodiscard]] bool wants_flush() const;
+  [[nodiscard]] std::string_view peer_common_name() const { return output_.peer_common_name(); }
+
+ private:
+  friend class ServerCall;
+  friend class Http2Exchange;
+  friend nghttp2_session* make_server_session(Http2Session& owner);
+  struct Callbacks;  // nghttp2's C functions
+
+  static constexpr std::ptrdiff_t kUnpackBudget = 512 << 10;  ///< about a millisecond
+
+  // ---- events of nghttp2
+  void begin_frame(std::uint8_t type);
+  void begin_headers(const nghttp2_frame& frame);
+  int take_header(const nghttp2_frame& frame, std::string_view name, std::string_view value);
+  void headers_complete(ServerCall& call);
+  void reset_malformed(const ServerCall& call);
+  void take_data(ServerCall& call, ByteView bytes);
+  /// Passes messages to the handler until the call is paused. Returns the remaining bytes.
+  [[nodiscard]] ByteView take_messages(ServerCall& call, ByteView bytes);
+  [[nodiscard]] MessageReader::Event read_message(ServerCall& call, ByteView& bytes, Buffer& message);
+  void request_ended(ServerCall& call);
+  void frame_received(const nghttp2_frame& frame);
+  void frame_sent(const nghttp2_frame& frame);
+  void stream_closed(std::int32_t stream);
+  void remove_call(ServerCall& call);
+  ssize_t read_response(ServerCall& call, std::size_t room, std::uint32_t& flags);
+  [[nodiscard]] ServerCall* call_of(std::int32_t stream) const;
+
+  // ---- requests that are no gRPC calls
+  void begin_exchange(ServerCall& call);
+  void take_body(ServerCall& call, ByteView bytes);
+  void exchange_ended(ServerCall& call);
+  void pass_request(ServerCall& call);
+  void begin_page(ServerCall& call, const HttpResponse& head);
+  void add_to_page(ServerCall& call, std::string piece);
+  void end_page(ServerCall& call, bool is_complete);
+
+  // ---- answers
+  void choose_place(ServerCall& call);
+  void begin_response(ServerCall& call);
+  void submit_with_body(ServerCall& call, std::span<const nghttp2_nv> headers);
+  void submit_trailers_only(ServerCall& call);
+  void submit_trailers(ServerCall& call);
+  void submit_http_error(ServerCall& call, std::string_view status, Code code, std::string_view text);
+  void message_queued(ServerCall& call);
+  void part_queued(ServerCall& call);
+  void call_finished(ServerCall& call);
+  void refuse(ServerCall& call, Code code, std::string_view text);
+  void refuse_message(ServerCall& call, MessageReader::Event why);
+  void refuse_unknown(ServerCall& call);
+
+  // ---- back-pressure
+  /// False if the client has left too many answers unread.
+  [[nodiscard]] bool has_room() const;
+  [[nodiscard]] bool has_room_for(const ServerCall& call) const;
+  [[nodiscard]] std::size_t unsent_bytes_of(const ServerCall& call) const;
+  /// The call gets on_writable() when the client has read most of its answers.
+  void note_congestion(const ServerCall& call);
+  /// Puts a call with note_congestion() into the list of what it waits for.
+  void await_connection(const ServerCall& call);
+  void forget_congestion(ServerCall& call);
+  [[nodiscard]] bool can_resume_producers() const;
+  void resume_producers();
+  /// True if the call gets no more messages until its client has read its answers.
+  [[nodiscard]] bool hold_back_unread(ServerCall& call);
+  /// Gives the client's windows back for bytes that the handler has taken.
+  void consume(ServerCall& call, std::size_t size);
+  /// Gives the connection's window back for the bytes that a waiting call holds. Refuses the call if they are too many.
+  void lend_window(ServerCall& call);
+  /// The next flush delivers the messages that the call holds.
+  void deliver_later(ServerCall& call);
+  void deliver_held();
+  /// False if this loop iteration has unpacked enough, or if the handler has too much that was unpacked.
+  [[nodiscard]] bool may_unpack() const;
+  /// True if the call's compressed message must wait.
+  [[nodiscard]] bool hold_back_compressed(ServerCall& call);
+  void count_unpacked(ServerCall& call, std::size_t size);
+  void continue_unpacking();
+  [[nodiscard]] bool has_room_to_unpack() const;
+  [[nodiscard]] bool may_begin(const ServerCall& call) const;
+  void begin_or_wait(ServerCall& call);
+  void begin_call(ServerCall& call);
+  void leave_place(ServerCall& call);
+  void begin_waiting_calls();
+  /// True if the next flush can continue a call that waited.
+  [[nodiscard]] bool can_continue() const;
+
+  // ---- the end of the connection
+  // Sends GOAWAY with the last stream that was dispatched. Later streams are refused, so that their clients may call
+  // another server.
+  void go_away(std::uint32_t error, std::string_view text);
+  void check_drain(Instant now);
+
+  // ---- abuse and time-outs
+  void calm_down(std::string_view why);
+  void count_control_frame();
+  void count_reset(const ServerCall* call);
+  void notice_stall(Instant now);
+  void check_call(ServerCall& call, Instant now);
+  [[nodiscard]] bool check_stall(Instant now);
+  [[nodiscard]] bool check_keepalive(Instant now);
+  [[nodiscard]] bool is_over() const;
+  int send_data(ServerCall& call, const std::uint8_t* frame_head, std::size_t size);
+  void pull_frames(OutputBlocks& output);
+  void request_flush();
+
+  ServerLimits limits_;
+  Handler& handler_;
+  HttpHandler& http_;
+  Output& output_;
+  nghttp2_session* session_ = nullptr;
+  AbuseGuard guard_;
+  Instant now_;
+  std::vector<std::unique_ptr<ServerCall>> calls_;
+  std::size_t queued_total_ = 0;      ///< bytes of answers that wait in the calls
+  std::size_t held_bytes_ = 0;        ///< bytes of incomplete messages and of ServerCall::kept_bytes_, of all calls
+  std::size_t lent_bytes_ = 0;        ///< ServerCall::lent_bytes_ of all calls
+  std::size_t header_bytes_ = 0;      ///< ServerCall::header_bytes_ of all calls
+  std::size_t served_calls_ = 0;      ///< calls that began and that end by themselves
+  std::size_t unpacked_bytes_ = 0;    ///< ServerCall::unpacked_bytes_ of all calls
+  std::ptrdiff_t unpack_budget_ = 0;  ///< for MessageReader::unpack(); each flush renews it
+  // Stream ids, in the order in which the calls came
+  std::set<std::int32_t> compressed_;  ///< their messages are unpacked later
+  std::set<std::int32_t> resumed_;     ///< the next flush delivers their messages
+  std::set<std::int32_t> waiting_;     ///< they begin later
+  // Streams whose producers wait, by ServerCall::congestion_. A call whose own queue is long is in neither: send_data()
+  // adds it when the queue is short. So nobody searches for the calls that may continue.
+  std::map<std::uint64_t, std::int32_t> await_output_;  ///< until the socket has taken most bytes
+  std::map<std::uint64_t, std::int32_t> await_room_;    ///< also until has_room()
+  std::uint64_t last_congestion_ = 0;
+  Instant checked_;              ///< when check_timeouts() was last called, or a stall was noticed
+  std::string_view end_reason_;  ///< of calm_down()
+  bool is_broken_ = false;       ///< nghttp2 gave up: nothing can be sent any more
+  bool is_closing_ = false;      ///< closes when the queued bytes are written
+  bool is_draining_ = false;     ///< GOAWAY was sent; the client closes the connection when its last call has ended
+  Instant drain_began_;
+  std::int32_t last_stream_ = std::numeric_limits<std::int32_t>::max();  ///< the last stream id in GOAWAY
+  bool is_calling_ = false;     ///< true inside receive() or flush(), where a flush follows anyway
+  bool has_settings_ = false;   ///< the client's preface is complete
+  bool is_in_headers_ = false;  ///< a header block has begun and not ended
+  Instant headers_began_;
+  Instant born_;
+  Instant heard_;            ///< when the client last sent something
+  bool has_pinged_ = false;  ///< a keepalive PING was sent since then
+  Instant pinged_;
+  bool is_flush_full_ = false;  ///< the current flush has reached its limit of bytes
+  std::uint64_t written_bytes_ = 0;
+  std::uint64_t taken_bytes_ = 0;  ///< the part of written_bytes_ that the socket had taken at the last check
+  Instant taken_at_;               ///< when taken_bytes_ last changed, or when nothing was waiting
+};
+
+}  // namespace quorate::rpc

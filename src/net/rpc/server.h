@@ -1,0 +1,260 @@
+#pragma once
+// A gRPC server over nghttp2 without sockets. It receives a connection's bytes, passes calls to a handler, and writes
+// the answers' bytes.
+//
+// There is one Connection for each client connection. It owns the HTTP/2 session and its calls. The Handler receives
+// the calls and answers later, in any order, through the methods of Call. Everything runs on the loop, without locks or
+// coroutines.
+//
+// Invariants:
+//   1. The limits of docs/reference/limits.md are checked before anything is allocated for a request.
+//   2. A Call stays valid until finish() or on_call_gone(). Answers after the client went away are ignored.
+//   3. All answers of a loop iteration leave in one write for each connection: flush() runs at the end of the
+//      iteration.
+// HTTP/1.1 requests on the same port are recognised by their first bytes. The HttpHandler gets them whole.
+
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/time.h"
+
+namespace quorate::rpc {
+
+/// gRPC status codes, as on the wire.
+enum class Code : std::uint8_t {
+  ok = 0,
+  cancelled = 1,
+  unknown = 2,
+  invalid_argument = 3,
+  deadline_exceeded = 4,
+  not_found = 5,
+  already_exists = 6,
+  permission_denied = 7,
+  resource_exhausted = 8,
+  failed_precondition = 9,
+  aborted = 10,
+  out_of_range = 11,
+  unimplemented = 12,
+  internal = 13,
+  unavailable = 14,
+  data_loss = 15,
+  unauthenticated = 16,
+};
+
+class Call;
+
+/// A method that the server offers. Looked up by path once per call.
+struct Method {
+  std::string path;  ///< "/etcdserverpb.KV/Put"
+  bool client_streams = false;
+  bool server_streams = false;
+  std::uint32_t id = 0;  ///< an id that the handler chose
+  /// Its calls may last as long as their clients want, as a call that waits for a lock. Streams of messages always may.
+  bool may_last = false;
+};
+
+/// Receives the calls. Implemented by the layer above, called on the loop.
+class Handler {
+ public:
+  virtual ~Handler() = default;
+  /// The method with this path. If null, the client gets UNIMPLEMENTED with "unknown method ...".
+  [[nodiscard]] virtual const Method* find(std::string_view path) const = 0;
+  /// True if some method of this service ("etcdserverpb.KV") is served. This chooses between two UNIMPLEMENTED texts.
+  [[nodiscard]] virtual bool serves(std::string_view service) const = 0;
+  /// A call began, and its metadata is complete. For unary calls, on_message follows once.
+  virtual void on_call(Call& call) = 0;
+  /// One request message. `message` may be kept; it holds only its own memory.
+  virtual void on_message(Call& call, Buffer message) = 0;
+  /// The client will send no more messages (streams only).
+  virtual void on_half_close(Call& call) = 0;
+  /// The client cancelled, the connection is closed, or the deadline passed: the handler must not use the call any
+  /// more. Not called after finish().
+  virtual void on_call_gone(Call& call) = 0;
+  /// The unsent_bytes() of a call were above kResumeBelowBytes and have fallen below it: its producer may continue.
+  virtual void on_writable(Call& /*call*/) {}
+};
+
+/// Handler::on_writable is called when a call's unsent bytes have fallen to this.
+inline constexpr std::size_t kResumeBelowBytes = 64U << 10;
+/// Above this, a client that streams messages must read answers before its next messages are taken.
+inline constexpr std::size_t kMaxUnreadBytes = 1U << 20;
+
+/// One gRPC call. Owned by its connection.
+class Call {
+ public:
+  virtual ~Call() = default;
+  [[nodiscard]] virtual const Method& method() const = 0;
+  /// When the call's headers came. None if not known.
+  [[nodiscard]] virtual Instant began() const { return {}; }
+  /// The client's address, for texts.
+  [[nodiscard]] virtual std::string_view remote() const { return {}; }
+  /// The value of a request metadata key (lower case); empty if it is absent.
+  [[nodiscard]] virtual std::string_view metadata(std::string_view key) const = 0;
+  /// The client's grpc-timeout as an instant, or Instant::max().
+  [[nodiscard]] virtual Instant deadline() const = 0;
+  /// The common name in the client's verified certificate. Empty if it showed none, or none was asked for.
+  [[nodiscard]] virtual std::string_view peer_common_name() const { return {}; }
+
+  /// Sends one response message that consists of the parts in order.
+  virtual void send(std::span<const Buffer> parts) = 0;
+  /// Begins a response message of `size` bytes. add_part() adds them in order, and each part is sent at once. Nothing
+  /// else may be sent before the message is complete. If the call is finished earlier, its stream is reset.
+  virtual void begin_message(std::size_t size) = 0;
+  virtual void add_part(Buffer bytes) = 0;
+  /// Bytes of messages that flow control or the socket has not taken yet. The producer of a stream must stop above its
+  /// own limit. If the connection is full, these are the bytes of all calls.
+  [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
+  /// Stops on_message() until resume_messages(). Flow control then stops the client from sending more. Streams only.
+  virtual void pause_messages() = 0;
+  virtual void resume_messages() = 0;
+  /// Ends the call, which must not be used afterwards. For unary success: send(), then finish(ok).
+  virtual void finish(Code code, std::string_view text = {}) = 0;
+
+  /// Free for the handler's use, for example a request slot or a stream object.
+  void* user = nullptr;
+};
+
+struct HttpRequest {
+  std::string method;
+  std::string target;                                        ///< path and query as sent
+  std::vector<std::pair<std::string, std::string>> headers;  ///< names in lower case
+  std::string body;
+  bool is_encrypted = false;  ///< it came over TLS
+
+  /// The first header with that name, which is in lower case. Empty if there is none.
+  [[nodiscard]] std::string_view header(std::string_view name) const {
+    for (const auto& [one, value] : headers) {
+      if (one == name) {
+        return value;
+      }
+    }
+    return {};
+  }
+};
+
+struct HttpResponse {
+  int status = 200;
+  std::string content_type = "text/plain";
+  std::string body;
+  std::vector<std::pair<std::string, std::string>> headers;
+};
+
+/// Makes the body of an HTTP answer in pieces. Called on the loop.
+class HttpProducer {
+ public:
+  virtual ~HttpProducer() = default;
+  /// The client went away before the end of the answer. The responder has no effect any more.
+  virtual void on_client_gone() = 0;
+  /// The answer's unsent_bytes() were above kResumeBelowBytes and have fallen below it: the producer may continue.
+  virtual void on_writable() {}
+};
+
+/// Answers one HTTP request, now or later, on the loop: with respond(), or in pieces with begin(), add() and end().
+class HttpResponder {
+ public:
+  virtual ~HttpResponder() = default;
+  virtual void respond(HttpResponse response) = 0;
+
+  /// `producer` hears of the client until the answer is complete. It must exist until then, or set null.
+  virtual void set_producer(HttpProducer* producer) = 0;
+  /// Sends the head of an answer of unknown length. `head.body` is its first piece.
+  virtual void begin(HttpResponse head) = 0;
+  virtual void add(std::string piece) = 0;
+  virtual void end() = 0;
+  /// Ends an answer that cannot be completed, so that the client sees that a part is missing.
+  virtual void abort() = 0;
+  /// The answer may take as long as the client wants. So it does not count for ServerLimits::max_served_calls.
+  virtual void let_last() {}
+  /// Bytes of the answer that the client has not taken yet. The producer must stop above its own limit.
+  [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
+};
+
+class HttpHandler {
+ public:
+  virtual ~HttpHandler() = default;
+  /// `responder` is shared. If the connection closes before the answer, its methods do nothing.
+  virtual void on_request(HttpRequest request, std::shared_ptr<HttpResponder> responder) = 0;
+};
+
+struct ServerLimits {
+  /// Clients hold many streams open: some never end a watch, and others wait for hundreds of locks. So the limits of
+  /// bytes bound the memory of a connection, and the next one.
+  std::uint32_t max_concurrent_streams = 65'536;
+  /// Calls of a connection that are served at a time, without those that may last. The next ones wait.
+  std::uint32_t max_served_calls = 256;
+  std::size_t max_waiting_bytes = 256U << 20;           ///< of their requests
+  std::size_t max_kept_header_bytes = 64U << 20;        ///< of all open calls of a connection, as RFC 9113 counts them
+  std::size_t max_message_bytes = 1'572'864 + 524'288;  ///< etcd: max-request-bytes + 512 KiB
+  std::size_t max_http_body_bytes = 3U << 20;           ///< room for a message as JSON, with its bytes in base64
+  std::size_t max_header_bytes = 16U << 10;
+  std::size_t max_unsent_bytes = 64U << 20;  ///< per connection; above it, a client that does not read is disconnected
+  /// Resets by the client and resets that it provoked (abuse_guard.h). A client may cancel all its calls at once, so
+  /// the burst is not below max_concurrent_streams. The rate allows it to cancel 256 calls every 100 ms.
+  std::uint32_t reset_burst = 65'536;
+  std::uint32_t resets_per_second = 2560;
+  std::uint32_t control_frames_per_second = 1000;  ///< PING, SETTINGS, empty DATA, PRIORITY
+  Duration keepalive_min_time = std::chrono::seconds(5);
+  Duration first_byte_timeout = std::chrono::seconds(5);
+  Duration header_timeout = std::chrono::seconds(10);   ///< preface, header block, HTTP/1.1 request
+  Duration message_timeout = std::chrono::seconds(30);  ///< from the begin of a call to its first complete message
+  /// For a client that reads nothing of the bytes that wait for it
+  Duration stall_timeout = std::chrono::seconds(60);
+  Duration keepalive_interval = std::chrono::hours(2);  ///< the server sends a PING after this time without data
+  Duration keepalive_timeout = std::chrono::seconds(20);
+  std::size_t max_partial_bytes = 32U << 20;  ///< of incomplete messages, per connection
+  std::uint32_t stream_window_bytes = 1U << 20;
+  std::uint32_t connection_window_bytes = 16U << 20;
+};
+
+/// Takes the bytes that a connection writes. Implemented over env::Stream.
+class Output {
+ public:
+  virtual ~Output() = default;
+  /// See Call::remote().
+  [[nodiscard]] virtual std::string_view remote() const { return {}; }
+  virtual void write(std::span<const Buffer> chunks) = 0;
+  [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
+  /// See env::Stream::set_reading().
+  virtual void set_reading(bool /*reads*/) {}
+  /// See Call::peer_common_name(). Does not change while the connection exists.
+  [[nodiscard]] virtual std::string_view peer_common_name() const { return {}; }
+  /// See HttpRequest::is_encrypted.
+  [[nodiscard]] virtual bool is_encrypted() const { return false; }
+  /// The connection needs a flush(): call it at the end of this loop iteration. The connection calls this whenever an
+  /// answer is queued outside receive(), also several times in one iteration.
+  virtual void request_flush() = 0;
+  /// As request_flush(), but for the next loop iteration, so that other connections have their turn.
+  virtual void request_later_flush() { request_flush(); }
+  /// The server ends the connection, or has reset one of its streams. `reason` is a constant, for metrics. The end of a
+  /// connection may be reported again with another reason: the first one counts.
+  virtual void on_connection_ended(std::string_view /*reason*/) {}
+  virtual void on_stream_reset(std::string_view /*reason*/) {}
+};
+
+class Connection {
+ public:
+  [[nodiscard]] static std::unique_ptr<Connection> make(const ServerLimits& limits, Handler& handler, HttpHandler& http,
+                                                        Output& output);
+  virtual ~Connection() = default;
+
+  /// Processes bytes from the client. If false, flush() and then close the connection.
+  [[nodiscard]] virtual bool receive(Buffer bytes, Instant now) = 0;
+  /// Writes the answers of this loop iteration with one Output::write. If false, close the connection now.
+  [[nodiscard]] virtual bool flush() = 0;
+  /// The socket has taken all bytes. If true, call flush().
+  virtual bool on_drained() = 0;
+  /// Checks the time-outs. Call it about once a second.
+  [[nodiscard]] virtual bool check_timeouts(Instant now) = 0;
+  /// Sends GOAWAY. Calls that have begun are answered, and the client closes the connection after the last answer.
+  virtual void shut_down() = 0;
+  /// True if there is something to flush.
+  [[nodiscard]] virtual bool wants_flush() const = 0;
+};
+
+}  // namespace quorate::rpc

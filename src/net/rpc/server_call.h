@@ -1,0 +1,128 @@
+#pragma once
+// One gRPC call on an HTTP/2 stream: the received part of the request, and the answer that waits to be sent.
+//
+// Invariants:
+//   1. After finish() the handler does not see the call again. The object exists until its stream is closed.
+//   2. The response of a stream begins with its first message. That of a unary call begins when the call ends, so
+//      headers, message and trailers leave together.
+//   3. Bytes are copied once, from the parts into the output.
+// Owned by its Http2Session; taken from a pool of the thread and returned to it.
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "net/rpc/grpc_message.h"
+#include "net/rpc/http2/exchange.h"
+#include "net/rpc/http2/fields.h"
+#include "net/rpc/output_blocks.h"
+#include "net/rpc/server.h"
+
+namespace quorate::rpc {
+
+class Http2Session;
+
+class ServerCall final : public Call {
+ public:
+  [[nodiscard]] static std::unique_ptr<ServerCall> take(Http2Session& session, std::int32_t stream);
+  static void give_back(std::unique_ptr<ServerCall> call);
+
+  // ---- Call
+  [[nodiscard]] const Method& method() const override { return *method_; }
+  [[nodiscard]] Instant began() const override { return began_; }
+  [[nodiscard]] std::string_view remote() const override;
+  [[nodiscard]] std::string_view metadata(std::string_view key) const override;
+  [[nodiscard]] Instant deadline() const override { return deadline_; }
+  [[nodiscard]] std::string_view peer_common_name() const override;
+  void send(std::span<const Buffer> parts) override;
+  void begin_message(std::size_t size) override;
+  void add_part(Buffer bytes) override;
+  [[nodiscard]] std::size_t unsent_bytes() const override;
+  void pause_messages() override { is_paused_ = true; }
+  void resume_messages() override;
+  void finish(Code code, std::string_view text) override;
+
+ private:
+  friend class Http2Session;
+
+  /// A part of the response: the prefix, if a message begins here, then the bytes.
+  struct Piece {
+    Buffer bytes;
+    std::uint8_t prefix_size = 0;
+    std::array<char, kMessagePrefixBytes> prefix{};
+  };
+
+  [[nodiscard]] bool holds_messages() const {
+    return is_paused_ || must_read_first_ || waits_for_place_ || waits_to_unpack_ || is_resumed_;
+  }
+  /// False if the call may last as long as its client wants.
+  [[nodiscard]] bool ends_by_itself() const {
+    return http_ != nullptr || !(method_->client_streams || method_->may_last);
+  }
+  void take_header(std::string_view name, std::string_view value, const Handler& handler, Instant now);
+  void add_metadata(std::string_view name, std::string_view value);
+  /// Moves `size` of the queued bytes to `output`.
+  void write_queued(std::size_t size, OutputBlocks& output);
+  void clear();
+
+  Http2Session* session_ = nullptr;
+  std::int32_t stream_ = 0;
+  std::size_t index_ = 0;  ///< its index in the session's list of calls
+  const Method* method_ = nullptr;
+  Instant deadline_ = Instant::max();
+  Instant began_;
+  Instant waits_since_;  ///< for the rest of a message, or for a unary call's message
+  Instant progressed_;   ///< when bytes of the answer were last sent or queued
+
+  // ---- request
+  std::string metadata_;  ///< names and values without separators
+  struct Entry {
+    std::uint16_t name_begin, name_size, value_begin, value_size;
+  };
+  std::vector<Entry> entries_;
+  std::string path_;                     ///< only if the path has no method
+  std::string http_method_;              ///< if it is not POST
+  std::shared_ptr<Http2Exchange> http_;  ///< if the request is no gRPC call
+  std::string encoding_;                 ///< grpc-encoding, if not identity
+  std::size_t header_bytes_ = 0;         ///< with 32 bytes for each field, because small ones need memory too
+  FieldCheck fields_;
+  MessageReader reader_;
+  bool is_post_ = false;
+  bool is_grpc_ = false;
+  bool has_bad_timeout_ = false;
+  bool has_message_ = false;        ///< the handler has the first complete message
+  bool is_dispatched_ = false;      ///< the handler knows the call
+  bool is_half_closed_ = false;     ///< the client sends no more
+  bool is_paused_ = false;          ///< the handler accepts no messages now
+  bool must_read_first_ = false;    ///< the client must read answers before the handler gets more of its messages
+  bool waits_for_place_ = false;    ///< the call begins later; see Http2Session::may_begin()
+  bool waits_to_unpack_ = false;    ///< see Http2Session::may_unpack()
+  bool is_resumed_ = false;         ///< the next flush delivers the held messages
+  bool is_counted_ = false;         ///< in Http2Session::served_calls_
+  std::string held_;                ///< bytes that the handler gets later; they reduce the client's window
+  std::size_t lent_bytes_ = 0;      ///< of held_: they reduce only the window of the stream
+  std::size_t kept_bytes_ = 0;      ///< of the request, if the call may last; of a stream's large compressed messages
+  std::size_t unpacked_bytes_ = 0;  ///< of a compressed request, if the call ends by itself
+
+  // ---- response
+  std::vector<Piece> queue_;
+  std::size_t queue_head_ = 0;
+  std::size_t head_offset_ = 0;  ///< bytes of the first queued piece (with its prefix) that are written already
+  std::size_t queued_bytes_ = 0;
+  std::size_t missing_bytes_ = 0;  ///< missing bytes of the message that begin_message() began
+  bool has_place_ = false;         ///< its order among the connection's answers is chosen
+  bool goes_first_ = false;
+  bool is_submitted_ = false;
+  bool is_deferred_ = false;
+  bool is_finished_ = false;
+  /// Not 0: the producer saw more unsent bytes than it may queue. The calls continue in the order of these numbers.
+  mutable std::uint64_t congestion_ = 0;
+  Code code_ = Code::ok;
+  std::string text_;  ///< percent-encoded
+};
+
+}  // namespace quorate::rpc

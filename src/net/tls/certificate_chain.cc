@@ -1,0 +1,218 @@
+#include "net/tls/certificate_chain.h"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <openssl/err.h>
+#include <openssl/x509v3.h>
+
+namespace quorate::tls {
+namespace {
+
+constexpr int kMaxIssuersTried = 100;  // as in Go
+constexpr std::array kBitsOfSecurityLevel = {0, 80, 112, 128, 192, 256};
+
+/// Searches for a chain by Go's rules. Verdicts are OpenSSL's: X509_V_OK or X509_V_ERR_...
+class ChainSearch {
+ public:
+  ChainSearch(X509_STORE_CTX& context, bool common_name_is_host)
+      : context_(context),
+        common_name_is_host_(common_name_is_host),
+        is_of_client_(SSL_is_server(static_cast<const SSL*>(
+                          X509_STORE_CTX_get_ex_data(&context, SSL_get_ex_data_X509_STORE_CTX_idx()))) == 1),
+        verdict_(X509_STORE_CTX_get_error(&context)) {
+    const int level = X509_VERIFY_PARAM_get_auth_level(X509_STORE_CTX_get0_param(&context));
+    min_bits_ = kBitsOfSecurityLevel[static_cast<std::size_t>(std::clamp(level, 0, 5))];
+  }
+
+  /// If no issuer is found, the verdict stays OpenSSL's.
+  [[nodiscard]] int run() {
+    X509& leaf = *X509_STORE_CTX_get0_cert(&context_);
+    path_ = {&leaf};
+    return is_trusted(leaf) || reaches_authority() ? check_alone(leaf) : verdict_;
+  }
+
+ private:
+  /// Without those that their file excludes for this purpose.
+  [[nodiscard]] std::vector<Certificate> trusted_with_name(const X509_NAME* subject) const {
+    const int purpose = is_of_client_ ? X509_TRUST_SSL_CLIENT : X509_TRUST_SSL_SERVER;
+    STACK_OF(X509)* const found = X509_STORE_CTX_get1_certs(&context_, subject);
+    std::vector<Certificate> trusted;
+    while (Certificate next{sk_X509_shift(found)}) {
+      if (X509_check_trust(next.get(), purpose, 0) != X509_TRUST_REJECTED) {
+        trusted.push_back(std::move(next));
+      }
+    }
+    sk_X509_free(found);
+    return trusted;
+  }
+
+  [[nodiscard]] bool is_trusted(const X509& certificate) const {
+    return std::ranges::any_of(
+        trusted_with_name(X509_get_subject_name(&certificate)),
+        [&certificate](const Certificate& one) { return X509_cmp(one.get(), &certificate) == 0; });
+  }
+
+  /// True if valid issuers lead from the end of the path to a trusted one.
+  [[nodiscard]] bool reaches_authority() {
+    const X509_NAME* const name = X509_get_issuer_name(path_.back());
+    for (const Certificate& issuer : trusted_with_name(name)) {
+      if (tries_left_-- > 0 && has_issued(*issuer, true)) {
+        return true;
+      }
+    }
+    const STACK_OF(X509)* const shown = X509_STORE_CTX_get0_untrusted(&context_);
+    for (int i = 0; i < sk_X509_num(shown) && tries_left_ > 0; ++i) {
+      X509* const issuer = sk_X509_value(shown, i);
+      if (X509_NAME_cmp(X509_get_subject_name(issuer), name) != 0 || std::ranges::find(path_, issuer) != path_.end()) {
+        continue;
+      }
+      --tries_left_;
+      // Its own chain comes first. So we never compute with a stranger's key, which could be made to be slow.
+      path_.push_back(issuer);
+      const bool is_vouched_for = reaches_authority();
+      path_.pop_back();
+      if (is_vouched_for && has_issued(*issuer, false)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /// True if `issuer` has signed the end of the path, and was allowed to.
+  [[nodiscard]] bool has_issued(X509& issuer, bool is_root) {
+    if (X509_verify(path_.back(), X509_get0_pubkey(&issuer)) != 1) {
+      verdict_ = has_signer_ ? verdict_ : X509_V_ERR_CERT_SIGNATURE_FAILURE;
+      return false;
+    }
+    const int verdict = check_issuer(issuer, is_root);
+    if (verdict != X509_V_OK) {
+      has_signer_ = true;
+      verdict_ = verdict;
+    }
+    return verdict == X509_V_OK;
+  }
+
+  [[nodiscard]] int check_issuer(X509& issuer, bool is_root) const {
+    constexpr int kAuthority = 1;
+    constexpr int kRootOfVersion1 = 3;  // it has no extensions
+    if (const int kind = X509_check_ca(&issuer); kind != kAuthority && !(is_root && kind == kRootOfVersion1)) {
+      return X509_V_ERR_INVALID_CA;
+    }
+    if (const long most = X509_get_pathlen(&issuer); most >= 0 && std::ssize(path_) - 1 > most) {
+      return X509_V_ERR_PATH_LENGTH_EXCEEDED;
+    }
+    if (int bits = 0;
+        X509_get_signature_info(path_.back(), nullptr, nullptr, &bits, nullptr) != 1 || bits < min_bits_) {
+      return X509_V_ERR_CA_MD_TOO_WEAK;
+    }
+    const int verdict = check_alone(issuer);
+    return verdict == X509_V_OK ? check_names_below(issuer) : verdict;
+  }
+
+  [[nodiscard]] int check_names_below(const X509& issuer) const {
+    const std::unique_ptr<NAME_CONSTRAINTS, Freed<&NAME_CONSTRAINTS_free>> constraints(
+        static_cast<NAME_CONSTRAINTS*>(X509_get_ext_d2i(&issuer, NID_name_constraints, nullptr, nullptr)));
+    if (constraints == nullptr) {
+      return X509_V_OK;
+    }
+    for (X509* const below : path_) {
+      (void)X509_get_extension_flags(below);  // decodes the names that the next call reads
+      if (const int verdict = NAME_CONSTRAINTS_check(below, constraints.get()); verdict != X509_V_OK) {
+        return verdict;
+      }
+    }
+    return common_name_is_host_ ? NAME_CONSTRAINTS_check_CN(path_.front(), constraints.get()) : X509_V_OK;
+  }
+
+  [[nodiscard]] int check_alone(X509& certificate) const {
+    const std::uint32_t flags = X509_get_extension_flags(&certificate);
+    if ((flags & (EXFLAG_INVALID | EXFLAG_PROXY)) != 0) {
+      return X509_V_ERR_INVALID_EXTENSION;
+    }
+    if ((flags & EXFLAG_CRITICAL) != 0) {
+      return X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION;
+    }
+    if (X509_cmp_current_time(X509_get0_notBefore(&certificate)) >= 0) {
+      return X509_V_ERR_CERT_NOT_YET_VALID;
+    }
+    if (X509_cmp_current_time(X509_get0_notAfter(&certificate)) <= 0) {
+      return X509_V_ERR_CERT_HAS_EXPIRED;
+    }
+    const EVP_PKEY* const key = X509_get0_pubkey(&certificate);
+    if (key == nullptr || EVP_PKEY_get_security_bits(key) < min_bits_) {
+      return &certificate == path_.front() ? X509_V_ERR_EE_KEY_TOO_SMALL : X509_V_ERR_CA_KEY_TOO_SMALL;
+    }
+    const std::uint32_t purposes = X509_get_extended_key_usage(&certificate);  // all, if it names none
+    return (purposes & (XKU_ANYEKU | (is_of_client_ ? XKU_SSL_CLIENT : XKU_SSL_SERVER))) != 0
+               ? X509_V_OK
+               : X509_V_ERR_INVALID_PURPOSE;
+  }
+
+  X509_STORE_CTX& context_;
+  const bool common_name_is_host_;
+  const bool is_of_client_;
+  int min_bits_ = 0;
+  std::vector<X509*> path_;  ///< from the other side's own certificate upwards
+  int tries_left_ = kMaxIssuersTried;
+  int verdict_;              ///< why no chain was found so far
+  bool has_signer_ = false;  ///< the verdict is about an issuer whose signature fits, so it says the most
+};
+
+std::string_view remedy_for(long verdict) {
+  switch (verdict) {
+    case X509_V_ERR_EE_KEY_TOO_SMALL:
+    case X509_V_ERR_CA_KEY_TOO_SMALL:
+      return "issue it again with an RSA key of at least 2048 bits, or an ECDSA key with P-256";
+    case X509_V_ERR_CA_MD_TOO_WEAK: return "issue the certificate again with SHA-256 in place of SHA-1 or MD5";
+    case X509_V_ERR_INVALID_PURPOSE:
+      return "its extendedKeyUsage, and that of its authorities, must allow serverAuth for a server, clientAuth for a "
+             "client, and both for a member";
+    case X509_V_ERR_INVALID_CA: return "an authority needs basicConstraints CA:TRUE, and keyCertSign in its keyUsage";
+    case X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION:
+    case X509_V_ERR_INVALID_EXTENSION:
+      return "`openssl x509 -text` shows the extensions; issue the certificate again without that one";
+    case X509_V_ERR_PERMITTED_VIOLATION:
+    case X509_V_ERR_EXCLUDED_VIOLATION:
+    case X509_V_ERR_UNSUPPORTED_CONSTRAINT_TYPE:
+    case X509_V_ERR_UNSUPPORTED_NAME_SYNTAX:
+      return "issue the certificate again with a subject and names that the authority's nameConstraints allow";
+    case X509_V_ERR_CERT_SIGNATURE_FAILURE:
+      return "its issuer has the name of a trusted authority, but another key; add that issuer to the file of "
+             "authorities, or issue the certificate again";
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+      return "add its authority to the file of authorities, and intermediate ones to the certificate's own file";
+    default: return {};
+  }
+}
+
+}  // namespace
+
+bool verify_chain(X509_STORE_CTX& chain, bool common_name_is_host) {
+  ERR_set_mark();  // an error that stays in OpenSSL's queue would end the handshake
+  const bool is_valid = X509_verify_cert(&chain) == 1;
+  if (!is_valid && X509_STORE_CTX_get_error(&chain) == X509_V_OK) {
+    X509_STORE_CTX_set_error(&chain, X509_V_ERR_UNSPECIFIED);
+  }
+  const int verdict = is_valid ? X509_V_OK : ChainSearch(chain, common_name_is_host).run();
+  ERR_pop_to_mark();
+  X509_STORE_CTX_set_error(&chain, verdict);
+  return verdict == X509_V_OK;
+}
+
+std::string explain_verdict(long verdict) {
+  const std::string reason = X509_verify_cert_error_string(verdict);
+  const std::string_view remedy = remedy_for(verdict);
+  return remedy.empty() ? reason : reason + ": " + std::string(remedy);
+}
+
+}  // namespace quorate::tls

@@ -1,0 +1,26 @@
+#pragma once
+// Checks that the other side's certificate leads to a trusted authority. It accepts what OpenSSL accepts, and what Go
+// accepts, because etcd's operators have made their certificates for Go.
+//
+// Go finds an issuer by its name and signature alone, and ignores the key usage and Netscape's type of the last
+// certificate. docs/reference/configuration.md lists the cases.
+//
+// Invariants, on both ways:
+//   1. Each certificate of the chain is within its time, is for this purpose, and has no unknown critical extension.
+//   2. Each is signed by the next, which is an authority and whose constraints it meets. The last one is trusted.
+//   3. Keys and signatures are as strong as OpenSSL's security level demands.
+// Host names and revocation are the caller's part: certificate_rules.h.
+
+#include <string>
+
+#include "net/tls/openssl.h"
+
+namespace quorate::tls {
+
+/// For SSL_CTX_set_cert_verify_callback(). If false, `chain` has the error. See Settings::common_name_is_host.
+[[nodiscard]] bool verify_chain(X509_STORE_CTX& chain, bool common_name_is_host);
+
+/// The reason for a result of SSL_get_verify_result(), and what to do if that is not obvious.
+[[nodiscard]] std::string explain_verdict(long verdict);
+
+}  // namespace quorate::tls

@@ -1,0 +1,195 @@
+#include "net/tls/certificate_rules.h"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+
+#include <arpa/inet.h>
+#include <netdb.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/x509v3.h>
+
+#include "env/posix/address.h"
+
+namespace quorate::tls {
+namespace {
+
+struct SubjectNames {
+  std::vector<std::string> hosts;
+  bool has_addresses = false;
+  bool is_common_name = false;  ///< `hosts` is only that
+};
+
+SubjectNames subject_names_of(const X509& certificate, bool common_name_is_host) {
+  using Names = std::unique_ptr<GENERAL_NAMES, Freed<&GENERAL_NAMES_free>>;
+  const Names names(
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(&certificate, NID_subject_alt_name, nullptr, nullptr)));
+  SubjectNames found;
+  for (int i = 0; names != nullptr && i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);
+    if (name->type == GEN_IPADD) {
+      found.has_addresses = true;
+    } else if (name->type == GEN_DNS) {
+      const ASN1_IA5STRING* const text = name->d.dNSName;
+      found.hosts.emplace_back(reinterpret_cast<const char*>(ASN1_STRING_get0_data(text)),
+                               static_cast<std::size_t>(ASN1_STRING_length(text)));
+    }
+  }
+  if (common_name_is_host && found.hosts.empty() && !found.has_addresses) {
+    found.hosts.push_back(common_name_of(certificate));
+    found.is_common_name = true;
+  }
+  return found;
+}
+
+std::string without_last_dot(std::string name) {
+  if (name.ends_with('.')) {
+    name.pop_back();
+  }
+  return name;
+}
+
+/// Go's rule: a `*` stands for the whole first label. OpenSSL's knows no last dot, no `_` and no `*.local`.
+bool matches_host(std::string_view name, const std::string& host) {
+  const auto equal = [](std::string_view a, std::string_view b) {
+    const auto small = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
+    return !a.empty() && std::ranges::equal(a, b, {}, small, small);
+  };
+  const std::string plain = without_last_dot(host);
+  const std::size_t dot = plain.find('.');
+  return equal(name, host) || equal(name, plain) ||
+         (name.starts_with("*.") && dot != 0 && dot != std::string::npos && equal(name.substr(1), plain.substr(dot)));
+}
+
+/// The name that DNS has for an address; empty if it has none.
+std::string name_of_address(const env_posix::SocketAddress& address) {
+  std::array<char, NI_MAXHOST> name{};
+  const int failed = ::getnameinfo(address.get(), address.size, name.data(), name.size(), nullptr, 0, NI_NAMEREQD);
+  return failed != 0 ? std::string() : without_last_dot(name.data());
+}
+
+/// First asks DNS for the name of the address, as wildcards need it, then for the addresses of the names.
+bool is_host_named(const std::string& remote_host, const std::vector<std::string>& names) {
+  using env_posix::Lookup;
+  const auto remote = env_posix::look_up({remote_host, 0}, Lookup::numeric_only);
+  if (!remote) {
+    return false;
+  }
+  const std::string found = name_of_address(remote->front());
+  const auto fits = [&found](const std::string& name) {
+    return !found.empty() && (name.starts_with("*.") ? found.ends_with(name.substr(1)) : found == name);
+  };
+  return std::ranges::any_of(names, fits) || std::ranges::any_of(names, [&](const std::string& name) {
+           const auto addresses = name.starts_with("*.") ? Result<std::vector<env_posix::SocketAddress>>()
+                                                         : env_posix::look_up({name, 0}, Lookup::full);
+           return addresses && std::ranges::find(*addresses, remote->front().text(), &env_posix::SocketAddress::text) !=
+                                   addresses->end();
+         });
+}
+
+std::string list_of_names(const std::vector<std::string>& names) {
+  std::string text;
+  for (const std::string& name : names) {
+    text += (text.empty() ? "" : ", ") + name;
+  }
+  return text;
+}
+
+}  // namespace
+
+std::string subject_of(const X509& certificate) {
+  const BioOwner text(BIO_new(BIO_s_mem()));
+  X509_NAME_print_ex(text.get(), X509_get_subject_name(&certificate), 0,
+                     XN_FLAG_RFC2253 & ~static_cast<unsigned long>(ASN1_STRFLGS_ESC_MSB));
+  char* bytes = nullptr;
+  const long size = BIO_get_mem_data(text.get(), &bytes);
+  return {bytes, static_cast<std::size_t>(size)};
+}
+
+std::string common_name_of(const X509& certificate) {
+  const X509_NAME* const subject = X509_get_subject_name(&certificate);
+  int last = -1;
+  for (int at = -1; (at = X509_NAME_get_index_by_NID(subject, NID_commonName, at)) >= 0;) {
+    last = at;
+  }
+  if (last < 0) {
+    return {};
+  }
+  unsigned char* text = nullptr;
+  const int size = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, last)));
+  std::string name = size < 0 ? "" : std::string(reinterpret_cast<const char*>(text), static_cast<std::size_t>(size));
+  OPENSSL_free(text);
+  return name;
+}
+
+bool is_valid_for(X509& certificate, const std::string& host, bool common_name_is_host) {
+  const SubjectNames names = subject_names_of(certificate, common_name_is_host);
+  // An address of IPv4 is the same as its form in IPv6, ::ffff:10.0.0.1.
+  in6_addr address{};
+  if (::inet_pton(AF_INET6, host.c_str(), &address) == 1 ||
+      (host.contains('.') && ::inet_pton(AF_INET6, ("::ffff:" + host).c_str(), &address) == 1)) {
+    constexpr std::size_t kIpv4At = 12;
+    return X509_check_ip(&certificate, address.s6_addr, sizeof address, 0) == 1 ||
+           (IN6_IS_ADDR_V4MAPPED(&address) &&
+            X509_check_ip(&certificate, address.s6_addr + kIpv4At, sizeof address - kIpv4At, 0) == 1) ||
+           (names.is_common_name && names.hosts.front() == host);
+  }
+  return std::ranges::any_of(names.hosts, [&host](const std::string& name) { return matches_host(name, host); });
+}
+
+Status check_allowed(X509& certificate, const Settings& settings) {
+  const std::string name = common_name_of(certificate);
+  if (!settings.allowed_cns.empty() && std::ranges::find(settings.allowed_cns, name) == settings.allowed_cns.end()) {
+    return fail(ErrorCode::invalid, "the certificate's common name `" + name + "` is not allowed");
+  }
+  const bool has_host = settings.allowed_hostnames.empty() ||
+                        std::ranges::any_of(settings.allowed_hostnames, [&](const std::string& host) {
+                          return is_valid_for(certificate, host, /*common_name_is_host=*/false);
+                        });
+  return has_host ? Status()
+                  : fail(ErrorCode::invalid, "the certificate of `" + name + "` has none of the allowed host names " +
+                                                 list_of_names(settings.allowed_hostnames));
+}
+
+Status check_address(X509& certificate, const std::string& remote_host, const Settings& settings) {
+  const SubjectNames names = subject_names_of(certificate, settings.common_name_is_host);
+  if ((names.hosts.empty() && !names.has_addresses) ||
+      is_valid_for(certificate, remote_host, settings.common_name_is_host) ||
+      (!names.hosts.empty() && is_host_named(remote_host, names.hosts))) {
+    return {};
+  }
+  return fail(ErrorCode::invalid, "the client's address " + remote_host + " is not in its certificate" +
+                                      (names.hosts.empty() ? "" : ", which names " + list_of_names(names.hosts)));
+}
+
+Result<std::vector<RevocationList>> read_revocation_lists(const std::string& path) {
+  const std::string what = "certificate revocation list '" + path + "': ";
+  const BioOwner file(BIO_new_file(path.c_str(), "rb"));
+  if (file == nullptr) {
+    return fail(ErrorCode::invalid, what + take_openssl_error());
+  }
+  std::vector<RevocationList> lists;
+  if (RevocationList binary(d2i_X509_CRL_bio(file.get(), nullptr)); binary != nullptr) {
+    lists.push_back(std::move(binary));
+    return lists;
+  }
+  ERR_clear_error();
+  (void)BIO_seek(file.get(), 0);
+  while (RevocationList next{PEM_read_bio_X509_CRL(file.get(), nullptr, nullptr, nullptr)}) {
+    lists.push_back(std::move(next));
+  }
+  const bool is_at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
+  const std::string why = take_openssl_error();
+  return is_at_end && !lists.empty() ? Result<std::vector<RevocationList>>(std::move(lists))
+                                     : fail(ErrorCode::invalid, what + why);
+}
+
+bool is_revoked(const X509& certificate, const std::vector<RevocationList>& lists) {
+  return std::ranges::any_of(lists, [&](const RevocationList& list) {
+    X509_REVOKED* entry = nullptr;
+    return X509_CRL_get0_by_serial(list.get(), &entry, X509_get0_serialNumber(&certificate)) != 0;
+  });
+}
+
+}  // namespace quorate::tls

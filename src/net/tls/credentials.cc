@@ -1,0 +1,288 @@
+#include "net/tls/credentials.h"
+
+#include <array>
+#include <utility>
+
+#include <openssl/err.h>
+#include <sys/stat.h>
+
+#include "net/tls/certificate_rules.h"
+#include "net/tls/key_store.h"
+#include "net/tls/session.h"
+
+namespace quorate::tls {
+namespace {
+
+// AES with 128 bits costs the least on processors with AES instructions, and is as safe as the others.
+constexpr const char* kTls13Suites = "TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256";
+constexpr const char* kTls12Suites = "ECDHE+AESGCM:ECDHE+CHACHA20";
+constexpr long kTicketSeconds = 3600;
+
+/// `password`: a std::string. Without one, OpenSSL would ask on the terminal.
+int give_password(char* to, int size, int /*is_writing*/, void* password) {
+  const std::string& known = *static_cast<const std::string*>(password);
+  return known.empty() ? -1 : static_cast<int>(known.copy(to, static_cast<std::size_t>(size)));
+}
+
+Status use_store(SSL_CTX& context, const std::string& path, const std::string& password) {
+  const Result<KeyStore> store = read_key_store(path, password);
+  if (!store) {
+    return std::unexpected(store.error());
+  }
+  if (SSL_CTX_use_certificate(&context, store->certificate.get()) != 1 ||
+      SSL_CTX_use_PrivateKey(&context, store->key.get()) != 1) {
+    return fail(ErrorCode::invalid, "'" + path + "' has no usable certificate with its key: " + take_openssl_error());
+  }
+  for (const Certificate& other : store->others) {
+    SSL_CTX_add1_chain_cert(&context, other.get());
+  }
+  return {};
+}
+
+Status use_certificate(SSL_CTX& context, const std::string& cert_file, const std::string& key_file,
+                       const std::string& password) {
+  if (is_key_store(cert_file)) {
+    return use_store(context, cert_file, password);
+  }
+  if (SSL_CTX_use_certificate_chain_file(&context, cert_file.c_str()) != 1) {
+    return fail(ErrorCode::invalid, "certificate '" + cert_file + "': " + take_openssl_error());
+  }
+  // This also compares the key with the certificate.
+  if (SSL_CTX_use_PrivateKey_file(&context, key_file.c_str(), SSL_FILETYPE_PEM) != 1 ||
+      SSL_CTX_check_private_key(&context) != 1) {
+    return fail(ErrorCode::invalid,
+                "key '" + key_file + "' for the certificate '" + cert_file + "': " + take_openssl_error());
+  }
+  return {};
+}
+
+Status use_authorities(SSL_CTX& context, const std::string& ca_file, const std::string& password) {
+  // Like Go, accept every certificate in the file as an authority, also an intermediate one.
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(&context), X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_TRUSTED_FIRST);
+  if (!ca_file.empty() && is_key_store(ca_file)) {
+    const Result<KeyStore> store = read_key_store(ca_file, password);
+    if (!store) {
+      return std::unexpected(store.error());
+    }
+    if (store->authorities.empty()) {
+      return fail(ErrorCode::invalid,
+                  "certificate authorities '" + ca_file + "': the store has no trusted certificate");
+    }
+    for (const Certificate& authority : store->authorities) {
+      X509_STORE_add_cert(SSL_CTX_get_cert_store(&context), authority.get());
+      SSL_CTX_add_client_CA(&context, authority.get());
+    }
+    return {};
+  }
+  const bool loaded = ca_file.empty() ? SSL_CTX_set_default_verify_paths(&context) == 1
+                                      : SSL_CTX_load_verify_file(&context, ca_file.c_str()) == 1;
+  return loaded ? Status()
+                : fail(ErrorCode::invalid, "certificate authorities '" + ca_file + "': " + take_openssl_error());
+}
+
+Result<SslContext> make_context(const Settings& settings, const SSL_METHOD* method) {
+  SslContext context(SSL_CTX_new(method));
+  const Result<int> lowest = protocol_version_of(settings.min_version);
+  const Result<int> highest = protocol_version_of(settings.max_version);
+  const Result<std::string> ciphers = cipher_list_of(settings.cipher_suites);
+  QUORATE_TRY(lowest);
+  QUORATE_TRY(highest);
+  QUORATE_TRY(ciphers);
+  const bool has_only_tls13 = !settings.cipher_suites.empty() && ciphers->empty();
+  SSL_CTX_set_min_proto_version(context.get(), has_only_tls13 ? TLS1_3_VERSION : *lowest);
+  SSL_CTX_set_max_proto_version(context.get(), *highest);
+  SSL_CTX_set_ciphersuites(context.get(), kTls13Suites);
+  if (SSL_CTX_set_cipher_list(context.get(), ciphers->empty() ? kTls12Suites : ciphers->c_str()) != 1) {
+    return fail(ErrorCode::invalid, "cipher suites: " + take_openssl_error());
+  }
+  SSL_CTX_set_options(context.get(), SSL_OP_NO_COMPRESSION | SSL_OP_NO_RENEGOTIATION | SSL_OP_CIPHER_SERVER_PREFERENCE |
+                                         SSL_OP_PRIORITIZE_CHACHA);
+  SSL_CTX_set_mode(context.get(), SSL_MODE_RELEASE_BUFFERS);  // an idle connection then has no buffers
+  SSL_CTX_set_default_passwd_cb(context.get(), give_password);
+  SSL_CTX_set_default_passwd_cb_userdata(context.get(), const_cast<std::string*>(&settings.key_password));
+  return context;
+}
+
+Result<SslContext> make_server_context(const Settings& settings) {
+  Result<SslContext> made = make_context(settings, TLS_server_method());
+  if (!made) {
+    return std::unexpected(made.error());
+  }
+  SSL_CTX& context = **made;
+  QUORATE_TRY(use_certificate(context, settings.cert_file, settings.key_file, settings.key_password));
+  if (settings.needs_client_certificate()) {
+    QUORATE_TRY(use_authorities(context, settings.trusted_ca_file, settings.trusted_ca_password));
+    if (!settings.trusted_ca_file.empty() &&
+        !is_key_store(settings.trusted_ca_file)) {  // clients choose their certificate by this list
+      SSL_CTX_set_client_CA_list(&context, SSL_load_client_CA_file(settings.trusted_ca_file.c_str()));
+    }
+  }
+  // Tickets let a client come back without public key arithmetic. The server stores nothing for them. Clients whose
+  // address is checked get none: they stay connected for long, and the check would have to be repeated.
+  SSL_CTX_set_session_cache_mode(&context, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_timeout(&context, kTicketSeconds);
+  SSL_CTX_set_num_tickets(&context, settings.check_client_address ? 0 : 1);
+  if (settings.check_client_address) {
+    SSL_CTX_set_options(&context, SSL_OP_NO_TICKET);
+  }
+  constexpr std::array<unsigned char, 7> kName{'q', 'u', 'o', 'r', 'a', 't', 'e'};
+  SSL_CTX_set_session_id_context(&context, kName.data(), kName.size());
+  Session::prepare_server(context, settings);
+  return made;
+}
+
+Result<SslContext> make_client_context(const Settings& settings) {
+  Result<SslContext> made = make_context(settings, TLS_client_method());
+  if (!made) {
+    return std::unexpected(made.error());
+  }
+  const bool has_own = !settings.client_cert_file.empty();
+  if (has_own || settings.has_certificate()) {
+    QUORATE_TRY(use_certificate(**made, has_own ? settings.client_cert_file : settings.cert_file,
+                                has_own ? settings.client_key_file : settings.key_file, settings.key_password));
+  }
+  if (settings.verify_server) {
+    QUORATE_TRY(use_authorities(**made, settings.trusted_ca_file, settings.trusted_ca_password));
+  }
+  Session::prepare_client(**made, settings);
+  return made;
+}
+
+Status check_settings(const Settings& settings) {
+  if (settings.cert_file.empty() != settings.key_file.empty()) {
+    return fail(ErrorCode::invalid, "a certificate and its key go together: certificate '" + settings.cert_file +
+                                        "', key '" + settings.key_file + "'");
+  }
+  if (settings.client_cert_file.empty() != settings.client_key_file.empty()) {
+    return fail(ErrorCode::invalid, "a client certificate and its key go together: certificate '" +
+                                        settings.client_cert_file + "', key '" + settings.client_key_file + "'");
+  }
+  if (!settings.allowed_cns.empty() && !settings.allowed_hostnames.empty()) {
+    return fail(ErrorCode::invalid, "allowed common names and allowed host names exclude each other; use one of them");
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<std::string> cipher_list_of(const std::vector<std::string>& iana_names) {
+  const SslContext context(SSL_CTX_new(TLS_server_method()));
+  SSL_CTX_set_cipher_list(context.get(), "ALL:COMPLEMENTOFALL:@SECLEVEL=0");
+  std::string list;
+  for (std::string name : iana_names) {
+    if (name.ends_with("_CHACHA20_POLY1305")) {
+      name += "_SHA256";  // an older name that Go accepts
+    }
+    const STACK_OF(SSL_CIPHER)* const known = SSL_CTX_get_ciphers(context.get());
+    const SSL_CIPHER* found = nullptr;
+    for (int i = 0; i < sk_SSL_CIPHER_num(known) && found == nullptr; ++i) {
+      const SSL_CIPHER* const cipher = sk_SSL_CIPHER_value(known, i);
+      found = name == SSL_CIPHER_standard_name(cipher) ? cipher : nullptr;
+    }
+    // Go still has these, OpenSSL does not. No client needs them.
+    const bool is_obsolete = name.find("_RC4_") != std::string::npos || name.find("_3DES_") != std::string::npos;
+    if (found == nullptr && !is_obsolete) {
+      return fail(ErrorCode::invalid,
+                  "unknown cipher suite `" + name + "`; names are like TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256");
+    }
+    if (found != nullptr && std::string_view(SSL_CIPHER_get_version(found)) != "TLSv1.3") {
+      list += (list.empty() ? "" : ":") + std::string(SSL_CIPHER_get_name(found));
+    }
+  }
+  return list;
+}
+
+Result<int> protocol_version_of(const std::string& text) {
+  if (text.empty()) {
+    return 0;
+  }
+  if (text == "TLS1.2") {
+    return TLS1_2_VERSION;
+  }
+  return text == "TLS1.3" ? Result<int>(TLS1_3_VERSION)
+                          : fail(ErrorCode::invalid, "TLS version `" + text + "`: must be TLS1.2 or TLS1.3");
+}
+
+Result<std::unique_ptr<Credentials>> Credentials::load(Settings settings) {
+  QUORATE_TRY(check_settings(settings));
+  std::unique_ptr<Credentials> credentials(new Credentials(std::move(settings)));
+  credentials->seen_ = credentials->fingerprint();
+  Result<std::shared_ptr<LoadedFiles>> files = credentials->read_files(false);
+  if (!files) {
+    return std::unexpected(files.error());
+  }
+  credentials->files_ = std::move(*files);
+  return credentials;
+}
+
+Status Credentials::refresh() {
+  std::string now = fingerprint();
+  if (now == seen_) {
+    return {};
+  }
+  seen_ = std::move(now);
+  Result<std::shared_ptr<LoadedFiles>> files = read_files(files_->client != nullptr);
+  if (!files) {
+    return std::unexpected(files.error());
+  }
+  files_ = std::move(*files);
+  return {};
+}
+
+Result<std::shared_ptr<const LoadedFiles>> Credentials::for_client() {
+  if (files_->client == nullptr) {
+    Result<SslContext> client = make_client_context(settings_);
+    if (!client) {
+      return std::unexpected(client.error());
+    }
+    files_->client = std::move(*client);
+  }
+  return files_;
+}
+
+std::string Credentials::fingerprint() const {
+  std::string text;
+  for (const std::string* path : {&settings_.cert_file, &settings_.key_file, &settings_.client_cert_file,
+                                  &settings_.client_key_file, &settings_.trusted_ca_file, &settings_.crl_file}) {
+    struct stat about{};
+    if (!path->empty() && ::stat(path->c_str(), &about) == 0) {
+      for (const auto number :
+           {static_cast<std::int64_t>(about.st_ino), static_cast<std::int64_t>(about.st_size),
+            static_cast<std::int64_t>(about.st_mtim.tv_sec), static_cast<std::int64_t>(about.st_mtim.tv_nsec),
+            static_cast<std::int64_t>(about.st_ctim.tv_sec), static_cast<std::int64_t>(about.st_ctim.tv_nsec)}) {
+        text += std::to_string(number) + ' ';
+      }
+    }
+    text += '\n';
+  }
+  return text;
+}
+
+Result<std::shared_ptr<LoadedFiles>> Credentials::read_files(bool for_client_too) const {
+  auto files = std::make_shared<LoadedFiles>();
+  files->settings = settings_;
+  if (!settings_.crl_file.empty()) {
+    Result<std::vector<RevocationList>> revoked = read_revocation_lists(settings_.crl_file);
+    if (!revoked) {
+      return std::unexpected(revoked.error());
+    }
+    files->revoked = std::move(*revoked);
+  }
+  if (settings_.has_certificate()) {
+    Result<SslContext> server = make_server_context(settings_);
+    if (!server) {
+      return std::unexpected(server.error());
+    }
+    files->server = std::move(*server);
+  }
+  if (for_client_too) {
+    Result<SslContext> client = make_client_context(settings_);
+    if (!client) {
+      return std::unexpected(client.error());
+    }
+    files->client = std::move(*client);
+  }
+  return files;
+}
+
+}  // namespace quorate::tls

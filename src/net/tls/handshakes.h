@@ -1,0 +1,83 @@
+#pragma once
+// Does the expensive part of TLS on a thread of its own: public key arithmetic, and reading certificate files. So a
+// flood of handshakes costs existing connections nothing.
+//
+// Invariants:
+//   1. A handshake is either here or with its stream, never with both.
+//   2. Outcomes arrive on the loop, one for each call of run(), unless the handshake was abandoned.
+// Owned by the transport, on the loop.
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "env/posix/file_worker.h"
+#include "env/posix/poster.h"
+#include "net/tls/credentials.h"
+#include "net/tls/session.h"
+
+namespace quorate::tls {
+
+/// Reports for the operator. Called on the loop.
+struct Reports {
+  /// A client was refused. `remote`: its address without the port.
+  std::function<void(std::string_view remote, std::string_view why)> rejected;
+  /// Changed files cannot be used: the earlier ones stay.
+  std::function<void(std::string_view why)> bad_files;
+};
+
+class Handshake;
+
+/// Receives the outcome of a step.
+class HandshakeOwner {
+ public:
+  virtual void on_step(Session::Progress progress, std::string output) = 0;
+
+ protected:
+  ~HandshakeOwner() = default;
+};
+
+/// One handshake. Its session exists after the first step, unless the files cannot be used.
+class Handshake {
+ public:
+  Handshake(HandshakeOwner& owner, std::string other_host, bool is_server)
+      : owner_(&owner), other_host_(std::move(other_host)), is_server_(is_server) {}
+
+  /// The owner ends before the handshake does.
+  void abandon() { owner_ = nullptr; }
+  [[nodiscard]] bool is_running() const { return is_running_; }
+
+  // Only while it is not running:
+  [[nodiscard]] std::unique_ptr<Session> take_session() { return std::move(session_); }
+  [[nodiscard]] const std::string& failure() const { return failure_; }
+
+ private:
+  friend class Handshakes;
+  HandshakeOwner* owner_;  ///< used only on the loop
+  bool is_running_ = false;
+  const std::string other_host_;
+  const bool is_server_;
+  std::unique_ptr<Session> session_;
+  std::string failure_;
+};
+
+class Handshakes {
+ public:
+  Handshakes(std::unique_ptr<Credentials> credentials, std::shared_ptr<env_posix::Poster> loop, Reports reports);
+
+  /// Takes one step with the bytes that have arrived.
+  void run(const std::shared_ptr<Handshake>& handshake, std::string bytes);
+  [[nodiscard]] const Reports& reports() const { return *reports_; }
+
+ private:
+  [[nodiscard]] Session::Progress step(Handshake& handshake, ByteView bytes);
+  [[nodiscard]] Status begin(Handshake& handshake);
+
+  const std::unique_ptr<Credentials> credentials_;  ///< used only by the worker
+  const std::shared_ptr<env_posix::Poster> loop_;
+  const std::shared_ptr<const Reports> reports_;
+  std::optional<env_posix::FileWorker> worker_;  ///< begins with the first handshake
+};
+
+}  // namespace quorate::tls

@@ -1,0 +1,24 @@
+#pragma once
+// Certificates and keys in PKCS12 and JKS files, as Java programs have them beside PEM. Blocking.
+
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "net/tls/openssl.h"
+
+namespace quorate::tls {
+
+struct KeyStore {
+  PrivateKey key;                        ///< null in a store that only has authorities
+  Certificate certificate;               ///< that of the key
+  std::vector<Certificate> others;       ///< which lead from that one to an authority
+  std::vector<Certificate> authorities;  ///< trusted; in a PKCS12 file only if it has no key
+};
+
+/// True if the file is not PEM.
+[[nodiscard]] bool is_key_store(const std::string& path);
+
+[[nodiscard]] Result<KeyStore> read_key_store(const std::string& path, const std::string& password);
+
+}  // namespace quorate::tls

@@ -1,0 +1,87 @@
+#pragma once
+// One TLS connection without a socket: bytes in, bytes out.
+//
+// Invariants:
+//   1. After handshake() returned Progress::done, the other side has passed all checks of the settings.
+//   2. The bytes of one encrypt() leave in as few records as possible, one for up to 16 KiB.
+//   3. Renegotiation is refused, and the caller decides what it means if the bytes end without a close_notify.
+// The handshake may run on another thread than the rest, but never at the same time.
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "base/bytes.h"
+#include "net/tls/credentials.h"
+#include "net/tls/openssl.h"
+
+namespace quorate::tls {
+
+class Session {
+ public:
+  static constexpr std::size_t kRecordBytes = 16384;  ///< most content of a record
+
+  /// `remote_host`: the client's address.
+  [[nodiscard]] static std::unique_ptr<Session> for_server(std::shared_ptr<const LoadedFiles> files,
+                                                           std::string remote_host);
+  /// `server_name`: the name or address that the server's certificate must have.
+  [[nodiscard]] static std::unique_ptr<Session> for_client(std::shared_ptr<const LoadedFiles> files,
+                                                           std::string server_name);
+  ~Session();
+  Session(const Session&) = delete;
+  Session& operator=(const Session&) = delete;
+
+  // ---- the handshake
+  enum class Progress : std::uint8_t { needs_bytes, done, failed };
+  /// Takes bytes of the other side; a client begins with none. Afterwards send take_output(), also after a failure.
+  [[nodiscard]] Progress handshake(ByteView bytes);
+  /// Why the handshake failed, or why the connection broke later.
+  [[nodiscard]] const std::string& failure() const { return failure_; }
+  /// See env::Stream::peer_common_name().
+  [[nodiscard]] std::string_view peer_common_name() const { return peer_common_name_; }
+  /// The protocol that both sides chose: "h2", "http/1.1" or nothing.
+  [[nodiscard]] std::string_view application_protocol() const;
+  [[nodiscard]] bool is_resumed() const { return SSL_session_reused(ssl_.get()) == 1; }
+
+  // ---- content
+  /// The records for `chunks`, and whatever waited before them. Empty if the connection is broken.
+  [[nodiscard]] Buffer encrypt(std::span<const Buffer> chunks);
+  /// Gives bytes of the other side to the next calls of read(). They must stay valid until it returns 0.
+  void add_input(ByteView bytes) { input_ = bytes; }
+  /// Reads content into `to`. 0: there is no more, or the connection has ended.
+  [[nodiscard]] std::size_t read(std::span<char> to);
+  [[nodiscard]] bool has_ended() const { return has_ended_; }
+  /// Bytes for the other side, which also reading can cause.
+  [[nodiscard]] std::string take_output() { return std::exchange(output_, {}); }
+  /// Queues the message that no more content follows.
+  void close();
+
+  // ---- for Credentials: functions that OpenSSL calls during a handshake
+  static void prepare_server(SSL_CTX& context, const Settings& settings);
+  static void prepare_client(SSL_CTX& context, const Settings& settings);
+
+ private:
+  struct Calls;  ///< OpenSSL's callbacks
+
+  Session(std::shared_ptr<const LoadedFiles> files, SSL_CTX& context, std::string other_host, bool is_server);
+  [[nodiscard]] Status check_other_side(X509_STORE_CTX& chain) const;
+  [[nodiscard]] Status check_resumed() const;
+  void write(ByteView content);
+  void fail_with(std::string why);
+
+  const std::shared_ptr<const LoadedFiles> files_;
+  const std::string other_host_;
+  const bool is_server_;
+  Ssl ssl_;
+  ByteView input_;
+  std::string rest_;  ///< content that arrived with the end of the handshake
+  std::string output_;
+  std::string failure_;
+  std::string peer_common_name_;
+  bool has_ended_ = false;
+};
+
+}  // namespace quorate::tls

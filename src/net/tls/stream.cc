@@ -1,0 +1,254 @@
+#include "net/tls/stream.h"
+
+#include <utility>
+
+#include "env/posix/address.h"
+
+namespace quorate::tls {
+namespace {
+
+constexpr char kHandshakeRecord = 0x16;  // the first byte of TLS; no request in plaintext begins with it
+// A client may send a whole request behind the last bytes of its handshake, while this side still works on them.
+constexpr std::size_t kMostEarlyBytes = 4U << 20;        // of one client
+constexpr std::size_t kMostEarlyBytesOfAll = 64U << 20;  // of all clients of a port
+
+}  // namespace
+
+TlsStream::TlsStream(const StreamContext& context, AcceptingOwner& owner, std::unique_ptr<env::Stream> below,
+                     std::string remote, bool accepts_plaintext)
+    : context_(context),
+      accepting_(&owner),
+      remote_(std::move(remote)),
+      state_(accepts_plaintext ? State::first_byte : State::handshaking),
+      below_(std::move(below)) {
+  await_answer();
+}
+
+TlsStream::TlsStream(const StreamContext& context, env::StreamEvents& events, env::Transport& transport,
+                     std::string_view address)
+    : context_(context), events_(&events), remote_(address), state_(State::connecting) {
+  below_ = transport.connect(address, *this);
+}
+
+TlsStream::~TlsStream() {
+  if (destroyed_ != nullptr) {
+    *destroyed_ = true;
+  }
+  context_.loop.cancel(timer_);
+  context_.early_bytes -= received_.size();
+  if (handshake_ != nullptr) {
+    handshake_->abandon();
+  }
+  if (state_ == State::open && below_ != nullptr) {
+    session_->close();
+    send_below(session_->take_output());
+  }
+}
+
+// ---- the handshake
+
+void TlsStream::on_opened() {
+  state_ = State::handshaking;
+  await_answer();
+  begin_handshake(false);
+  context_.handshakes.run(handshake_, {});
+}
+
+void TlsStream::begin_handshake(bool is_server) {
+  handshake_ = std::make_shared<Handshake>(static_cast<HandshakeOwner&>(*this), env_posix::host_of(remote_), is_server);
+}
+
+void TlsStream::take_step() {
+  if (received_.size() > kMostEarlyBytes || context_.early_bytes > kMostEarlyBytesOfAll) {
+    end(env::CloseReason::local, "too many bytes before the end of the handshake");
+  } else if (!received_.empty() && !handshake_->is_running()) {
+    context_.handshakes.run(handshake_, take_received());
+  }
+}
+
+std::string TlsStream::take_received() {
+  context_.early_bytes -= received_.size();
+  return std::exchange(received_, {});
+}
+
+void TlsStream::await_answer() {
+  context_.loop.cancel(timer_);
+  timer_ = context_.loop.arm(context_.clock.now() + kAnswerTime, Callback<>::to<&TlsStream::on_timer>(this));
+}
+
+void TlsStream::on_step(Session::Progress progress, std::string output) {
+  if (!output.empty()) {  // else the other side has not finished its message, and gets no more time
+    await_answer();
+    send_below(std::move(output));
+  }
+  switch (progress) {
+    case Session::Progress::needs_bytes: take_step(); break;
+    case Session::Progress::failed: end(env::CloseReason::unreachable, handshake_->failure()); break;
+    case Session::Progress::done:
+      session_ = handshake_->take_session();
+      handshake_.reset();
+      if (become_open(State::open)) {
+        receive(take_received());  // also content that came with the last bytes of the handshake
+      }
+  }
+}
+
+bool TlsStream::become_open(State state) {
+  bool destroyed = false;
+  destroyed_ = &destroyed;
+  state_ = state;
+  context_.loop.cancel(std::exchange(timer_, 0));
+  if (accepting_ != nullptr) {
+    env::StreamEvents* const events = std::exchange(accepting_, nullptr)->on_ready(*this);
+    if (!destroyed) {
+      events_ = events;
+    }
+  } else {
+    if (!waiting_.empty()) {
+      send(std::exchange(waiting_, {}));
+    }
+    events_->on_opened();
+  }
+  if (!destroyed) {
+    destroyed_ = nullptr;
+  }
+  return !destroyed;
+}
+
+void TlsStream::on_timer(std::uint64_t /*token*/) {
+  timer_ = 0;
+  if (state_ == State::handshaking && !waits_for_client()) {
+    await_answer();
+    return;
+  }
+  const bool was_quiet = handshake_ == nullptr && accepting_ != nullptr;
+  end(env::CloseReason::unreachable, state_ == State::open ? session_->failure()
+                                     : was_quiet           ? ""
+                                                           : "no TLS handshake in time");
+}
+
+// ---- content
+
+void TlsStream::on_bytes(Buffer bytes) {
+  if (state_ == State::first_byte) {
+    if (bytes.view().front() != kHandshakeRecord) {
+      if (become_open(State::plain)) {
+        events_->on_bytes(std::move(bytes));
+      }
+      return;
+    }
+    state_ = State::handshaking;
+  }
+  switch (state_) {
+    case State::plain: events_->on_bytes(std::move(bytes)); break;
+    case State::open: receive(bytes.view()); break;
+    case State::handshaking:
+      if (handshake_ == nullptr) {
+        begin_handshake(true);
+      }
+      received_.append(bytes.view());
+      context_.early_bytes += bytes.size();
+      take_step();
+      break;
+    default: break;
+  }
+}
+
+void TlsStream::receive(ByteView bytes) {
+  bool destroyed = false;
+  destroyed_ = &destroyed;
+  session_->add_input(bytes);
+  for (bool has_more = true; has_more;) {
+    const std::span<char> space = context_.blocks.space();
+    std::size_t filled = 0;
+    while (has_more && filled < space.size()) {
+      const std::size_t size = session_->read(space.subspan(filled));
+      filled += size;
+      has_more = size > 0;
+    }
+    if (filled > 0) {
+      events_->on_bytes(context_.blocks.take(filled));
+      if (destroyed) {
+        return;
+      }
+    }
+  }
+  destroyed_ = nullptr;
+  send_below(session_->take_output());
+  if (!session_->failure().empty()) {
+    end(env::CloseReason::reset, session_->failure());
+  } else if (session_->has_ended()) {
+    end(env::CloseReason::remote, "closed by the other side");
+  }
+}
+
+void TlsStream::send(std::span<const Buffer> chunks) {
+  if (state_ == State::plain) {
+    below_->send(chunks);
+  } else if (state_ == State::connecting || state_ == State::handshaking) {
+    waiting_.insert(waiting_.end(), chunks.begin(), chunks.end());
+  } else if (state_ == State::open) {
+    const Buffer records = session_->encrypt(chunks);
+    if (!records.empty()) {
+      below_->send({&records, 1});
+    } else if (!session_->failure().empty() && timer_ == 0) {  // on_closed must not run inside this call
+      timer_ = context_.loop.arm(context_.clock.now(), Callback<>::to<&TlsStream::on_timer>(this));
+    }
+  }
+}
+
+void TlsStream::send_below(std::string bytes) {
+  if (!bytes.empty()) {
+    const Buffer chunk = Buffer::adopt(std::move(bytes));
+    below_->send({&chunk, 1});
+  }
+}
+
+std::size_t TlsStream::unsent_bytes() const {
+  std::size_t waiting = below_ == nullptr ? 0 : below_->unsent_bytes();
+  for (const Buffer& chunk : waiting_) {
+    waiting += chunk.size();
+  }
+  return waiting;
+}
+
+void TlsStream::set_reading(bool reads) {
+  if (below_ != nullptr) {
+    below_->set_reading(reads);
+  }
+}
+
+std::string_view TlsStream::peer_common_name() const {
+  return session_ == nullptr ? std::string_view() : session_->peer_common_name();
+}
+
+void TlsStream::on_drained() {
+  if (state_ == State::open || state_ == State::plain) {
+    events_->on_drained();
+  }
+}
+
+// ---- the end
+
+void TlsStream::on_closed(env::CloseReason reason, std::string_view detail) {
+  const bool was_quiet = handshake_ == nullptr && received_.empty();
+  end(reason, accepting_ == nullptr ? std::string(detail)
+              : was_quiet           ? ""
+                                    : "closed by the client during the handshake");
+}
+
+void TlsStream::end(env::CloseReason reason, std::string why) {
+  state_ = State::closed;
+  context_.loop.cancel(std::exchange(timer_, 0));
+  if (handshake_ != nullptr) {
+    std::exchange(handshake_, nullptr)->abandon();
+  }
+  const std::unique_ptr<env::Stream> below = std::move(below_);  // its destructor sends an alert that waits
+  if (accepting_ != nullptr) {
+    accepting_->on_failed(*this, why);
+  } else {
+    events_->on_closed(reason, why.starts_with(remote_) ? why : remote_ + ": " + why);
+  }
+}
+
+}  // namespace quorate::tls

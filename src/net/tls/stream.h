@@ -1,0 +1,111 @@
+#pragma once
+// A byte stream with TLS, on top of another stream.
+//
+//   accepted:    [first_byte] -> handshaking -> open
+//                             -> plain                   (only where plaintext is accepted too)
+//   connecting:  connecting -> handshaking -> open
+//
+// Invariants:
+// 1. The bytes of one send() are encrypted at once, in as few records as possible.
+// 2. Events may destroy the stream. on_closed is the last one.
+// 3. An open stream without traffic holds no buffer.
+// Owned by its user, on the loop; until an accepted one is open, by its listener.
+
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "env/clock.h"
+#include "env/loop.h"
+#include "env/posix/receive_blocks.h"
+#include "env/transport.h"
+#include "net/tls/handshakes.h"
+
+namespace quorate::tls {
+
+/// Shared by all streams of a transport.
+struct StreamContext {
+  env::Loop& loop;
+  const env::Clock& clock;
+  Handshakes& handshakes;
+  env_posix::ReceiveBlocks& blocks;
+  std::size_t& early_bytes;  ///< that wait for the end of a handshake
+};
+
+class TlsStream;
+
+/// Waits for the end of accepted handshakes, and owns their streams until then.
+class AcceptingOwner {
+ public:
+  /// Takes the stream and returns its events, or null if the stream was destroyed.
+  virtual env::StreamEvents* on_ready(TlsStream& stream) = 0;
+  /// Must destroy the stream. `why`: empty if the client only looked whether somebody listens.
+  virtual void on_failed(TlsStream& stream, std::string_view why) = 0;
+
+ protected:
+  ~AcceptingOwner() = default;
+};
+
+class TlsStream final : public env::Stream, public env::StreamEvents, private HandshakeOwner {
+ public:
+  /// The other side must answer each message of the handshake in this time. The time that this side needs does not
+  /// count.
+  static constexpr Duration kAnswerTime = std::chrono::seconds(10);
+
+  /// An accepted stream. `remote`: the client's address. `accepts_plaintext`: the first byte decides.
+  TlsStream(const StreamContext& context, AcceptingOwner& owner, std::unique_ptr<env::Stream> below, std::string remote,
+            bool accepts_plaintext);
+  /// Connects to "host:port" through `transport`.
+  TlsStream(const StreamContext& context, env::StreamEvents& events, env::Transport& transport,
+            std::string_view address);
+  ~TlsStream() override;
+
+  void send(std::span<const Buffer> chunks) override;
+  [[nodiscard]] std::size_t unsent_bytes() const override;
+  void set_reading(bool reads) override;
+  [[nodiscard]] std::string_view peer_common_name() const override;
+  [[nodiscard]] bool is_encrypted() const override { return session_ != nullptr; }
+
+  [[nodiscard]] const std::string& remote() const { return remote_; }
+  /// True while it waits for the other side, and not for this one.
+  [[nodiscard]] bool waits_for_client() const { return handshake_ == nullptr || !handshake_->is_running(); }
+
+ private:
+  enum class State : std::uint8_t { first_byte, connecting, handshaking, open, plain, closed };
+
+  void on_opened() override;
+  void on_bytes(Buffer bytes) override;
+  void on_drained() override;
+  void on_closed(env::CloseReason reason, std::string_view detail) override;
+  void on_step(Session::Progress progress, std::string output) override;
+
+  void begin_handshake(bool is_server);
+  void take_step();
+  [[nodiscard]] std::string take_received();
+  /// Gives the other side kAnswerTime from now on.
+  void await_answer();
+  /// False if the stream was destroyed.
+  [[nodiscard]] bool become_open(State state);
+  void receive(ByteView bytes);
+  void send_below(std::string bytes);
+  void on_timer(std::uint64_t token);
+  /// Closes the stream below, and tells the owner.
+  void end(env::CloseReason reason, std::string why);
+
+  const StreamContext context_;
+  AcceptingOwner* accepting_ = nullptr;  ///< until an accepted stream is open
+  env::StreamEvents* events_ = nullptr;
+  std::string remote_;
+  State state_;
+  std::shared_ptr<Handshake> handshake_;
+  std::string received_;  ///< during the handshake
+  std::unique_ptr<Session> session_;
+  std::vector<Buffer> waiting_;  ///< sent before the stream was open
+  env::TimerId timer_ = 0;
+  bool* destroyed_ = nullptr;  ///< set by the destructor, for a function that calls events
+  std::unique_ptr<env::Stream> below_;
+};
+
+}  // namespace quorate::tls

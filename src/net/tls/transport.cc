@@ -1,0 +1,122 @@
+#include "net/tls/transport.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+
+namespace quorate::tls {
+namespace {
+
+/// Receives the events of a connection that was refused at once.
+class NoEvents final : public env::StreamEvents {
+ public:
+  void on_opened() override {}
+  void on_bytes(Buffer /*bytes*/) override {}
+  void on_drained() override {}
+  void on_closed(env::CloseReason /*reason*/, std::string_view /*detail*/) override {}
+};
+
+}  // namespace
+
+class TlsTransport::Listener final : public env::AcceptEvents, public AcceptingOwner {
+ public:
+  Listener(const StreamContext& context, env::AcceptEvents& events, bool accepts_plaintext)
+      : context_(context), events_(events), accepts_plaintext_(accepts_plaintext) {}
+
+  env::StreamEvents& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) override {
+    if (streams_.size() >= kMostHandshakes && !drop_oldest()) {
+      stream.reset();
+      return nobody_;
+    }
+    streams_.push_back(
+        std::make_unique<TlsStream>(context_, *this, std::move(stream), std::string(remote), accepts_plaintext_));
+    return *streams_.back();
+  }
+
+  [[nodiscard]] std::size_t handshakes() const { return streams_.size(); }
+
+ private:
+  env::StreamEvents* on_ready(TlsStream& stream) override {
+    const std::string remote = stream.remote();
+    return &events_.on_accepted(take(stream), remote);
+  }
+
+  void on_failed(TlsStream& stream, std::string_view why) override {
+    const std::unique_ptr<TlsStream> ended = take(stream);
+    if (!why.empty()) {
+      const std::string_view remote = ended->remote();
+      context_.handshakes.reports().rejected(remote.substr(0, remote.rfind(':')), why);
+    }
+  }
+
+  std::unique_ptr<TlsStream> take(TlsStream& stream) {
+    const auto found = std::ranges::find(streams_, &stream, &std::unique_ptr<TlsStream>::get);
+    QUORATE_ASSERT(found != streams_.end(), "the listener owns streams until they are open");
+    std::unique_ptr<TlsStream> taken = std::move(*found);
+    streams_.erase(found);
+    return taken;
+  }
+
+  /// Returns false if all of them wait for this side. So a flood cannot drive out the clients that are next.
+  bool drop_oldest() {
+    const auto oldest = std::ranges::find_if(streams_, [](const auto& stream) { return stream->waits_for_client(); });
+    if (oldest == streams_.end()) {
+      return false;
+    }
+    streams_.erase(oldest);
+    return true;
+  }
+
+  const StreamContext context_;
+  env::AcceptEvents& events_;
+  const bool accepts_plaintext_;
+  NoEvents nobody_;
+  std::vector<std::unique_ptr<TlsStream>> streams_;  ///< the oldest first
+};
+
+TlsTransport::TlsTransport(env_posix::EventLoop& loop, env::Transport& below, std::unique_ptr<Credentials> credentials,
+                           Reports reports)
+    : below_(below),
+      handshakes_(std::move(credentials), loop.shared_poster(), std::move(reports)),
+      context_{loop, loop, handshakes_, blocks_, early_bytes_} {}
+
+TlsTransport::~TlsTransport() = default;
+
+std::unique_ptr<env::Stream> TlsTransport::connect(std::string_view address, env::StreamEvents& events) {
+  if (address.starts_with(env::kTlsPrefix)) {
+    address.remove_prefix(env::kTlsPrefix.size());
+  } else if (!plain_addresses_.connects_with_tls) {
+    return below_.connect(address, events);
+  }
+  return std::make_unique<TlsStream>(context_, events, below_, address);
+}
+
+Status TlsTransport::listen(std::string_view address, env::AcceptEvents& events) {
+  const bool is_plain = !address.starts_with(env::kTlsPrefix);
+  if (is_plain && !plain_addresses_.accepts_tls) {
+    return below_.listen(address, events);
+  }
+  if (is_plain && plain_addresses_.accepts_plaintext) {
+    return listen_for_both(address, events);
+  }
+  listeners_.push_back(std::make_unique<Listener>(context_, events, false));
+  return below_.listen(address.substr(is_plain ? 0 : env::kTlsPrefix.size()), *listeners_.back());
+}
+
+Status TlsTransport::listen_for_both(std::string_view address, env::AcceptEvents& events) {
+  listeners_.push_back(std::make_unique<Listener>(context_, events, true));
+  return below_.listen(address, *listeners_.back());
+}
+
+void TlsTransport::stop_accepting() { listeners_.clear(); }
+
+std::size_t TlsTransport::handshakes() const {
+  std::size_t count = 0;
+  for (const auto& listener : listeners_) {
+    count += listener->handshakes();
+  }
+  return count;
+}
+
+}  // namespace quorate::tls

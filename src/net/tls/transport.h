@@ -1,0 +1,68 @@
+#pragma once
+// TLS as env::Transport, on top of another transport. Addresses that begin with env::kTlsPrefix use TLS, all others
+// pass through and cost nothing, unless treat_plain_addresses() says otherwise.
+//
+// Invariants:
+//   1. A listener passes a connection on only after its handshake. So users never see clients that did not prove who
+//   they
+//      are.
+//   2. At most kMostHandshakes clients are in their handshake. A further one replaces the oldest that lets this side
+//   wait.
+// Owned by `server`, on the loop; the transport below outlives it, and all streams end before it.
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "env/posix/loop.h"
+#include "env/transport.h"
+#include "net/tls/stream.h"
+
+namespace quorate::tls {
+
+/// How a transport treats addresses without env::kTlsPrefix.
+struct PlainAddresses {
+  bool connects_with_tls = false;
+  bool accepts_tls = false;
+  bool accepts_plaintext = true;
+};
+
+class TlsTransport final : public env::Transport {
+ public:
+  static constexpr std::size_t kMostHandshakes = 512;
+
+  TlsTransport(env_posix::EventLoop& loop, env::Transport& below, std::unique_ptr<Credentials> credentials,
+               Reports reports);
+  ~TlsTransport() override;
+  TlsTransport(const TlsTransport&) = delete;
+  TlsTransport& operator=(const TlsTransport&) = delete;
+
+  /// Counts for later calls.
+  void treat_plain_addresses(const PlainAddresses& how) { plain_addresses_ = how; }
+
+  [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override;
+  [[nodiscard]] Status listen(std::string_view address, env::AcceptEvents& events) override;
+  /// Accepts both TLS and plaintext on one address. `address` has no prefix.
+  [[nodiscard]] Status listen_for_both(std::string_view address, env::AcceptEvents& events);
+
+  /// Closes the connections of clients that are in their handshake. The transport below must not accept any more.
+  void stop_accepting();
+
+  /// Clients that are in their handshake.
+  [[nodiscard]] std::size_t handshakes() const;
+
+ private:
+  class Listener;
+
+  env::Transport& below_;
+  PlainAddresses plain_addresses_;
+  env_posix::ReceiveBlocks blocks_;
+  Handshakes handshakes_;
+  std::size_t early_bytes_ = 0;
+  const StreamContext context_;
+  std::vector<std::unique_ptr<Listener>> listeners_;
+};
+
+}  // namespace quorate::tls

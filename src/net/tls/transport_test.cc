@@ -1,0 +1,190 @@
+// TLS on real sockets: both kinds of clients on a port, large answers, and clients that disturb a handshake.
+
+#include "net/tls/transport.h"
+
+#include <deque>
+#include <optional>
+#include <string>
+
+#include <gtest/gtest.h>
+#include <sys/resource.h>
+
+#include "env/posix/tcp_transport.h"
+#include "net/tls/certificates_test.h"
+
+namespace quorate::tls {
+namespace {
+
+/// Records the events of a stream, and may send back what it gets.
+struct StreamEnd : env::StreamEvents {
+  void on_opened() override { opened = true; }
+  void on_bytes(Buffer bytes) override {
+    received += bytes.view();
+    if (echoes) {
+      stream->send({&bytes, 1});
+    }
+  }
+  void on_drained() override { ++drained; }
+  void on_closed(env::CloseReason why, std::string_view text) override {
+    closed = why;
+    detail = text;
+    stream.reset();
+  }
+  void send(std::string_view bytes) const {
+    const Buffer chunk = Buffer::copy_of(bytes);
+    stream->send({&chunk, 1});
+  }
+
+  std::unique_ptr<env::Stream> stream;
+  bool opened = false;
+  bool echoes = false;
+  int drained = 0;
+  std::string received;
+  std::optional<env::CloseReason> closed;
+  std::string detail;
+};
+
+struct EchoServer : env::AcceptEvents {
+  env::StreamEvents& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view) override {
+    StreamEnd& end = ends.emplace_back();
+    end.echoes = true;
+    if (!refuses) {
+      end.stream = std::move(stream);
+    }
+    return end;
+  }
+  bool refuses = false;
+  std::deque<StreamEnd> ends;
+};
+
+class TlsTransportTest : public ::testing::Test {
+ protected:
+  std::unique_ptr<TlsTransport> make(const Settings& settings) {
+    return std::make_unique<TlsTransport>(
+        *loop, tcp, *Credentials::load(settings),
+        Reports{.rejected = [this](std::string_view, std::string_view why) { rejected += std::string(why) + "\n"; },
+                .bad_files = [](std::string_view) {}});
+  }
+  bool run_until(const std::function<bool()>& done) {
+    const Instant limit = loop->now() + std::chrono::seconds(20);
+    while (!done() && loop->now() < limit) {
+      loop->run_once(std::chrono::milliseconds(20));
+    }
+    return done();
+  }
+  [[nodiscard]] std::string address() const { return "127.0.0.1:" + std::to_string(tcp.last_port()); }
+
+  CertificateFolder files;
+  std::unique_ptr<env_posix::EventLoop> loop = env_posix::EventLoop::make().value();
+  std::string rejected;
+  env_posix::TcpTransport tcp{*loop};
+  std::unique_ptr<TlsTransport> server = make(files.strict_server());
+  std::unique_ptr<TlsTransport> client = make(files.client());
+  EchoServer echo;
+  StreamEnd end;
+};
+
+TEST_F(TlsTransportTest, CarriesLargeContentBothWays) {
+  ASSERT_TRUE(server->listen("tls:127.0.0.1:0", echo));
+  end.stream = client->connect("tls:" + address(), end);
+  std::string sent;
+  for (int i = 0; sent.size() < 3'000'000; ++i) {
+    sent += std::to_string(i);
+  }
+  end.send(sent);  // before it is open
+  ASSERT_TRUE(run_until([&] { return end.received.size() == sent.size(); })) << end.detail;
+  EXPECT_TRUE(end.opened);
+  EXPECT_TRUE(end.received == sent);
+  EXPECT_GT(end.drained, 0);
+  EXPECT_EQ(end.stream->unsent_bytes(), 0U);
+  EXPECT_EQ(echo.ends.front().stream->peer_common_name(), "root");
+  end.stream.reset();
+  EXPECT_TRUE(run_until([&] { return echo.ends.front().closed.has_value(); }));
+  EXPECT_EQ(echo.ends.front().closed, env::CloseReason::remote);
+}
+
+TEST_F(TlsTransportTest, OnePortMayServeBothKindsOfClients) {
+  ASSERT_TRUE(server->listen_for_both("127.0.0.1:0", echo));
+  StreamEnd plain;
+  end.stream = client->connect("tls:" + address(), end);
+  plain.stream = client->connect(address(), plain);
+  end.send("secret");
+  plain.send("open");
+  EXPECT_TRUE(run_until([&] { return end.received == "secret" && plain.received == "open"; }));
+}
+
+TEST_F(TlsTransportTest, AddressesWithoutASchemeMayUseTls) {
+  server->treat_plain_addresses({.accepts_tls = true, .accepts_plaintext = false});
+  ASSERT_TRUE(server->listen("127.0.0.1:0", echo));
+  StreamEnd plain;
+  plain.stream = client->connect(address(), plain);
+  plain.send("open");
+  client->treat_plain_addresses({.connects_with_tls = true});
+  end.stream = client->connect(address(), end);
+  end.send("secret");
+  EXPECT_TRUE(run_until([&] { return end.received == "secret" && plain.closed; }));
+  EXPECT_EQ(plain.received.find("open"), std::string::npos);
+}
+
+TEST_F(TlsTransportTest, OnlyFinishedHandshakesReachTheListener) {
+  ASSERT_TRUE(server->listen("tls:127.0.0.1:0", echo));
+  StreamEnd silent;
+  StreamEnd plain;
+  silent.stream = client->connect(address(), silent);
+  plain.stream = client->connect(address(), plain);
+  plain.send("GET / HTTP/1.1\r\n\r\n");
+  EXPECT_TRUE(run_until([&] { return plain.closed.has_value() && server->handshakes() == 1; }));
+  EXPECT_NE(rejected, "");
+  rejected.clear();
+  silent.stream.reset();
+  EXPECT_TRUE(run_until([&] { return server->handshakes() == 0; }));
+  EXPECT_EQ(rejected, "");  // it only looked whether somebody listens
+  EXPECT_TRUE(echo.ends.empty());
+}
+
+TEST_F(TlsTransportTest, ARefusedClientLearnsWhy) {
+  ASSERT_TRUE(server->listen("tls:127.0.0.1:0", echo));
+  const auto stranger = make(files.client_without_certificate());
+  end.stream = stranger->connect("tls:" + address(), end);
+  EXPECT_TRUE(run_until([&] { return end.closed.has_value(); }));
+  EXPECT_NE(end.detail.find("certificate required"), std::string::npos) << end.detail;
+  EXPECT_TRUE(echo.ends.empty());
+}
+
+TEST_F(TlsTransportTest, TheListenerMayCloseAStreamAtOnce) {
+  ASSERT_TRUE(server->listen("tls:127.0.0.1:0", echo));
+  echo.refuses = true;
+  end.stream = client->connect("tls:" + address(), end);
+  EXPECT_TRUE(run_until([&] { return end.closed.has_value(); }));
+}
+
+TEST_F(TlsTransportTest, AWaitingClientMakesRoomForTheNext) {
+  ASSERT_TRUE(server->listen("tls:127.0.0.1:0", echo));
+  rlimit descriptors{};
+  ::getrlimit(RLIMIT_NOFILE, &descriptors);
+  descriptors.rlim_cur = descriptors.rlim_max;
+  ::setrlimit(RLIMIT_NOFILE, &descriptors);
+  std::deque<StreamEnd> idle(TlsTransport::kMostHandshakes);
+  for (StreamEnd& one : idle) {
+    one.stream = client->connect(address(), one);
+  }
+  ASSERT_TRUE(run_until([&] { return server->handshakes() == idle.size(); }));
+  end.stream = client->connect("tls:" + address(), end);
+  EXPECT_TRUE(run_until([&] { return end.opened; })) << end.detail;
+  EXPECT_TRUE(run_until([&] { return idle.front().closed.has_value(); }));
+}
+
+TEST_F(TlsTransportTest, AStreamMayEndDuringItsHandshake) {
+  ASSERT_TRUE(server->listen("tls:127.0.0.1:0", echo));
+  for (int iterations = 0; iterations < 8; ++iterations) {
+    end.stream = client->connect("tls:" + address(), end);
+    for (int i = 0; i < iterations; ++i) {
+      loop->run_once(std::chrono::milliseconds(2));
+    }
+    end.stream.reset();
+  }
+  EXPECT_TRUE(run_until([&] { return server->handshakes() == 0; }));
+}
+
+}  // namespace
+}  // namespace quorate::tls

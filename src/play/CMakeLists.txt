@@ -1,1 +1,0 @@
-quorate_library(quorate_play PURE COLD DEPS quorate_scenarios quorate_contract quorate_base TEST_DEPS quorate_protocols quorate_async_copy)

@@ -1,1 +1,0 @@
-quorate_library(quorate_quorum PURE DEPS quorate_base)

@@ -1,0 +1,55 @@
+#pragma once
+// The client library for a register of write-once keys (docs/library/register.md). `quorate paxos` uses it.
+//
+//   client::RegisterClient keys({"10.0.0.1:2379", "10.0.0.2:2379", "10.0.0.3:2379"});
+//   Result<client::Decision> colour = keys.propose("colour", "red");   // blocks until a majority has decided
+//   if (colour && !colour->is_yours) { ... colour->value is the value that another client proposed ... }
+//
+// Invariants:
+//   1. A decided key has its value for ever, for every client.
+//   2. The endpoints are tried one after the other until one answers, beginning with the last that answered. Repeating
+//      a request is harmless.
+// Blocking; must not be used by two threads at once. Wire: proto/quorate/register.proto.
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/result.h"
+#include "base/time.h"
+
+namespace quorate::client {
+
+struct Decision {
+  std::string value;
+  bool is_yours = false;  ///< the decided value equals the proposed one, even if another client proposed it too
+};
+
+class RegisterClient {
+ public:
+  static constexpr Duration kPatience = std::chrono::seconds(10);
+
+  /// `endpoints`: the nodes' client addresses, "host:port". `patience`: the time-out of each call to one node.
+  explicit RegisterClient(std::vector<std::string> endpoints, Duration patience = kPatience)
+      : endpoints_(std::move(endpoints)), patience_(patience) {}
+
+  /// Proposes `value` for `key` and returns the decided value, which may be another. Key: 1 to 4,096 bytes, the first
+  /// not zero. Value: at most the nodes' --max-request-bytes (1.5 MiB). ErrorCode::invalid: no endpoint, or an invalid
+  /// address. ErrorCode::io: no node answered, or all refused; the text says why. The value may still be chosen later.
+  [[nodiscard]] Result<Decision> propose(std::string_view key, std::string_view value);
+
+  /// The value of `key`. Nothing if it was not decided when a majority was asked. If a proposal was begun but not
+  /// finished, it is finished first. Errors as for propose().
+  [[nodiscard]] Result<std::optional<std::string>> learn(std::string_view key);
+
+ private:
+  [[nodiscard]] Result<std::string> ask(std::string_view path, std::string_view message);
+
+  std::vector<std::string> endpoints_;
+  Duration patience_;
+  std::size_t first_ = 0;  ///< the endpoint that is tried first
+};
+
+}  // namespace quorate::client

@@ -1,0 +1,24 @@
+// The register client without a server. tests/system/test_register.py tests it with real nodes, through `quorate
+// paxos`.
+
+#include "register/client/client.h"
+
+#include <gtest/gtest.h>
+
+namespace quorate::client {
+namespace {
+
+TEST(RegisterClientTest, SaysWhyThereIsNoAnswer) {
+  EXPECT_EQ(RegisterClient({}).learn("k").error().code, ErrorCode::invalid);
+  const Result<Decision> nowhere = RegisterClient({"nowhere"}).propose("k", "v");
+  ASSERT_FALSE(nowhere);
+  EXPECT_EQ(nowhere.error().code, ErrorCode::invalid);
+  EXPECT_NE(nowhere.error().text.find("`nowhere`: must be host:port"), std::string::npos) << nowhere.error().text;
+  const Result<Decision> nobody = RegisterClient({"127.0.0.1:1"}, std::chrono::seconds(1)).propose("k", "v");
+  ASSERT_FALSE(nobody);
+  EXPECT_EQ(nobody.error().code, ErrorCode::io);
+  EXPECT_NE(nobody.error().text.find("127.0.0.1:1"), std::string::npos) << nobody.error().text;
+}
+
+}  // namespace
+}  // namespace quorate::client

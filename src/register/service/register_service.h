@@ -1,0 +1,103 @@
+#pragma once
+// The interface for front ends: the write-once register of one group, on any node. There is no leader: the node that is
+// asked proposes.
+//
+// Invariants:
+//   1. Every accepted request is answered exactly once, by its deadline at the latest, never inside the call.
+//   2. `decided` is answered only with the value that a quorum has chosen and that this node has learned.
+//   3. Waiting requests are bounded; when there are too many, requests get `busy`.
+// A proposal that timed out may still be chosen, so `timed_out` means unknown. Proposing again is harmless, because a
+// key is decided once.
+// Owned by `server` or `sim`, on the node's loop.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "base/bytes.h"
+#include "base/callback.h"
+#include "base/ids.h"
+#include "base/time.h"
+#include "env/clock.h"
+#include "env/loop.h"
+#include "group/replica/cell_replica.h"
+#include "register/store/register.h"
+
+namespace quorate::service {
+
+struct RegisterAnswer {
+  enum class Outcome : std::uint8_t {
+    decided,      ///< the key has `value` for ever; after propose() it may be another proposer's
+    not_decided,  ///< only for learn(): nothing was chosen when it was called
+    timed_out,    ///< unknown for proposals: no quorum answered in time, or others competed all the time
+    busy,         ///< nothing was done: too many requests wait
+    refused,      ///< nothing was done: key or value is too large, or the key is empty
+  };
+  Outcome outcome = Outcome::decided;
+  Buffer value;
+};
+using RegisterAnswerTo = Callback<const RegisterAnswer&>;
+
+struct RegisterConfig {
+  std::size_t max_key_bytes = 4096;
+  std::size_t max_value_bytes = 1'572'864;
+  std::size_t max_pending_requests = 20'000;
+};
+
+class RegisterService final : public group::CellEvents, public write_once::RegisterObserver {
+ public:
+  RegisterService(RegisterConfig config, const env::Clock& clock, env::Loop& loop)
+      : config_(config), clock_(clock), loop_(loop) {}
+  ~RegisterService() override;
+  RegisterService(const RegisterService&) = delete;
+  RegisterService& operator=(const RegisterService&) = delete;
+
+  /// Connects the service to its replica and state machine. Call before Host::start().
+  void attach(group::CellReplica& replica, const write_once::Register& keys);
+
+  /// Proposes `value` for `key`. The answer has the chosen value, which may be another.
+  void propose(Buffer key, Buffer value, Instant deadline, RegisterAnswerTo to);
+  /// Reads `key` from a state that includes everything that was decided when learn() was called.
+  void learn(Buffer key, Instant deadline, RegisterAnswerTo to);
+
+  [[nodiscard]] std::size_t pending() const { return requests_.size(); }
+
+  // CellEvents
+  void on_read_ready(RequestId request_id) override;
+  void on_refused(RequestId request_id) override;
+  // RegisterObserver
+  void on_decided(const Buffer& key, const Buffer& value) override;
+
+ private:
+  struct Request {
+    Buffer key;
+    bool is_proposal = false;
+    Instant deadline;
+    RegisterAnswerTo to;
+    std::optional<RegisterAnswer::Outcome> refusal;  ///< answered at the end of the loop iteration
+  };
+
+  [[nodiscard]] RequestId add(Request request);
+  [[nodiscard]] std::optional<RegisterAnswer::Outcome> objection_to(ByteView key, std::size_t value_bytes) const;
+  void refuse(RequestId request_id, RegisterAnswer::Outcome why);
+  void answer(RequestId request_id, const RegisterAnswer& answer);
+  void arm();
+  void on_deadline(std::uint64_t);
+  void tell_refused(std::uint64_t request_id);
+
+  RegisterConfig config_;
+  const env::Clock& clock_;
+  env::Loop& loop_;
+  group::CellReplica* replica_ = nullptr;
+  const write_once::Register* keys_ = nullptr;
+  std::uint64_t last_request_id_ = 0;
+  std::map<RequestId, Request> requests_;
+  std::set<std::pair<Instant, RequestId>> deadlines_;
+  std::map<std::string, std::set<RequestId>, std::less<>> proposals_;  ///< waiting proposals by key
+  env::TimerId timer_ = 0;
+  Instant armed_for_;
+};
+
+}  // namespace quorate::service

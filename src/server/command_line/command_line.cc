@@ -1,0 +1,214 @@
+#include "server/command_line/command_line.h"
+
+#include <algorithm>
+#include <charconv>
+#include <cstdint>
+#include <cstdio>
+#include <memory>
+#include <system_error>
+
+#include <unistd.h>
+
+#include "server/command_line/output.h"
+#include "server/config/flag_table.h"
+
+namespace quorate {
+namespace {
+
+std::vector<std::string> names_of_subcommands(const CLI::App& app) {
+  std::vector<std::string> names;
+  for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; })) {
+    names.push_back(command->get_name());
+  }
+  return names;
+}
+
+/// The flags of the command and of its parent commands, which are accepted too.
+std::vector<std::string> names_of_flags(const CLI::App* app) {
+  std::vector<std::string> names;
+  for (; app != nullptr; app = app->get_parent()) {
+    for (const CLI::Option* option : app->get_options([](const CLI::Option*) { return true; })) {
+      for (const std::string& name : option->get_lnames()) {
+        names.push_back("--" + name);
+      }
+    }
+  }
+  return names;
+}
+
+std::string known_commands(const std::vector<std::string>& names) {
+  return names.size() == 1 ? "there is only " + names.front() : "there are " + list_of_names(names);
+}
+
+std::string unexpected_word(const CLI::App& command, const std::string& word) {
+  const std::string shown = "`" + word + "`";
+  if (word.starts_with('-')) {
+    const std::string near = nearest_name(word.substr(0, word.find('=')), names_of_flags(&command));
+    return "unknown flag " + shown + (near.empty() ? "" : "; did you mean " + near + "?");
+  }
+  const std::vector<std::string> commands = names_of_subcommands(command);
+  if (commands.empty()) {
+    return "unexpected argument " + shown;
+  }
+  const std::string near = nearest_name(word, commands);
+  return "unknown command " + shown +
+         (near.empty() ? "; " + known_commands(commands) : "; did you mean `" + near + "`?");
+}
+
+/// CLI11 writes "--flag: Value 0 not in range 1 to 9" and "--flag: x not in {a,b}".
+std::string wrong_value(const std::string& text) {
+  const std::size_t colon = text.find(": ");
+  const std::size_t begin = text.find("not in ");
+  if (colon == std::string::npos || begin == std::string::npos || begin < colon + 3) {
+    return text;
+  }
+  constexpr std::string_view kValue = "Value ";
+  std::string value = text.substr(colon + 2, begin - colon - 3);
+  value = value.starts_with(kValue) ? value.substr(kValue.size()) : value;
+  std::string expected = text.substr(begin + 7);
+  if (expected.starts_with("range ")) {
+    expected = "a number from " + expected.substr(6);
+  } else {
+    std::erase_if(expected, [](char c) { return c == '{' || c == '}'; });
+    for (std::size_t comma = expected.find(','); comma != std::string::npos; comma = expected.find(',', comma + 4)) {
+      expected.replace(comma, 1, " or ");
+    }
+  }
+  return text.substr(0, colon) + " " + value + ": must be " + expected;
+}
+
+/// Replaces the text of CLI11 by a clearer one where that is possible.
+std::string describe_mistake(const CLI::App& command, const CLI::ParseError& error, const std::string& unexpected) {
+  if (!unexpected.empty()) {
+    return unexpected_word(command, unexpected);
+  }
+  const std::string text = error.what();
+  if (error.get_name() == "RequiredError") {
+    const std::string what = text.substr(0, text.find(" is required"));
+    return what == "A subcommand" ? "the command is missing; " + known_commands(names_of_subcommands(command))
+                                  : what + " is missing";
+  }
+  if (error.get_name() == "ArgumentMismatch") {
+    return text.substr(0, text.find(':')) + " needs a value";
+  }
+  constexpr std::string_view kNoNumber = "Could not convert: ";
+  if (text.starts_with(kNoNumber)) {
+    std::string assignment = text.substr(kNoNumber.size());  // "--flag = value"
+    if (const std::size_t equals = assignment.find(" = "); equals != std::string::npos) {
+      assignment.replace(equals, 3, " ");
+    }
+    return assignment + ": must be a number";
+  }
+  return wrong_value(text);
+}
+
+/// Asks for a password if somebody is there to type it.
+std::string ask_for_password(const std::string& user) {
+  const char* const typed = ::isatty(STDIN_FILENO) == 0 ? nullptr : ::getpass(("Password of " + user + ": ").c_str());
+  if (typed == nullptr) {
+    throw CLI::ValidationError("--user " + user, "the password is missing; give --user " + user +
+                                                     ":PASSWORD, --password, or ETCDCTL_PASSWORD");
+  }
+  return typed;
+}
+
+/// `user`: with etcdctl's rules, so NAME:PASSWORD unless there is a --password.
+std::shared_ptr<client::Login> make_login(const std::string& user, const std::string& password) {
+  if (user.empty()) {
+    if (!password.empty()) {
+      throw CLI::ValidationError("--password", "needs --user NAME too");
+    }
+    return nullptr;
+  }
+  if (!password.empty()) {
+    return std::make_shared<client::Login>(user, password);
+  }
+  const std::size_t colon = user.find(':');
+  const std::string name = user.substr(0, colon);
+  return std::make_shared<client::Login>(name,
+                                         colon == std::string::npos ? ask_for_password(name) : user.substr(colon + 1));
+}
+
+}  // namespace
+
+CLI::Validator whole_number() {
+  const auto check = [](std::string& value) {
+    std::uint64_t number = 0;
+    const char* const end = value.data() + value.size();
+    const auto [parsed, error] = std::from_chars(value.data(), end, number);
+    if (error == std::errc::result_out_of_range) {
+      return "`" + value + "` is too large";
+    }
+    return error == std::errc() && parsed == end ? std::string()
+                                                 : "`" + value + "` must be a whole number, not below 0";
+  };
+  return CLI::Validator(check, "");
+}
+
+CLI::Validator above_zero() {
+  const auto check = [](std::string& value) {
+    double number = 0;
+    const char* const end = value.data() + value.size();
+    const auto [parsed, error] = std::from_chars(value.data(), end, number);
+    return error == std::errc() && parsed == end && number > 0 ? std::string()
+                                                               : "`" + value + "` must be a number above 0";
+  };
+  return CLI::Validator(check, "");
+}
+
+void add_security_flags(CLI::App& command, client::Security& security) {
+  command.add_option("--cacert", security.ca_file, "certificate authorities of the nodes (PEM)")
+      ->envname("ETCDCTL_CACERT");
+  command.add_option("--cert", security.cert_file, "certificate that says who you are (PEM)")->envname("ETCDCTL_CERT");
+  command.add_option("--key", security.key_file, "key of --cert")->envname("ETCDCTL_KEY");
+  command
+      .add_flag("--insecure-transport", security.insecure_transport,
+                "use plaintext for endpoints without https://, if there is no --cacert and no --cert")
+      ->envname("ETCDCTL_INSECURE_TRANSPORT")
+      ->default_str("true");
+  command.add_flag("--insecure-skip-tls-verify", security.skip_verify, "accept any certificate of a node")
+      ->envname("ETCDCTL_INSECURE_SKIP_TLS_VERIFY");
+  const auto user = std::make_shared<std::string>();
+  const auto password = std::make_shared<std::string>();
+  command.add_option("--user", *user, "while authentication is on: NAME, or NAME:PASSWORD")->envname("ETCDCTL_USER");
+  command.add_option("--password", *password, "of --user; others on this machine can see it, unlike ETCDCTL_PASSWORD")
+      ->envname("ETCDCTL_PASSWORD");
+  command.final_callback([user, password, &security] { security.login = make_login(*user, *password); });
+}
+
+std::string nearest_name(std::string_view word, const std::vector<std::string>& names) {
+  std::size_t fewest = server::largest_typo(word) + 1;
+  std::string nearest;
+  for (const std::string& name : names) {
+    // "--endpoint" for "--endpoints" is nearer than any exchange of letters.
+    const std::size_t apart = word.size() > 3 && name.starts_with(word) ? 1 : server::edit_distance(word, name);
+    if (apart < fewest) {
+      fewest = apart;
+      nearest = name;
+    }
+  }
+  return nearest;
+}
+
+std::optional<int> parse_command_line(CLI::App& app, std::span<const std::string> words) {
+  std::vector<std::string> reversed(words.rbegin(), words.rend());
+  try {
+    app.parse(reversed);
+    return std::nullopt;
+  } catch (const CLI::Success& help) {
+    return app.exit(help);
+  } catch (const CLI::ParseError& error) {
+    const CLI::App* command = &app;
+    std::string name = app.get_name();
+    while (!command->get_subcommands().empty()) {
+      command = command->get_subcommands().front();
+      name += " " + command->get_name();
+    }
+    const std::vector<std::string> unexpected = app.remaining(true);
+    const std::string mistake = describe_mistake(*command, error, unexpected.empty() ? "" : unexpected.front());
+    std::fprintf(stderr, "%s: %s (`%s --help` tells more)\n", name.c_str(), mistake.c_str(), name.c_str());
+    return 2;
+  }
+}
+
+}  // namespace quorate

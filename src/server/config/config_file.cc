@@ -1,0 +1,121 @@
+#include "server/config/config_file.h"
+
+#include <array>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <sstream>
+#include <string_view>
+#include <utility>
+
+#include <yaml-cpp/yaml.h>
+
+#include "server/config/flag_table.h"
+#include "server/config/flag_values.h"
+
+namespace quorate::server {
+namespace {
+
+/// Keys in maps whose flags have other names than "<prefix><key>".
+constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kRenamed{{
+    {"allowed-hostname", "client-cert-allowed-hostname"},
+    {"allowed-cn", "client-cert-allowed-cn"},
+    {"peer-allowed-cn", "peer-cert-allowed-cn"},
+    {"peer-allowed-hostname", "peer-cert-allowed-hostname"},
+    {"skip-client-san-verification", "peer-skip-client-san-verification"},
+    {"peer-peer-client-cert-auth", "peer-client-cert-auth"},  // etcd does not know this key, but many files have it
+}};
+
+std::string text_of(const YAML::Node& value, std::string_view flag) {
+  const FlagSpec* const known = find_flag(flag);
+  if (value.IsNull() || (known == nullptr && value.IsMap())) {
+    return {};
+  }
+  if (value.IsSequence()) {
+    std::string joined;
+    for (const YAML::Node& item : value) {
+      if (known == nullptr && !item.IsScalar()) {
+        return {};
+      }
+      joined += (joined.empty() ? "" : ",") + item.as<std::string>();
+    }
+    return joined;
+  }
+  auto text = value.as<std::string>();
+  const bool is_nanoseconds = known != nullptr && known->form == FlagForm::duration && is_whole_number(text);
+  return is_nanoseconds ? text + "ns" : text;
+}
+
+/// {token: T, client: {endpoints: [...], request-timeout: ..., secure: {...}, auth: {...}}}
+void add_discovery(std::vector<FileSetting>& settings, const YAML::Node& value) {
+  if (!value.IsMap()) {
+    return;
+  }
+  for (const auto& item : value) {
+    const auto key = item.first.as<std::string>();
+    const bool is_map = item.second.IsMap();
+    if (is_map && (key == "client" || key == "auth" || key == "secure")) {
+      add_discovery(settings, item.second);
+    } else {
+      const std::string flag = "discovery-" + (key == "username" ? "user" : key);
+      settings.push_back({flag, text_of(item.second, flag)});
+    }
+  }
+}
+
+/// Adds one key of the file, or several if its value is a map.
+void add(std::vector<FileSetting>& settings, const std::string& key, const YAML::Node& value) {
+  static constexpr std::array<std::pair<std::string_view, std::string_view>, 3> kMaps{
+      {{"client-transport-security", ""}, {"peer-transport-security", "peer-"}, {"socket-options", "socket-"}}};
+  if (key == "discovery-config") {
+    add_discovery(settings, value);
+    return;
+  }
+  for (const auto& [map, prefix] : kMaps) {
+    if (key == map && value.IsMap()) {
+      for (const auto& item : value) {
+        std::string flag = std::string(prefix) + item.first.as<std::string>();
+        for (const auto& [from, to] : kRenamed) {
+          flag = flag == from ? to : flag;
+        }
+        settings.push_back({flag, text_of(item.second, flag)});
+      }
+      return;
+    }
+    if (key == map && value.IsNull()) {
+      return;
+    }
+  }
+  settings.push_back({key, text_of(value, key)});
+}
+
+}  // namespace
+
+Result<std::vector<FileSetting>> read_config_file(const std::string& path) {
+  const std::string what = shown_flag("config-file", path) + ": ";
+  std::error_code ignored;
+  if (std::filesystem::is_directory(path, ignored)) {
+    return fail(ErrorCode::invalid, what + "is a directory; name the file in it");
+  }
+  std::ifstream file(path, std::ios::binary);
+  if (!file) {
+    return fail(ErrorCode::invalid, what + std::strerror(errno));
+  }
+  std::ostringstream text;
+  text << file.rdbuf();
+  std::vector<FileSetting> settings;
+  try {
+    const YAML::Node all = YAML::Load(text.str());
+    if (!all.IsMap()) {
+      return fail(ErrorCode::invalid, what + "must be a map of flag names to values, as in `name: n1`");
+    }
+    for (const auto& item : all) {
+      add(settings, item.first.as<std::string>(), item.second);
+    }
+  } catch (const YAML::Exception& error) {
+    return fail(ErrorCode::invalid, what + error.what());
+  }
+  return settings;
+}
+
+}  // namespace quorate::server

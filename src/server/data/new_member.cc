@@ -1,0 +1,229 @@
+#include "server/data/new_member.h"
+
+#include <filesystem>
+#include <memory>
+#include <utility>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "env/posix/data_directory.h"
+#include "env/posix/entropy.h"
+#include "env/posix/loop.h"
+#include "env/posix/system_error.h"
+#include "env/rocksdb/store.h"
+#include "group/host/restored_log.h"
+#include "server/config/protocol_choice.h"
+#include "server/data/log_place.h"
+#include "server/members/join.h"
+#include "wal/log.h"
+
+namespace quorate::server {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kBatchBytes = 4U << 20;
+/// The smallest that --log-segment-bytes allows. A segment is filled with zeros before it is used, and clients may wait
+/// for the new member. When it starts, it prepares segments of its own size.
+constexpr std::uint64_t kSegmentBytes = 8U << 20;
+
+/// Writes records to the engine in batches. The meta record, which makes them a valid state, is written last.
+class EngineSink final : public backup::RecordSink {
+ public:
+  explicit EngineSink(env::RecordStore& records) : records_(records) {}
+  Status put(Buffer key, Buffer value) override {
+    bytes_ += key.size() + value.size();
+    batch_.put(std::move(key), std::move(value));
+    return bytes_ >= kBatchBytes ? write() : Status();
+  }
+  Status write() {
+    bytes_ = 0;
+    return records_.write(std::exchange(batch_, {}));
+  }
+
+ private:
+  env::RecordStore& records_;
+  env::RecordBatch batch_;
+  std::size_t bytes_ = 0;
+};
+
+/// A data directory that is being created: its loop, engine and log.
+class NewDirectory final : storage::LogEvents {
+ public:
+  explicit NewDirectory(std::string path) : path_(std::move(path)) {}
+
+  Result<ClusterId> fill(const MemberPlan& plan, std::span<const NewGroup> groups) {
+    Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
+    if (!loop) {
+      return std::unexpected(loop.error());
+    }
+    loop_ = std::move(*loop);
+    const env_posix::DataIdentity who{.cluster = plan.identity.cluster,
+                                      .member = plan.identity.self,
+                                      .protocol = std::string(plan.protocol->name()),
+                                      .restored = plan.restored == 0 ? 1 : plan.restored,
+                                      .quorum_sizes = plan.identity.quorum_sizes};
+    const Result<env_posix::DataDirectory> directory =
+        env_posix::DataDirectory::open(path_, who, origin_of(plan.identity));
+    if (!directory) {
+      return std::unexpected(directory.error());
+    }
+    const Result<env_posix::Descriptor> log_lock = settle_log_place(path_, plan.options->wal_dir, directory->birth());
+    if (!log_lock) {
+      return std::unexpected(log_lock.error());
+    }
+    QUORATE_TRY(write_records(groups));
+    QUORATE_TRY(write_log(plan.identity, groups));
+    return directory->cluster();
+  }
+
+ private:
+  void on_durable(GroupId group, WriteSeq write) override {
+    if (group == last_group_ && write == last_write_) {
+      loop_->stop();
+    }
+  }
+  void on_log_failed(const Error& error) override { end(std::unexpected(error)); }
+  void on_flushed(std::uint64_t, Status flushed) { end(std::move(flushed)); }
+  void end(Status outcome) {
+    outcome_ = std::move(outcome);
+    loop_->stop();
+  }
+
+  Status write_records(std::span<const NewGroup> groups) {
+    engine_rocksdb::EngineHooks hooks;
+    hooks.post = [poster = loop_->shared_poster()](std::function<void()> work) { poster->post(std::move(work)); };
+    hooks.failed = [this](const Error& why) { end(std::unexpected(why)); };
+    const Result<std::unique_ptr<env::RecordStore>> records =
+        engine_rocksdb::open_rocksdb_store(path_ + "/engine", {}, std::move(hooks));
+    if (!records) {
+      return std::unexpected(records.error());
+    }
+    EngineSink sink(**records);
+    for (const NewGroup& group : groups) {
+      QUORATE_TRY(group.write_records(sink));
+    }
+    QUORATE_TRY(sink.write());
+    (*records)->flush(Callback<Status>::to<&NewDirectory::on_flushed>(this));
+    loop_->run();
+    return outcome_;
+  }
+
+  Status write_log(const ClusterIdentity& identity, std::span<const NewGroup> groups) {
+    const Result<std::unique_ptr<env_posix::PosixFiles>> files = env_posix::PosixFiles::open(path_, *loop_);
+    if (!files) {
+      return std::unexpected(files.error());
+    }
+    env_posix::SystemEntropy entropy;
+    storage::Recovery recovery;
+    const Result<std::unique_ptr<storage::Log>> log =
+        storage::Log::open(**files, *loop_, *loop_, entropy, "log", {.segment_bytes = kSegmentBytes}, recovery);
+    if (!log) {
+      return std::unexpected(log.error());
+    }
+    (*log)->set_events(this);
+    consensus::Membership membership = first_membership(identity);
+    for (const NewGroup& group : groups) {
+      membership.weights = group.weights;
+      last_group_ = group.group;
+      last_write_ = WriteSeq(group.later.size() + 1);
+      (*log)->append(group.group, WriteSeq(1),
+                     group::restored_log(membership, group.protocol->cores.state_behind(group::kRestoredEntry)));
+      for (std::size_t i = 0; i < group.later.size(); ++i) {
+        (*log)->append(group.group, WriteSeq(i + 2), {group::restored_command(i + 1, group.later[i])});
+      }
+      loop_->run();
+      if (!outcome_) {
+        break;
+      }
+    }
+    (*log)->set_events(nullptr);
+    return outcome_;
+  }
+
+  const std::string path_;
+  std::unique_ptr<env_posix::EventLoop> loop_;
+  GroupId last_group_;
+  WriteSeq last_write_;
+  Status outcome_;
+};
+
+Status sync_parent(const fs::path& path) {
+  const fs::path parent = path.parent_path().empty() ? fs::path(".") : path.parent_path();
+  const env_posix::Descriptor directory(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!directory.is_open() || ::fsync(directory.get()) != 0) {
+    return std::unexpected(env_posix::system_error("sync '" + parent.string() + "'", errno));
+  }
+  return {};
+}
+
+/// Removes the directory, and the log if it is elsewhere.
+void remove_unfinished(const std::string& directory) {
+  std::error_code error;
+  if (fs::is_symlink(directory + "/log", error)) {
+    for (const fs::directory_entry& entry : fs::directory_iterator(directory + "/log", error)) {
+      if (entry.path().filename() != "lost+found") {
+        fs::remove(entry.path(), error);
+      }
+    }
+  }
+  fs::remove_all(directory, error);
+}
+
+/// The data directory, without a slash at the end of its path.
+fs::path target_of(const ServeOptions& options) {
+  const fs::path target(options.data_dir);
+  return target.has_filename() ? target : target.parent_path();
+}
+
+std::string unfinished_of(const ServeOptions& options) { return target_of(options).string() + ".restoring"; }
+
+}  // namespace
+
+Result<MemberPlan> plan_member(const ServeOptions& options) {
+  const fs::path target = target_of(options);
+  std::error_code error;
+  if (fs::exists(target, error) && (!fs::is_directory(target, error) || !fs::is_empty(target, error))) {
+    return fail(ErrorCode::already_exists, "data directory '" + target.string() +
+                                               "' is not empty; a restore begins a new cluster: name another directory "
+                                               "with --data-dir");
+  }
+  const Result<const consensus::Protocol*> protocol = choose_protocol(options);
+  if (!protocol) {
+    return std::unexpected(protocol.error());
+  }
+  Result<ClusterIdentity> identity = found_cluster(options, **protocol);
+  if (!identity) {
+    return std::unexpected(identity.error());
+  }
+  return MemberPlan{&options, *protocol, std::move(*identity), 0};
+}
+
+Status try_directories(const MemberPlan& plan) {
+  const std::string unfinished = unfinished_of(*plan.options);
+  remove_unfinished(unfinished);
+  const Result<ClusterId> filled = NewDirectory(unfinished).fill(plan, {});
+  remove_unfinished(unfinished);
+  QUORATE_TRY(filled);
+  return {};
+}
+
+Result<ClusterId> create_member(const MemberPlan& plan, std::span<const NewGroup> groups) {
+  const fs::path target = target_of(*plan.options);
+  const std::string unfinished = unfinished_of(*plan.options);
+  remove_unfinished(unfinished);  // left by an interrupted restore
+  Result<ClusterId> cluster = NewDirectory(unfinished).fill(plan, groups);
+  if (cluster && ::rename(unfinished.c_str(), target.c_str()) != 0) {
+    cluster =
+        std::unexpected(env_posix::system_error("rename '" + unfinished + "' to '" + target.string() + "'", errno));
+  }
+  if (!cluster) {
+    remove_unfinished(unfinished);
+    return cluster;
+  }
+  QUORATE_TRY(sync_parent(target));
+  return cluster;
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,52 @@
+#pragma once
+// Creates the data directory of one member of a new cluster that begins with the data of another one.
+//
+// Invariants:
+//   1. The directory appears complete, by a rename, or not at all.
+//   2. Existing files are never overwritten.
+//   3. Members with the same MemberPlan::restored begin with the same log, after one entry that no member has. Their
+//      links refuse members that began with another state, or with none.
+// For commands; blocking.
+
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "consensus/contract/protocol.h"
+#include "etcd/files/backup/importer.h"
+#include "server/config/options.h"
+#include "server/members/identity.h"
+
+namespace quorate::server {
+
+struct MemberPlan {
+  const ServeOptions* options = nullptr;  ///< completed; name, directories, initial cluster and token are used
+  const consensus::Protocol* protocol = nullptr;
+  ClusterIdentity identity;
+  std::uint64_t restored = 0;  ///< a hash of the data that the cluster begins with
+};
+
+struct NewGroup {
+  GroupId group;
+  const consensus::Protocol* protocol = nullptr;
+  /// Writes the state behind group::kRestoredEntry, in the space of state::kFirstGeneration.
+  std::function<Status(backup::RecordSink&)> write_records;
+  /// Commands that the group executes after that state, in order.
+  std::vector<Buffer> later{};
+  std::vector<quorum::VoterWeight> weights{};  ///< of the group's voters; empty: majorities decide
+};
+
+/// ErrorCode::already_exists: the directory is not empty. `options` must outlive the plan.
+[[nodiscard]] Result<MemberPlan> plan_member(const ServeOptions& options);
+
+/// Fails as create_member() would because of the directories. Leaves no data there.
+[[nodiscard]] Status try_directories(const MemberPlan& plan);
+
+/// Returns the id of the new cluster.
+[[nodiscard]] Result<ClusterId> create_member(const MemberPlan& plan, std::span<const NewGroup> groups);
+
+}  // namespace quorate::server

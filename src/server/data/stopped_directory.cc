@@ -1,0 +1,125 @@
+#include "server/data/stopped_directory.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <memory>
+#include <utility>
+
+#include <sys/stat.h>
+
+#include "consensus/contract/core.h"
+#include "env/posix/entropy.h"
+#include "env/posix/files.h"
+#include "env/posix/loop.h"
+#include "env/rocksdb/store.h"
+#include "server/data/unchanged_files.h"
+#include "server/data/unused_directory.h"
+#include "wal/log.h"
+
+namespace quorate::server {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Reads the log as a start would, and notes what it finds.
+Status read_log(StoppedDirectory& found) {
+  Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
+  if (!loop) {
+    return std::unexpected(loop.error());
+  }
+  const Result<std::unique_ptr<env_posix::PosixFiles>> files = env_posix::PosixFiles::open(found.path, **loop);
+  if (!files) {
+    return std::unexpected(files.error());
+  }
+  UnchangedFiles unchanged(**files);
+  env_posix::SystemEntropy entropy;
+  storage::Recovery recovery;
+  const storage::LogOptions options{.recovered_kind = static_cast<std::uint8_t>(consensus::EntryKind::configuration)};
+  const Result<std::unique_ptr<storage::Log>> log =
+      storage::Log::open(unchanged, **loop, **loop, entropy, "log", options, recovery);
+  if (!log) {
+    return std::unexpected(log.error());
+  }
+  if (!recovery.damage_is_repaired) {
+    found.log_damage = recovery.damage;
+  }
+  if (!recovery.groups.empty()) {
+    const storage::RecoveredGroup& first = recovery.groups.front();
+    found.last_entry = !first.entries.empty() ? first.entries.back().id : std::max(first.discarded, first.lost_end);
+  }
+  return {};
+}
+
+/// Notes files that the owner of the directory could not open, for example after one start as another user.
+void look_at_names(StoppedDirectory& found) {
+  struct stat directory{};
+  if (::stat(found.path.c_str(), &directory) != 0) {
+    return;
+  }
+  std::error_code error;
+  for (fs::directory_iterator at(found.path, error); !error && at != fs::directory_iterator(); at.increment(error)) {
+    const std::string name = at->path().filename();
+    struct stat file{};
+    if (name.starts_with("engine.damaged-")) {
+      found.old_records.push_back(name);
+    }
+    if (::stat(at->path().c_str(), &file) == 0 && file.st_uid != directory.st_uid && name != "lost+found") {
+      found.foreign_files.push_back(name);
+    }
+  }
+  std::ranges::sort(found.old_records);
+  std::ranges::sort(found.foreign_files);
+}
+
+Status check_is_free(const std::string& path) {
+  const Result<std::string> user = env_posix::DataDirectory::process_using(path);
+  if (!user) {
+    return std::unexpected(user.error());
+  }
+  return user->empty() ? Status()
+                       : fail(ErrorCode::busy, "'" + path + "' is in use by process " + *user +
+                                                   "; ask that member instead, with --endpoints");
+}
+
+}  // namespace
+
+Result<StoppedDirectory> look_at_stopped(const std::string& path) {
+  QUORATE_TRY(check_is_free(path));
+  StoppedDirectory found{.path = path, .space = disk_space_of(path)};
+  look_at_names(found);
+  Result<std::optional<env_posix::StoredIdentity>> identity = env_posix::DataDirectory::look(path);
+  if (!identity) {
+    if (identity.error().code == ErrorCode::io) {
+      return std::unexpected(identity.error());
+    }
+    found.identity_status = std::unexpected(identity.error());
+    return found;
+  }
+  found.identity = std::move(*identity);
+  std::error_code error;
+  if (!found.identity) {
+    found.is_empty = fs::is_empty(path, error);
+    found.identity_status =
+        fail(ErrorCode::not_found, fs::exists(path + "/member/snap/db", error) ? "it is a data directory of etcd"
+                                                                               : "it has no file `identity`");
+    return found;
+  }
+  if (!fs::exists(path + "/log", error)) {
+    found.is_empty = !has_run(path) && !fs::is_symlink(path + "/log", error);
+    found.log =
+        found.is_empty
+            ? Status()
+            : fail(ErrorCode::not_found,
+                   "'" + path + "/log' is missing" +
+                       (fs::is_symlink(path + "/log", error) ? ": it is a link to the directory of --wal-dir" : ""));
+    return found;
+  }
+  found.log = read_log(found);
+  if (fs::exists(path + "/engine", error)) {
+    found.records = engine_rocksdb::check_rocksdb_files(path + "/engine");
+  }
+  QUORATE_TRY(check_is_free(path));  // a node that has started meanwhile changes what was read
+  return found;
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,51 @@
+#include "server/data/unused_directory.h"
+
+#include <algorithm>
+#include <array>
+#include <filesystem>
+#include <fstream>
+#include <system_error>
+
+#include "wal/log_format.h"
+
+namespace quorate::server {
+namespace {
+
+/// A new segment file has only zeros. A reused one keeps its old bytes until they are overwritten.
+bool holds_frame(const std::filesystem::path& segment) {
+  std::array<char, 16> first{};
+  std::ifstream file(segment, std::ios::binary);
+  file.seekg(static_cast<std::streamoff>(storage::kSegmentHeaderBytes));
+  file.read(first.data(), first.size());
+  return std::ranges::any_of(first, [](char byte) { return byte != 0; });
+}
+
+}  // namespace
+
+bool has_begun(const std::string& data_dir) {
+  std::error_code error;
+  return std::filesystem::exists(data_dir + "/identity", error) && !is_unused(data_dir);
+}
+
+bool has_run(const std::string& data_dir) {
+  const std::filesystem::path directory(data_dir);
+  std::error_code error;
+  return std::filesystem::exists(directory / "engine", error) ||
+         std::filesystem::exists(directory / "met_lives", error);
+}
+
+bool is_unused(const std::string& data_dir) {
+  const std::string log = data_dir + "/log";
+  std::error_code error;
+  if (std::filesystem::is_symlink(log, error) && !std::filesystem::exists(log + "/owner", error)) {
+    return false;  // the disk with the log may not be mounted
+  }
+  std::filesystem::directory_iterator at(log, error);
+  bool is_empty = !error;
+  for (; is_empty && at != std::filesystem::directory_iterator(); at.increment(error)) {
+    is_empty = !error && !holds_frame(at->path());
+  }
+  return is_empty;
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,43 @@
+#pragma once
+// Reports the state of the process to systemd, for units with Type=notify: READY=1, STOPPING=1, and WATCHDOG=1 twice in
+// each interval of WatchdogSec=. The protocol is that of sd_notify(3): datagrams to the socket in $NOTIFY_SOCKET.
+//
+// The watchdog messages are sent from the loop, so systemd restarts a process whose loop hangs. Without $NOTIFY_SOCKET
+// nothing is sent. A message that cannot be sent is dropped, as sd_notify(3) advises. Owned by the node, on the loop.
+
+#include <functional>
+#include <string>
+#include <string_view>
+
+#include "env/clock.h"
+#include "env/loop.h"
+#include "env/posix/files.h"
+
+namespace quorate::server {
+
+class SystemdNotifier {
+ public:
+  /// `variable` returns the value of an environment variable, or null.
+  SystemdNotifier(const std::function<const char*(const char*)>& variable, env::Loop& loop, const env::Clock& clock);
+  ~SystemdNotifier();
+  SystemdNotifier(const SystemdNotifier&) = delete;
+  SystemdNotifier& operator=(const SystemdNotifier&) = delete;
+
+  /// The member serves clients. Called once.
+  void ready() const { send("READY=1\n"); }
+  /// An orderly stop has begun.
+  void stopping() const { send("STOPPING=1\n"); }
+
+ private:
+  void send(std::string_view message) const;
+  void feed_watchdog(std::uint64_t);
+
+  env::Loop& loop_;
+  const env::Clock& clock_;
+  std::string socket_name_;  ///< empty: systemd expects no messages
+  env_posix::Descriptor socket_;
+  Duration watchdog_interval_{};
+  env::TimerId watchdog_ = 0;
+};
+
+}  // namespace quorate::server

@@ -1,0 +1,211 @@
+#include "server/listen/client_listener.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/assert.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr Duration kTimeoutCheckInterval = std::chrono::seconds(1);
+
+}  // namespace
+
+/// One client: receives the stream's events, and sends the output of the HTTP/2 session.
+class ClientConnection : public env::StreamEvents, public rpc::Output {
+ public:
+  ClientConnection(ClientListener& listener, std::unique_ptr<env::Stream> stream, std::string_view remote)
+      : listener_(listener), remote_(remote), stream_(std::move(stream)) {
+    if (stream_ != nullptr) {
+      session_ = listener.make_(*this);
+    }
+  }
+
+  ~ClientConnection() override { listener_.loop_.cancel(next_iteration_); }
+  ClientConnection(const ClientConnection&) = delete;
+  ClientConnection& operator=(const ClientConnection&) = delete;
+
+  void on_opened() override {}
+
+  void on_bytes(Buffer bytes) override {
+    if (session_ == nullptr || closing_) {
+      return;
+    }
+    listener_.received_bytes_ += bytes.size();
+    if (!session_->receive(std::move(bytes), listener_.clock_.now())) {
+      closing_ = true;
+    }
+    listener_.needs_flush(*this);
+  }
+
+  void on_drained() override {
+    if (session_ == nullptr || closing_ || session_->on_drained()) {
+      listener_.needs_flush(*this);
+    }
+  }
+
+  void on_closed(env::CloseReason /*reason*/, std::string_view /*detail*/) override {
+    gone_ = true;
+    listener_.needs_flush(*this);
+  }
+
+  [[nodiscard]] std::string_view remote() const override { return remote_; }
+  void write(std::span<const Buffer> chunks) override {
+    if (stream_ != nullptr && !gone_) {
+      for (const Buffer& chunk : chunks) {
+        listener_.sent_bytes_ += chunk.size();
+      }
+      stream_->send(chunks);
+    }
+  }
+  [[nodiscard]] std::size_t unsent_bytes() const override { return stream_ == nullptr ? 0 : stream_->unsent_bytes(); }
+  void set_reading(bool reads) override {
+    if (stream_ != nullptr && !gone_) {
+      stream_->set_reading(reads);
+    }
+  }
+  [[nodiscard]] std::string_view peer_common_name() const override {
+    return stream_ == nullptr ? std::string_view() : stream_->peer_common_name();
+  }
+  [[nodiscard]] bool is_encrypted() const override { return stream_ != nullptr && stream_->is_encrypted(); }
+  void request_flush() override { listener_.needs_flush(*this); }
+  void request_later_flush() override {
+    if (next_iteration_ == 0) {
+      next_iteration_ =
+          listener_.loop_.arm(listener_.clock_.now(), Callback<>::to<&ClientConnection::on_next_iteration>(this));
+    }
+  }
+  void on_connection_ended(std::string_view reason) override {
+    if (!std::exchange(is_end_counted_, true)) {
+      ++listener_.ended_connections_[reason];
+    }
+  }
+  void on_stream_reset(std::string_view reason) override { ++listener_.reset_streams_[reason]; }
+
+  /// Writes the output of the loop iteration. False if this connection has ended.
+  bool flush() {
+    if (gone_ || session_ == nullptr) {
+      return false;
+    }
+    const bool healthy = session_->flush();
+    return healthy && (!closing_ || stream_->unsent_bytes() > 0);
+  }
+
+  bool check_timeouts(Instant now) { return session_ != nullptr && session_->check_timeouts(now); }
+  void shut_down() {
+    if (session_ != nullptr) {
+      session_->shut_down();
+      listener_.needs_flush(*this);
+    }
+  }
+
+  bool queued = false;  ///< true if it is in the listener's flush list
+
+ private:
+  void on_next_iteration(std::uint64_t) {
+    next_iteration_ = 0;
+    listener_.needs_flush(*this);
+  }
+
+  ClientListener& listener_;
+  const std::string remote_;
+  std::unique_ptr<env::Stream> stream_;
+  std::unique_ptr<rpc::Connection> session_;
+  bool closing_ = false;  ///< the session has ended, but the rest of its output must still be sent
+  bool gone_ = false;     ///< the stream is closed
+  bool is_end_counted_ = false;
+  env::TimerId next_iteration_ = 0;  ///< armed while a flush is wanted then
+};
+
+ClientListener::ClientListener(const rpc::ServerLimits& limits, rpc::Handler& handler, rpc::HttpHandler& http,
+                               env::Loop& loop, const env::Clock& clock, std::size_t max_connections)
+    : ClientListener([limits, &handler,
+                      &http](rpc::Output& output) { return rpc::Connection::make(limits, handler, http, output); },
+                     loop, clock, max_connections) {}
+
+ClientListener::ClientListener(ConnectionMaker make, env::Loop& loop, const env::Clock& clock,
+                               std::size_t max_connections)
+    : make_(std::move(make)), loop_(loop), clock_(clock), max_connections_(max_connections) {
+  timer_ = loop_.arm(clock_.now() + kTimeoutCheckInterval, Callback<>::to<&ClientListener::check_timeouts>(this));
+}
+
+ClientListener::~ClientListener() {
+  loop_.cancel(timer_);
+  flush_deferred_ = true;  // an ending connection may request a flush of another one: nothing is deferred for it
+  connections_.clear();
+}
+
+env::StreamEvents& ClientListener::on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) {
+  if (connections_.size() >= max_connections_) {
+    ++ended_connections_["too_many_connections"];
+    stream.reset();  // closes it; the connection object is destroyed at the end of the loop iteration
+  }
+  connections_.push_back(std::make_unique<ClientConnection>(*this, std::move(stream), remote));
+  ClientConnection& connection = *connections_.back();
+  needs_flush(connection);
+  return connection;
+}
+
+void ClientListener::needs_flush(ClientConnection& connection) {
+  if (!connection.queued) {
+    connection.queued = true;
+    flush_.push_back(&connection);
+  }
+  if (!flush_deferred_) {
+    flush_deferred_ = true;
+    loop_.defer(Callback<>::to<&ClientListener::flush_connections>(this));
+  }
+}
+
+void ClientListener::flush_connections(std::uint64_t) {
+  flush_deferred_ = false;
+  flush();
+}
+
+void ClientListener::flush() {
+  std::vector<ClientConnection*> ended;
+  for (std::size_t i = 0; i < flush_.size(); ++i) {  // a flush may add further connections
+    ClientConnection* connection = flush_[i];
+    connection->queued = false;
+    if (!connection->flush()) {
+      ended.push_back(connection);
+    }
+  }
+  flush_.clear();
+  if (ended.empty()) {
+    return;
+  }
+  std::sort(ended.begin(), ended.end());
+  ended.erase(std::unique(ended.begin(), ended.end()), ended.end());
+  std::vector<std::unique_ptr<ClientConnection>> dying;
+  std::erase_if(connections_, [&](std::unique_ptr<ClientConnection>& connection) {
+    const bool is_over = std::binary_search(ended.begin(), ended.end(), connection.get());
+    if (is_over) {
+      dying.push_back(std::move(connection));
+    }
+    return is_over;
+  });
+  dying.clear();  // calls of an ending connection may request a flush of other connections
+  std::erase_if(
+      flush_, [&](ClientConnection* connection) { return std::binary_search(ended.begin(), ended.end(), connection); });
+}
+
+void ClientListener::check_timeouts(std::uint64_t) {
+  timer_ = loop_.arm(clock_.now() + kTimeoutCheckInterval, Callback<>::to<&ClientListener::check_timeouts>(this));
+  const Instant now = clock_.now();
+  for (const std::unique_ptr<ClientConnection>& connection : connections_) {
+    if (!connection->check_timeouts(now)) {
+      connection->on_closed(env::CloseReason::local, "timed out");
+    }
+  }
+}
+
+void ClientListener::shut_down() {
+  for (const std::unique_ptr<ClientConnection>& connection : connections_) {
+    connection->shut_down();
+  }
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,79 @@
+#pragma once
+// Client connections: connects accepted byte streams with rpc::Connection objects.
+//
+// Invariants:
+//   1. All output of a loop iteration for one connection leaves in one Stream::send.
+//   2. At most `max_connections` at a time. Further ones are closed at once, so that file descriptors remain for peers
+//      and files.
+//   3. A connection is destroyed only at the end of a loop iteration, never inside its own calls.
+// Owned by the node, on the loop.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "env/clock.h"
+#include "env/loop.h"
+#include "env/transport.h"
+#include "net/rpc/server.h"
+
+namespace quorate::server {
+
+class ClientConnection;
+
+/// Makes the server's side of the clients' protocol, for one connection.
+using ConnectionMaker = std::function<std::unique_ptr<rpc::Connection>(rpc::Output& output)>;
+
+class ClientListener : public env::AcceptEvents {
+ public:
+  ClientListener(ConnectionMaker make, env::Loop& loop, const env::Clock& clock, std::size_t max_connections);
+  /// A listener for gRPC and HTTP.
+  ClientListener(const rpc::ServerLimits& limits, rpc::Handler& handler, rpc::HttpHandler& http, env::Loop& loop,
+                 const env::Clock& clock, std::size_t max_connections);
+  ~ClientListener() override;
+  ClientListener(const ClientListener&) = delete;
+  ClientListener& operator=(const ClientListener&) = delete;
+
+  env::StreamEvents& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view remote) override;
+
+  /// Sends GOAWAY to every client, which then leaves when its calls have ended.
+  void shut_down();
+  /// Writes all queued output now, before the process ends.
+  void flush();
+
+  /// A client that did not complete its TLS handshake never had a connection here, but the server ended it too.
+  void count_rejected_handshake() { ++ended_connections_["tls_handshake"]; }
+
+  [[nodiscard]] std::size_t connection_count() const { return connections_.size(); }
+  [[nodiscard]] std::uint64_t received_bytes() const { return received_bytes_; }
+  [[nodiscard]] std::uint64_t sent_bytes() const { return sent_bytes_; }
+  /// Connections that the server ended, and streams that it reset, by reason. Clients just reconnect and do not report
+  /// them.
+  using Reasons = std::map<std::string_view, std::uint64_t>;
+  [[nodiscard]] const Reasons& ended_connections() const { return ended_connections_; }
+  [[nodiscard]] const Reasons& reset_streams() const { return reset_streams_; }
+
+ private:
+  friend class ClientConnection;
+  void needs_flush(ClientConnection& connection);
+  void flush_connections(std::uint64_t);
+  void check_timeouts(std::uint64_t);
+
+  const ConnectionMaker make_;
+  env::Loop& loop_;
+  const env::Clock& clock_;
+  std::size_t max_connections_;
+  std::vector<std::unique_ptr<ClientConnection>> connections_;
+  std::vector<ClientConnection*> flush_;  ///< with output of this loop iteration
+  bool flush_deferred_ = false;
+  env::TimerId timer_ = 0;
+  std::uint64_t received_bytes_ = 0;
+  std::uint64_t sent_bytes_ = 0;
+  Reasons ended_connections_ = {{"NO_ERROR", 0}};  // an orderly stop; listed from the start, with 0
+  Reasons reset_streams_ = {{"NO_ERROR", 0}};
+};
+
+}  // namespace quorate::server

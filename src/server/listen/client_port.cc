@@ -1,0 +1,100 @@
+#include "server/listen/client_port.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "env/posix/unix_socket.h"
+#include "server/config/node_config.h"
+#include "server/listen/tls_setup.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr std::size_t kMaxClientConnections = 10'000;
+constexpr std::size_t kMaxPageReaders = 256;
+
+}  // namespace
+
+ClientPort::ClientPort(const ServeOptions& options, rpc::Handler& handler, rpc::HttpHandler& http,
+                       env_posix::EventLoop& loop, EventLog& log, ConnectionMaker own_protocol)
+    : options_(options),
+      loop_(loop),
+      log_(log),
+      browsers_(options, http, log),
+      clients_(
+          [this, &handler, limits = client_limits_of(options), own = std::move(own_protocol)](rpc::Output& output) {
+            std::unique_ptr<rpc::Connection> connection = own ? own(output) : nullptr;
+            return connection ? std::move(connection) : rpc::Connection::make(limits, handler, browsers_, output);
+          },
+          loop, loop, kMaxClientConnections),
+      transport_(std::make_unique<env_posix::TcpTransport>(loop)) {}
+
+ClientPort::~ClientPort() = default;
+
+bool ClientPort::has_clients() const {
+  return clients_.connection_count() > 0 || (readers_ != nullptr && readers_->connection_count() > 0);
+}
+
+Status ClientPort::listen_for_pages(const std::vector<Url>& urls, rpc::HttpHandler& pages) {
+  readers_ =
+      std::make_unique<ClientListener>(client_limits_of(options_), no_calls_, pages, loop_, loop_, kMaxPageReaders);
+  return listen(urls, *readers_);
+}
+
+Status ClientPort::open_tls() {
+  if (tls_ == nullptr) {
+    Result<std::unique_ptr<tls::TlsTransport>> tls =
+        add_tls(TlsSide::clients, options_, loop_, *transport_, log_, [this] { clients_.count_rejected_handshake(); });
+    if (!tls) {
+      return std::unexpected(tls.error());
+    }
+    tls_ = std::move(*tls);
+  }
+  return {};
+}
+
+Status ClientPort::listen(const std::vector<Url>& urls, ClientListener& clients) {
+  QUORATE_TRY(open_tls());
+  for (const Url& url : urls) {
+    if (!options_.zookeeper.data_dir.empty() && url.is_unix() && url.host.size() > env_posix::kMaxSocketPathBytes) {
+      log_.warn("etcd's API is off, because the path of its socket is too long",
+                {{"path", url.host},
+                 {"most bytes", std::to_string(env_posix::kMaxSocketPathBytes)},
+                 {"next",
+                  "for `quorate member` and others, name a shorter one: --listen-client-urls=unix:///PATH "
+                  "--advertise-client-urls=unix:///PATH"}});
+      continue;
+    }
+    if (url.is_secure() && !options_.client_tls.has_certificate() && !options_.client_auto_tls) {
+      return fail(ErrorCode::invalid, url.text() + " needs a certificate: --cert-file and --key-file, or --auto-tls");
+    }
+    const bool has_twin = std::ranges::any_of(urls, [&](const Url& other) {
+      return other.address() == url.address() && other.is_secure() != url.is_secure();
+    });
+    if (!has_twin) {
+      QUORATE_TRY(tls_->listen(url.transport_address(), clients));
+    } else if (url.is_secure()) {
+      QUORATE_TRY(tls_->listen_for_both(url.address(), clients));
+    }
+    if (url.is_secure()) {
+      log_.info("serving client traffic securely", {{"traffic", "grpc+http"}, {"address", url.address()}});
+    } else if (!url.is_loopback()) {
+      log_.warn("serving client traffic insecurely; this is strongly discouraged!",
+                {{"traffic", "http"}, {"address", url.address()}});
+    }
+  }
+  return {};
+}
+
+void ClientPort::begin_to_stop() {
+  transport_.reset();
+  if (tls_ != nullptr) {
+    tls_->stop_accepting();
+  }
+  clients_.shut_down();
+  if (readers_ != nullptr) {
+    readers_->shut_down();
+  }
+}
+
+}  // namespace quorate::server

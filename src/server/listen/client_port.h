@@ -1,0 +1,56 @@
+#pragma once
+// The listeners of one front end, with its connections.
+//
+// Owned by a hosted service, on the loop; the handlers, the options and the log outlive it.
+
+#include <memory>
+#include <vector>
+
+#include "env/posix/loop.h"
+#include "env/posix/tcp_transport.h"
+#include "net/tls/transport.h"
+#include "server/config/options.h"
+#include "server/listen/browser_access.h"
+#include "server/listen/client_listener.h"
+#include "server/listen/no_calls.h"
+#include "server/logging/event_log.h"
+
+namespace quorate::server {
+
+class ClientPort {
+ public:
+  /// `own_protocol` is asked first for each connection. If it returns null, the client speaks gRPC or HTTP.
+  ClientPort(const ServeOptions& options, rpc::Handler& handler, rpc::HttpHandler& http, env_posix::EventLoop& loop,
+             EventLog& log, ConnectionMaker own_protocol = {});
+  ~ClientPort();
+  ClientPort(const ClientPort&) = delete;
+  ClientPort& operator=(const ClientPort&) = delete;
+
+  /// Reads the certificates of the options. Logs a warning for each URL without TLS that is not on loopback. A place
+  /// may be in `urls` with and without TLS: the first byte of a client decides.
+  [[nodiscard]] Status listen(const std::vector<Url>& urls) { return listen(urls, clients_); }
+  /// Serves only `pages` there, to everybody: such URLs are often without TLS where clients need a certificate.
+  [[nodiscard]] Status listen_for_pages(const std::vector<Url>& urls, rpc::HttpHandler& pages);
+  /// Accepts no more connections, and sends GOAWAY to those that exist.
+  void begin_to_stop();
+
+  /// The listener of the ports that listen() has opened.
+  [[nodiscard]] const ClientListener& clients() const { return clients_; }
+  [[nodiscard]] bool has_clients() const;
+
+ private:
+  [[nodiscard]] Status listen(const std::vector<Url>& urls, ClientListener& clients);
+  [[nodiscard]] Status open_tls();
+
+  const ServeOptions& options_;
+  env_posix::EventLoop& loop_;
+  EventLog& log_;
+  NoCalls no_calls_;
+  BrowserAccess browsers_;
+  std::unique_ptr<tls::TlsTransport> tls_;  ///< outlives the connections; null until listen()
+  ClientListener clients_;
+  std::unique_ptr<ClientListener> readers_;  ///< the listener of listen_for_pages()
+  std::unique_ptr<env_posix::TcpTransport> transport_;
+};
+
+}  // namespace quorate::server

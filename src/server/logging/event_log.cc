@@ -1,0 +1,151 @@
+#include "server/logging/event_log.h"
+
+#include <chrono>
+#include <map>
+
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <spdlog/spdlog.h>
+#include <unistd.h>
+
+namespace quorate::server {
+namespace {
+
+constexpr auto kRepeatInterval = std::chrono::minutes(1);
+constexpr std::size_t kRememberedLines = 1024;
+
+std::string json_string(std::string_view text) {
+  std::string quoted = "\"";
+  for (const char c : text) {
+    switch (c) {
+      case '"': quoted += "\\\""; break;
+      case '\\': quoted += "\\\\"; break;
+      case '\n': quoted += "\\n"; break;
+      case '\t': quoted += "\\t"; break;
+      default:
+        if (static_cast<unsigned char>(c) < 0x20) {
+          quoted += fmt::format("\\u{:04x}", static_cast<int>(c));
+        } else {
+          quoted += c;
+        }
+    }
+  }
+  return quoted + "\"";
+}
+
+bool needs_quotes(std::string_view text) {
+  return text.empty() || text.find_first_of(" \"=\n\t") != std::string_view::npos;
+}
+
+std::string_view level_name(Level level) {
+  switch (level) {
+    case Level::debug: return "debug";
+    case Level::info: return "info";
+    case Level::warn: return "warn";
+    case Level::error: return "error";
+  }
+  return "info";
+}
+
+spdlog::level::level_enum spdlog_level(Level level) {
+  switch (level) {
+    case Level::debug: return spdlog::level::debug;
+    case Level::info: return spdlog::level::info;
+    case Level::warn: return spdlog::level::warn;
+    case Level::error: return spdlog::level::err;
+  }
+  return spdlog::level::info;
+}
+
+std::string caller_of(const std::source_location& where) {
+  const std::string_view file = where.file_name();
+  const std::size_t src = file.rfind("src/");
+  return fmt::format("{}:{}", src == std::string_view::npos ? file : file.substr(src + 4), where.line());
+}
+
+}  // namespace
+
+struct EventLog::Lines {
+  std::unique_ptr<spdlog::logger> logger;
+  LogFormat format = LogFormat::json;  ///< automatic: for people, on a terminal
+  struct Repeat {
+    std::chrono::steady_clock::time_point written;
+    std::uint64_t left_out = 0;
+  };
+  std::map<std::string, Repeat, std::less<>> repeats;
+
+  /// True if the line must be written now. `left_out` is the number of suppressed lines since the last one.
+  bool admit(const std::string& line, std::uint64_t& left_out) {
+    const auto now = std::chrono::steady_clock::now();
+    if (repeats.size() > kRememberedLines) {
+      repeats.clear();
+    }
+    auto [it, is_new] = repeats.try_emplace(line, Repeat{now, 0});
+    if (is_new) {
+      return true;
+    }
+    if (now - it->second.written < kRepeatInterval) {
+      ++it->second.left_out;
+      return false;
+    }
+    left_out = it->second.left_out;
+    it->second = Repeat{now, 0};
+    return true;
+  }
+};
+
+EventLog::EventLog(LogFormat format, std::string_view level, LogSinks outputs) : lines_(std::make_unique<Lines>()) {
+  lines_->logger = std::make_unique<spdlog::logger>("quorate", outputs.begin(), outputs.end());
+  lines_->logger->set_pattern("%v");
+  const bool is_silent = level == "panic" || level == "fatal";
+  lines_->logger->set_level(is_silent ? spdlog::level::off : spdlog::level::from_str(std::string(level)));
+  lines_->logger->flush_on(spdlog::level::debug);
+  const bool is_for_people = format == LogFormat::automatic && isatty(STDERR_FILENO) != 0;
+  lines_->format = is_for_people ? LogFormat::automatic : format == LogFormat::console ? format : LogFormat::json;
+}
+
+EventLog::~EventLog() = default;
+
+void EventLog::write_line(Level level, std::string_view message, std::span<const Field> fields,
+                          std::source_location where) {
+  if (!lines_->logger->should_log(spdlog_level(level))) {
+    return;
+  }
+  std::string text;
+  const bool is_for_people = lines_->format == LogFormat::automatic;
+  const auto add = [&text, is_for_people](std::string_view name, std::string_view value) {
+    if (is_for_people) {
+      text += fmt::format(" {}={}", name, needs_quotes(value) ? json_string(value) : value);
+    } else {
+      text += "," + json_string(name) + ":" + json_string(value);
+    }
+  };
+  for (const Field& field : fields) {
+    add(field.first, field.second);
+  }
+  std::uint64_t left_out = 0;
+  if (!lines_->admit(std::string(message) + text, left_out)) {
+    return;
+  }
+  if (left_out > 0) {
+    add("repeated", std::to_string(left_out));
+  }
+  const auto now = std::chrono::time_point_cast<std::chrono::microseconds>(std::chrono::system_clock::now());
+  const auto micros = now.time_since_epoch().count() % 1'000'000;
+  const std::time_t seconds = std::chrono::system_clock::to_time_t(now);
+  if (is_for_people) {
+    lines_->logger->log(spdlog_level(level), "{:%H:%M:%S}.{:03} {:5} {}{}", fmt::localtime(seconds), micros / 1000,
+                        level_name(level), message, text);
+    return;
+  }
+  const std::string time = fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:06}Z", fmt::gmtime(seconds), micros);
+  if (lines_->format == LogFormat::json) {
+    lines_->logger->log(spdlog_level(level), R"({{"level":"{}","ts":"{}","caller":"{}","msg":{}{}}})",
+                        level_name(level), time, caller_of(where), json_string(message), text);
+  } else {
+    lines_->logger->log(spdlog_level(level), "{}\t{}\t{}\t{}{}", time, level_name(level), caller_of(where), message,
+                        text.empty() ? "" : "\t{" + text.substr(1) + "}");
+  }
+}
+
+}  // namespace quorate::server

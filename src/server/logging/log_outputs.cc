@@ -1,0 +1,92 @@
+#include "server/logging/log_outputs.h"
+
+#include <algorithm>
+#include <cctype>
+
+#include <spdlog/sinks/basic_file_sink.h>
+#include <spdlog/sinks/stdout_sinks.h>
+#include <yaml-cpp/yaml.h>
+
+#include "server/config/flag_values.h"
+#include "server/logging/rotating_log.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr std::string_view kRotationFlag = "log-rotation-config-json";
+
+bool is_stream(std::string_view output) { return output == "default" || output == "stderr" || output == "stdout"; }
+
+Result<std::shared_ptr<spdlog::sinks::sink>> open_file_sink(const std::string& path) {
+  try {
+    return std::make_shared<spdlog::sinks::basic_file_sink_st>(path);
+  } catch (const spdlog::spdlog_ex& error) {
+    return fail(ErrorCode::invalid, shown_flag("log-outputs", path) + ": " + error.what());
+  }
+}
+
+}  // namespace
+
+Result<LogRotation> parse_log_rotation(std::string_view json) {
+  LogRotation rotation;
+  try {
+    const YAML::Node all = YAML::Load(std::string(json));
+    if (!all.IsMap()) {
+      return bad_value(kRotationFlag, json, "must be a JSON object");
+    }
+    for (const auto& item : all) {
+      auto key = item.first.as<std::string>();
+      std::ranges::transform(key, key.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
+      if (key == "maxsize") {
+        rotation.max_megabytes = item.second.as<std::uint64_t>();
+      } else if (key == "maxage") {
+        rotation.max_age_days = item.second.as<std::uint32_t>();
+      } else if (key == "maxbackups") {
+        rotation.max_backups = item.second.as<std::uint32_t>();
+      } else if (key == "localtime") {
+        rotation.has_local_time = item.second.as<bool>();
+      } else if (key == "compress") {
+        rotation.compresses = item.second.as<bool>();
+      }
+    }
+  } catch (const YAML::Exception& error) {
+    return bad_value(kRotationFlag, json, error.what());
+  }
+  rotation.max_megabytes = rotation.max_megabytes == 0 ? LogRotation().max_megabytes : rotation.max_megabytes;
+  return rotation;
+}
+
+Result<LogSinks> open_log_outputs(const std::vector<std::string>& outputs, const std::optional<LogRotation>& rotation) {
+  std::vector<std::string> all = outputs;
+  std::ranges::sort(all);
+  all.erase(std::ranges::unique(all).begin(), all.end());
+  if (all.size() > 1 && std::ranges::find(all, "default") != all.end()) {
+    return fail(ErrorCode::invalid, "--log-outputs: `default` stands alone; use stderr beside other outputs");
+  }
+  if (rotation && std::ranges::count_if(all, [](const std::string& each) { return !is_stream(each); }) != 1) {
+    return fail(ErrorCode::invalid, "--enable-log-rotation needs exactly one file in --log-outputs");
+  }
+  LogSinks sinks;
+  for (const std::string& output : all) {
+    if (output == "stdout") {
+      sinks.push_back(std::make_shared<spdlog::sinks::stdout_sink_st>());
+    } else if (is_stream(output)) {
+      sinks.push_back(std::make_shared<spdlog::sinks::stderr_sink_st>());
+    } else if (rotation) {
+      Result<std::shared_ptr<RotatingLog>> opened = RotatingLog::open(output, *rotation);
+      if (!opened) {
+        return std::unexpected(opened.error());
+      }
+      sinks.push_back(std::move(*opened));
+    } else {
+      Result<std::shared_ptr<spdlog::sinks::sink>> opened = open_file_sink(output);
+      if (!opened) {
+        return std::unexpected(opened.error());
+      }
+      sinks.push_back(std::move(*opened));
+    }
+  }
+  return sinks;
+}
+
+}  // namespace quorate::server

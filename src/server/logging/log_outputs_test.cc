@@ -1,0 +1,105 @@
+// The log's files: continued after a restart, and replaced, removed and compressed as lumberjack does.
+
+#include "server/logging/log_outputs.h"
+
+#include <filesystem>
+#include <fstream>
+#include <regex>
+#include <sstream>
+
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include "server/logging/event_log.h"
+#include "server/logging/rotating_log.h"
+
+namespace quorate::server {
+namespace {
+
+namespace fs = std::filesystem;
+
+class LogOutputsTest : public ::testing::Test {
+ protected:
+  LogOutputsTest() { fs::create_directory(directory_); }
+  ~LogOutputsTest() override { fs::remove_all(directory_); }
+
+  [[nodiscard]] std::string path(const std::string& name) const { return directory_ + "/" + name; }
+  [[nodiscard]] static std::string read(const std::string& file) {
+    std::stringstream text;
+    text << std::ifstream(file).rdbuf();
+    return text.str();
+  }
+  [[nodiscard]] std::vector<std::string> names() const {
+    std::vector<std::string> found;
+    for (const auto& entry : fs::directory_iterator(directory_)) {
+      found.push_back(entry.path().filename());
+    }
+    std::ranges::sort(found);
+    return found;
+  }
+
+  const std::string directory_ = ::testing::TempDir() + "quorate_log_outputs_" + std::to_string(::getpid());
+};
+
+TEST_F(LogOutputsTest, LinesHaveZapsFormInEachFile) {
+  for (int start = 0; start < 2; ++start) {
+    Result<LogSinks> sinks = open_log_outputs({path("a.log"), path("b.log")}, std::nullopt);
+    ASSERT_TRUE(sinks.has_value());
+    EventLog log(LogFormat::json, "info", std::move(*sinks));
+    log.debug("not written");
+    log.info("hello", {{"name", "a \"b\""}});
+  }
+  const std::regex line(
+      R"(\{"level":"info","ts":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z","caller":"server/log_outputs_test\.cc:\d+",)"
+      R"("msg":"hello","name":"a \\"b\\""\}\n)");
+  const std::string text = read(path("a.log"));
+  EXPECT_TRUE(std::regex_match(text.substr(0, text.find('\n') + 1), line)) << text;
+  EXPECT_EQ(std::ranges::count(text, '\n'), 2) << "a restart continues the file";
+  EXPECT_EQ(read(path("b.log")).size(), text.size());
+}
+
+TEST_F(LogOutputsTest, TheConsoleFormIsZaps) {
+  {
+    EventLog log(LogFormat::console, "info", *open_log_outputs({path("a.log")}, std::nullopt));
+    log.warn("hello", {{"name", "x"}});
+    log.info("no fields");
+  }
+  const std::regex lines(
+      "[-0-9]{10}T[:0-9]{8}\\.[0-9]{6}Z\twarn\tserver/log_outputs_test\\.cc:[0-9]+\thello\t"
+      "\\{\"name\":\"x\"\\}\n[^\n]*\tno fields\n");
+  EXPECT_TRUE(std::regex_match(read(path("a.log")), lines)) << read(path("a.log"));
+}
+
+TEST_F(LogOutputsTest, AFullFileIsReplacedAndOldOnesAreCompressedAndRemoved) {
+  const Result<LogRotation> rotation = parse_log_rotation(R"({"maxsize": 1, "maxbackups": 2, "compress": true})");
+  ASSERT_TRUE(rotation.has_value());
+  const Result<std::shared_ptr<RotatingLog>> rotating = RotatingLog::open(path("etcd.log"), *rotation);
+  ASSERT_TRUE(rotating.has_value());
+  EventLog log(LogFormat::json, "info", {*rotating});
+  for (int i = 0; i < 45; ++i) {
+    log.info("long", {{"text", std::to_string(i) + std::string(100'000, 'x')}});
+    ::usleep(1000);  // old files are named by the millisecond
+  }
+  (*rotating)->drain();
+  const std::vector<std::string> found = names();
+  ASSERT_EQ(found.size(), 3U);
+  const std::regex old(R"(etcd-\d{4}-\d\d-\d\dT\d\d-\d\d-\d\d\.\d{3}\.log\.gz)");
+  EXPECT_TRUE(std::regex_match(found[0], old)) << found[0];
+  EXPECT_TRUE(std::regex_match(found[1], old)) << found[1];
+  EXPECT_EQ(found[2], "etcd.log");
+  EXPECT_LT(fs::file_size(path("etcd.log")), 1U << 20);
+  EXPECT_LT(fs::file_size(path(found[0])), 100'000U);
+  EXPECT_NE(read(path("etcd.log")).find("\"44xxx"), std::string::npos);
+}
+
+TEST_F(LogOutputsTest, RefusesWhatEtcdRefuses) {
+  EXPECT_FALSE(open_log_outputs({"default", path("a")}, std::nullopt).has_value());
+  EXPECT_FALSE(open_log_outputs({"stderr"}, LogRotation()).has_value());
+  EXPECT_FALSE(open_log_outputs({path("a"), path("b")}, LogRotation()).has_value());
+  EXPECT_FALSE(open_log_outputs({"/proc/nothing/here"}, std::nullopt).has_value());
+  EXPECT_FALSE(parse_log_rotation("{\"maxsize\": \"many\"}").has_value());
+  EXPECT_FALSE(parse_log_rotation("[").has_value());
+}
+
+}  // namespace
+}  // namespace quorate::server

@@ -1,0 +1,154 @@
+#include "server/logging/rotating_log.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <cstring>
+#include <ctime>
+#include <filesystem>
+#include <fstream>
+#include <vector>
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+#include <zlib.h>
+
+namespace quorate::server {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::uint64_t kMegabyte = 1U << 20;
+constexpr std::string_view kZipped = ".gz";
+constexpr std::size_t kTimeSize = std::string_view("2026-01-31T12-00-00.000").size();
+
+std::string time_text(std::chrono::system_clock::time_point at, bool is_local) {
+  const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(at.time_since_epoch()).count();
+  const std::time_t unix_seconds = ms / 1000;
+  std::tm parts{};
+  is_local ? ::localtime_r(&unix_seconds, &parts) : ::gmtime_r(&unix_seconds, &parts);
+  char text[32];
+  const std::size_t size = std::strftime(text, sizeof(text), "%Y-%m-%dT%H-%M-%S", &parts);
+  char fraction[8];
+  std::snprintf(fraction, sizeof(fraction), ".%03d", static_cast<int>(ms % 1000));
+  return std::string(text, size) + fraction;
+}
+
+/// The name of an old file: a time between the name and its extension.
+fs::path backup_of(const fs::path& path, std::string_view time) {
+  return path.parent_path() / (path.stem().string() + "-" + std::string(time) + path.extension().string());
+}
+
+struct Backup {
+  fs::path path;
+  std::string time;
+  bool is_zipped = false;
+};
+
+/// The old files of a log, the newest first.
+std::vector<Backup> find_backups(const fs::path& path) {
+  std::vector<Backup> found;
+  std::error_code ignored;
+  const fs::path directory = path.has_parent_path() ? path.parent_path() : fs::path(".");
+  const std::string prefix = path.stem().string() + "-";
+  for (const fs::directory_entry& entry : fs::directory_iterator(directory, ignored)) {
+    std::string name = entry.path().filename().string();
+    const bool is_zipped = name.ends_with(kZipped);
+    name.resize(name.size() - (is_zipped ? kZipped.size() : 0));
+    const std::size_t size = prefix.size() + kTimeSize + path.extension().string().size();
+    if (name.size() == size && name.starts_with(prefix) && name.ends_with(path.extension().string()) &&
+        name[prefix.size() + 10] == 'T') {
+      found.push_back({entry.path(), name.substr(prefix.size(), kTimeSize), is_zipped});
+    }
+  }
+  std::ranges::sort(found, std::ranges::greater{}, &Backup::time);
+  return found;
+}
+
+/// Replaces the file by its compressed form. After a failure the file stays as it is.
+void compress(const fs::path& path) {
+  const std::string target = path.string() + std::string(kZipped);
+  std::ifstream in(path, std::ios::binary);
+  const gzFile out = ::gzopen(target.c_str(), "wb");
+  bool is_written = in.is_open() && out != nullptr;
+  std::vector<char> block(64U << 10);
+  while (is_written && in) {
+    in.read(block.data(), static_cast<std::streamsize>(block.size()));
+    const auto size = static_cast<unsigned>(in.gcount());
+    is_written = size == 0 || ::gzwrite(out, block.data(), size) == static_cast<int>(size);
+  }
+  is_written = is_written && in.eof();
+  const bool is_closed = out != nullptr && ::gzclose(out) == Z_OK;
+  std::error_code ignored;
+  fs::remove(is_written && is_closed ? path : fs::path(target), ignored);
+}
+
+void clean_up(const fs::path& path, const LogRotation& rotation) {
+  const std::string oldest =
+      time_text(std::chrono::system_clock::now() - std::chrono::days(rotation.max_age_days), rotation.has_local_time);
+  std::uint32_t kept = 0;
+  for (const Backup& backup : find_backups(path)) {
+    const bool is_surplus = rotation.max_backups > 0 && kept >= rotation.max_backups;
+    const bool is_old = rotation.max_age_days > 0 && backup.time < oldest;
+    if (is_surplus || is_old) {
+      std::error_code ignored;
+      fs::remove(backup.path, ignored);
+      continue;
+    }
+    ++kept;
+    if (rotation.compresses && !backup.is_zipped) {
+      compress(backup.path);
+    }
+  }
+}
+
+}  // namespace
+
+Result<std::shared_ptr<RotatingLog>> RotatingLog::open(const std::string& path, const LogRotation& rotation) {
+  auto log = std::make_shared<RotatingLog>(path, rotation);
+  QUORATE_TRY(log->open_file());
+  return log;
+}
+
+Status RotatingLog::open_file() {
+  std::error_code ignored;
+  if (const fs::path directory = fs::path(path_).parent_path(); !directory.empty()) {
+    fs::create_directories(directory, ignored);
+  }
+  env_posix::Descriptor opened(::open(path_.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+  struct stat about{};
+  if (!opened.is_open() || ::fstat(opened.get(), &about) != 0) {
+    return fail(ErrorCode::io, "cannot open log file '" + path_ + "': " + std::strerror(errno));
+  }
+  file_ = std::move(opened);
+  size_ = static_cast<std::uint64_t>(about.st_size);
+  return {};
+}
+
+void RotatingLog::rotate() {
+  const std::string backup =
+      backup_of(path_, time_text(std::chrono::system_clock::now(), rotation_.has_local_time)).string();
+  if (::rename(path_.c_str(), backup.c_str()) != 0 || !open_file()) {
+    size_ = 0;  // tries again when as much was written
+    return;
+  }
+  worker_.add([path = path_, rotation = rotation_] { clean_up(path, rotation); });
+}
+
+void RotatingLog::sink_it_(const spdlog::details::log_msg& line) {
+  const std::string text = std::string(line.payload.data(), line.payload.size()) + "\n";
+  if (size_ > 0 && size_ + text.size() > rotation_.max_megabytes * kMegabyte) {
+    rotate();
+  }
+  for (std::size_t done = 0; done < text.size();) {
+    const ssize_t written = ::write(file_.get(), text.data() + done, text.size() - done);
+    if (written < 0 && errno != EINTR) {
+      return;  // a full disk must not stop the node
+    }
+    done += written > 0 ? static_cast<std::size_t>(written) : 0;
+  }
+  size_ += text.size();
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,46 @@
+#pragma once
+// A log file that is replaced when it is full. Names and rules are those of lumberjack, which etcd uses:
+// etcd.log, etcd-2026-01-31T12-00-00.000.log, etcd-2026-01-31T12-00-00.000.log.gz.
+//
+// Invariants:
+//   1. A line is never split over two files.
+//   2. Old files are removed and compressed on a thread, so the caller waits only for its own write.
+//   3. If a new file cannot be made, the log goes on in the old one.
+// Owned by the log; one thread writes.
+
+#include <cstdint>
+#include <string>
+
+#include <spdlog/details/null_mutex.h>
+#include <spdlog/sinks/base_sink.h>
+
+#include "env/posix/file_worker.h"
+#include "env/posix/files.h"
+#include "server/logging/log_outputs.h"
+
+namespace quorate::server {
+
+class RotatingLog final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
+ public:
+  [[nodiscard]] static Result<std::shared_ptr<RotatingLog>> open(const std::string& path, const LogRotation& rotation);
+
+  RotatingLog(std::string path, const LogRotation& rotation) : path_(std::move(path)), rotation_(rotation) {}
+
+  /// Waits until old files are removed and compressed. For tests.
+  void drain() { worker_.drain(); }
+
+ private:
+  void sink_it_(const spdlog::details::log_msg& line) override;
+  void flush_() override {}
+
+  [[nodiscard]] Status open_file();
+  void rotate();
+
+  const std::string path_;
+  const LogRotation rotation_;
+  env_posix::Descriptor file_;
+  std::uint64_t size_ = 0;
+  env_posix::FileWorker worker_{"log-rotation"};
+};
+
+}  // namespace quorate::server

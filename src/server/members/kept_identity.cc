@@ -1,0 +1,119 @@
+#include "server/members/kept_identity.h"
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+namespace quorate::server {
+namespace {
+
+const MemberIdentity* find_member(const ClusterIdentity& identity, NodeId id) {
+  const auto found = std::ranges::find(identity.members, id, &MemberIdentity::id);
+  return found == identity.members.end() ? nullptr : &*found;
+}
+
+const MemberIdentity* find_member(const ClusterIdentity& identity, std::string_view name) {
+  const auto found = std::ranges::find(identity.members, name, &MemberIdentity::name);
+  return found == identity.members.end() ? nullptr : &*found;
+}
+
+/// Two members whose directories were exchanged could not be reached by the others. The URLs in --initial-cluster show
+/// it: both those of the directory and those of --name belong to members of this cluster, but to different ones.
+Status check_owner(const ServeOptions& options, const ClusterIdentity& kept) {
+  const MemberIdentity* const owner = find_member(kept, kept.self);
+  const MemberIdentity* const wanted = find_member(kept, options.name);
+  if (owner == nullptr || owner->name.empty() || wanted == nullptr || wanted == owner) {
+    return {};
+  }
+  return fail(ErrorCode::foreign, "data directory '" + options.data_dir + "' belongs to member " + owner->name +
+                                      " at " + join_urls(owner->peer_urls) + ", and --name=" + options.name +
+                                      " is another member of the same cluster; correct --data-dir or --name, or, if "
+                                      "members have exchanged their addresses, start with "
+                                      "--initial-cluster-state=existing");
+}
+
+/// The weights of the members that both lists have.
+std::vector<quorum::VoterWeight> common_weights(const ClusterIdentity& of, const ClusterIdentity& other) {
+  std::vector<quorum::VoterWeight> weights = of.weights;
+  std::erase_if(weights, [&other](const quorum::VoterWeight& one) { return find_member(other, one.node) == nullptr; });
+  return weights;
+}
+
+Status check_weights(const ServeOptions& options, const ClusterIdentity& kept) {
+  const Result<ClusterIdentity> configured = identify(options);
+  if (!kept.founded || !configured || common_weights(kept, *configured) == common_weights(*configured, kept)) {
+    return {};
+  }
+  return fail(ErrorCode::foreign, "data directory '" + options.data_dir +
+                                      "' belongs to a cluster that keeps the groups and weights with which it began (" +
+                                      weights_text(kept) + "); this node is configured with others (" +
+                                      weights_text(*configured) + "): correct group.N and weight.N in zoo.cfg");
+}
+
+/// True if --initial-cluster says nothing about the other members, as with kubeadm.
+bool names_only_itself(const ServeOptions& options) {
+  return std::ranges::all_of(options.initial_cluster, [&](const auto& one) { return one.name == options.name; });
+}
+
+/// A server alone has no line server.N, and no address. It may get one when others join
+/// (zookeeper/hosting/server_admission.h).
+bool has_grown(const ServeOptions& options, const ClusterIdentity& kept) {
+  return !options.zookeeper_config.empty() && kept.members.size() == 1;
+}
+
+/// Two clusters whose directories were exchanged would go on with each other's data.
+Status check_common_members(const ServeOptions& options, const ClusterIdentity& kept) {
+  const bool has_common = std::ranges::any_of(kept.members, [](const auto& member) { return !member.name.empty(); });
+  if (has_common || names_only_itself(options) || has_grown(options, kept)) {
+    return {};
+  }
+  std::string members;
+  for (const MemberIdentity& member : kept.members) {
+    members += (members.empty() ? "" : ", ") + join_urls(member.peer_urls);
+  }
+  return fail(ErrorCode::foreign, "data directory '" + options.data_dir + "' belongs to a cluster with the members " +
+                                      members +
+                                      ", and --initial-cluster has none of them; correct --data-dir, or, if all "
+                                      "members have moved, start with --initial-cluster-state=existing");
+}
+
+/// "with n4=http://d:2380, without http://c:2380"; empty if --initial-cluster names only this member.
+std::string differences(const ServeOptions& options, const ClusterIdentity& kept) {
+  if (names_only_itself(options)) {
+    return {};
+  }
+  std::string text;
+  for (const InitialMember& initial : options.initial_cluster) {
+    if (find_member(kept, initial.name) == nullptr) {
+      text += (text.empty() ? "with " : ", with ") + initial.name + "=" + join(initial.peer_urls);
+    }
+  }
+  for (const MemberIdentity& member : kept.members) {
+    if (member.name.empty()) {
+      text += (text.empty() ? "without " : ", without ") + join_urls(member.peer_urls);
+    }
+  }
+  return text;
+}
+
+}  // namespace
+
+Status check_kept_identity(const ServeOptions& options, const ClusterIdentity& kept, EventLog& log) {
+  QUORATE_TRY(check_common_members(options, kept));
+  QUORATE_TRY(check_owner(options, kept));
+  QUORATE_TRY(check_weights(options, kept));
+  if (!options.zookeeper_config.empty()) {
+    return {};  // ServerAdmission compares zoo.cfg with the present members
+  }
+  if (const std::string text = differences(options, kept); !text.empty()) {
+    log.warn("--initial-cluster is ignored, since this member has data",
+             {{"differs", text},
+              {"next",
+               "nothing, if members were added or removed, or moved with 'quorate member update' "
+               "(--initial-cluster-state=existing hides this); a new address that is only in this flag has no effect; "
+               "if this is the wrong directory, correct --data-dir"}});
+  }
+  return {};
+}
+
+}  // namespace quorate::server

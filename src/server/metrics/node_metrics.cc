@@ -1,0 +1,97 @@
+#include "server/metrics/node_metrics.h"
+
+#include "server/members/identity.h"
+
+namespace quorate::server {
+namespace {
+
+void add_disk(Metrics& metrics, const NodeFigures& figures) {
+  metrics.histogram("etcd_disk_wal_fsync_duration_seconds", "The latency distributions of fsync called by WAL.",
+                    figures.write_times.syncs, kNsPerSecond);
+  metrics.histogram("etcd_disk_wal_write_duration_seconds", "The latency distributions of write called by WAL.",
+                    figures.write_times.writes, kNsPerSecond);
+  metrics.histogram("etcd_disk_backend_commit_duration_seconds",
+                    "The latency distributions of commit called by backend.", figures.flush_times, kNsPerSecond);
+  metrics.counter("quorate_log_syncs_on_loop_total", "Log syncs that ran on the event loop instead of the sync thread.",
+                  static_cast<double>(figures.files.syncs_on_loop.load()));
+  metrics.gauge("etcd_disk_wal_write_bytes_total", "Total number of bytes written in WAL.",
+                static_cast<double>(figures.log.bytes_written));
+  metrics.counter("quorate_log_frames_total", "Frames written to the log.", static_cast<double>(figures.log.frames));
+  metrics.gauge("quorate_log_damaged_places", "Damaged places in the log, found at start.",
+                static_cast<double>(figures.damaged_places));
+  metrics.gauge("quorate_groups_in_repair", "Groups whose replica on this member waits for repair by other members.",
+                static_cast<double>(figures.groups_in_repair));
+  metrics.gauge("quorate_log_live_segments", "Log segments that are still needed.",
+                static_cast<double>(figures.log.live_segments));
+}
+
+void add_network(Metrics& metrics, const NodeFigures& figures) {
+  const std::string self = hex_id(figures.self.value());
+  std::uint64_t late_heartbeats = 0;
+  for (const peer::LinkStatus& link : figures.links) {
+    const std::string peer = hex_id(link.node.value());
+    const Metrics::Labels to = {{"To", peer}};
+    const Metrics::Labels from = {{"From", peer}};
+    metrics.gauge("etcd_network_active_peers", "The current number of active peer connections.", link.up ? 1 : 0,
+                  {{"Local", self}, {"Remote", peer}});
+    metrics.counter("etcd_network_disconnected_peers_total", "The total number of disconnected peers.",
+                    static_cast<double>(link.losses), {{"Local", self}, {"Remote", peer}});
+    metrics.counter("etcd_network_peer_sent_bytes_total", "The total number of bytes sent to peers.",
+                    static_cast<double>(link.sent_bytes), to);
+    metrics.counter("etcd_network_peer_received_bytes_total", "The total number of bytes received from peers.",
+                    static_cast<double>(link.received_bytes), from);
+    // Also what would have been sent: without a link, one heartbeat in each interval is lost.
+    const auto lost_heartbeats = static_cast<std::uint64_t>(link.unreachable / figures.heartbeat_interval);
+    metrics.counter("etcd_network_peer_sent_failures_total", "The total number of send failures from peers.",
+                    static_cast<double>(link.dropped_frames + lost_heartbeats), to);
+    metrics.counter("etcd_network_peer_received_failures_total", "The total number of receive failures from peers.",
+                    static_cast<double>(link.damaged_frames), from);
+    metrics.histogram("etcd_network_peer_round_trip_time_seconds", "Round-Trip-Time histogram between peers",
+                      link.round_trips, kNsPerSecond, to);
+    metrics.gauge("quorate_peer_version", "Version of Quorate's formats that the peer uses; 0: older than version 1.",
+                  link.version, to);
+    late_heartbeats += link.late_heartbeats;
+  }
+  metrics.counter("etcd_server_heartbeat_send_failures_total",
+                  "The total number of leader heartbeat send failures (likely overloaded from slow disk).",
+                  static_cast<double>(late_heartbeats));
+}
+
+}  // namespace
+
+void add_node_metrics(Metrics& metrics, const NodeFigures& figures) {
+  metrics.gauge("quorate_version", "Version of Quorate's formats that this member uses.", figures.version);
+  metrics.gauge("quorate_heartbeat_interval_seconds", "The flag --heartbeat-interval of this member.",
+                std::chrono::duration<double>(figures.heartbeat_interval).count());
+  metrics.gauge("quorate_election_timeout_seconds", "The flag --election-timeout of this member.",
+                std::chrono::duration<double>(figures.election_timeout).count());
+  add_disk(metrics, figures);
+  add_network(metrics, figures);
+  for (const auto& [name, count] : figures.traces.by_name()) {
+    metrics.counter("quorate_trace_total", "How often each trace point was passed.", static_cast<double>(count),
+                    {{"trace_point", std::string(name)}});
+  }
+  metrics.add_process();
+}
+
+void add_client_metrics(Metrics& metrics, const ClientListener& clients) {
+  metrics.counter("etcd_network_client_grpc_received_bytes_total",
+                  "The total number of bytes received from grpc clients.",
+                  static_cast<double>(clients.received_bytes()));
+  metrics.counter("etcd_network_client_grpc_sent_bytes_total", "The total number of bytes sent to grpc clients.",
+                  static_cast<double>(clients.sent_bytes()));
+  metrics.gauge("quorate_client_connections", "Open client connections.",
+                static_cast<double>(clients.connection_count()));
+  for (const auto& [reason, count] : clients.ended_connections()) {
+    metrics.counter("quorate_client_connections_ended_total",
+                    "Client connections that this server ended, by reason (HTTP/2: GOAWAY).",
+                    static_cast<double>(count), {{"reason", std::string(reason)}});
+  }
+  for (const auto& [reason, count] : clients.reset_streams()) {
+    metrics.counter("quorate_client_streams_reset_total",
+                    "HTTP/2 streams that this server reset (RST_STREAM), by error code.", static_cast<double>(count),
+                    {{"reason", std::string(reason)}});
+  }
+}
+
+}  // namespace quorate::server

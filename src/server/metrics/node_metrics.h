@@ -1,0 +1,42 @@
+#pragma once
+// The metrics of every node, under etcd's names where the meaning is the same. See also etcd/hosting/metrics.h.
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "env/posix/files.h"
+#include "net/peer/mesh.h"
+#include "server/listen/client_listener.h"
+#include "server/metrics/metrics.h"
+#include "server/metrics/trace_counts.h"
+#include "wal/log.h"
+
+namespace quorate::server {
+
+inline constexpr std::string_view kClusterVersionHelp =
+    "The version of Quorate's formats and commands that all members know.";
+
+/// The figures of every node.
+struct NodeFigures {
+  NodeId self;
+  Version version = 0;  ///< as which this node runs
+  std::vector<peer::LinkStatus> links;
+  storage::LogStats log;
+  const env_posix::FileStats& files;
+  const env_posix::WriteTimes& write_times;  ///< of the log
+  const Histogram& flush_times;              ///< of the record store
+  Duration heartbeat_interval{};
+  Duration election_timeout{};
+  std::uint64_t damaged_places = 0;    ///< in the log, found at start
+  std::uint64_t groups_in_repair = 0;  ///< groups whose replica on this node waits for others to repair its log
+  const TraceCounts& traces;
+};
+
+void add_node_metrics(Metrics& metrics, const NodeFigures& figures);
+/// The connections of the front end that serves the client URLs.
+void add_client_metrics(Metrics& metrics, const ClientListener& clients);
+
+}  // namespace quorate::server

@@ -1,0 +1,66 @@
+#pragma once
+// The questions of all open pages: answered on threads, and each question that several pages ask at once is asked once.
+//
+// Invariants: 1. the threads exist only when a first question has come. 2. at most kMostQuestions wait or are
+// remembered; further ones get 503. 3. an answer is forgotten when it is not fresh any more, also if nobody asks again,
+// and after each change.
+// Owned by a Page, on the loop. The destructor waits for the questions that are being answered.
+
+#include <array>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/time.h"
+#include "env/posix/file_worker.h"
+#include "env/posix/loop.h"
+#include "server/ui/question.h"
+
+namespace quorate::ui {
+
+class Questions {
+ public:
+  static constexpr Duration kFresh = std::chrono::milliseconds(900);  ///< equal questions share an answer so long
+  static constexpr std::size_t kMostQuestions = 64;
+  using Done = std::function<void(const Answer&)>;
+
+  Questions(std::function<Answer(const Question&)> answer, env_posix::EventLoop& loop);
+  ~Questions();
+  Questions(const Questions&) = delete;
+  Questions& operator=(const Questions&) = delete;
+
+  /// `done` is called later, on the loop; not after this object is gone.
+  void ask(Question question, Done done);
+  /// Questions that wait, and answers that are remembered.
+  [[nodiscard]] std::size_t size() const { return asked_.size(); }
+
+ private:
+  static constexpr std::size_t kThreads = 3;  // so that a member that does not answer does not delay everything
+
+  struct Asked {
+    std::vector<Done> waiting;
+    std::optional<Answer> answer;
+    Instant since;
+  };
+  struct Worker {
+    std::unique_ptr<env_posix::FileWorker> thread;  ///< null until it is needed
+    std::size_t waiting = 0;
+  };
+
+  void take(const std::string& id, std::size_t worker, Answer answer);
+  /// Forgets the answers that are not fresh any more, and looks again while there are others.
+  void forget_old(std::uint64_t);
+
+  const std::function<Answer(const Question&)> answer_;
+  env_posix::EventLoop& loop_;
+  env::TimerId forgetting_ = 0;  ///< 0: there is no answer to forget
+  std::map<std::string, Asked> asked_;
+  std::uint64_t asked_once_ = 0;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  std::array<Worker, kThreads> workers_;
+};
+
+}  // namespace quorate::ui

@@ -1,2 +1,0 @@
-quorate_library(quorate_service PURE
-  DEPS quorate_group quorate_state quorate_contract quorate_storage quorate_peer quorate_codec quorate_env quorate_quorum quorate_base)

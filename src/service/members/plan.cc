@@ -1,0 +1,395 @@
+#include "service/members/plan.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/injected_bug.h"
+#include "consensus/contract/membership_codec.h"
+#include "consensus/quorum/quorum.h"
+
+namespace quorate::service {
+namespace {
+
+using consensus::Membership;
+using consensus::MemberUrls;
+using Kind = MemberChange::Kind;
+
+void insert(std::vector<NodeId>& nodes, NodeId node) {
+  const auto at = std::ranges::lower_bound(nodes, node);
+  if (at == nodes.end() || *at != node) {
+    nodes.insert(at, node);
+  }
+}
+
+std::size_t count_started(const std::vector<NodeId>& voters, const MemberView& view) {
+  return static_cast<std::size_t>(std::ranges::count_if(voters, view.has_started));
+}
+
+std::size_t count_linked(const std::vector<NodeId>& voters, const MemberView& view) {
+  return static_cast<std::size_t>(std::ranges::count_if(voters, view.is_linked));
+}
+
+std::size_t count_steady(const std::vector<NodeId>& voters, const MemberView& view) {
+  return static_cast<std::size_t>(std::ranges::count_if(voters, view.is_steady));
+}
+
+/// True if one of `urls` belongs to another member.
+bool is_taken(std::string_view urls, NodeId node, const MemberView& view) {
+  const auto each = [](std::string_view list, const auto& visit) {
+    while (!list.empty()) {
+      const std::size_t comma = list.find(',');
+      visit(list.substr(0, comma));
+      list = comma == std::string_view::npos ? std::string_view() : list.substr(comma + 1);
+    }
+  };
+  bool taken = false;
+  for (const MemberUrls& member : view.member_urls) {
+    if (member.node == node || !view.membership.contains(member.node)) {
+      continue;
+    }
+    each(member.urls,
+         [&](std::string_view known) { each(urls, [&](std::string_view wanted) { taken |= known == wanted; }); });
+  }
+  return taken;
+}
+
+/// The voters, and the learners that will be promoted automatically.
+std::vector<NodeId> present_and_future_voters(const MemberView& view) {
+  std::vector<NodeId> voters = view.membership.voters;
+  for (const MemberUrls& member : view.member_urls) {
+    if (member.will_vote && view.membership.contains(member.node)) {
+      insert(voters, member.node);
+    }
+  }
+  return voters;
+}
+
+/// The first outcome that is not `ok`.
+Outcome both(Outcome first, Outcome second) { return first == Outcome::ok ? second : first; }
+
+Outcome check_fit(std::size_t voters, const MemberView& view) {
+  return view.quorum_sizes.fit(voters) ? Outcome::ok : Outcome::quorums_do_not_fit;
+}
+
+/// Checks an addition: if one more voter joins `voters` and has not started, the started ones must still be a quorum.
+/// Whether they are reachable does not matter (M-13). A cluster of one has no member to lose.
+Outcome check_started(const MemberView& view, const std::vector<NodeId>& voters, bool newcomer_has_started) {
+  const std::size_t started = count_started(voters, view) + (newcomer_has_started ? 1 : 0);
+  const bool is_second_of_one = voters.size() == 1 && started >= 1;
+  const std::size_t needed = view.quorum_sizes.larger_of(voters.size() + 1);
+  return is_second_of_one || started >= needed ? Outcome::ok : Outcome::not_enough_started;
+}
+
+Outcome check_linked(const std::vector<NodeId>& voters, const MemberView& view) {
+  return count_linked(voters, view) < view.quorum_sizes.larger_of(voters.size()) ? Outcome::unhealthy_cluster
+                                                                                 : Outcome::ok;
+}
+
+/// Checks an addition: even if the new member is never reachable, the others must be a quorum of the larger cluster.
+/// This includes learners, because they may be promoted.
+Outcome check_steady_for_addition(const std::vector<NodeId>& voters, const MemberView& view) {
+  const bool is_enough =
+      voters.size() == 1 || count_steady(voters, view) >= view.quorum_sizes.larger_of(voters.size() + 1);
+  return is_enough ? Outcome::ok : Outcome::unhealthy_cluster;
+}
+
+/// An unreachable voter may always be removed. A reachable one may be removed only if the others are still a quorum.
+Outcome check_removal(NodeId node, const MemberView& view) {
+  std::vector<NodeId> rest = view.membership.voters;
+  std::erase(rest, node);
+  if (rest.empty()) {
+    return Outcome::not_enough_started;
+  }
+  if (check_fit(rest.size(), view) != Outcome::ok) {
+    return Outcome::quorums_do_not_fit;
+  }
+  const std::size_t needed = view.quorum_sizes.larger_of(rest.size());
+  if (!view.is_strict) {
+    return Outcome::ok;
+  }
+  if (count_started(rest, view) < needed) {
+    return Outcome::not_enough_started;
+  }
+  return view.is_linked(node) && count_steady(rest, view) < needed ? Outcome::unhealthy_cluster : Outcome::ok;
+}
+
+/// etcd's rule: the learner has at least nine tenths of the committed entries.
+bool is_in_sync(NodeId node, const MemberView& view) {
+  const auto found = std::ranges::find(view.progress, node, &consensus::MemberProgress::node);
+  return found != view.progress.end() && found->match.value() * 10 >= view.commit.value() * 9;
+}
+
+Outcome plan_addition(const MemberChange& change, const MemberView& view, Membership& target) {
+  if (view.membership.contains(change.node)) {
+    return Outcome::ok;  // a repeated request: the member exists already
+  }
+  if (is_taken(change.urls, change.node, view)) {
+    return Outcome::peer_url_exists;
+  }
+  if (view.membership.all_nodes().size() >= consensus::kMaxMembers) {
+    return Outcome::too_many_members;
+  }
+  const std::vector<NodeId> voters = present_and_future_voters(view);
+  if (change.kind == Kind::add_learner) {
+    const std::size_t learners = view.membership.all_nodes().size() - voters.size();
+    if (change.max_learners != 0 && learners >= change.max_learners) {
+      return Outcome::too_many_learners;
+    }
+    insert(target.learners, change.node);
+    return view.is_strict ? check_steady_for_addition(voters, view) : Outcome::ok;
+  }
+  insert(target.learners, change.node);
+  const Outcome fits = check_fit(voters.size() + 1, view);
+  return view.is_strict ? both(fits, both(check_started(view, voters, false), check_steady_for_addition(voters, view)))
+                        : fits;
+}
+
+Outcome plan_promotion(const MemberChange& change, const MemberView& view, Membership& target) {
+  if (!std::ranges::binary_search(view.membership.learners, change.node)) {
+    return view.membership.contains(change.node) ? Outcome::not_a_learner : Outcome::member_not_found;
+  }
+  if (check_fit(view.membership.voters.size() + 1, view) != Outcome::ok) {
+    return Outcome::quorums_do_not_fit;
+  }
+  if (!is_in_sync(change.node, view)) {
+    return Outcome::learner_not_ready;
+  }
+  std::erase(target.learners, change.node);
+  insert(target.voters, change.node);
+  return both(check_started(view, view.membership.voters, view.has_started(change.node)),
+              check_linked(target.voters, view));
+}
+
+Outcome plan_set(const MemberChange& change, const MemberView& view, Membership& target) {
+  if (check_fit(change.voters.size(), view) != Outcome::ok) {
+    return Outcome::quorums_do_not_fit;
+  }
+  for (const NodeId node : change.voters) {
+    if (!view.membership.contains(node)) {
+      return Outcome::member_not_found;
+    }
+    if (!view.membership.is_voter(node) && !is_in_sync(node, view)) {
+      return Outcome::learner_not_ready;
+    }
+    std::erase(target.learners, node);
+  }
+  target.voters = change.voters;
+  if (count_started(target.voters, view) < view.quorum_sizes.larger_of(target.voters.size())) {
+    return Outcome::not_enough_started;
+  }
+  return check_linked(target.voters, view);
+}
+
+bool has(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::binary_search(nodes, node); }
+
+/// The members of the followed group that have no vote in `membership`.
+std::vector<NodeId> others(const Membership& membership, const std::vector<NodeId>& voters,
+                           const std::vector<NodeId>& learners) {
+  std::vector<NodeId> nodes;
+  for (const auto* const list : {&voters, &learners}) {
+    for (const NodeId node : *list) {
+      if (!has(membership.voters, node)) {
+        insert(nodes, node);
+      }
+    }
+  }
+  return nodes;
+}
+
+/// With weights: a new member that has caught up takes the place and the weight of a voter that has left. Until then
+/// that one keeps its vote, even if it is gone: the operator has chosen which servers can decide.
+Outcome plan_replacements(const MemberChange& change, const MemberView& view, Membership& target) {
+  const Membership& now = view.membership;
+  target = now;
+  std::erase_if(target.weights, [&now](const auto& one) { return !has(now.voters, one.node); });
+  auto next = change.voters.begin();
+  for (const NodeId former : now.voters) {
+    if (has(change.voters, former)) {
+      continue;
+    }
+    next = std::find_if(next, change.voters.end(), [&](NodeId node) {
+      return !has(now.voters, node) && is_in_sync(node, view) && view.is_linked(node);
+    });
+    if (next == change.voters.end()) {
+      break;
+    }
+    quorum::VoterWeight weight = *quorum::find_weight(now.weights, former);
+    weight.node = *next++;
+    std::erase(target.voters, former);
+    insert(target.voters, weight.node);
+    target.weights.insert(std::ranges::upper_bound(target.weights, weight), weight);
+  }
+  target.learners = others(target, change.voters, change.learners);
+  if (target.voters == now.voters) {
+    target.weights = now.weights;
+    return Outcome::ok;
+  }
+  const auto answer_of = [&view](NodeId node) {
+    return view.is_linked(node) ? quorum::Answer::granted : quorum::Answer::rejected;
+  };
+  return quorum::outcome_of({target.voters, {}, target.weights}, answer_of) == quorum::Outcome::won
+             ? Outcome::ok
+             : Outcome::unhealthy_cluster;
+}
+
+/// Takes over the members of another group. A new member begins as a learner. When all who are to vote have caught up,
+/// they vote, and the others leave in the same step. Until then a removed member keeps its vote unless it is gone:
+/// its successor may never come.
+Outcome plan_following(const MemberChange& change, const MemberView& view, Membership& target) {
+  if (!view.membership.weights.empty()) {
+    return plan_replacements(change, view, target);
+  }
+  target = {.voters = {}, .outgoing_voters = {}, .learners = change.learners};
+  for (const NodeId node : change.voters) {
+    const bool is_ready = view.membership.is_voter(node) || (is_in_sync(node, view) && view.is_linked(node));
+    insert(is_ready ? target.voters : target.learners, node);
+  }
+  if (target.voters.size() < change.voters.size()) {
+    for (const NodeId node : view.membership.voters) {
+      if (!std::ranges::binary_search(target.voters, node) && !view.is_gone(node)) {
+        std::erase(target.learners, node);
+        insert(target.voters, node);
+      }
+    }
+  }
+  if (target.voters == view.membership.voters) {
+    return Outcome::ok;  // only learners come and go
+  }
+  return target.voters.empty() || check_fit(target.voters.size(), view) != Outcome::ok
+             ? Outcome::quorums_do_not_fit
+             : check_linked(target.voters, view);
+}
+
+Outcome plan_target(const MemberChange& change, const MemberView& view, Membership& target) {
+  switch (change.kind) {
+    case Kind::add:
+    case Kind::add_learner: return plan_addition(change, view, target);
+    case Kind::promote: return plan_promotion(change, view, target);
+    case Kind::set: return plan_set(change, view, target);
+    case Kind::follow: return plan_following(change, view, target);
+    case Kind::remove:
+      if (!view.membership.contains(change.node)) {
+        return Outcome::member_not_found;
+      }
+      if (std::erase(target.learners, change.node) > 0) {
+        return Outcome::ok;
+      }
+      std::erase(target.voters, change.node);
+      return check_removal(change.node, view);
+    case Kind::update:
+      if (!view.membership.contains(change.node)) {
+        return Outcome::member_not_found;
+      }
+      return is_taken(change.urls, change.node, view) ? Outcome::peer_url_exists : Outcome::ok;
+  }
+  return Outcome::failed;
+}
+
+/// A voter that leaves may be switched off at once. The group must go on without it, or drop its vote first: then the
+/// answer waits for that (members.h).
+bool is_safe_for(const FollowingGroup& group, const Membership& target, const MemberView& view) {
+  if (group.status.leader.is_none()) {
+    return false;
+  }
+  if (has_quorum(group, [&](NodeId node) { return target.contains(node) && view.is_linked(node); })) {
+    return true;
+  }
+  const Membership& own = group.status.membership;
+  const auto can_take_weight = [&](NodeId node) { return !own.is_voter(node) && view.is_linked(node); };
+  return is_in_step(group.status, view.membership) && has_quorum(group, view.is_linked) &&
+         (own.weights.empty() || std::ranges::any_of(target.voters, can_take_weight));
+}
+
+bool is_safe_for_other_groups(const Membership& target, const MemberView& view) {
+  return !view.is_strict || std::ranges::includes(target.voters, view.membership.voters) ||
+         QUORATE_INJECTED_BUG(members_change_for_one_group) ||
+         std::ranges::all_of(view.following, [&](const auto& group) { return is_safe_for(group, target, view); });
+}
+
+}  // namespace
+
+bool is_in_step(const consensus::CoreStatus& group, const Membership& members) {
+  return !group.is_changing_members && !group.membership.is_joint() &&
+         follows(group.membership, members.voters, members.learners);
+}
+
+bool has_quorum(const FollowingGroup& group, const std::function<bool(NodeId)>& counts) {
+  const Membership& members = group.status.membership;
+  if (!group.quorum_sizes.are_majorities()) {
+    const auto is_enough = [&](const std::vector<NodeId>& voters) {
+      return std::cmp_greater_equal(std::ranges::count_if(voters, counts), group.quorum_sizes.larger_of(voters.size()));
+    };
+    return is_enough(members.voters) && (!members.is_joint() || is_enough(members.outgoing_voters));
+  }
+  const auto answer_of = [&](NodeId node) { return counts(node) ? quorum::Answer::granted : quorum::Answer::rejected; };
+  return quorum::outcome_of({members.voters, members.outgoing_voters, members.weights}, answer_of) ==
+         quorum::Outcome::won;
+}
+
+bool follows(const Membership& group, const std::vector<NodeId>& voters, const std::vector<NodeId>& learners) {
+  if (group.weights.empty()) {
+    return group.voters == voters && group.learners == learners;
+  }
+  const bool has_left = !std::ranges::includes(voters, group.voters);
+  const bool has_come = !std::ranges::includes(group.voters, voters);
+  return !(has_left && has_come) && group.learners == others(group, voters, learners);
+}
+
+bool has_happened(const MemberChange& change, const Membership& committed) {
+  switch (change.kind) {
+    case Kind::add:
+    case Kind::add_learner: return committed.contains(change.node);
+    case Kind::remove: return !committed.contains(change.node);
+    case Kind::promote: return committed.is_voter(change.node);
+    case Kind::set: return committed.voters == change.voters;
+    case Kind::follow: return follows(committed, change.voters, change.learners);
+    case Kind::update: return false;
+  }
+  return false;
+}
+
+NodeId successor_of(NodeId self, const MemberChange& change, const MemberView& view) {
+  if (change.kind != Kind::follow || std::ranges::binary_search(change.voters, self) ||
+      std::ranges::binary_search(change.learners, self)) {
+    return {};
+  }
+  const auto next = std::ranges::find_if(change.voters, [&](NodeId node) {
+    return view.membership.is_voter(node) && is_in_sync(node, view) && view.is_linked(node);
+  });
+  return next == change.voters.end() ? NodeId() : *next;
+}
+
+MemberPlan plan_member_change(const MemberChange& change, const MemberView& view) {
+  MemberPlan plan{.refusal = Outcome::ok, .target = view.membership, .member_urls = {}};
+  plan.refusal = plan_target(change, view, plan.target);
+  if (plan.refusal == Outcome::ok && !is_safe_for_other_groups(plan.target, view)) {
+    plan.refusal = Outcome::unhealthy_cluster;
+    plan.is_unsafe_for_other_group = true;
+  }
+  if (change.kind == Kind::follow) {
+    return plan;  // the URLs are in the log of the group that it follows
+  }
+  std::map<NodeId, MemberUrls> member_urls;
+  for (const MemberUrls& member : view.member_urls) {
+    if (view.membership.contains(member.node)) {
+      member_urls[member.node] = member;
+    }
+  }
+  if (!change.urls.empty()) {
+    MemberUrls& member = member_urls[change.node];
+    member.node = change.node;
+    member.urls = change.urls;
+    member.will_vote |= change.kind == Kind::add;
+  }
+  for (auto& [node, member] : member_urls) {
+    // Also in the change that gives it its vote: nodes learn the URLs before the change is in force, and clients may
+    // ask it.
+    member.will_vote &= std::ranges::binary_search(plan.target.learners, node) ||
+                        std::ranges::binary_search(view.membership.learners, node);
+    plan.member_urls.push_back(std::move(member));
+  }
+  return plan;
+}
+
+}  // namespace quorate::service

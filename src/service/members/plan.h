@@ -1,0 +1,65 @@
+#pragma once
+// Plans a membership change on the leader: the next membership, or the reason for a refusal.
+//
+// The checks are those of etcd's --strict-reconfig-check: after the change, a quorum must have started and must have
+// been connected for some time. An added voter begins as a learner, which the leader promotes when it has caught up. So
+// no quorum ever waits for a process that was not started yet. The quorum sizes must fit the new number of voters.
+// A voter may leave only if that is also safe for every group that follows this one. Pure.
+
+#include <functional>
+#include <span>
+
+#include "consensus/contract/core.h"
+#include "consensus/contract/entry.h"
+#include "consensus/quorum/phase_sizes.h"
+#include "service/answer.h"
+#include "service/members/change.h"
+#include "service/node_groups.h"
+
+namespace quorate::service {
+
+/// The leader's knowledge when it plans.
+struct MemberView {
+  consensus::Membership membership;  ///< the current one; not joint
+  quorum::PhaseSizes quorum_sizes;
+  LogIndex commit;
+  std::vector<consensus::MemberUrls> member_urls;
+  std::vector<consensus::MemberProgress> progress;
+  std::function<bool(NodeId)> has_started;  ///< the member has published its name and client URLs
+  std::function<bool(NodeId)> is_linked;    ///< true for self
+  /// True if it has been connected for ServiceConfig::steady_link_after. Always true for this node itself.
+  std::function<bool(NodeId)> is_steady;
+  std::function<bool(NodeId)> is_gone;  ///< not connected for a long time
+  bool is_strict = true;                ///< ServiceConfig::strict_reconfiguration; applies to additions and removals
+  std::vector<FollowingGroup> following{};  ///< the other groups of this node, if they follow this one
+};
+
+struct MemberPlan {
+  Outcome refusal = Outcome::ok;
+  bool is_unsafe_for_other_group = false;  ///< the only reason for the refusal; that group may be ready in a moment
+  consensus::Membership target;
+  std::vector<consensus::MemberUrls> member_urls;  ///< of all members before or after the change, ascending
+};
+
+/// True if the members of `group` are those of the group that it follows, as far as it can have them. With weights it
+/// has as many voters as when it was founded: a new one can only take the place of one that has left.
+[[nodiscard]] bool follows(const consensus::Membership& group, const std::vector<NodeId>& voters,
+                           const std::vector<NodeId>& learners);
+
+/// True if `group` has committed the members that the followed group has in `members`.
+[[nodiscard]] bool is_in_step(const consensus::CoreStatus& group, const consensus::Membership& members);
+
+/// True if the voters of `group` for which `counts` holds can elect a leader and commit.
+[[nodiscard]] bool has_quorum(const FollowingGroup& group, const std::function<bool(NodeId)>& counts);
+
+/// True if `committed` shows that the change was made, by any node. False if it does not, or cannot show it (`update`).
+[[nodiscard]] bool has_happened(const MemberChange& change, const consensus::Membership& committed);
+
+/// A group follows another one that has removed its leader `self`, and still waits for new members. These may not know
+/// how to reach a former member. Returns a voter that stays and can lead them. None if `self` is no former member, or
+/// nobody else can lead.
+[[nodiscard]] NodeId successor_of(NodeId self, const MemberChange& change, const MemberView& view);
+
+[[nodiscard]] MemberPlan plan_member_change(const MemberChange& change, const MemberView& view);
+
+}  // namespace quorate::service

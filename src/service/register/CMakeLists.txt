@@ -1,3 +1,0 @@
-quorate_library(quorate_service_register PURE
-  DEPS quorate_group quorate_register quorate_state quorate_contract quorate_env quorate_base
-  TEST_DEPS quorate_storage)

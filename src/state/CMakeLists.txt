@@ -1,1 +1,0 @@
-quorate_library(quorate_state PURE DEPS quorate_codec quorate_env quorate_base)

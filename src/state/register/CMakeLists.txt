@@ -1,1 +1,0 @@
-quorate_library(quorate_register PURE DEPS quorate_state quorate_codec quorate_env quorate_base)

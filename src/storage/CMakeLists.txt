@@ -1,1 +1,0 @@
-quorate_library(quorate_storage PURE DEPS quorate_codec quorate_env quorate_quorum quorate_base)

@@ -1,0 +1,40 @@
+#pragma once
+// For a replica and the messages to it: the messages that would have an effect if they arrived now. Most messages would
+// not. Many worlds share such a pair, so the result is stored.
+//
+// Owned by a search.
+
+#include <cstdint>
+#include <span>
+#include <vector>
+
+#include "testing/explore/mail.h"
+#include "testing/explore/step_table.h"
+
+namespace quorate::explore {
+
+class ArrivalTable {
+ public:
+  ArrivalTable(StepTable& steps, const MailTable& mail) : steps_(steps), mail_(mail) {}
+
+  struct Arrival {
+    std::uint32_t packet = 0;
+    std::uint32_t row = 0;  ///< of the step
+  };
+  /// The messages that change the replica or get an answer. Valid until the next call.
+  [[nodiscard]] std::span<const Arrival> of(std::uint32_t replica, std::uint32_t mail);
+
+ private:
+  struct List {
+    std::uint32_t first = 0;
+    std::uint32_t count = 0;
+  };
+
+  StepTable& steps_;
+  const MailTable& mail_;
+  NumberMap list_by_pair_;  ///< by replica and mail
+  std::vector<List> lists_;
+  std::vector<Arrival> arrivals_;
+};
+
+}  // namespace quorate::explore

@@ -1,0 +1,31 @@
+#pragma once
+// The rules that must hold in every explored history. Each function returns the violation in words, or an empty text.
+//
+// Names and sources are those of sim/invariants. replica_step.cc checks I-02, because one replica alone can break it.
+
+#include <span>
+#include <string>
+
+#include "testing/explore/history.h"
+#include "testing/explore/replica_step.h"
+
+namespace quorate::explore {
+
+/// All replicas after a step. Node n is at n - 1.
+using Replicas = std::span<const Replica* const>;
+
+/// Adds what the step of `node` reports to the history, and checks it:
+/// I-10, election safety: at most one leader per term (paper, figure 3).
+/// I-13, leader completeness: a leader has every entry that was decided in an earlier term (paper 5.4).
+/// I-03, state machine safety: never two entries for one decided index.
+/// I-14, own-term commit: a leader decides by counting only entries of its own term (paper 5.4.2), if ids identify
+/// prefixes.
+/// I-05: an entry is durable on a majority when it is first decided.
+/// L-01, L-02, linearizable reads: a read includes everything that any node had decided when the read was requested.
+[[nodiscard]] std::string check_note(const Note& note, NodeId node, Replicas replicas, bool ids_identify_prefix,
+                                     History& history);
+
+/// I-12, log matching (paper, figure 3): two logs that share an entry are equal up to it.
+[[nodiscard]] std::string check_log_matching(NodeId node, Replicas replicas);
+
+}  // namespace quorate::explore

@@ -1,0 +1,61 @@
+#pragma once
+// Lists the next worlds after a world. Each is reached by a combined step: some quiet steps of one node, followed by
+// one step that others can notice.
+//
+// A quiet step (world.h) of one node and any step of another lead to the same world in either order. The quiet step
+// also leaves everything possible that was possible before. So for every history there is one with the same steps in
+// which each node takes its quiet steps right before its next noticed one. The worlds between them need not be stored.
+// Without reductions each step stands alone.
+//
+// Invariant: the order of the combined steps depends only on the world. Owned by a search.
+
+#include <cstdint>
+#include <vector>
+
+#include "testing/explore/world.h"
+
+namespace quorate::explore {
+
+class CombinedSteps {
+ public:
+  explicit CombinedSteps(Tables& tables) : tables_(tables) {}
+
+  void start(const World& world);
+  /// Goes to the next combined step. False if there is none.
+  bool next();
+
+  // The current combined step.
+  [[nodiscard]] const World& end() const { return end_; }
+  [[nodiscard]] const std::string& violation() const { return violation_; }  ///< empty: none
+  [[nodiscard]] std::vector<Action> steps() const;
+  [[nodiscard]] std::size_t length() const { return quiet_[at_].steps + 1; }
+  /// Number of steps that led to another world, since start().
+  [[nodiscard]] std::uint64_t transitions() const { return transitions_; }
+
+ private:
+  /// A state that the node can reach unnoticed.
+  struct Quiet {
+    std::uint32_t replica = 0;
+    Budget budget;
+    std::size_t steps = 0;
+    std::size_t before = 0;  ///< index in quiet_
+    Action last;
+  };
+
+  bool go_to_next_list();
+  void list();
+  void add(const Action& last);
+
+  Tables& tables_;
+  World world_;
+  std::uint8_t node_ = 0;
+  std::vector<Quiet> quiet_;  ///< of this node; the first is that of the world itself
+  std::size_t at_ = 0;
+  std::vector<Action> actions_;  ///< of quiet_[at_]
+  std::size_t action_ = 0;       ///< the next one
+  World end_;
+  std::string violation_;
+  std::uint64_t transitions_ = 0;
+};
+
+}  // namespace quorate::explore

@@ -1,0 +1,54 @@
+#pragma once
+// The events on the way to a world, as far as the rules need them: leaders, decisions, reads without an answer.
+//
+// Values. A table of the search stores each history once and gives it a number.
+
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/hash.h"
+#include "consensus/contract/entry.h"
+#include "testing/explore/number_map.h"
+#include "testing/explore/permutation.h"
+
+namespace quorate::explore {
+
+struct History {
+  /// The first decision at an index, on any node.
+  struct Decided {
+    consensus::Entry entry;
+    Term term;  ///< of the replica that decided it first
+  };
+  struct OpenRead {
+    NodeId node;
+    RequestId request_id;
+    LogIndex must_include;  ///< everything that was decided when the read was requested
+  };
+
+  std::vector<Decided> decided;                            ///< index p at p - 1
+  std::vector<std::pair<std::string, std::string>> cells;  ///< the decided ones, in the order of decision
+  std::vector<std::pair<Term, NodeId>> leaders;            ///< all leaders so far, by rising term
+  std::vector<OpenRead> reads;
+
+  [[nodiscard]] std::uint64_t hash() const;
+  [[nodiscard]] History renamed(const Permutation& names) const;
+};
+
+class HistoryTable {
+ public:
+  HistoryTable() { (void)keep(History()); }
+
+  /// The empty history has number 0.
+  [[nodiscard]] std::uint32_t keep(History history);
+  [[nodiscard]] const History& at(std::uint32_t number) const { return histories_[number]; }
+  [[nodiscard]] std::size_t size() const { return histories_.size(); }
+
+ private:
+  std::deque<History> histories_;
+  NumberMap by_hash_;
+};
+
+}  // namespace quorate::explore

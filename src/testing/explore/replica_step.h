@@ -1,0 +1,82 @@
+#pragma once
+// One step of one replica: carries out the contract's rules on the real core and its disk. Nothing else has an
+// influence.
+//
+// Invariants: 1. equal replicas with equal inputs have equal results. So results can be stored.
+// 2. the disk confirms writes in order, and a crash keeps a prefix of the unconfirmed ones.
+// 3. if the search is reduced, a write is durable at once unless the disk hangs. To other nodes a late write looks like
+// late messages, and only a crash can show the difference.
+// Pure functions.
+
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "testing/explore/bounds.h"
+#include "testing/explore/replica.h"
+
+namespace quorate::explore {
+
+enum class InputKind : std::uint8_t {
+  election = 1,  ///< the election timer expires until the node asks for votes
+  heartbeat,     ///< the leader's heartbeat is due
+  retry,         ///< a proposer that was refused tries again
+  notice,        ///< the longest delay of a leader's commit notification has passed
+  deliver,       ///< argument: the packet's number
+  confirm,       ///< the oldest unsynced write is durable
+  hang,          ///< from now on the disk syncs nothing
+  crash,         ///< with a restart; argument: how many unsynced writes the disk kept
+  propose,       ///< argument: the number of the command
+  read,          ///< argument: the read's request id
+  reconfigure,   ///< argument: the number of the target
+};
+
+struct StepInput {
+  InputKind kind = InputKind::deliver;
+  std::uint32_t argument = 0;
+};
+
+// The events of a step that the rules need, in order.
+struct LeadTaken {
+  Term term;
+};
+/// By a replica in `term`; `before` is the index that it had decided before.
+struct DecidedUpTo {
+  LogIndex before;
+  LogIndex up_to;
+  Term term;
+  bool leads = false;
+};
+/// A decision in a protocol without a log.
+struct DecidedCell {
+  std::string cell;
+  std::string value;
+};
+struct ReadServed {
+  RequestId request_id;
+  LogIndex index;  ///< without a log: the number of cells that the replica knows as decided
+};
+/// The read will not be answered.
+struct ReadDropped {
+  RequestId request_id;
+};
+/// The step broke a rule that one replica alone can break.
+struct RuleBroken {
+  std::string words;
+};
+using Note = std::variant<LeadTaken, DecidedUpTo, DecidedCell, ReadServed, ReadDropped, RuleBroken>;
+
+struct StepResult {
+  Replica next;  ///< sealed
+  std::vector<Packet> sent;
+  std::vector<Note> notes;
+};
+
+/// A first incarnation with an empty disk.
+[[nodiscard]] Replica first_incarnation(const Model& model, NodeId id);
+
+/// `packet`: the delivered message, else null. `scenario`: gets what happened, line by line, if not null.
+[[nodiscard]] StepResult take_step(const Model& model, const Replica& replica, const StepInput& input,
+                                   const Packet* packet, std::vector<std::string>* scenario);
+
+}  // namespace quorate::explore

@@ -1,0 +1,49 @@
+#pragma once
+// Search through all worlds within bounds.
+//
+// The search has up to three parts:
+// 1. A short search in the order of events. It finds most bugs soon, with a shortest history.
+// 2. A full search that expands the worlds with the fewest events first. A world with more messages covers one with
+// fewer, so most worlds are known to be covered before they are expanded.
+// 3. If the full search finds a violation, another search in the order of events finds a shortest history.
+//
+// Invariants: 1. the result is "exhausted" only if every world was expanded or covered by another.
+// 2. memory is bounded: a search that reaches max_states ends unfinished.
+// 3. worlds are compared by 64-bit hashes. With n worlds the probability of a collision is at most n^2 / 2^65 (3 in a
+// million for 10^7).
+// A value for one search, on the caller's thread.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "testing/explore/bounds.h"
+
+namespace quorate::explore {
+
+struct Progress {
+  std::uint64_t states = 0;    ///< distinct worlds found
+  std::uint64_t frontier = 0;  ///< of those, not yet expanded
+  std::uint64_t depth = 0;     ///< events of the longest history so far
+  bool shortens = false;       ///< a violation is known, and the search looks for a shortest history
+};
+
+struct Result {
+  Progress reached;
+  std::uint64_t transitions = 0;  ///< steps that led to another world, known or not
+  std::uint64_t steps_run = 0;    ///< steps of single replicas on the real core; all others were looked up
+  std::uint64_t replicas = 0;     ///< distinct states of a single node
+  bool exhausted = false;
+  std::string violation;              ///< empty: none
+  std::vector<std::string> scenario;  ///< of the violation
+  std::uint64_t events = 0;           ///< in the scenario
+  bool is_shortest = false;           ///< no shorter history within the bounds has a violation
+};
+
+using OnProgress = std::function<bool(const Progress&)>;
+
+/// `progress` is called every few thousand worlds. If it returns false, the search ends unfinished.
+[[nodiscard]] Result search(const Model& model, const OnProgress& progress);
+
+}  // namespace quorate::explore

@@ -1,0 +1,59 @@
+#pragma once
+// The worlds that a search has found, and how it reached them. Covered worlds are not stored.
+//
+// A world with more messages can do all that an otherwise equal one can, because messages need not arrive. So it covers
+// the other one.
+//
+// Invariants: 1. no stored world covers another stored one. If a shortest history is wanted, a world covers only those
+// with at least as many events.
+// 2. worlds are compared by 64-bit hashes of replicas, budget and history. Messages are compared exactly.
+// Owned by a search.
+
+#include <cstdint>
+#include <vector>
+
+#include "testing/explore/blocks.h"
+#include "testing/explore/mail.h"
+#include "testing/explore/number_map.h"
+#include "testing/explore/world.h"
+
+namespace quorate::explore {
+
+class Seen {
+ public:
+  /// How the search first reached a world.
+  struct Origin {
+    std::uint32_t parent = 0;
+    std::uint16_t step = 0;    ///< number of the combined step in the parent world
+    std::uint16_t events = 0;  ///< from the beginning
+  };
+  struct Options {
+    std::size_t nodes = 0;
+    bool keeps_all = false;  ///< a world covers only itself
+    bool shortest = false;   ///< a world does not cover those with fewer events
+  };
+
+  Seen(const MailTable& mail, Options options) : mail_(mail), options_(options), links_(options.nodes + 2) {}
+
+  /// Returns the world's number, or none if a stored world covers it. Removes the worlds that it covers.
+  [[nodiscard]] std::uint32_t insert(const World& world, const Origin& origin);
+  [[nodiscard]] bool is_kept(std::uint32_t number) const { return !is_let_go_[number]; }
+  [[nodiscard]] const Origin& origin(std::uint32_t number) const { return *origins_[number]; }
+  /// The number of worlds that were ever stored.
+  [[nodiscard]] std::uint64_t size() const { return origins_.size(); }
+
+ private:
+  /// Worlds that differ only in their messages form a linked list. A link has the message set of each node, the world's
+  /// number, and the next link.
+  [[nodiscard]] bool covers(const std::uint32_t* link, const World& world, std::size_t events) const;
+  [[nodiscard]] bool is_covered_by(const std::uint32_t* link, const World& world, std::size_t events) const;
+
+  const MailTable& mail_;
+  Options options_;
+  NumberMap first_link_;
+  Blocks<std::uint32_t> links_;
+  Blocks<Origin> origins_;  ///< by number
+  std::vector<bool> is_let_go_;
+};
+
+}  // namespace quorate::explore

@@ -1,0 +1,78 @@
+#pragma once
+// Every replica, packet and step of a search, stored once each and referred to by number.
+//
+// A cluster with millions of worlds has few states of a single replica. So the real core runs once for each pair of
+// replica and input. After that the step is looked up.
+//
+// Invariants: 1. equal replicas have equal numbers, and so have equal packets.
+// 2. each has an origin. The origins lead back to a first incarnation, so that all steps can be repeated.
+// Numbers never change. Owned by a search.
+
+#include <cstdint>
+#include <deque>
+#include <span>
+#include <vector>
+
+#include "testing/explore/number_map.h"
+#include "testing/explore/replica_step.h"
+
+namespace quorate::explore {
+
+class StepTable {
+ public:
+  explicit StepTable(const Model& model);
+
+  /// A stored step.
+  struct Row {
+    std::uint32_t next = 0;        ///< replica
+    std::uint32_t first_sent = 0;  ///< see sent()
+    std::uint32_t sent_count = 0;
+    std::uint32_t notes = 0;     ///< see notes()
+    std::uint8_t receivers = 0;  ///< one bit per node, by index
+    bool log_changed = false;    ///< the durable content changed, or something was written
+  };
+  /// The step that first produced a replica or packet. `replica` is none for a first incarnation.
+  struct Origin {
+    std::uint32_t replica = NumberMap::kNone;
+    StepInput input;
+    std::uint32_t place = 0;  ///< of a packet: its place among the step's packets
+  };
+
+  [[nodiscard]] const Model& model() const { return model_; }
+  /// The row of a step. Replica n - 1 is the first incarnation of node n.
+  [[nodiscard]] std::uint32_t step(std::uint32_t replica, const StepInput& input);
+  [[nodiscard]] const Row& row(std::uint32_t number) const { return rows_[number]; }
+  /// Numbers of packets, in the order in which they were sent. Valid until the next step.
+  [[nodiscard]] std::span<const std::uint32_t> sent(const Row& row) const {
+    return std::span(sent_).subspan(row.first_sent, row.sent_count);
+  }
+  [[nodiscard]] const std::vector<Note>& notes(const Row& row) const { return notes_[row.notes]; }
+  /// True if the packet has no effect on this replica, now or later.
+  [[nodiscard]] bool is_deaf_to(std::uint32_t replica, std::uint32_t packet);
+
+  [[nodiscard]] const Replica& replica(std::uint32_t number) const { return replicas_[number]; }
+  [[nodiscard]] const Packet& packet(std::uint32_t number) const { return packets_[number]; }
+  [[nodiscard]] const Origin& origin_of_replica(std::uint32_t number) const { return replica_origins_[number]; }
+  [[nodiscard]] const Origin& origin_of_packet(std::uint32_t number) const { return packet_origins_[number]; }
+  [[nodiscard]] std::size_t replicas() const { return replicas_.size(); }
+  [[nodiscard]] std::size_t packets() const { return packets_.size(); }
+  [[nodiscard]] std::size_t steps() const { return rows_.size(); }
+
+ private:
+  [[nodiscard]] std::uint32_t keep(Replica&& replica, const Origin& origin);
+  [[nodiscard]] std::uint32_t keep(Packet&& packet, const Origin& origin);
+
+  const Model& model_;
+  std::deque<Replica> replicas_;
+  std::vector<Origin> replica_origins_;
+  NumberMap replica_by_hash_;
+  std::deque<Packet> packets_;
+  std::vector<Origin> packet_origins_;
+  NumberMap packet_by_hash_;
+  NumberMap row_by_step_;  ///< by replica and input
+  std::deque<Row> rows_;
+  std::vector<std::uint32_t> sent_;
+  std::deque<std::vector<Note>> notes_;  ///< 0: none
+};
+
+}  // namespace quorate::explore

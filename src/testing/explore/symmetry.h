@@ -1,0 +1,54 @@
+#pragma once
+// Worlds that differ only in the names of their nodes are equivalent. Of each such family one world is kept.
+//
+// To rename a replica, the search repeats its steps, renamed, on a renamed first incarnation. So the real core makes
+// the renamed replica, and nothing needs to know the content of cores or messages. StepTable's origins give the steps.
+// Each renamed replica is made once.
+//
+// Invariants: 1. only bounds that treat all nodes alike have renamings. Bounds with changes of membership do not: a
+// leader that leaves transfers leadership to the first of several equal members.
+// 2. the protocol must not depend on names. search_test.cc compares with a search without renamings.
+// Owned by a search.
+
+#include <cstdint>
+#include <vector>
+
+#include "testing/explore/permutation.h"
+#include "testing/explore/world.h"
+
+namespace quorate::explore {
+
+class Symmetry {
+ public:
+  explicit Symmetry(Tables& tables);
+
+  /// Replaces `world` by the kept world of its family. Returns the renaming.
+  const Permutation& normalise(World& world);
+  /// The same action in the renamed world.
+  [[nodiscard]] Action renamed(const Action& action, const Permutation& names);
+
+ private:
+  /// The results of one renaming, by number. kNone: not known yet.
+  struct Twins {
+    Permutation names;
+    std::vector<std::uint32_t> replicas;
+    std::vector<std::uint32_t> packets;
+    std::vector<std::uint32_t> mail;
+    std::vector<std::uint32_t> histories;
+  };
+
+  [[nodiscard]] std::uint32_t replica(Twins& twins, std::uint32_t number);
+  [[nodiscard]] std::uint32_t packet(Twins& twins, std::uint32_t number);
+  [[nodiscard]] std::uint32_t mail(Twins& twins, std::uint32_t number);
+  [[nodiscard]] std::uint32_t history(Twins& twins, std::uint32_t number);
+  [[nodiscard]] StepInput input(Twins& twins, const StepInput& input);
+  void rename_replicas(Twins& twins, const World& world, World& out);
+  void rename_rest(Twins& twins, const World& world, World& out);
+
+  Tables& tables_;
+  std::vector<Twins> twins_;  ///< the first one changes nothing
+  World other_;
+  World best_;
+};
+
+}  // namespace quorate::explore

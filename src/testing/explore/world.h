@@ -1,0 +1,76 @@
+#pragma once
+// A world is one state of the explored cluster. This file also lists and carries out what may happen in it.
+//
+// Invariants: 1. replicas, messages and the history are stored in tables; a world has their numbers.
+// 2. a message may arrive at any time after it was sent, also repeatedly.
+// Values. The search owns the tables.
+
+#include <array>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "testing/explore/arrivals.h"
+#include "testing/explore/bounds.h"
+#include "testing/explore/history.h"
+#include "testing/explore/mail.h"
+#include "testing/explore/step_table.h"
+
+namespace quorate::explore {
+
+struct World {
+  std::array<std::uint32_t, kMaxNodes> replicas{};  ///< node n is at n - 1
+  Budget budget;
+  std::array<std::uint32_t, kMaxNodes> mail{};  ///< the messages to each node
+  std::uint32_t history = 0;
+
+  /// A hash of everything but `mail`.
+  [[nodiscard]] std::uint64_t hash_but_mail(std::size_t nodes) const;
+  /// The number of words of a world, for a queue of many worlds.
+  [[nodiscard]] static std::size_t words_of(std::size_t nodes) { return 2 * nodes + 2; }
+  void pack(std::size_t nodes, std::span<std::uint32_t> words) const;
+  void unpack(std::size_t nodes, std::span<const std::uint32_t> words);
+};
+
+/// Everything that worlds refer to by number.
+struct Tables {
+  explicit Tables(const Model& model) : steps(model), mail(steps), arrivals(steps, mail) {}
+
+  StepTable steps;
+  MailTable mail;
+  ArrivalTable arrivals;
+  HistoryTable histories;
+  NumberMap history_after;  ///< by history and row, where the new history depends on nothing else
+};
+
+/// One thing that happens at one node.
+struct Action {
+  std::uint8_t node = 0;  ///< its index
+  StepInput input;
+  std::uint32_t row = NumberMap::kNone;  ///< of the step, if it is known
+};
+
+/// The world in which every node is alive and nothing was sent yet.
+[[nodiscard]] World first_incarnations(const Model& model);
+/// The first world of every history. `how` gets the steps from the first incarnations to it; none unless
+/// Bounds::begins_with_change.
+[[nodiscard]] World beginning(Tables& tables, std::vector<Action>& how);
+
+/// Lists everything that may happen next at the node with this index and has an effect. The order depends only on the
+/// world.
+void list_actions(Tables& tables, const World& world, std::uint8_t node, std::vector<Action>& out);
+
+struct Outcome {
+  enum class Change : std::uint8_t {
+    none,
+    quiet,    ///< no other node and no rule can notice it: nothing new was sent, and log and history are unchanged
+    noticed,  ///< all other steps
+  };
+  Change change = Change::none;
+  std::string violation;  ///< in words, or empty
+};
+/// Changes `world` by `action`, and reports what another node can notice.
+[[nodiscard]] Outcome carry_out(Tables& tables, const Action& action, World& world);
+
+}  // namespace quorate::explore

@@ -1,0 +1,652 @@
+#include "testing/play/playground.h"
+
+#include <algorithm>
+#include <charconv>
+#include <sstream>
+#include <utility>
+
+#include "base/assert.h"
+#include "testing/scenarios/words.h"
+
+namespace quorate::play {
+
+using consensus::TimerKind;
+using scenarios::Cluster;
+using scenarios::Happening;
+using scenarios::name_of;
+using std::chrono::milliseconds;
+
+namespace {
+
+constexpr Duration kScenarioStep = milliseconds(4);
+constexpr Duration kLeastTravel = milliseconds(3);
+constexpr Duration kMostTravel = milliseconds(5);
+constexpr Duration kBetweenMessages = std::chrono::microseconds(100);  // at least, on one link
+constexpr int kSlowFactor = 10;
+constexpr Duration kLeastSync = milliseconds(1);
+constexpr Duration kMostSync = milliseconds(3);
+constexpr Duration kBetweenChanges = milliseconds(5);  // of the members
+constexpr Duration kSnapshotTime = milliseconds(15);
+constexpr Duration kSilenceLimit = milliseconds(1000);  // as peer::MeshConfig has it
+constexpr std::uint64_t kIdsOfOneCluster = 1'000'000;
+/// Ids of forwarded writes begin here, behind those of the cluster's messages.
+constexpr std::uint64_t kForwardIds = std::uint64_t{1} << 40;
+
+std::vector<std::string> words_of(const std::string& text) {
+  std::istringstream stream(text);
+  std::vector<std::string> words;
+  for (std::string word; stream >> word;) {
+    words.push_back(word);
+  }
+  return words;
+}
+
+std::uint64_t number_of(std::string_view text) {
+  std::uint64_t value = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
+  return error == std::errc() && end == text.data() + text.size() ? value : 0;
+}
+
+NodeId node_of(std::string_view text) { return NodeId(text.starts_with('n') ? number_of(text.substr(1)) : 0); }
+
+}  // namespace
+
+Playground::Playground(const consensus::Protocol& protocol, std::uint64_t seed, std::uint64_t nodes)
+    : transcript_(protocol), dice_(seed) {
+  QUORATE_ASSERT(nodes >= 1 && nodes <= kMaxNodes, "a playground has few nodes", nodes);
+  (void)transcript_.run("nodes " + std::to_string(nodes) + " manual");
+  own_cluster().law = this;
+  is_free_ = true;
+}
+
+Playground::Playground(const consensus::Protocol& protocol, const EmbeddedText& scenario)
+    : transcript_(protocol), dice_(1) {
+  std::istringstream lines{std::string(scenario.text)};
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.starts_with("  ")) {
+      script_.push_back(line);
+    }
+  }
+}
+
+// ---- every step -------------------------------------------------------------------------------------------
+
+void Playground::begin_step(std::string cause) {
+  step_ = {.cause = std::move(cause), .comment = std::exchange(comment_, {}), .at = now_, .happenings = {}};
+}
+
+void Playground::end_step() {
+  std::ranges::move(own_cluster().take_happenings(), std::back_inserter(step_.happenings));
+  note_flights();
+  if (is_free_) {
+    schedule_work();
+  }
+}
+
+void Playground::say(NodeId node, std::string text) {
+  std::ranges::move(own_cluster().take_happenings(), std::back_inserter(step_.happenings));
+  step_.happenings.push_back({.node = node, .text = std::move(text)});
+}
+
+/// Compares the network with the messages that were under way before this step.
+void Playground::note_flights() {
+  std::set<std::uint64_t> present;
+  for (const scenarios::Packet& packet : own_cluster().network) {
+    const std::uint64_t id = first_id_ + packet.id;
+    present.insert(id);
+    if (!flights_.contains(id)) {
+      Duration& last = last_due_[{packet.from, packet.to}];
+      last = std::max(last + kBetweenMessages, now_ + travel_time(packet.from, packet.to));
+      flights_[id] = {packet.from, packet.to, own_cluster().message_words(packet), now_, last};
+    }
+  }
+  std::erase_if(flights_, [&](const auto& one) { return one.first < kForwardIds && !present.contains(one.first); });
+}
+
+Duration Playground::draw(Duration min, Duration max) {
+  return min + Duration(dice_.roll(static_cast<std::uint64_t>((max - min).count()) + 1));
+}
+
+Duration Playground::travel_time(NodeId from, NodeId to) {
+  return draw(kLeastTravel, kMostTravel) * (slow_.contains({from, to}) ? kSlowFactor : 1);
+}
+
+bool Playground::exists(NodeId node) const { return std::ranges::count(cluster().node_ids(), node) != 0; }
+
+/// Sees every effect before the cluster carries it out. Keeps the timers.
+std::string Playground::check(const Cluster& /*cluster*/, NodeId node, const consensus::Effect& effect) {
+  const auto stop_timer = [&](TimerKind kind) {
+    std::erase_if(events_, [&](const Event& event) {
+      return event.kind == Event::Kind::timer && event.node == node && event.timer == kind;
+    });
+  };
+  if (const auto* set = std::get_if<consensus::SetTimer>(&effect)) {
+    stop_timer(set->kind);
+    events_.push_back({.kind = Event::Kind::timer,
+                       .at = now_ + draw(set->min, set->max),
+                       .node = node,
+                       .timer = set->kind,
+                       .min = set->min,
+                       .max = set->max,
+                       .set = now_});
+  } else if (const auto* cancelled = std::get_if<consensus::CancelTimer>(&effect)) {
+    stop_timer(cancelled->kind);
+  }
+  return {};
+}
+
+Playground::Timer Playground::election_timer(NodeId node) const {
+  for (const Event& event : events_) {
+    if (event.kind == Event::Kind::timer && event.node == node && event.timer == TimerKind::election) {
+      return {event.set, event.at};
+    }
+  }
+  return {};
+}
+
+bool Playground::step() { return is_free_ ? step_free() : step_scenario(); }
+
+// ---- the scenario -----------------------------------------------------------------------------------------
+
+bool Playground::step_scenario() {
+  std::string cause = "settle";
+  std::vector<Happening> happened;
+  while (!settles_ || !own_cluster().settle_one()) {
+    settles_ = false;
+    if (!commands_.empty()) {
+      cause = commands_.front();
+      commands_.pop_front();
+      happened = transcript_.run(cause);
+      break;
+    }
+    if (script_.empty()) {
+      return false;
+    }
+    const std::string line = script_.front();
+    script_.pop_front();
+    if (line.starts_with("> ")) {
+      expand(line.substr(2));
+    } else if (line.starts_with("# ")) {
+      comment_ += (comment_.empty() ? "" : " ") + line.substr(2);
+    }
+  }
+  now_ += kScenarioStep;
+  begin_step(std::move(cause));
+  step_.happenings = std::move(happened);
+  end_step();
+  return true;
+}
+
+/// Carries out what only prepares, and cuts everything else into small steps.
+void Playground::expand(std::string command) {
+  if (scenarios::is_quiet(command)) {
+    command.erase(0, command.find(' ') + 1);
+  }
+  const std::vector<std::string> words = words_of(command);
+  const std::string& verb = words.front();
+  if (verb == "status" || verb == "network" || verb == "timers") {
+    return;  // output for readers of the text
+  }
+  if (verb == "nodes" || verb == "node" || verb == "preload" || verb == "forgive") {
+    (void)transcript_.run(command);
+    if (verb == "nodes") {
+      own_cluster().law = this;
+      events_.clear();
+      flights_.clear();
+      first_id_ += kIdsOfOneCluster;
+    }
+  } else if (verb == "settle") {
+    settles_ = true;
+  } else if (verb == "deliver") {
+    const std::string link = words[1];
+    const auto waiting =
+        static_cast<std::uint64_t>(std::ranges::count_if(own_cluster().network, [&](const scenarios::Packet& packet) {
+          return name_of(packet.from) + "->" + name_of(packet.to) == link;
+        }));
+    const std::uint64_t count = words.size() > 2 ? std::min(number_of(words[2]), waiting) : waiting;
+    commands_.insert(commands_.end(), count, "deliver " + link + " 1");
+  } else {
+    commands_.push_back(command);
+  }
+}
+
+// ---- free play --------------------------------------------------------------------------------------------
+
+/// A person takes over from the scenario. From here on, time decides.
+void Playground::become_free() {
+  is_free_ = true;
+  has_started_ = true;
+  settles_ = false;
+  commands_.clear();
+  script_.clear();
+  for (Event& event : events_) {
+    event.set = now_;
+    event.at = now_ + draw(event.min, event.max);
+  }
+  for (auto& [id, flight] : flights_) {
+    Duration& last = last_due_[{flight.from, flight.to}];
+    last = std::max(last + kBetweenMessages, now_ + travel_time(flight.from, flight.to));
+    flight.due = last;
+  }
+  const std::vector<NodeId> nodes = own_cluster().node_ids();
+  for (const NodeId node : nodes) {
+    own_cluster().set_manual_disk(node, true);
+  }
+  for (const NodeId one : nodes) {
+    for (const NodeId other : nodes) {
+      if (one < other) {
+        connect(one, other);
+      }
+    }
+  }
+}
+
+bool Playground::step_free() {
+  if (!has_started_) {
+    start_all();
+    return true;
+  }
+  const std::set<std::uint64_t> held = held_messages();
+  const auto event = std::ranges::min_element(events_, {}, &Event::at);
+  const auto flight = std::ranges::min_element(
+      flights_, {}, [&](const auto& one) { return std::pair(held.contains(one.first), one.second.due); });
+  if (flight != flights_.end() && !held.contains(flight->first) &&
+      (event == events_.end() || flight->second.due <= event->at)) {
+    now_ = std::max(now_, flight->second.due);
+    arrive(flight->first);
+  } else if (event != events_.end()) {
+    const Event due = *event;
+    events_.erase(event);
+    now_ = std::max(now_, due.at);
+    carry_out(due);
+  } else {
+    return false;
+  }
+  end_step();
+  return true;
+}
+
+void Playground::start_all() {
+  has_started_ = true;
+  begin_step("start");
+  for (const NodeId node : own_cluster().node_ids()) {
+    if (!own_cluster().is_alive(node)) {
+      start(node);
+    }
+  }
+  end_step();
+}
+
+/// The adversary of Fischer, Lynch and Paterson loses no message and stops no node. It only delays: the messages of a
+/// leader while it leads, and a proposed value until another node proposes in a higher ballot.
+std::set<std::uint64_t> Playground::held_messages() const {
+  std::set<std::uint64_t> held;
+  if (!has_adversary_) {
+    return held;
+  }
+  const consensus::CoreFactory& cores = cluster().protocol().cores;
+  const NodeId leader = present_leader();
+  Term highest;
+  for (const scenarios::Packet& packet : cluster().network) {
+    if (cores.keeps_log()) {
+      if (packet.from == leader) {
+        held.insert(first_id_ + packet.id);
+      }
+      continue;
+    }
+    const std::optional<consensus::ImpliedPromise> promise = cores.promise_in(packet.message.view());
+    if (!promise || promise->kind != consensus::ImpliedPromise::Kind::proposed || promise->term < highest) {
+      continue;
+    }
+    if (promise->term > highest) {
+      highest = promise->term;
+      held.clear();
+    }
+    held.insert(first_id_ + packet.id);
+  }
+  return held;
+}
+
+void Playground::arrive(std::uint64_t id) {
+  const Flight flight = flights_.at(id);
+  begin_step("deliver " + name_of(flight.from) + "->" + name_of(flight.to));
+  if (id >= kForwardIds) {
+    flights_.erase(id);
+    own_cluster().propose(flight.to, {flight.payload}, flight.from);
+    return;
+  }
+  const auto packet = std::ranges::find(own_cluster().network, id - first_id_, &scenarios::Packet::id);
+  own_cluster().deliver(static_cast<std::size_t>(packet - own_cluster().network.begin()));
+}
+
+void Playground::carry_out(const Event& event) {
+  switch (event.kind) {
+    case Event::Kind::timer:
+      begin_step("fire " + name_of(event.node) + " " + std::string(scenarios::timer_words(event.timer)));
+      own_cluster().fire(event.node, event.timer);
+      break;
+    case Event::Kind::sync:
+      begin_step("persist " + name_of(event.node));
+      own_cluster().persist(event.node, event.writes);
+      break;
+    case Event::Kind::link_lost:
+      begin_step("down " + name_of(event.node) + " " + name_of(event.other));
+      own_cluster().step(event.node, consensus::PeerDown{event.other, own_cluster().incarnation_of(event.other)});
+      break;
+    case Event::Kind::snapshot:
+      begin_step("snapshot " + name_of(event.node));
+      if (!own_cluster().snapshots.empty()) {
+        own_cluster().send_snapshot(0, true);
+      }
+      break;
+    case Event::Kind::members:
+      begin_step("members " + name_of(event.node));
+      change_members();
+      break;
+  }
+}
+
+/// Disks sync one batch at a time: what was written meanwhile is in the next one.
+void Playground::schedule_work() {
+  const auto is_planned = [this](Event::Kind kind, NodeId node) {
+    return std::ranges::any_of(events_, [&](const Event& one) { return one.kind == kind && one.node == node; });
+  };
+  for (const NodeId node : own_cluster().node_ids()) {
+    const std::size_t writes = own_cluster().is_alive(node) ? own_cluster().unconfirmed(node) : 0;
+    if (writes > 0 && !hanging_.contains(node) && !is_planned(Event::Kind::sync, node)) {
+      events_.push_back(
+          {.kind = Event::Kind::sync, .at = now_ + draw(kLeastSync, kMostSync), .node = node, .writes = writes});
+    }
+  }
+  if (!own_cluster().snapshots.empty() && !is_planned(Event::Kind::snapshot, own_cluster().snapshots.front().from)) {
+    events_.push_back(
+        {.kind = Event::Kind::snapshot, .at = now_ + kSnapshotTime, .node = own_cluster().snapshots.front().from});
+  }
+  std::erase_if(events_, [](const Event& event) { return event.kind == Event::Kind::members; });
+  if (const std::optional<MemberChange> change = next_member_change()) {
+    events_.push_back({.kind = Event::Kind::members, .at = now_ + kBetweenChanges, .node = change->node});
+  }
+}
+
+void Playground::start(NodeId node) {
+  own_cluster().start(node);
+  for (const NodeId other : own_cluster().node_ids()) {
+    if (other != node) {
+      lose_messages(node, other);  // its earlier connections are gone
+      connect(node, other);
+    }
+  }
+}
+
+void Playground::stop(NodeId node, bool loses_power) {
+  own_cluster().crash(node, loses_power ? 0 : own_cluster().unconfirmed(node));
+  hanging_.erase(node);
+  std::erase_if(events_, [node](const Event& event) { return event.node == node; });
+  for (const NodeId other : own_cluster().node_ids()) {
+    if (other != node && own_cluster().is_alive(other) && !own_cluster().cut_links.contains({node, other})) {
+      // The system of a killed process resets its connections. Without power nobody does.
+      const Duration noticed = loses_power ? kSilenceLimit : travel_time(node, other);
+      events_.push_back({.kind = Event::Kind::link_lost, .at = now_ + noticed, .node = other, .other = node});
+    }
+  }
+}
+
+/// Both nodes learn that the link between them works, if it does.
+void Playground::connect(NodeId one, NodeId other) {
+  std::erase_if(events_, [&](const Event& event) {
+    return event.kind == Event::Kind::link_lost &&
+           ((event.node == one && event.other == other) || (event.node == other && event.other == one));
+  });
+  if (own_cluster().is_alive(one) && own_cluster().is_alive(other) && !own_cluster().cut_links.contains({one, other}) &&
+      !own_cluster().cut_links.contains({other, one})) {
+    own_cluster().step(one, consensus::PeerUp{other, own_cluster().incarnation_of(other)});
+    own_cluster().step(other, consensus::PeerUp{one, own_cluster().incarnation_of(one)});
+  }
+}
+
+void Playground::lose_messages(NodeId one, NodeId other) {
+  const auto is_between = [&](const auto& message) {
+    return (message.from == one && message.to == other) || (message.from == other && message.to == one);
+  };
+  std::erase_if(own_cluster().network, is_between);
+  std::erase_if(flights_, [&](const auto& flight) { return is_between(flight.second); });
+}
+
+// ---- a person's actions -----------------------------------------------------------------------------------
+
+void Playground::act(const std::string& action) {
+  const bool takes_over = !is_free_ && !own_cluster().node_ids().empty();
+  begin_step(action);
+  if (takes_over) {
+    become_free();
+  }
+  const std::vector<std::string> words = words_of(action);
+  if (words.empty() || own_cluster().node_ids().empty() || !do_action(words)) {
+    say({}, "This is not possible now.");
+  }
+  end_step();
+}
+
+bool Playground::do_action(const std::vector<std::string>& words) {
+  const std::string& verb = words.front();
+  if (verb == "go" && words.size() == 1) {
+    return true;
+  }
+  if (verb == "adversary" && words.size() == 1) {
+    has_adversary_ = !has_adversary_;
+    return true;
+  }
+  if (verb == "add" && words.size() == 1) {
+    return add_member();
+  }
+  if (verb == "drop" && words.size() == 2) {
+    return drop(number_of(words[1]));
+  }
+  const NodeId node = words.size() > 1 ? node_of(words[1]) : NodeId();
+  if (!exists(node)) {
+    return false;
+  }
+  if (words.size() == 2) {
+    return do_node_action(verb, node);
+  }
+  if (verb == "write" && words.size() == 3 && own_cluster().is_alive(node)) {
+    write(node, words[2]);
+    return true;
+  }
+  const NodeId other = words.size() == 3 ? node_of(words[2]) : NodeId();
+  return exists(other) && other != node && do_link_action(verb, node, other);
+}
+
+bool Playground::do_node_action(const std::string& verb, NodeId node) {
+  if (verb == "remove") {
+    return remove_member(node);
+  }
+  if (verb == "restart") {
+    if (own_cluster().is_alive(node) || is_removed(node)) {
+      return false;
+    }
+    start(node);
+    return true;
+  }
+  if (!own_cluster().is_alive(node)) {
+    return false;
+  }
+  if (verb == "crash" || verb == "power") {
+    stop(node, verb == "power");
+  } else if (verb == "hang") {
+    if (hanging_.erase(node) == 0) {
+      hanging_.insert(node);
+      std::erase_if(events_,
+                    [node](const Event& event) { return event.kind == Event::Kind::sync && event.node == node; });
+    }
+  } else if (verb == "read") {
+    own_cluster().read(node, own_cluster().protocol().keeps_log() ? "the read" : "k");
+  } else if (verb == "expire" && own_cluster().is_armed(node, TimerKind::election)) {
+    std::erase_if(events_, [node](const Event& event) {
+      return event.kind == Event::Kind::timer && event.node == node && event.timer == TimerKind::election;
+    });
+    own_cluster().fire(node, TimerKind::election);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+bool Playground::do_link_action(const std::string& verb, NodeId one, NodeId other) {
+  Links& cut = own_cluster().cut_links;
+  if (verb == "cut") {
+    cut.insert({one, other});
+    cut.insert({other, one});
+    lose_messages(one, other);
+    for (const auto& [node, lost] : {std::pair(one, other), std::pair(other, one)}) {
+      if (own_cluster().is_alive(node)) {
+        events_.push_back({.kind = Event::Kind::link_lost, .at = now_ + kSilenceLimit, .node = node, .other = lost});
+      }
+    }
+  } else if (verb == "slow") {
+    slow_.insert({one, other});
+    slow_.insert({other, one});
+  } else if (verb == "heal") {
+    slow_.erase({one, other});
+    slow_.erase({other, one});
+    const bool was_cut = cut.erase({one, other}) + cut.erase({other, one}) != 0;
+    if (was_cut) {
+      connect(one, other);
+    }
+  } else {
+    return false;
+  }
+  return true;
+}
+
+/// A node that does not lead passes a client's write to the leader that it knows, as the service does.
+void Playground::write(NodeId node, const std::string& text) {
+  if (!own_cluster().protocol().keeps_log()) {
+    own_cluster().propose(node, {text.find('=') == std::string::npos ? "k=" + text : text});
+    return;
+  }
+  const NodeId leader = own_cluster().core(node).status().leader;
+  if (leader == node || leader.is_none()) {
+    own_cluster().propose(node, {text});
+  } else if (own_cluster().cut_links.contains({node, leader})) {
+    say(node, "cannot reach its leader " + name_of(leader) + ", so the client gets no answer");
+  } else {
+    flights_[kForwardIds + ++forwards_] = {node, leader, "write " + text, now_, now_ + travel_time(node, leader), text};
+    say(node, "passes the write to its leader " + name_of(leader));
+  }
+}
+
+bool Playground::drop(std::uint64_t id) {
+  const bool is_known = flights_.erase(id) != 0;
+  std::erase_if(own_cluster().network, [&](const scenarios::Packet& packet) { return first_id_ + packet.id == id; });
+  return is_known;
+}
+
+// ---- members ----------------------------------------------------------------------------------------------
+
+bool Playground::can_change_members() const {
+  const consensus::CoreFactory& cores = cluster().protocol().cores;
+  return cores.keeps_log() && cores.commits_by_quorum;
+}
+
+bool Playground::add_member() {
+  const std::vector<NodeId> nodes = own_cluster().node_ids();
+  if (!can_change_members() || nodes.size() >= kMaxNodes) {
+    return false;
+  }
+  const NodeId node(nodes.back().value() + 1);
+  own_cluster().add_node(node, {.core = own_cluster().config_of(nodes.front()), .manual_disk = true});
+  start(node);
+  joining_.insert(node);
+  return true;
+}
+
+bool Playground::remove_member(NodeId node) {
+  const NodeId leader = present_leader();
+  if (!can_change_members() || leader.is_none() || leaving_.contains(node)) {
+    return false;
+  }
+  const consensus::Membership& membership = own_cluster().core(leader).status().membership;
+  const auto stays = [this, node](NodeId voter) { return voter != node && !leaving_.contains(voter); };
+  if (!membership.contains(node) || std::ranges::none_of(membership.voters, stays)) {
+    return false;
+  }
+  joining_.erase(node);
+  leaving_.insert(node);
+  return true;
+}
+
+/// The leader of the highest term: a deposed one may not know it yet.
+NodeId Playground::present_leader() const {
+  NodeId leader;
+  Term term;
+  for (const NodeId node : cluster().node_ids()) {
+    if (!cluster().is_alive(node)) {
+      continue;
+    }
+    const consensus::CoreStatus status = cluster().core(node).status();
+    if (status.role == consensus::Role::leader && (leader.is_none() || status.term > term)) {
+      leader = node;
+      term = status.term;
+    }
+  }
+  return leader;
+}
+
+std::optional<Playground::MemberChange> Playground::next_member_change() const {
+  const NodeId leader = joining_.empty() && leaving_.empty() ? NodeId() : present_leader();
+  if (leader.is_none()) {
+    return std::nullopt;
+  }
+  const consensus::CoreStatus status = cluster().core(leader).status();
+  if (status.is_changing_members || status.membership.is_joint() || status.commit.is_none()) {
+    return std::nullopt;
+  }
+  if (!leaving_.empty()) {
+    const NodeId node = *leaving_.begin();
+    if (!status.membership.contains(node)) {
+      return MemberChange{leader, node, std::nullopt};
+    }
+    consensus::Membership target = status.membership;
+    std::erase(target.voters, node);
+    std::erase(target.learners, node);
+    return MemberChange{leader, node, std::move(target)};
+  }
+  for (const NodeId node : joining_) {
+    consensus::Membership target = status.membership;
+    if (!target.contains(node)) {
+      target.learners.push_back(node);
+      return MemberChange{leader, node, std::move(target)};
+    }
+    const std::vector<consensus::MemberProgress> progress = cluster().core(leader).progress();
+    const auto known = std::ranges::find(progress, node, &consensus::MemberProgress::node);
+    if (!target.is_voter(node) && known != progress.end() && known->match >= status.commit) {
+      std::erase(target.learners, node);
+      target.voters.push_back(node);
+      std::ranges::sort(target.voters);
+      return MemberChange{leader, node, std::move(target)};
+    }
+  }
+  return std::nullopt;
+}
+
+void Playground::change_members() {
+  const std::optional<MemberChange> change = next_member_change();
+  if (!change) {
+    return;
+  }
+  if (change->target) {
+    own_cluster().reconfigure(change->leader, *change->target);
+    if (change->target->is_voter(change->node)) {
+      joining_.erase(change->node);
+    }
+    return;
+  }
+  leaving_.erase(change->node);
+  removed_.insert(change->node);
+  if (own_cluster().is_alive(change->node)) {
+    stop(change->node, false);
+  }
+}
+
+}  // namespace quorate::play

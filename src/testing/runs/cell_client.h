@@ -1,0 +1,69 @@
+#pragma once
+// A client in a run without a log. It does one operation at a time, each at a random live node. All clients compete for
+// a few keys, and go on to new keys when these are decided.
+//
+// Invariants: 1. an operation is recorded once, when its outcome is known or can no longer be known.
+// 2. values are unique in a run.
+// Owned by the run.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "etcd/sim/client.h"
+#include "register/sim/history.h"
+#include "testing/sim/cluster.h"
+#include "testing/sim/random.h"
+
+namespace quorate::sim {
+
+/// Shared by the clients of one group.
+struct CellField {
+  std::vector<CellOperation> history;
+  std::uint64_t first_key = 1;  ///< keys before it are decided; clients only read them now and then
+};
+
+class CellClient {
+ public:
+  CellClient(std::uint32_t number, const WorkloadSettings& settings, Cluster& cluster, Random random,
+             std::map<GroupId, CellField>& fields, std::uint32_t groups);
+
+  void start() { think(); }
+  /// Finishes the current operation and starts no other.
+  void stop_starting() { stopping_ = true; }
+  /// One last operation at the given node: a proposal if there is a `wish`, else a read.
+  void ask(std::uint32_t node, GroupId group, std::string key, std::optional<std::string> wish);
+
+  [[nodiscard]] bool is_idle() const { return !current_; }
+  /// How the last operation ended.
+  [[nodiscard]] CellOperation::Outcome last_outcome() const { return last_outcome_; }
+  [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
+
+  /// The node's incarnation ended: the outcome of a request there is unknown.
+  void on_process_ended(std::uint32_t node);
+
+ private:
+  void next(std::uint64_t);
+  void think();
+  void submit();
+  void on_answer(std::uint64_t number, const service::RegisterAnswer& answer);
+  void finish(CellOperation::Outcome outcome);
+  [[nodiscard]] std::string random_key(const CellField& field);
+
+  std::uint32_t number_;
+  const WorkloadSettings& settings_;
+  Cluster& cluster_;
+  Random random_;
+  std::map<GroupId, CellField>& fields_;
+  std::uint32_t groups_;
+  std::optional<CellOperation> current_;
+  GroupId group_;               ///< of the current operation
+  std::uint64_t sequence_ = 0;  ///< number of the current operation; answers with another number are late
+  bool stopping_ = false;
+  CellOperation::Outcome last_outcome_ = CellOperation::Outcome::unknown;
+  std::uint64_t acknowledged_ = 0;
+};
+
+}  // namespace quorate::sim

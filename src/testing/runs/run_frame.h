@@ -1,0 +1,98 @@
+#pragma once
+// The common part of runs with and without a log: the cluster and its faults, invariants that check every step, the
+// teller, a check that virtual time moves, and the result.
+//
+// The first violation ends the run. Owned by sim::run().
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "testing/runs/run.h"
+#include "testing/sim/history.h"
+#include "testing/sim/invariants/invariant.h"
+#include "testing/sim/ledger.h"
+#include "testing/sim/membership_ledger.h"
+
+namespace quorate::sim {
+
+class RunFrame : public ReplicaObserver, public TraceSink, public Faults::Listener {
+ public:
+  explicit RunFrame(const RunSettings& settings);
+
+  // ---- calls from the cluster
+  void on_events(std::uint32_t node, GroupId group, std::int64_t revision, std::span<const kv::Event> events) override;
+  void on_replaced(std::uint32_t node, GroupId group, std::int64_t revision) override;
+  void on_role(std::uint32_t node, GroupId group, const consensus::RoleChanged& change) override;
+  void on_core_start(const ReplicaName& replica, const consensus::PersistedState& state) override;
+  void on_core_receive(const ReplicaName& replica, const consensus::Receive& receive) override;
+  void on_core_effect(const ReplicaName& replica, const consensus::Effect& effect,
+                      const consensus::Core& core) override;
+  void on_core_chosen(const ReplicaName& replica, const consensus::Chosen& chosen,
+                      const consensus::Core& core) override;
+  void on_core_durable(const ReplicaName& replica, WriteSeq write_seq) override;
+  void on_node_stopped(std::uint32_t node, const Error& why) override;
+  void trace(const TraceEvent& event) override { ++result_.trace_points[event.name]; }
+
+  // ---- calls from the faults
+  void on_process_ended(std::uint32_t node) override;
+  void on_start_failed(std::uint32_t node, const Error& why) override;
+  void on_fault(Fault fault, std::uint32_t node) override;
+  void on_fault_event(const FaultEvent& event) override;
+  void on_backup(Result<Backup> backup) override;
+  [[nodiscard]] std::uint32_t current_leader() const override;
+
+ protected:
+  /// Tells the clients that the outcomes of their requests to that node are unknown.
+  virtual void tell_clients_of_end(std::uint32_t node) = 0;
+  /// Called after every event.
+  virtual void after_step() {}
+
+  void tell(const std::string& what);
+  /// `checker`: the ID at the beginning of the text, if it is not given.
+  void fail_run(std::string violation, std::string_view checker = {});
+  void check(const Invariant& invariant, const std::string& wrong);
+  void start_nodes();
+  /// Begins to check every replica at regular times.
+  void schedule_look();
+  /// Ends all faults: the liveness phase begins.
+  void heal();
+  /// Carries out one event. Fails the run if virtual time does not move, as when a node only wakes itself again and
+  /// again.
+  bool step(Instant until);
+  /// True if there was no violation until then.
+  bool run_until(Instant until);
+  /// Runs until `done` or `until`. True if done.
+  bool run_until(Instant until, const std::function<bool()>& done);
+  /// Before a refused request is repeated. A refusal may come at once: without this pause no time would pass.
+  void pause_before_retry();
+  void sum_up();
+
+  RunSettings settings_;
+  Random random_;
+  RunResult result_;
+  std::map<GroupId, History> histories_;
+  std::map<GroupId, std::uint32_t> leaders_;
+  std::optional<Teller> teller_;
+  std::optional<Backup> backup_;  ///< the last one that was taken
+  bool healed_ = false;
+  std::uint64_t events_at_once_ = 0;  ///< since virtual time last moved
+  Ledger ledger_;
+  MembershipLedger memberships_;
+  std::vector<std::unique_ptr<Invariant>> invariants_;
+  Cluster cluster_;
+  Faults faults_;
+  Hasher states_;  ///< of the stores at the end, if the run compares them
+
+ private:
+  void look(std::uint64_t);
+  /// Calls `visit(name, host)` for each live replica.
+  template <class Visit>
+  void for_each_replica(const Visit& visit);
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,46 @@
+#pragma once
+// Totals of a search over many seeds, and whether the search tested enough.
+
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "testing/runs/run.h"
+
+namespace quorate::sim {
+
+class Search {
+ public:
+  void add(const RunResult& result);
+
+  /// One line: averages per run.
+  [[nodiscard]] std::string summary() const;
+  /// Several lines: how often each fault and each trace point occurred.
+  [[nodiscard]] std::string report() const;
+  /// Why the search is not clean; empty if it is. It needs on average 500 operations, 2 leader changes, 3 crashes and 1
+  /// power loss per run. From 2,000 runs on, every fault and every one of `trace_points` must have occurred. A protocol
+  /// without a log needs no leader changes and no changes of members. Only clusters that serve etcd's clients are
+  /// restored from backups, and only they have groups that a member can leave.
+  [[nodiscard]] std::vector<std::string> not_clean(std::span<const std::string_view> trace_points, bool keeps_log,
+                                                   bool restores_backups = true) const;
+
+ private:
+  [[nodiscard]] double per_run(std::uint64_t total) const;
+
+  std::uint64_t runs_ = 0;
+  std::uint64_t acknowledged_ = 0;
+  std::uint64_t unknown_ = 0;
+  std::uint64_t watch_events_ = 0;
+  std::uint64_t leader_changes_ = 0;
+  std::uint64_t crashes_ = 0;
+  std::uint64_t power_losses_ = 0;
+  std::uint64_t restored_ = 0;
+  std::uint64_t events_ = 0;
+  FaultCounts faults_{};
+  std::map<std::string, std::uint64_t, std::less<>> trace_points_;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,24 @@
+#pragma once
+// Makes a failing run smaller while it fails in the same way: fewer faults, groups, clients and watchers, and a shorter
+// run.
+//
+// The list of faults is reduced by delta debugging (Zeller and Hildebrandt 2002, ddmin). Numbers are reduced towards
+// their minimum. Both repeat until nothing can be removed. A run with one client less differs from its first operation
+// on, so a failure that depends on timing may disappear. Therefore each smaller run is tried in a few variants.
+// Invariants: 1. the result fails.
+// 2. no single fault, group, client or watcher can be removed from the result, unless `fails` gave up.
+// Pure: equal answers of `fails` give equal results.
+
+#include <functional>
+
+#include "testing/runs/run.h"
+
+namespace quorate::sim {
+
+/// True if the run fails as the first one did. It may return false once its time is up, which ends the search.
+using Fails = std::function<bool(const RunSettings&)>;
+
+/// `failing` must fail, and must have a schedule.
+[[nodiscard]] RunSettings shrink(const RunSettings& failing, const Fails& fails);
+
+}  // namespace quorate::sim

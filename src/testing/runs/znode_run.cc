@@ -1,0 +1,174 @@
+#include "testing/runs/znode_run.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "testing/runs/run_frame.h"
+#include "zookeeper/sim/client.h"
+
+namespace quorate::sim {
+namespace {
+
+constexpr Duration kSafetyPhase = std::chrono::seconds(6);
+constexpr Duration kVersionInterval = std::chrono::milliseconds(50);
+const GroupId kGroup(1);
+
+class ZnodeRun final : public RunFrame {
+ public:
+  explicit ZnodeRun(const RunSettings& settings) : RunFrame(settings) {
+    const ZnodeTestClient::Surroundings around{
+        .cluster = cluster_,
+        .witness = witness_,
+        .fail = [this](std::string_view id, const std::string& what) { fail_run(std::string(id) + ": " + what); },
+        .on_lock = [this](const ZnodeTestClient& holder) { check_lock(holder); }};
+    for (std::uint32_t number = 1; number <= settings_.workload.clients; ++number) {
+      clients_.push_back(
+          std::make_unique<ZnodeTestClient>(around, number, random_.split("client " + std::to_string(number))));
+    }
+  }
+
+  RunResult carry_out(ZnodeFigures& figures) {
+    start_nodes();
+    for (const auto& client : clients_) {
+      client->start();
+    }
+    tell("the safety phase begins");
+    schedule_look();
+    spread_cluster_version(0);
+    faults_.start(Instant(settings_.safety_phase));
+    run_until(Instant(settings_.safety_phase));
+    if (result_.violation.empty()) {
+      liveness_phase();
+    }
+    for (const auto& client : clients_) {
+      figures.writes += client->acknowledged();
+      figures.events += client->events();
+      figures.read_only += client->read_only();
+      figures.locks += client->locks();
+      figures.sessions_lost += client->sessions_lost();
+      result_.acknowledged += client->answered();
+      result_.watch_events += client->events();
+    }
+    sum_up();
+    return std::move(result_);
+  }
+
+ private:
+  void tell_clients_of_end(std::uint32_t node) override {
+    for (const auto& client : clients_) {
+      client->on_process_ended(node);
+    }
+  }
+
+  /// In a server the key-value store keeps the cluster's version. These runs have none, so they tell it to the nodes.
+  /// Each incarnation learns it at another time.
+  void spread_cluster_version(std::uint64_t) {
+    const auto number = static_cast<std::uint32_t>(version_random_.between(1, cluster_.node_count()));
+    if (Node& node = cluster_.node(number); cluster_.is_upgraded() && node.is_alive()) {
+      node.host().replica(kGroup).set_cluster_version(kNewestVersion);
+    }
+    cluster_.queue().schedule(cluster_.now() + kVersionInterval, Owner{},
+                              Callback<>::to<&ZnodeRun::spread_cluster_version>(this));
+  }
+
+  void check_lock(const ZnodeTestClient& holder) {
+    for (const auto& other : clients_) {
+      if (other.get() != &holder && other->believes_in_lock()) {
+        fail_run("ZK-4: client " + std::to_string(holder.number()) + " got the lock while client " +
+                 std::to_string(other->number()) + " believed to have it");
+      }
+    }
+  }
+
+  /// Every client writes again; then all sessions end, and all replicas are equal.
+  void liveness_phase() {
+    heal();
+    std::vector<std::uint64_t> before;
+    for (const auto& client : clients_) {
+      client->calm_down();
+      before.push_back(client->acknowledged());
+    }
+    const auto have_written = [&] {
+      return std::ranges::equal(clients_, before,
+                                [](const auto& client, std::uint64_t count) { return client->acknowledged() > count; });
+    };
+    if (!run_until(cluster_.now() + settings_.liveness_bound, have_written)) {
+      fail_run("V-11: a client could not write within the time limit after the faults were repaired");
+      return;
+    }
+    for (const auto& client : clients_) {
+      client->stop();
+    }
+    const auto have_ended = [this] {
+      for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
+        if (stats_of(node).sessions > 0) {
+          return false;
+        }
+      }
+      return true;
+    };
+    if (!run_until(cluster_.now() + settings_.liveness_bound, have_ended)) {
+      fail_run("V-11: a session without a client did not end");
+      return;
+    }
+    std::map<LogIndex, std::uint64_t> hashes;
+    for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
+      const state::StateMachine& machine = cluster_.node(node).replicated_service(kGroup).machine();
+      Hasher hasher;
+      machine.hash_into(hasher);
+      if (hashes.try_emplace(machine.executed(), hasher.value()).first->second != hasher.value() ||
+          stats_of(node).ephemerals != 0) {
+        fail_run("ZK-6: n" + std::to_string(node) + " has another tree than a node before it, or ephemeral nodes " +
+                 "without a session");
+      }
+    }
+  }
+  [[nodiscard]] service::ZnodeStats stats_of(std::uint32_t node) {
+    return static_cast<service::ZnodeService&>(cluster_.node(node).replicated_service(kGroup)).stats();
+  }
+
+  Random version_random_ = random_.split("cluster version");
+  ZnodeWitness witness_;
+  std::vector<std::unique_ptr<ZnodeTestClient>> clients_;
+};
+
+/// Each incarnation of a node may have other flags. Only the leader's decide what a write does, and a session has the
+/// timeout that the server of its client gave it.
+void mix_flags(service::ZnodeConfig& config, Random& random) {
+  config.allows_ttl = random.chance(1, 2);
+  config.enforces_quota = random.chance(1, 2);
+  config.skips_acl = random.chance(1, 2);
+  config.min_session_timeout *= random.chance(1, 3) ? 6 : 1;
+  config.linearizable_reads = random.chance(1, 3);
+  config.read_only_after = random.chance(1, 2) ? std::chrono::milliseconds(200) : Duration::max();
+}
+
+}  // namespace
+
+RunSettings znode_settings(std::uint64_t seed, consensus::CoreFactory factory) {
+  RunSettings settings = default_settings(seed, factory);
+  settings.has_znodes = true;
+  settings.nodes.group_count = 1;
+  settings.watchers = 0;
+  settings.safety_phase = kSafetyPhase;
+  return settings;
+}
+
+RunResult run_znodes(RunSettings settings, ZnodeFigures& figures) {
+  settings.nodes.make_service = [random = std::make_shared<Random>(settings.seed),
+                                 mixes = settings.nodes.mix.flags](const service::ServicePlace& place) {
+    service::ZnodeConfig config;
+    static_cast<service::ServiceConfig&>(config) = place.config;
+    config.entropy = random.get();
+    config.min_session_timeout = std::chrono::milliseconds(100);
+    if (mixes) {
+      mix_flags(config, *random);
+    }
+    return service::ZnodeService::make(config, place);
+  };
+  return ZnodeRun(settings).carry_out(figures);
+}
+
+}  // namespace quorate::sim

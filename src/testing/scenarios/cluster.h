@@ -1,0 +1,204 @@
+#pragma once
+// A few replicas of one protocol, with lists as disks and network, for scenarios and tests. Effects are carried out by
+// the executor's rules. Nothing happens unless the scenario says so, and every event is recorded in words.
+//
+// These invariants are checked at every step:
+// - State machine safety: an index is only ever committed with one entry.
+// - A term has one leader, and the commit index of a live node never falls.
+// - A read includes everything that was committed anywhere when it began.
+// - A vote or acknowledgement leaves only when it is durable (by the executor).
+// - Without a log: a cell is decided once, with one value on all nodes, which a client had proposed. A read sees what
+// was decided anywhere when it began.
+//
+// Owned by one scenario or test, on its thread.
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "consensus/contract/cells.h"
+#include "consensus/contract/executor.h"
+#include "consensus/contract/protocol.h"
+#include "testing/scenarios/disk.h"
+#include "testing/scenarios/happening.h"
+
+namespace quorate::scenarios {
+
+struct Packet {
+  NodeId from;
+  NodeId to;
+  Buffer message;
+  std::vector<consensus::Entry> entries;
+  std::uint64_t id = 0;  ///< counts the messages of a cluster; a repeated one keeps it
+};
+
+/// A leader wants to send a snapshot to a follower.
+struct SnapshotTask {
+  NodeId from;
+  NodeId to;
+};
+
+class Cluster;
+
+/// Rules of one protocol, beyond the invariants that hold for all.
+class Law {
+ public:
+  virtual ~Law() = default;
+  /// Called before an effect of `node` is carried out. Returns the violation, or an empty text.
+  [[nodiscard]] virtual std::string check(const Cluster& cluster, NodeId node, const consensus::Effect& effect) = 0;
+  /// The same for a cell that `node` reports as decided.
+  [[nodiscard]] virtual std::string check_chosen(const Cluster& /*cluster*/, NodeId /*node*/,
+                                                 const consensus::Chosen& /*chosen*/) {
+    return {};
+  }
+};
+
+class Cluster {
+ public:
+  explicit Cluster(const consensus::Protocol& protocol, bool records_words = true)
+      : protocol_(protocol), records_words_(records_words) {}
+
+  struct Options {
+    consensus::CoreConfig core;  ///< node and incarnation are filled in
+    bool manual_disk = false;    ///< writes become durable only by persist()
+  };
+  /// Adds a node that starts from `disk`. `membership` is used if the disk has none.
+  void add_node(NodeId node, Options options, Disk disk = {});
+  void start(NodeId node, bool uncertain_tail = false);
+
+  // ---- actions
+  void step(NodeId node, const consensus::Input& input);
+  void fire(NodeId node, consensus::TimerKind kind);
+  /// `origin`: the other node whose client waits for the outcome, or none. In protocols without a log a payload is
+  /// "cell=value".
+  void propose(NodeId node, const std::vector<std::string>& payloads, NodeId origin = {});
+  /// In protocols without a log `name` is the cell.
+  void read(NodeId node, const std::string& name);
+  void reconfigure(NodeId node, const consensus::Membership& target);
+  /// Makes the next `count` writes durable (all, if 0).
+  void persist(NodeId node, std::size_t count = 0);
+  void set_manual_disk(NodeId node, bool manual);
+  /// Ends the incarnation of a node. The first `kept` of its unconfirmed writes survive.
+  void crash(NodeId node, std::size_t kept = 0);
+  /// Damages the disk of a dead node: it loses the entries after `keep` and, if `forgets`, its term and vote. Messages
+  /// from its earlier incarnation that were not received are lost, because connections end with the incarnation.
+  void damage(NodeId node, LogIndex keep, bool forgets);
+  /// The same without a log: the disk loses the given cell, or all cells and all promises.
+  void damage_cells(NodeId node, const std::string& cell);
+  /// Delivers the packet at `index` of the network.
+  void deliver(std::size_t index);
+  /// The id of a snapshot that `source` could send. If it has no entry at `index`, the beginning of its log.
+  [[nodiscard]] EntryId snapshot_id(NodeId source, LogIndex index) const;
+  /// True if `to` requested the snapshot.
+  bool offer_snapshot(NodeId from, NodeId to, EntryId id);
+  void receive_snapshot(NodeId from, NodeId to, EntryId id);
+  /// Sends the snapshot at `index` and delivers it. If not `arrives`, it is lost and the leader is told.
+  void send_snapshot(std::size_t index, bool arrives);
+  /// Delivers and persists until nothing is left to do. Packets on cut links are lost.
+  void settle();
+  /// The next small step of settle(). Returns false if nothing is left to do.
+  bool settle_one();
+
+  // ---- queries
+  /// The loss that the next incarnation is told. It remains until the repair is durable.
+  [[nodiscard]] const consensus::Loss& loss_of(NodeId node) const { return nodes_.at(node).loss; }
+  [[nodiscard]] bool is_alive(NodeId node) const { return nodes_.at(node).core != nullptr; }
+  [[nodiscard]] const consensus::Core& core(NodeId node) const { return *nodes_.at(node).core; }
+  [[nodiscard]] const consensus::CoreConfig& config_of(NodeId node) const { return nodes_.at(node).options.core; }
+  [[nodiscard]] const Disk& written(NodeId node) const { return nodes_.at(node).written; }
+  [[nodiscard]] const Disk& durable(NodeId node) const { return nodes_.at(node).durable; }
+  [[nodiscard]] std::size_t unconfirmed(NodeId node) const { return nodes_.at(node).unconfirmed.size(); }
+  [[nodiscard]] bool is_armed(NodeId node, consensus::TimerKind kind) const {
+    return nodes_.at(node).timers.contains(kind);
+  }
+  [[nodiscard]] std::vector<NodeId> node_ids() const;
+  [[nodiscard]] Incarnation incarnation_of(NodeId node) const { return nodes_.at(node).options.core.incarnation; }
+  std::deque<Packet> network;
+  std::set<std::pair<NodeId, NodeId>> cut_links;  ///< from, to
+  bool shows_timers = false;
+  Law* law = nullptr;                  ///< checked for every effect
+  std::deque<SnapshotTask> snapshots;  ///< requested by leaders
+  bool carries_snapshots = false;      ///< if settle() also sends snapshots
+
+  /// Everything since the last call.
+  [[nodiscard]] std::vector<Happening> take_happenings() { return std::exchange(happenings_, {}); }
+  /// Broken invariants.
+  [[nodiscard]] const std::vector<std::string>& violations() const { return violations_; }
+  /// For scenarios of what must never happen: removes the violations so far, which are expected.
+  void forgive() { violations_.clear(); }
+  /// Names of all trace points that were reached so far.
+  [[nodiscard]] const std::set<std::string_view>& trace_points() const { return trace_points_; }
+  /// The entry that was committed at each index.
+  [[nodiscard]] const std::map<LogIndex, consensus::Entry>& committed() const { return committed_; }
+
+  /// The decided value of each cell.
+  [[nodiscard]] const std::map<std::string, std::string>& decided() const { return decided_; }
+  /// The cells that a live node knows as decided.
+  [[nodiscard]] const std::map<std::string, std::string>& known(NodeId node) const { return nodes_.at(node).known; }
+
+  [[nodiscard]] const consensus::Protocol& protocol() const { return protocol_; }
+  [[nodiscard]] std::string message_words(const Packet& packet) const;
+  [[nodiscard]] std::string status_words(NodeId node) const;
+  /// The content of the node's disk after a crash.
+  [[nodiscard]] std::string disk_words(NodeId node) const;
+
+ private:
+  struct Node {
+    Options options;
+    std::unique_ptr<consensus::Core> core;
+    consensus::Executor executor;
+    Disk durable;
+    Disk written;  ///< the durable content and all later writes
+    std::deque<consensus::Persist> unconfirmed;
+    std::set<consensus::TimerKind> timers;
+    LogIndex commit;
+    LogIndex executed;
+    std::map<std::string, std::string> known;  ///< cells that this incarnation knows as decided
+    consensus::Loss loss;
+    std::optional<WriteSeq> repaired;  ///< the loss is repaired once this write is durable
+  };
+
+  [[nodiscard]] RequestId new_request(const std::string& name);
+  void propose_cells(NodeId id, const std::vector<std::string>& payloads);
+  void run_effects(NodeId id, Node& node);
+  static void settle_loss(Node& node, WriteSeq durable);
+  void carry_out(NodeId id, Node& node, const consensus::Effect& effect);
+  void carry_out_send(NodeId id, Node& node, const consensus::Send& send);
+  void carry_out_commit(NodeId id, Node& node, LogIndex up_to);
+  void take_outcomes(NodeId id, Node& node);
+  void note_chosen(NodeId id, Node& node, const consensus::Chosen& chosen);
+  void note_read_of_cell(NodeId id, const Node& node, RequestId request_id);
+  void carry_out_read(NodeId id, const consensus::ServeRead& read);
+  void carry_out_reset(NodeId id, Node& node, const consensus::ResetTo& reset);
+  void confirm(NodeId id, Node& node, std::size_t count);
+  void say(NodeId node, std::string text, Happening::Kind kind = Happening::Kind::said, NodeId other = {},
+           consensus::Role role = consensus::Role::follower);
+  void violation(std::string what);
+  [[nodiscard]] std::string request_id_name(RequestId request_id) const;
+
+  const consensus::Protocol& protocol_;
+  bool records_words_;
+  std::map<NodeId, Node> nodes_;
+  std::map<LogIndex, consensus::Entry> committed_;
+  std::map<Term, NodeId> leaders_;
+  std::set<std::pair<NodeId, LogIndex>> asked_;  ///< nodes that sent InstallSnapshot
+  std::map<RequestId, std::string> request_ids_;
+  std::map<std::string, std::string> decided_;
+  std::set<std::pair<std::string, std::string>> proposed_;  ///< cell and value
+  std::set<RequestId> decided_at_read_;                     ///< reads that must return a value
+  std::map<RequestId, LogIndex> committed_at_read_;         ///< for each read, the index that it must include
+  std::uint64_t last_request_id_ = 0;
+  std::uint64_t last_packet_id_ = 0;
+  std::vector<Happening> happenings_;
+  std::vector<std::string> violations_;
+  std::set<std::string_view> trace_points_;
+};
+
+}  // namespace quorate::scenarios

@@ -1,0 +1,72 @@
+#pragma once
+// A random schedule for a few replicas of one protocol. Timers expire at any moment, and messages are lost, repeated
+// and late. Crashes lose any suffix of unconfirmed writes. Members are added and removed, and snapshots are sent.
+// The cluster checks its invariants at every step. Afterwards a healed cluster must elect a leader, have every node as
+// a member, and commit.
+//
+// Invariant: equal seeds give equal schedules. Owned by one test, on its thread.
+
+#include <cstdint>
+#include <string>
+
+#include "testing/scenarios/cluster.h"
+
+namespace quorate::scenarios {
+
+/// SplitMix64: gives the same numbers on every machine.
+class Dice {
+ public:
+  explicit Dice(std::uint64_t seed) : state_(seed) {}
+  std::uint64_t roll(std::uint64_t sides) {
+    std::uint64_t x = (state_ += 0x9E3779B97F4A7C15ULL);
+    x = (x ^ (x >> 30)) * 0xBF58476D1CE4E5B9ULL;
+    x = (x ^ (x >> 27)) * 0x94D049BB133111EBULL;
+    return (x ^ (x >> 31)) % sides;
+  }
+
+ private:
+  std::uint64_t state_;
+};
+
+enum class Quorums : std::uint8_t {
+  majorities,
+  any_that_fit,  ///< for protocols with configurable quorum sizes
+};
+[[nodiscard]] quorum::PhaseSizes roll_quorum_sizes(Quorums quorums, std::uint64_t voters, Dice& dice);
+
+class RandomSchedule {
+ public:
+  /// `words`: records what happens.
+  RandomSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool words,
+                 Quorums quorums = Quorums::majorities);
+
+  void run(int steps);
+  /// Ends all faults. Returns what is wrong in the end, or an empty text.
+  [[nodiscard]] std::string heal();
+
+  [[nodiscard]] Cluster& cluster() { return cluster_; }
+
+ private:
+  [[nodiscard]] consensus::Membership everybody() const;
+  void change_members();
+  consensus::Membership one_voter_away(const consensus::Membership& from);
+  NodeId any_node() { return NodeId(1 + dice_.roll(count_)); }
+  void damage(NodeId node);
+  [[nodiscard]] bool waits_for_damaged() const;
+  [[nodiscard]] bool is_needed(NodeId node, NodeId witness) const;
+  void restart(NodeId node);
+  void toggle_isolation(NodeId node);
+  void act(std::uint64_t die);
+  void act_on_links_and_incarnations(std::uint64_t die, NodeId node);
+  void cut_log(NodeId node);
+  [[nodiscard]] bool is_healthy() const;
+
+  Dice dice_;
+  Cluster cluster_;
+  std::uint64_t count_;
+  quorum::PhaseSizes quorum_sizes_;
+  std::uint64_t proposals_ = 0;
+  bool changes_members_ = false;
+};
+
+}  // namespace quorate::scenarios

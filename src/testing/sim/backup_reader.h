@@ -1,0 +1,49 @@
+#pragma once
+// An operator who takes a backup of one group from one node, piece by piece, while the node serves.
+//
+// Invariants: 1. the taker is called once, when the backup is complete; never, if the incarnation ends before.
+// 2. the reader ends with the incarnation, because its cursors must not outlive the record store.
+// Owned by the incarnation of a node.
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "etcd/files/backup/file_cursor.h"
+#include "etcd/store/store.h"
+#include "group/replica/replica.h"
+
+namespace quorate::sim {
+
+/// A whole file of an etcd database, with its checksum.
+struct Backup {
+  std::uint32_t node = 0;  ///< the source of the backup
+  GroupId group;
+  std::int64_t least_revision = 0;  ///< the store had executed this revision when the backup was requested
+  std::string file;
+};
+
+class BackupReader {
+ public:
+  using Taker = std::function<void(Result<Backup>)>;
+
+  BackupReader(std::uint32_t node, GroupId group, group::Replica& replica, const kv::Store& store, Taker taker)
+      : backup_{.node = node, .group = group, .least_revision = store.revision(), .file = {}},
+        taker_(std::move(taker)) {
+    replica.pin_records(Callback<group::PinnedRecords>::to<&BackupReader::on_pinned>(this));
+  }
+  BackupReader(const BackupReader&) = delete;
+  BackupReader& operator=(const BackupReader&) = delete;
+
+ private:
+  void on_pinned(std::uint64_t, group::PinnedRecords records);
+  void on_page(std::uint64_t, Result<env::RecordPage> page);
+  void go_on();
+
+  Backup backup_;
+  Taker taker_;
+  env::RecordStore* store_ = nullptr;
+  std::shared_ptr<backup::FileCursor> cursor_;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,72 @@
+#pragma once
+// The simulated cluster: nodes, the network between them, and virtual time.
+//
+// step() carries out one event. Nothing happens between events, and everything follows from the seed. Events of a
+// paused node wait until its pause ends (F-P3). Events of an ended incarnation are skipped.
+// Owned by a run.
+
+#include <cstdint>
+#include <memory>
+#include <vector>
+
+#include "base/hash.h"
+#include "testing/sim/event_queue.h"
+#include "testing/sim/network.h"
+#include "testing/sim/node.h"
+#include "testing/sim/node_mix.h"
+#include "testing/sim/random.h"
+
+namespace quorate::sim {
+
+class Cluster {
+ public:
+  Cluster(const NodeSettings& settings, Random random, TraceSink& traces, ReplicaObserver& observer);
+
+  /// Carries out the next event that is due at or before `until`. If there is none, moves time to `until` and returns
+  /// false.
+  bool step(Instant until);
+
+  /// When the next event is due; the present time if there is none.
+  [[nodiscard]] Instant next_at() const { return queue_.empty() ? queue_.now() : queue_.next_at(); }
+
+  /// Restores every node from the backup `file`, and returns what it contains. To be called before anything else.
+  [[nodiscard]] Result<backup::Figures> restore_all(std::string_view file);
+  /// Starts every node that is down. Stops at the first error.
+  [[nodiscard]] Status start_all();
+  /// The node executes nothing until `until`. Its events wait.
+  void pause(std::uint32_t node, Instant until);
+  void unpause_all();
+  /// When the node has finished, or will finish, the work that its pauses delayed.
+  [[nodiscard]] Instant wakes_at(std::uint32_t node) const { return wakes_at_[node]; }
+
+  [[nodiscard]] Node& node(std::uint32_t index) { return *nodes_[index - 1]; }
+  [[nodiscard]] std::uint32_t node_count() const { return static_cast<std::uint32_t>(nodes_.size()); }
+  [[nodiscard]] std::uint32_t group_count() const { return group_count_; }
+  [[nodiscard]] const quorum::PhaseSizes& quorum_sizes() const { return quorum_sizes_; }
+  /// The membership at the start.
+  [[nodiscard]] const consensus::Membership& all_voters() const { return all_voters_; }
+  [[nodiscard]] std::uint32_t alive_count() const;
+  /// A live node that believes to lead `group`: the first if there are several, 0 if there is none.
+  [[nodiscard]] std::uint32_t leader_of(GroupId group);
+  /// See NodeMix::is_upgraded().
+  [[nodiscard]] bool is_upgraded() const { return mix_.is_upgraded(); }
+  [[nodiscard]] EventQueue& queue() { return queue_; }
+  [[nodiscard]] Network& network() { return network_; }
+  [[nodiscard]] Instant now() const { return queue_.now(); }
+  /// Hash of all events so far. Equal seeds give equal hashes.
+  [[nodiscard]] std::uint64_t trace_hash() const { return hasher_.value(); }
+
+ private:
+  const std::uint32_t group_count_;
+  const quorum::PhaseSizes quorum_sizes_;
+  const consensus::Membership all_voters_;
+  EventQueue queue_;
+  Network network_;
+  NodeMix mix_;
+  std::vector<std::unique_ptr<Node>> nodes_;
+  std::vector<Instant> paused_until_;
+  std::vector<Instant> wakes_at_;
+  Hasher hasher_;
+};
+
+}  // namespace quorate::sim

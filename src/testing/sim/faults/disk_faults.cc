@@ -1,0 +1,181 @@
+#include "testing/sim/faults/disk_faults.h"
+
+#include <algorithm>
+#include <map>
+
+#include "testing/sim/invariants/weighted_quorum.h"
+#include "testing/sim/logged_payloads.h"
+
+namespace quorate::sim {
+
+void DiskFaults::fail_writes(std::uint32_t node) {
+  cluster_.node(node).disk().behaviour.fail_writes_per_million = 1'000'000;
+  patients_[node - 1].is_ill = true;
+  patients_[node - 1].refused_with = ErrorCode::io;
+}
+
+void DiskFaults::leave_no_space(std::uint32_t node) {
+  cluster_.node(node).disk().leave_no_space();
+  patients_[node - 1].is_ill = true;
+  patients_[node - 1].refused_with = ErrorCode::no_space;
+}
+
+void DiskFaults::cure(std::uint32_t node) {
+  DiskBehaviour& behaviour = cluster_.node(node).disk().behaviour;
+  behaviour.fail_writes_per_million = 0;
+  behaviour.capacity_bytes = DiskBehaviour{}.capacity_bytes;
+  patients_[node - 1].is_ill = false;
+}
+
+void DiskFaults::on_started(std::uint32_t node) {
+  patients_[node - 1].refused_with.reset();
+  patients_[node - 1].is_corrupted = false;  // the replicas now report their losses
+}
+
+bool DiskFaults::lost_without_fault(std::uint32_t node) const {
+  return !patients_[node - 1].was_damaged && cluster_.node(node).host().groups_in_repair() > 0;
+}
+
+std::uint32_t DiskFaults::well_count() const {
+  std::uint32_t count = 0;
+  for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
+    count += cluster_.node(node).is_alive() && !patients_[node - 1].is_ill ? 1 : 0;
+  }
+  return count;
+}
+
+bool DiskFaults::all_nodes(const std::function<bool(group::Host&)>& are) const {
+  for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
+    if (cluster_.node(node).is_alive() && !are(cluster_.node(node).host())) {
+      return false;
+    }
+  }
+  return true;
+}
+
+void DiskFaults::look() {
+  for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
+    if (cluster_.node(node).is_alive() && !patients_[node - 1].is_corrupted &&
+        cluster_.node(node).host().groups_in_repair() == 0) {
+      patients_[node - 1].is_in_repair = false;
+      cluster_.node(node).remove_what_was_laid_aside();
+    }
+  }
+}
+
+bool DiskFaults::all_whole() const {
+  return std::ranges::none_of(patients_, &Patient::is_in_repair) &&
+         all_nodes([](const group::Host& host) { return host.groups_in_repair() == 0; });
+}
+
+/// A replica whose log has an uncertain end after a power loss does not vote, like a damaged one. And while members
+/// change, it is unknown which nodes must be whole: a paused node may have got a request for a change that no other
+/// node knows of.
+bool DiskFaults::all_well() const {
+  for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
+    if (cluster_.wakes_at(node) > cluster_.now()) {
+      return false;
+    }
+  }
+  return well_count() == cluster_.node_count() && all_whole() &&
+         all_nodes([this](group::Host& host) { return are_settled(host); });
+}
+
+bool DiskFaults::may_damage(std::uint32_t node) const {
+  if (!all_well()) {
+    return false;
+  }
+  for (std::uint32_t witness = 1; witness <= cluster_.node_count(); ++witness) {
+    for (std::uint64_t group = 1; group <= cluster_.group_count(); ++group) {
+      const consensus::CoreStatus status = cluster_.node(witness).host().status(GroupId(group));
+      if (is_needed(node, status.membership)) {
+        return false;
+      }
+    }
+  }
+  return true;
+}
+
+bool DiskFaults::are_settled(group::Host& host) const {
+  for (std::uint64_t group = 1; group <= cluster_.group_count(); ++group) {
+    const consensus::CoreStatus status = host.status(GroupId(group));
+    if (status.uncertain_tail || status.is_changing_members) {
+      return false;
+    }
+  }
+  return true;
+}
+
+/// True if the other voters are not enough to elect a leader, or to decide.
+bool DiskFaults::is_needed(std::uint32_t node, const consensus::Membership& membership) const {
+  const auto is_needed_among = [&](const std::vector<NodeId>& voters) {
+    if (!std::ranges::binary_search(voters, NodeId(node))) {
+      return false;
+    }
+    return membership.weights.empty()
+               ? voters.size() <= cluster_.quorum_sizes().larger_of(voters.size())
+               : !is_quorum_by_weight(voters, membership, [node](NodeId other) { return other != NodeId(node); });
+  };
+  return is_needed_among(membership.voters) || is_needed_among(membership.outgoing_voters);
+}
+
+void DiskFaults::note_damage(std::uint32_t node) {
+  patients_[node - 1].was_damaged = true;
+  patients_[node - 1].is_in_repair = true;
+}
+
+bool DiskFaults::damage_log(std::uint32_t node, Disk::Corruption how, std::uint64_t place) {
+  if (!cluster_.node(node).disk().corrupt(how, place)) {
+    return false;
+  }
+  patients_[node - 1].is_corrupted = true;
+  note_damage(node);
+  return true;
+}
+
+bool DiskFaults::scatter_damage(GroupId group, std::uint32_t first) {
+  std::vector<std::map<LogIndex, LoggedPayload>> logs;
+  for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
+    logs.push_back(logged_payloads(cluster_.node(node).disk(), group));
+  }
+  std::uint32_t next = first;
+  bool any = false;
+  bool is_batch_lost = false;  // two nodes that lose their last batch may lose the same entry
+  for (auto entry = logs.front().rbegin(); entry != logs.front().rend() && next < first + cluster_.node_count();
+       ++entry) {
+    const bool all_have_it = std::ranges::all_of(logs, [&entry](const auto& log) {
+      const auto found = log.find(entry->first);
+      return found != log.end() && found->second.term == entry->second.term;
+    });
+    const std::uint32_t node = next % cluster_.node_count() + 1;
+    const auto here = logs[node - 1].find(entry->first);
+    // Changes of membership are not damaged: a replica that has executed one and cannot read it starts empty
+    // (damaged-logs.md).
+    const bool is_command = all_have_it && here->second.kind == consensus::EntryKind::command && here->second.size > 0;
+    if (is_command && !(is_batch_lost && here->second.is_in_last_batch) &&
+        cluster_.node(node).disk().flip_bit_at(here->second.path, here->second.offset)) {
+      is_batch_lost |= here->second.is_in_last_batch;
+      patients_[node - 1].is_corrupted = true;
+      note_damage(node);
+      any = true;
+      ++next;
+    }
+  }
+  return any;
+}
+
+void DiskFaults::damage_records(std::uint32_t node) {
+  cluster_.node(node).lay_records_aside();
+  note_damage(node);
+}
+
+bool DiskFaults::restore_log(std::uint32_t node) {
+  if (!patients_[node - 1].is_corrupted) {
+    return false;
+  }
+  cluster_.node(node).disk().make_good();
+  patients_[node - 1].is_corrupted = false;
+  return true;
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,85 @@
+#pragma once
+// Disk faults beyond a power loss: disks that refuse writes (F-D4, F-D5), are full (F-D9), or lose confirmed data of
+// the log or of the records (F-D6 to F-D8).
+//
+// Invariants: 1. a node stops itself only if its disk has refused or lost something.
+// 2. a node is damaged only while the other replicas are whole and could decide everything without it. So every
+// committed entry has a good copy.
+// Owned by the faults.
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "testing/sim/cluster.h"
+#include "testing/sim/disk.h"
+
+namespace quorate::sim {
+
+class DiskFaults {
+ public:
+  explicit DiskFaults(Cluster& cluster) : cluster_(cluster), patients_(cluster.node_count()) {}
+
+  void fail_writes(std::uint32_t node);
+  void leave_no_space(std::uint32_t node);
+  /// Lets the disk accept writes again.
+  void cure(std::uint32_t node);
+  /// A new incarnation starts on a healthy disk.
+  void on_started(std::uint32_t node);
+  /// True if the node reports a loss after its start, although no fault caused one.
+  [[nodiscard]] bool lost_without_fault(std::uint32_t node) const;
+  /// True if the disk gave, or may have given, this incarnation the error `why`. Then the node may stop itself.
+  [[nodiscard]] bool gave_reason(std::uint32_t node, ErrorCode why) const {
+    const Patient& patient = patients_[node - 1];
+    return patient.refused_with == why || (why == ErrorCode::corrupt && patient.is_corrupted);
+  }
+  /// True if the node's disk refuses writes. A disk has at most one such fault at a time.
+  [[nodiscard]] bool is_ill(std::uint32_t node) const { return patients_[node - 1].is_ill; }
+  /// Number of running nodes whose disks accept writes.
+  [[nodiscard]] std::uint32_t well_count() const;
+
+  /// True if the other nodes can repair everything that this node could lose now.
+  [[nodiscard]] bool may_damage(std::uint32_t node) const;
+  /// Updates which damaged nodes have been repaired. To be called before the queries about that.
+  void look();
+  /// True if no replica is known to wait for repair.
+  [[nodiscard]] bool all_whole() const;
+  /// Damages the log of the node, which may be running. `place` selects what. Returns false if nothing was written that
+  /// could be lost.
+  [[nodiscard]] bool damage_log(std::uint32_t node, Disk::Corruption how, std::uint64_t place);
+  /// Damages one payload of the group in every log, a different one in each. Selects among the last payloads that all
+  /// logs have. `first` selects the node that loses the last one. To be called while all nodes are healthy and idle.
+  /// Returns false if nothing was damaged.
+  [[nodiscard]] bool scatter_damage(GroupId group, std::uint32_t first);
+  /// True if all nodes run and no replica waits for anything.
+  [[nodiscard]] bool all_well() const;
+  /// Makes the records of a stopped node unreadable.
+  void damage_records(std::uint32_t node);
+  /// True if the node runs on a damaged log and has not noticed it.
+  [[nodiscard]] bool has_hidden_damage(std::uint32_t node) const {
+    return patients_[node - 1].is_corrupted && cluster_.node(node).is_alive();
+  }
+  /// Restores the log, as an operator would from a copy. Returns false if nothing was changed.
+  bool restore_log(std::uint32_t node);
+
+ private:
+  struct Patient {
+    bool is_ill = false;
+    std::optional<ErrorCode> refused_with;  ///< since this incarnation began
+    bool is_corrupted = false;              ///< until the next start
+    bool was_damaged = false;               ///< in this run
+    bool is_in_repair = false;              ///< as last seen; a node that is down may have been repaired before
+  };
+
+  /// True if `are` is true for every running node.
+  [[nodiscard]] bool all_nodes(const std::function<bool(group::Host&)>& are) const;
+  [[nodiscard]] bool are_settled(group::Host& host) const;
+  void note_damage(std::uint32_t node);
+  [[nodiscard]] bool is_needed(std::uint32_t node, const consensus::Membership& membership) const;
+
+  Cluster& cluster_;
+  std::vector<Patient> patients_;  ///< by node
+};
+
+}  // namespace quorate::sim

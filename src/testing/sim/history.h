@@ -1,0 +1,116 @@
+#pragma once
+// The requests of all clients in a run with their answers: the input of the checkers.
+//
+// The trail has all changes by revision, as the replicas executed them. All replicas must agree, or the run has already
+// failed. An operation of a client has its start and end in the simulator's time, and its outcome if that is known.
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/time.h"
+#include "etcd/store/store.h"
+#include "testing/sim/requests.h"
+
+namespace quorate::sim {
+
+enum class OperationKind : std::uint8_t {
+  put,
+  erase,
+  compare_and_put,
+  range,  ///< linearizable
+  serializable_range,
+  past_range,  ///< at an explicit revision
+  lease_grant,
+  lease_revoke,
+  lease_keep_alive,
+  compact,
+};
+
+enum class OperationOutcome : std::uint8_t {
+  ok,
+  refused,  ///< certainly without effect
+  unknown,  ///< may have happened, may happen later
+};
+
+struct Operation {
+  std::uint32_t client = 0;
+  std::uint32_t node = 0;  ///< the node that got the request
+  OperationKind kind = OperationKind::put;
+  OperationOutcome outcome = OperationOutcome::unknown;
+  Instant invoked{};
+  Instant returned{};  ///< of operations with outcome ok or refused
+  std::string key;
+  std::string end;    ///< ranges and deletes
+  std::string value;  ///< unique among all writes of a run
+  std::string other;  ///< second key of a compare_and_put
+  std::int64_t argument =
+      0;  ///< expected mod_revision, asked revision, lease id; 1: a delete that asks for the previous values
+  std::int64_t revision = 0;  ///< of the answer's header
+  AnswerFields answer;
+};
+
+/// One change of one key.
+struct Change {
+  bool is_erase = false;
+  std::string key;
+  std::string value;
+  std::int64_t create_revision = 0;
+  std::int64_t version = 0;
+  std::int64_t lease = 0;
+  friend bool operator==(const Change&, const Change&) = default;
+};
+
+/// The change that a replica executed or a watcher received. A delete has only a key.
+[[nodiscard]] Change change_of(const kv::Event& event);
+
+/// Everything that happened at one revision, in sub-revision order.
+using Changes = std::vector<Change>;
+
+/// The events that one watcher received. The record begins at `from`. It ends when the watch was cancelled, the node
+/// died, or the run ended.
+struct WatchRecord {
+  std::uint32_t client = 0;
+  std::uint32_t node = 0;
+  std::string key;
+  std::string end;
+  std::int64_t from = 0;  ///< the first revision that the watcher must get
+  struct Told {
+    std::int64_t revision = 0;
+    Change change;
+  };
+  std::vector<Told> told;
+  std::vector<std::pair<std::size_t, std::int64_t>> progress;  ///< (events received before, promised revision)
+  bool compacted = false;                                      ///< ended by a compaction, which is legal
+  std::int64_t compact_revision = 0;
+  bool alive_at_end = false;  ///< then the watcher must have received everything
+};
+
+/// A revision that a member showed to a watching client.
+struct ShownRevision {
+  std::uint32_t node = 0;
+  std::uint32_t client = 0;
+  Instant at{};
+  std::int64_t revision = 0;
+};
+
+/// One group's history.
+struct History {
+  std::vector<Operation> operations;
+  std::map<std::int64_t, Changes> trail;  ///< by revision; the first write of a store is revision 2
+  /// When the first replica executed a revision, in the simulator's time.
+  std::map<std::int64_t, Instant> executed_at;
+  std::vector<WatchRecord> watches;
+  std::vector<ShownRevision> shown_to_watchers;
+  Instant ended{};  ///< end of the run
+};
+
+/// The part of `history` that remains if everything after `revision` is lost. Operations after it are removed.
+[[nodiscard]] History history_until(const History& history, std::int64_t revision);
+
+/// True if `key` lies in [from, end) as etcd's range_end means it.
+[[nodiscard]] bool in_range(std::string_view key, std::string_view from, std::string_view end);
+
+}  // namespace quorate::sim

@@ -1,0 +1,61 @@
+#pragma once
+// An invariant checks every step of a run from outside, with access to every node. Each has a file of its own, which is
+// named after the property and gives the source and the protocols that it holds for. all.cc lists them. A check returns
+// an empty text, or one sentence that says what was broken and by which node.
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "consensus/contract/core.h"
+#include "etcd/store/store.h"
+#include "testing/sim/watched_core.h"
+
+namespace quorate::sim {
+
+class Invariant {
+ public:
+  virtual ~Invariant() = default;
+  [[nodiscard]] virtual std::string_view id() const = 0;
+
+  /// A replica executed a revision.
+  [[nodiscard]] virtual std::string on_events(std::uint32_t /*node*/, GroupId /*group*/, std::int64_t /*revision*/,
+                                              std::span<const kv::Event> /*events*/) {
+    return {};
+  }
+  /// A snapshot replaced the state of a replica, which is at `revision` now.
+  [[nodiscard]] virtual std::string on_replaced(std::uint32_t /*node*/, GroupId /*group*/, std::int64_t /*revision*/) {
+    return {};
+  }
+  [[nodiscard]] virtual std::string on_role(std::uint32_t /*node*/, GroupId /*group*/,
+                                            const consensus::RoleChanged& /*change*/) {
+    return {};
+  }
+  /// Called for every live replica at regular times, and after every change of role.
+  [[nodiscard]] virtual std::string on_status(std::uint32_t /*node*/, GroupId /*group*/,
+                                              const consensus::CoreStatus& /*status*/, LogIndex /*executed*/) {
+    return {};
+  }
+  /// A leader's knowledge about the other members. Called at the same times, after on_status() for all replicas.
+  [[nodiscard]] virtual std::string on_progress(const ReplicaName& /*leader*/,
+                                                std::span<const consensus::MemberProgress> /*members*/) {
+    return {};
+  }
+  virtual void on_receive(const ReplicaName& /*replica*/, NodeId /*from*/) {}
+  /// The core emits an effect. The ledger has the state before it.
+  [[nodiscard]] virtual std::string on_effect(const ReplicaName& /*replica*/, const consensus::Effect& /*effect*/,
+                                              const consensus::Core& /*core*/) {
+    return {};
+  }
+  /// The core takes a cell for decided. Only in protocols without a log.
+  [[nodiscard]] virtual std::string on_chosen(const ReplicaName& /*replica*/, const consensus::Chosen& /*chosen*/,
+                                              const consensus::Core& /*core*/) {
+    return {};
+  }
+  /// Every write of the replica up to `write_seq` is durable.
+  virtual void on_durable(const ReplicaName& /*replica*/, WriteSeq /*write_seq*/) {}
+  virtual void on_process_ended(std::uint32_t /*node*/) {}
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,31 @@
+#pragma once
+// Whether a set of voters with weights is a quorum: more than half of the weight in more than half of the groups, as
+// ZooKeeper's QuorumHierarchical has it.
+//
+// This is separate from consensus/quorum/weights.h, so that one bug cannot hide in both.
+
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "consensus/contract/entry.h"
+
+namespace quorate::sim {
+
+template <class Says>
+[[nodiscard]] bool is_quorum_by_weight(const std::vector<NodeId>& voters, const consensus::Membership& membership,
+                                       const Says& says_yes) {
+  std::map<std::uint64_t, std::int64_t> lead;  // by group: the weight that says yes, minus the rest
+  for (const quorum::VoterWeight& one : membership.weights) {
+    if (std::ranges::count(voters, one.node) > 0) {
+      lead[one.group] += says_yes(one.node) ? std::int64_t{one.weight} : -std::int64_t{one.weight};
+    }
+  }
+  std::size_t won = 0;
+  for (const auto& [group, difference] : lead) {
+    won += difference > 0 ? 1U : 0U;
+  }
+  return won > lead.size() - won;
+}
+
+}  // namespace quorate::sim

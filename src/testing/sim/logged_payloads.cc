@@ -1,0 +1,83 @@
+#include "testing/sim/logged_payloads.h"
+
+#include <utility>
+#include <vector>
+
+#include "group/host/host.h"
+#include "wal/log_format.h"
+#include "wal/segment_scan.h"
+
+namespace quorate::sim {
+namespace {
+
+class Collector final : public storage::FrameVisitor {
+ public:
+  Collector(std::string path, GroupId group, std::map<LogIndex, LoggedPayload>& found)
+      : path_(std::move(path)), group_(group), found_(found) {}
+
+  void visit(std::uint64_t offset, storage::Frame& frame, ByteView /*bytes*/) override {
+    if (frame.kind != storage::FrameKind::group || frame.group != group_) {
+      return;
+    }
+    auto payload = frame.payloads.begin();
+    for (const storage::LogOp& op : frame.ops) {
+      const LogIndex index = op.entry.id.index;
+      switch (op.kind) {
+        case storage::LogOp::Kind::put:
+          found_.insert_or_assign(index, LoggedPayload{op.entry.id.term, path_, offset + payload->offset, payload->size,
+                                                       static_cast<consensus::EntryKind>(op.entry.kind)});
+          ++payload;
+          break;
+        case storage::LogOp::Kind::truncate_from: found_.erase(found_.lower_bound(index), found_.end()); break;
+        case storage::LogOp::Kind::discard_below: found_.erase(found_.begin(), found_.upper_bound(index)); break;
+        case storage::LogOp::Kind::reset_to:
+        case storage::LogOp::Kind::remove_group: found_.clear(); break;
+        default: break;
+      }
+    }
+  }
+  void lost(std::uint64_t, std::uint64_t, std::uint64_t) override {}
+
+ private:
+  std::string path_;
+  GroupId group_;
+  std::map<LogIndex, LoggedPayload>& found_;
+};
+
+}  // namespace
+
+std::map<LogIndex, LoggedPayload> logged_payloads(Disk& disk, GroupId group) {
+  struct Segment {
+    std::uint64_t log_id = 0;
+    std::string path;
+    std::string bytes;
+  };
+  const std::string directory = group::HostConfig().log_directory;
+  std::map<std::uint64_t, Segment> segments;
+  for (const std::string& name : disk.list(directory).value_or(std::vector<std::string>())) {
+    Segment segment{.path = directory + "/" + name};
+    const auto file = disk.open(segment.path, env::OpenMode::existing);
+    if (!file) {
+      continue;
+    }
+    segment.bytes = (*file)->read(0, (*file)->size().value_or(0)).value_or("");
+    if (const auto header =
+            storage::decode_segment_header(ByteView(segment.bytes).substr(0, storage::kSegmentHeaderBytes))) {
+      segment.log_id = header->log_id;
+      segments.insert_or_assign(header->sequence, std::move(segment));
+    }
+  }
+  std::map<LogIndex, LoggedPayload> found;
+  for (const auto& [sequence, segment] : segments) {
+    Collector collector(segment.path, group, found);
+    const storage::ScanEnd end = storage::scan_segment(segment.bytes, {segment.log_id, sequence}, {}, collector);
+    const bool has_frames = end.offset > storage::kSegmentHeaderBytes;  // else it is only the next segment
+    for (auto& [index, payload] : found) {
+      payload.is_in_last_batch =
+          has_frames ? payload.path == segment.path && payload.offset >= end.last_batch : payload.is_in_last_batch;
+    }
+  }
+  return found;
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,29 @@
+#pragma once
+// Finds the payloads of a group's entries on a node's disk, for a fault that damages certain entries.
+//
+// Pure. Reads the log's files as recovery does (docs/internals/formats/log.md). But it does not know where an earlier
+// recovery truncated the log, so it may also find removed entries.
+
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "base/ids.h"
+#include "consensus/contract/entry.h"
+#include "testing/sim/disk.h"
+
+namespace quorate::sim {
+
+struct LoggedPayload {
+  Term term;         ///< of the entry
+  std::string path;  ///< of the file
+  std::uint64_t offset = 0;
+  std::uint32_t size = 0;
+  consensus::EntryKind kind = consensus::EntryKind::noop;
+  bool is_in_last_batch = false;  ///< if it is damaged, recovery cannot trust anything of that batch
+};
+
+/// By index: the entries that the group's log has.
+[[nodiscard]] std::map<LogIndex, LoggedPayload> logged_payloads(Disk& disk, GroupId group);
+
+}  // namespace quorate::sim

@@ -1,0 +1,397 @@
+#include "testing/sim/node.h"
+
+#include <optional>
+
+#include "base/assert.h"
+#include "testing/sim/publisher.h"
+#include "testing/sim/restored_node.h"
+
+namespace quorate::sim {
+namespace {
+
+/// Passes events of the store to the observer of the run, then to the service.
+class WatchedStore : public kv::StoreObserver {
+ public:
+  WatchedStore(std::uint32_t node, GroupId group, ReplicaObserver& run, kv::StoreObserver& service)
+      : node_(node), group_(group), run_(run), service_(service) {}
+
+  bool wants_reply(const kv::RequestOrigin& request) const override { return service_.wants_reply(request); }
+  void on_reply(const kv::RequestOrigin& request, kv::Reply reply) override {
+    service_.on_reply(request, std::move(reply));
+  }
+  void on_events(std::int64_t revision, std::span<const kv::Event> events) override {
+    run_.on_events(node_, group_, revision, events);
+    service_.on_events(revision, events);
+  }
+  void on_first_events(std::int64_t revision, std::span<const kv::Event> events) override {
+    service_.on_first_events(revision, events);
+  }
+  void on_lease_granted(const kv::LeaseInfo& lease) override { service_.on_lease_granted(lease); }
+  void on_lease_revoked(std::int64_t lease) override { service_.on_lease_revoked(lease); }
+  void on_compacted(std::int64_t revision) override { service_.on_compacted(revision); }
+  void on_versions_changed() override { service_.on_versions_changed(); }
+  void on_auth_changed(ByteView logged_out) override { service_.on_auth_changed(logged_out); }
+  void on_token(ByteView user, ByteView token, WallTime since) override { service_.on_token(user, token, since); }
+  void on_replaced(std::int64_t revision) override {
+    run_.on_replaced(node_, group_, revision);
+    service_.on_replaced(revision);
+  }
+
+ private:
+  std::uint32_t node_;
+  GroupId group_;
+  ReplicaObserver& run_;
+  kv::StoreObserver& service_;
+};
+
+/// Passes events of the group to the observer of the run, then to the service.
+class WatchedGroup : public group::GroupEvents {
+ public:
+  WatchedGroup(std::uint32_t node, GroupId group, ReplicaObserver& run, group::GroupEvents& service)
+      : node_(node), group_(group), run_(run), service_(service) {}
+
+  void on_role_changed(const consensus::RoleChanged& change) override {
+    run_.on_role(node_, group_, change);
+    service_.on_role_changed(change);
+  }
+  void on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome) override {
+    service_.on_dropped(request_id, outcome);
+  }
+  void on_term_executed(Term term) override { service_.on_term_executed(term); }
+  void on_read_ready(RequestId request_id) override { service_.on_read_ready(request_id); }
+  void on_service_message(NodeId from, Buffer message) override {
+    service_.on_service_message(from, std::move(message));
+  }
+  void on_peer_down(NodeId node) override { service_.on_peer_down(node); }
+  void on_configuration_changed(const consensus::ConfigurationChanged& change) override {
+    service_.on_configuration_changed(change);
+  }
+  void on_reconfiguration_refused(RequestId request_id, consensus::ReconfigureRefusal why) override {
+    service_.on_reconfiguration_refused(request_id, why);
+  }
+
+ private:
+  std::uint32_t node_;
+  GroupId group_;
+  ReplicaObserver& run_;
+  group::GroupEvents& service_;
+};
+
+/// Tells the observer of the run about each command before the machine executes it.
+class WatchedMachine : public state::StateMachine {
+ public:
+  WatchedMachine(std::uint32_t node, GroupId group, ReplicaObserver& run, state::StateMachine& machine)
+      : node_(node), group_(group), run_(run), machine_(machine) {}
+
+  Result<LogIndex> recover(Generation generation) override { return machine_.recover(generation); }
+  state::Execution execute(const EntryId& id, const Buffer& command, state::Work& work, Callback<> ready) override {
+    if (!machine_.is_executing()) {
+      run_.on_command(node_, group_, id.index, command);
+    }
+    return machine_.execute(id, command, work, ready);
+  }
+  bool is_executing() const override { return machine_.is_executing(); }
+  std::uint64_t additional_writes() const override { return machine_.additional_writes(); }
+  void skip(LogIndex index) override { machine_.skip(index); }
+  void configure(LogIndex index, std::span<const NodeId> members,
+                 std::span<const state::MemberWithUrls> member_urls) override {
+    machine_.configure(index, members, member_urls);
+  }
+  LogIndex executed() const override { return machine_.executed(); }
+  LogIndex collect(LogIndex durable, env::RecordBatch& batch) override { return machine_.collect(durable, batch); }
+  void begin_restore(Generation generation) override { machine_.begin_restore(generation); }
+  Status restore(ByteView key, ByteView value) override { return machine_.restore(key, value); }
+  Result<LogIndex> finish_restore() override { return machine_.finish_restore(); }
+  void adopt_restored() override { machine_.adopt_restored(); }
+  void abandon_restore() override { machine_.abandon_restore(); }
+  void hash_into(Hasher& hasher) const override { machine_.hash_into(hasher); }
+
+ private:
+  std::uint32_t node_;
+  GroupId group_;
+  ReplicaObserver& run_;
+  state::StateMachine& machine_;
+};
+
+/// The observer of incarnations that are not observed: it does nothing.
+class NobodyWatches : public ReplicaObserver {
+ public:
+  void on_core_start(const ReplicaName&, const consensus::PersistedState&) override {}
+  void on_core_effect(const ReplicaName&, const consensus::Effect&, const consensus::Core&) override {}
+  void on_core_durable(const ReplicaName&, WriteSeq) override {}
+  void on_events(std::uint32_t, GroupId, std::int64_t, std::span<const kv::Event>) override {}
+  void on_replaced(std::uint32_t, GroupId, std::int64_t) override {}
+  void on_role(std::uint32_t, GroupId, const consensus::RoleChanged&) override {}
+  void on_node_stopped(std::uint32_t, const Error&) override {}
+} nobody_watches;
+
+}  // namespace
+
+consensus::Membership all_voters(const NodeSettings& settings) {
+  consensus::Membership membership;
+  membership.weights = settings.weights;
+  for (std::uint32_t i = 1; i <= settings.node_count; ++i) {
+    membership.voters.emplace_back(i);
+  }
+  return membership;
+}
+
+/// One incarnation: everything that ends with the process. Members are destroyed from the last to the first.
+struct Node::Process : group::HostEvents {
+  struct Group {
+    std::unique_ptr<service::KvService> service;
+    std::unique_ptr<WatchedStore> watched_store;
+    std::unique_ptr<kv::Store> store;
+    std::unique_ptr<WatchedGroup> watched_group;
+    std::unique_ptr<service::ReplicatedService> replicated_service;
+    std::unique_ptr<WatchedMachine> watched_machine;
+    std::unique_ptr<service::RegisterService> register_service;
+    std::unique_ptr<write_once::Register> keys;
+  };
+
+  Process(Node& whose, Owner owner, NodeDirectory& directory, ReplicaObserver& watched_by)
+      : node(whose),
+        observer(watched_by),
+        incarnation(directory.incarnation),
+        env(whose.queue_, owner, whose.random_.split("life"), whose.clock),
+        transport(whose.network_.transport(owner)),
+        records(*directory.records, env, env, env) {
+    records.behaviour = whose.engine;
+  }
+
+  void on_stopped(const Error& why) override { observer.on_node_stopped(node.index_, why); }
+  void on_peer_rejected(NodeId /*node*/, std::string_view /*why*/) override {}
+  void on_removed(std::string_view /*why*/) override {}
+
+  Node& node;
+  ReplicaObserver& observer;
+  const Incarnation incarnation;
+  NodeEnv env;
+  std::unique_ptr<env::Transport> transport;
+  storage::MemoryRecordStore records;
+  std::vector<Group> groups;
+  std::unique_ptr<group::Host> host;
+  std::optional<Publisher> publisher;
+  std::vector<std::unique_ptr<BackupReader>> backups;
+};
+
+Node::Node(std::uint32_t index, const NodeSettings& settings, NodeMix& mix, EventQueue& queue, Network& network,
+           Random random, TraceSink& traces, ReplicaObserver& observer)
+    : index_(index),
+      settings_(settings),
+      mix_(mix),
+      queue_(queue),
+      network_(network),
+      random_(random.split("node")),
+      traces_(traces),
+      observer_(observer),
+      directory_(queue, random) {}
+
+Node::~Node() { end_process(); }
+
+Status Node::start() { return begin_process(directory_, observer_); }
+
+Status Node::begin_process(NodeDirectory& directory, ReplicaObserver& observer) {
+  QUORATE_ASSERT(process_ == nullptr, "a node has one incarnation at a time", index_);
+  ++incarnations_;
+  own_settings_ = mix_.begin(index_);
+  directory.incarnation = directory.incarnation.next();
+  directory.disk->set_owner(owner());
+  process_ = std::make_unique<Process>(*this, owner(), directory, observer);
+  group::HostConfig config;
+  config.mesh.cluster = ClusterId(1);
+  config.mesh.self = id();
+  last_instance_ = {directory.incarnation, directory.birth, process_->env.next()};
+  config.mesh.instance = last_instance_;
+  config.mesh.consensus = settings_.factory.protocol;
+  config.mesh.listen_addresses = {Network::address_of(index_)};
+  for (std::uint32_t peer = 1; peer <= settings_.node_count; ++peer) {
+    if (peer != index_) {
+      config.mesh.peers.push_back({NodeId(peer), Network::address_of(peer)});
+    }
+  }
+  config.mesh.version = own_settings_.version;
+  config.mesh.heartbeat_interval = settings_.core.heartbeat_interval;
+  config.mesh.silence_limit = settings_.core.election_timeout;
+  config.log = settings_.log;
+  config.engine_write_interval = settings_.engine_write_interval;
+  config.engine_flush_interval = settings_.engine_flush_interval;
+  config.log_tail_entries = settings_.log_tail_entries;
+  config.log_catch_up_entries = settings_.log_catch_up_entries;
+  config.away_after = settings_.away_after;
+  config.max_uncommitted_bytes = settings_.max_uncommitted_bytes;
+  config.execution_slice_work = settings_.execution_slice_work * index_;  // other slices on each node
+  config.snapshots = settings_.snapshots;
+  config.snapshot_bytes_per_second = settings_.snapshot_bytes_per_second;
+  config.scrub_interval = settings_.scrub_interval;
+  config.records_laid_aside = directory.records_laid_aside;
+  const group::Environment environment{process_->env,        process_->env,     process_->env, *directory.disk,
+                                       *process_->transport, process_->records, traces_};
+  Result<std::unique_ptr<group::Host>> host = group::Host::open(std::move(config), environment, *process_);
+  if (!host) {
+    end_process();
+    return std::unexpected(host.error());
+  }
+  process_->host = std::move(*host);
+  process_->groups.resize(settings_.group_count);
+  for (std::uint32_t i = 0; i < settings_.group_count; ++i) {
+    const GroupId group(i + 1);
+    if (Status added = has_stores() ? add_group(group) : has_log() ? add_service(group) : add_register(group); !added) {
+      end_process();
+      return added;
+    }
+  }
+  if (settings_.mix.versions && has_stores()) {
+    process_->publisher.emplace(*process_->groups.front().service, process_->env, process_->env);
+    process_->publisher->publish();
+  }
+  return process_->host->start();
+}
+
+group::GroupConfig Node::group_config(GroupId group) {
+  group::GroupConfig config{group, watched(settings_.factory, {index_, group}, process_->observer), own_settings_.core};
+  config.core.self = id();
+  config.core.initial_membership = all_voters(settings_);
+  return config;
+}
+
+Status Node::add_group(GroupId group) {
+  Process::Group& parts = process_->groups[group.value() - 1];
+  parts.service = service::KvService::make(own_settings_.service, group, id(), process_->incarnation, process_->env,
+                                           process_->env, traces_);
+  parts.watched_store = std::make_unique<WatchedStore>(index_, group, process_->observer, *parts.service);
+  parts.store = kv::Store::make(group, process_->records, own_settings_.store, *parts.watched_store);
+  parts.watched_group = std::make_unique<WatchedGroup>(index_, group, process_->observer, parts.service->events());
+  QUORATE_TRY(process_->host->add_group(group_config(group), *parts.store, *parts.watched_group));
+  parts.service->attach(process_->host->replica(group), *parts.store);
+  return {};
+}
+
+Status Node::add_service(GroupId group) {
+  Process::Group& parts = process_->groups[group.value() - 1];
+  parts.replicated_service = settings_.make_service({.config = own_settings_.service,
+                                                     .group = group,
+                                                     .self = id(),
+                                                     .incarnation = process_->incarnation,
+                                                     .clock = process_->env,
+                                                     .loop = process_->env,
+                                                     .records = process_->records,
+                                                     .traces = traces_});
+  parts.watched_machine =
+      std::make_unique<WatchedMachine>(index_, group, process_->observer, parts.replicated_service->machine());
+  parts.watched_group =
+      std::make_unique<WatchedGroup>(index_, group, process_->observer, parts.replicated_service->events());
+  QUORATE_TRY(process_->host->add_group(group_config(group), *parts.watched_machine, *parts.watched_group));
+  parts.replicated_service->attach(process_->host->replica(group));
+  return {};
+}
+
+Status Node::add_register(GroupId group) {
+  Process::Group& parts = process_->groups[group.value() - 1];
+  parts.register_service =
+      std::make_unique<service::RegisterService>(service::RegisterConfig{}, process_->env, process_->env);
+  parts.keys = std::make_unique<write_once::Register>(*parts.register_service);
+  QUORATE_TRY(process_->host->add_cells(group_config(group), *parts.keys, *parts.register_service));
+  parts.register_service->attach(process_->host->cells(group), *parts.keys);
+  return {};
+}
+
+void Node::end_process() {
+  if (process_ == nullptr) {
+    return;
+  }
+  ++incarnations_;  // completions of the ended incarnation are skipped from now on
+  std::unique_ptr<Process> ended = std::move(process_);
+  ended->backups.clear();
+  ended->host.reset();
+  ended->groups.clear();
+}
+
+void Node::crash() {
+  end_process();
+  directory_.disk->on_process_crash();
+  network_.on_process_crash(index_);
+  directory_.records->crash(random_.between(0, directory_.records->unflushed()));
+}
+
+void Node::lose_power() {
+  end_process();
+  directory_.disk->on_power_loss();
+  network_.on_power_loss(index_);
+  directory_.records->crash(random_.between(0, directory_.records->unflushed()));
+}
+
+void Node::begin_impostor(NodeDirectory directory) {
+  QUORATE_ASSERT(process_ == nullptr, "an impostor comes while the node is down", index_);
+  impostor_ = std::make_unique<NodeDirectory>(std::move(directory));
+  if (!begin_process(*impostor_, nobody_watches)) {
+    impostor_.reset();
+  }
+}
+
+void Node::end_impostor() {
+  if (impostor_ != nullptr) {
+    end_process();
+    network_.on_process_crash(index_);
+    impostor_.reset();
+  }
+}
+
+Result<backup::Figures> Node::restore(std::string_view file) {
+  QUORATE_ASSERT(incarnations_ == 0, "a node is restored before its first incarnation", index_);
+  ++incarnations_;
+  directory_.disk->set_owner(owner());
+  Result<backup::Figures> figures =
+      restore_node(file, settings_.factory, all_voters(settings_),
+                   {queue_, owner(), random_.split("restore"), settings_.log, *directory_.disk, *directory_.records});
+  ++incarnations_;
+  directory_.disk->on_process_crash();
+  return figures;
+}
+
+void Node::take_backup(GroupId group, BackupReader::Taker taker) {
+  QUORATE_ASSERT(is_alive(), "only a live node is asked for a backup", index_);
+  process_->backups.push_back(
+      std::make_unique<BackupReader>(index_, group, host().replica(group), store(group), std::move(taker)));
+}
+
+void Node::lay_records_aside() {
+  QUORATE_ASSERT(!is_alive(), "a damaged record store is found at start", index_);
+  directory_.records = std::make_unique<storage::MemoryRecords>();
+  directory_.records_laid_aside = true;
+}
+
+service::KvService& Node::service(GroupId group) {
+  QUORATE_ASSERT(is_alive(), "only a live node serves", index_);
+  return *process_->groups[group.value() - 1].service;
+}
+
+kv::Store& Node::store(GroupId group) {
+  QUORATE_ASSERT(is_alive(), "only a live node has a store in memory", index_);
+  return *process_->groups[group.value() - 1].store;
+}
+
+service::ReplicatedService& Node::replicated_service(GroupId group) {
+  QUORATE_ASSERT(is_alive(), "only a live node serves", index_);
+  return *process_->groups[group.value() - 1].replicated_service;
+}
+
+service::RegisterService& Node::register_service(GroupId group) {
+  QUORATE_ASSERT(is_alive(), "only a live node serves", index_);
+  return *process_->groups[group.value() - 1].register_service;
+}
+
+const write_once::Register& Node::keys(GroupId group) {
+  QUORATE_ASSERT(is_alive(), "only a live node has a register in memory", index_);
+  return *process_->groups[group.value() - 1].keys;
+}
+
+group::Host& Node::host() {
+  QUORATE_ASSERT(is_alive(), "only a live node has a host", index_);
+  return *process_->host;
+}
+
+env::Loop& Node::loop() { return process_->env; }
+Instant Node::now() const { return process_->env.now(); }
+
+}  // namespace quorate::sim

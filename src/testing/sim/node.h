@@ -1,0 +1,143 @@
+#pragma once
+// One simulated node: the real objects of the server (host, log, connections, replicas, stores, services) in a
+// simulated environment, and the data directory that survives its incarnations.
+//
+// An impostor is an incarnation with the node's id but another directory: an empty one (F-D11) or an old copy (F-D12).
+// It is not observed, and the run counts the node as down meanwhile.
+//
+// Invariants: 1. there is at most one incarnation at a time, impostors included. Each one has a greater number than the
+// one before.
+// 2. an incarnation that stopped itself (log or engine failed) stays dead until it is restarted.
+// Owned by the cluster.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "env/memory/record_store.h"
+#include "env/memory/records.h"
+#include "etcd/files/backup/importer.h"
+#include "etcd/service/kv_service.h"
+#include "etcd/store/store.h"
+#include "group/host/host.h"
+#include "register/service/register_service.h"
+#include "register/store/register.h"
+#include "service/replicated_service.h"
+#include "testing/sim/backup_reader.h"
+#include "testing/sim/disk.h"
+#include "testing/sim/event_queue.h"
+#include "testing/sim/network.h"
+#include "testing/sim/node_directory.h"
+#include "testing/sim/node_env.h"
+#include "testing/sim/node_mix.h"
+#include "testing/sim/node_settings.h"
+#include "testing/sim/watched_core.h"
+
+namespace quorate::sim {
+
+/// Sees what every replica does, and the effects of every command, before the service does. For invariants that compare
+/// nodes.
+class ReplicaObserver : public CoreObserver {
+ public:
+  virtual void on_events(std::uint32_t node, GroupId group, std::int64_t revision,
+                         std::span<const kv::Event> events) = 0;
+  /// A snapshot replaced the state of a replica.
+  virtual void on_replaced(std::uint32_t node, GroupId group, std::int64_t revision) = 0;
+  /// A replica executes the command at `index`. Only in runs with NodeSettings::make_service.
+  virtual void on_command(std::uint32_t /*node*/, GroupId /*group*/, LogIndex /*index*/, const Buffer& /*command*/) {}
+  virtual void on_role(std::uint32_t node, GroupId group, const consensus::RoleChanged& change) = 0;
+  virtual void on_node_stopped(std::uint32_t node, const Error& why) = 0;
+};
+
+/// The membership at the start of every run: all nodes are voters.
+[[nodiscard]] consensus::Membership all_voters(const NodeSettings& settings);
+
+class Node {
+ public:
+  Node(std::uint32_t index, const NodeSettings& settings, NodeMix& mix, EventQueue& queue, Network& network,
+       Random random, TraceSink& traces, ReplicaObserver& observer);
+  ~Node();
+  Node(const Node&) = delete;
+  Node& operator=(const Node&) = delete;
+
+  /// Starts an incarnation. The error is the one that an operator would see.
+  [[nodiscard]] Status start();
+  /// kill -9: the page cache survives.
+  void crash();
+  /// The machine loses power: only synced bytes certainly survive.
+  void lose_power();
+
+  /// Restores the node from a backup, with all nodes as voters. To be called before the first incarnation.
+  [[nodiscard]] Result<backup::Figures> restore(std::string_view file);
+  /// Takes a backup of a group from this incarnation. `taker` is not called if the incarnation ends before.
+  void take_backup(GroupId group, BackupReader::Taker taker);
+  /// The records of a stopped node are unreadable. They are moved aside, as `server` does. Incarnations know this until
+  /// an operator removes the damaged files.
+  void lay_records_aside();
+  void remove_what_was_laid_aside() { directory_.records_laid_aside = false; }
+
+  /// For a stopped node: a copy of its directory, or a new empty one.
+  [[nodiscard]] NodeDirectory copy_directory() { return directory_.copy(queue_, random_.split("copy")); }
+  [[nodiscard]] NodeDirectory new_directory() { return {queue_, random_.split("new directory")}; }
+  /// Runs a stopped node on `directory` until end_impostor(). An unreadable directory counts as an empty one.
+  void begin_impostor(NodeDirectory directory);
+  void end_impostor();
+
+  /// The last started incarnation, as its connections announce it.
+  [[nodiscard]] const peer::ProcessInstance& last_instance() const { return last_instance_; }
+  [[nodiscard]] bool has_impostor() const { return impostor_ != nullptr; }
+
+  [[nodiscard]] bool is_alive() const { return process_ != nullptr && impostor_ == nullptr; }
+  /// True for the current incarnation or impostor. Only its events are carried out.
+  [[nodiscard]] bool leads_incarnation(std::uint32_t incarnation) const {
+    return process_ != nullptr && incarnations_ == incarnation;
+  }
+  [[nodiscard]] std::uint32_t index() const { return index_; }
+  [[nodiscard]] bool has_log() const { return settings_.factory.keeps_log(); }
+  /// True if the groups have key-value stores.
+  [[nodiscard]] bool has_stores() const { return has_log() && !settings_.make_service; }
+  [[nodiscard]] NodeId id() const { return NodeId(index_); }
+  [[nodiscard]] Owner owner() const { return {index_, incarnations_}; }
+  [[nodiscard]] service::KvService& service(GroupId group);
+  [[nodiscard]] kv::Store& store(GroupId group);
+  /// With NodeSettings::make_service, in place of the two functions above.
+  [[nodiscard]] service::ReplicatedService& replicated_service(GroupId group);
+  /// For protocols without a log.
+  [[nodiscard]] service::RegisterService& register_service(GroupId group);
+  [[nodiscard]] const write_once::Register& keys(GroupId group);
+  [[nodiscard]] group::Host& host();
+  [[nodiscard]] Disk& disk() { return *directory_.disk; }
+  [[nodiscard]] env::Loop& loop();
+  [[nodiscard]] Instant now() const;
+
+  ClockBehaviour clock;
+  storage::MemoryStoreBehaviour engine;  ///< for incarnations that start from now on
+
+ private:
+  struct Process;
+  [[nodiscard]] Status begin_process(NodeDirectory& directory, ReplicaObserver& observer);
+  void end_process();
+  /// Adds the state machine and the service of one group to the host.
+  [[nodiscard]] Status add_group(GroupId group);
+  [[nodiscard]] Status add_service(GroupId group);
+  [[nodiscard]] Status add_register(GroupId group);
+  [[nodiscard]] group::GroupConfig group_config(GroupId group);
+
+  std::uint32_t index_;
+  const NodeSettings& settings_;
+  NodeMix& mix_;
+  EventQueue& queue_;
+  Network& network_;
+  Random random_;
+  TraceSink& traces_;
+  ReplicaObserver& observer_;
+  NodeDirectory directory_;
+  std::unique_ptr<NodeDirectory> impostor_;  ///< null: the current incarnation, if any, uses the node's own directory
+  std::uint32_t incarnations_ = 0;           ///< including impostors; every end counts as well
+  peer::ProcessInstance last_instance_;
+  NodeSettings own_settings_;  ///< of the last started incarnation
+  std::unique_ptr<Process> process_;
+};
+
+}  // namespace quorate::sim

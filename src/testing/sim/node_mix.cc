@@ -1,0 +1,71 @@
+#include "testing/sim/node_mix.h"
+
+#include <algorithm>
+
+namespace quorate::sim {
+namespace {
+
+/// Any earlier version. A build with the next version tests only the step to that one. `random` is a copy, so that
+/// recorded seeds keep their runs.
+Version draw_old_version(Random random) {
+  return kNewestVersion == kNextVersion
+             ? kNewestVersion - 1
+             : static_cast<Version>(random.split("old version").between(0, kNewestVersion - 1));
+}
+
+}  // namespace
+
+NodeMix::NodeMix(const NodeSettings& settings, Random random)
+    : settings_(settings),
+      random_(random),
+      old_version_(draw_old_version(random)),
+      versions_(settings.node_count + 1, old_version_) {
+  if (settings_.mix.versions && random_.chance(1, 2)) {
+    last_node_ = static_cast<std::uint32_t>(random_.between(1, settings_.node_count));
+  }
+}
+
+NodeSettings NodeMix::begin(std::uint32_t node) {
+  NodeSettings settings = settings_;
+  if (settings_.mix.versions) {
+    settings.version = draw_version(node);
+  }
+  settings.core.version = settings.version;
+  settings.store.version = settings.version;
+  settings.service.version = settings.version;
+  if (settings_.mix.flags) {
+    mix_flags(settings);
+  }
+  return settings;
+}
+
+Version NodeMix::draw_version(std::uint32_t node) {
+  bool is_old = last_node_ != 0 && random_.chance(1, 3);
+  if (node == last_node_) {
+    const auto upgraded = static_cast<std::uint32_t>(std::ranges::count(versions_, kNewestVersion));
+    is_old = is_old || upgraded + 1 < settings_.node_count;
+    last_node_ = is_old ? last_node_ : 0;
+  }
+  versions_[node] = is_old ? old_version_ : kNewestVersion;
+  return versions_[node];
+}
+
+/// Only what an operator can set on one node alone. Answers stay small enough for one step.
+void NodeMix::mix_flags(NodeSettings& settings) {
+  if (random_.chance(1, 3)) {
+    settings.store.recent_bytes = std::size_t{1} << random_.between(8, 20);
+    settings.store.cache_bytes = std::size_t{1} << random_.between(8, 20);
+  }
+  if (random_.chance(1, 3)) {
+    settings.core.window_messages = random_.between(1, 16);
+    settings.core.max_entries_per_message = random_.between(1, 64);
+  }
+  settings.service.max_txn_ops = random_.chance(1, 8) ? 1 : 128;
+  if (random_.chance(1, 4)) {  // seldom, because the run ends when all leases have expired
+    settings.service.min_lease_ttl += 1;
+  }
+  settings.store.min_lease_ttl = settings.service.min_lease_ttl;
+  settings.service.quota_bytes = random_.chance(1, 2) ? 0 : 1U << 30;
+}
+
+}  // namespace quorate::sim

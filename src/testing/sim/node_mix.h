@@ -1,0 +1,36 @@
+#pragma once
+// Gives each incarnation of a node its version and its flags, so that the nodes of a run differ in them.
+//
+// An operator upgrades the nodes one by one and may go back, but never after the last node has the new version: from
+// then on the cluster's version may rise (docs/internals/decisions/rolling-upgrades.md).
+// Owned by the cluster.
+
+#include <cstdint>
+#include <vector>
+
+#include "testing/sim/node_settings.h"
+#include "testing/sim/random.h"
+
+namespace quorate::sim {
+
+class NodeMix {
+ public:
+  NodeMix(const NodeSettings& settings, Random random);
+
+  /// The settings of an incarnation of `node` that begins now.
+  [[nodiscard]] NodeSettings begin(std::uint32_t node);
+  /// True if no node will begin with the old version any more.
+  [[nodiscard]] bool is_upgraded() const { return last_node_ == 0; }
+
+ private:
+  [[nodiscard]] Version draw_version(std::uint32_t node);
+  void mix_flags(NodeSettings& settings);
+
+  const NodeSettings& settings_;
+  Random random_;
+  const Version old_version_;
+  std::vector<Version> versions_;  ///< of each node's last incarnation, by node
+  std::uint32_t last_node_ = 0;    ///< it will be the last to get the new version; 0: all nodes have it for good
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,59 @@
+#include "testing/sim/node_mix.h"
+
+#include <algorithm>
+#include <set>
+
+#include <gtest/gtest.h>
+
+#include "consensus/protocols/each_protocol_for_test.h"
+#include "testing/runs/run.h"
+
+namespace quorate::sim {
+namespace {
+
+// If a node went back after the last one was upgraded, the cluster's version could already be on its way.
+TEST(NodeMixTest, NoNodeGoesBackAfterTheLastHasTheNewVersion) {
+  int went_back = 0;
+  int finished = 0;
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    const NodeSettings settings{.node_count = 3, .mix = {.versions = true}};
+    NodeMix mix(settings, Random(seed));
+    Random starts(seed);
+    std::vector<Version> versions(4, kNewestVersion - 1);
+    std::set<std::uint32_t> started;
+    for (int i = 0; i < 40; ++i) {
+      const auto node = static_cast<std::uint32_t>(i < 3 ? i + 1 : starts.between(1, 3));
+      started.insert(node);
+      const bool all_were_new = std::count(versions.begin() + 1, versions.end(), kNewestVersion) == 3;
+      const Version before = std::exchange(versions[node], mix.begin(node).version);
+      went_back += before == kNewestVersion && versions[node] < before ? 1 : 0;
+      EXPECT_FALSE(all_were_new && versions[node] < before) << seed;
+    }
+    finished += std::count(versions.begin() + 1, versions.end(), kNewestVersion) == 3 ? 1 : 0;
+  }
+  EXPECT_GT(went_back, 100);
+  EXPECT_GT(finished, 150);
+}
+
+TEST(NodeMixTest, WithoutAMixAllNodesAreAlike) {
+  const NodeSettings settings;
+  NodeMix mix(settings, Random(1));
+  EXPECT_EQ(mix.begin(1).version, kNewestVersion);
+  EXPECT_EQ(mix.begin(2).service.quota_bytes, settings.service.quota_bytes);
+}
+
+class MixedRuns : public ::testing::TestWithParam<const consensus::Protocol*> {};
+INSTANTIATE_TEST_SUITE_P(All, MixedRuns, protocols::each_ordered(), protocols::name_of_case);
+
+TEST_P(MixedRuns, RaiseTheVersionOfTheCluster) {
+  std::uint64_t raised = 0;
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    const RunResult result = run(default_settings(seed, GetParam()->cores));
+    EXPECT_EQ(result.violation, "") << seed;
+    raised += result.trace_points.contains("service.cluster_version_changed") ? 1 : 0;
+  }
+  EXPECT_GE(raised, 5U);
+}
+
+}  // namespace
+}  // namespace quorate::sim

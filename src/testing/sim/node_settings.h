@@ -1,0 +1,50 @@
+#pragma once
+// The settings of simulated nodes. Values.
+
+#include <cstdint>
+#include <vector>
+
+#include "base/time.h"
+#include "base/version.h"
+#include "consensus/contract/core.h"
+#include "etcd/service/kv_config.h"
+#include "etcd/store/store.h"
+#include "group/snapshot/limits.h"
+#include "service/replicated_service.h"
+#include "wal/log.h"
+
+namespace quorate::sim {
+
+/// Settings that may differ between the nodes of a run, and between the incarnations of a node (node_mix.h).
+struct MixSettings {
+  bool versions = false;  ///< the version that a node runs as. All nodes publish it, as those of a server do
+  bool flags = false;     ///< settings that must not change what a command does
+  friend bool operator==(const MixSettings&, const MixSettings&) = default;
+};
+
+/// Settings that all nodes of a run share, except for those that are mixed.
+struct NodeSettings {
+  std::uint32_t node_count = 3;
+  std::uint32_t group_count = 3;
+  std::vector<quorum::VoterWeight> weights;  ///< of all nodes; empty: majorities decide
+  Version version = kNewestVersion;
+  MixSettings mix;
+  consensus::CoreFactory factory;
+  consensus::CoreConfig core;  ///< timing and windows; self and membership are filled in
+  service::KvConfig service;
+  service::ServiceMaker make_service;  ///< if set, the groups have this service and no key-value store
+  kv::StoreLimits store;
+  storage::LogOptions log;
+  Duration engine_write_interval = std::chrono::milliseconds(10);
+  Duration engine_flush_interval = std::chrono::milliseconds(200);
+  std::uint64_t log_tail_entries = 50'000;
+  std::uint64_t log_catch_up_entries = 1'000'000;
+  Duration away_after{};
+  std::size_t max_uncommitted_bytes = 64U << 20;
+  std::uint64_t execution_slice_work = 2048;  ///< as HostConfig's
+  group::SnapshotLimits snapshots;
+  std::uint64_t snapshot_bytes_per_second = 0;
+  Duration scrub_interval{};  ///< 0: never
+};
+
+}  // namespace quorate::sim

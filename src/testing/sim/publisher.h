@@ -1,0 +1,32 @@
+#pragma once
+// Publishes a node through consensus at every start, as `server` does (src/server/health/readiness.h).
+// Owned by the node's incarnation.
+
+#include "etcd/service/kv_service.h"
+
+namespace quorate::sim {
+
+class Publisher {
+ public:
+  Publisher(service::KvService& service, env::Loop& loop, const env::Clock& clock)
+      : service_(service), loop_(loop), clock_(clock) {}
+
+  void publish(std::uint64_t = 0) {
+    service_.publish_member(Buffer(), Instant::max(), service::AnswerTo::to<&Publisher::on_published>(this));
+  }
+
+ private:
+  static constexpr Duration kRetryPause = std::chrono::milliseconds(20);
+
+  void on_published(std::uint64_t, const service::Answer& answer) {
+    if (answer.outcome != service::Outcome::ok && answer.outcome != service::Outcome::stopped) {
+      loop_.arm(clock_.now() + kRetryPause, Callback<>::to<&Publisher::publish>(this));
+    }
+  }
+
+  service::KvService& service_;
+  env::Loop& loop_;
+  const env::Clock& clock_;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,33 @@
+#pragma once
+// A node's disk and records as `quorate snapshot restore` leaves them: the backup's records, and a log that begins
+// after one entry.
+//
+// To be used before the node's first start. It fails if the file is damaged or lacks a part of the state.
+
+#include <cstdint>
+#include <string_view>
+
+#include "consensus/contract/core.h"
+#include "env/memory/records.h"
+#include "etcd/files/backup/importer.h"
+#include "testing/sim/disk.h"
+#include "wal/log.h"
+
+namespace quorate::sim {
+
+/// The only group that a backup restores.
+inline constexpr GroupId kRestoredGroup{1};
+
+struct RestoredParts {
+  EventQueue& queue;  ///< nothing is scheduled on it
+  Owner owner;
+  Random random;
+  const storage::LogOptions& log;
+  Disk& disk;
+  storage::MemoryRecords& records;
+};
+
+[[nodiscard]] Result<backup::Figures> restore_node(std::string_view file, const consensus::CoreFactory& factory,
+                                                   const consensus::Membership& members, RestoredParts parts);
+
+}  // namespace quorate::sim

@@ -1,0 +1,190 @@
+#pragma once
+// The write-ahead log of a node, shared by all its groups.
+//
+// Invariants:
+// 1. One Persist is one frame. After a crash a group has a prefix of its Persists that contains every confirmed one.
+// 2. Everything appended while a sync runs is the next batch: one write, one sync.
+// 3. A frame's checksum covers log, segment and offset, so old bytes in a recycled segment are never valid.
+// 4. A failed write is never retried: on_log_failed is called, and nothing is confirmed any more.
+// 5. A segment is recycled only if nothing in it is needed.
+// Owned by the node's host, on the loop. Format: docs/internals/formats/log.md.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/callback.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "base/time.h"
+#include "env/clock.h"
+#include "env/entropy.h"
+#include "env/files.h"
+#include "env/loop.h"
+
+namespace quorate::storage {
+
+/// One entry of the log. The caller defines `kind`: storage knows no protocol.
+struct LogEntry {
+  EntryId id;
+  std::uint8_t kind = 0;
+  Buffer payload;
+};
+
+/// One operation of a frame. It matches the contract's PersistOp, which storage does not include.
+struct LogOp {
+  enum class Kind : std::uint8_t {
+    set_state = 1,      ///< blob
+    put = 2,            ///< entry
+    truncate_from = 3,  ///< id.index
+    discard_below = 4,  ///< id: the log starts behind it; blob: caller's bytes (membership); no generation: it stays
+    reset_to = 5,       ///< id, generation; blob: caller's bytes (membership)
+    set_cell = 6,       ///< key, blob
+    restore_base = 7,   ///< as reset_to, but keeps the entries; only the log writes it, when it moves old records
+    // 8 is the place of later versions' operations
+    remove_group = 9,  ///< everything of the group; alone in its frame. generation: see RecoveredGroup::is_removed
+  };
+  Kind kind = Kind::set_state;
+  LogEntry entry;  ///< put: all of it; truncate, discard, reset: only entry.id
+  Generation generation;
+  Buffer key;
+  Buffer blob;
+};
+
+/// The content of the log for one group after recovery.
+struct RecoveredGroup {
+  GroupId group;
+  Buffer state;
+  EntryId discarded;              ///< last discarded entry; none: the log begins at its first entry
+  Buffer discarded_blob;          ///< the caller's bytes in that discard or reset
+  Generation generation;          ///< none: the log was never reset
+  std::vector<LogEntry> entries;  ///< rising indexes; see LogOptions::recovered_kind for their payloads
+  std::vector<std::pair<Buffer, Buffer>> cells;
+  std::vector<LogIndex> unreadable;  ///< of `entries` whose payload is damaged, and empty here
+  /// Lost frames may have belonged to the group. Then `entries` is empty, and `discarded` may be out of date.
+  bool log_lost = false;
+  bool state_lost = false;  ///< in the same way: a later state and cells may be lost
+  EntryId lost_end;         ///< with log_lost: the latest entry that is known to have existed
+  /// The group was removed with a `generation`: records of earlier ones may be left. Everything else is empty. A group
+  /// that was removed without a generation is not in the log any more.
+  bool is_removed = false;
+};
+
+struct Recovery {
+  std::vector<RecoveredGroup> groups;  ///< by group id
+  /// The last batch was written completely but is damaged, so it may have been confirmed. Replicas must ask the other
+  /// members. Every recovery reports this again until tail_settled().
+  bool uncertain_tail = false;
+  std::uint64_t frames = 0;
+  std::uint64_t torn_bytes = 0;  ///< cut from the end of the log: an incomplete last frame
+  /// Damage below the durable end, as text for log lines: file, offset, what is wrong. The damaged groups are marked
+  /// too.
+  std::vector<std::string> damage;
+  /// Nothing that a group needs is missing because of `damage`: an earlier run of this node has repaired it.
+  bool damage_is_repaired = false;
+  /// Everything of a group that is missing in `groups` may be lost.
+  bool lost_frames = false;
+};
+
+struct LogOptions {
+  std::uint64_t segment_bytes = 64ULL << 20;
+  std::uint32_t spare_segments = 1;            ///< prepared in advance
+  std::uint32_t kept_segments = 4;             ///< most spares that are kept for later segments; others are deleted
+  std::uint64_t kept_bytes = 256ULL << 20;     ///< the same in bytes; but one spare more than prepared may always stay
+  std::uint64_t max_batch_bytes = 8ULL << 20;  ///< of one write; further frames wait for the next
+  std::uint64_t cache_bytes = 64ULL << 20;     ///< payloads kept in memory; older ones are read from the segments
+  /// Recovery returns all payloads of this kind, and others only as far as the cache holds them, because the log may be
+  /// larger than memory. If none, it returns all payloads.
+  std::optional<std::uint8_t> recovered_kind;
+  /// From so many live segments on, the last few records of the oldest are moved to the end of the log. Very few
+  /// are moved one segment earlier.
+  std::uint32_t rewrite_from_segments = 4;
+  /// Idle time after which a mark confirms the last batch on disk.
+  Duration idle_mark_after = std::chrono::milliseconds(200);
+  /// Open a log that is damaged below its durable end, because replicas can be repaired from other members. If false,
+  /// opening fails.
+  bool open_damaged = true;
+};
+
+/// Counters for metrics and tests.
+struct LogStats {
+  std::uint64_t syncs = 0;
+  std::uint64_t frames = 0;
+  std::uint64_t bytes_written = 0;
+  std::uint64_t live_segments = 0;
+  std::uint64_t live_records = 0;  ///< entries and other records that are still needed
+  std::uint64_t recycled_segments = 0;
+  std::uint64_t rewritten_bytes = 0;
+};
+
+/// Receives confirmations on the loop.
+class LogEvents {
+ public:
+  virtual ~LogEvents() = default;
+  /// Every frame of `group` up to and including `write_seq` is durable.
+  virtual void on_durable(GroupId group, WriteSeq write_seq) = 0;
+  /// The log can no longer be written; nothing more will be confirmed.
+  virtual void on_log_failed(const Error& error) = 0;
+};
+
+class Log {
+ public:
+  /// Blocking: opens the log in `directory`, or creates it, and recovers it. `recovery` describes damage below the last
+  /// offset known to be durable. ErrorCode::corrupt: no part of the log can be trusted, or the options forbid a damaged
+  /// log. ErrorCode::newer_format: a newer version wrote it. The references outlive the log. `entropy` is used only for
+  /// the id of a new log.
+  [[nodiscard]] static Result<std::unique_ptr<Log>> open(env::FileSystem& files, env::Loop& loop, env::Clock& clock,
+                                                         env::Entropy& entropy, std::string directory,
+                                                         LogOptions options, Recovery& recovery);
+  virtual ~Log() = default;
+
+  virtual void set_events(LogEvents* events) = 0;
+
+  /// Adds one frame. It is written at the end of this loop iteration or, while a sync runs, in the next batch. The
+  /// frame that removes a group ends all its fetches: their callbacks are called in the next loop iteration. The log
+  /// takes over the content of the operations, but the memory of `ops` stays with the caller.
+  virtual void append(GroupId group, WriteSeq write_seq, std::vector<LogOp>&& ops) = 0;
+
+  /// The term at an index, if the log has an entry there, durable or not.
+  [[nodiscard]] virtual std::optional<Term> term_of(GroupId group, LogIndex index) const = 0;
+
+  /// The first index of the longest tail with at most `max_entries` entries and about `max_bytes` of payload; the index
+  /// after the last entry if none fits.
+  [[nodiscard]] virtual LogIndex tail_begin(GroupId group, std::uint64_t max_entries,
+                                            std::uint64_t max_bytes) const = 0;
+
+  /// Appends to `out` the entries from `first` to `last` up to the first that is not in memory: at most `max_bytes` of
+  /// payload, but at least one entry. False if `first` is not in memory; use fetch().
+  [[nodiscard]] virtual bool cached(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes,
+                                    std::vector<LogEntry>& out) const = 0;
+  /// Reads entries from `first` on (at most `max_bytes`) back into memory, then calls `done` on the loop.
+  virtual void fetch(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes, Callback<Status> done) = 0;
+
+  /// True if the log has this entry, and `payload` has the recorded size and checksum.
+  [[nodiscard]] virtual bool is_payload_of(GroupId group, EntryId id, ByteView payload) const = 0;
+
+  /// Slowly reads all payloads on disk again and compares their checksums, then calls `done` on the loop.
+  /// ErrorCode::corrupt names the damaged place. Only one call at a time.
+  virtual void verify(Callback<Status> done) = 0;
+
+  /// Every replica has asked the other members about an uncertain tail: later recoveries do not report it again.
+  virtual void tail_settled() = 0;
+  /// The losses that recovery reported are recorded in the log, so the damaged segments may be deleted. Until this call
+  /// every segment from the first damaged one on stays unchanged: after a crash the next recovery must find the same
+  /// damage.
+  virtual void damage_noted() = 0;
+
+  /// Number of all frames, including those that recovery read. The first durable_frames() of them are durable.
+  [[nodiscard]] virtual std::uint64_t added_frames() const = 0;
+  [[nodiscard]] virtual std::uint64_t durable_frames() const = 0;
+  /// Bytes queued but not durable. The host refuses proposals above a limit.
+  [[nodiscard]] virtual std::size_t unsynced_bytes() const = 0;
+  [[nodiscard]] virtual const LogStats& stats() const = 0;
+};
+
+}  // namespace quorate::storage

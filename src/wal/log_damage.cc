@@ -1,0 +1,41 @@
+#include "wal/log_damage.h"
+
+#include <utility>
+
+#include "base/injected_bug.h"
+
+namespace quorate::storage {
+namespace {
+
+/// The latest entry that the group is known to have had: the highest term, then the highest index.
+EntryId latest_of(const RecoveredGroup& group) {
+  EntryId latest = group.discarded;
+  for (const LogEntry& entry : group.entries) {
+    if (std::pair(entry.id.term, entry.id.index) > std::pair(latest.term, latest.index)) {
+      latest = entry.id;
+    }
+  }
+  return latest;
+}
+
+}  // namespace
+
+std::vector<RecoveredGroup> LogDamage::judge(const LogTable& index) const {
+  std::vector<RecoveredGroup> groups = index.recovered();
+  const bool all_whole = !lost_frames() || QUORATE_INJECTED_BUG(believes_frames_behind_damage);
+  for (RecoveredGroup& group : groups) {
+    const LogTable::Behind whole =
+        all_whole ? LogTable::Behind{true, true} : index.stands_behind(group.group, behind_serial_);
+    group.state_lost = !whole.state;
+    group.log_lost |= !whole.log;
+    if (group.log_lost) {
+      group.is_removed = false;  // a lost frame may have begun the group again
+      group.lost_end = latest_of(group);
+      group.entries.clear();
+      group.unreadable.clear();
+    }
+  }
+  return groups;
+}
+
+}  // namespace quorate::storage

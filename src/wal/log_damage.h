@@ -1,0 +1,46 @@
+#pragma once
+// Decides what recovery can trust of each group when parts of the log cannot be read.
+//
+// A damaged payload affects one known entry. A frame with a damaged head or description is worse: it may have changed
+// any group. It may have replaced or removed earlier records, or added entries that no later frame mentions. So a
+// group's log is trusted only if a later frame emptied it (reset_to).
+// Invariants:
+// 1. Recovery returns the last content of a group, or marks the group as lost.
+// 2. A group that was written again after the damage is complete, so a repaired log stays repaired.
+// Owned by recovery.
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "wal/log.h"
+#include "wal/log_table.h"
+
+namespace quorate::storage {
+
+class LogDamage {
+ public:
+  /// Adds a line for the operator: what is wrong, and where.
+  void note(std::uint64_t segment, std::string what) {
+    first_segment_ = notes_.empty() ? segment : std::min(first_segment_, segment);
+    notes_.push_back(std::move(what));
+  }
+  /// Frames of unknown groups were lost here. `next_serial`: the serial of the next readable frame.
+  void on_lost(std::uint64_t next_serial) { behind_serial_ = next_serial; }
+
+  [[nodiscard]] const std::vector<std::string>& notes() const { return notes_; }
+  /// The oldest damaged segment; 0: none.
+  [[nodiscard]] std::uint64_t first_segment() const { return first_segment_; }
+  [[nodiscard]] bool lost_frames() const { return behind_serial_ != 0; }
+
+  /// Returns the groups, marked with what they have lost. `index` has all readable frames.
+  [[nodiscard]] std::vector<RecoveredGroup> judge(const LogTable& index) const;
+
+ private:
+  std::vector<std::string> notes_;
+  std::uint64_t first_segment_ = 0;
+  std::uint64_t behind_serial_ = 0;  ///< the serial of the first frame after the last loss; 0: no loss
+};
+
+}  // namespace quorate::storage

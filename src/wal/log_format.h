@@ -1,0 +1,116 @@
+#pragma once
+// The bytes of a log segment: header, frames, batches. docs/internals/formats/log.md describes each of them.
+//
+// Invariants:
+// 1. A frame's checksum includes log, segment and offset, so it is valid in one place only.
+// 2. Each payload has its own checksum in the frame's description. No byte is summed twice.
+// 3. A batch begins where the previous one ends, and is written only after that one is durable. So `batch_start` in a
+//    frame tells what was durable when it was written.
+// 4. Every batch ends with an end frame. Damage before a readable end frame is therefore not an incomplete write.
+// Pure; any thread.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "codec/added_fields.h"
+#include "wal/log.h"
+
+namespace quorate::storage {
+
+inline constexpr std::uint32_t kLogFormatVersion = 1;
+inline constexpr std::uint64_t kSegmentHeaderBytes = 4096;  ///< frames begin here
+inline constexpr std::uint64_t kHeaderCopyBytes = 64;
+inline constexpr std::uint64_t kHeaderSecondCopyAt = 2048;
+
+/// Identifies a segment. Durable before the segment's first frame is written.
+struct SegmentHeader {
+  std::uint64_t log_id = 0;           ///< random, the same in all segments of a log
+  std::uint64_t sequence = 0;         ///< 1, 2, 3, ... in the order of use; never used again
+  std::uint64_t first_live = 0;       ///< segments below it were not needed any more when this was written
+  std::uint64_t capacity = 0;         ///< size of the file when it was created; a shorter file is damaged
+  std::uint64_t previous_cut_at = 0;  ///< not 0: recovery has cut the previous segment at this offset
+  bool uncertain_tail = false;        ///< the part that was cut may have been confirmed
+  friend bool operator==(const SegmentHeader&, const SegmentHeader&) = default;
+};
+
+/// The whole header block, with both copies.
+[[nodiscard]] std::string encode_segment_header(const SegmentHeader& header);
+/// ErrorCode::corrupt: neither copy is readable. ErrorCode::newer_format: a later version wrote it; the text names both
+/// versions.
+[[nodiscard]] Result<SegmentHeader> decode_segment_header(ByteView block);
+
+/// Part of every frame checksum, with the frame's offset.
+struct SegmentIdentity {
+  std::uint64_t log_id = 0;
+  std::uint64_t sequence = 0;
+};
+
+enum class FrameKind : std::uint8_t {
+  group = 1,        ///< one Persist of a group
+  batch_end = 2,    ///< the last frame of a write
+  segment_end = 3,  ///< the same, and the log continues in the next segment
+};
+
+inline constexpr std::size_t kFrameHeadBytes = 16;
+inline constexpr std::size_t kTerminatorBytes = 8;  ///< zeros after a batch; no frame begins with them
+/// Room for an end frame and its terminator.
+inline constexpr std::size_t kEndRoom = kFrameHeadBytes + 16 + kTerminatorBytes;
+/// Upper limit for frames and batches, whatever the options say.
+inline constexpr std::uint64_t kMostFrameBytes = 1ULL << 30;
+
+/// The fixed part of a frame. Its description (`meta`) follows, then the payloads.
+struct FrameHead {
+  std::uint32_t checksum = 0;     ///< over identity, offset, the three fields below and the description
+  std::uint32_t batch_start = 0;  ///< everything before this offset was durable when the frame was written
+  std::uint32_t size = 0;         ///< of head, description and payloads
+  std::uint32_t meta_size = 0;
+};
+
+[[nodiscard]] FrameHead read_frame_head(ByteView bytes);
+/// Completes the head at `head_at` in `bytes` for a frame at `offset`. The description follows the head.
+void seal_frame(std::string& bytes, std::size_t head_at, FrameHead head, const SegmentIdentity& identity,
+                std::uint64_t offset);
+/// True if the head and description at `offset` of `segment` are valid there. Payloads are not checked.
+[[nodiscard]] bool frame_head_valid(ByteView segment, std::uint64_t offset, const SegmentIdentity& identity);
+
+/// The contents of an end frame.
+struct EndFrame {
+  std::uint64_t first_live = 0;  ///< segments below it are not needed once this frame is durable
+  bool uncertain_tail = false;   ///< an uncertain tail was found, and is not settled yet
+};
+
+/// Appends an unsealed head and the description of an end frame.
+void append_end_frame(std::string& out, FrameKind kind, const EndFrame& end);
+
+/// Appends the description (not the head) of a group's frame, and the payload checksums of its puts to `checksums`. The
+/// payloads follow the description in the order of the puts.
+void append_group_meta(std::string& out, GroupId group, WriteSeq write_seq, const std::vector<LogOp>& ops,
+                       std::vector<std::uint32_t>& checksums);
+
+/// A decoded frame. The payloads of its puts are not set; `payloads` says where each of them is, in order.
+struct Frame {
+  struct Payload {
+    std::size_t op = 0;        ///< index in `ops`
+    std::uint32_t offset = 0;  ///< from the frame's first byte
+    std::uint32_t size = 0;
+    std::uint32_t checksum = 0;
+    bool damaged = false;  ///< set by the segment scan
+  };
+  FrameKind kind = FrameKind::group;
+  GroupId group;
+  WriteSeq write_seq;
+  std::vector<LogOp> ops;
+  std::vector<Payload> payloads;
+  EndFrame end;
+};
+
+/// Decodes a frame whose head is valid. Nothing if the description is invalid, or the payloads do not have the frame's
+/// size, or there is a critical field that this program does not know; then `unknown` names it.
+[[nodiscard]] std::optional<Frame> decode_frame(ByteView frame, codec::UnknownField* unknown = nullptr);
+
+}  // namespace quorate::storage

@@ -1,0 +1,147 @@
+#pragma once
+// The content of the log for every group, in memory. It is the same after appending and after recovery.
+//
+// Invariants:
+// 1. Applying all frames of the log in order gives this table.
+// 2. Payloads in memory take at most cache_bytes, plus those that are not durable yet or were just fetched.
+// 3. Liveness counts each record once, in the frame that wrote it last.
+// Owned by the log, on its loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "wal/entry_window.h"
+#include "wal/liveness.h"
+#include "wal/log.h"
+
+namespace quorate::storage {
+
+/// One read that loads payloads: a range of one segment, and the entries in it.
+struct FetchPlan {
+  struct Item {
+    LogIndex index;
+    std::uint64_t serial = 0;
+    std::uint32_t offset = 0;  ///< from the beginning of the range
+    std::uint32_t size = 0;
+    std::uint32_t checksum = 0;
+  };
+  std::uint64_t sequence = 0;
+  std::uint64_t offset = 0;
+  std::uint64_t size = 0;
+  std::vector<Item> items;  ///< empty: nothing to read
+  bool damaged = false;     ///< nothing to read: the first entry's payload is known to be damaged
+};
+
+/// Records of one group that must be written again at the end of the log. A group with many records needs several
+/// plans.
+struct RewritePlan {
+  GroupId group;
+  std::vector<LogOp> ops;
+  std::uint64_t bytes = 0;
+  std::optional<LogIndex> missing;    ///< this payload must be fetched first; then `ops` is empty
+  std::pair<GroupId, LogIndex> next;  ///< where the next plan continues
+};
+
+class LogTable {
+ public:
+  LogTable(Liveness& liveness, std::uint64_t cache_bytes) : liveness_(liveness), cache_bytes_(cache_bytes) {}
+
+  /// Applies one frame, and takes the payloads out of `ops`. `checksums` has one value per put, in order.
+  void apply(GroupId group, std::vector<LogOp>& ops, std::uint64_t serial, std::span<const std::uint32_t> checksums);
+  /// Sets the offset of this put's payload in its segment.
+  void place(GroupId group, LogIndex index, std::uint64_t serial, std::uint32_t offset);
+  /// This put's payload is damaged: drops it. It is never returned.
+  void mark_damaged(GroupId group, LogIndex index, std::uint64_t serial);
+  /// Drops the oldest payloads above the cache's limit, but only of frames up to `durable`.
+  void evict(std::uint64_t durable, std::optional<std::uint8_t> kept_kind = std::nullopt);
+
+  [[nodiscard]] Generation generation_of(GroupId group) const;
+  [[nodiscard]] std::optional<Term> term_of(GroupId group, LogIndex index) const;
+  [[nodiscard]] bool is_payload_of(GroupId group, EntryId id, ByteView payload) const;
+  [[nodiscard]] LogIndex tail_begin(GroupId group, std::uint64_t max_entries, std::uint64_t max_bytes) const;
+  [[nodiscard]] bool cached(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes,
+                            std::vector<LogEntry>& out) const;
+  /// Plans one read for the first run of entries from `first` on that are not in memory: about `max_bytes` at most, but
+  /// at least one entry.
+  [[nodiscard]] FetchPlan plan_fetch(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes) const;
+  /// Plans one read of about `max_bytes` for the payloads after `behind`, of that group or the next ones, whether they
+  /// are in memory or not. Only frames up to `durable` count. The next read continues after `last`; none: there are no
+  /// more.
+  struct CheckPlan {
+    FetchPlan read;
+    std::optional<std::pair<GroupId, LogIndex>> last;
+  };
+  [[nodiscard]] CheckPlan plan_check(std::pair<GroupId, LogIndex> behind, std::size_t max_bytes,
+                                     std::uint64_t durable) const;
+  /// Stores a payload that was read. Ignored if the entry was replaced in the meantime.
+  void install(GroupId group, LogIndex index, std::uint64_t serial, Buffer payload);
+
+  /// Plans to move records in frames with serials below `serial`, for the first group from `from` on that has any:
+  /// about `max_bytes` at most, but at least one record.
+  [[nodiscard]] std::optional<RewritePlan> plan_rewrite(std::pair<GroupId, LogIndex> from, std::uint64_t serial,
+                                                        std::uint64_t max_bytes) const;
+
+  /// Which parts of a group cannot depend on any frame before `serial`.
+  struct Behind {
+    /// The state was written since, and so was the cell without a key, where the runtime records losses.
+    bool state = false;
+    bool log = false;  ///< the log was emptied since; entries written later say nothing about lost ones
+  };
+  [[nodiscard]] Behind stands_behind(GroupId group, std::uint64_t serial) const;
+
+  [[nodiscard]] std::vector<RecoveredGroup> recovered() const;
+  [[nodiscard]] std::uint64_t cached_bytes() const { return cached_bytes_; }
+
+ private:
+  struct Record {
+    Buffer blob;
+    std::uint64_t serial = 0;  ///< 0: no record
+  };
+  struct Group {
+    Record state;
+    Record base;  ///< the caller's bytes of the last discard or reset
+    EntryId base_id;
+    std::uint64_t reset_serial = 0;  ///< of the last frame that emptied the log, if that is still in effect; else 0
+    Generation generation;
+    bool is_removed = false;  ///< nothing but `generation` is left, in `base`
+    EntryWindow entries;
+    LogIndex left_out;  ///< the last entry that is missing in `entries` because it is too far from others; often none
+    std::map<std::string, Record, std::less<>> cells;
+  };
+  struct Cached {
+    GroupId group;
+    LogIndex index;
+    std::uint64_t serial = 0;
+  };
+
+  void remove(GroupId id, Generation generation, std::uint64_t serial);
+  void remove_record(const Record& record, std::size_t extra);
+  void set_record(Record& record, const Buffer& blob, std::size_t extra, std::uint64_t serial);
+  void set_base(Group& group, const LogOp& op, std::uint64_t serial);
+  void put(GroupId id, Group& group, LogEntry& entry, std::uint64_t serial, std::uint32_t checksum);
+  void forget(const EntrySlot& slot);
+  void remember(GroupId group, LogIndex index, const EntrySlot& slot);
+  [[nodiscard]] EntrySlot* find(GroupId group, LogIndex index, std::uint64_t serial);
+  /// False if the slot is too far away to be read in the same piece, and was not added.
+  [[nodiscard]] bool add_to(FetchPlan& plan, std::uint64_t& high, LogIndex index, const EntrySlot& slot,
+                            std::size_t max_bytes) const;
+  [[nodiscard]] static RewritePlan plan_group(GroupId id, const Group& group, LogIndex from, std::uint64_t serial,
+                                              std::uint64_t max_bytes);
+
+  Liveness& liveness_;
+  const std::uint64_t cache_bytes_;
+  std::map<GroupId, Group> groups_;
+  std::deque<Cached> cached_;  ///< payloads in memory, oldest first; some were removed since
+  std::uint64_t cached_bytes_ = 0;
+  std::uint64_t cached_count_ = 0;
+};
+
+}  // namespace quorate::storage

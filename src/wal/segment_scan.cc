@@ -1,0 +1,192 @@
+#include "wal/segment_scan.h"
+
+#include <algorithm>
+#include <cstring>
+
+#include "base/injected_bug.h"
+#include "codec/crc32c.h"
+
+namespace quorate::storage {
+namespace {
+
+constexpr std::size_t kBlock = 4096;
+
+bool all_zero(ByteView bytes) {
+  return bytes.empty() || (bytes[0] == '\0' && std::memcmp(bytes.data(), bytes.data() + 1, bytes.size() - 1) == 0);
+}
+
+/// The next offset from `from` on with a valid head of this segment; the segment's size if there is none. `budget`
+/// limits the bytes that are summed on the way; it becomes 0 if it is not enough.
+std::uint64_t next_valid_head(ByteView segment, const SegmentIdentity& identity, std::uint64_t from,
+                              std::uint64_t& budget) {
+  for (std::uint64_t at = from; at + kFrameHeadBytes < segment.size();) {
+    if (at % kBlock == 0 && all_zero(segment.substr(at, kBlock))) {
+      at += kBlock - 3;  // a head may begin with up to three zero bytes of this block
+      continue;
+    }
+    const FrameHead head = read_frame_head(segment.substr(at, kFrameHeadBytes));
+    const std::uint64_t left = segment.size() - at;
+    const bool plausible = head.batch_start >= kSegmentHeaderBytes && head.batch_start <= at && head.meta_size != 0 &&
+                           head.size <= left && head.size > kFrameHeadBytes &&
+                           head.meta_size <= head.size - kFrameHeadBytes;
+    if (plausible) {
+      if (frame_head_valid(segment, at, identity)) {
+        return at;
+      }
+      if (budget <= head.meta_size) {
+        budget = 0;
+        return segment.size();
+      }
+      budget -= head.meta_size;
+    }
+    ++at;
+  }
+  return segment.size();
+}
+
+/// Marks the payloads that do not match their checksums. True if there are none.
+bool check_payloads(Frame& frame, ByteView bytes) {
+  if (QUORATE_INJECTED_BUG(torn_tail_accepted) || QUORATE_INJECTED_BUG(skip_crc_check)) {
+    return true;
+  }
+  bool whole = true;
+  for (Frame::Payload& payload : frame.payloads) {
+    payload.damaged = codec::crc32c(bytes.substr(payload.offset, payload.size)) != payload.checksum;
+    whole &= !payload.damaged;
+  }
+  return whole;
+}
+
+/// Decides what the end at `end.offset` means, where no valid frame begins. `in_batch`: there are frames of its batch
+/// before it. Returns 0, or the offset of a later frame which proves that these bytes were durable: then this is
+/// damage, not the end.
+std::uint64_t judge_end(ByteView segment, const SegmentIdentity& identity, bool in_batch, ScanEnd& end) {
+  std::uint64_t budget = 16 * segment.size();
+  std::uint64_t reach = end.offset;
+  bool batch_complete = false;  // false also if the limited search cannot tell
+  for (std::uint64_t at = next_valid_head(segment, identity, end.offset, budget); at < segment.size();
+       at = next_valid_head(segment, identity, at + 1, budget)) {
+    const ByteView bytes = segment.substr(at);
+    const FrameHead head = read_frame_head(bytes);
+    if (head.batch_start > end.offset) {
+      return at;
+    }
+    const auto kind = static_cast<FrameKind>(bytes[kFrameHeadBytes]);
+    batch_complete = batch_complete || kind == FrameKind::batch_end || kind == FrameKind::segment_end;
+    reach = at + head.size;
+  }
+  batch_complete = batch_complete || budget == 0;
+  const ByteView rest = segment.substr(std::min<std::uint64_t>(end.offset, segment.size()));
+  const bool ends_in_zeros = all_zero(rest.substr(0, kTerminatorBytes));
+  if (batch_complete) {
+    end.kind = ScanEnd::Kind::uncertain;
+  } else if (in_batch || reach > end.offset || !ends_in_zeros) {
+    end.kind = ScanEnd::Kind::torn;
+    reach = std::max<std::uint64_t>(reach, end.offset + std::min<std::uint64_t>(rest.size(), kFrameHeadBytes));
+  } else {
+    end.kind = ScanEnd::Kind::clean;
+  }
+  end.torn_bytes = reach - end.offset;
+  return 0;
+}
+
+/// A scan of one segment.
+class Scan {
+ public:
+  Scan(ByteView segment, const SegmentIdentity& identity, const SegmentBounds& bounds, FrameVisitor& visitor)
+      : segment_(segment), identity_(identity), bounds_(bounds), visitor_(visitor) {}
+
+  [[nodiscard]] ScanEnd run() {
+    while (true) {
+      if (bounds_.cut_at != 0 && end_.offset >= bounds_.cut_at) {
+        end_.kind = end_.offset == bounds_.cut_at ? ScanEnd::Kind::cut : ScanEnd::Kind::foreign;
+        return end_;
+      }
+      if (!(frame_head_valid(segment_, end_.offset, identity_) ? read_frame() : skip_unreadable())) {
+        return end_;
+      }
+    }
+  }
+
+ private:
+  /// There is a valid head here. False if the scan is over.
+  bool read_frame() {
+    const FrameHead head = read_frame_head(segment_.substr(end_.offset));
+    const ByteView bytes = segment_.substr(end_.offset, head.size);
+    std::optional<Frame> frame = decode_frame(bytes, &end_.unknown);
+    if (!frame.has_value() || (head.batch_start != batch_start_ && !behind_gap_)) {
+      // The checksum is valid, so these bytes were written on purpose, but not by this program.
+      end_.kind = ScanEnd::Kind::foreign;
+      return false;
+    }
+    if (!check_payloads(*frame, bytes) && !is_damage()) {
+      return false;
+    }
+    behind_gap_ = false;
+    batch_start_ = end_.last_batch = head.batch_start;
+    visitor_.visit(end_.offset, *frame, bytes);
+    end_.offset += head.size;
+    if (frame->kind == FrameKind::segment_end) {
+      end_.kind = ScanEnd::Kind::closed;
+      return false;
+    }
+    if (frame->kind == FrameKind::batch_end) {
+      batch_start_ = end_.offset;
+    }
+    return true;
+  }
+
+  /// There is no valid head here. False if the scan is over.
+  bool skip_unreadable() {
+    if (!is_damage()) {
+      return false;
+    }
+    const std::uint64_t limit = bounds_.cut_at != 0 ? bounds_.cut_at : segment_.size();
+    std::uint64_t budget = 16 * segment_.size();
+    const std::uint64_t next = std::min(limit, next_valid_head(segment_, identity_, end_.offset + 1, budget));
+    visitor_.lost(end_.offset, next, proof_ == 0 ? limit : proof_);
+    behind_gap_ = true;
+    if (next < limit || bounds_.cut_at != 0) {
+      end_.offset = next;
+      return true;
+    }
+    end_.kind = ScanEnd::Kind::closed;  // the log continues in the next segment
+    return false;
+  }
+
+  /// True if these bytes were complete once, so this is damage. False if the kind of end is decided.
+  bool is_damage() {
+    if (bounds_.cut_at != 0 || bounds_.log_goes_on) {
+      return true;
+    }
+    proof_ = judge_end(segment_, identity_, batch_start_ != end_.offset, end_);
+    if (QUORATE_INJECTED_BUG(damage_taken_for_torn_tail) && proof_ != 0) {
+      end_.kind = ScanEnd::Kind::torn;
+      return false;
+    }
+    return proof_ != 0;
+  }
+
+  const ByteView segment_;
+  const SegmentIdentity identity_;
+  const SegmentBounds bounds_;
+  FrameVisitor& visitor_;
+  ScanEnd end_;
+  std::uint64_t batch_start_ = kSegmentHeaderBytes;
+  std::uint64_t proof_ = 0;
+  bool behind_gap_ = false;  ///< the start of the present batch is unknown
+};
+
+}  // namespace
+
+ScanEnd scan_segment(ByteView segment, const SegmentIdentity& identity, const SegmentBounds& bounds,
+                     FrameVisitor& visitor) {
+  return Scan(segment, identity, bounds, visitor).run();
+}
+
+bool holds_frames(ByteView segment, const SegmentIdentity& identity) {
+  std::uint64_t budget = 16 * segment.size();
+  return next_valid_head(segment, identity, kSegmentHeaderBytes, budget) < segment.size();
+}
+
+}  // namespace quorate::storage

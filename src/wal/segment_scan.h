@@ -1,0 +1,57 @@
+#pragma once
+// Reads a segment up to the end of its frames, and decides what kind of end that is.
+//
+// Invariants:
+// 1. The visitor gets the frames in order, and is told of every damaged payload and every damaged gap.
+// 2. Confirmed frames are never taken for an incomplete write, unless their end frame is lost too: see
+//    docs/internals/formats/log.md, "The end of the log".
+// 3. The work is at most a fixed multiple of the segment's size, whatever the bytes are.
+// Pure; used by recovery.
+
+#include <cstdint>
+
+#include "base/bytes.h"
+#include "wal/log_format.h"
+
+namespace quorate::storage {
+
+/// Where and why the scan ended.
+struct ScanEnd {
+  enum class Kind : std::uint8_t {
+    closed,     ///< after a segment_end frame: the log continues in the next segment
+    cut,        ///< at the offset where an earlier recovery cut the segment
+    clean,      ///< after a complete batch; no later frame of this segment exists
+    torn,       ///< the last batch is incomplete, so it was never confirmed
+    uncertain,  ///< the last batch was written completely, but is damaged
+    foreign,    ///< a checksum is valid, but this program cannot read such a frame
+  };
+  Kind kind = Kind::clean;
+  std::uint64_t offset = kSegmentHeaderBytes;      ///< after the last complete frame
+  std::uint64_t last_batch = kSegmentHeaderBytes;  ///< start of the batch that contains the last complete frame
+  std::uint64_t torn_bytes = 0;                    ///< known length of the torn or uncertain batch
+  codec::UnknownField unknown;                     ///< of a foreign frame that a later version wrote
+};
+
+/// Facts about this segment that are known from other segments.
+struct SegmentBounds {
+  std::uint64_t cut_at = 0;  ///< not 0: the next segment's header says that recovery has cut this one here
+  bool log_goes_on = false;  ///< later segments contain frames, so an unreadable end of this one is damage
+};
+
+class FrameVisitor {
+ public:
+  virtual ~FrameVisitor() = default;
+  /// `bytes` is the frame at `offset` of the segment. Its damaged payloads are marked.
+  virtual void visit(std::uint64_t offset, Frame& frame, ByteView bytes) = 0;
+  /// Durable frames stood here, and cannot be read. `proof`: the offset of the later frame that shows they were
+  /// durable.
+  virtual void lost(std::uint64_t from, std::uint64_t to, std::uint64_t proof) = 0;
+};
+
+[[nodiscard]] ScanEnd scan_segment(ByteView segment, const SegmentIdentity& identity, const SegmentBounds& bounds,
+                                   FrameVisitor& visitor);
+
+/// True if the segment contains a valid frame of its own anywhere.
+[[nodiscard]] bool holds_frames(ByteView segment, const SegmentIdentity& identity);
+
+}  // namespace quorate::storage

@@ -1,0 +1,556 @@
+#include "wal/write_ahead_log.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+#include "base/injected_bug.h"
+#include "codec/crc32c.h"
+
+namespace quorate::storage {
+namespace {
+
+/// A batch takes at most this part of a segment, so that little space is wasted at a segment's end.
+constexpr std::uint64_t kBatchesPerSegment = 4;
+/// A segment with less free space than this part is closed together with a batch, which saves a write.
+constexpr std::uint64_t kNearlyFull = 16;
+/// The oldest segment is emptied by moving its records, if they are at most this part of it.
+constexpr std::uint64_t kFewRecords = 8;
+/// The same, if they are at most this part of the space that the log wastes. So it wastes at most so many segments.
+constexpr std::uint64_t kMostWasted = 24;
+/// Records of at most this part of a segment, such as the vote of an idle group, are moved one segment earlier.
+constexpr std::uint64_t kVeryFewRecords = 256;
+/// Records are moved in frames of at most this part of a batch, so that other writes do not wait long.
+constexpr std::uint64_t kMovesPerBatch = 4;
+/// A written batch gives its memory to a later one, unless it has more than this.
+constexpr std::size_t kKeptMemory = 1U << 20;
+/// Under load one batch is being written, and the next one is being filled.
+constexpr std::size_t kKeptBatches = 2;
+/// verify() reads this many bytes at a time, and then pauses.
+constexpr std::size_t kVerifiedAtOnce = 256U << 10;
+constexpr Duration kVerifyPause = std::chrono::milliseconds(10);
+
+}  // namespace
+
+WriteAheadLog::WriteAheadLog(env::FileSystem& files, env::Loop& loop, env::Clock& clock, std::string directory,
+                             LogOptions options)
+    : loop_(loop),
+      clock_(clock),
+      options_(options),
+      batch_bytes_(std::min(options.max_batch_bytes, options.segment_bytes / kBatchesPerSegment)),
+      index_(liveness_, options.cache_bytes),
+      segments_(files, std::move(directory), options_,
+                Callback<Status>::to<&WriteAheadLog::on_segments_changed>(this)) {}
+
+WriteAheadLog::~WriteAheadLog() {
+  loop_.cancel(quiet_timer_);
+  if (verification_) {
+    loop_.cancel(verification_->pause);
+  }
+}
+
+Status WriteAheadLog::recover(env::FileSystem& files, env::Entropy& entropy, const std::string& directory,
+                              Recovery& recovery) {
+  const Result<LogTail> tail = recover_log(files, entropy, directory, options_, segments_, liveness_, index_, recovery);
+  if (!tail.has_value()) {
+    return std::unexpected(tail.error());
+  }
+  first_live_ = tail->first_live;
+  kept_from_ = tail->kept_from;
+  uncertain_ = tail->uncertain;
+  pinned_from_ = tail->first_damaged == 0 || QUORATE_INJECTED_BUG(damage_forgotten_before_noted) ? kNoSegment
+                                                                                                 : tail->first_damaged;
+  durable_serial_ = liveness_.last_serial();
+  index_.evict(durable_serial_);
+  segments_.prepare(kept_from_);
+  stats_.live_segments = segments_.live_count();
+  stats_.live_records = liveness_.live_records();
+  if (recovery.frames != 0) {
+    marked_ = false;  // everything that was read is durable now: a mark must record that
+    note_activity();
+  }
+  return {};
+}
+
+void WriteAheadLog::set_events(LogEvents* events) {
+  events_ = events;
+  if (failure_.has_value()) {
+    loop_.defer(Callback<>::to<&WriteAheadLog::on_tell_failure>(this));
+  }
+}
+
+// ---- writing --------------------------------------------------------------------------------------------
+
+void WriteAheadLog::append(GroupId group, WriteSeq write_seq, std::vector<LogOp>&& ops) {
+  if (failure_.has_value()) {
+    return;  // nothing is confirmed any more
+  }
+  std::uint64_t bytes = kFrameHeadBytes;
+  Generation generation = index_.generation_of(group);
+  for (LogOp& op : ops) {
+    if (op.kind == LogOp::Kind::discard_below && op.generation.is_none()) {
+      op.generation = generation;  // the base record is complete, so the frame of the last reset may be deleted
+    } else if (op.kind == LogOp::Kind::discard_below || op.kind == LogOp::Kind::reset_to ||
+               op.kind == LogOp::Kind::restore_base) {
+      generation = op.generation;
+    }
+    bytes += op.entry.payload.size() + op.blob.size() + op.key.size() + 32;
+  }
+  if (!ops.empty() && ops.front().kind == LogOp::Kind::remove_group) {
+    end_fetches(group);
+  }
+  LogBatch& batch = open_batch(bytes);
+  const std::uint64_t serial = liveness_.new_frame();
+  const std::uint64_t before = batch.frame_bytes();
+  index_.apply(group, ops, serial, batch.add(group, write_seq, serial, ops));
+  unsynced_bytes_ += batch.frame_bytes() - before;
+  ++stats_.frames;
+  schedule();
+}
+
+/// The batch for a frame of about `more_bytes`.
+LogBatch& WriteAheadLog::open_batch(std::uint64_t more_bytes) {
+  const bool is_full =
+      !queue_.empty() && queue_.back().has_frames() && queue_.back().frame_bytes() + more_bytes > batch_bytes_;
+  if (is_full) {
+    seal_newest();
+  }
+  if (queue_.empty() || is_full) {
+    queue_.emplace_back();
+    if (!unused_.empty()) {
+      queue_.back() = std::move(unused_.back());
+      unused_.pop_back();
+    }
+  }
+  return queue_.back();
+}
+
+/// Writes into the newest batch which segments are needed after it. Call it before any frame of a later batch is
+/// applied.
+void WriteAheadLog::seal_newest() {
+  std::uint64_t needed = std::min(liveness_.first_needed(), pinned_from_);
+  if (QUORATE_INJECTED_BUG(recycle_too_early)) {
+    needed = std::max(needed, segments_.active().header.sequence);
+  }
+  queue_.back().set_end({.first_live = std::max(needed, first_live_), .uncertain_tail = uncertain_});
+}
+
+void WriteAheadLog::schedule(bool gives_way) {
+  if (!scheduled_) {
+    scheduled_ = true;
+    loop_.defer(Callback<>::to<&WriteAheadLog::on_iteration_end>(this, gives_way ? 1 : 0));
+  }
+}
+
+/// Messages that are sent in the same loop iteration leave before the disk write starts, because the followers' disks
+/// take longer to reach (thesis 10.2.1). So this function defers itself once, behind other deferred work.
+void WriteAheadLog::on_iteration_end(std::uint64_t gives_way) {
+  if (gives_way != 0) {
+    loop_.defer(Callback<>::to<&WriteAheadLog::on_iteration_end>(this, 0));
+    return;
+  }
+  scheduled_ = false;
+  try_write();
+}
+
+bool WriteAheadLog::fits(std::uint64_t bytes) {
+  const SegmentFile& active = segments_.active();
+  return active.end + bytes + 2 * kEndRoom <= active.size;  // the second one is for closing the segment
+}
+
+void WriteAheadLog::try_write() {
+  if (failure_.has_value() || writing_ != nullptr || queue_.empty()) {
+    return;
+  }
+  const bool segment_empty = segments_.active().end == kSegmentHeaderBytes;
+  if (!fits(queue_.front().frame_bytes()) && !segment_empty) {
+    if (!segments_.next_ready()) {
+      waiting_ = true;  // on_segments_changed() continues
+      segments_.prepare(kept_from_, true);
+      return;
+    }
+    LogBatch closing;
+    closing.set_end({.first_live = first_live_, .uncertain_tail = uncertain_});
+    start_write(std::move(closing), FrameKind::segment_end);
+    return;
+  }
+  if (queue_.size() == 1) {
+    seal_newest();
+  }
+  LogBatch batch = std::move(queue_.front());
+  queue_.pop_front();
+  const std::uint64_t size = segments_.active().size;
+  const bool nearly_full = !fits(batch.frame_bytes() + size / kNearlyFull);
+  start_write(std::move(batch), nearly_full && segments_.next_ready() ? FrameKind::segment_end : FrameKind::batch_end);
+}
+
+void WriteAheadLog::start_write(LogBatch batch, FrameKind end_kind) {
+  SegmentFile& active = segments_.active();
+  batch.place({active.header.log_id, active.header.sequence}, active.end, end_kind);
+  if (batch.has_frames()) {
+    liveness_.append_up_to(batch.last_serial());
+  }
+  for (const LogBatch::PutRef& put : batch.puts()) {
+    index_.place(put.group, put.index, put.serial, static_cast<std::uint32_t>(batch.start() + put.offset));
+  }
+  active.end = batch.end_offset();
+  writing_ = std::make_unique<LogBatch>(std::move(batch));
+  if (QUORATE_INJECTED_BUG(ack_before_sync_in_log)) {
+    confirm(*writing_);
+  }
+  active.file->write_durably(writing_->start(), writing_->parts(),
+                             Callback<Status>::to<&WriteAheadLog::on_written>(this));
+}
+
+void WriteAheadLog::on_written(std::uint64_t, Status status) {
+  if (failure_.has_value()) {
+    return;
+  }
+  if (!status.has_value()) {
+    fail_log(status.error());
+    return;
+  }
+  const std::unique_ptr<LogBatch> batch = std::move(writing_);
+  ++stats_.syncs;
+  stats_.bytes_written += batch->written_bytes();
+  for (const LogBatch::FrameRef& frame : batch->frames()) {
+    unsynced_bytes_ -= frame.size;
+  }
+  if (batch->has_frames()) {
+    durable_serial_ = batch->last_serial();
+    index_.evict(durable_serial_);
+  }
+  // A batch without frames only records what is durable. After it there is nothing left to record.
+  marked_ = !batch->has_frames() && batch->end().uncertain_tail == uncertain_;
+  if (batch->end_kind() == FrameKind::segment_end) {
+    segments_.activate_next();
+    liveness_.open_segment(segments_.active().header.sequence);
+    move_budget_ = options_.segment_bytes / kBatchesPerSegment;
+  }
+  moved_ = 0;
+  move_old_records();
+  release_segments();
+  first_live_ = std::max(first_live_, batch->end().first_live);
+  if (!queue_.empty()) {
+    schedule(false);  // the disk is idle now: write without deferring
+  }
+  note_activity();
+  if (!QUORATE_INJECTED_BUG(ack_before_sync_in_log)) {
+    confirm(*batch);
+  }
+  if (batch->memory_bytes() <= kKeptMemory && unused_.size() < kKeptBatches) {
+    batch->clear();
+    unused_.push_back(std::move(*batch));
+  }
+}
+
+void WriteAheadLog::confirm(const LogBatch& batch) {
+  if (events_ == nullptr) {
+    return;
+  }
+  const std::vector<LogBatch::FrameRef>& frames = batch.frames();
+  for (std::size_t i = 0; i < frames.size(); ++i) {
+    const bool last_of_run =
+        i + 1 == frames.size() || frames[i + 1].group != frames[i].group || frames[i + 1].write_seq.is_none();
+    if (!frames[i].write_seq.is_none() && last_of_run) {
+      events_->on_durable(frames[i].group, frames[i].write_seq);
+    }
+  }
+}
+
+void WriteAheadLog::fail_log(const Error& error) {
+  if (failure_.has_value()) {
+    return;
+  }
+  failure_ = error;
+  loop_.cancel(quiet_timer_);
+  on_tell_failure(0);
+}
+
+void WriteAheadLog::on_tell_failure(std::uint64_t) {
+  if (events_ != nullptr) {
+    events_->on_log_failed(*failure_);
+  }
+}
+
+void WriteAheadLog::on_segments_changed(std::uint64_t, Status status) {
+  if (!status.has_value() && waiting_ && !segments_.header_failed() && kept_from_ < first_live_) {
+    release_segments();  // better than to stop because the disk is full
+    segments_.prepare(kept_from_, true);
+    return;
+  }
+  // A full disk is no failure while the active segment has room: another segment may become free in time.
+  if (!status.has_value() && (waiting_ || segments_.header_failed())) {
+    fail_log(status.error());
+  } else if (status.has_value() && waiting_) {
+    waiting_ = false;
+    schedule();
+  }
+}
+
+// ---- idle marks -------------------------------------------------------------------------------------------
+
+void WriteAheadLog::note_activity() {
+  last_activity_ = clock_.now();
+  if (!marked_ && quiet_timer_ == 0) {
+    quiet_timer_ = loop_.arm(last_activity_ + options_.idle_mark_after, Callback<>::to<&WriteAheadLog::on_quiet>(this));
+  }
+}
+
+/// One timer serves a whole busy period: when it fires, it is armed again for the rest of the idle time. So writes need
+/// not arm it.
+void WriteAheadLog::on_quiet(std::uint64_t) {
+  quiet_timer_ = 0;
+  if (failure_.has_value() || marked_ || writing_ != nullptr || !queue_.empty()) {
+    return;  // the end of the write arms the timer
+  }
+  const Instant due = last_activity_ + options_.idle_mark_after;
+  if (clock_.now() < due) {
+    quiet_timer_ = loop_.arm(due, Callback<>::to<&WriteAheadLog::on_quiet>(this));
+    return;
+  }
+  queue_.emplace_back();
+  try_write();
+}
+
+void WriteAheadLog::tail_settled() {
+  if (!uncertain_) {
+    return;
+  }
+  uncertain_ = false;
+  marked_ = false;  // the next end frame records it, in a batch or in a mark
+  note_activity();
+}
+
+// ---- reading ----------------------------------------------------------------------------------------------
+
+std::optional<Term> WriteAheadLog::term_of(GroupId group, LogIndex index) const { return index_.term_of(group, index); }
+
+bool WriteAheadLog::cached(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes,
+                           std::vector<LogEntry>& out) const {
+  return index_.cached(group, first, last, max_bytes, out);
+}
+
+bool WriteAheadLog::is_payload_of(GroupId group, EntryId id, ByteView payload) const {
+  return index_.is_payload_of(group, id, payload);
+}
+
+void WriteAheadLog::fetch(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes, Callback<Status> done) {
+  start_fetch(group, index_.plan_fetch(group, first, last, max_bytes), done);
+}
+
+void WriteAheadLog::start_fetch(GroupId group, FetchPlan plan, Callback<Status> done) {
+  const std::uint64_t token = ++last_fetch_;
+  const auto callback = Callback<Result<Buffer>>::to<&WriteAheadLog::on_fetched>(this, token);
+  SegmentFile* segment = plan.items.empty() ? nullptr : segments_.find(plan.sequence);
+  const std::uint64_t offset = plan.offset;
+  const auto size = static_cast<std::size_t>(plan.size);
+  fetches_.emplace(token, Fetch{group, std::move(plan), done});
+  if (segment == nullptr) {
+    loop_.arm(clock_.now(), Callback<>::to<&WriteAheadLog::on_nothing_to_fetch>(this, token));
+    return;
+  }
+  ++segment->reads;
+  segment->file->read_async(offset, size, callback);
+}
+
+/// The reads go on, but their callers need not wait for them.
+void WriteAheadLog::end_fetches(GroupId group) {
+  std::vector<Callback<Status>> callers;
+  for (auto& [token, fetch] : fetches_) {
+    if (fetch.group == group && fetch.done) {
+      callers.push_back(std::exchange(fetch.done, Callback<Status>::to<&WriteAheadLog::on_unwanted>(this)));
+    }
+  }
+  for (const Callback<Status>& done : callers) {
+    start_fetch(group, {}, done);
+  }
+}
+
+void WriteAheadLog::on_nothing_to_fetch(std::uint64_t token) {
+  auto node = fetches_.extract(token);
+  const Fetch& fetch = node.mapped();
+  if (fetch.plan.damaged) {
+    fetch.done(fail(ErrorCode::corrupt,
+                    "The write-ahead log is damaged: an entry's payload had a wrong checksum "
+                    "when the log was opened"));
+  } else {
+    fetch.done(Status{});
+  }
+}
+
+void WriteAheadLog::on_fetched(std::uint64_t token, Result<Buffer> bytes) {
+  auto node = fetches_.extract(token);
+  QUORATE_ASSERT(!node.empty(), "a read ends once", token);
+  const Fetch& fetch = node.mapped();
+  if (SegmentFile* segment = segments_.find(fetch.plan.sequence)) {
+    --segment->reads;
+  }
+  if (fetch.done) {
+    index_.evict(durable_serial_);  // before the new payloads are added, so that they stay
+  }  // otherwise they are moved at once
+  const Status status = install(fetch, bytes);
+  if (fetch.done) {
+    fetch.done(status);
+    return;
+  }
+  moving_ = false;
+  if (status.has_value()) {
+    move_old_records();
+  } else if (status.error().code == ErrorCode::corrupt) {
+    fail_log(status.error());  // a restart repairs it
+  } else {
+    move_budget_ = 0;  // tried again when the next segment begins
+  }
+}
+
+Status WriteAheadLog::install(const Fetch& fetch, const Result<Buffer>& bytes) {
+  QUORATE_TRY(check(fetch.plan, bytes));
+  for (const FetchPlan::Item& item : fetch.plan.items) {
+    const ByteView all = bytes->view();
+    const ByteView payload = all.substr(std::min<std::size_t>(item.offset, all.size()), item.size);
+    index_.install(fetch.group, item.index, item.serial, Buffer::copy_of(payload));
+  }
+  return {};
+}
+
+Status WriteAheadLog::check(const FetchPlan& plan, const Result<Buffer>& bytes) {
+  if (!bytes.has_value()) {
+    return std::unexpected(bytes.error());
+  }
+  for (const FetchPlan::Item& item : plan.items) {
+    const ByteView all = bytes->view();
+    const ByteView payload = all.substr(std::min<std::size_t>(item.offset, all.size()), item.size);
+    const bool whole = payload.size() == item.size && codec::crc32c(payload) == item.checksum;
+    if (!whole && !QUORATE_INJECTED_BUG(skip_crc_check)) {
+      return fail(ErrorCode::corrupt, "The write-ahead log is damaged: segment " + std::to_string(plan.sequence) +
+                                          ", offset " + std::to_string(plan.offset + item.offset) +
+                                          ": the payload of an entry has a wrong checksum. After a restart "
+                                          "the other members send it again");
+    }
+  }
+  return {};
+}
+
+// ---- reading everything again -----------------------------------------------------------------------------------
+
+void WriteAheadLog::verify(Callback<Status> done) {
+  QUORATE_ASSERT(!verification_, "the log is verified once at a time");
+  verification_.emplace(Verification{.done = done, .behind = {}, .read = {}});
+  verification_->pause = loop_.arm(clock_.now(), Callback<>::to<&WriteAheadLog::verify_next>(this));
+}
+
+void WriteAheadLog::verify_next(std::uint64_t) {
+  verification_->pause = 0;
+  LogTable::CheckPlan plan = index_.plan_check(verification_->behind, kVerifiedAtOnce, durable_serial_);
+  if (!plan.last) {
+    end_verification(Status());
+    return;
+  }
+  verification_->behind = *plan.last;
+  verification_->read = std::move(plan.read);
+  SegmentFile* segment = segments_.find(verification_->read.sequence);
+  QUORATE_ASSERT(segment != nullptr, "a segment that is needed is there", verification_->read.sequence);
+  ++segment->reads;
+  segment->file->read_async(verification_->read.offset, static_cast<std::size_t>(verification_->read.size),
+                            Callback<Result<Buffer>>::to<&WriteAheadLog::on_verified>(this));
+}
+
+void WriteAheadLog::on_verified(std::uint64_t, Result<Buffer> bytes) {
+  if (SegmentFile* segment = segments_.find(verification_->read.sequence)) {
+    --segment->reads;
+  }
+  if (const Status status = check(verification_->read, bytes); !status) {
+    end_verification(status);
+    return;
+  }
+  verification_->pause = loop_.arm(clock_.now() + kVerifyPause, Callback<>::to<&WriteAheadLog::verify_next>(this));
+}
+
+void WriteAheadLog::end_verification(const Status& status) {
+  const Callback<Status> done = verification_->done;
+  verification_.reset();
+  done(status);
+}
+
+// ---- segments that are not needed any more ------------------------------------------------------------------
+
+/// Releases a segment only once a later batch is durable than the one that replaced its last records. Otherwise damage
+/// to the last batch would destroy the only copy of old records, and recovery could not see that.
+void WriteAheadLog::release_segments() {
+  kept_from_ = first_live_;
+  liveness_.drop_below(kept_from_);
+  stats_.recycled_segments += segments_.release_below(kept_from_);
+  stats_.live_segments = segments_.live_count();
+  stats_.live_records = liveness_.live_records();
+  segments_.prepare(kept_from_);
+}
+
+/// The number in segments_ of the oldest segment that is needed, if there are many segments and it is needed only for a
+/// few records. The more space the log wastes, the more records are few: so the log's size has a limit.
+std::optional<std::size_t> WriteAheadLog::oldest_to_empty() const {
+  if (pinned_from_ != kNoSegment) {
+    return std::nullopt;
+  }
+  const auto& segments = liveness_.segments();
+  const std::uint64_t needed = liveness_.first_needed();
+  const auto oldest = std::ranges::find_if(segments, [needed](const auto& each) { return each.sequence == needed; });
+  const auto count = static_cast<std::size_t>(segments.end() - oldest);
+  const bool is_nearly_empty = count > 0 && oldest->live.bytes <= options_.segment_bytes / kVeryFewRecords;
+  if (count + (is_nearly_empty ? 1 : 0) < options_.rewrite_from_segments || count < 2) {
+    return std::nullopt;
+  }
+  std::uint64_t wasted = count * options_.segment_bytes;
+  for (auto segment = oldest; segment != segments.end(); ++segment) {
+    wasted -= std::min(wasted, segment->live.bytes);
+  }
+  const std::uint64_t few = std::max(options_.segment_bytes / kFewRecords, wasted / kMostWasted);
+  return oldest->live.bytes <= few ? std::optional(segments.size() - count) : std::nullopt;
+}
+
+/// Writes live records of the oldest segments again, so that idle groups do not keep old segments alive. Each write
+/// takes some of them, until the active segment has its part.
+void WriteAheadLog::move_old_records() {
+  const std::uint64_t at_once = std::max<std::uint64_t>(batch_bytes_ / kMovesPerBatch, 1);
+  while (!failure_.has_value() && !moving_ && move_budget_ > 0 && moved_ < at_once) {
+    const std::optional<std::size_t> oldest = oldest_to_empty();
+    if (!oldest.has_value()) {
+      move_budget_ = 0;
+      return;
+    }
+    const Liveness::Segment& segment = liveness_.segments()[*oldest];
+    if (segment.sequence != emptied_) {
+      emptied_ = segment.sequence;
+      move_from_ = std::pair<GroupId, LogIndex>();
+    }
+    std::optional<RewritePlan> plan =
+        index_.plan_rewrite(move_from_, liveness_.segments()[*oldest + 1].first_serial, at_once);
+    QUORATE_ASSERT(plan.has_value(), "a segment that is needed holds a record", segment.sequence, segment.live.records);
+    move_from_ = plan->next;
+    if (plan->missing.has_value()) {
+      FetchPlan read = index_.plan_fetch(plan->group, *plan->missing, LogIndex(UINT64_MAX), at_once);
+      moving_ = !read.items.empty();
+      if (moving_) {
+        start_fetch(plan->group, std::move(read), {});
+      } else {
+        move_budget_ = 0;  // the payload is damaged; it may be repaired when the next segment begins
+      }
+      return;
+    }
+    const std::uint64_t bytes = plan->bytes + kFrameHeadBytes;
+    moved_ += bytes;
+    move_budget_ -= std::min(move_budget_, bytes);
+    stats_.rewritten_bytes += plan->bytes;
+    append(plan->group, WriteSeq(0), std::move(plan->ops));
+  }
+}
+
+Result<std::unique_ptr<Log>> Log::open(env::FileSystem& files, env::Loop& loop, env::Clock& clock,
+                                       env::Entropy& entropy, std::string directory, LogOptions options,
+                                       Recovery& recovery) {
+  auto log = std::make_unique<WriteAheadLog>(files, loop, clock, directory, options);
+  QUORATE_TRY(log->recover(files, entropy, directory, recovery));
+  return log;
+}
+
+}  // namespace quorate::storage

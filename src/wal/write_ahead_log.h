@@ -1,0 +1,147 @@
+#pragma once
+// The implementation of log.h: collects appends into batches, writes one batch at a time, and confirms it.
+//
+// Invariants:
+// 1. At most one batch is being written. The next one begins where it ends.
+// 2. Only durable frames are confirmed. After a failure nothing is confirmed.
+// 3. `first_live` in an end frame depends only on its own batch and earlier ones.
+// 4. At most one mark is written per idle period.
+// Owned by the node's host, on the loop.
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "wal/liveness.h"
+#include "wal/log.h"
+#include "wal/log_batch.h"
+#include "wal/log_recovery.h"
+#include "wal/log_table.h"
+#include "wal/segment_files.h"
+
+namespace quorate::storage {
+
+class WriteAheadLog final : public Log {
+ public:
+  WriteAheadLog(env::FileSystem& files, env::Loop& loop, env::Clock& clock, std::string directory, LogOptions options);
+  ~WriteAheadLog() override;
+  WriteAheadLog(const WriteAheadLog&) = delete;
+  WriteAheadLog& operator=(const WriteAheadLog&) = delete;
+
+  [[nodiscard]] Status recover(env::FileSystem& files, env::Entropy& entropy, const std::string& directory,
+                               Recovery& recovery);
+
+  void set_events(LogEvents* events) override;
+  void append(GroupId group, WriteSeq write_seq, std::vector<LogOp>&& ops) override;
+  [[nodiscard]] std::optional<Term> term_of(GroupId group, LogIndex index) const override;
+  [[nodiscard]] LogIndex tail_begin(GroupId group, std::uint64_t max_entries, std::uint64_t max_bytes) const override {
+    return index_.tail_begin(group, max_entries, max_bytes);
+  }
+  [[nodiscard]] bool cached(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes,
+                            std::vector<LogEntry>& out) const override;
+  [[nodiscard]] bool is_payload_of(GroupId group, EntryId id, ByteView payload) const override;
+  void fetch(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes, Callback<Status> done) override;
+  void verify(Callback<Status> done) override;
+  void tail_settled() override;
+  void damage_noted() override { pinned_from_ = kNoSegment; }
+  [[nodiscard]] std::uint64_t added_frames() const override { return liveness_.last_serial(); }
+  [[nodiscard]] std::uint64_t durable_frames() const override { return durable_serial_; }
+  [[nodiscard]] std::size_t unsynced_bytes() const override { return unsynced_bytes_; }
+  [[nodiscard]] const LogStats& stats() const override { return stats_; }
+
+ private:
+  static constexpr std::uint64_t kNoSegment = UINT64_MAX;
+
+  struct Fetch {
+    GroupId group;
+    FetchPlan plan;
+    Callback<Status> done;  ///< not set: a fetch of the log itself
+  };
+
+  /// Progress of verify().
+  struct Verification {
+    Callback<Status> done;
+    std::pair<GroupId, LogIndex> behind;
+    FetchPlan read;  ///< the running read
+    env::TimerId pause = 0;
+  };
+
+  // Verifying.
+  void verify_next(std::uint64_t);
+  void on_verified(std::uint64_t, Result<Buffer> bytes);
+  void end_verification(const Status& status);
+
+  // Writing.
+  LogBatch& open_batch(std::uint64_t more_bytes);
+  void seal_newest();
+  void schedule(bool gives_way = true);
+  void on_iteration_end(std::uint64_t);
+  void try_write();
+  [[nodiscard]] bool fits(std::uint64_t bytes);
+  void start_write(LogBatch batch, FrameKind end_kind);
+  void on_written(std::uint64_t, Status status);
+  void confirm(const LogBatch& batch);
+  void fail_log(const Error& error);
+  void on_tell_failure(std::uint64_t);
+  void on_segments_changed(std::uint64_t, Status status);
+
+  // Idle marks.
+  void note_activity();
+  void on_quiet(std::uint64_t);
+
+  // Segments that are not needed any more, or only for a few records.
+  void release_segments();
+  void move_old_records();
+  [[nodiscard]] std::optional<std::size_t> oldest_to_empty() const;
+  void start_fetch(GroupId group, FetchPlan plan, Callback<Status> done);
+  void on_nothing_to_fetch(std::uint64_t token);
+  void end_fetches(GroupId group);
+  void on_unwanted(std::uint64_t, Status) {}
+  void on_fetched(std::uint64_t token, Result<Buffer> bytes);
+  [[nodiscard]] Status install(const Fetch& fetch, const Result<Buffer>& bytes);
+  /// Checks the checksums of what was read.
+  [[nodiscard]] static Status check(const FetchPlan& plan, const Result<Buffer>& bytes);
+
+  env::Loop& loop_;
+  env::Clock& clock_;
+  const LogOptions options_;
+  const std::uint64_t batch_bytes_;  ///< limit for one write
+  LogEvents* events_ = nullptr;
+  Liveness liveness_;
+  LogTable index_;
+  LogStats stats_;
+
+  std::deque<LogBatch> queue_;         ///< waiting; the last one takes new frames
+  std::unique_ptr<LogBatch> writing_;  ///< being written
+  std::vector<LogBatch> unused_;       ///< written batches, whose memory is reused
+  SegmentFiles segments_;              ///< after `writing_`: a file's destructor waits for the write that reads from it
+  bool scheduled_ = false;
+  std::optional<Error> failure_;  ///< set: nothing is written or confirmed after it
+  bool waiting_ = false;          ///< the queue waits for the next segment
+  bool uncertain_ = false;
+  std::uint64_t first_live_ = 1;            ///< the oldest segment that is needed, as the last durable batch says
+  std::uint64_t kept_from_ = 1;             ///< the oldest segment that is needed even if that batch is damaged
+  std::uint64_t pinned_from_ = kNoSegment;  ///< the first damaged segment, until damage_noted()
+  std::uint64_t durable_serial_ = 0;
+  std::size_t unsynced_bytes_ = 0;
+
+  bool marked_ = true;  ///< a later batch on disk shows that the last durable one is durable, or there was none
+  env::TimerId quiet_timer_ = 0;
+  Instant last_activity_{};
+
+  std::map<std::uint64_t, Fetch> fetches_;
+  std::uint64_t last_fetch_ = 0;
+  std::optional<Verification> verification_;
+
+  // Moving old records.
+  std::uint64_t move_budget_ = 0;           ///< so many bytes may still be moved into the active segment
+  std::uint64_t moved_ = 0;                 ///< bytes since the last write ended
+  std::uint64_t emptied_ = 0;               ///< the segment whose records are moved
+  std::pair<GroupId, LogIndex> move_from_;  ///< everything of that segment below this was moved
+  bool moving_ = false;                     ///< payloads that must be moved are being read
+};
+
+}  // namespace quorate::storage

@@ -1,0 +1,371 @@
+#include "zookeeper/api/admin/commands.h"
+
+#include <algorithm>
+#include <cctype>
+#include <charconv>
+#include <map>
+#include <vector>
+
+#include "zookeeper/api/admin/json.h"
+#include "zookeeper/api/figures.h"
+#include "zookeeper/api/four_letter_words.h"
+
+namespace quorate::zookeeper {
+namespace {
+
+/// Numbers as numbers, everything else as text.
+std::string json_value(std::string_view value) {
+  double number = 0;
+  const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
+  const bool is_number = error == std::errc() && end == value.data() + value.size() && !value.contains('n');
+  return is_number ? std::string(value) : json_text(value);
+}
+
+/// Calls `visit` with both parts of each line.
+template <class Visit>
+void for_each_pair(std::string_view lines, char separator, const Visit& visit) {
+  while (!lines.empty()) {
+    const std::string_view line = lines.substr(0, lines.find('\n'));
+    lines.remove_prefix(std::min(lines.size(), line.size() + 1));
+    if (const std::size_t at = line.find(separator); at != std::string_view::npos) {
+      visit(line.substr(0, at), line.substr(at + 1));
+    }
+  }
+}
+
+/// "clientPort" -> "client_port"
+std::string in_snake_case(std::string_view name) {
+  std::string snake;
+  for (const char c : name) {
+    if (std::isupper(static_cast<unsigned char>(c)) != 0) {
+      snake += '_';
+    }
+    snake += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  }
+  return snake;
+}
+
+void configuration(JsonItems& out, const ServerReport& server) {
+  for_each_pair(server.facts.settings(), '=', [&](std::string_view key, std::string_view value) {
+    if (!key.starts_with("server.") && !key.ends_with("Size") && key != "version") {
+      out.raw(in_snake_case(key), json_value(value));
+    }
+  });
+}
+
+void environment(JsonItems& out, const ServerReport& server) {
+  out.text("zookeeper.version", server.version);
+  for_each_pair(server.facts.environment(), '=',
+                [&](std::string_view key, std::string_view value) { out.text(key, value); });
+}
+
+void monitor(JsonItems& out, const ServerReport& server) {
+  constexpr std::string_view kPrefix = "zk_";
+  for_each_pair(answer_word("mntr", server), '\t', [&](std::string_view key, std::string_view value) {
+    out.raw(key.substr(kPrefix.size()), json_value(value));
+  });
+}
+
+std::string connection_list(const ServerReport& server, bool is_brief) {
+  JsonItems list;
+  for (const ConnectionReport& connection : server.connections) {
+    JsonItems one;
+    one.text("remote_socket_address", connection.remote)
+        .number("interest_ops", (connection.is_read ? 1 : 0) + (connection.has_unsent ? 4 : 0))
+        .number("outstanding_requests", connection.pending)
+        .number("packets_received", connection.traffic.received)
+        .number("packets_sent", connection.traffic.sent);
+    if (!is_brief) {
+      const Latencies& latencies = connection.traffic.latencies;
+      one.number("session_id", connection.session)
+          .text("last_operation", short_name_of(connection.last.operation))
+          .number("established", connection.established.unix_ms)
+          .number("session_timeout", connection.timeout_ms)
+          .number("last_cxid", connection.last.xid)
+          .number("last_zxid", connection.last.zxid)
+          .number("last_response_time", in_ms(connection.last.at.time_since_epoch()))
+          .number("last_latency", in_ms(connection.last.latency))
+          .number("min_latency", latencies.min_ms)
+          .number("avg_latency", static_cast<std::int64_t>(latencies.average_ms()))
+          .number("max_latency", latencies.max_ms);
+    }
+    list.item(one.object());
+  }
+  return list.list();
+}
+
+/// Connections with TLS are in the same list as the others.
+void connections(JsonItems& out, const ServerReport& server) {
+  out.raw("connections", connection_list(server, false)).raw("secure_connections", "[]");
+}
+
+void dirs(JsonItems& out, const ServerReport& server) {
+  const DirectorySizes sizes = server.facts.directory_sizes();
+  out.number("datadir_size", sizes.data_bytes).number("logdir_size", sizes.log_bytes);
+}
+
+/// A JSON object: each key with the list of its values.
+std::string groups(const std::map<std::string, std::vector<std::string>>& values) {
+  JsonItems all;
+  for (const auto& [key, items] : values) {
+    JsonItems list;
+    for (const std::string& item : items) {
+      list.item(item);
+    }
+    all.raw(key, list.list());
+  }
+  return all.object();
+}
+
+void dump(JsonItems& out, const ServerReport& server) {
+  std::map<std::string, std::vector<std::string>> expiring;
+  std::map<std::string, std::vector<std::string>> owned;
+  for (const service::ZnodeSessionReport& session : server.service.report_sessions()) {
+    if (session.remaining) {
+      expiring[std::to_string(server.now.unix_ms + session.remaining->count())].push_back(std::to_string(session.id));
+    }
+    for (const std::string& path : session.ephemerals) {
+      owned[std::to_string(session.id)].push_back(json_text(path));
+    }
+  }
+  out.raw("expiry_time_to_session_ids", groups(expiring)).raw("session_id_to_ephemeral_paths", groups(owned));
+}
+
+void leader(JsonItems& out, const ServerReport& server) {
+  const AdminFacts facts = server.facts.admin();
+  out.flag("is_leader", server.tree.is_leader).number("leader_id", facts.leader_id).text("leader_ip", facts.leader_ip);
+}
+
+void observers(JsonItems& out, const ServerReport& server) {
+  JsonItems list;
+  for (const AdminFacts::Observer& one : server.facts.admin().observers) {
+    list.item(JsonItems()
+                  .text("remote_socket_address", one.address)
+                  .number("sid", one.id)
+                  .number("established", one.connected_ms)
+                  .number("queued_packets", one.missing_entries)
+                  .object());
+  }
+  out.number("synced_observers", server.facts.ensemble().synced_observers).raw("observers", list.list());
+}
+
+void system_properties(JsonItems& out, const ServerReport& server) {
+  for_each_pair(server.facts.system_properties(), '=',
+                [&](std::string_view key, std::string_view value) { out.text(key, value); });
+}
+
+std::string sizes_of(const service::SizeRange& range) {
+  return JsonItems()
+      .number("last_buffer_size", range.last)
+      .number("min_buffer_size", range.min)
+      .number("max_buffer_size", range.max)
+      .object();
+}
+
+void server_stats(JsonItems& out, const ServerReport& server) {
+  const ServerTraffic& traffic = server.traffic;
+  const DirectorySizes sizes = server.facts.directory_sizes();
+  const std::string_view state = mode_of(server, server.facts.ensemble());
+  JsonItems stats;
+  stats.number("packets_sent", traffic.sent)
+      .number("packets_received", traffic.received)
+      .number("fsync_threshold_exceed_count", 0)
+      .raw("client_response_stats", sizes_of(traffic.answer_bytes))
+      .flag("provider_null", false)
+      .number("uptime", in_ms(server.uptime))
+      .text("server_state", state)
+      .number("outstanding_requests", server.tree.pending)
+      .number("min_latency", traffic.latencies.min_ms)
+      .raw("avg_latency", as_decimal(traffic.latencies.average_ms()))
+      .number("max_latency", traffic.latencies.max_ms)
+      .number("data_dir_size", sizes.data_bytes)
+      .number("log_dir_size", sizes.log_bytes)
+      .number("last_processed_zxid", server.tree.zxid)
+      .number("num_alive_client_connections", server.connection_count)
+      .number("auth_failed_count", traffic.failed_authentications)
+      .number("non_mtlsremote_conn_count", traffic.plain_remote_connections)
+      .number("non_mtlslocal_conn_count", traffic.plain_local_connections);
+  out.text("version", server.version)
+      .flag("read_only", server.tree.is_read_only)
+      .raw("server_stats", stats.object())
+      .raw("client_response", sizes_of(traffic.answer_bytes));
+  if (state == "leader") {
+    out.raw("proposal_stats", sizes_of(server.tree.proposals));
+  }
+  out.number("node_count", server.tree.nodes);
+}
+
+void stats(JsonItems& out, const ServerReport& server) {
+  server_stats(out, server);
+  out.raw("connections", connection_list(server, true)).raw("secure_connections", "[]");
+}
+
+void voting_view(JsonItems& out, const ServerReport& server) {
+  JsonItems all;
+  for (const AdminFacts::Server& one : server.facts.admin().servers) {
+    if (!one.votes) {
+      continue;
+    }
+    all.raw(std::to_string(one.id), JsonItems()
+                                        .raw("server_addresses", JsonItems().item(json_text(one.address)).list())
+                                        .raw("election_addresses", JsonItems().item(json_text(one.election)).list())
+                                        .text("client_address", one.clients)
+                                        .text("learner_type", "participant")
+                                        .object());
+  }
+  out.raw("current_config", all.object());
+}
+
+void watches(JsonItems& out, const ServerReport& server) {
+  std::map<std::string, std::vector<std::string>> paths;
+  for (const service::ZnodeWatchReport& watch : server.service.report_watches()) {
+    paths[std::to_string(watch.session)].push_back(json_text(watch.path));
+  }
+  out.raw("session_id_to_watched_paths", groups(paths));
+}
+
+void watches_by_path(JsonItems& out, const ServerReport& server) {
+  std::map<std::string, std::vector<std::string>> sessions;
+  for (const service::ZnodeWatchReport& watch : server.service.report_watches()) {
+    sessions[watch.path].push_back(std::to_string(watch.session));
+  }
+  out.raw("path_to_session_ids", groups(sessions));
+}
+
+void watch_summary(JsonItems& out, const ServerReport& server) {
+  std::map<std::int64_t, int> sessions;
+  std::map<std::string_view, int> paths;
+  const std::vector<service::ZnodeWatchReport> all = server.service.report_watches();
+  for (const service::ZnodeWatchReport& watch : all) {
+    ++sessions[watch.session];
+    ++paths[watch.path];
+  }
+  out.number("num_connections", sessions.size()).number("num_paths", paths.size());
+  out.number("num_total_watches", all.size());
+}
+
+/// ZooKeeper's servers may have several addresses, ours have one.
+std::string address_set(std::string_view address) {
+  const std::size_t colon = address.rfind(':');
+  if (colon == std::string_view::npos) {
+    return JsonItems().flag("empty", true).object();
+  }
+  const std::string one = json_text(address);
+  const std::string list = JsonItems().item(one).list();
+  const std::string port(address.substr(colon + 1));
+  return JsonItems()
+      .flag("empty", false)
+      .raw("all_addresses", list)
+      .raw("wildcard_addresses", JsonItems().item(json_text("0.0.0.0:" + port)).list())
+      .raw("all_ports", JsonItems().item(port).list())
+      .raw("all_host_strings", JsonItems().item(json_text(address.substr(0, colon))).list())
+      .raw("reachable_address", one)
+      .raw("all_reachable_addresses", list)
+      .raw("all_reachable_addresses_or_all", list)
+      .raw("reachable_or_one", one)
+      .raw("one", one)
+      .object();
+}
+
+void zabstate(JsonItems& out, const ServerReport& server) {
+  const AdminFacts facts = server.facts.admin();
+  const auto self = std::ranges::find(facts.servers, facts.own_id, &AdminFacts::Server::id);
+  const AdminFacts::Server known = self == facts.servers.end() ? AdminFacts::Server() : *self;
+  const auto zxid = static_cast<std::uint64_t>(server.tree.zxid);
+  out.number("myid", facts.own_id)
+      .flag("is_leader", server.tree.is_leader)
+      .raw("quorum_address", address_set(known.address))
+      .raw("election_address", address_set(known.election))
+      .text("client_address", known.clients)
+      .flag("voting", facts.votes)
+      .text("last_zxid", in_hex(server.tree.zxid))
+      .number("zab_epoch", zxid >> 32U)
+      .number("zab_counter", zxid & 0xFFFF'FFFFU)
+      .text("zabstate", server.tree.has_leader ? "broadcast" : "election");
+}
+
+void nothing(JsonItems& /*out*/, const ServerReport& /*server*/) {}
+
+struct Command {
+  std::string_view name;
+  std::string_view other_names;  ///< separated by spaces
+  void (*answer)(JsonItems& out, const ServerReport& server);
+  bool needs_leader = true;
+};
+
+constexpr Command kCommands[] = {
+    {"configuration", "conf config", configuration},
+    {"connection_stat_reset", "crst", nothing},
+    {"connections", "cons", connections},
+    {"dirs", "", dirs},
+    {"dump", "", dump},
+    {"environment", "env envi", environment, false},
+    {"get_trace_mask", "gtmk",
+     [](JsonItems& out, const ServerReport& server) { out.number("tracemask", server.trace_mask); }, false},
+    {"hash", "", nothing},  // this one and those that change something or send a file: see AdminServer
+    {"initial_configuration", "icfg",
+     [](JsonItems& out, const ServerReport& server) {
+       out.text("initial_configuration", server.facts.admin().server_lines);
+     }},
+    {"is_read_only", "isro",
+     [](JsonItems& out, const ServerReport& server) { out.flag("read_only", server.tree.is_read_only); }},
+    {"last_snapshot", "lsnp",
+     [](JsonItems& out, const ServerReport& server) {
+       const service::SavedState& saved = server.tree.saved;
+       out.text("zxid", in_hex(saved.zxid).substr(2)).number("timestamp", saved.unix_s);
+     }},
+    {"leader", "lead", leader},
+    {"monitor", "mntr", monitor, false},
+    {"observer_connection_stat_reset", "orst", nothing},
+    {"observers", "obsr", observers},
+    {"restore", "rest", nothing},
+    {"ruok", "", nothing},
+    {"server_stats", "srvr", server_stats},
+    {"set_trace_mask", "stmk", nothing},
+    {"shed_connections", "shed", nothing},
+    {"snapshot", "snap", nothing},
+    {"stat_reset", "srst", nothing},
+    {"stats", "stat", stats},
+    {"system_properties", "sysp", system_properties, false},
+    {"voting_view", "", voting_view},
+    {"watch_summary", "wchs", watch_summary},
+    {"watches", "wchc", watches},
+    {"watches_by_path", "wchp", watches_by_path},
+    {"zabstate", "", zabstate},
+};
+
+}  // namespace
+
+std::string_view admin_command_of(std::string_view name) {
+  const std::string wanted = " " + std::string(name) + " ";
+  const auto found = std::ranges::find_if(kCommands, [&](const Command& command) {
+    return command.name == name || (" " + std::string(command.other_names) + " ").contains(wanted);
+  });
+  return found == std::end(kCommands) ? std::string_view() : found->name;
+}
+
+std::string list_admin_commands(std::string_view url) {
+  std::string html;
+  for (const Command& command : kCommands) {
+    html += "<a href=\"" + std::string(url) + "/" + std::string(command.name) + "\">" + std::string(command.name) +
+            "</a>\n<br/>\n";
+  }
+  return html;
+}
+
+std::string answer_admin_command(std::string_view command, const ServerReport& server) {
+  const Command& known = *std::ranges::find(kCommands, command, &Command::name);
+  if (known.needs_leader && !server.tree.is_serving && !server.tree.is_read_only) {
+    return refuse_admin_command(command, "This ZooKeeper instance is not currently serving requests");
+  }
+  JsonItems out;
+  out.text("command", command).raw("error", "null");
+  known.answer(out, server);
+  return out.object() + "\n";
+}
+
+std::string refuse_admin_command(std::string_view command, std::string_view error) {
+  return JsonItems().text("command", command).text("error", error).object() + "\n";
+}
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,26 @@
+#pragma once
+// The commands of ZooKeeper's admin server: /commands/NAME answers as JSON what four-letter words answer as text.
+//
+// Pure functions.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "zookeeper/api/server_report.h"
+
+namespace quorate::zookeeper {
+
+/// The first name of a command, by any of its names: "srvr" is "server_stats". Empty if there is no such command.
+[[nodiscard]] std::string_view admin_command_of(std::string_view name);
+
+/// HTML with a link to each command below `url`.
+[[nodiscard]] std::string list_admin_commands(std::string_view url);
+
+/// The JSON answer. `command`: a first name. Commands that reset something were executed before.
+[[nodiscard]] std::string answer_admin_command(std::string_view command, const ServerReport& server);
+
+/// An answer that has only an error.
+[[nodiscard]] std::string refuse_admin_command(std::string_view command, std::string_view error);
+
+}  // namespace quorate::zookeeper

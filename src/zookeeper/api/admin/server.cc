@@ -1,0 +1,202 @@
+#include "zookeeper/api/admin/server.h"
+
+#include <algorithm>
+#include <charconv>
+#include <expected>
+#include <string_view>
+
+#include "zookeeper/api/admin/commands.h"
+#include "zookeeper/api/admin/json.h"
+#include "zookeeper/api/logins/credentials.h"
+
+namespace quorate::zookeeper {
+namespace {
+
+rpc::HttpResponse json_response(std::string text, int status = 200) {
+  return {.status = status, .content_type = "application/json", .body = std::move(text)};
+}
+
+/// Reads {"percentage": 25}. If it cannot, it says why in ZooKeeper's words.
+std::expected<std::int64_t, std::string_view> percentage_in(std::string_view json) {
+  constexpr std::string_view kKey = "\"percentage\"";
+  const auto skip_space = [&json] {
+    json.remove_prefix(std::min(json.find_first_not_of(" \t\r\n"), json.size()));
+    return json.substr(0, 1);
+  };
+  const auto invalid = std::unexpected("Invalid JSON or failed to read request body");
+  if (json.empty()) {
+    return std::unexpected("Request body is required");
+  }
+  if (skip_space() != "{" || !json.contains('}')) {
+    return invalid;
+  }
+  const std::size_t key = json.find(kKey);
+  if (key == std::string_view::npos) {
+    return std::unexpected("Missing required parameter: percentage");
+  }
+  json.remove_prefix(key + kKey.size());
+  if (skip_space() != ":") {
+    return invalid;
+  }
+  json.remove_prefix(1);
+  skip_space();
+  std::int64_t percentage = 0;
+  const auto [end, error] = std::from_chars(json.data(), json.data() + json.size(), percentage);
+  json.remove_prefix(static_cast<std::size_t>(end - json.data()));
+  if (error != std::errc() || (skip_space() != "," && skip_space() != "}")) {
+    return invalid;
+  }
+  if (percentage < 0 || percentage > 100) {
+    return std::unexpected("Percentage must be between 0 and 100");
+  }
+  return percentage;
+}
+
+}  // namespace
+
+void AdminServer::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
+  const std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
+  const bool is_snapshot = path == url_ + "/snapshot" || path == url_ + "/snap";
+  if (!is_snapshot && path != url_ + "/hash") {
+    responder->respond(answer(request));
+  } else if (std::optional<rpc::HttpResponse> refusal = is_snapshot ? refuse_snapshot(request) : refuse_digest()) {
+    responder->respond(std::move(*refusal));
+  } else if (is_snapshot) {
+    snapshot_.begin(std::move(responder), *identities_of(request));
+  } else {
+    digest_.begin(std::move(responder));
+  }
+}
+
+std::optional<rpc::HttpResponse> AdminServer::refuse_digest() const {
+  const service::ZnodeStats tree = service_.stats();
+  if (!tree.is_serving && !tree.is_read_only) {
+    return json_response(refuse_admin_command("hash", "This ZooKeeper instance is not currently serving requests"));
+  }
+  return digest_.is_running()
+             ? std::optional(json_response(refuse_admin_command("hash", "another digest is being computed"), 429))
+             : std::nullopt;
+}
+
+std::optional<std::vector<znode::Identity>> AdminServer::identities_of(const rpc::HttpRequest& request) const {
+  constexpr std::string_view kScheme = "digest ";
+  const std::string_view proof = request.header("authorization");
+  std::optional<znode::Identity> user =
+      proof.starts_with(kScheme) ? identity_of("digest", proof.substr(kScheme.size()), {}) : std::nullopt;
+  return user ? std::optional(front_end_.identities_behind(std::move(*user))) : std::nullopt;
+}
+
+// The order of the checks, their codes and texts are ZooKeeper's.
+std::optional<rpc::HttpResponse> AdminServer::refuse_stranger(std::string_view command,
+                                                              const rpc::HttpRequest& request) const {
+  const auto refuse = [command](int status, std::string_view why) {
+    return json_response(refuse_admin_command(command, why), status);
+  };
+  const std::string_view proof = request.header("authorization");
+  if (proof.empty()) {
+    return refuse(401, "Auth info is missing for the command");
+  }
+  const std::string_view scheme = proof.substr(0, proof.find(' '));
+  if (scheme != "digest" || scheme.size() == proof.size()) {
+    return refuse(401, "Not authenticated");
+  }
+  const std::optional<std::vector<znode::Identity>> identities = identities_of(request);
+  if (!identities || !service_.has_root(*identities)) {
+    return refuse(403, "Not authorized");
+  }
+  return std::nullopt;
+}
+
+std::optional<rpc::HttpResponse> AdminServer::refuse_snapshot(const rpc::HttpRequest& request) const {
+  const auto refuse = [](int status, std::string_view why) {
+    return json_response(refuse_admin_command("snapshot", why), status);
+  };
+  const service::ZnodeStats tree = service_.stats();
+  if (tree.has_leader && !tree.is_serving) {  // without a leader, this may be all that can be saved
+    return refuse(503, "This ZooKeeper instance is not currently serving requests");
+  }
+  if (std::optional<rpc::HttpResponse> refusal = refuse_stranger("snapshot", request)) {
+    return refusal;
+  }
+  if (!sends_snapshots_) {
+    return refuse(503, "Snapshot command is disabled");
+  }
+  if (request.target.contains("streaming=false")) {
+    return refuse(400, "this server keeps no snapshots for ZooKeeper: use streaming=true");
+  }
+  if (snapshot_.is_running()) {
+    return refuse(429, "another snapshot is being sent");
+  }
+  return std::nullopt;
+}
+
+rpc::HttpResponse AdminServer::shed_connections(const rpc::HttpRequest& request) {
+  static constexpr std::string_view kCommand = "shed_connections";
+  const auto refuse = [](int status, std::string_view why) {
+    return json_response(refuse_admin_command(kCommand, why), status);
+  };
+  if (request.method != "POST") {
+    return refuse(405, "shed_connections needs the method POST");
+  }
+  if (const service::ZnodeStats tree = service_.stats(); !tree.is_serving && !tree.is_read_only) {
+    return refuse(503, "This ZooKeeper instance is not currently serving requests");  // its access lists may be old
+  }
+  if (std::optional<rpc::HttpResponse> refusal = refuse_stranger(kCommand, request)) {
+    return std::move(*refusal);
+  }
+  const std::expected<std::int64_t, std::string_view> percentage = percentage_in(request.body);
+  if (!percentage) {
+    return refuse(400, percentage.error());
+  }
+  const std::size_t closed = front_end_.shed_connections(static_cast<std::size_t>(*percentage));
+  return json_response(JsonItems()
+                           .text("command", kCommand)
+                           .raw("error", "null")
+                           .number("connections_shed", closed)
+                           .number("percentage_requested", *percentage)
+                           .object() +
+                       "\n");
+}
+
+rpc::HttpResponse AdminServer::answer(const rpc::HttpRequest& request) {
+  const std::string_view target = request.target;
+  std::string_view name = target.substr(0, target.find('?'));
+  const std::string_view query = target.substr(name.size());
+  if (!name.starts_with(url_) || (name.size() > url_.size() && name[url_.size()] != '/')) {
+    return {.status = 404, .body = "ZooKeeper's commands are at " + url_ + "\n"};
+  }
+  name.remove_prefix(std::min(name.size(), url_.size() + 1));
+  if (name.empty()) {
+    return {.content_type = "text/html", .body = list_admin_commands(url_)};
+  }
+  if (name == "restore" || name == "rest") {
+    return json_response(
+        refuse_admin_command(name, "not supported: a new cluster begins with a snapshot (`quorate import zookeeper`)"),
+        503);
+  }
+  if (name == "shed_connections" || name == "shed") {
+    return shed_connections(request);
+  }
+  if (name == "set_trace_mask" || name == "stmk") {
+    constexpr std::string_view kMask = "?traceMask=";
+    std::int64_t mask = 0;
+    const std::string_view digits = query.starts_with(kMask) ? query.substr(kMask.size()) : std::string_view();
+    if (digits.empty() || std::from_chars(digits.data(), digits.data() + digits.size(), mask).ec != std::errc()) {
+      return json_response(refuse_admin_command("set_trace_mask", "setTraceMask requires long traceMask argument"));
+    }
+    front_end_.set_trace_mask(mask);
+    name = "gtmk";
+  }
+  const std::string_view command = admin_command_of(name);
+  if (command.empty()) {
+    return json_response(refuse_admin_command(name, "Unknown command: " + std::string(name)));
+  }
+  if (command == "stat_reset") {
+    front_end_.reset_traffic();
+  } else if (command == "connection_stat_reset") {
+    front_end_.reset_connections();
+  }
+  return json_response(answer_admin_command(command, front_end_.report()));
+}
+
+}  // namespace quorate::zookeeper

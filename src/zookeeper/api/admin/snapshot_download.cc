@@ -1,0 +1,107 @@
+#include "zookeeper/api/admin/snapshot_download.h"
+
+#include <string>
+#include <utility>
+
+#include "zookeeper/api/admin/commands.h"
+#include "zookeeper/api/admin/json.h"
+#include "zookeeper/api/figures.h"
+
+namespace quorate::zookeeper {
+
+void SnapshotDownload::begin(std::shared_ptr<rpc::HttpResponder> client, std::vector<znode::Identity> identities) {
+  client_ = std::move(client);
+  identities_ = std::move(identities);
+  client_->set_producer(this);
+  client_->let_last();
+  service_.pin_records(Callback<group::PinnedRecords>::to<&SnapshotDownload::on_pinned>(this, ++number_));
+}
+
+void SnapshotDownload::on_pinned(std::uint64_t number, group::PinnedRecords records) {
+  if (number != number_ || !is_running()) {
+    return;
+  }
+  if (content_ == Content::file && !service_.has_root(identities_)) {
+    fail("Not authorized", 403);
+    return;
+  }
+  if (!records.first->valid()) {
+    fail("there is no tree yet");
+    return;
+  }
+  store_ = records.store;
+  file_ = std::make_shared<zookeeper_data::SnapshotCursor>(*records.store, std::move(records.first));
+  go_on();
+}
+
+void SnapshotDownload::go_on() {
+  constexpr std::size_t kMaxUnsentBytes = 256U << 10;
+  if (file_ == nullptr || is_reading_ || client_->unsent_bytes() > kMaxUnsentBytes) {
+    return;
+  }
+  is_reading_ = true;
+  store_->read_page_async(file_, 1, Callback<Result<env::RecordPage>>::to<&SnapshotDownload::on_page>(this, number_));
+}
+
+void SnapshotDownload::on_page(std::uint64_t number, Result<env::RecordPage> page) {
+  if (number != number_ || !is_running()) {
+    return;
+  }
+  is_reading_ = false;
+  if (!page) {
+    fail("this server cannot make a snapshot of its data: " + page.error().text);
+    return;
+  }
+  if (content_ == Content::file && page->sizes.front().value > 0) {
+    send(page->bytes.substr(page->sizes.front().key));
+  }
+  if (page->is_last) {
+    content_ == Content::file ? forget()->end() : send_digest();
+    return;
+  }
+  go_on();
+}
+
+void SnapshotDownload::send_digest() {
+  const std::string digest = JsonItems()
+                                 .number("zxid", file_->zxid())
+                                 .number("digest_version", zookeeper_data::kDigestVersion)
+                                 .number("digest", file_->digest())
+                                 .object();
+  const std::string answer =
+      JsonItems().text("command", "hash").raw("error", "null").raw("digests", JsonItems().item(digest).list()).object();
+  forget()->respond({.content_type = "application/json", .body = answer + "\n"});
+}
+
+void SnapshotDownload::send(std::string piece) {
+  if (std::exchange(has_begun_, true)) {
+    client_->add(std::move(piece));
+    return;
+  }
+  const std::int64_t zxid = file_->zxid();
+  client_->begin({.content_type = "application/octet-stream",
+                  .body = std::move(piece),
+                  .headers = {{"last_zxid", in_hex(zxid)},
+                              {"Content-Disposition", "attachment; filename=" + zookeeper_data::snapshot_name(zxid)}}});
+}
+
+void SnapshotDownload::fail(const std::string& why, int status) {
+  if (has_begun_) {
+    forget()->abort();
+  } else {
+    const std::string_view command = content_ == Content::file ? "snapshot" : "hash";
+    forget()->respond(
+        {.status = status, .content_type = "application/json", .body = refuse_admin_command(command, why)});
+  }
+}
+
+std::shared_ptr<rpc::HttpResponder> SnapshotDownload::forget() {
+  if (client_ != nullptr) {
+    client_->set_producer(nullptr);
+  }
+  file_.reset();
+  is_reading_ = has_begun_ = false;
+  return std::exchange(client_, nullptr);
+}
+
+}  // namespace quorate::zookeeper

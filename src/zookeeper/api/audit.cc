@@ -1,0 +1,125 @@
+#include "zookeeper/api/audit.h"
+
+#include <array>
+#include <optional>
+#include <utility>
+
+#include "zookeeper/tree/access.h"
+#include "zookeeper/tree/jute.h"
+#include "zookeeper/tree/stat.h"
+#include "zookeeper/tree/write_request.h"
+
+namespace quorate::zookeeper {
+namespace {
+
+using znode::MultiHeader;
+using znode::Operation;
+using znode::Permission;
+using znode::WriteRequest;
+
+std::string_view name_of(const WriteRequest& request) {
+  if (request.is_create()) {
+    return "create";
+  }
+  switch (request.operation) {
+    case Operation::erase:
+    case Operation::try_erase:
+    case Operation::erase_recursive:
+    case Operation::delete_container: return "delete";
+    case Operation::set_data: return "setData";
+    case Operation::set_acl: return "setAcl";
+    default: return {};
+  }
+}
+
+std::string_view type_of(const WriteRequest& request) {
+  constexpr std::array<std::string_view, 7> kTypes{
+      "persistent", "ephemeral",           "persistent_sequential",         "ephemeral_sequential",
+      "container",  "persistent_with_ttl", "persistent_sequential_with_ttl"};
+  const auto flags = static_cast<std::size_t>(request.flags);
+  return request.is_create() && flags < kTypes.size() ? kTypes[flags] : std::string_view();
+}
+
+std::string text_of(ByteView access) {
+  constexpr std::array kLetters{std::pair(Permission::create, 'c'), std::pair(Permission::erase, 'd'),
+                                std::pair(Permission::read, 'r'), std::pair(Permission::write, 'w'),
+                                std::pair(Permission::admin, 'a')};
+  std::string text;
+  for (const znode::AccessEntry& entry : znode::decode_access(access).value_or(znode::AccessList())) {
+    text += entry.who.scheme + ":" + entry.who.id + ":";
+    for (const auto& [permission, letter] : kLetters) {
+      if ((entry.permissions & std::to_underlying(permission)) != 0) {
+        text += letter;
+      }
+    }
+  }
+  return text;
+}
+
+/// Moves `answer` behind the result of this request. The name of a sequential node is only there.
+AuditEvent event_of(const WriteRequest& request, std::int32_t result_type, codec::JuteReader& answer) {
+  AuditEvent event{.operation = name_of(request),
+                   .path = std::string(request.is_create() ? answer.string() : request.path),
+                   .type = type_of(request),
+                   .access = request.operation == Operation::set_acl ? text_of(request.access) : ""};
+  if (result_type == std::to_underlying(Operation::create_with_stat) ||
+      result_type == std::to_underlying(Operation::set_data)) {
+    static_cast<void>(znode::Stat::read(answer));
+  }
+  return event;
+}
+
+std::vector<AuditEvent> events_of_multi(ByteView body, ByteView answer) {
+  codec::JuteReader request(body);
+  codec::JuteReader results(answer);
+  std::vector<AuditEvent> events;
+  for (MultiHeader header = MultiHeader::read(request); request.ok() && !header.is_last;
+       header = MultiHeader::read(request)) {
+    const WriteRequest one = znode::read_write_request(static_cast<Operation>(header.type), request);
+    const MultiHeader result = MultiHeader::read(results);
+    if (!results.ok() || result.type == std::to_underlying(Operation::error)) {
+      return {AuditEvent{.operation = "multiOperation", .has_failed = true}};
+    }
+    if (AuditEvent event = event_of(one, result.type, results); !event.operation.empty()) {
+      events.push_back(std::move(event));
+    }
+  }
+  return events;
+}
+
+}  // namespace
+
+std::vector<AuditEvent> audit_events(std::int32_t operation, ByteView request, znode::ErrorCode error,
+                                     ByteView answer) {
+  const bool has_failed = error != znode::ErrorCode::ok;
+  if (operation == std::to_underlying(Operation::reconfigure)) {
+    return {AuditEvent{.operation = "reconfig", .has_failed = has_failed}};
+  }
+  if (operation == std::to_underlying(Operation::multi)) {
+    return has_failed ? std::vector{AuditEvent{.operation = "multiOperation", .has_failed = true}}
+                      : events_of_multi(request, answer);
+  }
+  if (!znode::is_write(operation)) {
+    return {};
+  }
+  codec::JuteReader in(request);
+  const WriteRequest one = znode::read_write_request(static_cast<Operation>(operation), in);
+  codec::JuteReader result(answer);
+  AuditEvent event = event_of(one, operation, result);
+  if (has_failed) {
+    event.path = one.path;
+    event.has_failed = true;
+  }
+  return {std::move(event)};
+}
+
+std::string user_names(const std::vector<znode::Identity>& identities) {
+  std::string names;
+  for (const znode::Identity& one : identities) {
+    const bool is_digest = one.scheme == "digest";  // user:hash
+    names += (names.empty() ? "" : ",") + (is_digest ? one.id.substr(0, one.id.find(':')) : one.id);
+  }
+  return names;
+}
+
+}  // namespace quorate::zookeeper

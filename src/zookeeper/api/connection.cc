@@ -1,0 +1,542 @@
+#include "zookeeper/api/connection.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include "zookeeper/api/four_letter_words.h"
+#include "zookeeper/api/logins/credentials.h"
+#include "zookeeper/tree/write_request.h"
+
+namespace quorate::zookeeper {
+namespace {
+
+constexpr std::size_t kHeaderBytes = 8;         // RequestHeader
+constexpr std::size_t kReplyHeaderBytes = 16;   // ReplyHeader
+constexpr std::size_t kMaxConnectBytes = 1024;  // a ConnectRequest has 45
+constexpr std::size_t kPasswordBytes = 16;
+constexpr std::size_t kCopyBelow = 2048;  // copying a smaller answer is cheaper than sending it as a part of its own
+constexpr std::size_t kMostReservedBytes = 4096;  // for answers that have not come yet
+// Above one of these, requests wait in the client's socket.
+constexpr std::size_t kMaxInFlightBytes = 16U << 20;
+constexpr std::size_t kMaxUnsentBytesToRead = 4U << 20;
+constexpr std::size_t kSmallHeldBytes = 64U << 10;  // a connection that holds less is not closed for the others' bytes
+constexpr Duration kTimeToConnect = std::chrono::seconds(10);
+constexpr Duration kLinger = std::chrono::seconds(2);
+constexpr Duration kMaxPause = std::chrono::seconds(60);
+
+constexpr std::int32_t kPing = std::to_underlying(znode::Operation::ping);
+constexpr std::int32_t kEventXid = -1;
+constexpr std::int32_t kPingXid = -2;
+constexpr std::int32_t kSyncConnected = 3;  // the state in a WatcherEvent
+
+/// These requests pass the request throttle. Otherwise a session could expire, or outlive its client.
+bool is_about_session(std::int32_t operation) {
+  return operation == kPing || operation == std::to_underlying(znode::Operation::close_session);
+}
+
+/// Clients do not repeat `set_watches` after an error, so they would lose their watches.
+bool may_be_refused(std::int32_t operation) {
+  return !is_about_session(operation) && operation != std::to_underlying(znode::Operation::set_watches) &&
+         operation != std::to_underlying(znode::Operation::set_watches_with_persistent);
+}
+
+}  // namespace
+
+Connection::Connection(FrontEnd& front_end, rpc::Output& output)
+    : front_end_(front_end),
+      output_(output),
+      number_(++front_end.connections_made_),
+      identities_{identity_of_address(output.remote())},
+      last_heard_(front_end.clock_.now()),
+      state_since_(last_heard_),
+      established_(front_end.clock_.wall()) {
+  if (const std::string_view subject = output_.peer_common_name(); !subject.empty()) {
+    prove({.scheme = "x509", .id = std::string(subject)});
+  }
+  if (!output_.is_encrypted()) {
+    const std::string& address = identities_.front().id;
+    const bool is_local = address.starts_with("127.") || address == "::1";
+    ++(is_local ? front_end_.traffic_.plain_local_connections : front_end_.traffic_.plain_remote_connections);
+  }
+  front_end_.connections_.insert(this);
+  if (!front_end_.add_connection(identities_.front().id)) {
+    close_after_output("too_many_connections_from_address", false);
+  }
+}
+
+Connection::~Connection() {
+  const std::optional<std::int32_t> length = input_.incomplete_length();
+  if (length && state_ != State::closing && !is_draining_) {
+    report_broken("only a part of a request came", *length, front_end_.config_.max_frame_bytes);
+  }
+  if (service_ != nullptr) {
+    service_->close();
+  }
+  if (state_ != State::closing && !has_timed_out_) {
+    ++front_end_.traffic_.dropped_connections;
+  }
+  drop_throttled();
+  front_end_.held_bytes_ -= counted_bytes_;
+  front_end_.outstanding_requests_ -= counted_requests_;
+  front_end_.request_throttle_.wake(front_end_.outstanding_requests_);
+  front_end_.remove_connection(identities_.front().id);
+  front_end_.connections_.erase(this);
+}
+
+// ---- input
+
+bool Connection::receive(Buffer bytes, Instant now) {
+  last_heard_ = now;
+  front_end_.traffic_.received_bytes += bytes.size();
+  if (!throttled_) {
+    throttled_for_ = {};
+  }
+  if (state_ != State::closing) {
+    input_.add(std::move(bytes));
+    is_calling_ = true;
+    read_frames();
+    is_calling_ = false;
+  }
+  return true;
+}
+
+void Connection::read_frames() {
+  submit_throttled();
+  while (may_read()) {
+    const std::size_t limit = state_ == State::fresh ? kMaxConnectBytes : front_end_.config_.max_frame_bytes;
+    const std::optional<Buffer> frame = input_.next(limit);
+    if (!frame) {
+      if (const std::optional<std::int32_t> length = input_.refused_length()) {
+        refuse_frame(*length);
+      }
+      break;
+    }
+    if (state_ == State::fresh) {
+      connect(*frame);
+    } else {
+      handle_request(*frame);
+    }
+  }
+  count_held_requests();
+  if (front_end_.held_bytes_ > front_end_.config_.max_held_bytes && counted_bytes_ > kSmallHeldBytes) {
+    ++front_end_.traffic_.rejected_requests;
+    report_broken("too many bytes of requests wait on this server", static_cast<std::int64_t>(counted_bytes_),
+                  front_end_.config_.max_held_bytes);
+    close_after_output("too_many_waiting_bytes", false);
+  }
+  update_reading();
+}
+
+void Connection::count_held_requests() {
+  const std::size_t held = input_.held_bytes() + (throttled_ ? throttled_->body.size() : 0) + in_flight_bytes_;
+  front_end_.held_bytes_ += held - counted_bytes_;
+  counted_bytes_ = held;
+  const std::size_t requests = takes_answers() ? in_flight_.size() : 0;  // a client that does not read slows no other
+  front_end_.outstanding_requests_ += requests - counted_requests_;
+  counted_requests_ = requests;
+  front_end_.request_throttle_.wake(front_end_.outstanding_requests_);
+}
+
+std::size_t Connection::outstanding_requests() const {
+  return front_end_.outstanding_requests_ - counted_requests_ + (takes_answers() ? in_flight_.size() : 0);
+}
+
+bool Connection::may_read() const {
+  if (is_draining_ || kerberos_xid_ || throttled_ || state_ == State::connecting || state_ == State::closing) {
+    return false;
+  }
+  return state_ == State::fresh ||
+         (!service_->is_full() && in_flight_bytes_ < kMaxInFlightBytes && takes_answers() && !must_wait_for_answers());
+}
+
+bool Connection::must_wait_for_answers() const {
+  const std::size_t limit = front_end_.config_.max_outstanding_requests;
+  return limit != 0 && !in_flight_.empty() && outstanding_requests() > limit;
+}
+
+bool Connection::takes_answers() const { return unsent_bytes() < kMaxUnsentBytesToRead; }
+
+void Connection::update_reading() {
+  const bool reads = state_ == State::closing || input_.held_bytes() == 0 || may_read();
+  if (reads != std::exchange(is_reading_, reads)) {
+    output_.set_reading(reads);
+  }
+}
+
+/// Also a four-letter word: it stands where the length of the first frame would be.
+void Connection::refuse_frame(std::int32_t length) {
+  if (state_ != State::fresh) {
+    ++front_end_.traffic_.rejected_requests;
+    report_broken("a request is too long", length, front_end_.config_.max_frame_bytes);
+    close_after_output("frame_too_long", false);
+    return;
+  }
+  const std::string word = word_of(length);
+  if (!is_known_word(word)) {
+    report_broken("the first message is too long, or not ZooKeeper's", length, kMaxConnectBytes);
+    close_after_output("not_zookeeper", false);
+    return;
+  }
+  answer_four_letters(word);
+}
+
+void Connection::report_broken(std::string_view reason, std::int64_t bytes, std::size_t limit) const {
+  if (front_end_.config_.on_broken_connection) {
+    front_end_.config_.on_broken_connection(
+        {.client = output_.remote(), .reason = reason, .bytes = bytes, .limit = limit});
+  }
+}
+
+void Connection::answer_four_letters(const std::string& word) {
+  std::string argument;
+  if (word == "stmk") {
+    constexpr std::size_t kMaskBytes = 8;
+    argument = input_.peek(word.size() + kMaskBytes).substr(word.size());
+    if (argument.size() < kMaskBytes) {
+      return;  // comes again with the next bytes
+    }
+  }
+  count_received();
+  const std::string text = front_end_.execute_word(word, argument);
+  ++traffic_.sent;
+  ++front_end_.traffic_.sent;
+  append(Buffer::copy_of(text));
+  write_output();  // now: the client may have closed its half already
+  close_after_output("four_letter_word", false);
+}
+
+void Connection::connect(const Buffer& frame) {
+  codec::JuteReader in(frame.view());
+  (void)in.int32();  // the protocol's version, which ZooKeeper does not check either
+  service::ZnodeConnect request;
+  request.last_zxid_seen = in.int64();
+  request.timeout_ms = in.int32();
+  request.session = in.int64();
+  request.password = in.string();
+  if (!in.ok()) {
+    report_broken("the first message is malformed", static_cast<std::int64_t>(frame.size()), kMaxConnectBytes);
+    close_after_output("not_zookeeper", false);
+    return;
+  }
+  knows_read_only_ = !in.at_end();
+  request.may_be_read_only = knows_read_only_ && in.boolean();
+  if (!front_end_.connection_throttle_.admit(request.session == 0, last_heard_)) {
+    ++front_end_.traffic_.rejected_connections;
+    close_after_output("connection_throttle", false);
+    return;
+  }
+  count_received();
+  ++front_end_.traffic_.connect_requests;
+  front_end_.traffic_.continued_sessions += request.session == 0 ? 0 : 1;
+  state_ = State::connecting;
+  service_ = &front_end_.service_.connect(request, identities_, *this);
+}
+
+void Connection::handle_request(const Buffer& frame) {
+  codec::JuteReader in(frame.view());
+  const std::int32_t xid = in.int32();
+  const std::int32_t operation = in.int32();
+  if (!in.ok()) {
+    report_broken("a request has no header", static_cast<std::int64_t>(frame.size()),
+                  front_end_.config_.max_frame_bytes);
+    close_after_output("malformed_frame", false);
+    return;
+  }
+  count_received();
+  if (operation == static_cast<std::int32_t>(znode::Operation::auth)) {
+    authenticate(xid, in);
+  } else if (operation == static_cast<std::int32_t>(znode::Operation::sasl)) {
+    continue_sasl(xid, in);
+  } else if (!may_submit()) {
+    write_answer(xid, 0, znode::ErrorCode::authentication_required, {});
+    close_after_output("authentication_required", true);
+  } else {
+    throttle({xid, operation, frame.slice(kHeaderBytes, frame.size() - kHeaderBytes), last_heard_});
+  }
+}
+
+void Connection::throttle(Request request) {
+  if (front_end_.config_.request_throttle.max_requests == 0 || is_about_session(request.operation) ||
+      front_end_.request_throttle_.admits(output_, outstanding_requests())) {
+    submit(std::move(request));
+    return;
+  }
+  throttled_ = std::make_unique<Request>(std::move(request));
+  throttled_since_ = front_end_.clock_.now();
+  front_end_.request_throttle_.enter(output_);
+  ++front_end_.traffic_.throttle_waits;
+  service_->touch();
+}
+
+void Connection::submit_throttled() {
+  if (throttled_ && front_end_.request_throttle_.admits(output_, outstanding_requests())) {
+    front_end_.request_throttle_.leave(output_);
+    throttled_for_ += front_end_.clock_.now() - throttled_since_;
+    submit(std::move(*std::exchange(throttled_, nullptr)));
+  }
+}
+
+void Connection::drop_throttled() {
+  if (std::exchange(throttled_, nullptr)) {
+    front_end_.request_throttle_.leave(output_);
+    ++front_end_.traffic_.dropped_requests;
+  }
+}
+
+/// The request may have come while an earlier one was already waiting. So its own age counts too.
+bool Connection::has_waited_too_long(const Request& request) const {
+  const Duration limit = front_end_.config_.request_throttle.wait_time;
+  return limit != Duration() && throttled_for_ > limit && front_end_.clock_.now() - request.since > limit &&
+         may_be_refused(request.operation);
+}
+
+void Connection::submit(Request request) {
+  const std::size_t bytes = kHeaderBytes + request.body.size();
+  in_flight_.push_back({.bytes = bytes,
+                        .operation = request.operation,
+                        .since = request.since,
+                        .body = front_end_.config_.on_change ? request.body : Buffer()});
+  in_flight_bytes_ += bytes;
+  if (has_waited_too_long(request)) {
+    ++front_end_.traffic_.throttled_requests;
+    service_->refuse(request.xid, znode::ErrorCode::throttled);
+  } else {
+    service_->submit(request.xid, request.operation, std::move(request.body));
+  }
+}
+
+// ---- reports of the service
+
+void Connection::on_connected(const service::ZnodeSession& session) {
+  state_ = State::open;
+  session_ = session.id;
+  timeout_ms_ = session.timeout_ms;
+  last_ = {.operation = kConnectOperation, .xid = 0, .at = front_end_.clock_.now()};
+  write_connect_response(session);  // the flush that it requests reads what waits behind the ConnectRequest
+}
+
+void Connection::on_answer(const service::ZnodeAnswer& answer) {
+  if (answer.xid == kPingXid) {  // may have overtaken others
+    const auto ping = std::ranges::find(in_flight_, kPing, &InFlight::operation);
+    std::rotate(in_flight_.begin(), ping, ping == in_flight_.end() ? ping : ping + 1);
+  }
+  const InFlight request = std::move(in_flight_.front());
+  in_flight_.pop_front();
+  in_flight_bytes_ -= request.bytes;
+  const Instant now = front_end_.clock_.now();
+  const Duration latency = now - request.since;
+  const bool is_update = znode::is_write(request.operation);
+  traffic_.latencies.add(latency);
+  front_end_.traffic_.latencies.add(latency);
+  (is_update ? front_end_.traffic_.updates : front_end_.traffic_.reads).add(latency);
+  last_ = {.operation = request.operation,
+           .xid = answer.xid < 0 ? last_.xid : answer.xid,
+           .zxid = answer.zxid,
+           .at = now,
+           .latency = latency};
+  if (front_end_.config_.on_change) {
+    for (const AuditEvent& event :
+         audit_events(request.operation, request.body.view(), answer.error, answer.body.view())) {
+      front_end_.config_.on_change(session_, identities_, answer.zxid, event);
+    }
+  }
+  write_answer(answer.xid, answer.zxid, answer.error, answer.body);
+}
+
+void Connection::on_event(const service::ZnodeEvent& event) {
+  codec::JuteWriter body;
+  body.int32(static_cast<std::int32_t>(event.type));
+  body.int32(kSyncConnected);
+  body.string(event.path);
+  front_end_.traffic_.event_bytes += kReplyHeaderBytes + body.size();
+  write_answer(kEventXid, event.zxid, znode::ErrorCode::ok, Buffer::adopt(body.take()));
+}
+
+void Connection::on_closed(service::ZnodeClosed why) {
+  using service::ZnodeClosed;
+  service_ = nullptr;
+  switch (why) {
+    case ZnodeClosed::session_expired:
+      if (state_ == State::connecting) {
+        write_connect_response({.password = std::string(kPasswordBytes, '\0')});
+        close_after_output("session_expired", true);
+      } else {
+        close_after_output("session_expired", false);
+      }
+      break;
+    case ZnodeClosed::session_closed: close_after_output("session_closed", false); break;
+    case ZnodeClosed::session_moved: close_after_output("session_moved", false); break;
+    case ZnodeClosed::behind: close_after_output("client_has_seen_more", false); break;
+    case ZnodeClosed::unavailable: close_after_output("unavailable", false); break;
+    case ZnodeClosed::refused: close_after_output("refused_request", true); break;
+  }
+}
+
+// ---- output
+
+void Connection::write_connect_response(const service::ZnodeSession& session) {
+  codec::JuteWriter out;
+  out.int32(0);  // the length, below
+  out.int32(0);  // the protocol's version
+  out.int32(session.timeout_ms);
+  out.int64(session.id);
+  out.buffer(session.password);
+  if (knows_read_only_) {
+    out.boolean(session.is_read_only);
+  }
+  count_sent(out.size());
+  out.patch_int32(0, static_cast<std::int32_t>(out.size() - sizeof(std::int32_t)));
+  append(Buffer::adopt(out.take()));
+}
+
+void Connection::count_received() {
+  ++traffic_.received;
+  ++front_end_.traffic_.received;
+}
+
+void Connection::count_sent(std::size_t bytes) {
+  ++traffic_.sent;
+  ServerTraffic& all = front_end_.traffic_;
+  ++all.sent;
+  all.sent_bytes += bytes;
+  all.answer_bytes.count(bytes);
+}
+
+void Connection::write_answer(std::int32_t xid, std::int64_t zxid, znode::ErrorCode error, const Buffer& body) {
+  count_sent(kReplyHeaderBytes + body.size());
+  if (small_.size() == 0) {  // the other answers that are due mostly follow at once, and are alike
+    const std::size_t bytes = sizeof(std::int32_t) + kReplyHeaderBytes + (body.size() < kCopyBelow ? body.size() : 0);
+    small_.reserve(std::min(bytes * (in_flight_.size() + 1), kMostReservedBytes));
+  }
+  small_.integers(static_cast<std::int32_t>(kReplyHeaderBytes + body.size()), xid, zxid, std::to_underlying(error));
+  unwritten_bytes_ += sizeof(std::int32_t) + kReplyHeaderBytes;
+  append(body);
+}
+
+void Connection::append(const Buffer& bytes) {
+  unwritten_bytes_ += bytes.size();
+  if (bytes.size() < kCopyBelow) {
+    small_.encoded(bytes.view());
+  } else {
+    chunks_.push_back(Buffer::adopt(small_.take()));
+    chunks_.push_back(bytes);
+  }
+  if (unsent_bytes() > front_end_.config_.max_unsent_bytes && state_ != State::closing) {
+    report_broken("the client does not read its answers", static_cast<std::int64_t>(unsent_bytes()),
+                  front_end_.config_.max_unsent_bytes);
+    close_after_output("client_does_not_read", false);
+    drops_output_ = true;
+  }
+  if (!is_calling_) {
+    output_.request_flush();
+  }
+}
+
+void Connection::write_output() {
+  if (unwritten_bytes_ > 0) {
+    chunks_.push_back(Buffer::adopt(small_.take()));
+    output_.write(chunks_);
+    chunks_.clear();
+    unwritten_bytes_ = 0;
+  }
+}
+
+bool Connection::flush() {
+  if (state_ != State::closing) {
+    is_calling_ = true;
+    if (state_ == State::open && takes_answers()) {
+      service_->resume();
+    }
+    read_frames();  // those that waited for the answers of this loop iteration
+    is_calling_ = false;
+  }
+  if (is_draining_ && state_ != State::closing && in_flight_.empty()) {
+    close_after_output("NO_ERROR", false);
+  }
+  if (drops_output_) {
+    return false;
+  }
+  const bool was_full = !takes_answers();
+  write_output();
+  if (was_full && takes_answers()) {
+    output_.request_flush();  // answers may wait in the service
+  }
+  return state_ != State::closing || lets_client_read_ || output_.unsent_bytes() > 0;
+}
+
+/// A flush would take another loop iteration. A client that has all its answers needs none.
+bool Connection::on_drained() { return state_ != State::open || !in_flight_.empty() || input_.held_bytes() > 0; }
+
+// ---- the end
+
+void Connection::close_after_output(std::string_view reason, bool lets_client_read) {
+  if (service_ != nullptr) {
+    std::exchange(service_, nullptr)->close();
+  }
+  state_ = State::closing;
+  state_since_ = front_end_.clock_.now();
+  lets_client_read_ = lets_client_read;
+  input_ = {};
+  kerberos_.reset();
+  drop_throttled();
+  in_flight_ = {};
+  in_flight_bytes_ = 0;
+  count_held_requests();
+  output_.on_connection_ended(reason);
+  if (!is_calling_) {
+    output_.request_flush();
+  }
+}
+
+void Connection::shut_down() { is_draining_ = true; }
+
+void Connection::leave() {
+  shut_down();
+  output_.request_flush();
+}
+
+bool Connection::check_timeouts(Instant now) {
+  switch (state_) {
+    case State::fresh:
+      if (now - state_since_ < kTimeToConnect) {
+        return true;
+      }
+      ++front_end_.traffic_.expired_without_session;
+      has_timed_out_ = true;
+      return false;
+    case State::connecting: return true;  // the service has a deadline
+    case State::open:
+      if (!is_reading_ && now - last_heard_ < std::chrono::milliseconds(timeout_ms_) + kMaxPause) {
+        service_->touch();  // its pings wait in the socket
+      }
+      has_timed_out_ =
+          now - last_heard_ >= std::chrono::milliseconds(timeout_ms_) + (is_reading_ ? Duration() : kMaxPause);
+      return !has_timed_out_;
+    case State::closing: return now - state_since_ < (output_.unsent_bytes() > 0 ? kTimeToConnect : kLinger);
+  }
+  return false;
+}
+
+void Connection::reset_counters() {
+  traffic_ = {};
+  last_ = {};
+}
+
+ConnectionReport Connection::report() const {
+  const Duration patience = session_ == 0 ? kTimeToConnect : std::chrono::milliseconds(timeout_ms_);
+  return {.number = number_,
+          .remote = std::string(output_.remote()),
+          .traffic = traffic_,
+          .pending = in_flight_.size(),
+          .is_read = is_reading_,
+          .has_unsent = unsent_bytes() > 0,
+          .session = session_,
+          .timeout_ms = timeout_ms_,
+          .established = established_,
+          .last = last_,
+          .remaining = std::max(Duration(), last_heard_ + patience - front_end_.clock_.now())};
+}
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,166 @@
+#pragma once
+// One client of ZooKeeper's port: frames in, frames out.
+//
+//   fresh --ConnectRequest--> connecting --on_connected--> open --> closing
+//     +--four-letter word or a mistake--------------------------------^
+//
+// Invariants:
+//   1. Nothing is submitted before the session is open. Requests that a client sends right behind its ConnectRequest
+//      wait.
+//   2. Answers and events leave in the order in which the service reports them.
+//   3. Bounded memory: above a limit of requests in progress, of their bytes or of unsent answers, nothing more is read
+//      from the client. TCP's flow control then makes the client wait.
+//   4. A client gets the last answer before the connection closes. Bytes that it sends meanwhile are read and dropped:
+//      if they stayed unread, the kernel would reset the connection, and the answer would be lost.
+//   5. While a request waits in the request throttle, all later ones of this client wait behind it.
+// Owned by its listener, on the loop. connection_authentication.cc has the logins.
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/fifo.h"
+#include "zookeeper/api/frame_reader.h"
+#include "zookeeper/api/front_end.h"
+#include "zookeeper/api/logins/digest_md5.h"
+#include "zookeeper/api/logins/kerberos.h"
+#include "zookeeper/api/traffic.h"
+#include "zookeeper/service/client.h"
+#include "zookeeper/tree/jute.h"
+
+namespace quorate::zookeeper {
+
+class Connection final : public rpc::Connection, private service::ZnodeClient {
+ public:
+  Connection(FrontEnd& front_end, rpc::Output& output);
+  ~Connection() override;
+  Connection(const Connection&) = delete;
+  Connection& operator=(const Connection&) = delete;
+
+  [[nodiscard]] bool receive(Buffer bytes, Instant now) override;
+  [[nodiscard]] bool flush() override;
+  bool on_drained() override;
+  [[nodiscard]] bool check_timeouts(Instant now) override;
+  /// The protocol has no message for it: the connection closes after the answers to what was submitted.
+  void shut_down() override;
+  [[nodiscard]] bool wants_flush() const override { return unwritten_bytes_ > 0; }
+  /// Like shut_down(), while the server goes on.
+  void leave();
+
+  [[nodiscard]] ConnectionReport report() const;
+  /// Serves the four-letter word `crst`.
+  void reset_counters();
+
+ private:
+  enum class State : std::uint8_t { fresh, connecting, open, closing };
+  struct Request {
+    std::int32_t xid = 0;
+    std::int32_t operation = 0;
+    Buffer body;
+    Instant since;  ///< it was read from the socket
+  };
+  struct InFlight {
+    std::size_t bytes = 0;
+    std::int32_t operation = 0;
+    Instant since;
+    Buffer body;  ///< only for the audit log
+  };
+
+  void on_connected(const service::ZnodeSession& session) override;
+  void on_answer(const service::ZnodeAnswer& answer) override;
+  [[nodiscard]] bool takes_answers() const override;
+  void on_event(const service::ZnodeEvent& event) override;
+  void on_closed(service::ZnodeClosed why) override;
+
+  void read_frames();
+  /// Tells the front end how many requests, and how many bytes of them, this connection holds.
+  void count_held_requests();
+  /// Of all connections, with the latest ones of this one.
+  [[nodiscard]] std::size_t outstanding_requests() const;
+  /// True if the limit of all clients' requests allows this one no more at the moment.
+  [[nodiscard]] bool must_wait_for_answers() const;
+  [[nodiscard]] bool may_read() const;
+  void update_reading();
+  void connect(const Buffer& frame);
+  void handle_request(const Buffer& frame);
+  /// Submits the request, or lets it wait in the request throttle.
+  void throttle(Request request);
+  /// Submits the request that waits there, if its turn has come.
+  void submit_throttled();
+  void drop_throttled();
+  [[nodiscard]] bool has_waited_too_long(const Request& request) const;
+  void submit(Request request);
+
+  void authenticate(std::int32_t xid, codec::JuteReader packet);
+  void continue_sasl(std::int32_t xid, codec::JuteReader request);
+  [[nodiscard]] SaslStep continue_digest_md5(ByteView token);
+  void continue_kerberos(std::int32_t xid, ByteView token);
+  void on_kerberos_step(std::uint64_t unused, SaslStep step);
+  void answer_sasl(std::int32_t xid, const SaslStep& step);
+  /// Adds an identity. If it belongs to a super user, the super user's identity is added too.
+  void prove(znode::Identity identity);
+  /// The same for a client that has a session.
+  void prove_in_session(znode::Identity identity);
+  [[nodiscard]] bool has_room_for(const znode::Identity& identity) const;
+  /// False if the client must authenticate first.
+  [[nodiscard]] bool may_submit() const;
+  void refuse_frame(std::int32_t length);
+  /// `reason`, `bytes` and `limit`: see BrokenConnection.
+  void report_broken(std::string_view reason, std::int64_t bytes, std::size_t limit) const;
+  void answer_four_letters(const std::string& word);
+
+  void write_connect_response(const service::ZnodeSession& session);
+  void count_received();
+  void count_sent(std::size_t bytes);
+  void write_answer(std::int32_t xid, std::int64_t zxid, znode::ErrorCode error, const Buffer& body);
+  void append(const Buffer& bytes);
+  void write_output();
+  [[nodiscard]] std::size_t unsent_bytes() const { return unwritten_bytes_ + output_.unsent_bytes(); }
+  /// Releases the session's connection. The output that waits is still sent, and then the connection closes. `reason`
+  /// is for metrics.
+  void close_after_output(std::string_view reason, bool lets_client_read);
+
+  FrontEnd& front_end_;
+  rpc::Output& output_;
+  const std::uint64_t number_;
+  State state_ = State::fresh;
+  bool is_reading_ = true;
+  bool is_calling_ = false;        ///< inside receive() or flush(), so that a flush follows anyway
+  bool is_draining_ = false;       ///< after shut_down()
+  bool knows_read_only_ = true;    ///< false for clients of 3.3 and before: their ConnectResponse has a field less
+  bool lets_client_read_ = false;  ///< while closing: until the client closes, or kLinger has passed
+  bool drops_output_ = false;      ///< too much of it waits
+  bool has_timed_out_ = false;     ///< the server ends it, because the client is silent
+
+  FrameReader input_;
+  std::unique_ptr<Request> throttled_;  ///< not null while the connection is in the queue of the request throttle
+  Instant throttled_since_;
+  Duration throttled_for_{};          ///< how long the requests in input_ have waited for the request throttle
+  std::size_t counted_bytes_ = 0;     ///< of FrontEnd::held_bytes_
+  std::size_t counted_requests_ = 0;  ///< of FrontEnd::outstanding_requests_
+  codec::JuteWriter small_;           ///< the end of the output, behind `chunks_`
+  std::vector<Buffer> chunks_;
+  std::size_t unwritten_bytes_ = 0;
+
+  service::ZnodeConnection* service_ = nullptr;  ///< from the ConnectRequest to the last report
+  std::vector<znode::Identity> identities_;
+  std::unique_ptr<DigestMd5> sasl_;           ///< while the client authenticates with it
+  std::unique_ptr<KerberosLogin> kerberos_;   ///< the same
+  std::optional<std::int32_t> kerberos_xid_;  ///< of the request on which Kerberos works
+  Fifo<InFlight> in_flight_;                  ///< in the order of their answers
+  std::size_t in_flight_bytes_ = 0;
+  Instant last_heard_;
+  Instant state_since_;  ///< of `fresh` and `closing`
+
+  Traffic traffic_;
+  std::int64_t session_ = 0;
+  std::int32_t timeout_ms_ = 0;
+  const WallTime established_;
+  LastAnswer last_;
+};
+
+}  // namespace quorate::zookeeper

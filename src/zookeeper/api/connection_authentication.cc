@@ -1,0 +1,136 @@
+// How the client of a connection proves its identities: auth packets, and SASL with DIGEST-MD5 or Kerberos.
+
+#include <algorithm>
+#include <iterator>
+#include <optional>
+#include <utility>
+
+#include "zookeeper/api/connection.h"
+#include "zookeeper/api/logins/credentials.h"
+
+namespace quorate::zookeeper {
+namespace {
+
+constexpr std::size_t kMaxIdentities = 100;  // proved by one client
+constexpr std::size_t kMaxCredentialBytes = 4096;
+constexpr std::size_t kMaxIdentityBytes = 16U << 10;  // together: each write carries them through the log
+
+}  // namespace
+
+/// Answered at once, before the answers to earlier requests: clients expect it.
+void Connection::authenticate(std::int32_t xid, codec::JuteReader packet) {
+  (void)packet.int32();  // always 0
+  const ByteView scheme = packet.string();
+  const ByteView credentials = packet.string();
+  std::optional<znode::Identity> identity = identity_of(scheme, credentials, output_.remote());
+  if (scheme == "x509" && !output_.peer_common_name().empty()) {
+    identity = {.scheme = "x509", .id = std::string(output_.peer_common_name())};  // proved by the handshake
+  }
+  if (!packet.ok() || !identity || credentials.size() > kMaxCredentialBytes || !has_room_for(*identity)) {
+    ++front_end_.traffic_.failed_authentications;
+    write_answer(xid, 0, znode::ErrorCode::auth_failed, {});
+    close_after_output("authentication_failed", true);
+    return;
+  }
+  service_->touch();
+  prove_in_session(std::move(*identity));
+  write_answer(xid, 0, znode::ErrorCode::ok, {});
+}
+
+void Connection::continue_sasl(std::int32_t xid, codec::JuteReader request) {
+  const ByteView token = request.string();
+  service_->touch();
+  if (front_end_.config_.kerberos != nullptr) {
+    continue_kerberos(xid, token);
+  } else if (front_end_.config_.sasl_users) {
+    answer_sasl(xid, continue_digest_md5(token));
+  } else {
+    answer_sasl(xid, {});  // as ZooKeeper answers without SASL: the client goes on without it
+  }
+}
+
+SaslStep Connection::continue_digest_md5(ByteView token) {
+  if (sasl_ == nullptr) {
+    sasl_ = std::make_unique<DigestMd5>();
+  }
+  SaslStep step{.answer = sasl_->answer(token, *front_end_.config_.sasl_users), .user = sasl_->user()};
+  if (!step.answer) {
+    step = {.failure = "wrong user or password"};
+  }
+  if (!step.answer || !step.user.empty()) {
+    sasl_.reset();
+  }
+  return step;
+}
+
+/// Nothing more is read from the client before the end of the step.
+void Connection::continue_kerberos(std::int32_t xid, ByteView token) {
+  if (kerberos_ == nullptr) {
+    kerberos_ = front_end_.config_.kerberos->begin(Callback<SaslStep>::to<&Connection::on_kerberos_step>(this));
+  }
+  kerberos_xid_ = xid;
+  if (!kerberos_->advance(std::string(token))) {
+    close_after_output("too_many_logins", false);  // a failure would keep some clients from trying again
+  }
+}
+
+void Connection::on_kerberos_step(std::uint64_t /*unused*/, SaslStep step) {
+  const std::int32_t xid = *std::exchange(kerberos_xid_, std::nullopt);
+  if (!step.user.empty() || !step.failure.empty()) {
+    kerberos_.reset();
+  }
+  answer_sasl(xid, step);
+}
+
+/// Before the answers to earlier requests, too. Requests that a client sends right behind its last token wait:
+/// `kerberos_xid_` stops the reading.
+void Connection::answer_sasl(std::int32_t xid, const SaslStep& step) {
+  const FrontEndConfig& config = front_end_.config_;
+  if (znode::Identity identity{.scheme = "sasl", .id = step.user}; !step.user.empty() && has_room_for(identity)) {
+    prove_in_session(std::move(identity));
+  }
+  codec::JuteWriter body;
+  body.buffer(step.answer);
+  if (!step.failure.empty()) {
+    ++front_end_.traffic_.failed_authentications;
+    if (config.on_failed_login) {
+      config.on_failed_login(identities_.front().id, step.failure);  // without the port: so repetitions are left out
+    }
+  }
+  if (step.failure.empty() || config.keeps_failed_sasl_clients) {
+    write_answer(xid, 0, znode::ErrorCode::ok, Buffer::adopt(body.take()));
+    return;
+  }
+  const bool is_required = std::ranges::count(config.required_schemes, "sasl") > 0;
+  write_answer(xid, 0, is_required ? znode::ErrorCode::authentication_required : znode::ErrorCode::auth_failed,
+               Buffer::adopt(body.take()));
+  close_after_output("authentication_failed", true);
+}
+
+bool Connection::has_room_for(const znode::Identity& identity) const {
+  std::size_t bytes = identity.id.size();
+  for (const znode::Identity& one : identities_) {
+    bytes += one.id.size();
+  }
+  return identities_.size() < kMaxIdentities && bytes <= kMaxIdentityBytes;
+}
+
+void Connection::prove(znode::Identity identity) {
+  std::ranges::move(front_end_.identities_behind(std::move(identity)), std::back_inserter(identities_));
+}
+
+void Connection::prove_in_session(znode::Identity identity) {
+  if (std::ranges::find(identities_, identity) == identities_.end()) {
+    prove(std::move(identity));
+    service_->set_identities(identities_);
+  }
+}
+
+bool Connection::may_submit() const {
+  const std::vector<std::string>& schemes = front_end_.config_.required_schemes;
+  return schemes.empty() || std::ranges::any_of(identities_, [&](const znode::Identity& one) {
+           return std::ranges::find(schemes, one.scheme) != schemes.end();
+         });
+}
+
+}  // namespace quorate::zookeeper

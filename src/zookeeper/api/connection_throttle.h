@@ -1,0 +1,48 @@
+#pragma once
+// ZooKeeper's connection throttle: how many clients may open a session, or continue one, in a time.
+//
+// Each client takes tokens from a bucket. With `freeze_time`, a share of the clients is refused before that. The share
+// rises while the bucket is empty, and falls while it is full. So a lasting crowd is refused evenly: otherwise those
+// clients that come first after each refill would get all tokens.
+// Owned by the front end, on the loop.
+
+#include <chrono>
+#include <cstdint>
+
+#include "net/rpc/token_bucket.h"
+
+namespace quorate::zookeeper {
+
+/// Names and defaults are those of ZooKeeper's `connection_throttle_*`.
+struct ConnectionThrottleConfig {
+  std::int64_t tokens = 0;  ///< size of the bucket; 0: no limit
+  std::int64_t fill_count = 1;
+  std::chrono::milliseconds fill_time{1};     ///< in which `fill_count` tokens return
+  std::chrono::milliseconds freeze_time{-1};  ///< between two changes of the refused share; -1: there is none
+  double drop_increase = 0.02;
+  double drop_decrease = 0.002;
+  double decrease_ratio = 0;               ///< the bucket counts as full if at most this part of it is missing
+  std::int64_t global_session_weight = 1;  ///< tokens for a new session
+  std::int64_t renew_session_weight = 1;   ///< tokens to continue a session
+};
+
+class ConnectionThrottle {
+ public:
+  explicit ConnectionThrottle(const ConnectionThrottleConfig& config);
+
+  /// False if the client must come again later.
+  [[nodiscard]] bool admit(bool is_new_session, Instant now);
+  /// The part of the clients that is refused although there are tokens.
+  [[nodiscard]] double refused_share() const { return refused_share_; }
+
+ private:
+  [[nodiscard]] bool is_in_refused_share(Instant now);
+
+  const ConnectionThrottleConfig config_;
+  rpc::TokenBucket bucket_;
+  double refused_share_ = 0;
+  double owed_refusals_ = 0;  ///< one client is refused when it reaches 1
+  Instant share_changed_;
+};
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,199 @@
+#pragma once
+// A client of the front end without a socket, and a service that the test answers for.
+
+#include <deque>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "zookeeper/api/front_end.h"
+#include "zookeeper/tree/jute.h"
+
+namespace quorate::zookeeper::testing {
+
+struct FakeClock final : env::Clock {
+  [[nodiscard]] Instant now() const override { return time; }
+  [[nodiscard]] WallTime wall() const override { return {}; }
+  Instant time{};
+};
+
+/// Keeps what the front end submits.
+struct FakeSession final : service::ZnodeConnection {
+  struct Request {
+    std::int32_t xid = 0;
+    std::int32_t operation = 0;
+    Buffer body;
+  };
+  void set_identities(std::vector<znode::Identity> proved) override { identities = std::move(proved); }
+  void submit(std::int32_t xid, std::int32_t operation, Buffer body) override {
+    requests.push_back({xid, operation, std::move(body)});
+    if (answers_at_once) {
+      answer("");
+    }
+  }
+  void refuse(std::int32_t xid, znode::ErrorCode error) override {
+    refused.push_back(xid);
+    requests.push_back({xid, 0, {}});
+    if (requests.size() == 1) {
+      answer("", error);
+    }
+  }
+  void touch() override { ++touches; }
+  void resume() override { ++resumptions; }
+  [[nodiscard]] bool is_full() const override { return requests.size() >= room; }
+  [[nodiscard]] std::size_t pending() const override { return requests.size(); }
+  void close() override { client = nullptr; }
+
+  void answer(std::string body, znode::ErrorCode error = znode::ErrorCode::ok) {
+    const Request request = requests.front();
+    requests.pop_front();
+    client->on_answer({.xid = request.xid, .zxid = ++zxid, .error = error, .body = Buffer::adopt(std::move(body))});
+  }
+  void end(service::ZnodeClosed why) { std::exchange(client, nullptr)->on_closed(why); }
+
+  service::ZnodeConnect connect;
+  std::vector<znode::Identity> identities;
+  service::ZnodeClient* client = nullptr;  ///< null after its end
+  std::deque<Request> requests;
+  std::vector<std::int32_t> refused;  ///< their xids
+  std::size_t room = 1000;
+  std::int64_t zxid = 0;
+  int touches = 0;
+  int resumptions = 0;
+  bool answers_at_once = false;
+};
+
+struct FakeService final : service::ZnodeService {
+  service::ZnodeConnection& connect(const service::ZnodeConnect& request, std::vector<znode::Identity> identities,
+                                    service::ZnodeClient& client) override {
+    sessions.push_back(std::make_unique<FakeSession>());
+    sessions.back()->connect = request;
+    sessions.back()->identities = std::move(identities);
+    sessions.back()->client = &client;
+    return *sessions.back();
+  }
+  service::Ticket change_members(service::MemberChange, Instant, service::AnswerTo) override { return 0; }
+  [[nodiscard]] service::ZnodeStats stats() const override { return tree; }
+  void pin_records(Callback<group::PinnedRecords> to) override { pins.push_back(to); }
+  [[nodiscard]] bool has_root(const std::vector<znode::Identity>& identities) const override {
+    return is_root_open || identities.front().scheme == "super";
+  }
+  [[nodiscard]] std::vector<service::ZnodeSessionReport> report_sessions() const override { return session_reports; }
+  [[nodiscard]] std::vector<service::ZnodeWatchReport> report_watches() const override { return watches; }
+  [[nodiscard]] std::map<std::string, service::QuotaReport> report_quotas() const override { return quotas; }
+  [[nodiscard]] std::optional<service::ZnodeNodeReport> report_node(ByteView, ByteView, std::size_t) const override {
+    return {};
+  }
+
+  // The front end calls nothing below.
+  [[nodiscard]] state::StateMachine& machine() override { std::abort(); }
+  [[nodiscard]] group::GroupEvents& events() override { std::abort(); }
+  void attach(group::Replica&) override {}
+  service::Ticket execute(Buffer, Instant, service::AnswerTo) override { return 0; }
+  service::Ticket read(Buffer, Instant, service::AnswerTo) override { return 0; }
+  void abandon(service::Ticket) override {}
+  [[nodiscard]] std::size_t pending() const override { return 0; }
+  void shut_down() override {}
+
+  std::vector<std::unique_ptr<FakeSession>> sessions;
+  service::ZnodeStats tree{.zxid = 0x1d, .nodes = 5, .is_leader = true, .has_leader = true, .is_serving = true};
+  std::vector<Callback<group::PinnedRecords>> pins;
+  bool is_root_open = false;
+  std::vector<service::ZnodeSessionReport> session_reports;
+  std::vector<service::ZnodeWatchReport> watches;
+  std::map<std::string, service::QuotaReport> quotas;
+};
+
+struct FakeFacts final : ServerFacts {
+  [[nodiscard]] Ensemble ensemble() const override { return members; }
+  [[nodiscard]] std::string settings() const override { return "clientPort=2181\n"; }
+  [[nodiscard]] std::string environment() const override { return "host.name=here\n"; }
+  [[nodiscard]] std::string system_properties() const override { return "os.name=Linux\n"; }
+  [[nodiscard]] DirectorySizes directory_sizes() const override { return {.data_bytes = 7, .log_bytes = 8}; }
+  [[nodiscard]] DescriptorCounts descriptors() const override { return {.open = 9, .limit = 1024}; }
+  [[nodiscard]] AdminFacts admin() const override {
+    return {.own_id = 1,
+            .leader_id = 1,
+            .leader_ip = "a",
+            .servers = {{1, "a:2888", "a:3888", "a:2181"}},
+            .observers = {{.id = 4, .address = "b:2888", .connected_ms = 1798057700000, .missing_entries = 7}},
+            .server_lines = "server.1=a"};
+  }
+  [[nodiscard]] NodeTimes times() const override { return node_times; }
+  NodeTimes node_times;
+  Ensemble members{.voters = 3, .connected = 2, .synced_followers = 1};
+};
+
+/// The other side of a connection.
+class FakeClient final : public rpc::Output {
+ public:
+  FakeClient(FrontEnd& front_end, FakeClock& clock) : clock_(clock), connection(front_end.accept(*this)) {}
+
+  [[nodiscard]] std::string_view remote() const override { return "10.0.0.7:4711"; }
+  void write(std::span<const Buffer> chunks) override {
+    for (const Buffer& chunk : chunks) {
+      (reads ? received : unread) += chunk.view();
+    }
+  }
+  [[nodiscard]] std::size_t unsent_bytes() const override { return unread.size(); }
+  void set_reading(bool server_reads) override { is_read = server_reads; }
+  void request_flush() override { ++flushes; }
+  void on_connection_ended(std::string_view reason) override { ended = reason; }
+
+  void send(std::string_view bytes) {
+    (void)connection->receive(Buffer::copy_of(bytes), clock_.time);
+    flush();
+  }
+  void send_frame(std::string_view content) { send(framed(content)); }
+  void flush() { is_open = connection->flush(); }
+
+  static std::string framed(std::string_view content) {
+    codec::JuteWriter out;
+    out.string(content);
+    return out.take();
+  }
+  static std::string connect_request(std::int64_t session = 0, bool knows_read_only = true) {
+    codec::JuteWriter out;
+    out.int32(0);
+    out.int64(0x77);
+    out.int32(10'000);
+    out.int64(session);
+    out.buffer(std::string(16, session == 0 ? '\0' : 'p'));
+    if (knows_read_only) {
+      out.boolean(false);
+    }
+    return out.take();
+  }
+  static std::string request(std::int32_t xid, std::int32_t operation, std::string_view body = {}) {
+    codec::JuteWriter out;
+    out.int32(xid);
+    out.int32(operation);
+    out.encoded(body);
+    return out.take();
+  }
+
+  /// One frame after the other that the server has sent.
+  std::string next_frame() {
+    codec::JuteReader in(received);
+    std::string frame(in.string());
+    received.erase(0, received.size() - in.remaining());
+    return frame;
+  }
+
+  std::string received;
+  std::string unread;  ///< waits in the server, because the client does not read
+  std::string_view ended;
+  bool reads = true;
+  bool is_read = true;
+  bool is_open = true;
+  int flushes = 0;
+
+ private:
+  FakeClock& clock_;
+
+ public:
+  std::unique_ptr<rpc::Connection> connection;
+};
+
+}  // namespace quorate::zookeeper::testing

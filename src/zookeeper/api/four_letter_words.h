@@ -1,0 +1,34 @@
+#pragma once
+// ZooKeeper's four-letter words: texts about the server for people and monitoring programs. Pure functions. The texts
+// are those of ZooKeeper 3.9.5; docs/zookeeper/README.md names what they leave out.
+//
+// A word stands where the length of a connection's first frame would be. An unknown one is answered by closing the
+// connection.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "zookeeper/api/server_report.h"
+
+namespace quorate::zookeeper {
+
+/// The four bytes of a frame's length, as text.
+[[nodiscard]] std::string word_of(std::int32_t length);
+
+[[nodiscard]] bool is_known_word(std::string_view word);
+
+/// Why a word is not executed: the text for the client. Empty if it may be executed. `word` must be known.
+[[nodiscard]] std::string objection_to_word(std::string_view word, const std::vector<std::string>& allowed,
+                                            bool is_serving);
+
+/// The words `crst`, `srst` and `stmk` also change something: see FrontEnd.
+[[nodiscard]] std::string answer_word(std::string_view word, const ServerReport& server);
+
+/// "leader", "follower", "standalone" or "read-only".
+[[nodiscard]] std::string_view mode_of(const ServerReport& server, const Ensemble& ensemble);
+
+/// What `cons` calls an operation: "GETD".
+[[nodiscard]] std::string_view short_name_of(std::int32_t operation);
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,120 @@
+#include "zookeeper/api/front_end.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "zookeeper/api/connection.h"
+#include "zookeeper/api/four_letter_words.h"
+#include "zookeeper/tree/jute.h"
+
+namespace quorate::zookeeper {
+
+FrontEnd::FrontEnd(service::ZnodeService& service, const ServerFacts& facts, const env::Clock& clock,
+                   FrontEndConfig config)
+    : service_(service),
+      facts_(facts),
+      clock_(clock),
+      config_(std::move(config)),
+      began_(clock.now()),
+      connection_throttle_(config_.connection_throttle),
+      request_throttle_(config_.request_throttle.max_requests) {}
+
+FrontEnd::~FrontEnd() = default;
+
+std::unique_ptr<rpc::Connection> FrontEnd::accept(rpc::Output& output) {
+  return std::make_unique<Connection>(*this, output);
+}
+
+bool FrontEnd::add_connection(const std::string& address) {
+  Address& known = addresses_[address];
+  const std::size_t limit = config_.max_connections_per_address;
+  if (++known.connections <= limit || limit == 0) {
+    return true;
+  }
+  ++traffic_.rejected_connections;
+  if (!std::exchange(known.is_reported, true) && config_.on_too_many_connections) {
+    config_.on_too_many_connections(address, limit);
+  }
+  return false;
+}
+
+void FrontEnd::remove_connection(const std::string& address) {
+  const auto known = addresses_.find(address);
+  if (known->second.connections <= 1) {
+    addresses_.erase(known);
+    return;
+  }
+  --known->second.connections;
+  known->second.is_reported = known->second.connections >= config_.max_connections_per_address;
+}
+
+ServerReport FrontEnd::report_numbers() const {
+  return {.service = service_,
+          .facts = facts_,
+          .version = config_.version,
+          .tree = service_.stats(),
+          .traffic = traffic_,
+          .refused_share = connection_throttle_.refused_share(),
+          .connection_count = connections_.size(),
+          .connections = {},
+          .now = clock_.wall(),
+          .uptime = clock_.now() - began_,
+          .trace_mask = trace_mask_};
+}
+
+ServerReport FrontEnd::report() const {
+  ServerReport report = report_numbers();
+  for (const Connection* connection : connections_) {
+    report.connections.push_back(connection->report());
+  }
+  std::ranges::sort(report.connections, {}, &ConnectionReport::number);
+  return report;
+}
+
+void FrontEnd::reset_connections() {
+  for (Connection* connection : connections_) {
+    connection->reset_counters();
+  }
+}
+
+std::size_t FrontEnd::shed_connections(std::size_t percentage) {
+  constexpr std::size_t kAll = 100;
+  std::size_t closed = 0;
+  std::size_t share = kAll - 1;  // so a small percentage closes at least one
+  for (Connection* connection : connections_) {
+    share += percentage;
+    if (share >= kAll) {
+      share -= kAll;
+      connection->leave();
+      ++closed;
+    }
+  }
+  return closed;
+}
+
+std::vector<znode::Identity> FrontEnd::identities_behind(znode::Identity identity) const {
+  std::vector<znode::Identity> identities;
+  if (std::ranges::find(config_.super_users, identity) != config_.super_users.end()) {
+    identities.push_back({.scheme = "super", .id = ""});
+  }
+  identities.push_back(std::move(identity));
+  return identities;
+}
+
+std::string FrontEnd::execute_word(std::string_view word, std::string_view argument) {
+  const service::ZnodeStats tree = service_.stats();
+  std::string objection = objection_to_word(word, config_.allowed_words, tree.is_serving || tree.is_read_only);
+  if (!objection.empty()) {
+    return objection;
+  }
+  if (word == "stmk") {
+    set_trace_mask(codec::JuteReader(argument).int64());
+  } else if (word == "srst") {
+    reset_traffic();
+  } else if (word == "crst") {
+    reset_connections();
+  }
+  return answer_word(word, report());
+}
+
+}  // namespace quorate::zookeeper

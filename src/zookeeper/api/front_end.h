@@ -1,0 +1,125 @@
+#pragma once
+// ZooKeeper's client port: makes the protocol's side of each connection, and has what all of them share. No sockets.
+//
+// The service decides everything about requests. This folder knows frames, headers, credentials and four-letter words.
+// Owned by `server`, on the node's loop; outlives its connections.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "env/clock.h"
+#include "net/rpc/server.h"
+#include "zookeeper/api/audit.h"
+#include "zookeeper/api/connection_throttle.h"
+#include "zookeeper/api/logins/digest_md5.h"
+#include "zookeeper/api/logins/kerberos.h"
+#include "zookeeper/api/request_throttle.h"
+#include "zookeeper/api/server_facts.h"
+#include "zookeeper/api/server_report.h"
+#include "zookeeper/service/znode_service.h"
+
+namespace quorate::zookeeper {
+
+/// A connection that ended because of the bytes that its client sent, or did not read.
+struct BrokenConnection {
+  std::string_view client;  ///< its address and port
+  std::string_view reason;  ///< a constant, for operators
+  std::int64_t bytes = 0;
+  std::size_t limit = 0;
+};
+
+struct FrontEndConfig {
+  std::string version = "3.9.5";  ///< shown by four-letter words; clients read its first three numbers
+  std::vector<std::string> allowed_words = {"srvr"};  ///< four-letter words; "*": all
+  std::size_t max_frame_bytes = 0xfffff;              ///< ZooKeeper's jute.maxbuffer
+  /// The limit for all connections together, of bytes in frames that are incomplete or wait.
+  std::size_t max_held_bytes = 256U << 20;
+  /// A client that does not read is disconnected above it.
+  std::size_t max_unsent_bytes = 64U << 20;
+  std::size_t max_connections_per_address = 60;  ///< 0: no limit
+  ConnectionThrottleConfig connection_throttle;
+  RequestThrottleConfig request_throttle;
+  /// While more requests than that have no answer, a client that waits for one may not send another one. 0: no limit
+  std::size_t max_outstanding_requests = 0;
+  /// A client that proves one of these identities passes all access lists.
+  std::vector<znode::Identity> super_users;
+  /// If none, clients that try SASL continue without it.
+  std::optional<SaslUsers> sasl_users;
+  std::unique_ptr<Kerberos> kerberos;      ///< instead of `sasl_users`; null: clients cannot log in with it
+  bool keeps_failed_sasl_clients = false;  ///< they go on without an identity
+  /// Clients must prove an identity with one of these schemes before their first request. Empty: none.
+  std::vector<std::string> required_schemes;
+  std::function<void(const BrokenConnection&)> on_broken_connection;  ///< hostile clients cause many calls
+  std::function<void(std::string_view client, std::string_view why)> on_failed_login;
+  /// A client's write was answered. Null: there is no audit log.
+  std::function<void(std::int64_t session, const std::vector<znode::Identity>& who, std::int64_t zxid,
+                     const AuditEvent& event)>
+      on_change;
+  /// Called once; again only after the address has had fewer connections.
+  std::function<void(std::string_view address, std::size_t limit)> on_too_many_connections;
+};
+
+class Connection;
+
+class FrontEnd {
+ public:
+  FrontEnd(service::ZnodeService& service, const ServerFacts& facts, const env::Clock& clock, FrontEndConfig config);
+  ~FrontEnd();
+  FrontEnd(const FrontEnd&) = delete;
+  FrontEnd& operator=(const FrontEnd&) = delete;
+
+  [[nodiscard]] std::unique_ptr<rpc::Connection> accept(rpc::Output& output);
+
+  [[nodiscard]] ServerReport report() const;
+  /// The same without the list of connections, which may be long.
+  [[nodiscard]] ServerReport report_numbers() const;
+  /// A client did not complete its TLS handshake.
+  void count_failed_handshake() { ++traffic_.failed_handshakes; }
+  void set_trace_mask(std::int64_t mask) { trace_mask_ = mask; }
+  void reset_traffic() { traffic_ = {}; }
+  /// The counters of each connection.
+  void reset_connections();
+  /// Closes so many of each hundred connections, as soon as their requests are answered. Their sessions go on, and the
+  /// clients choose another server. Returns the number.
+  std::size_t shed_connections(std::size_t percentage);
+  /// The identities of a client that has proved this one: a super user is also ("super", "").
+  [[nodiscard]] std::vector<znode::Identity> identities_behind(znode::Identity identity) const;
+
+ private:
+  friend class Connection;
+  struct Address {
+    std::size_t connections = 0;
+    bool is_reported = false;  ///< has reached the limit
+  };
+
+  /// False if the address has too many connections.
+  [[nodiscard]] bool add_connection(const std::string& address);
+  void remove_connection(const std::string& address);
+  /// Executes a four-letter word. `argument`: the eight bytes that follow `stmk`.
+  [[nodiscard]] std::string execute_word(std::string_view word, std::string_view argument);
+
+  service::ZnodeService& service_;
+  const ServerFacts& facts_;
+  const env::Clock& clock_;
+  const FrontEndConfig config_;
+  const Instant began_;
+  ServerTraffic traffic_;
+  std::int64_t trace_mask_ = 306;  ///< ZooKeeper's default; without effect here
+  std::size_t held_bytes_ = 0;
+  std::size_t outstanding_requests_ = 0;
+  ConnectionThrottle connection_throttle_;
+  RequestThrottle request_throttle_;
+  std::uint64_t connections_made_ = 0;
+  std::set<Connection*> connections_;
+  std::unordered_map<std::string, Address> addresses_;
+};
+
+}  // namespace quorate::zookeeper

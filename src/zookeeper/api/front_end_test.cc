@@ -1,0 +1,617 @@
+// ZooKeeper's client port, byte by byte, over a service that the test answers for.
+
+#include "zookeeper/api/front_end.h"
+
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "zookeeper/api/fake_service_for_test.h"
+
+namespace quorate::zookeeper {
+namespace {
+
+using namespace std::string_literals;
+using testing::FakeClient;
+using testing::FakeSession;
+using znode::ErrorCode;
+using Mode = service::ZnodeClosed;
+
+constexpr std::int32_t kCreate = 1;
+constexpr std::int32_t kGetData = 4;
+constexpr std::int32_t kAuth = 100;
+constexpr std::int32_t kSasl = 102;
+
+std::string header(std::int32_t xid, std::int64_t zxid, ErrorCode error = ErrorCode::ok) {
+  codec::JuteWriter out;
+  out.int32(xid);
+  out.int64(zxid);
+  out.int32(static_cast<std::int32_t>(error));
+  return out.take();
+}
+
+std::string auth_packet(std::string_view scheme, std::string_view credentials) {
+  codec::JuteWriter out;
+  out.int32(0);
+  out.string(scheme);
+  out.buffer(credentials);
+  return FakeClient::request(-4, kAuth, out.view());
+}
+
+class FrontEndTest : public ::testing::Test {
+ protected:
+  FrontEndTest() { begin(); }
+  void begin(FrontEndConfig config = {}) {
+    client.reset();
+    front_end = std::make_unique<FrontEnd>(service, facts, clock, std::move(config));
+    client = std::make_unique<FakeClient>(*front_end, clock);
+  }
+  FakeSession& session() { return *service.sessions.back(); }
+  void accept_session() {
+    session().client->on_connected({.id = 0x1234, .timeout_ms = 8000, .password = std::string(16, 'p')});
+    client->flush();
+  }
+  void connect() {
+    client->send_frame(FakeClient::connect_request());
+    accept_session();
+    client->received.clear();
+  }
+
+  auto reporter() {
+    return [this](const BrokenConnection& one) {
+      broken.push_back(std::string(one.client) + ": " + std::string(one.reason) + ": " + std::to_string(one.bytes) +
+                       " of " + std::to_string(one.limit));
+    };
+  }
+
+  std::vector<std::string> broken;
+  testing::FakeClock clock;
+  testing::FakeService service;
+  testing::FakeFacts facts;
+  std::unique_ptr<FrontEnd> front_end;
+  std::unique_ptr<FakeClient> client;
+};
+
+TEST_F(FrontEndTest, ConnectsWithTheSessionThatTheServiceOpens) {
+  client->send_frame(FakeClient::connect_request());
+  EXPECT_EQ(session().connect.last_zxid_seen, 0x77);
+  EXPECT_EQ(session().connect.timeout_ms, 10'000);
+  EXPECT_EQ(session().identities, (std::vector<znode::Identity>{{"ip", "10.0.0.7"}}));
+  EXPECT_EQ(client->received, "");
+  accept_session();
+  EXPECT_EQ(client->next_frame(), "\0\0\0\0\0\0\x1f\x40\0\0\0\0\0\0\x12\x34\0\0\0\x10pppppppppppppppp\0"s);
+  EXPECT_TRUE(client->is_open);
+}
+
+TEST_F(FrontEndTest, AClientWithoutTheReadOnlyFieldGetsNone) {
+  client->send_frame(FakeClient::connect_request(0, false));
+  accept_session();
+  EXPECT_EQ(client->next_frame().size(), 36U);
+}
+
+TEST_F(FrontEndTest, RequestsRightBehindTheConnectRequestWaitForTheSession) {
+  client->send(FakeClient::framed(FakeClient::connect_request()) + FakeClient::framed(FakeClient::request(1, kCreate)));
+  EXPECT_TRUE(session().requests.empty());
+  EXPECT_FALSE(client->is_read);  // more bytes wait in the client's socket
+  accept_session();
+  ASSERT_EQ(session().requests.size(), 1U);
+  EXPECT_EQ(session().requests.front().xid, 1);
+  EXPECT_TRUE(client->is_read);
+}
+
+TEST_F(FrontEndTest, AnExpiredSessionIsToldAndTheClientMayReadIt) {
+  client->send_frame(FakeClient::connect_request(5));
+  EXPECT_EQ(session().connect.session, 5);
+  EXPECT_EQ(session().connect.password, std::string(16, 'p'));
+  session().end(Mode::session_expired);
+  client->flush();
+  EXPECT_EQ(client->next_frame(), std::string(16, '\0') + "\0\0\0\x10"s + std::string(17, '\0'));
+  EXPECT_TRUE(client->is_open);
+  client->send_frame(FakeClient::request(1, kCreate));  // read and dropped
+  EXPECT_TRUE(client->is_open);
+  EXPECT_TRUE(client->connection->check_timeouts(clock.time + std::chrono::seconds(1)));
+  EXPECT_FALSE(client->connection->check_timeouts(clock.time + std::chrono::seconds(3)));
+}
+
+TEST_F(FrontEndTest, AClientThatHasSeenMoreGetsNoAnswer) {
+  client->send_frame(FakeClient::connect_request(5));
+  session().end(Mode::behind);
+  client->flush();
+  EXPECT_EQ(client->received, "");
+  EXPECT_FALSE(client->is_open);
+}
+
+TEST_F(FrontEndTest, AnswersAndEventsLeaveInTheOrderOfTheService) {
+  connect();
+  client->send(FakeClient::framed(FakeClient::request(1, kCreate, "body")) +
+               FakeClient::framed(FakeClient::request(2, kGetData)));
+  ASSERT_EQ(session().requests.size(), 2U);
+  EXPECT_EQ(session().requests.front().body.view(), "body");
+  session().client->on_event({.zxid = 1, .type = znode::EventType::created, .path = "/a"});
+  session().answer("created");
+  session().answer("", ErrorCode::no_node);
+  EXPECT_GT(client->flushes, 0);
+  client->flush();
+  EXPECT_EQ(client->next_frame(), header(-1, 1) + "\0\0\0\1\0\0\0\3\0\0\0\2/a"s);
+  EXPECT_EQ(client->next_frame(), header(1, 1) + "created");
+  EXPECT_EQ(client->next_frame(), header(2, 2, ErrorCode::no_node));
+}
+
+TEST_F(FrontEndTest, FramesMayComeInAnyPieces) {
+  connect();
+  session().answers_at_once = true;
+  const std::string large(10'000, 'x');
+  const std::string bytes =
+      FakeClient::framed(FakeClient::request(1, kCreate, large)) + FakeClient::framed(FakeClient::request(2, kGetData));
+  for (const std::size_t piece : {1U, 3U, 4096U, 10'020U}) {
+    client->received.clear();
+    for (std::size_t at = 0; at < bytes.size(); at += piece) {
+      client->send(std::string_view(bytes).substr(at, piece));
+    }
+    client->next_frame();
+    EXPECT_EQ(client->next_frame().substr(0, 4), "\0\0\0\2"s) << piece;
+  }
+}
+
+TEST_F(FrontEndTest, ALargeAnswerIsNotCut) {
+  connect();
+  client->send_frame(FakeClient::request(1, kGetData));
+  const std::string large(3'000'000, 'x');
+  session().answer(large);
+  client->flush();
+  EXPECT_EQ(client->next_frame(), header(1, 1) + large);
+}
+
+TEST_F(FrontEndTest, AFullServiceStopsReadingFromTheClient) {
+  connect();
+  session().room = 2;
+  std::string bytes;
+  for (int xid = 1; xid <= 5; ++xid) {
+    bytes += FakeClient::framed(FakeClient::request(xid, kCreate));
+  }
+  client->send(bytes);
+  EXPECT_EQ(session().requests.size(), 2U);
+  EXPECT_FALSE(client->is_read);
+  while (!session().requests.empty()) {
+    session().answer("");
+    client->flush();
+  }
+  for (int xid = 1; xid <= 5; ++xid) {
+    EXPECT_EQ(client->next_frame(), header(xid, xid));
+  }
+  EXPECT_TRUE(client->is_read);
+}
+
+TEST_F(FrontEndTest, AClientThatDoesNotReadIsFirstNotReadAndThenDisconnected) {
+  begin({.max_unsent_bytes = 20U << 20, .on_broken_connection = reporter()});
+  connect();
+  client->reads = false;
+  client->send_frame(FakeClient::request(1, kGetData));
+  session().answer(std::string(5U << 20, 'x'));
+  client->flush();
+  client->send_frame(FakeClient::request(2, kGetData));
+  EXPECT_TRUE(session().requests.empty());
+  EXPECT_FALSE(client->is_read);
+  EXPECT_TRUE(client->is_open);
+  EXPECT_TRUE(client->connection->check_timeouts(clock.time));
+  EXPECT_EQ(session().touches, 1) << "its pings wait in the socket, so the session must not end";
+  const std::string path(1U << 20, 'p');
+  for (int i = 0; i < 20 && session().client != nullptr; ++i) {
+    session().client->on_event({.zxid = 1, .type = znode::EventType::created, .path = path});
+  }
+  client->flush();
+  EXPECT_FALSE(client->is_open);
+  EXPECT_EQ(client->ended, "client_does_not_read");
+  ASSERT_EQ(broken.size(), 1U);
+  EXPECT_TRUE(broken.front().contains("the client does not read its answers: 2")) << broken.front();
+}
+
+TEST_F(FrontEndTest, AfterItsOutputHasLeftOnlyAClientThatWaitsNeedsAFlush) {
+  connect();
+  client->reads = false;
+  client->send_frame(FakeClient::request(1, kGetData));
+  EXPECT_TRUE(client->connection->on_drained()) << "the service may hold its answer back";
+  session().answer(std::string(5U << 20, 'x'));
+  client->flush();
+  EXPECT_FALSE(client->connection->on_drained());
+  client->send_frame(FakeClient::request(2, kGetData));
+  ASSERT_TRUE(session().requests.empty());
+  EXPECT_TRUE(client->connection->on_drained()) << "a request waits in the connection";
+  session().end(Mode::unavailable);
+  EXPECT_TRUE(client->connection->on_drained()) << "the connection closes now";
+}
+
+TEST_F(FrontEndTest, AFrameAboveTheLimitIsReportedAndEndsTheConnection) {
+  begin({.max_frame_bytes = 2000, .on_broken_connection = reporter()});
+  connect();
+  client->send_frame(std::string(2001, 'x'));
+  EXPECT_EQ(broken, std::vector<std::string>{"10.0.0.7:4711: a request is too long: 2001 of 2000"});
+  EXPECT_FALSE(client->is_open);
+  EXPECT_EQ(session().client, nullptr);  // closed towards the service, too
+}
+
+TEST_F(FrontEndTest, MalformedBytesAreReported) {
+  begin({.on_broken_connection = reporter()});
+  client->send("GET / HTTP/1.1\r\n\r\n");
+  client = std::make_unique<FakeClient>(*front_end, clock);
+  client->send_frame("short");
+  client = std::make_unique<FakeClient>(*front_end, clock);
+  connect();
+  client->send_frame("short");
+  EXPECT_EQ(broken, (std::vector<std::string>{
+                        "10.0.0.7:4711: the first message is too long, or not ZooKeeper's: 1195725856 of 1024",
+                        "10.0.0.7:4711: the first message is malformed: 5 of 1024",
+                        "10.0.0.7:4711: a request has no header: 5 of 1048575"}));
+}
+
+TEST_F(FrontEndTest, AHalfSentRequestIsReportedWhenItsConnectionEnds) {
+  begin({.on_broken_connection = reporter()});
+  connect();
+  client->send_frame(FakeClient::request(1, kCreate));
+  client.reset();
+  EXPECT_TRUE(broken.empty()) << "a client may leave without a word";
+  client = std::make_unique<FakeClient>(*front_end, clock);
+  connect();
+  client->send("\0\0\x10\0half"s);
+  client.reset();
+  EXPECT_EQ(broken, std::vector<std::string>{"10.0.0.7:4711: only a part of a request came: 4096 of 1048575"});
+}
+
+TEST_F(FrontEndTest, HeldBytesOfAllClientsHaveALimit) {
+  begin({.max_held_bytes = 300'000, .on_broken_connection = reporter()});
+  connect();
+  FakeClient other(*front_end, clock);
+  other.send_frame(FakeClient::connect_request());
+  accept_session();
+  const std::string most = FakeClient::framed(std::string(250'000, 'x'));
+  client->send(std::string_view(most).substr(0, 200'000));
+  EXPECT_TRUE(client->is_open);
+  other.send(std::string_view(most).substr(0, 200'000));
+  EXPECT_EQ(other.ended, "too_many_waiting_bytes");
+  EXPECT_EQ(broken, std::vector<std::string>{
+                        "10.0.0.7:4711: too many bytes of requests wait on this server: 200000 of 300000"});
+  client->send(std::string_view(most).substr(200'000));
+  EXPECT_TRUE(client->is_open);
+}
+
+TEST_F(FrontEndTest, RequestsInProgressAreHeldBytesToo) {
+  const std::string large = FakeClient::request(1, kCreate, std::string(200'000, 'x'));
+  begin({.max_held_bytes = 300'000});
+  connect();
+  client->send_frame(large);
+  FakeSession& first = session();
+  const auto ending = [&] {
+    FakeClient other(*front_end, clock);
+    other.send_frame(FakeClient::connect_request());
+    accept_session();
+    other.flush();
+    other.send_frame(large);
+    return std::string(other.ended);
+  };
+  EXPECT_EQ(ending(), "too_many_waiting_bytes");
+  EXPECT_TRUE(client->is_open);
+  first.answer("");
+  client->flush();
+  EXPECT_EQ(ending(), "") << "an answered request leaves room";
+}
+
+TEST_F(FrontEndTest, RequestsOfAllClientsMayHaveALimit) {
+  begin({.max_outstanding_requests = 2});
+  connect();
+  FakeSession& first = session();
+  client->send(
+      FakeClient::framed(FakeClient::request(1, kGetData)) + FakeClient::framed(FakeClient::request(2, kGetData)) +
+      FakeClient::framed(FakeClient::request(3, kGetData)) + FakeClient::framed(FakeClient::request(4, kGetData)));
+  EXPECT_EQ(first.requests.size(), 3U);
+  EXPECT_FALSE(client->is_read) << "the rest waits in its socket";
+  FakeClient other(*front_end, clock);
+  other.send_frame(FakeClient::connect_request());
+  accept_session();
+  other.flush();
+  other.send(FakeClient::framed(FakeClient::request(1, kGetData)) +
+             FakeClient::framed(FakeClient::request(2, kGetData)));
+  EXPECT_EQ(session().requests.size(), 1U) << "everybody may send one request";
+  first.answer("");
+  client->flush();
+  EXPECT_EQ(first.requests.size(), 2U);
+  first.answer("");
+  client->flush();
+  first.answer("");
+  client->flush();
+  EXPECT_EQ(first.requests.size(), 1U) << "the last one";
+  EXPECT_TRUE(client->is_read);
+}
+
+TEST_F(FrontEndTest, AClientThatDoesNotReadUsesNothingOfTheLimitOfAllRequests) {
+  begin({.max_outstanding_requests = 3});
+  connect();
+  FakeSession& lazy = session();
+  client->reads = false;
+  for (int xid = 1; xid <= 4; ++xid) {
+    client->send_frame(FakeClient::request(xid, kGetData));
+  }
+  ASSERT_EQ(lazy.requests.size(), 4U);
+  lazy.answer(std::string(5U << 20, 'x'));
+  client->flush();
+  FakeClient other(*front_end, clock);
+  other.send_frame(FakeClient::connect_request());
+  accept_session();
+  other.flush();
+  const std::string two =
+      FakeClient::framed(FakeClient::request(1, kGetData)) + FakeClient::framed(FakeClient::request(2, kGetData));
+  other.send(two);
+  EXPECT_EQ(session().requests.size(), 2U);
+  client->reads = true;
+  client->unread.clear();
+  client->flush();
+  other.send(two);
+  EXPECT_EQ(session().requests.size(), 2U) << "the requests of the first client count again";
+  while (!lazy.requests.empty()) {
+    lazy.answer("");
+    client->flush();
+  }
+  session().answer("");
+  other.flush();
+  EXPECT_EQ(session().requests.size(), 3U);
+  EXPECT_TRUE(other.is_read);
+}
+
+TEST_F(FrontEndTest, TooManyNewSessionsAreSentAway) {
+  begin({.connection_throttle = {.tokens = 1, .fill_time = std::chrono::seconds(1)}});
+  connect();
+  FakeClient other(*front_end, clock);
+  other.send_frame(FakeClient::connect_request());
+  EXPECT_EQ(other.ended, "connection_throttle");
+  EXPECT_EQ(service.sessions.size(), 1U);
+  EXPECT_EQ(front_end->report().traffic.rejected_connections, 1U);
+  clock.time += std::chrono::seconds(1);
+  FakeClient later(*front_end, clock);
+  later.send_frame(FakeClient::connect_request());
+  EXPECT_EQ(service.sessions.size(), 2U);
+}
+
+TEST_F(FrontEndTest, APingMayOvertakeOtherRequests) {
+  connect();
+  client->send_frame(FakeClient::request(1, kCreate, "12345678"));
+  client->send_frame(FakeClient::request(-2, static_cast<std::int32_t>(znode::Operation::ping)));
+  std::swap(session().requests.front(), session().requests.back());
+  session().answer("");
+  client->flush();
+  EXPECT_EQ(client->next_frame(), header(-2, 1));
+  EXPECT_EQ(front_end->report().connections.at(0).last.operation, static_cast<std::int32_t>(znode::Operation::ping));
+}
+
+TEST_F(FrontEndTest, ADigestProvesAnIdentity) {
+  connect();
+  client->send_frame(auth_packet("digest", "super:test"));
+  EXPECT_EQ(client->next_frame(), header(-4, 0));
+  EXPECT_EQ(session().identities,
+            (std::vector<znode::Identity>{{"ip", "10.0.0.7"}, {"digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU="}}));
+  client->send_frame(auth_packet("digest", "long:" + std::string(5000, 'x')));
+  EXPECT_EQ(client->next_frame(), header(-4, 0, ErrorCode::auth_failed));
+  EXPECT_EQ(session().client, nullptr);
+}
+
+TEST_F(FrontEndTest, ClientsWithSaslGoOnWithoutIt) {
+  connect();
+  client->send_frame(FakeClient::request(1, kSasl, "\0\0\0\0"s));
+  EXPECT_EQ(client->next_frame(), header(1, 0) + "\xff\xff\xff\xff");
+}
+
+TEST_F(FrontEndTest, AClientThatFailsWithSaslIsDisconnected) {
+  begin({.sasl_users = {{{"alice", "secret"}}}});
+  connect();
+  client->send_frame(FakeClient::request(1, kSasl, "\0\0\0\0"s));
+  EXPECT_NE(client->next_frame().find("realm=\"zk-sasl-md5\",nonce="), std::string::npos);
+  client->send_frame(FakeClient::request(2, kSasl, "\0\0\0\3a=b"s));
+  EXPECT_EQ(client->next_frame(), header(2, 0, ErrorCode::auth_failed) + "\xff\xff\xff\xff");
+  EXPECT_EQ(session().client, nullptr);
+  EXPECT_EQ(session().identities.size(), 1U);
+}
+
+/// The test does the work of the thread.
+struct FakeKerberos final : Kerberos {
+  struct Login final : KerberosLogin {
+    explicit Login(FakeKerberos& made_by) : owner(made_by) {}
+    ~Login() override { owner.done = {}; }
+    bool advance(std::string token) override {
+      owner.tokens.push_back(std::move(token));
+      return owner.has_room;
+    }
+    FakeKerberos& owner;
+  };
+  std::unique_ptr<KerberosLogin> begin(Callback<SaslStep> callback) override {
+    done = callback;
+    return std::make_unique<Login>(*this);
+  }
+  Callback<SaslStep> done;
+  std::vector<std::string> tokens;
+  bool has_room = true;
+};
+
+class KerberosTest : public FrontEndTest {
+ protected:
+  KerberosTest() {
+    auto made = std::make_unique<FakeKerberos>();
+    kerberos = made.get();
+    FrontEndConfig config;
+    config.kerberos = std::move(made);
+    begin(std::move(config));
+    connect();
+    client->send(FakeClient::framed(FakeClient::request(1, kSasl, "\0\0\0\6ticket"s)) +
+                 FakeClient::framed(FakeClient::request(2, kGetData)));
+  }
+  FakeKerberos* kerberos = nullptr;
+};
+
+TEST_F(KerberosTest, RequestsWaitForTheLogin) {
+  EXPECT_EQ(kerberos->tokens, std::vector<std::string>{"ticket"});
+  EXPECT_TRUE(session().requests.empty());
+  kerberos->done({.user = "alice"});
+  client->flush();
+  EXPECT_EQ(client->next_frame(), header(1, 0) + "\xff\xff\xff\xff");
+  EXPECT_EQ(session().identities.back(), (znode::Identity{"sasl", "alice"}));
+  EXPECT_EQ(session().requests.size(), 1U);
+  EXPECT_FALSE(kerberos->done) << "the login is over";
+}
+
+TEST_F(KerberosTest, AFailedLoginEndsTheConnection) {
+  kerberos->done({.failure = "no key"});
+  client->flush();
+  EXPECT_EQ(client->next_frame(), header(1, 0, ErrorCode::auth_failed) + "\xff\xff\xff\xff");
+  EXPECT_EQ(session().client, nullptr);
+}
+
+TEST_F(KerberosTest, ALoginEndsWithItsConnection) {
+  session().end(Mode::session_expired);
+  EXPECT_FALSE(kerberos->done);
+}
+
+TEST_F(KerberosTest, ALoginThatMeetsAFullQueueMayTryAgain) {
+  kerberos->done({.answer = "challenge"});
+  client->flush();
+  EXPECT_EQ(client->next_frame(), header(1, 0) + "\0\0\0\x09"s + "challenge");
+  kerberos->has_room = false;
+  client->send_frame(FakeClient::request(3, kSasl, "\0\0\0\0"s));
+  EXPECT_EQ(client->received, "") << "no error, after which clients would give up";
+  EXPECT_FALSE(client->is_open);
+}
+
+TEST_F(FrontEndTest, IdentitiesOfOneClientStaySmallTogether) {
+  connect();
+  for (const char* user : {"a", "b", "c", "d"}) {
+    client->send_frame(auth_packet("digest", user + std::string(4000, 'x')));
+    EXPECT_EQ(client->next_frame(), header(-4, 0));
+  }
+  client->send_frame(auth_packet("digest", std::string(4000, 'e')));
+  EXPECT_EQ(client->next_frame(), header(-4, 0, ErrorCode::auth_failed)) << "each write would carry them";
+}
+
+TEST_F(FrontEndTest, AuthenticationMayBeRequired) {
+  begin({.required_schemes = {"sasl", "digest"}});
+  connect();
+  client->send_frame(auth_packet("digest", "a:b"));
+  client->next_frame();
+  client->send_frame(FakeClient::request(1, kGetData));
+  EXPECT_EQ(session().requests.size(), 1U);
+
+  client = std::make_unique<FakeClient>(*front_end, clock);
+  connect();
+  client->send_frame(FakeClient::request(1, kGetData));
+  EXPECT_EQ(client->next_frame(), header(1, 0, ErrorCode::authentication_required));
+  EXPECT_TRUE(session().requests.empty());
+  EXPECT_EQ(session().client, nullptr);
+}
+
+TEST_F(FrontEndTest, ASilentClientIsDisconnected) {
+  EXPECT_TRUE(client->connection->check_timeouts(clock.time + std::chrono::seconds(9)));
+  EXPECT_FALSE(client->connection->check_timeouts(clock.time + std::chrono::seconds(11)));
+  connect();
+  EXPECT_TRUE(client->connection->check_timeouts(clock.time + std::chrono::milliseconds(7999)));
+  EXPECT_FALSE(client->connection->check_timeouts(clock.time + std::chrono::milliseconds(8001)));
+}
+
+TEST_F(FrontEndTest, CountsHowConnectionsBeginAndEnd) {
+  client->send_frame(FakeClient::connect_request(0x1234));
+  accept_session();
+  session().client->on_event({.zxid = 1, .type = znode::EventType::created, .path = "/a"});
+  client.reset();  // without closing its session
+  client = std::make_unique<FakeClient>(*front_end, clock);
+  connect();
+  client->send(std::string("\x7f\xff\xff\xff", 4));  // a frame of 2 GiB
+  client = std::make_unique<FakeClient>(*front_end, clock);
+  EXPECT_FALSE(client->connection->check_timeouts(clock.time + std::chrono::seconds(11)));
+  client.reset();
+  const ServerTraffic traffic = front_end->report_numbers().traffic;
+  EXPECT_EQ(traffic.connect_requests, 2U);
+  EXPECT_EQ(traffic.continued_sessions, 1U);
+  EXPECT_EQ(traffic.dropped_connections, 1U);
+  EXPECT_EQ(traffic.rejected_requests, 1U);
+  EXPECT_EQ(traffic.expired_without_session, 1U);
+  EXPECT_EQ(traffic.event_bytes, 30U) << "16 of the header, and type, state and path";
+}
+
+TEST_F(FrontEndTest, AStopWaitsForTheAnswersToWhatWasSubmitted) {
+  connect();
+  client->send_frame(FakeClient::request(1, kCreate));
+  client->connection->shut_down();
+  client->send_frame(FakeClient::request(2, kCreate));
+  EXPECT_EQ(session().requests.size(), 1U);
+  EXPECT_TRUE(client->is_open);
+  session().answer("");
+  client->flush();
+  EXPECT_EQ(client->next_frame(), header(1, 1));
+  EXPECT_FALSE(client->is_open);
+}
+
+TEST_F(FrontEndTest, FourLetterWordsAreAnsweredIfTheyAreAllowed) {
+  begin({.allowed_words = {"ruok", "mntr"}});
+  const auto ask = [this](std::string_view word) {
+    FakeClient asking(*front_end, clock);
+    asking.send(word);
+    EXPECT_FALSE(asking.is_open);
+    return asking.received;
+  };
+  EXPECT_EQ(ask("ruok\n"), "imok");
+  EXPECT_EQ(ask("stat"), "stat is not executed because it is not in the whitelist.\n");
+  EXPECT_EQ(ask("GET / HTTP/1.1\r\n"), "");
+  EXPECT_EQ(ask("srvr"),
+            "Zookeeper version: 3.9.5\nLatency min/avg/max: 0/0.0/0\nReceived: 3\nSent: 2\nConnections: 2\n"
+            "Outstanding: 0\nZxid: 0x1d\nMode: leader\nNode count: 5\nProposal sizes last/min/max: -1/-1/-1\n");
+  EXPECT_NE(ask("mntr").find("zk_znode_count\t5\n"), std::string::npos);
+  service.tree.has_leader = service.tree.is_serving = false;
+  EXPECT_EQ(ask("srvr"), "This ZooKeeper instance is not currently serving requests\n");
+  EXPECT_EQ(ask("ruok"), "imok");
+}
+
+TEST_F(FrontEndTest, SomeWordsResetCountersAndTheTraceMask) {
+  begin({.allowed_words = {"*"}});
+  connect();
+  session().answers_at_once = true;
+  client->send_frame(FakeClient::request(1, kGetData));
+  const auto ask = [this](std::string_view word) {
+    FakeClient asking(*front_end, clock);
+    asking.send(word.substr(0, 6));  // the mask comes in two parts
+    asking.send(word.substr(std::min<std::size_t>(word.size(), 6)));
+    return asking.received;
+  };
+  EXPECT_NE(ask("stat").find("(queued=0,recved=2,sent=2)"), std::string::npos);
+  EXPECT_EQ(ask("crst"), "Connection stats reset.\n");
+  EXPECT_NE(ask("stat").find("(queued=0,recved=0,sent=0)"), std::string::npos);
+  EXPECT_EQ(ask("srst"), "Server stats reset.\n");
+  EXPECT_NE(ask("srvr").find("\nReceived: 1\nSent: 1\n"), std::string::npos);
+  EXPECT_EQ(ask("gtmk"), "306");
+  EXPECT_EQ(ask("stmk\0\0\0\0\0\0\1\2"s), "258");
+  EXPECT_EQ(ask("gtmk"), "258");
+}
+
+TEST_F(FrontEndTest, ConnectionsFromOneAddressHaveALimit) {
+  int reports = 0;
+  begin(
+      {.max_connections_per_address = 2, .on_too_many_connections = [&](std::string_view, std::size_t) { ++reports; }});
+  auto second = std::make_unique<FakeClient>(*front_end, clock);
+  for (int i = 0; i < 3; ++i) {
+    FakeClient third(*front_end, clock);
+    third.flush();
+    EXPECT_FALSE(third.is_open);
+    EXPECT_EQ(third.ended, "too_many_connections_from_address");
+  }
+  EXPECT_EQ(reports, 1);
+  second.reset();
+  FakeClient next(*front_end, clock);
+  next.flush();
+  EXPECT_TRUE(next.is_open);
+}
+
+TEST_F(FrontEndTest, TheSuperUserPassesAllAccessLists) {
+  begin({.super_users = {{"digest", "super:D/InIHSb7yEEbrWz8b9l71RjZJU="}}});
+  connect();
+  client->send_frame(auth_packet("digest", "super:other"));
+  EXPECT_EQ(session().identities.size(), 2U);
+  client->send_frame(auth_packet("digest", "super:test"));
+  ASSERT_EQ(session().identities.size(), 4U);
+  EXPECT_EQ(session().identities[2], (znode::Identity{"super", ""}));
+}
+
+}  // namespace
+}  // namespace quorate::zookeeper

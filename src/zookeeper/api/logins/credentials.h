@@ -1,0 +1,20 @@
+#pragma once
+// The identities that a client proves with an auth packet. Pure functions.
+
+#include <optional>
+#include <string_view>
+
+#include "base/bytes.h"
+#include "zookeeper/tree/protocol.h"
+
+namespace quorate::zookeeper {
+
+/// ("ip", address) for "host:port".
+[[nodiscard]] znode::Identity identity_of_address(std::string_view remote);
+
+/// The identity that an auth packet proves. `digest`: "user:password" becomes "user:" and the base64 of its SHA-1.
+/// `ip`: the address again. None if the scheme is not supported.
+[[nodiscard]] std::optional<znode::Identity> identity_of(std::string_view scheme, ByteView credentials,
+                                                         std::string_view remote);
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,46 @@
+#pragma once
+// ZooKeeper's request throttle: how many requests of all clients a server works on at once.
+//
+// Above the limit, connections wait in a queue. Each gives one request to the service when its turn comes.
+// Invariant: if the limit allows another request, the first connection in the queue has been asked to flush.
+// Owned by the front end, on the loop.
+
+#include <chrono>
+#include <cstddef>
+#include <deque>
+
+#include "net/rpc/server.h"
+
+namespace quorate::zookeeper {
+
+struct RequestThrottleConfig {
+  std::size_t max_requests = 0;  ///< ZooKeeper's `request_throttle_max_requests`; 0: no limit
+  /// ZooKeeper's `throttled_op_wait_time`: a request that has waited longer fails with ThrottledOp. 0: no limit
+  std::chrono::milliseconds wait_time{0};
+};
+
+/// A connection is known by its output. `outstanding` is the number of all clients' requests without an answer.
+class RequestThrottle {
+ public:
+  explicit RequestThrottle(std::size_t max_requests) : max_requests_(max_requests) {}
+
+  /// True if a request may pass: the limit allows it, and no connection is before this one in the queue.
+  [[nodiscard]] bool admits(const rpc::Output& connection, std::size_t outstanding) const {
+    return has_room(outstanding) && (queue_.empty() || queue_.front() == &connection);
+  }
+  void enter(rpc::Output& connection) { queue_.push_back(&connection); }
+  /// The connection must be in the queue. Call wake() afterwards.
+  void leave(const rpc::Output& connection);
+  /// Call it whenever `outstanding` may have fallen.
+  void wake(std::size_t outstanding);
+
+ private:
+  [[nodiscard]] bool has_room(std::size_t outstanding) const {
+    return max_requests_ == 0 || outstanding < max_requests_;
+  }
+
+  const std::size_t max_requests_;
+  std::deque<rpc::Output*> queue_;
+};
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,41 @@
+#pragma once
+// The metrics of a server under ZooKeeper's names. `mntr`, the admin command `monitor` and Prometheus show the same
+// ones.
+//
+// A metric of ZooKeeper that has no true value here is left out; docs/zookeeper/README.md names those. Pure functions.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/histogram.h"
+#include "zookeeper/api/server_report.h"
+
+namespace quorate::zookeeper {
+
+struct ServerMetric {
+  struct Summary {
+    Histogram values;
+    double unit = 1;        ///< how many of the histogram's units are one of the metric's
+    bool has_tail = false;  ///< Prometheus also gets the quantiles 0.9 and 0.99
+    /// The least and the greatest value, if they are known.
+    std::optional<std::pair<std::int64_t, std::int64_t>> range{};
+  };
+  std::string_view name;
+  std::variant<std::string, std::int64_t, double, Summary> value;  ///< a text is not for Prometheus
+  bool is_counter = false;
+  std::string key{};  ///< the label `key`; empty: none
+};
+
+[[nodiscard]] std::vector<ServerMetric> metrics_of(const ServerReport& server);
+
+/// As `mntr` shows it. Not for summaries.
+[[nodiscard]] std::string text_of(const ServerMetric& metric);
+/// The lines that `mntr` has for a summary: the beginning of each name, and its value.
+[[nodiscard]] std::vector<std::pair<std::string_view, std::string>> parts_of(const ServerMetric::Summary& summary);
+
+}  // namespace quorate::zookeeper

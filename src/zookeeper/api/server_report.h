@@ -1,0 +1,56 @@
+#pragma once
+// The figures of the client port that four-letter words and metrics show.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/time.h"
+#include "zookeeper/api/server_facts.h"
+#include "zookeeper/api/traffic.h"
+#include "zookeeper/service/znode_service.h"
+
+namespace quorate::zookeeper {
+
+/// ZooKeeper's code for opening a session, which no client sends.
+inline constexpr std::int32_t kConnectOperation = -10;
+
+/// The last answer of a connection. The values are those that ZooKeeper shows before the first one.
+struct LastAnswer {
+  std::int32_t operation = 0;  ///< 0: none yet
+  std::int32_t xid = -1;       ///< of the last one that has a number of its own: not of pings
+  std::int64_t zxid = -1;
+  Instant at{};
+  Duration latency{};
+};
+
+struct ConnectionReport {
+  std::uint64_t number = 0;  ///< in the order in which they came
+  std::string remote;
+  Traffic traffic{};
+  std::size_t pending = 0;
+  bool is_read = true;
+  bool has_unsent = false;
+  std::int64_t session = 0;  ///< 0: none yet
+  std::int32_t timeout_ms = 0;
+  WallTime established{};
+  LastAnswer last{};
+  Duration remaining{};  ///< until it is closed, if the client stays silent
+};
+
+struct ServerReport {
+  const service::ZnodeService& service;
+  const ServerFacts& facts;
+  std::string version;
+  service::ZnodeStats tree;
+  ServerTraffic traffic;
+  double refused_share = 0;  ///< of new connections: see ConnectionThrottle
+  std::size_t connection_count = 0;
+  std::vector<ConnectionReport> connections;
+  WallTime now;
+  Duration uptime{};
+  std::int64_t trace_mask = 0;
+};
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,70 @@
+#pragma once
+// Counters of one connection or of the whole server, as four-letter words and metrics show them.
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+
+#include "base/histogram.h"
+#include "base/time.h"
+#include "zookeeper/service/znode_report.h"
+
+namespace quorate::zookeeper {
+
+struct Latencies {
+  std::uint64_t count = 0;
+  std::int64_t min_ms = 0;
+  std::int64_t max_ms = 0;
+  std::int64_t total_ms = 0;
+
+  void add(Duration latency) {
+    const std::int64_t ms = std::chrono::duration_cast<std::chrono::milliseconds>(latency).count();
+    min_ms = count == 0 ? ms : std::min(min_ms, ms);
+    max_ms = std::max(max_ms, ms);
+    total_ms += ms;
+    ++count;
+  }
+  [[nodiscard]] double average_ms() const {
+    return count == 0 ? 0 : static_cast<double>(total_ms) / static_cast<double>(count);
+  }
+};
+
+/// The same, with the times themselves for quantiles.
+struct DetailedLatencies : Latencies {
+  void add(Duration latency) {
+    Latencies::add(latency);
+    times.add(latency);
+  }
+  Histogram times{kFineLatencyBounds};
+};
+
+struct Traffic {
+  std::uint64_t received = 0;  ///< requests, also those to connect, and four-letter words
+  std::uint64_t sent = 0;      ///< answers and events
+  Latencies latencies{};
+};
+
+/// Since the start of the server, or since the word `srst`.
+struct ServerTraffic : Traffic {
+  DetailedLatencies reads;
+  DetailedLatencies updates;
+  service::SizeRange answer_bytes;
+  std::uint64_t received_bytes = 0;
+  std::uint64_t sent_bytes = 0;
+  std::uint64_t event_bytes = 0;               ///< the part of it that is events for watches
+  std::uint64_t plain_remote_connections = 0;  ///< without TLS, from other machines
+  std::uint64_t plain_local_connections = 0;   ///< without TLS, from this one
+  std::uint64_t connect_requests = 0;
+  std::uint64_t continued_sessions = 0;    ///< those of them that named a session
+  std::uint64_t rejected_connections = 0;  ///< above a limit
+  std::uint64_t dropped_connections = 0;   ///< that the client closed without ending its session
+  std::uint64_t rejected_requests = 0;     ///< that were too large, alone or together
+  std::uint64_t throttle_waits = 0;        ///< requests that had to wait in the request throttle
+  std::uint64_t throttled_requests = 0;    ///< that failed, because they had waited too long
+  std::uint64_t dropped_requests = 0;      ///< that were waiting there when their connection ended
+  std::uint64_t failed_authentications = 0;
+  std::uint64_t failed_handshakes = 0;        ///< of TLS
+  std::uint64_t expired_without_session = 0;  ///< connections whose client did not say anything
+};
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,484 @@
+#include "zookeeper/config/config.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <climits>
+#include <cstdlib>
+#include <filesystem>
+#include <optional>
+#include <sstream>
+#include <utility>
+
+#include <unistd.h>
+
+#include "env/posix/data_directory.h"
+#include "server/config/flag_setters.h"
+#include "zookeeper/config/java_properties.h"
+#include "zookeeper/config/keys.h"
+#include "zookeeper/config/limits.h"
+#include "zookeeper/config/security.h"
+#include "zookeeper/config/servers.h"
+#include "zookeeper/config/shell_script.h"
+#include "zookeeper/config/weights.h"
+
+namespace quorate::server {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::string_view kJavaPrefix = "zookeeper.";
+
+/// Settings that are refused unless they have this value, in small or large letters, and why.
+struct Refused {
+  std::string_view key;
+  std::string_view harmless;
+  std::string_view why;
+};
+constexpr Refused kRefused[] = {
+    {"admin.forceHttps", "false", "the admin server has no TLS; it may listen on 127.0.0.1: admin.serverAddress"},
+    {"admin.needClientAuth", "false", "the admin server has no TLS; it may listen on 127.0.0.1: admin.serverAddress"},
+    {"ssl.ocsp", "false", "OCSP is not supported; revoked certificates may be in a file: --client-crl-file"},
+    {"quorum.auth.enableSasl", "false",
+     "servers prove their identity with certificates here: sslQuorum=true, with ssl.quorum.keyStore.location and "
+     "ssl.quorum.trustStore.location"},
+    {"DigestAuthenticationProvider.enabled", "true", "the scheme digest is always there"},
+    {"DigestAuthenticationProvider.digestAlg", "SHA1", "only SHA1 is supported"},
+};
+
+/// Puts one setting after the other into the options.
+class ZookeeperConfig {
+ public:
+  ZookeeperConfig(Properties settings, ServeOptions& options) : settings_(std::move(settings)), options_(options) {}
+
+  Status apply() {
+    QUORATE_TRY(read_dynamic_file());
+    QUORATE_TRY(refuse());
+    QUORATE_TRY(set_directories());
+    QUORATE_TRY(set_servers());
+    QUORATE_TRY(apply_zookeeper_security(settings_, options_));
+    QUORATE_TRY(set_client_port());
+    QUORATE_TRY(set_times());
+    QUORATE_TRY(apply_zookeeper_limits(settings_, options_));
+    QUORATE_TRY(set_rights());
+    QUORATE_TRY(set_admin_server());
+    return set_metrics_port();
+  }
+
+  [[nodiscard]] std::vector<std::string> left() const {
+    std::vector<std::string> names;
+    for (const auto& [name, value] : settings_) {
+      names.push_back(name);
+    }
+    return names;
+  }
+
+ private:
+  Status read_dynamic_file() {
+    if (const std::optional<std::string> path = take(settings_, "dynamicConfigFile")) {
+      const Result<std::string> text = read_zookeeper_file(*path);
+      if (!text) {
+        return std::unexpected(text.error());
+      }
+      settings_.merge(parse_properties(*text));
+      settings_.erase("version");
+    }
+    return {};
+  }
+
+  Status refuse() {
+    for (const Refused& refused : kRefused) {
+      const std::optional<std::string> value = take(settings_, refused.key);
+      if (value && !is_same_word(*value, refused.harmless)) {
+        return bad_setting(refused.key, *value, refused.why);
+      }
+    }
+    return {};
+  }
+
+  Status set_directories() {
+    ZookeeperSettings& zookeeper = options_.zookeeper;
+    const std::optional<std::string> data = take(settings_, "dataDir");
+    if (!data) {
+      return fail(ErrorCode::invalid, "dataDir is missing");
+    }
+    std::error_code ignored;
+    zookeeper.data_dir = fs::absolute(*data, ignored).lexically_normal().string();
+    options_.data_dir = (fs::path(zookeeper.data_dir) / "quorate").string();
+    if (const std::optional<std::string> log = take(settings_, "dataLogDir"); log && *log != *data) {
+      zookeeper.log_dir = fs::absolute(*log, ignored).lexically_normal().string();
+      options_.wal_dir = (fs::path(zookeeper.log_dir) / "quorate").string();
+    }
+    return take_switch(settings_, "datadir.autocreate", zookeeper.makes_directories);
+  }
+
+  /// None if there is no such file.
+  Result<std::optional<std::uint64_t>> read_own_id() const {
+    const std::string path = options_.zookeeper.data_dir + "/myid";
+    const Result<std::string> text = read_zookeeper_file(path);
+    if (!text) {
+      return std::nullopt;
+    }
+    const std::vector<std::string> words = split_names(text->substr(0, text->find_first_of("\r\n")));
+    std::uint64_t id = 0;
+    if (words.size() != 1 || !is_whole_number(words[0]) ||
+        std::from_chars(words[0].data(), words[0].data() + words[0].size(), id).ec != std::errc()) {
+      return fail(ErrorCode::invalid, "'" + path + "' must have one number, the N of this member's line server.N");
+    }
+    return id;
+  }
+
+  Result<std::vector<ZookeeperServer>> take_servers() {
+    std::vector<std::pair<ZookeeperServer, std::string>> servers;
+    for (const auto& [key, value] : settings_) {
+      if (key.starts_with("server.")) {
+        Result<ZookeeperServer> server = parse_zookeeper_server(key, value);
+        if (!server) {
+          return std::unexpected(server.error());
+        }
+        servers.emplace_back(std::move(*server), key + "=" + value);
+      }
+    }
+    std::erase_if(settings_, [](const auto& setting) { return setting.first.starts_with("server."); });
+    std::ranges::sort(servers, {}, [](const auto& server) { return server.first.id; });
+    std::vector<ZookeeperServer> sorted;
+    for (auto& [server, line] : servers) {
+      options_.zookeeper.server_lines.push_back(std::move(line));
+      sorted.push_back(std::move(server));
+    }
+    if (const Status taken = take_weights(settings_, sorted); !taken) {
+      return std::unexpected(taken.error());
+    }
+    return sorted;
+  }
+
+  Status set_servers() {
+    const Result<std::vector<ZookeeperServer>> servers = take_servers();
+    const Result<std::optional<std::uint64_t>> own_id = read_own_id();
+    QUORATE_TRY(servers);
+    QUORATE_TRY(own_id);
+    if (servers->empty()) {
+      // Alone: no other member ever connects, so any free port will do.
+      options_.listen_peer_urls = options_.advertise_peer_urls = {Url{"http", "127.0.0.1", 0}};
+      return {};
+    }
+    if (!*own_id && servers->size() > 1) {
+      return fail(ErrorCode::invalid,
+                  "'" + options_.zookeeper.data_dir + "/myid' is missing: it has the N of this member's line server.N");
+    }
+    const std::uint64_t id = own_id->value_or(servers->front().id);
+    const auto self = std::ranges::find(*servers, id, &ZookeeperServer::id);
+    if (self == servers->end()) {
+      return fail(ErrorCode::invalid, "myid is " + std::to_string(id) + ", but there is no line server." +
+                                          std::to_string(id) + "=HOST:2888:3888");
+    }
+    if (servers->size() > 1 && std::ranges::any_of(self->peer_urls, &Url::is_wildcard)) {
+      return fail(ErrorCode::invalid, "server." + std::to_string(id) +
+                                          " needs this machine's name or address, the same as in the files of the "
+                                          "other members; quorumListenOnAllIPs=true listens on all addresses");
+    }
+    if (std::ranges::none_of(*servers, &ZookeeperServer::votes)) {
+      return fail(ErrorCode::invalid, "all servers are observers; at least one must have a vote");
+    }
+    QUORATE_TRY(take_peer_type(self->votes));
+    options_.zookeeper.own_id = id;
+    options_.zookeeper.election_port = self->election_port;
+    return use_servers(*servers, *self);
+  }
+
+  /// As in ZooKeeper, the server's line decides. A warning names a type that differs.
+  Status take_peer_type(bool votes) {
+    const auto type = settings_.find("peerType");
+    if (type == settings_.end()) {
+      return {};
+    }
+    const bool is_observer = is_same_word(type->second, "observer");
+    if (!is_observer && !is_same_word(type->second, "participant")) {
+      return bad_setting(type->first, type->second, "must be participant or observer");
+    }
+    if (is_observer != votes) {
+      settings_.erase(type);
+    }
+    return {};
+  }
+
+  Status use_servers(const std::vector<ZookeeperServer>& servers, const ZookeeperServer& self) {
+    const auto name_of = [](const ZookeeperServer& server) { return "server." + std::to_string(server.id); };
+    options_.name = name_of(self);
+    options_.initial_cluster.clear();
+    for (const ZookeeperServer& server : servers) {
+      options_.initial_cluster.push_back(
+          {name_of(server), server.peer_urls, server.votes, server.weight_group, server.weight});
+    }
+    options_.advertise_peer_urls = options_.listen_peer_urls = self.peer_urls;
+    bool listens_everywhere = false;
+    QUORATE_TRY(take_switch(settings_, "quorumListenOnAllIPs", listens_everywhere));
+    if (listens_everywhere) {
+      for (Url& url : options_.listen_peer_urls) {
+        url.host = "0.0.0.0";
+      }
+    }
+    options_.zookeeper_listen = self.clients;
+    if (self.secure_clients) {
+      settings_["secureClientPort"] = std::to_string(self.secure_clients->port);
+      settings_["secureClientPortAddress"] = self.secure_clients->host;
+    }
+    return {};
+  }
+
+  Status set_client_port() {
+    std::uint16_t port = 0;
+    QUORATE_TRY(take_number(settings_, "clientPort", port));
+    const std::string host = take(settings_, "clientPortAddress").value_or("0.0.0.0");
+    if (port != 0 && !options_.zookeeper_listen) {
+      options_.zookeeper_listen = Url{"http", host, port};
+    }
+    return options_.zookeeper_listen || options_.zookeeper_secure_listen
+               ? Status()
+               : fail(ErrorCode::invalid, "clientPort is missing");
+  }
+
+  Status set_times() {
+    ZookeeperSettings& zookeeper = options_.zookeeper;
+    std::int64_t tick = 3000;  // if the file has none; the sample file has 2000
+    std::int64_t shortest = -1;
+    std::int64_t longest = -1;
+    QUORATE_TRY(take_number(settings_, "tickTime", tick));
+    QUORATE_TRY(take_number(settings_, "minSessionTimeout", shortest));
+    QUORATE_TRY(take_number(settings_, "maxSessionTimeout", longest));
+    shortest = shortest < 0 ? 2 * tick : shortest;
+    longest = longest < 0 ? 20 * tick : longest;
+    constexpr std::int64_t kMost = INT32_MAX;
+    if (tick <= 0 || longest > kMost || shortest > longest) {
+      return fail(ErrorCode::invalid, "tickTime=" + std::to_string(tick) + ", minSessionTimeout=" +
+                                          std::to_string(shortest) + ", maxSessionTimeout=" + std::to_string(longest) +
+                                          ": must be milliseconds, the minimum below the maximum");
+    }
+    zookeeper.tick_time = std::chrono::milliseconds(tick);
+    zookeeper.min_session_timeout = std::chrono::milliseconds(shortest);
+    zookeeper.max_session_timeout = std::chrono::milliseconds(longest);
+    for (const auto& [key, shown] : {std::pair("initLimit", &zookeeper.init_limit),  // these stay without effect
+                                     std::pair("syncLimit", &zookeeper.sync_limit)}) {
+      const auto found = settings_.find(key);
+      *shown = found == settings_.end() ? "" : found->second;
+    }
+    return {};
+  }
+
+  Status set_rights() {
+    ZookeeperSettings& zookeeper = options_.zookeeper;
+    if (const std::optional<std::string> words = take(settings_, "4lw.commands.whitelist")) {
+      options_.zookeeper_words = split_names(*words);
+    }
+    QUORATE_TRY(take_switch(settings_, "reconfigEnabled", zookeeper.allows_reconfig));
+    QUORATE_TRY(take_switch(settings_, "standaloneEnabled", zookeeper.allows_standalone));
+    take_property(settings_, kReadOnlyMode, zookeeper.serves_read_only);
+    take_property(settings_, "extendedTypesEnabled", zookeeper.allows_ttl);
+    take_property(settings_, "enforceQuota", zookeeper.enforces_quota);
+    take_property(settings_, "audit.enable", zookeeper.writes_audit_log);
+    if (const auto skips = settings_.find("skipACL"); skips != settings_.end()) {
+      zookeeper.skips_acl = skips->second == "yes";  // ZooKeeper takes no other word for it
+      if (zookeeper.skips_acl || skips->second == "no") {
+        settings_.erase(skips);
+      }
+    }
+    if (const std::optional<std::string> reads = take(settings_, "quorate.reads")) {
+      if (*reads != "linearizable" && *reads != "local") {
+        return bad_setting("quorate.reads", *reads, "must be local or linearizable");
+      }
+      options_.zookeeper_linearizable_reads = *reads == "linearizable";
+    }
+    return {};
+  }
+
+  /// ZooKeeper 3.9 always has one, at port 8080. Here it is off by default, as from ZooKeeper 3.10 on.
+  Status set_admin_server() {
+    constexpr std::uint16_t kPort = 8080;
+    std::uint16_t port = 0;
+    QUORATE_TRY(take_number(settings_, "admin.serverPort", port));
+    bool is_wanted = port != 0;
+    take_property(settings_, "admin.enableServer", is_wanted);
+    const std::string host = take(settings_, "admin.serverAddress").value_or("0.0.0.0");
+    options_.zookeeper.admin_url = take(settings_, "admin.commandURL").value_or("/commands");
+    take_property(settings_, "admin.snapshot.enabled", options_.zookeeper.sends_snapshots);
+    if (is_wanted) {
+      options_.zookeeper_admin_listen = Url{"http", host, port == 0 ? kPort : port};
+    }
+    return {};
+  }
+
+  Status set_metrics_port() {
+    const auto provider = settings_.find("metricsProvider.className");
+    if (provider == settings_.end() || provider->second.find("Prometheus") == std::string::npos) {
+      return {};
+    }
+    settings_.erase(provider);
+    std::uint16_t port = 7000;
+    const std::string host = take(settings_, "metricsProvider.httpHost").value_or("0.0.0.0");
+    QUORATE_TRY(take_number(settings_, "metricsProvider.httpPort", port));
+    options_.listen_metrics_urls = {Url{"http", host, port}};
+    return {};
+  }
+
+  Properties settings_;
+  ServeOptions& options_;
+};
+
+/// True if a script has settings of ZooKeeper for the server.
+bool has_settings(const std::string& script) {
+  constexpr std::string_view kSettings[] = {"-Dzookeeper.", "-Djute.", "-Djava.security.auth.login.config",
+                                            "-Djava.security.krb5.conf", "-Dreadonlymode."};
+  std::istringstream lines(script);
+  bool is_of_client = false;
+  for (std::string line; std::getline(lines, line);) {
+    if (line.substr(std::min(line.find_first_not_of(" \t"), line.size())).starts_with('#')) {
+      continue;
+    }
+    is_of_client = line.contains("JVMFLAGS=") ? line.contains("CLIENT_JVMFLAGS=") : is_of_client;
+    const auto is_in_line = [&line](std::string_view setting) { return line.contains(setting); };
+    if (!is_of_client && std::ranges::any_of(kSettings, is_in_line)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+/// The value that zkServer.sh or bash gives a variable for scripts in `folder`. None: only they know it.
+std::optional<std::string> variable_of_scripts(const std::string& name, const std::string& folder) {
+  static constexpr std::string_view kOfBash[] = {"PWD",     "OLDPWD", "UID",    "EUID",     "PPID",
+                                                 "GROUPS",  "RANDOM", "OSTYPE", "MACHTYPE", "HOSTTYPE",
+                                                 "SECONDS", "LINENO", "SHLVL"};
+  if (const char* const value = std::getenv(name.c_str()); value != nullptr) {
+    return value;
+  }
+  if (name == "ZOOCFGDIR") {
+    return folder;
+  }
+  if (name == "HOSTNAME") {
+    std::array<char, HOST_NAME_MAX + 1> host{};
+    return ::gethostname(host.data(), host.size()) == 0 ? std::optional<std::string>(host.data()) : std::nullopt;
+  }
+  const bool is_known =
+      !name.starts_with("ZOO") && !name.starts_with("BASH") && std::ranges::find(kOfBash, name) == std::end(kOfBash);
+  return is_known ? std::optional(std::string()) : std::nullopt;
+}
+
+/// A snapshot or a log of ZooKeeper in `directory`; empty: there is none.
+std::string find_zookeeper_file(const std::string& directory) {
+  std::error_code error;
+  const fs::path folder = fs::path(directory) / "version-2";
+  for (fs::directory_iterator at(folder, error); !error && at != fs::directory_iterator(); at.increment(error)) {
+    const std::string name = at->path().filename().string();
+    if (name.starts_with("snapshot.") || name.starts_with("log.")) {
+      return at->path().string();
+    }
+  }
+  return {};
+}
+
+/// ZooKeeper makes system properties of the settings that it does not keep elsewhere.
+std::vector<std::string> shown_properties(const Properties& file, Properties java) {
+  constexpr std::string_view kKeptElsewhere[] = {"server.", "group.",        "weight.", "metricsProvider.",
+                                                 "quorum.", "multiAddress.", "quorate."};
+  constexpr std::string_view kSecrets[] = {"assword", "superDigest", "ecret", "oken"};
+  for (const auto& [name, value] : file) {
+    const auto begins = [&name](std::string_view start) { return name.starts_with(start); };
+    if (name.contains('.') && std::ranges::none_of(kKeptElsewhere, begins)) {
+      java[std::string(kJavaPrefix) + name] = value;
+    }
+  }
+  std::vector<std::string> shown;
+  for (const auto& [name, value] : java) {
+    if (std::ranges::none_of(kSecrets, [&name](std::string_view part) { return name.contains(part); })) {
+      shown.push_back(name + "=" + value);
+    }
+  }
+  return shown;
+}
+
+}  // namespace
+
+Result<std::vector<std::string>> apply_zookeeper_config(const std::string& file, std::string_view java_flags,
+                                                        ServeOptions& options) {
+  const Result<std::string> text = read_zookeeper_file(file);
+  if (!text) {
+    return std::unexpected(text.error());
+  }
+  Properties settings = parse_properties(*text);
+  options.zookeeper.java_properties = shown_properties(settings, parse_java_flags(java_flags));
+  for (const auto& [name, value] : parse_java_flags(java_flags)) {  // the file has priority
+    if (name.starts_with(kJavaPrefix)) {
+      settings.emplace(name.substr(kJavaPrefix.size()), value);
+    } else if (name.starts_with(kContainerPrefix) || name == "jute.maxbuffer" || name == kLoginFile ||
+               name == kKerberosFile || name == kReadOnlyMode) {
+      settings.emplace(name, value);
+    }
+  }
+  ZookeeperConfig config(std::move(settings), options);
+  if (const Status applied = config.apply(); !applied) {
+    return fail(applied.error().code, "--zookeeper-config=" + file + ": " + applied.error().text);
+  }
+  return config.left();
+}
+
+Result<std::string> read_java_flags(const std::string& config_file) {
+  std::error_code ignored;
+  const std::string folder = fs::absolute(config_file, ignored).lexically_normal().parent_path().string();
+  const auto outer = [&folder](const std::string& name) { return variable_of_scripts(name, folder); };
+  ShellVariables variables = {{"SERVER_JVMFLAGS", *outer("SERVER_JVMFLAGS")}, {"JVMFLAGS", *outer("JVMFLAGS")}};
+  const bool has_flags = std::ranges::any_of(variables, [](const auto& one) { return !one.second.empty(); });
+  ShellVariables before = variables;
+  std::string scripts;
+  bool is_understood = true;
+  for (const char* name : {"zookeeper-env.sh", "java.env"}) {  // in the order of zkServer.sh
+    const std::string path = (fs::path(folder) / name).string();
+    const std::string script = read_zookeeper_file(path).value_or("");
+    scripts += script.empty() ? "" : " . " + path + ";";
+    if (std::optional<ShellVariables> after = run_assignments(script, variables, outer)) {
+      variables = std::move(*after);
+    } else if (has_settings(script)) {
+      is_understood = false;
+    }
+  }
+  const auto all = [](ShellVariables& flags) { return flags["SERVER_JVMFLAGS"] + " " + flags["JVMFLAGS"]; };
+  if (!is_understood) {
+    // If all scripts have run before, to run some of them again could lose flags of the others.
+    if (!has_flags || !std::ranges::includes(parse_java_flags(all(before)), parse_java_flags(all(variables)))) {
+      return fail(ErrorCode::invalid,
+                  "scripts beside zoo.cfg have settings of ZooKeeper, but are more than assignments, and JVMFLAGS does "
+                  "not have them here; first run: set -a;" +
+                      scripts + " set +a");
+    }
+    variables = before;
+  }
+  return all(variables);  // of two equal flags the last one counts
+}
+
+Status make_zookeeper_directories(const ZookeeperSettings& zookeeper) {
+  for (const std::string& directory : {zookeeper.data_dir, zookeeper.log_dir}) {
+    std::error_code error;
+    if (!directory.empty() && zookeeper.makes_directories && !fs::create_directories(directory, error) && error) {
+      return fail(ErrorCode::io, "cannot make '" + directory + "': " + error.message());
+    }
+  }
+  return {};
+}
+
+Status check_zookeeper_data(const ServeOptions& options) {
+  const ZookeeperSettings& zookeeper = options.zookeeper;
+  for (const std::string& directory : {zookeeper.data_dir, zookeeper.log_dir}) {
+    const std::string found = directory.empty() ? "" : find_zookeeper_file(directory);
+    if (found.empty()) {
+      continue;
+    }
+    const auto own = env_posix::DataDirectory::look(options.data_dir);
+    if (own && !own->has_value()) {
+      return fail(ErrorCode::foreign, "'" + directory + "' has the data of a ZooKeeper server (" + found +
+                                          "). Nothing was changed. `quorate import zookeeper --zookeeper-config=" +
+                                          options.zookeeper_config + "` takes it over; then start this server again");
+    }
+  }
+  return {};
+}
+
+}  // namespace quorate::server

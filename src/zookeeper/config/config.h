@@ -1,0 +1,39 @@
+#pragma once
+// Starts a member from the configuration of a ZooKeeper server: zoo.cfg, its dynamic file, myid, and the system
+// properties in SERVER_JVMFLAGS and JVMFLAGS. Blocking; only at start.
+//
+//   clientPort               the port for ZooKeeper's clients
+//   server.N=HOST:2888:3888  the member "server.N"; its peer URL has the first port, the second one stays unused
+//                            an observer is a learner from the first start on
+//   dataDir                  our data is in dataDir/quorate
+// etcd's API gets no port that the file does not name: it is on the unix socket dataDir/etcd.sock, unless a flag says
+// otherwise.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "server/config/options.h"
+
+namespace quorate::server {
+
+/// Puts everything that the file says into `options`. Returns the names of the settings that have no effect here. A
+/// setting is refused if ignoring it would cost security or data.
+[[nodiscard]] Result<std::vector<std::string>> apply_zookeeper_config(const std::string& file,
+                                                                      std::string_view java_flags,
+                                                                      ServeOptions& options);
+
+/// The flags of the JVM in SERVER_JVMFLAGS and JVMFLAGS, for apply_zookeeper_config(). As with zkServer.sh, the scripts
+/// zookeeper-env.sh and java.env beside zoo.cfg may set them. An error if such a script has settings of ZooKeeper and
+/// is not understood, unless the variables show that the scripts have run: the settings would silently be missing, and
+/// often protect the server.
+[[nodiscard]] Result<std::string> read_java_flags(const std::string& config_file);
+
+/// `dataDir` and `dataLogDir` with the folders above them, unless `datadir.autocreate` is off.
+[[nodiscard]] Status make_zookeeper_directories(const ZookeeperSettings& zookeeper);
+
+/// An error if this start would begin with an empty tree beside the data of a ZooKeeper server.
+[[nodiscard]] Status check_zookeeper_data(const ServeOptions& options);
+
+}  // namespace quorate::server

@@ -1,0 +1,170 @@
+#include "zookeeper/config/java_logins.h"
+
+#include <algorithm>
+#include <cctype>
+#include <fstream>
+#include <iterator>
+#include <utility>
+
+#include "zookeeper/config/keys.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr std::string_view kUser = "user_";
+
+/// A mark such as `{`, a word, or text in quotation marks. At the end of the file: an empty word.
+struct Token {
+  std::string text;
+  bool is_quoted = false;
+  [[nodiscard]] bool is(std::string_view mark) const { return !is_quoted && text == mark; }
+};
+
+class Tokens {
+ public:
+  explicit Tokens(std::string_view text) : text_(text) {}
+
+  Token next() {
+    skip_spaces_and_comments();
+    if (text_.empty()) {
+      return {};
+    }
+    if (text_.front() == '"') {
+      return quoted();
+    }
+    constexpr std::string_view kMarks = "{};=";
+    std::size_t size = 1;
+    if (!kMarks.contains(text_.front())) {
+      size = std::min(text_.find_first_of("{};=\" \t\r\n"), text_.size());
+    }
+    const Token token{std::string(text_.substr(0, size))};
+    text_.remove_prefix(size);
+    return token;
+  }
+
+ private:
+  void skip_spaces_and_comments() {
+    while (true) {
+      text_.remove_prefix(std::min(text_.find_first_not_of(" \t\r\n"), text_.size()));
+      const std::string_view end = text_.starts_with("//") ? "\n" : text_.starts_with("/*") ? "*/" : "";
+      if (end.empty()) {
+        return;
+      }
+      const std::size_t at = text_.find(end, 2);
+      text_.remove_prefix(at == std::string_view::npos ? text_.size() : at + end.size());
+    }
+  }
+
+  Token quoted() {
+    Token token{.text = {}, .is_quoted = true};
+    std::size_t at = 1;
+    for (; at < text_.size() && text_[at] != '"'; ++at) {
+      at += text_[at] == '\\' && at + 1 < text_.size() ? 1 : 0;
+      token.text += text_[at];
+    }
+    text_.remove_prefix(std::min(at + 1, text_.size()));
+    return token;
+  }
+
+  std::string_view text_;
+};
+
+std::unexpected<Error> bad_section(std::string_view section) {
+  return fail(ErrorCode::invalid, "section '" + std::string(section) + "' must be like: " + std::string(section) +
+                                      " { org.apache.zookeeper.server.auth.DigestLoginModule required "
+                                      "user_NAME=\"PASSWORD\"; };");
+}
+
+/// The options of one module, from behind its flag to its `;`.
+Result<Properties> take_module(Tokens& tokens, std::string_view section) {
+  Properties options;
+  for (Token name = tokens.next(); !name.is(";"); name = tokens.next()) {
+    const Token equals = tokens.next();
+    Token value = tokens.next();
+    if (name.text.empty() || !equals.is("=")) {
+      return bad_section(section);
+    }
+    options[name.text] = std::move(value.text);
+  }
+  return options;
+}
+
+Result<KerberosKey> kerberos_key_of(const Properties& options, std::string_view section) {
+  const auto option = [&options](std::string_view name) {
+    const auto found = options.find(name);
+    return found == options.end() ? std::string() : found->second;
+  };
+  if (!is_same_word(option("useKeyTab"), "true")) {
+    return fail(ErrorCode::invalid, "section '" + std::string(section) +
+                                        "' is for Kerberos, so it needs useKeyTab=true, keyTab=\"FILE\" and "
+                                        "principal=\"zookeeper/HOST@REALM\"");
+  }
+  const std::string principal = option("principal");
+  return KerberosKey{.principal = principal == "*" ? "" : principal, .file = option("keyTab")};
+}
+
+/// Reads a section from behind its `{` to its end: MODULE FLAG NAME=VALUE ... ; ... };
+Result<JavaLogins> take_section(Tokens& tokens, std::string_view section) {
+  JavaLogins logins;
+  for (Token module = tokens.next(); !module.is("}"); module = tokens.next()) {
+    (void)tokens.next();  // `required`
+    Result<Properties> options = take_module(tokens, section);
+    if (!options) {
+      return std::unexpected(options.error());
+    }
+    if (module.text.ends_with(".Krb5LoginModule")) {
+      Result<KerberosKey> key = kerberos_key_of(*options, section);
+      if (!key) {
+        return std::unexpected(key.error());
+      }
+      logins.kerberos = std::move(*key);
+    }
+    for (auto& [name, value] : *options) {
+      if (name.starts_with(kUser)) {
+        logins.users[name.substr(kUser.size())] = std::move(value);
+      }
+    }
+  }
+  return logins;
+}
+
+}  // namespace
+
+Result<std::optional<JavaLogins>> parse_java_logins(std::string_view text, std::string_view section) {
+  Tokens tokens(text);
+  for (Token name = tokens.next(); !name.text.empty() || name.is_quoted; name = tokens.next()) {
+    if (!tokens.next().is("{")) {
+      return bad_section(name.text);
+    }
+    if (name.text == section) {
+      Result<JavaLogins> logins = take_section(tokens, section);
+      return logins ? Result<std::optional<JavaLogins>>(std::move(*logins)) : std::unexpected(logins.error());
+    }
+    Token token = tokens.next();
+    while (!token.is("}")) {
+      if (token.text.empty() && !token.is_quoted) {
+        return bad_section(name.text);
+      }
+      token = tokens.next();
+    }
+    if (!tokens.next().is(";")) {
+      return bad_section(name.text);
+    }
+  }
+  return std::nullopt;
+}
+
+Result<std::optional<JavaLogins>> read_java_logins(const std::string& path, std::string_view section) {
+  std::ifstream file(path, std::ios::binary);
+  const std::string text{std::istreambuf_iterator<char>(file), {}};
+  if (!file) {
+    return fail(ErrorCode::invalid, "cannot read '" + path + "'");
+  }
+  Result<std::optional<JavaLogins>> logins = parse_java_logins(text, section);
+  if (!logins) {
+    return fail(logins.error().code, "'" + path + "': " + logins.error().text);
+  }
+  return logins;
+}
+
+}  // namespace quorate::server

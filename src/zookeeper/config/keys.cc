@@ -1,0 +1,64 @@
+#include "zookeeper/config/keys.h"
+
+#include <algorithm>
+#include <cctype>
+#include <fstream>
+#include <iterator>
+#include <utility>
+
+namespace quorate::server {
+
+Result<std::string> read_zookeeper_file(const std::string& path) {
+  std::ifstream file(path, std::ios::binary);
+  std::string text{std::istreambuf_iterator<char>(file), {}};
+  return file ? Result<std::string>(std::move(text)) : fail(ErrorCode::invalid, "cannot read '" + path + "'");
+}
+
+std::unexpected<Error> bad_setting(std::string_view key, std::string_view value, std::string_view why) {
+  return fail(ErrorCode::invalid, std::string(key) + "=" + std::string(value) + ": " + std::string(why));
+}
+
+bool is_same_word(std::string_view one, std::string_view other) {
+  const auto small = [](unsigned char c) { return std::tolower(c); };
+  return std::ranges::equal(one, other, {}, small, small);
+}
+
+std::optional<std::string> take(Properties& settings, std::string_view key) {
+  const auto found = settings.find(key);
+  if (found == settings.end()) {
+    return std::nullopt;
+  }
+  std::string value = std::move(found->second);
+  settings.erase(found);
+  return value.empty() ? std::nullopt : std::optional(std::move(value));
+}
+
+Status take_switch(Properties& settings, std::string_view key, bool& to) {
+  const std::optional<std::string> value = take(settings, key);
+  if (value && !is_same_word(*value, "true") && !is_same_word(*value, "false")) {
+    return bad_setting(key, *value, "must be true or false");
+  }
+  to = value ? is_same_word(*value, "true") : to;
+  return {};
+}
+
+void take_property(Properties& settings, std::string_view key, std::int64_t& to, std::int64_t least) {
+  const auto found = settings.find(key);
+  const std::optional<std::int64_t> number = found == settings.end() ? std::nullopt : java_integer(found->second);
+  if (number && *number >= least && *number <= INT32_MAX) {
+    to = *number;
+    settings.erase(found);
+  }
+}
+
+void take_property(Properties& settings, std::string_view key, bool& to) {
+  const auto found = settings.find(key);
+  if (found != settings.end()) {
+    to = is_same_word(found->second, "true");
+    if (to || is_same_word(found->second, "false")) {
+      settings.erase(found);
+    }
+  }
+}
+
+}  // namespace quorate::server

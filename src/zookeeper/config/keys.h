@@ -1,0 +1,57 @@
+#pragma once
+// Takes settings out of a zoo.cfg, one after the other. The rest has no effect here, and a warning names it.
+//
+// Blocking functions; only at start.
+
+#include <charconv>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "zookeeper/config/java_properties.h"
+
+namespace quorate::server {
+
+// System properties that do not begin with "zookeeper.". The first two name Java's logins and krb5.conf.
+inline constexpr std::string_view kLoginFile = "java.security.auth.login.config";
+inline constexpr std::string_view kKerberosFile = "java.security.krb5.conf";
+inline constexpr std::string_view kReadOnlyMode = "readonlymode.enabled";
+inline constexpr std::string_view kContainerPrefix = "znode.container.";
+
+[[nodiscard]] Result<std::string> read_zookeeper_file(const std::string& path);
+
+[[nodiscard]] std::unexpected<Error> bad_setting(std::string_view key, std::string_view value, std::string_view why);
+
+/// Java compares most words of settings like this, in small or large letters.
+[[nodiscard]] bool is_same_word(std::string_view one, std::string_view other);
+
+/// None if not set, or set to nothing.
+[[nodiscard]] std::optional<std::string> take(Properties& settings, std::string_view key);
+
+/// Takes a setting that must be `true` or `false`, as in ZooKeeper.
+[[nodiscard]] Status take_switch(Properties& settings, std::string_view key, bool& to);
+
+/// For system properties: ZooKeeper takes every word but `true` for `false`. A word that is neither also stays in
+/// `settings`, so that the warning names it.
+void take_property(Properties& settings, std::string_view key, bool& to);
+/// The same for a whole number as Java reads it, from `least` to INT32_MAX.
+void take_property(Properties& settings, std::string_view key, std::int64_t& to, std::int64_t least);
+
+template <class Number>
+[[nodiscard]] Status take_number(Properties& settings, std::string_view key, Number& to) {
+  const std::optional<std::string> value = take(settings, key);
+  if (!value) {
+    return {};
+  }
+  Number number{};
+  const char* const end = value->data() + value->size();
+  const auto parsed = std::from_chars(value->data(), end, number);
+  if (parsed.ec != std::errc() || parsed.ptr != end) {
+    return bad_setting(key, *value, "must be a number");
+  }
+  to = number;
+  return {};
+}
+
+}  // namespace quorate::server

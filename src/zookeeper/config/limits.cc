@@ -1,0 +1,122 @@
+#include "zookeeper/config/limits.h"
+
+#include <algorithm>
+#include <charconv>
+#include <chrono>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "zookeeper/config/keys.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr std::uint32_t kMostRequestBytes = 12U << 20;  // a message between members has at most 16 MiB
+
+Status set_containers(Properties& settings, ZookeeperSettings& zookeeper) {
+  const auto name = [](std::string_view key) { return std::string(kContainerPrefix).append(key); };
+  std::uint32_t interval = static_cast<std::uint32_t>(zookeeper.container_interval.count());
+  std::uint32_t unused = 0;
+  QUORATE_TRY(take_number(settings, name("checkIntervalMs"), interval));
+  QUORATE_TRY(take_number(settings, name("maxPerMinute"), zookeeper.containers_per_minute));
+  QUORATE_TRY(take_number(settings, name("maxNeverUsedIntervalMs"), unused));
+  if (interval == 0) {
+    return bad_setting(name("checkIntervalMs"), "0", "must be at least 1");
+  }
+  zookeeper.container_interval = std::chrono::milliseconds(interval);
+  zookeeper.unused_container_time = std::chrono::milliseconds(unused);
+  return {};
+}
+
+/// Java reads this number in all its forms, and ignores anything else. Then it stays, so that the warning names it.
+void take_request_limit(Properties& settings, ZookeeperSettings& zookeeper) {
+  const auto found = settings.find("jute.maxbuffer");
+  const std::optional<std::int64_t> bytes = found == settings.end() ? std::nullopt : java_integer(found->second);
+  if (bytes && *bytes > 0) {
+    zookeeper.max_request_bytes = static_cast<std::uint32_t>(std::min<std::int64_t>(*bytes, kMostRequestBytes));
+  }
+  if (bytes && *bytes > 0 && *bytes <= kMostRequestBytes) {
+    settings.erase(found);
+  }
+}
+
+/// As in ZooKeeper, a server that votes has only a part of the limit if there are more than two of them.
+void take_outstanding_limit(Properties& settings, ServeOptions& options) {
+  std::int64_t limit = 0;
+  take_property(settings, "globalOutstandingLimit", limit, 1);
+  const auto voters = std::ranges::count(options.initial_cluster, true, &InitialMember::votes);
+  const auto self = std::ranges::find(options.initial_cluster, options.name, &InitialMember::name);
+  if (limit != 0 && voters > 2 && self != options.initial_cluster.end() && self->votes) {
+    limit = std::max<std::int64_t>(1, limit / (voters - 1));
+  }
+  options.zookeeper.max_outstanding_requests = static_cast<std::size_t>(limit);
+}
+
+void take_part(Properties& settings, std::string_view key, double& to) {
+  const auto found = settings.find(key);
+  if (found == settings.end()) {
+    return;
+  }
+  double part = 0;
+  const char* const end = found->second.data() + found->second.size();
+  const auto parsed = std::from_chars(found->second.data(), end, part);
+  if (parsed.ec == std::errc() && parsed.ptr == end && part >= 0 && part <= 1) {
+    to = part;
+    settings.erase(found);
+  }
+}
+
+void take_connection_throttle(Properties& settings, zookeeper::ConnectionThrottleConfig& throttle) {
+  const auto name = [](std::string_view key) { return std::string("connection_throttle_").append(key); };
+  const auto take_time = [&](std::string_view key, std::chrono::milliseconds& to, std::int64_t least) {
+    std::int64_t ms = to.count();
+    take_property(settings, name(key), ms, least);
+    to = std::chrono::milliseconds(ms);
+  };
+  take_property(settings, name("tokens"), throttle.tokens, 0);
+  take_property(settings, name("fill_count"), throttle.fill_count, 0);
+  take_time("fill_time", throttle.fill_time, 1);
+  take_time("freeze_time", throttle.freeze_time, -1);
+  take_part(settings, name("drop_increase"), throttle.drop_increase);
+  take_part(settings, name("drop_decrease"), throttle.drop_decrease);
+  take_part(settings, name("decrease_ratio"), throttle.decrease_ratio);
+  bool has_weights = false;
+  take_property(settings, name("weight_enabled"), has_weights);
+  if (has_weights) {
+    throttle.global_session_weight = 3;  // ZooKeeper's defaults
+    throttle.renew_session_weight = 2;
+    take_property(settings, name("global_session_weight"), throttle.global_session_weight, 1);
+    take_property(settings, name("renew_session_weight"), throttle.renew_session_weight, 1);
+    throttle.tokens *= throttle.global_session_weight;  // the file counts new sessions
+    throttle.fill_count *= throttle.global_session_weight;
+  }
+}
+
+/// Without a limit no request waits, so the time stays for the warning.
+void take_request_throttle(Properties& settings, zookeeper::RequestThrottleConfig& throttle) {
+  std::int64_t requests = 0;
+  std::int64_t wait_ms = 0;
+  take_property(settings, "request_throttle_max_requests", requests, 0);
+  if (requests != 0) {
+    take_property(settings, "throttled_op_wait_time", wait_ms, 0);
+  }
+  throttle = {.max_requests = static_cast<std::size_t>(requests), .wait_time = std::chrono::milliseconds(wait_ms)};
+}
+
+}  // namespace
+
+Status apply_zookeeper_limits(Properties& settings, ServeOptions& options) {
+  ZookeeperSettings& zookeeper = options.zookeeper;
+  std::uint32_t most = 0;
+  QUORATE_TRY(take_number(settings, "maxClientCnxns", options.zookeeper_connections_per_address));
+  QUORATE_TRY(take_number(settings, "maxCnxns", most));
+  zookeeper.max_connections = most == 0 ? zookeeper.max_connections : most;
+  take_request_limit(settings, zookeeper);
+  take_outstanding_limit(settings, options);
+  take_connection_throttle(settings, zookeeper.connection_throttle);
+  take_request_throttle(settings, zookeeper.request_throttle);
+  return set_containers(settings, zookeeper);
+}
+
+}  // namespace quorate::server

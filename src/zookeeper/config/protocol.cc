@@ -1,0 +1,60 @@
+#include "zookeeper/config/protocol.h"
+
+#include <algorithm>
+#include <string>
+
+#include "codec/crc32c.h"
+#include "consensus/protocols/protocols.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr std::string_view kDefaultTreeProtocol = "zab";
+constexpr std::uint64_t kFirstTreeGroup = 900'000;  // to 999,999, below those of extra services
+constexpr std::uint64_t kTreeGroups = 100'000;
+
+}  // namespace
+
+GroupId zookeeper_group_of(const consensus::Protocol& protocol) {
+  return GroupId{kFirstTreeGroup + codec::crc32c(protocol.name()) % kTreeGroups};
+}
+
+bool is_zookeeper_group(GroupId group) {
+  return group.value() >= kFirstTreeGroup && group.value() < kFirstTreeGroup + kTreeGroups;
+}
+
+Result<const consensus::Protocol*> choose_zookeeper_protocol(std::string_view wanted, std::span<const GroupId> stored) {
+  const auto existing = std::ranges::find_if(stored, is_zookeeper_group);
+  if (existing == stored.end()) {
+    return protocols::find(wanted.empty() ? kDefaultTreeProtocol : wanted, protocols::ordered());
+  }
+  for (const consensus::Protocol* protocol : protocols::ordered()) {
+    if (zookeeper_group_of(*protocol) != *existing) {
+      continue;
+    }
+    if (!wanted.empty() && wanted != protocol->name()) {
+      return fail(ErrorCode::foreign, "--zookeeper-consensus=" + std::string(wanted) +
+                                          ": ZooKeeper's tree on this member runs " + std::string(protocol->name()) +
+                                          " and keeps it; leave the flag out");
+    }
+    return protocol;
+  }
+  return fail(ErrorCode::foreign,
+              "ZooKeeper's tree on this member runs a protocol that this program does not have; use the program that "
+              "made it");
+}
+
+Status check_weights_fit(const consensus::Protocol& protocol, const ClusterIdentity& identity) {
+  if (protocol.cores.takes_weights || identity.weights.empty()) {
+    return {};
+  }
+  std::string others;
+  for (const consensus::Protocol* one : protocols::ordered()) {
+    others += one->cores.takes_weights ? (others.empty() ? "" : " or ") + std::string(one->name()) : "";
+  }
+  return fail(ErrorCode::invalid, "zoo.cfg has group.N or weight.N, and ZooKeeper's tree runs " +
+                                      std::string(protocol.name()) +
+                                      ", which decides only by majorities; it needs --zookeeper-consensus=" + others);
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,171 @@
+#include "zookeeper/config/security.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "server/config/flag_setters.h"
+#include "zookeeper/config/keys.h"
+
+namespace quorate::server {
+namespace {
+
+/// Takes the path and the password of a key store or a trust store.
+Status take_store(Properties& settings, const std::string& prefix, std::string& path, std::string& password) {
+  path = take(settings, prefix + "location").value_or("");
+  password = take(settings, prefix + "password").value_or("");
+  (void)take(settings, prefix + "type");  // ignored: the file's content shows its type
+  if (const std::optional<std::string> file = take(settings, prefix + "passwordPath")) {
+    const Result<std::string> text = read_zookeeper_file(*file);
+    if (!text) {
+      return std::unexpected(text.error());
+    }
+    password = text->substr(0, text->find_first_of("\r\n"));
+  }
+  return {};
+}
+
+void add_super_user(ServeOptions& options, std::string scheme, std::optional<std::string> id) {
+  if (id) {
+    options.zookeeper.super_users.push_back({std::move(scheme), std::move(*id)});
+  }
+}
+
+/// The stores and the versions of TLS. `prefix`: "ssl." for clients, "ssl.quorum." for servers.
+Status take_tls(Properties& settings, const std::string& prefix, tls::Settings& tls) {
+  QUORATE_TRY(take_store(settings, prefix + "keyStore.", tls.cert_file, tls.key_password));
+  tls.key_file = tls.cert_file;    // both kinds of stores have the key, too
+  tls.common_name_is_host = true;  // keytool makes certificates without other names
+  tls.cipher_suites = split_names(take(settings, prefix + "ciphersuites").value_or(""));
+  const std::string versions =
+      take(settings, prefix + "enabledProtocols").value_or(take(settings, prefix + "protocol").value_or(""));
+  if (!versions.empty()) {
+    tls.min_version = versions.find("TLSv1.2") == std::string::npos ? "TLS1.3" : "TLS1.2";
+    tls.max_version = versions.find("TLSv1.3") == std::string::npos ? "TLS1.2" : "";
+  }
+  return {};
+}
+
+Status set_tls_for_clients(Properties& settings, ServeOptions& options) {
+  std::uint16_t port = 0;
+  QUORATE_TRY(take_number(settings, "secureClientPort", port));
+  const std::string host = take(settings, "secureClientPortAddress").value_or("0.0.0.0");
+  take_property(settings, "client.portUnification", options.zookeeper.unifies_ports);
+  if (port == 0 && !options.zookeeper.unifies_ports) {
+    return {};
+  }
+  if (port != 0) {
+    options.zookeeper_secure_listen = Url{"https", host, port};
+  }
+  tls::Settings& tls = options.zookeeper_tls;
+  QUORATE_TRY(take_tls(settings, "ssl.", tls));
+  if (tls.cert_file.empty()) {
+    return fail(ErrorCode::invalid, "secureClientPort and client.portUnification need ssl.keyStore.location");
+  }
+  const std::string clients = take(settings, "ssl.clientAuth").value_or("need");
+  tls.accepts_no_certificate = is_same_word(clients, "want");
+  const bool asks_for_certificate = tls.accepts_no_certificate || is_same_word(clients, "need");
+  if (!asks_for_certificate && !is_same_word(clients, "none")) {
+    return bad_setting("ssl.clientAuth", clients, "must be need, want or none");
+  }
+  std::string authorities;
+  QUORATE_TRY(take_store(settings, "ssl.trustStore.", authorities, tls.trusted_ca_password));
+  if (asks_for_certificate) {
+    if (authorities.empty()) {  // else every certificate of a public authority would do
+      return fail(ErrorCode::invalid, "clients with TLS need ssl.trustStore.location, or ssl.clientAuth=none");
+    }
+    tls.client_cert_auth = true;
+    tls.trusted_ca_file = std::move(authorities);
+  }
+  take_property(settings, "ssl.clientHostnameVerification", tls.check_client_address);
+  take_property(settings, "ssl.crl", options.zookeeper.needs_client_crl);
+  add_super_user(options, "x509", take(settings, "X509AuthenticationProvider.superUser"));
+  return {};
+}
+
+/// Both sides of a link always show a certificate, as by default in ZooKeeper.
+Status set_tls_for_servers(Properties& settings, ServeOptions& options) {
+  ZookeeperSettings& zookeeper = options.zookeeper;
+  QUORATE_TRY(take_switch(settings, "sslQuorum", zookeeper.encrypts_member_links));
+  take_property(settings, "portUnification", zookeeper.accepts_both_member_links);
+  if (!zookeeper.encrypts_member_links && !zookeeper.accepts_both_member_links) {
+    return {};
+  }
+  tls::Settings& tls = options.peer_tls;
+  QUORATE_TRY(take_tls(settings, "ssl.quorum.", tls));
+  QUORATE_TRY(take_store(settings, "ssl.quorum.trustStore.", tls.trusted_ca_file, tls.trusted_ca_password));
+  if (tls.cert_file.empty() || tls.trusted_ca_file.empty()) {
+    return fail(ErrorCode::invalid,
+                "sslQuorum and portUnification need ssl.quorum.keyStore.location and ssl.quorum.trustStore.location");
+  }
+  tls.client_cert_auth = true;
+  take_property(settings, "ssl.quorum.hostnameVerification", tls.verify_server_name);
+  take_property(settings, "ssl.quorum.clientHostnameVerification", tls.check_client_address);
+  tls.check_client_address &= tls.verify_server_name;
+  take_property(settings, "ssl.quorum.crl", zookeeper.needs_member_crl);
+  bool asks_authority = false;
+  take_property(settings, "ssl.quorum.ocsp", asks_authority);
+  if (asks_authority) {
+    return bad_setting("ssl.quorum.ocsp", "true",
+                       "OCSP is not supported; revoked certificates may be in a file: --peer-crl-file");
+  }
+  if (const auto asks = settings.find("ssl.quorum.clientAuth");
+      asks != settings.end() && is_same_word(asks->second, "need")) {
+    settings.erase(asks);
+  }
+  return {};
+}
+
+Status set_authentication(Properties& settings, ServeOptions& options) {
+  ZookeeperSettings& zookeeper = options.zookeeper;
+  const std::optional<std::string> digest = take(settings, "DigestAuthenticationProvider.superDigest");
+  if (digest && !digest->contains(':')) {
+    return fail(ErrorCode::invalid, "DigestAuthenticationProvider.superDigest must be like super:HASH");
+  }
+  add_super_user(options, "digest", digest);
+  std::vector<std::string> super_users;  // `superUser`, `superUser.1` and so on
+  for (const auto& [key, value] : settings) {
+    if (key == "superUser" || key.starts_with("superUser.")) {
+      super_users.push_back(key);
+    }
+  }
+  for (const std::string& key : super_users) {
+    add_super_user(options, "sasl", take(settings, key));
+  }
+  std::erase_if(settings, [](const auto& setting) {
+    return setting.first.starts_with("authProvider.") && setting.second.ends_with(".SASLAuthenticationProvider");
+  });
+  options.zookeeper_logins = take(settings, kLoginFile).value_or("");
+  zookeeper.kerberos_config = take(settings, kKerberosFile).value_or("");
+  take_property(settings, "kerberos.removeHostFromPrincipal", zookeeper.removes_kerberos_host);
+  take_property(settings, "kerberos.removeRealmFromPrincipal", zookeeper.removes_kerberos_realm);
+  zookeeper.kerberos_rules = take(settings, "security.auth_to_local").value_or("DEFAULT");
+  zookeeper.login_section = take(settings, "sasl.serverconfig").value_or("Server");
+  zookeeper.super_password = take(settings, "SASLAuthenticationProvider.superPassword").value_or("");
+  take_property(settings, "allowSaslFailedClients", zookeeper.keeps_failed_sasl_clients);
+  bool needs_sasl = false;
+  bool needs_scheme = false;
+  take_property(settings, "sessionRequireClientSASLAuth", needs_sasl);
+  take_property(settings, "enforce.auth.enabled", needs_scheme);
+  const std::vector<std::string> schemes = split_names(take(settings, "enforce.auth.schemes").value_or(""));
+  if (needs_scheme && !needs_sasl && schemes.empty()) {
+    return fail(ErrorCode::invalid, "enforce.auth.enabled=true needs enforce.auth.schemes");
+  }
+  zookeeper.required_schemes = needs_sasl     ? std::vector<std::string>{"sasl"}
+                               : needs_scheme ? schemes
+                                              : std::vector<std::string>();
+  zookeeper.keeps_failed_sasl_clients &= std::ranges::count(zookeeper.required_schemes, "sasl") == 0;
+  return {};
+}
+
+}  // namespace
+
+Status apply_zookeeper_security(Properties& settings, ServeOptions& options) {
+  QUORATE_TRY(set_tls_for_clients(settings, options));
+  QUORATE_TRY(set_tls_for_servers(settings, options));
+  return set_authentication(settings, options);
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,30 @@
+#pragma once
+// Parses ZooKeeper's lines `server.N=ADDRESS[|ADDRESS...][;[HOST:]CLIENTPORT[;[HOST:]SECUREPORT]]`, with ADDRESS =
+// HOST:QUORUMPORT:ELECTIONPORT[:participant|:observer]. Pure functions.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "server/config/options.h"
+
+namespace quorate::server {
+
+struct ZookeeperServer {
+  std::uint64_t id = 0;
+  std::vector<Url> peer_urls;  ///< with the quorum ports
+  std::uint16_t election_port = 0;
+  bool votes = true;  ///< false: an observer
+  std::uint64_t weight_group = 0;
+  std::uint32_t weight = 0;           ///< 0: majorities decide
+  std::optional<Url> clients;         ///< where its clients connect, if the line has it
+  std::optional<Url> secure_clients;  ///< the same with TLS
+};
+
+/// `key`: "server.N".
+[[nodiscard]] Result<ZookeeperServer> parse_zookeeper_server(std::string_view key, std::string_view value);
+
+}  // namespace quorate::server

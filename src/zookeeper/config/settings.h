@@ -1,0 +1,69 @@
+#pragma once
+// How a member serves ZooKeeper's clients. Names, meanings and defaults are those of ZooKeeper's settings.
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "zookeeper/api/connection_throttle.h"
+#include "zookeeper/api/request_throttle.h"
+#include "zookeeper/tree/protocol.h"
+
+namespace quorate::server {
+
+struct ZookeeperSettings {
+  std::chrono::milliseconds tick_time = std::chrono::seconds(2);
+  std::chrono::milliseconds min_session_timeout = 2 * tick_time;
+  std::chrono::milliseconds max_session_timeout = 20 * tick_time;
+  std::uint32_t max_connections = 20'000;     ///< `maxCnxns`, of all clients
+  std::uint32_t max_request_bytes = 0xfffff;  ///< `jute.maxbuffer`
+  /// This server's part of `globalOutstandingLimit`; 0: none, because the memory of requests has a limit anyway.
+  std::size_t max_outstanding_requests = 0;
+  zookeeper::ConnectionThrottleConfig connection_throttle;
+  zookeeper::RequestThrottleConfig request_throttle;
+  /// Identities that may do everything: ("digest", "user:hash"), ("x509", subject of a certificate) or ("sasl", user).
+  std::vector<znode::Identity> super_users;
+  std::string login_section = "Server";    ///< `sasl.serverconfig`, in the JAAS file
+  std::string super_password;              ///< `SASLAuthenticationProvider.superPassword`, instead of that in the file
+  bool keeps_failed_sasl_clients = false;  ///< `allowSaslFailedClients`
+  bool removes_kerberos_host = false;      ///< `kerberos.removeHostFromPrincipal`
+  bool removes_kerberos_realm = false;     ///< `kerberos.removeRealmFromPrincipal`
+  std::string kerberos_rules = "DEFAULT";  ///< `security.auth_to_local`
+  std::vector<std::string> required_schemes;  ///< `enforce.auth.schemes`: clients must authenticate with one of them
+  bool allows_ttl = true;                     ///< `extendedTypesEnabled`
+  bool enforces_quota = false;
+  bool skips_acl = false;
+
+  bool writes_audit_log = false;  ///< `audit.enable`
+  // When containers without children are deleted: `znode.container.*`, flags of the JVM.
+  std::chrono::milliseconds container_interval = std::chrono::minutes(1);
+  std::uint32_t containers_per_minute = 10'000;
+  std::chrono::milliseconds unused_container_time{};  ///< 0: those that never had a child stay
+
+  std::string admin_url = "/commands";  ///< `admin.commandURL`
+  bool sends_snapshots = true;          ///< `admin.snapshot.enabled`
+
+  // Only with zoo.cfg.
+  bool serves_read_only = false;           ///< `readonlymode.enabled`
+  bool allows_reconfig = false;            ///< `reconfigEnabled`
+  bool allows_standalone = true;           ///< `standaloneEnabled`
+  bool encrypts_member_links = false;      ///< `sslQuorum`
+  bool accepts_both_member_links = false;  ///< `portUnification`: with and without TLS
+  bool needs_member_crl = false;           ///< `ssl.quorum.crl`
+  bool needs_client_crl = false;           ///< `ssl.crl`
+  bool unifies_ports = false;     ///< `client.portUnification`: the port without TLS takes clients with TLS, too
+  bool makes_directories = true;  ///< `datadir.autocreate`
+  std::string data_dir;           ///< where ZooKeeper has its data; ours is below it
+  std::string log_dir;            ///< the same of its transaction logs; empty: there, too
+  std::uint64_t own_id = 0;       ///< `myid`
+  std::string init_limit;         ///< shown by `conf`, like the next two
+  std::string sync_limit;
+  std::uint16_t election_port = 0;
+  std::string kerberos_config;            ///< `java.security.krb5.conf`; empty: the system's
+  std::vector<std::string> server_lines;  ///< "server.1=host:2888:3888", sorted by id
+  /// "name=value": what Java's system properties would be, without passwords.
+  std::vector<std::string> java_properties;
+};
+
+}  // namespace quorate::server

@@ -1,0 +1,270 @@
+#include "zookeeper/files/directory.h"
+
+#include <algorithm>
+#include <charconv>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <tuple>
+#include <utility>
+
+#include "zookeeper/files/format/log_file.h"
+#include "zookeeper/files/format/snapshot.h"
+#include "zookeeper/files/snapshot_file.h"
+
+namespace quorate::server {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::int64_t kCounterMask = 0xFFFF'FFFF;
+constexpr int kEpochShift = 32;
+
+struct DataFile {
+  std::int64_t zxid = 0;  ///< from its name
+  std::string path;
+};
+
+/// A snapshot that could not be read, and the reason.
+struct Unusable {
+  DataFile file;
+  Error why;
+  bool is_covered = false;  ///< by an older snapshot and the log
+};
+
+std::string shown_zxid(std::int64_t zxid) {
+  char digits[16];
+  const auto end = std::to_chars(std::begin(digits), std::end(digits), static_cast<std::uint64_t>(zxid), 16).ptr;
+  return "0x" + std::string(std::begin(digits), end);
+}
+
+/// The files `prefix`.N, in the order of N.
+std::vector<DataFile> files_of(const std::string& folder, std::string_view prefix) {
+  std::vector<DataFile> files;
+  std::error_code error;
+  for (fs::directory_iterator at(folder, error); !error && at != fs::directory_iterator(); at.increment(error)) {
+    const std::string name = at->path().filename().string();
+    std::uint64_t zxid = 0;
+    if (name.starts_with(prefix)) {
+      const char* const end = name.data() + name.size();
+      const auto number = std::from_chars(name.data() + prefix.size(), end, zxid, 16);
+      const std::string_view rest(number.ptr, end);
+      if (number.ec == std::errc() && (rest.empty() || rest == ".gz" || rest == ".snappy")) {
+        files.push_back({static_cast<std::int64_t>(zxid), at->path().string()});
+      }
+    }
+  }
+  std::ranges::sort(files, {}, &DataFile::zxid);
+  return files;
+}
+
+/// The process that has a file of the folder open; empty: none that this user may see.
+std::string process_using(const std::string& folder) {
+  std::error_code error;
+  const std::string inside = fs::canonical(folder, error).string() + "/";
+  for (fs::directory_iterator process("/proc", error); !error && process != fs::directory_iterator();
+       process.increment(error)) {
+    std::error_code hidden;
+    for (fs::directory_iterator file(process->path() / "fd", hidden); !hidden && file != fs::directory_iterator();
+         file.increment(hidden)) {
+      std::error_code closed;
+      if (fs::read_symlink(file->path(), closed).string().starts_with(inside)) {
+        return process->path().filename().string();
+      }
+    }
+  }
+  return {};
+}
+
+std::unexpected<Error> name_file(const std::string& path, const Error& why) {
+  return fail(why.code, "'" + path + "': " + why.text);
+}
+
+/// Reads one directory.
+class Reader {
+ public:
+  Reader(ZookeeperDirectory& result, std::string folder, std::string log_folder)
+      : result_(result), folder_(std::move(folder)), log_folder_(std::move(log_folder)) {}
+
+  Status read() {
+    const std::vector<DataFile> logs = files_of(log_folder_, "log.");
+    QUORATE_TRY(read_newest_snapshot(logs));
+    result_.has_log = !logs.empty();
+    if (!result_.has_log && is_of_server()) {
+      return fail(ErrorCode::invalid, "'" + log_folder_ +
+                                          "' has no log of ZooKeeper (log.N): it is in the server's dataLogDir "
+                                          "(--zookeeper-log-dir), or copy it into this folder. To go back to the "
+                                          "snapshot, copy only that file to another folder");
+    }
+    // A log has the transactions up to the next one.
+    const auto behind =
+        std::ranges::find_if(logs, [this](const DataFile& log) { return log.zxid > result_.state->zxid; });
+    for (auto log = behind == logs.begin() ? behind : std::prev(behind); log != logs.end(); ++log) {
+      QUORATE_TRY(read_log(log->path));
+    }
+    for (const Unusable& snapshot : unusable_) {
+      if (!snapshot.is_covered && (snapshot.file.zxid & kCounterMask) != 0) {
+        return name_file(snapshot.file.path, snapshot.why);
+      }
+    }
+    if (!result_.state->is_complete()) {
+      return fail(ErrorCode::corrupt, "'" + result_.snapshot +
+                                          "' has nodes without access lists, and the log does not "
+                                          "have them either: import the data of another server");
+    }
+    if (!result_.has_log) {
+      include_later_changes();
+    }
+    std::ifstream(folder_ + "/currentEpoch") >> result_.epoch;
+    result_.epoch = std::max(result_.epoch, result_.state->zxid >> kEpochShift);
+    // Clients may have seen the beginning of this epoch, which is in no log.
+    result_.state->zxid = std::max(result_.state->zxid, result_.epoch << kEpochShift);
+    result_.digest = zookeeper_data::digest_of(result_.state->tree);
+    if (!new_epoch_.empty() && result_.logged_digest.value_or(result_.digest) != result_.digest) {
+      return fail(ErrorCode::corrupt,
+                  new_epoch_ +
+                      "a new epoch begins, and transactions before it may be missing: ZooKeeper logged "
+                      "another digest of the tree. Is a log file missing?");
+    }
+    return {};
+  }
+
+ private:
+  /// A server has written these files here, so it has a log somewhere. A backup is one snapshot of a later state.
+  [[nodiscard]] bool is_of_server() const {
+    std::error_code error;
+    const std::vector<DataFile> snapshots = files_of(folder_, "snapshot.");
+    return log_folder_ != folder_ || fs::exists(folder_ + "/currentEpoch", error) || snapshots.size() != 1 ||
+           snapshots.front().zxid == 0;
+  }
+
+  /// ZooKeeper goes on while it writes a snapshot, so the nodes may have zxids behind that of the file.
+  void include_later_changes() {
+    const znode::NodeTable& nodes = result_.state->tree.nodes();
+    zookeeper_data::visit_nodes(result_.state->tree, [&](const std::string&, znode::NodeIndex node) {
+      result_.state->zxid =
+          std::max({result_.state->zxid, nodes.history(node).modified_zxid, nodes.extra(node).children_zxid});
+    });
+  }
+
+  Status read_newest_snapshot(const std::vector<DataFile>& logs) {
+    std::vector<DataFile> snapshots = files_of(folder_, "snapshot.");
+    for (; !snapshots.empty(); snapshots.pop_back()) {
+      result_.state = std::make_unique<zookeeper_data::ServerState>();
+      const Status read = read_zookeeper_snapshot(snapshots.back().path, *result_.state);
+      if (read) {
+        result_.state->zxid = snapshots.back().zxid;
+        result_.snapshot = snapshots.back().path;
+        return {};
+      }
+      if (read.error().code != ErrorCode::corrupt) {
+        return name_file(snapshots.back().path, read.error());
+      }
+      unusable_.push_back({snapshots.back(), read.error()});  // ZooKeeper also takes an older one then
+    }
+    result_.state = std::make_unique<zookeeper_data::ServerState>();
+    if (!logs.empty() && (logs.front().zxid & kCounterMask) == 1 && logs.front().zxid >> kEpochShift <= 1) {
+      return {};  // the log has everything
+    }
+    return unusable_.empty()
+               ? fail(ErrorCode::invalid, "'" + folder_ + "' has no snapshot of ZooKeeper: name the server's dataDir")
+               : name_file(unusable_.front().file.path, unusable_.front().why);
+  }
+
+  Status read_log(const std::string& path) {
+    std::ifstream stream(path, std::ios::binary);
+    const std::string bytes{std::istreambuf_iterator<char>(stream), {}};
+    if (!stream) {
+      return fail(ErrorCode::io, "cannot read '" + path + "'");
+    }
+    zookeeper_data::LogFile log(bytes);
+    while (true) {
+      const Result<std::optional<znode::Transaction>> next = log.next();
+      if (!next) {
+        return fail(next.error().code, "'" + path + "': " + next.error().text +
+                                           "; the other servers of the ensemble have the same transactions");
+      }
+      if (!*next) {
+        return {};
+      }
+      QUORATE_TRY(apply(**next, path, log.offset()));
+    }
+  }
+
+  Status apply(const znode::Transaction& transaction, const std::string& path, std::size_t offset) {
+    const std::int64_t last = result_.state->zxid;
+    for (Unusable& snapshot : unusable_) {
+      snapshot.is_covered = snapshot.is_covered || snapshot.file.zxid == transaction.zxid;
+    }
+    if (transaction.zxid <= last) {
+      return {};
+    }
+    const bool is_same_epoch = transaction.zxid >> kEpochShift == last >> kEpochShift;
+    const std::string place = "'" + path + "': offset " + std::to_string(offset) + ": ";
+    if (is_same_epoch ? transaction.zxid != last + 1 : (transaction.zxid & kCounterMask) != 1) {
+      return fail(ErrorCode::corrupt, place + "transactions are missing: " + shown_zxid(transaction.zxid) +
+                                          " follows " + shown_zxid(last) +
+                                          ". Is a log file missing, or in another dataLogDir (--zookeeper-log-dir)?");
+    }
+    if (!is_same_epoch) {
+      new_epoch_ = place;
+    }
+    std::optional<znode::LoggedDigest> digest;
+    if (!result_.state->apply(transaction, digest)) {
+      return fail(ErrorCode::corrupt, place + "the transaction " + shown_zxid(transaction.zxid) + " of type " +
+                                          std::to_string(transaction.type) + " cannot be read");
+    }
+    ++result_.transactions;
+    result_.logged_digest =
+        digest && digest->version == zookeeper_data::kDigestVersion ? std::optional(digest->value) : std::nullopt;
+    return {};
+  }
+
+  ZookeeperDirectory& result_;
+  const std::string folder_;
+  const std::string log_folder_;
+  std::vector<Unusable> unusable_;
+  std::string new_epoch_;  ///< file and offset where the last one began; zxids show no gap before such a place
+};
+
+}  // namespace
+
+Result<ZookeeperDirectory> read_zookeeper_directory(const std::string& path, const std::string& log_dir) {
+  std::error_code error;
+  const auto folder_in = [&](const std::string& directory) {
+    return fs::exists(directory + "/version-2", error) ? directory + "/version-2" : directory;
+  };
+  const std::string folder = folder_in(path);
+  const std::string log_folder = log_dir.empty() ? folder : folder_in(log_dir);
+  for (const std::string& used : {folder, log_folder}) {
+    if (!fs::is_directory(used, error)) {
+      return fail(ErrorCode::invalid, "'" + used + "' is no directory");
+    }
+    if (const std::string process = process_using(used); !process.empty()) {
+      return fail(ErrorCode::invalid, "ZooKeeper still runs on '" + used + "' (process " + process +
+                                          "): stop all servers of the ensemble first");
+    }
+  }
+  ZookeeperDirectory result{.path = path};
+  QUORATE_TRY(Reader(result, folder, log_folder).read());
+  return result;
+}
+
+const ZookeeperDirectory& newest(const std::vector<ZookeeperDirectory>& directories) {
+  return *std::ranges::max_element(directories, {}, [](const ZookeeperDirectory& directory) {
+    return std::tuple(directory.epoch, directory.state->zxid);
+  });
+}
+
+Status check_equally_new(const ZookeeperDirectory& chosen, const std::vector<ZookeeperDirectory>& directories) {
+  for (const ZookeeperDirectory& other : directories) {
+    if (other.state->zxid == chosen.state->zxid && other.digest != chosen.digest) {
+      return fail(ErrorCode::corrupt, "'" + chosen.path + "' and '" + other.path + "' have different trees at zxid " +
+                                          shown_zxid(chosen.state->zxid) +
+                                          ". Is a log file missing? Name only the directories that are complete");
+    }
+  }
+  return {};
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,39 @@
+#pragma once
+// The data of a stopped ZooKeeper server: the newest whole snapshot, and the transactions behind it. Or a backup, which
+// is a snapshot alone.
+//
+// Reading never changes the directory. For `quorate import zookeeper`; blocking.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "zookeeper/files/format/server_state.h"
+
+namespace quorate::server {
+
+struct ZookeeperDirectory {
+  std::string path;                                    ///< as the user named it
+  std::unique_ptr<zookeeper_data::ServerState> state;  ///< after the last transaction
+  std::string snapshot;                                ///< its file; empty: the log has everything
+  bool has_log = true;                                 ///< false: a backup
+  std::uint64_t transactions = 0;                      ///< behind the snapshot
+  std::int64_t epoch = 0;                              ///< the last one in which the server took part
+  std::int64_t digest = 0;                             ///< see zookeeper_data::digest_of()
+  std::optional<std::int64_t> logged_digest;           ///< ZooKeeper's digest after the last transaction
+};
+
+/// `log_dir`: ZooKeeper's dataLogDir; empty: the log is in the directory itself. invalid: a process still writes it, or
+/// it is not ZooKeeper's. corrupt: names the file and the offset.
+[[nodiscard]] Result<ZookeeperDirectory> read_zookeeper_directory(const std::string& path, const std::string& log_dir);
+
+/// The one that ZooKeeper would elect as leader. Only that one is sure to have every acknowledged write.
+[[nodiscard]] const ZookeeperDirectory& newest(const std::vector<ZookeeperDirectory>& directories);
+/// corrupt if another directory is as new as `chosen`, but has another tree. Then one of them lacks a log.
+[[nodiscard]] Status check_equally_new(const ZookeeperDirectory& chosen,
+                                       const std::vector<ZookeeperDirectory>& directories);
+
+}  // namespace quorate::server

@@ -1,0 +1,221 @@
+#include "zookeeper/files/export.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdio>
+#include <filesystem>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "consensus/contract/entry.h"
+#include "env/posix/data_directory.h"
+#include "env/posix/entropy.h"
+#include "env/posix/files.h"
+#include "env/posix/loop.h"
+#include "env/posix/system_error.h"
+#include "env/rocksdb/store.h"
+#include "server/data/log_place.h"
+#include "server/data/unchanged_files.h"
+#include "wal/log.h"
+#include "zookeeper/config/protocol.h"
+#include "zookeeper/files/format/server_state.h"
+#include "zookeeper/files/format/snapshot.h"
+#include "zookeeper/tree/store.h"
+
+namespace quorate::server {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// Nobody waits for replies here.
+class NoClients final : public znode::StoreObserver {
+ public:
+  bool wants_reply(const state::RequestOrigin&) const override { return false; }
+  void on_changes(std::int64_t, std::span<const znode::Change>) override {}
+  void on_session_connected(std::int64_t, const znode::Session&) override {}
+  void on_session_ended(std::int64_t) override {}
+  void on_reply(const state::RequestOrigin&, znode::Reply) override {}
+  void on_replaced() override {}
+};
+
+struct TreeLog {
+  std::string path;  ///< of the data directory
+  ClusterId cluster;
+  storage::RecoveredGroup group;
+  [[nodiscard]] EntryId last() const { return group.entries.empty() ? group.discarded : group.entries.back().id; }
+};
+
+/// Returns the directory's cluster.
+Result<ClusterId> check_directory(const std::string& path) {
+  const Result<std::optional<env_posix::StoredIdentity>> identity = env_posix::DataDirectory::look(path);
+  QUORATE_TRY(identity);
+  if (!*identity) {
+    return fail(ErrorCode::invalid, "'" + path + "' is no data directory of a member");
+  }
+  const Result<std::string> user = env_posix::DataDirectory::process_using(path);
+  QUORATE_TRY(user);
+  if (!user->empty()) {
+    return fail(ErrorCode::busy, "'" + path + "' is in use by process " + *user + ": stop all members first");
+  }
+  if (!has_own_log(path, (*identity)->birth)) {
+    return fail(ErrorCode::invalid, "'" + path +
+                                        "/log' is a link that does not lead to this member's log. Copy the directory "
+                                        "with the files behind its links, as `cp -aL` and `rsync -aL` do");
+  }
+  return (*identity)->who.seen_cluster();
+}
+
+/// `named`: a data directory, or the dataDir of a zoo.cfg.
+Result<TreeLog> read_tree_log(const std::string& named) {
+  std::error_code error;
+  const std::string path = fs::is_directory(named + "/quorate", error) ? named + "/quorate" : named;
+  const Result<ClusterId> cluster = check_directory(path);
+  QUORATE_TRY(cluster);
+  Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
+  if (!loop) {
+    return std::unexpected(loop.error());
+  }
+  const Result<std::unique_ptr<env_posix::PosixFiles>> files = env_posix::PosixFiles::open(path, **loop);
+  if (!files) {
+    return std::unexpected(files.error());
+  }
+  UnchangedFiles unchanged(**files);
+  env_posix::SystemEntropy entropy;
+  storage::Recovery recovery;
+  const Result<std::unique_ptr<storage::Log>> log =
+      storage::Log::open(unchanged, **loop, **loop, entropy, "log", {}, recovery);
+  if (!log) {
+    return std::unexpected(log.error());
+  }
+  const auto tree = std::ranges::find_if(recovery.groups, is_zookeeper_group, &storage::RecoveredGroup::group);
+  if (tree == recovery.groups.end()) {
+    return fail(ErrorCode::not_found, "'" + path + "' has no tree of ZooKeeper");
+  }
+  if (tree->log_lost || !tree->unreadable.empty()) {
+    return fail(ErrorCode::corrupt, "the log of '" + path + "' is damaged: name the data directory of another member");
+  }
+  return TreeLog{path, *cluster, std::move(*tree)};
+}
+
+/// The state after the whole log, in an engine that stays open.
+class StoppedTree {
+ public:
+  explicit StoppedTree(TreeLog log) : log_(std::move(log)) {}
+
+  Status open() {
+    Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
+    if (!loop) {
+      return std::unexpected(loop.error());
+    }
+    loop_ = std::move(*loop);
+    engine_rocksdb::EngineHooks hooks;
+    hooks.post = [poster = loop_->shared_poster()](std::function<void()> work) { poster->post(std::move(work)); };
+    hooks.failed = [](const Error&) {};  // nothing is written
+    Result<std::unique_ptr<env::RecordStore>> records =
+        engine_rocksdb::open_rocksdb_store(log_.path + "/engine", {}, std::move(hooks));
+    if (!records) {
+      return std::unexpected(records.error());
+    }
+    records_ = std::move(*records);
+    store_ = std::make_unique<znode::Store>(log_.group.group, *records_, clients_);
+    QUORATE_TRY(store_->recover(log_.group.generation.is_none() ? state::kFirstGeneration : log_.group.generation));
+    if (store_->executed() < log_.group.discarded.index) {
+      return fail(ErrorCode::corrupt,
+                  "the records in '" + log_.path + "/engine' are older than the beginning of its log");
+    }
+    for (const storage::LogEntry& entry : log_.group.entries) {
+      if (entry.id.index <= store_->executed()) {
+        continue;
+      }
+      if (entry.kind != std::to_underlying(consensus::EntryKind::command)) {
+        store_->skip(entry.id.index);
+        continue;
+      }
+      state::Work work;
+      while (store_->execute(entry.id, entry.payload, work, {}) != state::Execution::done) {
+      }
+    }
+    return {};
+  }
+
+  [[nodiscard]] const znode::Store& store() const { return *store_; }
+
+ private:
+  const TreeLog log_;
+  NoClients clients_;
+  std::unique_ptr<env_posix::EventLoop> loop_;
+  std::unique_ptr<env::RecordStore> records_;
+  std::unique_ptr<znode::Store> store_;
+};
+
+/// Appears complete, or not at all.
+Status write_file(const std::string& path, const zookeeper_data::SnapshotContent& content) {
+  const std::string unfinished = path + ".unfinished";
+  const auto failed = [&] { return std::unexpected(env_posix::system_error("write '" + path + "'", errno)); };
+  const env_posix::Descriptor file(::open(unfinished.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  if (!file.is_open()) {
+    return failed();
+  }
+  QUORATE_TRY(zookeeper_data::write_snapshot_file(content, [&](ByteView bytes) -> Status {
+    while (!bytes.empty()) {
+      const ssize_t written = ::write(file.get(), bytes.data(), bytes.size());
+      if (written < 0) {
+        return failed();
+      }
+      bytes.remove_prefix(static_cast<std::size_t>(written));
+    }
+    return {};
+  }));
+  if (::fsync(file.get()) != 0 || std::rename(unfinished.c_str(), path.c_str()) != 0) {
+    return failed();
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<ExportedTree> export_zookeeper(std::span<const std::string> directories, const std::string& target) {
+  const std::string folder = target + "/version-2";
+  std::error_code error;
+  if (fs::exists(folder, error) && !fs::is_empty(folder, error)) {
+    return fail(ErrorCode::already_exists, "'" + folder + "' has data: name an empty dataDir");
+  }
+  std::vector<TreeLog> logs;
+  for (const std::string& path : directories) {
+    Result<TreeLog> log = read_tree_log(path);
+    if (!log) {
+      return std::unexpected(log.error());
+    }
+    if (!logs.empty() && log->cluster != logs.front().cluster) {
+      return fail(ErrorCode::invalid,
+                  "'" + logs.front().path + "' and '" + log->path + "' belong to different clusters");
+    }
+    logs.push_back(std::move(*log));
+  }
+  TreeLog& newest_log = *std::ranges::max_element(
+      logs, {}, [](const TreeLog& log) { return std::pair(log.last().term, log.last().index); });
+  ExportedTree result{.source = newest_log.path};
+  StoppedTree stopped(std::move(newest_log));
+  QUORATE_TRY(stopped.open());
+  const znode::Store& store = stopped.store();
+  zookeeper_data::SnapshotContent content{store.tree(), {}, store.zxid()};
+  for (const auto& [id, session] : store.sessions()) {
+    content.sessions[id] = session.timeout_ms;
+  }
+  fs::create_directories(folder, error);
+  result.file = folder + "/" + zookeeper_data::snapshot_name(store.zxid());
+  QUORATE_TRY(write_file(result.file, content));
+  result.nodes = store.tree().nodes().size();
+  result.ephemerals = store.tree().ephemerals();
+  result.with_time_to_live = store.tree().owned_by(znode::Tree::kTimeToLive).size();
+  result.sessions = content.sessions.size();
+  result.zxid = store.zxid();
+  result.digest = zookeeper_data::digest_of(store.tree());
+  return result;
+}
+
+}  // namespace quorate::server

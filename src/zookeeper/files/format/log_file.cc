@@ -1,0 +1,79 @@
+#include "zookeeper/files/format/log_file.h"
+
+#include <algorithm>
+#include <string>
+
+#include "zookeeper/files/format/checksums.h"
+#include "zookeeper/tree/jute.h"
+
+namespace quorate::zookeeper_data {
+namespace {
+
+constexpr std::int32_t kLogMagic = 0x5A4B4C47;  // "ZKLG"
+constexpr std::int32_t kLogVersion = 2;
+constexpr std::size_t kLogHeaderBytes = 16;
+constexpr std::size_t kBeforePayload = 12;  // checksum and length
+constexpr char kEndOfEntry = 'B';
+
+/// The whole entry at the front of `bytes`: its payload. Nothing if there is none.
+std::optional<ByteView> whole_entry(ByteView bytes) {
+  codec::JuteReader in(bytes);
+  static_cast<void>(in.int64());
+  const std::optional<ByteView> payload = in.buffer();
+  return payload && !payload->empty() && !in.at_end() && in.rest().front() == kEndOfEntry ? payload : std::nullopt;
+}
+
+bool is_sum_right(ByteView entry, ByteView payload) { return codec::JuteReader(entry).int64() == adler32(payload); }
+
+/// True if a whole entry begins behind the first byte.
+bool has_entry_behind(ByteView bytes) {
+  const ByteView used = bytes.substr(0, bytes.find_last_not_of('\0') + 1);  // the rest was prepared for later entries
+  for (std::size_t at = 1; at + kBeforePayload < used.size(); ++at) {
+    const ByteView entry = used.substr(at);
+    const std::optional<ByteView> payload = whole_entry(entry);
+    if (payload && is_sum_right(entry, *payload)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+std::unexpected<Error> LogFile::damaged(const char* what) const {
+  return fail(ErrorCode::corrupt, "damaged at offset " + std::to_string(next_) + ": " + what);
+}
+
+Result<std::optional<znode::Transaction>> LogFile::next() {
+  if (next_ == 0) {
+    if (bytes_.find_first_not_of('\0') == ByteView::npos) {
+      return std::nullopt;  // the server ended before it wrote the first entry
+    }
+    codec::JuteReader header(bytes_);
+    if (const std::int32_t magic = header.int32(); magic != kLogMagic || header.int32() != kLogVersion) {
+      return damaged("this is no transaction log of ZooKeeper");
+    }
+    next_ = kLogHeaderBytes;
+  }
+  const ByteView left = bytes_.substr(std::min(next_, bytes_.size()));
+  const std::optional<ByteView> payload = whole_entry(left);
+  if (!payload) {
+    if (has_entry_behind(left)) {
+      return damaged("this entry cannot be read, but others are behind it");
+    }
+    is_torn_ = left.find_first_not_of('\0') != ByteView::npos;
+    return std::nullopt;
+  }
+  if (!is_sum_right(left, *payload)) {
+    return damaged("the checksum is wrong");
+  }
+  const std::optional<znode::Transaction> transaction = znode::decode_transaction(*payload);
+  if (!transaction) {
+    return damaged("the entry is too short");
+  }
+  begin_ = next_;
+  next_ += kBeforePayload + payload->size() + 1;
+  return transaction;
+}
+
+}  // namespace quorate::zookeeper_data

@@ -1,0 +1,38 @@
+#pragma once
+// One file of ZooKeeper's transaction log: log.N, where N is the zxid of its first transaction.
+//
+// Invariant: a damaged file never looks like a shorter one. Only an incomplete last entry is no damage: ZooKeeper was
+// writing it when it ended, and has not acknowledged it.
+// docs/internals/formats/zookeeper_files.md describes the bytes. Owned by one function.
+
+#include <cstdint>
+#include <optional>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "zookeeper/tree/replay.h"
+
+namespace quorate::zookeeper_data {
+
+class LogFile {
+ public:
+  /// `bytes` must outlive the object and the transactions.
+  explicit LogFile(ByteView bytes) : bytes_(bytes) {}
+
+  /// Nothing at the end. corrupt: the text has the offset.
+  [[nodiscard]] Result<std::optional<znode::Transaction>> next();
+  /// Where the last transaction begins that next() returned.
+  [[nodiscard]] std::size_t offset() const { return begin_; }
+  /// After the end: an incomplete last entry was left out.
+  [[nodiscard]] bool is_torn() const { return is_torn_; }
+
+ private:
+  [[nodiscard]] std::unexpected<Error> damaged(const char* what) const;
+
+  ByteView bytes_;
+  std::size_t begin_ = 0;
+  std::size_t next_ = 0;
+  bool is_torn_ = false;
+};
+
+}  // namespace quorate::zookeeper_data

@@ -1,0 +1,160 @@
+// Snapshots and logs of ZooKeeper: what is written is read again, and no damage passes for a shorter file.
+
+#include <utility>
+
+#include <gtest/gtest.h>
+
+#include "zookeeper/files/format/checksums.h"
+#include "zookeeper/files/format/log_file.h"
+#include "zookeeper/files/format/snapshot.h"
+#include "zookeeper/tree/jute.h"
+
+namespace quorate::zookeeper_data {
+namespace {
+
+constexpr std::int64_t kSession = 0x1000'0000'0000'0001;
+
+/// A payload of the log.
+std::string transaction(std::int64_t zxid, std::int32_t type, const std::string& body) {
+  codec::JuteWriter out;
+  out.int64(kSession);
+  out.int32(7);
+  out.int64(zxid);
+  out.int64(1000 + zxid);
+  out.int32(type);
+  out.encoded(body);
+  return out.take();
+}
+
+std::string creation(std::int64_t zxid, std::string_view path, std::int32_t counted, bool is_ephemeral = false) {
+  codec::JuteWriter out;
+  out.string(path);
+  out.buffer("data of " + std::string(path));
+  out.encoded(znode::encode_access({{1, {"world", "anyone"}}}));
+  out.boolean(is_ephemeral);
+  out.int32(counted);
+  return transaction(zxid, 1, out.take());
+}
+
+std::string deletion(std::int64_t zxid, std::string_view path) {
+  codec::JuteWriter out;
+  out.string(path);
+  return transaction(zxid, 2, out.take());
+}
+
+void add(ServerState& state, const std::string& payload) {
+  std::optional<znode::LoggedDigest> digest;
+  ASSERT_TRUE(state.apply(*znode::decode_transaction(payload), digest));
+}
+
+std::string log_of(const std::vector<std::string>& payloads) {
+  codec::JuteWriter out;
+  out.encoded("ZKLG");
+  out.int32(2);
+  out.int64(0);
+  for (const std::string& payload : payloads) {
+    out.int64(adler32(payload));
+    out.buffer(payload);
+    out.encoded("B");
+  }
+  return out.take();
+}
+
+struct LogEnd {
+  std::size_t transactions = 0;
+  bool is_torn = false;
+  std::string error;
+};
+
+LogEnd read_log(const std::string& bytes) {
+  LogFile log(bytes);
+  LogEnd end;
+  while (true) {
+    const Result<std::optional<znode::Transaction>> next = log.next();
+    if (!next || !*next) {
+      end.is_torn = log.is_torn();
+      end.error = next ? "" : next.error().text;
+      return end;
+    }
+    ++end.transactions;
+  }
+}
+
+TEST(ZookeeperFiles, ASnapshotIsReadAgainAndEveryChangedByteIsFound) {
+  ServerState state;
+  state.sessions[kSession] = 4000;
+  add(state, creation(1, "/a", 1));
+  add(state, creation(2, "/a/b", 1, true));
+  std::string file;
+  ASSERT_TRUE(write_snapshot_file({state.tree, state.sessions, state.zxid}, [&](ByteView bytes) {
+    file += bytes;
+    return Status();
+  }));
+  const auto read = [](std::string bytes, ServerState& into) {
+    return read_snapshot_file([&]() -> Result<std::string> { return std::exchange(bytes, {}); }, into);
+  };
+  ServerState again;
+  ASSERT_TRUE(read(file, again));
+  EXPECT_EQ(digest_of(again.tree), digest_of(state.tree));
+  EXPECT_EQ(again.sessions, state.sessions);
+  EXPECT_EQ(again.tree.owned_by(kSession).size(), 1U);
+  for (std::size_t at = 0; at < file.size(); ++at) {
+    std::string damaged = file;
+    damaged[at] = static_cast<char>(damaged[at] ^ 1);
+    ServerState ignored;
+    EXPECT_FALSE(read(damaged, ignored)) << at;
+  }
+  for (const std::size_t size : {std::size_t{0}, file.size() / 2, file.size() - 1}) {
+    ServerState ignored;
+    EXPECT_FALSE(read(file.substr(0, size), ignored)) << size;
+  }
+}
+
+TEST(ZookeeperFiles, TheOwnerOfAnEphemeralNodeBecomesASessionAgain) {
+  ServerState state;
+  add(state, creation(1, "/a", 1));
+  state.add_missing_sessions();
+  EXPECT_TRUE(state.sessions.empty());
+  add(state, creation(2, "/a/b", 1, true));
+  state.add_missing_sessions();
+  ASSERT_TRUE(state.sessions.contains(kSession));
+  state.sessions[kSession] = 4000;
+  state.add_missing_sessions();
+  EXPECT_EQ(state.sessions.at(kSession), 4000) << "a session that is there keeps its time";
+}
+
+TEST(ZookeeperFiles, OnlyAnIncompleteLastEntryIsNoDamage) {
+  const std::string whole = log_of({creation(1, "/a", 1), creation(2, "/b", 2), deletion(3, "/a")});
+  const std::string zeros(100, '\0');
+  EXPECT_EQ(read_log(whole + zeros).transactions, 3U);
+  EXPECT_FALSE(read_log(whole + zeros).is_torn);
+  const LogEnd torn = read_log(whole.substr(0, whole.size() - 5) + zeros);
+  EXPECT_EQ(torn.transactions, 2U);
+  EXPECT_TRUE(torn.is_torn && torn.error.empty()) << torn.error;
+  for (std::size_t at = 16; at < whole.size() - 60; ++at) {
+    std::string damaged = whole + zeros;
+    damaged[at] = static_cast<char>(damaged[at] ^ 1);
+    EXPECT_NE(read_log(damaged).error.find("damaged at offset "), std::string::npos) << at;
+  }
+}
+
+TEST(ZookeeperFiles, TransactionsThatTheSnapshotHasAlreadyChangeNothing) {
+  const std::vector<std::string> log = {creation(1, "/a", 1), creation(2, "/a/b", 1), deletion(3, "/a/b"),
+                                        deletion(4, "/a"),    creation(5, "/a", 2),   creation(6, "/a/c", 1, true)};
+  ServerState once;
+  ServerState twice;
+  for (const std::string& payload : log) {
+    add(once, payload);
+    add(twice, payload);
+  }
+  for (const std::string& payload : log) {
+    add(twice, payload);
+  }
+  EXPECT_EQ(digest_of(once.tree), digest_of(twice.tree));
+  EXPECT_EQ(once.tree.nodes().path(once.tree.first_owned(kSession)), "/a/c");
+  add(once, transaction(7, -11, ""));  // as old versions log the end of a session
+  EXPECT_EQ(once.tree.nodes().find("/a/c"), znode::kNoNode);
+}
+
+}  // namespace
+}  // namespace quorate::zookeeper_data

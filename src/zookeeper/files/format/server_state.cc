@@ -1,0 +1,147 @@
+#include "zookeeper/files/format/server_state.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "zookeeper/files/format/checksums.h"
+#include "zookeeper/tree/jute.h"
+#include "zookeeper/tree/record.h"
+
+namespace quorate::zookeeper_data {
+
+bool ServerState::apply(const znode::Transaction& transaction, std::optional<znode::LoggedDigest>& digest) {
+  if (transaction.type == znode::Transaction::kCreateSession) {
+    sessions[transaction.session] = znode::opened_timeout_ms(transaction);
+  } else if (transaction.type == std::to_underlying(znode::Operation::close_session)) {
+    sessions.erase(transaction.session);
+  }
+  const bool is_good = znode::replay(tree, transaction, digest);
+  tree.finish();
+  zxid = transaction.zxid;
+  return is_good;
+}
+
+const znode::AccessList& missing_access() {
+  static const znode::AccessList list{{0, {"missing", ""}}};
+  return list;
+}
+
+bool ServerState::is_complete() const {
+  return std::ranges::none_of(without_access, [this](const std::string& path) {
+    const znode::NodeIndex node = tree.nodes().find(path);
+    return node != znode::kNoNode && tree.access_of(node) == missing_access();
+  });
+}
+
+Status ServerState::check_sessions() const {
+  const auto count =
+      std::ranges::count_if(sessions, [](const auto& one) { return !znode::Tree::is_session(one.first); });
+  return count == 0
+             ? Status()
+             : fail(ErrorCode::invalid, std::to_string(count) +
+                                            " sessions began on server.255, and their ephemeral nodes would stay "
+                                            "for ever. Give that server another number, and restart these clients");
+}
+
+void ServerState::add_missing_sessions() {
+  visit_nodes(tree, [this](const std::string&, znode::NodeIndex node) {
+    constexpr std::int32_t kTimeoutMs = 10'000;
+    if (const std::int64_t owner = tree.nodes().extra(node).owner; znode::Tree::is_session(owner)) {
+      sessions.try_emplace(owner, kTimeoutMs);
+    }
+  });
+}
+
+void visit_nodes(const znode::Tree& tree,
+                 const std::function<void(const std::string& path, znode::NodeIndex node)>& visit) {
+  struct Waiting {
+    znode::NodeIndex node = znode::kNoNode;
+    std::size_t parent_bytes = 0;  ///< of the path
+  };
+  std::vector<Waiting> left{{znode::kRoot, 0}};
+  std::string path;
+  while (!left.empty()) {
+    const Waiting next = left.back();
+    left.pop_back();
+    path.resize(next.parent_bytes);
+    if (next.node != znode::kRoot) {
+      path += '/';
+      path += tree.nodes().name(next.node);
+    }
+    visit(next.node == znode::kRoot ? "/" : path, next.node);
+    for (znode::NodeIndex child = tree.nodes().extra(next.node).first_child; child != znode::kNoNode;
+         child = tree.nodes().at(child).next) {
+      left.push_back({child, path.size()});
+    }
+  }
+}
+
+std::uint64_t digest_of(ByteView path, const znode::NodeImage& node, const znode::ChildrenImage& children) {
+  if (path.starts_with("/zookeeper/")) {
+    return 0;  // ZooKeeper's servers may differ there
+  }
+  codec::JuteWriter stat;
+  for (const std::int64_t value :
+       {node.created_zxid, node.modified_zxid, children.zxid, node.created_ms, node.modified_ms}) {
+    stat.int64(value);
+  }
+  stat.int32(node.version);
+  stat.int32(static_cast<std::int32_t>(children.created));
+  stat.int32(node.access_version);
+  stat.int64(node.owner);
+  const ByteView name = path == "/" ? ByteView() : path;
+  return crc32(stat.view(), crc32(node.data ? ByteView(*node.data) : ByteView(), crc32(name)));
+}
+
+std::int64_t digest_of(const znode::Tree& tree) {
+  std::uint64_t sum = 0;
+  visit_nodes(tree, [&](const std::string& path, znode::NodeIndex node) {
+    sum += digest_of(path, tree.image(node), tree.children(node));
+  });
+  return static_cast<std::int64_t>(sum);
+}
+
+std::string session_password(std::int64_t session) {
+  // java.util.Random(session ^ secret).nextBytes(16)
+  constexpr std::uint64_t kSecret = 0xB3415C00;
+  constexpr std::uint64_t kMultiplier = 0x5DEECE66D;
+  constexpr std::uint64_t kMask = (std::uint64_t{1} << 48) - 1;
+  std::uint64_t seed = ((static_cast<std::uint64_t>(session) ^ kSecret) ^ kMultiplier) & kMask;
+  std::string password;
+  while (password.size() < znode::kPasswordBytes) {
+    seed = (seed * kMultiplier + 0xB) & kMask;
+    const auto word = static_cast<std::uint32_t>(seed >> 16);
+    for (int shift = 0; shift < 32; shift += 8) {
+      password.push_back(static_cast<char>(word >> shift));
+    }
+  }
+  return password;
+}
+
+Status write_records(const ServerState& state, state::RecordSpace space, LogIndex applied,
+                     const std::function<Status(Buffer key, Buffer value)>& put) {
+  const Buffer first = space.first();
+  Status status;
+  const auto write = [&](znode::RecordKind kind, ByteView name, std::string value) {
+    const char kind_byte = std::to_underlying(kind);
+    const std::array<ByteView, 3> key{first.view(), ByteView(&kind_byte, 1), name};
+    status = status ? put(Buffer::concat(key), Buffer::adopt(std::move(value))) : status;
+  };
+  visit_nodes(state.tree, [&](const std::string& path, znode::NodeIndex node) {
+    write(znode::RecordKind::node, path, znode::encode(state.tree.image(node), state.tree.access()));
+    const znode::ChildrenImage children = state.tree.children(node);
+    if (children != znode::ChildrenImage{state.tree.nodes().history(node).created_zxid, 0}) {
+      write(znode::RecordKind::children, path, znode::encode(children));
+    }
+  });
+  for (const auto& [id, timeout_ms] : state.sessions) {
+    znode::Session session{.timeout_ms = timeout_ms};
+    std::ranges::copy(session_password(id), session.password.begin());
+    write(znode::RecordKind::session, znode::session_key(id), znode::encode(session));
+  }
+  write(znode::RecordKind::state, {}, znode::encode(znode::StateRecord{applied, state.zxid}));
+  return status;
+}
+
+}  // namespace quorate::zookeeper_data

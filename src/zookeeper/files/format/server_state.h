@@ -1,0 +1,65 @@
+#pragma once
+// The state that a ZooKeeper server has in memory: the tree, the sessions and the last transaction. It is made from a
+// snapshot and the transactions behind it.
+//
+// Owned by one command, or by the learner.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/result.h"
+#include "group/machine/record_space.h"
+#include "zookeeper/tree/command.h"
+#include "zookeeper/tree/replay.h"
+#include "zookeeper/tree/tree.h"
+
+namespace quorate::zookeeper_data {
+
+struct ServerState {
+  znode::Tree tree;
+  std::map<std::int64_t, std::int32_t> sessions;  ///< their timeouts in ms
+  std::int64_t zxid = 0;
+  /// Nodes whose access list the snapshot does not have: a later transaction of the same server set it.
+  std::vector<std::string> without_access;
+
+  /// Applies one transaction. The result is that of znode::replay().
+  [[nodiscard]] bool apply(const znode::Transaction& transaction, std::optional<znode::LoggedDigest>& digest);
+  /// False if a node has no access list, so transactions are missing.
+  [[nodiscard]] bool is_complete() const;
+  /// invalid if a session began on a server with the number 255. Its id looks like a time to live, as it does to a
+  /// ZooKeeper with extendedTypesEnabled.
+  [[nodiscard]] Status check_sessions() const;
+  /// A crash of ZooKeeper may leave ephemeral nodes whose session has ended. It deletes them when it starts. Here their
+  /// owners become sessions again, which expire.
+  void add_missing_sessions();
+};
+
+/// The list of a node in ServerState::without_access until a transaction sets it: nobody may do anything.
+[[nodiscard]] const znode::AccessList& missing_access();
+
+/// ZooKeeper's digest of the tree (DigestCalculator, version 2). Servers with the same tree have the same.
+inline constexpr std::int32_t kDigestVersion = 2;
+[[nodiscard]] std::int64_t digest_of(const znode::Tree& tree);
+/// The part of one node; the digest is the sum.
+[[nodiscard]] std::uint64_t digest_of(ByteView path, const znode::NodeImage& node,
+                                      const znode::ChildrenImage& children);
+
+/// Calls `visit` for all nodes, parents first. `path` of the root: "/".
+void visit_nodes(const znode::Tree& tree,
+                 const std::function<void(const std::string& path, znode::NodeIndex node)>& visit);
+
+/// The password that ZooKeeper's servers compute from the id of a session (ZooKeeperServer.generatePasswd).
+[[nodiscard]] std::string session_password(std::int64_t session);
+
+/// The records of a znode store with this state, after entry `applied` of its log. docs/internals/formats/znode.md has
+/// their bytes.
+[[nodiscard]] Status write_records(const ServerState& state, state::RecordSpace space, LogIndex applied,
+                                   const std::function<Status(Buffer key, Buffer value)>& put);
+
+}  // namespace quorate::zookeeper_data

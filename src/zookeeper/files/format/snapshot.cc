@@ -1,0 +1,310 @@
+#include "zookeeper/files/format/snapshot.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "zookeeper/files/format/checksums.h"
+#include "zookeeper/tree/jute.h"
+
+namespace quorate::zookeeper_data {
+namespace {
+
+constexpr std::int32_t kSnapshotMagic = 0x5A4B534E;  // "ZKSN"
+constexpr std::int32_t kSnapshotVersion = 2;
+constexpr std::int64_t kOpenList = -1;  // everybody may do everything; not in the file's lists
+constexpr ByteView kLastPath = "/";     // behind the last node; the root's own path is empty
+constexpr std::size_t kSealBytes = 13;  // the checksum, then "/" with its length
+constexpr std::size_t kWriteBytes = 1U << 20;
+
+std::unexpected<Error> damaged(std::uint64_t offset, const std::string& what) {
+  return fail(ErrorCode::corrupt, "damaged at offset " + std::to_string(offset) + ": " + what);
+}
+
+/// The bytes of a file that were read and not used yet, and the checksum of everything before.
+class FileBytes {
+ public:
+  explicit FileBytes(const std::function<Result<std::string>()>& read) : read_(read) {}
+
+  /// False if the file ends.
+  [[nodiscard]] Result<bool> read_more() {
+    Result<std::string> more = read_();
+    if (!more) {
+      return std::unexpected(more.error());
+    }
+    rest_.erase(0, std::exchange(used_, 0));
+    rest_ += *more;
+    return !more->empty();
+  }
+  /// False if the file has fewer bytes left.
+  [[nodiscard]] Result<bool> has(std::size_t bytes) {
+    while (view().size() < bytes) {
+      const Result<bool> more = read_more();
+      if (!more || !*more) {
+        return more;
+      }
+    }
+    return true;
+  }
+  [[nodiscard]] ByteView view() const { return ByteView(rest_).substr(used_); }
+  void use(std::size_t bytes) {
+    sum_ = adler32(view().substr(0, bytes), sum_);
+    used_ += bytes;
+    offset_ += bytes;
+  }
+  [[nodiscard]] std::uint64_t offset() const { return offset_; }
+
+  [[nodiscard]] Status use_seal() {
+    const Result<bool> is_there = has(kSealBytes);
+    if (!is_there) {
+      return std::unexpected(is_there.error());
+    }
+    if (!*is_there) {
+      return damaged(offset_, "the file ends before its checksum");
+    }
+    const std::uint32_t expected = sum_;
+    codec::JuteReader in(view().substr(0, kSealBytes));
+    if (in.int64() != expected || in.string() != kLastPath) {
+      return damaged(offset_, "the checksum is wrong");
+    }
+    use(kSealBytes);
+    return {};
+  }
+
+ private:
+  const std::function<Result<std::string>()>& read_;
+  std::string rest_;
+  std::size_t used_ = 0;
+  std::uint64_t offset_ = 0;
+  std::uint32_t sum_ = 1;
+};
+
+}  // namespace
+
+// ---- reading --------------------------------------------------------------------------------------------------
+
+Result<std::size_t> SnapshotReader::take(ByteView bytes) {
+  std::size_t taken = 0;
+  while (part_ != Part::end) {
+    codec::JuteReader in(bytes.substr(taken));
+    if (!take_one(in)) {
+      break;
+    }
+    taken = bytes.size() - in.remaining();
+  }
+  return outcome_ ? Result<std::size_t>(taken) : std::unexpected(outcome_.error());
+}
+
+bool SnapshotReader::take_one(codec::JuteReader& in) {
+  switch (part_) {
+    case Part::session_count:
+    case Part::list_count:
+      left_ = in.int32();
+      part_ = in.ok() ? static_cast<Part>(std::to_underlying(part_) + 1) : part_;
+      return in.ok();
+    case Part::sessions: {
+      if (left_ <= 0) {
+        part_ = Part::list_count;
+        return true;
+      }
+      const std::int64_t id = in.int64();
+      const std::int32_t timeout_ms = in.int32();
+      if (in.ok()) {
+        state_.sessions[id] = timeout_ms;
+        --left_;
+      }
+      return in.ok();
+    }
+    case Part::lists: {
+      if (left_ <= 0) {
+        part_ = Part::nodes;
+        return true;
+      }
+      const std::int64_t id = in.int64();
+      const znode::AccessList list = znode::take_access(in);
+      if (in.ok()) {
+        lists_[id] = state_.tree.access().use(list);
+        --left_;
+      }
+      return in.ok();
+    }
+    case Part::nodes: return take_node(in);
+    case Part::end: return false;
+  }
+  return false;
+}
+
+bool SnapshotReader::take_node(codec::JuteReader& in) {
+  const ByteView path = in.string();
+  if (in.ok() && path == kLastPath) {
+    state_.tree.finish_restore();
+    for (const auto& [id, list] : lists_) {
+      state_.tree.access().release(list);
+    }
+    part_ = Part::end;
+    return true;
+  }
+  znode::NodeImage image;
+  const std::optional<ByteView> data = in.buffer();
+  const std::int64_t list = in.int64();
+  image.created_zxid = in.int64();
+  image.modified_zxid = in.int64();
+  image.created_ms = in.int64();
+  image.modified_ms = in.int64();
+  image.version = in.int32();
+  const auto created_children = static_cast<std::uint32_t>(in.int32());
+  image.access_version = in.int32();
+  image.owner = in.int64();
+  const std::int64_t children_zxid = in.int64();
+  if (!in.ok()) {
+    return false;
+  }
+  if (data) {
+    image.data = std::string(*data);
+  }
+  const std::string name(path.empty() ? kLastPath : path);
+  if (const auto known = lists_.find(list); list == kOpenList || known != lists_.end()) {
+    image.access = list == kOpenList ? znode::kOpenAccess : known->second;
+    state_.tree.access().use_again(image.access);
+  } else {
+    image.access = state_.tree.access().use(missing_access());
+    state_.without_access.push_back(name);
+  }
+  if (!state_.tree.restore(name, image) ||
+      !state_.tree.restore(name, znode::ChildrenImage{children_zxid, created_children})) {
+    outcome_ = fail(ErrorCode::corrupt, "the parent of '" + name + "' is missing");
+    return false;
+  }
+  return true;
+}
+
+Status read_snapshot_file(const std::function<Result<std::string>()>& read, ServerState& state) {
+  constexpr std::size_t kHeaderBytes = 16;
+  FileBytes file(read);
+  const Result<bool> has_header = file.has(kHeaderBytes);
+  QUORATE_TRY(has_header);
+  codec::JuteReader header(file.view());
+  if (const std::int32_t magic = header.int32(); magic != kSnapshotMagic || header.int32() != kSnapshotVersion) {
+    return damaged(0, "this is no snapshot of ZooKeeper");
+  }
+  file.use(kHeaderBytes);
+  SnapshotReader records(state);
+  while (true) {
+    const Result<std::size_t> taken = records.take(file.view());
+    if (!taken) {
+      return damaged(file.offset(), taken.error().text);
+    }
+    file.use(*taken);
+    if (records.is_complete()) {
+      break;
+    }
+    const Result<bool> more = file.read_more();
+    QUORATE_TRY(more);
+    if (!*more) {
+      return damaged(file.offset(), "the file ends here, or the record cannot be read");
+    }
+  }
+  QUORATE_TRY(file.use_seal());
+  // Later versions add a digest (3.6) and the last zxid (3.9). Each has a checksum, and may be missing.
+  constexpr std::size_t kDigestBytes = 20;
+  constexpr std::size_t kZxidBytes = 8;
+  constexpr std::size_t kAllBytes = kDigestBytes + kZxidBytes + 2 * kSealBytes;
+  const Result<bool> has_too_many = file.has(kAllBytes + 1);
+  QUORATE_TRY(has_too_many);
+  for (const std::size_t bytes : {kDigestBytes, kZxidBytes}) {
+    if (const std::size_t left = file.view().size(); left == bytes + kSealBytes || left == kAllBytes) {
+      file.use(bytes);
+      QUORATE_TRY(file.use_seal());
+    }
+  }
+  return file.view().empty() ? Status() : damaged(file.offset(), "there are more bytes than ZooKeeper writes");
+}
+
+// ---- writing --------------------------------------------------------------------------------------------------
+
+void SnapshotWriter::sum() {
+  const std::string bytes = out_.take();
+  sum_ = adler32(bytes, sum_);
+  summed_ += bytes;
+}
+
+void SnapshotWriter::seal() {
+  sum();
+  out_.int64(sum_);
+  out_.string(kLastPath);
+}
+
+std::string SnapshotWriter::take() {
+  sum();
+  return std::exchange(summed_, {});
+}
+
+void SnapshotWriter::begin(const std::map<std::int64_t, std::int32_t>& sessions, const std::set<znode::AccessId>& lists,
+                           const znode::AccessTable& access) {
+  out_.int32(kSnapshotMagic);
+  out_.int32(kSnapshotVersion);
+  out_.int64(-1);
+  out_.count(sessions.size());
+  for (const auto& [id, timeout_ms] : sessions) {
+    out_.int64(id);
+    out_.int32(timeout_ms);
+  }
+  out_.count(lists.size() - lists.count(znode::kOpenAccess));
+  for (const znode::AccessId id : lists) {
+    if (id != znode::kOpenAccess) {
+      out_.int64(id);
+      out_.encoded(znode::encode_access(access.list(id)));
+    }
+  }
+}
+
+void SnapshotWriter::add(ByteView path, const znode::NodeImage& node, const znode::ChildrenImage& children) {
+  out_.string(path == "/" ? ByteView() : path);
+  out_.buffer(node.data);
+  out_.int64(node.access == znode::kOpenAccess ? kOpenList : std::int64_t{node.access});
+  for (const std::int64_t value : {node.created_zxid, node.modified_zxid, node.created_ms, node.modified_ms}) {
+    out_.int64(value);
+  }
+  out_.int32(node.version);
+  out_.int32(static_cast<std::int32_t>(children.created));
+  out_.int32(node.access_version);
+  out_.int64(node.owner);
+  out_.int64(children.zxid);
+  digest_ += digest_of(path, node, children);
+}
+
+void SnapshotWriter::finish(std::int64_t zxid) {
+  out_.string(kLastPath);
+  seal();
+  out_.int64(zxid);
+  out_.int32(kDigestVersion);
+  out_.int64(static_cast<std::int64_t>(digest_));
+  seal();
+  out_.int64(zxid);
+  seal();
+}
+
+Status write_snapshot_file(const SnapshotContent& content, const std::function<Status(ByteView)>& write) {
+  const znode::Tree& tree = content.tree;
+  std::set<znode::AccessId> lists;
+  visit_nodes(tree, [&](const std::string&, znode::NodeIndex node) { lists.insert(tree.nodes().at(node).access); });
+  SnapshotWriter out;
+  out.begin(content.sessions, lists, tree.access());
+  Status status;
+  visit_nodes(tree, [&](const std::string& path, znode::NodeIndex node) {
+    out.add(path, tree.image(node), tree.children(node));
+    if (status && out.size() >= kWriteBytes) {
+      status = write(out.take());
+    }
+  });
+  out.finish(content.zxid);
+  return status ? write(out.take()) : status;
+}
+
+std::string snapshot_name(std::int64_t zxid) {
+  char digits[16];
+  const auto end = std::to_chars(std::begin(digits), std::end(digits), static_cast<std::uint64_t>(zxid), 16).ptr;
+  return "snapshot." + std::string(std::begin(digits), end);
+}
+
+}  // namespace quorate::zookeeper_data

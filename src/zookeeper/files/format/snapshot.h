@@ -1,0 +1,84 @@
+#pragma once
+// ZooKeeper's snapshots: its files snapshot.N, and what a leader sends to a server that is far behind.
+//
+// docs/internals/formats/zookeeper_files.md describes the bytes. Owned by one command, or by the learner.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "zookeeper/files/format/server_state.h"
+#include "zookeeper/tree/jute.h"
+
+namespace quorate::zookeeper_data {
+
+/// Reads sessions, access lists and nodes: everything but the header and the checksums of a file.
+class SnapshotReader {
+ public:
+  /// `state` must be new.
+  explicit SnapshotReader(ServerState& state) : state_(state) {}
+
+  /// Takes whole records from the front of `bytes`, and returns how many bytes they have. The rest must come again,
+  /// with more behind it. corrupt: the records are no tree.
+  [[nodiscard]] Result<std::size_t> take(ByteView bytes);
+  [[nodiscard]] bool is_complete() const { return part_ == Part::end; }
+
+ private:
+  enum class Part : std::uint8_t { session_count, sessions, list_count, lists, nodes, end };
+
+  /// False if the record is incomplete.
+  [[nodiscard]] bool take_one(codec::JuteReader& in);
+  [[nodiscard]] bool take_node(codec::JuteReader& in);
+
+  ServerState& state_;
+  Part part_ = Part::session_count;
+  std::int32_t left_ = 0;  ///< records of this part
+  std::map<std::int64_t, znode::AccessId> lists_;
+  Status outcome_;
+};
+
+/// Reads a whole file. `read` returns the next bytes, and none at the end. corrupt: the text has the offset.
+[[nodiscard]] Status read_snapshot_file(const std::function<Result<std::string>()>& read, ServerState& state);
+
+/// Makes the bytes of a file that ZooKeeper 3.5 to 3.9 read. Its name must be snapshot_name().
+class SnapshotWriter {
+ public:
+  /// `sessions`: their timeouts in ms. `lists`: those of all nodes, in `access`.
+  void begin(const std::map<std::int64_t, std::int32_t>& sessions, const std::set<znode::AccessId>& lists,
+             const znode::AccessTable& access);
+  /// Parents come before their children.
+  void add(ByteView path, const znode::NodeImage& node, const znode::ChildrenImage& children);
+  void finish(std::int64_t zxid);
+
+  [[nodiscard]] std::size_t size() const { return summed_.size() + out_.size(); }
+  /// See digest_of(); of the nodes so far.
+  [[nodiscard]] std::int64_t digest() const { return static_cast<std::int64_t>(digest_); }
+  /// The bytes since the last call.
+  [[nodiscard]] std::string take();
+
+ private:
+  void sum();
+  /// Writes the checksum of everything before.
+  void seal();
+
+  codec::JuteWriter out_;
+  std::string summed_;  ///< the bytes before `out_`, which are in the checksum
+  std::uint32_t sum_ = 1;
+  std::uint64_t digest_ = 0;
+};
+
+struct SnapshotContent {
+  const znode::Tree& tree;
+  std::map<std::int64_t, std::int32_t> sessions;  ///< their timeouts in ms
+  std::int64_t zxid = 0;
+};
+
+/// Writes a whole file. `write` gets it in parts.
+[[nodiscard]] Status write_snapshot_file(const SnapshotContent& content, const std::function<Status(ByteView)>& write);
+[[nodiscard]] std::string snapshot_name(std::int64_t zxid);
+
+}  // namespace quorate::zookeeper_data

@@ -1,0 +1,143 @@
+#include "zookeeper/files/format/snapshot_cursor.h"
+
+#include <utility>
+
+#include "base/assert.h"
+#include "group/machine/record_space.h"
+
+namespace quorate::zookeeper_data {
+namespace {
+
+using znode::RecordKind;
+
+/// The records of one kind, in the same space as `record`.
+std::unique_ptr<env::RecordCursor> scan(env::RecordStore& store, const env::RecordCursor& record, RecordKind kind) {
+  std::string first(record.key().substr(0, state::kSpaceBytes));
+  std::string behind = first;
+  first += static_cast<char>(std::to_underlying(kind));
+  behind += static_cast<char>(std::to_underlying(kind) + 1);
+  return store.scan(first, behind);
+}
+
+/// The path or the session.
+ByteView name_of(const env::RecordCursor& record) { return record.key().substr(state::kSpaceBytes + 1); }
+
+std::unexpected<Error> unreadable(const env::RecordCursor& record) {
+  return fail(ErrorCode::corrupt, "the record of '" + std::string(name_of(record)) + "' cannot be read");
+}
+
+}  // namespace
+
+SnapshotCursor::SnapshotCursor(env::RecordStore& store, std::shared_ptr<env::RecordCursor> records)
+    : all_(std::move(records)),
+      nodes_(scan(store, *all_, RecordKind::node)),
+      children_(scan(store, *all_, RecordKind::children)) {
+  const znode::Tree new_tree;
+  visit_nodes(new_tree, [&](const std::string& path, znode::NodeIndex node) {
+    lists_.insert(new_tree.nodes().at(node).access);  // it has the same id in all tables
+    permanent_.emplace(path, Node{new_tree.image(node), new_tree.children(node)});
+  });
+}
+
+void SnapshotCursor::next() {
+  piece_.clear();
+  switch (stage_) {
+    case Stage::collecting: status_ = collect(); return;
+    case Stage::writing: status_ = write(); return;
+    case Stage::written: stage_ = Stage::ended; return;
+    case Stage::ended: break;
+  }
+  QUORATE_UNREACHABLE("the cursor has not ended", stage_);
+}
+
+Status SnapshotCursor::collect() {
+  for (std::size_t bytes = 0; bytes < kStepBytes; all_->next()) {
+    if (!all_->valid()) {
+      QUORATE_TRY(all_->status());
+      all_.reset();
+      writer_.begin(sessions_, lists_, access_);
+      sessions_.clear();
+      stage_ = Stage::writing;
+      return {};
+    }
+    bytes += all_->key().size() + all_->value().size();
+    QUORATE_TRY(collect_record());
+  }
+  return {};
+}
+
+Status SnapshotCursor::collect_record() {
+  const ByteView value = all_->value();
+  bool is_good = true;
+  switch (static_cast<RecordKind>(all_->key()[state::kSpaceBytes])) {
+    case RecordKind::state: {
+      znode::StateRecord state;
+      is_good = decode(value, state);
+      zxid_ = state.zxid;
+      break;
+    }
+    case RecordKind::node: {
+      znode::NodeImage node;
+      is_good = decode(value, node, access_);
+      lists_.insert(node.access);
+      break;
+    }
+    case RecordKind::session: {
+      znode::Session session;
+      const std::optional<std::int64_t> id = znode::session_of(name_of(*all_));
+      is_good = id && decode(value, session);
+      sessions_[id.value_or(0)] = session.timeout_ms;
+      break;
+    }
+    case RecordKind::children: break;
+  }
+  return is_good ? Status() : unreadable(*all_);
+}
+
+Status SnapshotCursor::write() {
+  while (writer_.size() < kPieceBytes && stage_ == Stage::writing) {
+    if (nodes_->valid() || !permanent_.empty()) {
+      QUORATE_TRY(write_node());
+      continue;
+    }
+    QUORATE_TRY(nodes_->status());
+    writer_.finish(zxid_);
+    stage_ = Stage::written;
+  }
+  piece_ = writer_.take();
+  return {};
+}
+
+Status SnapshotCursor::write_node() {
+  const bool has_record = nodes_->valid() && (permanent_.empty() || name_of(*nodes_) <= permanent_.begin()->first);
+  const std::string path(has_record ? name_of(*nodes_) : permanent_.begin()->first);
+  const auto permanent = permanent_.extract(path);
+  Node node = permanent.empty() ? Node() : std::move(permanent.mapped());
+  if (has_record) {
+    if (!decode(nodes_->value(), node.image, access_)) {
+      return unreadable(*nodes_);
+    }
+    if (permanent.empty()) {
+      node.children.zxid = node.image.created_zxid;
+    }
+    nodes_->next();
+  }
+  QUORATE_TRY(read_children(path, node.children));
+  writer_.add(path, node.image, node.children);
+  return {};
+}
+
+Status SnapshotCursor::read_children(ByteView path, znode::ChildrenImage& children) {
+  if (!children_->valid()) {
+    return children_->status();
+  }
+  if (name_of(*children_) == path) {
+    if (!decode(children_->value(), children)) {
+      return unreadable(*children_);
+    }
+    children_->next();
+  }
+  return {};
+}
+
+}  // namespace quorate::zookeeper_data

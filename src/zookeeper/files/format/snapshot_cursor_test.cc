@@ -1,0 +1,91 @@
+// The snapshot file that is made from the records of a store: the tree at the moment when the cursor was made.
+
+#include "zookeeper/files/format/snapshot_cursor.h"
+
+#include <utility>
+
+#include <gtest/gtest.h>
+
+#include "zookeeper/tree/store_test_world.h"
+
+namespace quorate::zookeeper_data {
+namespace {
+
+using znode::test::Client;
+using znode::test::World;
+
+struct Summary {
+  std::int64_t digest = 0;
+  std::uint64_t hash = 0;  ///< also of the nodes below /zookeeper
+  std::size_t sessions = 0;
+  std::int64_t zxid = 0;
+  friend bool operator==(const Summary&, const Summary&) = default;
+};
+
+Summary summary_of(const znode::Tree& tree, std::size_t sessions, std::int64_t zxid) {
+  Hasher hasher;
+  tree.hash_into(hasher);
+  return {digest_of(tree), hasher.value(), sessions, zxid};
+}
+
+Summary summary_of(const World& world) {
+  return summary_of(world.store->tree(), world.store->sessions().size(), world.store->zxid());
+}
+
+class SnapshotCursorTest : public ::testing::Test {
+ protected:
+  [[nodiscard]] SnapshotCursor open() {
+    world_.save(LogIndex(world_.log.size()));
+    const state::RecordSpace space{GroupId(1), state::kFirstGeneration};
+    return SnapshotCursor(world_.records, world_.records.scan(space.first().view(), space.behind().view()));
+  }
+  /// Reads the whole file, and then the state in it.
+  Summary read(SnapshotCursor file) {
+    std::string bytes;
+    for (pages_ = 0; file.valid(); ++pages_) {
+      const Result<env::RecordPage> page = read_page(file, 1);
+      EXPECT_TRUE(page.has_value()) << page.error().text;
+      bytes += page->bytes.substr(page->sizes.front().key);
+    }
+    ServerState state;
+    const Status outcome = read_snapshot_file([&]() -> Result<std::string> { return std::exchange(bytes, {}); }, state);
+    EXPECT_TRUE(outcome.has_value()) << outcome.error().text;
+    return summary_of(state.tree, state.sessions.size(), file.zxid());
+  }
+
+  World world_;
+  Client client_ = world_.connect();
+  int pages_ = 0;
+};
+
+TEST_F(SnapshotCursorTest, ANewTreeHasTheNodesThatAlwaysExist) { EXPECT_EQ(read(open()), summary_of(world_)); }
+
+TEST_F(SnapshotCursorTest, TheFileIsTheStateOfOneMoment) {
+  Client other = world_.connect();
+  const znode::AccessList hers{{1, {"digest", "her:hash"}}, {31, {"world", "anyone"}}};
+  for (const char* path : {"/a", "/a/b", "/a-b", "/a/b/c", "/a-b/c", "/z", "/zookeeper/quota/a"}) {
+    EXPECT_EQ(world_.created(client_, {.path = path, .access = hers}), path);
+  }
+  world_.created(client_, {.path = "/empty", .data = std::nullopt});
+  world_.created(client_, {.path = "/a/mine", .mode = znode::CreateMode::ephemeral});
+  world_.created(client_, {.path = "/a/timed", .mode = znode::CreateMode::persistent_with_ttl, .ttl_ms = 1000});
+  world_.created(client_, {.path = "/a/n-", .mode = znode::CreateMode::persistent_sequential});
+  world_.write(client_, znode::Operation::erase, znode::test::erase_body("/a-b/c"));
+  world_.write(client_, znode::Operation::set_data, znode::test::set_data_body("/", "top"));
+  world_.write(client_, znode::Operation::set_acl, znode::test::set_access_body("/", hers));
+  for (int i = 0; i < 50; ++i) {
+    world_.created(client_, {.path = "/z/" + std::to_string(i), .data = std::string(100'000, 'x')});
+  }
+  const Summary before = summary_of(world_);
+  SnapshotCursor file = open();
+  world_.write(client_, znode::Operation::erase, znode::test::erase_body("/z/7"));
+  world_.created(client_, {.path = "/later"});
+  world_.end(other);
+  world_.save(LogIndex(world_.log.size()));
+  EXPECT_EQ(read(std::move(file)), before);
+  EXPECT_GT(pages_, 20) << "one step must not take long";
+  EXPECT_EQ(read(open()), summary_of(world_));
+}
+
+}  // namespace
+}  // namespace quorate::zookeeper_data

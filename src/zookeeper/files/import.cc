@@ -1,0 +1,73 @@
+#include "zookeeper/files/import.h"
+
+#include "base/hash.h"
+#include "etcd/files/backup/importer.h"
+#include "group/host/restored_log.h"
+#include "server/data/new_member.h"
+#include "zookeeper/config/protocol.h"
+#include "zookeeper/tree/path.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr GroupId kKeys{1};  // etcd's keys begin empty
+
+std::uint64_t hash_of(const zookeeper_data::ServerState& state) {
+  Hasher hasher;
+  state.tree.hash_into(hasher);
+  for (const auto& [session, timeout_ms] : state.sessions) {
+    hasher.add(static_cast<std::uint64_t>(session));
+    hasher.add(static_cast<std::uint64_t>(timeout_ms));
+  }
+  hasher.add(static_cast<std::uint64_t>(state.zxid));
+  return hasher.value();
+}
+
+/// Each leader of ZooKeeper writes /zookeeper/config with its own time, and not through the log. So servers may differ
+/// there, and Quorate writes its own text.
+void forget_config(znode::Tree& tree) {
+  znode::NodeImage image = tree.image(tree.nodes().find(znode::kConfigPath));
+  image.modified_zxid = image.modified_ms = 0;
+  image.version = 0;
+  image.data = "";
+  tree.access().use_again(image.access);  // restore() gives the earlier one back
+  static_cast<void>(tree.restore(znode::kConfigPath, image));
+  tree.finish_restore();
+}
+
+}  // namespace
+
+Result<ImportedMember> import_zookeeper(const ServeOptions& member, zookeeper_data::ServerState& state) {
+  QUORATE_TRY(state.check_sessions());
+  forget_config(state.tree);
+  state.add_missing_sessions();
+  Result<MemberPlan> plan = plan_member(member);
+  if (!plan) {
+    return std::unexpected(plan.error());
+  }
+  const Result<const consensus::Protocol*> protocol = choose_zookeeper_protocol(member.zookeeper_consensus, {});
+  if (!protocol) {
+    return std::unexpected(protocol.error());
+  }
+  QUORATE_TRY(check_weights_fit(**protocol, plan->identity));
+  plan->restored = hash_of(state);
+  const GroupId tree = zookeeper_group_of(**protocol);
+  const auto write_keys = [](backup::RecordSink& sink) -> Status {
+    QUORATE_TRY(backup::Importer({kKeys, state::kFirstGeneration}, group::kRestoredEntry.index, &sink).finish());
+    return {};
+  };
+  const auto write_tree = [&](backup::RecordSink& sink) {
+    return zookeeper_data::write_records(
+        state, {tree, state::kFirstGeneration}, group::kRestoredEntry.index,
+        [&sink](Buffer key, Buffer value) { return sink.put(std::move(key), std::move(value)); });
+  };
+  const NewGroup groups[] = {{kKeys, plan->protocol, write_keys},
+                             {tree, *protocol, write_tree, {}, plan->identity.weights}};
+  const Result<ClusterId> cluster = create_member(*plan, groups);
+  if (!cluster) {
+    return std::unexpected(cluster.error());
+  }
+  return ImportedMember{*cluster, plan->identity.self};
+}
+
+}  // namespace quorate::server

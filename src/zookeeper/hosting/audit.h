@@ -1,0 +1,17 @@
+#pragma once
+// Writes ZooKeeper's audit log into the node's log.
+
+#include <cstdint>
+#include <vector>
+
+#include "server/logging/event_log.h"
+#include "zookeeper/api/audit.h"
+
+namespace quorate::server {
+
+/// One line, with the fields of ZooKeeper's that are not empty. The zxid is our own addition: without it, equal lines
+/// would be left out as repetitions. `who`: the identities of the client, its address first; empty: the server itself.
+void write_audit_line(EventLog& log, std::int64_t session, const std::vector<znode::Identity>& who, std::int64_t zxid,
+                      const zookeeper::AuditEvent& event);
+
+}  // namespace quorate::server

@@ -1,0 +1,203 @@
+#include "zookeeper/hosting/facts.h"
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+#include <optional>
+
+#include <sys/resource.h>
+#include <sys/utsname.h>
+
+#include "server/metrics/open_descriptors.h"
+#include "zookeeper/config/servers.h"
+#include "zookeeper/service/ensemble.h"
+#include "zookeeper/tree/path.h"
+
+namespace quorate::server {
+namespace {
+
+namespace fs = std::filesystem;
+
+/// A follower that lacks at most so many committed entries counts as synced.
+constexpr std::uint64_t kMostMissingEntries = 1000;
+
+fs::path log_directory(const ServeOptions& options) {
+  return options.wal_dir.empty() ? fs::path(options.data_dir) / "log" : fs::path(options.wal_dir);
+}
+
+}  // namespace
+
+zookeeper::Ensemble ZookeeperFacts::ensemble() const {
+  const consensus::CoreStatus status = node_.host.status(group_);
+  const group::Replica& replica = node_.host.replica(group_);
+  const consensus::Membership& members = status.membership;
+  zookeeper::Ensemble ensemble{.voters = members.voters.size(),
+                               .observers = members.learners.size(),
+                               .votes = members.is_voter(node_.identity.self)};
+  for (const consensus::MemberProgress& member : replica.progress()) {
+    if (!replica.linked_since(member.node)) {
+      continue;
+    }
+    ++ensemble.connected;
+    if (member.match.value() + kMostMissingEntries >= status.commit.value()) {
+      ++(members.is_voter(member.node) ? ensemble.synced_followers : ensemble.synced_observers);
+    }
+  }
+  return ensemble;
+}
+
+service::Ensemble ZookeeperFacts::servers() const {
+  const std::optional<service::ZnodeNodeReport> config = tree_.report_node(znode::kConfigPath, "", 0);
+  service::Ensemble present = service::Ensemble::parse(config ? ByteView(config->data) : ByteView());
+  const bool is_written = !present.servers.empty();
+  for (const std::string& line : node_.options.zookeeper.server_lines) {
+    const std::size_t equals = line.find('=');
+    const auto known = parse_zookeeper_server(line.substr(0, equals), line.substr(equals + 1));
+    if (!known) {
+      continue;
+    }
+    const std::string address = known->peer_urls.front().address();
+    if (!is_written) {
+      present.servers.push_back(
+          {known->id, address, known->votes, known->clients ? known->clients->address() : std::string()});
+    }
+    const auto server = std::ranges::find(present.servers, address, &service::EnsembleServer::address);
+    if (server != present.servers.end()) {
+      server->second_port = std::to_string(known->election_port);  // only zoo.cfg has it
+    }
+  }
+  return present;
+}
+
+std::string ZookeeperFacts::settings() const {
+  const ServeOptions& options = node_.options;
+  const ZookeeperSettings& zookeeper = options.zookeeper;
+  const auto sizes = directory_sizes();
+  std::string text;
+  const auto line = [&text](std::string_view key, const std::string& value) {
+    text.append(key).append("=").append(value).append("\n");
+  };
+  const auto port = [](const std::optional<Url>& place) { return place ? std::to_string(place->port) : "-1"; };
+  line("clientPort", port(options.zookeeper_listen));
+  line("secureClientPort", port(options.zookeeper_secure_listen));
+  line("dataDir", options.data_dir);
+  line("dataDirSize", std::to_string(sizes.data_bytes));
+  line("dataLogDir", log_directory(options).string());
+  line("dataLogSize", std::to_string(sizes.log_bytes));
+  line("tickTime", std::to_string(zookeeper.tick_time.count()));
+  line("maxClientCnxns", std::to_string(options.zookeeper_connections_per_address));
+  line("minSessionTimeout", std::to_string(zookeeper.min_session_timeout.count()));
+  line("maxSessionTimeout", std::to_string(zookeeper.max_session_timeout.count()));
+  line("clientPortListenBacklog", "-1");
+  line("serverId", std::to_string(zookeeper.own_id));
+  if (const service::Ensemble present = servers(); present.servers.size() > 1) {
+    if (!zookeeper.server_lines.empty()) {
+      line("initLimit", zookeeper.init_limit);
+      line("syncLimit", zookeeper.sync_limit);
+      line("electionAlg", "3");
+      line("electionPort", std::to_string(zookeeper.election_port));
+    }
+    line("quorumPort", std::to_string(options.advertise_peer_urls.front().port));
+    line("peerType", ensemble().votes ? "0" : "1");
+    text += "membership: \n" + present.text();
+  }
+  return text;
+}
+
+std::string ZookeeperFacts::environment() const {
+  utsname system{};
+  ::uname(&system);
+  const auto variable = [](const char* name) {
+    const char* const value = std::getenv(name);
+    return std::string(value == nullptr ? "" : value);
+  };
+  std::error_code ignored;
+  return "host.name=" + std::string(system.nodename) + "\nos.name=" + system.sysname + "\nos.arch=" + system.machine +
+         "\nos.version=" + system.release + "\nuser.name=" + variable("USER") + "\nuser.home=" + variable("HOME") +
+         "\nuser.dir=" + fs::current_path(ignored).string() + "\n";
+}
+
+std::string ZookeeperFacts::system_properties() const {
+  constexpr std::string_view kHostName = "host.name=";  // Java has no such property
+  std::string lines = environment();
+  lines.erase(0, lines.starts_with(kHostName) ? lines.find('\n') + 1 : 0);
+  for (const std::string& property : node_.options.zookeeper.java_properties) {
+    lines += property + "\n";
+  }
+  return lines;
+}
+
+zookeeper::DirectorySizes ZookeeperFacts::directory_sizes() const {
+  return {.data_bytes = node_.records.size_bytes(),
+          .log_bytes = node_.host.log_stats().live_segments * node_.options.log_segment_bytes};
+}
+
+zookeeper::NodeTimes ZookeeperFacts::times() const {
+  zookeeper::NodeTimes times{.log_syncs = node_.home.files->write_times().syncs,
+                             .flushes = node_.host.flush_times(),
+                             .commits = node_.host.put_stages(group_).commit_times()};
+  times.recovery.add(recovery_);
+  return times;
+}
+
+zookeeper::AdminFacts ZookeeperFacts::admin() const {
+  const ZookeeperSettings& settings = node_.options.zookeeper;
+  const consensus::CoreStatus status = node_.host.status(group_);
+  zookeeper::AdminFacts facts{.own_id = settings.own_id, .votes = status.membership.is_voter(node_.identity.self)};
+  for (const std::string& line : settings.server_lines) {
+    facts.server_lines += line + "\n";
+  }
+  for (const service::EnsembleServer& server : servers().servers) {
+    facts.servers.push_back({.id = server.id,
+                             .address = server.address,
+                             .election = service::election_address(server),
+                             .clients = server.clients,
+                             .votes = server.is_voter});
+  }
+  for (const consensus::MemberUrls& member : node_.host.replica(group_).member_urls()) {
+    const std::string address = service::member_address(member.urls);
+    const auto server = std::ranges::find(facts.servers, address, &zookeeper::AdminFacts::Server::address);
+    if (server != facts.servers.end()) {
+      server->votes = status.membership.is_voter(member.node);  // perhaps promoted a moment ago
+      facts.own_id = member.node == node_.identity.self ? server->id : facts.own_id;
+    }
+    if (member.node == status.leader) {
+      facts.leader_ip = address.substr(0, address.rfind(':'));
+      facts.leader_id = server == facts.servers.end() ? -1 : static_cast<std::int64_t>(server->id);
+    }
+  }
+  add_observers(facts, status);
+  const auto self = std::ranges::find(facts.servers, facts.own_id, &zookeeper::AdminFacts::Server::id);
+  if (self != facts.servers.end() && self->clients.empty() && node_.options.zookeeper_listen) {
+    self->clients = node_.options.zookeeper_listen->address();  // ZooKeeper, too, knows only its own without the line
+  }
+  return facts;
+}
+
+void ZookeeperFacts::add_observers(zookeeper::AdminFacts& facts, const consensus::CoreStatus& status) const {
+  const group::Replica& replica = node_.host.replica(group_);
+  const env_posix::EventLoop& clock = *node_.home.loop;
+  const std::vector<consensus::MemberUrls> urls = replica.member_urls();
+  for (const consensus::MemberProgress& member : replica.progress()) {
+    const std::optional<Instant> linked = replica.linked_since(member.node);
+    const auto known = std::ranges::find(urls, member.node, &consensus::MemberUrls::node);
+    if (status.membership.is_voter(member.node) || !linked || known == urls.end()) {
+      continue;
+    }
+    const std::string address = service::member_address(known->urls);
+    const auto server = std::ranges::find(facts.servers, address, &zookeeper::AdminFacts::Server::address);
+    const auto age = std::chrono::duration_cast<std::chrono::milliseconds>(clock.now() - *linked);
+    facts.observers.push_back({.id = server == facts.servers.end() ? 0 : server->id,
+                               .address = address,
+                               .connected_ms = clock.wall().unix_ms - age.count(),
+                               .missing_entries = status.last.value() - std::min(status.last, member.match).value()});
+  }
+}
+
+zookeeper::DescriptorCounts ZookeeperFacts::descriptors() const {
+  rlimit limit{};
+  ::getrlimit(RLIMIT_NOFILE, &limit);
+  return {.open = count_open_descriptors(), .limit = limit.rlim_cur};
+}
+
+}  // namespace quorate::server

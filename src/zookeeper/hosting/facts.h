@@ -1,0 +1,42 @@
+#pragma once
+// The facts about the node that ZooKeeper's four-letter words show.
+//
+// Owned by ZookeeperService, on the loop.
+
+#include <string>
+
+#include "base/ids.h"
+#include "server/hosted_service.h"
+#include "zookeeper/api/server_facts.h"
+#include "zookeeper/service/ensemble.h"
+#include "zookeeper/service/znode_service.h"
+
+namespace quorate::server {
+
+class ZookeeperFacts final : public zookeeper::ServerFacts {
+ public:
+  /// `group`: that of `tree`. `recovery`: how long the tree was read from the disk.
+  ZookeeperFacts(const NodeContext& node, GroupId group, const service::ZnodeService& tree, Duration recovery)
+      : node_(node), group_(group), tree_(tree), recovery_(recovery) {}
+
+  [[nodiscard]] zookeeper::Ensemble ensemble() const override;
+  [[nodiscard]] std::string settings() const override;
+  [[nodiscard]] std::string environment() const override;
+  [[nodiscard]] std::string system_properties() const override;
+  [[nodiscard]] zookeeper::DirectorySizes directory_sizes() const override;
+  [[nodiscard]] zookeeper::DescriptorCounts descriptors() const override;
+  [[nodiscard]] zookeeper::NodeTimes times() const override;
+  [[nodiscard]] zookeeper::AdminFacts admin() const override;
+
+ private:
+  void add_observers(zookeeper::AdminFacts& facts, const consensus::CoreStatus& status) const;
+  /// The present servers, as /zookeeper/config has them; before it is written, those of zoo.cfg.
+  [[nodiscard]] service::Ensemble servers() const;
+
+  const NodeContext& node_;
+  const GroupId group_;
+  const service::ZnodeService& tree_;
+  const Duration recovery_;
+};
+
+}  // namespace quorate::server

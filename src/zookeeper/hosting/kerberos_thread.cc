@@ -1,0 +1,84 @@
+#include "zookeeper/hosting/kerberos_thread.h"
+
+#include <atomic>
+#include <string>
+#include <utility>
+
+namespace quorate::server {
+namespace {
+
+constexpr std::size_t kJobBytes = 1024;  // about what a waiting step needs besides its token
+
+/// Lives on until the thread has done its last step.
+struct OneLogin {
+  OneLogin(std::shared_ptr<const kerberos::ServiceKey> key, Callback<zookeeper::SaslStep> callback)
+      : login(std::move(key)), done(callback) {}
+
+  kerberos::Login login;               ///< used only by the thread
+  Callback<zookeeper::SaslStep> done;  ///< used only on the loop; none: the connection has ended
+  std::atomic<bool> is_abandoned = false;
+};
+
+zookeeper::SaslStep take_step(kerberos::Login& login, const std::string& token, const zookeeper::KerberosNames& names) {
+  Result<std::optional<std::string>> answer = login.answer(token);
+  if (!answer) {
+    return {.failure = answer.error().text.empty() ? "no reason" : answer.error().text};
+  }
+  if (*answer) {
+    return {.answer = std::move(*answer)};
+  }
+  return {.user = names.user_of(login.client(), login.own_realm())};
+}
+
+}  // namespace
+
+class KerberosThread::Client final : public zookeeper::KerberosLogin {
+ public:
+  Client(KerberosThread& thread, Callback<zookeeper::SaslStep> done)
+      : thread_(thread), login_(std::make_shared<OneLogin>(thread.key_, done)) {}
+  ~Client() override {
+    login_->done = {};
+    login_->is_abandoned = true;
+  }
+  Client(const Client&) = delete;
+  Client& operator=(const Client&) = delete;
+
+  bool advance(std::string token) override {
+    const std::size_t bytes = token.size() + kJobBytes;
+    if (*thread_.waiting_bytes_ + bytes > kMaxWaitingBytes) {
+      return false;
+    }
+    *thread_.waiting_bytes_ += bytes;
+    thread_.worker_.add([login = login_, token = std::move(token), names = thread_.names_, loop = thread_.loop_,
+                         waiting_bytes = thread_.waiting_bytes_, bytes] {
+      zookeeper::SaslStep step;
+      if (!login->is_abandoned) {
+        step = take_step(login->login, token, *names);
+      }
+      loop->post([login, step = std::move(step), bytes, waiting_bytes] {
+        *waiting_bytes -= bytes;
+        if (login->done) {
+          login->done(step);
+        }
+      });
+    });
+    return true;
+  }
+
+ private:
+  KerberosThread& thread_;
+  const std::shared_ptr<OneLogin> login_;
+};
+
+KerberosThread::KerberosThread(std::shared_ptr<const kerberos::ServiceKey> key, zookeeper::KerberosNames names,
+                               std::shared_ptr<env_posix::Poster> loop)
+    : key_(std::move(key)),
+      names_(std::make_shared<const zookeeper::KerberosNames>(std::move(names))),
+      loop_(std::move(loop)),
+      worker_("kerberos") {}
+
+std::unique_ptr<zookeeper::KerberosLogin> KerberosThread::begin(Callback<zookeeper::SaslStep> done) {
+  return std::make_unique<Client>(*this, done);
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,40 @@
+#pragma once
+// Logins of ZooKeeper's clients with Kerberos, on a thread of their own.
+//
+// Invariants:
+//   1. The loop never waits for a login, and at most kMaxWaitingBytes of tokens wait for the thread. It leaves
+//      out clients that have gone.
+//   2. Clients log in one after the other, in the order in which they ask.
+// Owned by the port for ZooKeeper's clients, on the loop; outlives its connections.
+
+#include <cstddef>
+#include <memory>
+
+#include "env/posix/file_worker.h"
+#include "env/posix/poster.h"
+#include "net/kerberos/login.h"
+#include "zookeeper/api/logins/kerberos.h"
+#include "zookeeper/api/logins/kerberos_names.h"
+
+namespace quorate::server {
+
+class KerberosThread final : public zookeeper::Kerberos {
+ public:
+  static constexpr std::size_t kMaxWaitingBytes = 64U << 20;
+
+  KerberosThread(std::shared_ptr<const kerberos::ServiceKey> key, zookeeper::KerberosNames names,
+                 std::shared_ptr<env_posix::Poster> loop);
+
+  [[nodiscard]] std::unique_ptr<zookeeper::KerberosLogin> begin(Callback<zookeeper::SaslStep> done) override;
+
+ private:
+  class Client;
+
+  const std::shared_ptr<const kerberos::ServiceKey> key_;
+  const std::shared_ptr<const zookeeper::KerberosNames> names_;
+  const std::shared_ptr<env_posix::Poster> loop_;
+  const std::shared_ptr<std::size_t> waiting_bytes_ = std::make_shared<std::size_t>(0);  ///< used only on the loop
+  env_posix::FileWorker worker_;
+};
+
+}  // namespace quorate::server

@@ -1,0 +1,25 @@
+#pragma once
+// ZooKeeper's metrics for Prometheus, with the names, types and labels of ZooKeeper's PrometheusMetricsProvider, so
+// that its dashboards and alerts go on working.
+//
+// Owned by ZookeeperService, on the loop.
+
+#include <map>
+#include <string_view>
+#include <vector>
+
+#include "server/metrics/metrics.h"
+#include "server/metrics/recent_values.h"
+#include "zookeeper/api/server_metrics.h"
+
+namespace quorate::server {
+
+class ZookeeperMetrics {
+ public:
+  void add(Metrics& metrics, const std::vector<zookeeper::ServerMetric>& values, Instant now);
+
+ private:
+  std::map<std::string_view, RecentValues> recent_;  ///< of each summary
+};
+
+}  // namespace quorate::server

@@ -1,0 +1,40 @@
+#pragma once
+// Deletes containers without children and nodes whose time to live has ended, as ZooKeeper's ContainerManager does: on
+// the leader, once a minute, through the log.
+//
+// Invariant: its timer runs only on the leader, and only while there are such nodes.
+// Owned by the group's service, on the loop.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "service/request_engine.h"
+#include "zookeeper/service/znode_config.h"
+#include "zookeeper/tree/store.h"
+
+namespace quorate::service {
+
+class Cleaner {
+ public:
+  Cleaner(Parts& parts, RequestEngine& engine, const znode::Store& store, const ZnodeConfig& config)
+      : parts_(parts), engine_(engine), store_(store), config_(config) {}
+
+  /// The tree or the leader has changed.
+  void look();
+  void shut_down();
+
+ private:
+  void clean(std::uint64_t);
+  void on_deleted(std::uint64_t, const Answer&) {}
+  [[nodiscard]] bool has_work() const;
+  [[nodiscard]] std::vector<std::string> find_ended() const;
+
+  Parts& parts_;
+  RequestEngine& engine_;
+  const znode::Store& store_;
+  const ZnodeConfig& config_;
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace quorate::service

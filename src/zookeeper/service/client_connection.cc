@@ -1,0 +1,382 @@
+#include "zookeeper/service/client_connection.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+#include "base/injected_bug.h"
+#include "zookeeper/tree/read.h"
+#include "zookeeper/tree/write.h"
+#include "zookeeper/tree/write_request.h"
+
+namespace quorate::service {
+
+using znode::CommandKind;
+using znode::ErrorCode;
+using znode::EventType;
+using znode::Operation;
+
+namespace {
+
+/// More of them let a write behind them wait: see ClientConnection::must_wait().
+constexpr std::size_t kManyReads = 32;
+// Above this, reads wait until the leader has confirmed the session.
+constexpr std::size_t kManyHeldBytes = 4U << 20;
+// The limit for events, which cannot wait.
+constexpr std::size_t kMostHeldBytes = 64U << 20;
+
+}  // namespace
+
+ClientConnection::ClientConnection(ConnectionHost& host, std::uint64_t number, const ZnodeConnect& request,
+                                   std::string password, const std::vector<znode::Identity>& identities,
+                                   ZnodeClient& client)
+    : host_(host),
+      number_(number),
+      client_(&client),
+      identities_(std::make_shared<const std::string>(znode::Caller::encode(identities))),
+      password_(std::move(password)),
+      last_zxid_seen_(request.last_zxid_seen) {
+  const auto wanted = std::chrono::milliseconds(request.timeout_ms);
+  timeout_ = std::clamp(wanted, host.config().min_session_timeout, host.config().max_session_timeout);
+  heard_ = asked_ = confirmed_ = host.now();
+  connecting_ = host_.write(number_, CommandKind::connect,
+                            encode(znode::ConnectCommand{.session = request.session,
+                                                         .timeout_ms = static_cast<std::int32_t>(timeout_.count()),
+                                                         .password = password_}));
+}
+
+void ClientConnection::on_connected(const znode::Reply& reply) {
+  if (reply.error != ErrorCode::ok) {
+    end(ZnodeClosed::session_expired);
+    return;
+  }
+  session_ = reply.session;  // first, so that the service forgets this connection of the session if it ends below
+  if (last_zxid_seen_ > host_.store().zxid()) {
+    end(ZnodeClosed::behind);
+    return;
+  }
+  if (!is_confirmed()) {
+    end(ZnodeClosed::unavailable);  // this took so long that the session may have expired since
+    return;
+  }
+  attachment_ = host_.store().find_session(session_)->attachment;
+  client_->on_connected(
+      {.id = session_, .timeout_ms = static_cast<std::int32_t>(timeout_.count()), .password = password_});
+}
+
+void ClientConnection::set_identities(std::vector<znode::Identity> identities) {
+  identities_ = std::make_shared<const std::string>(znode::Caller::encode(identities));
+}
+
+// ---- the order of requests ------------------------------------------------------------------------------------
+
+ClientConnection::Kind ClientConnection::kind_of(std::int32_t operation) const {
+  if (znode::is_write(operation) || operation == std::to_underlying(Operation::close_session)) {
+    return Kind::write;
+  }
+  if (operation == std::to_underlying(Operation::reconfigure)) {
+    return host_.config().members != nullptr ? Kind::reconfiguration : Kind::write;  // refused, but it takes a zxid
+  }
+  const bool is_linearizable = host_.config().linearizable_reads && znode::is_read(operation);
+  return is_linearizable || operation == std::to_underlying(Operation::sync) ? Kind::sync : Kind::local;
+}
+
+void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer body) {
+  if (client_ == nullptr) {
+    return;
+  }
+  QUORATE_ASSERT(session_ != 0, "requests come after on_connected()", number_);
+  touch();
+  if (operation == std::to_underlying(Operation::ping) && std::ranges::any_of(operations_, &Pending::changes_members)) {
+    answer(xid, host_.store().zxid(), ErrorCode::ok);  // otherwise the client would give the connection up
+    return;
+  }
+  operations_.push_back({.xid = xid, .operation = operation, .kind = kind_of(operation), .body = std::move(body)});
+  Pending& request = operations_.back();
+  if (request.kind == Kind::write &&
+      has_long_access(static_cast<Operation>(operation), request.body.view(), znode::Caller(*identities_))) {
+    request.kind = Kind::local;
+    request.error = ErrorCode::invalid_acl;
+  }
+  if (request.kind == Kind::write) {
+    if (operation == std::to_underlying(Operation::reconfigure)) {
+      request.error = ErrorCode::reconfiguration_disabled;
+    }
+    request.sequence = ++last_sequence_;
+    request.identities = identities_;
+    ++unsent_;
+    if (unsent_ == 1 && syncs_ == 0 && !is_waiting_ && operations_.size() - in_log_ - unsent_ <= kManyReads) {
+      send(request);
+    }
+  } else if (request.kind == Kind::sync) {
+    request.ticket = host_.sync(number_);
+    ++syncs_;
+  } else if (request.kind == Kind::reconfiguration) {
+    host_.reconfigure(number_, *identities_, request.body);
+    ++syncs_;
+  }
+  run();
+}
+
+void ClientConnection::refuse(std::int32_t xid, ErrorCode error) {
+  if (client_ != nullptr) {
+    touch();
+    operations_.push_back({.xid = xid, .kind = Kind::local, .error = error});
+    run();
+  }
+}
+
+void ClientConnection::send_waiting() {
+  std::size_t reads = 0;
+  for (auto request = operations_.begin(); unsent_ > 0 && request != operations_.end(); ++request) {
+    reads += request->kind == Kind::write ? 0 : 1;
+    if (request->holds_back() || is_waiting_ || reads > kManyReads) {
+      return;
+    }
+    if (request->kind == Kind::write && request->ticket == 0) {
+      send(*request);
+    }
+  }
+}
+
+/// Only if no write is in the log: what is read before that write must not show it.
+bool ClientConnection::must_wait() {
+  return in_log_ == 0 &&
+         (held_bytes_ > kManyHeldBytes || !client_->takes_answers() || !host_.has_time_to_read(number_));
+}
+
+void ClientConnection::run() {
+  if (std::exchange(is_running_, true)) {
+    return;  // a client's callback has submitted a request
+  }
+  while (client_ != nullptr && !operations_.empty()) {
+    const Pending& first = operations_.front();
+    if (first.kind == Kind::write || first.holds_back() || !host_.may_read(number_)) {
+      break;
+    }
+    is_waiting_ = must_wait();
+    if (is_waiting_) {
+      break;
+    }
+    const Pending request = std::move(operations_.front());
+    operations_.pop_front();
+    execute(request);
+  }
+  is_running_ = false;
+  if (client_ != nullptr && !operations_.empty() && operations_.front().ticket == 0) {
+    send_waiting();
+  }
+}
+
+void ClientConnection::on_executed(Ticket ticket, znode::Reply reply) {
+  if (ticket == connecting_) {
+    connecting_ = 0;
+    on_connected(reply);
+    return;
+  }
+  const auto request = std::ranges::find(operations_, ticket, &Pending::ticket);
+  QUORATE_ASSERT(request != operations_.end(), "only writes that wait are reported", ticket);
+  if (reply.is_out_of_order) {
+    request->ticket = 0;
+    ++unsent_;
+    count_in_log(-1);
+    return;
+  }
+  if (reply.error == ErrorCode::session_expired || reply.error == ErrorCode::session_moved) {
+    end(reply.error == ErrorCode::session_expired ? ZnodeClosed::session_expired : ZnodeClosed::session_moved);
+    return;
+  }
+  if (request != operations_.begin() && host_.has_failed(operations_.front().ticket)) {
+    end(ZnodeClosed::unavailable);  // an earlier write has just timed out, so its result was not reported
+    return;
+  }
+  QUORATE_ASSERT(request == operations_.begin(), "a client's writes are executed in their order", ticket);
+  const Pending done = std::move(operations_.front());
+  operations_.pop_front();
+  count_in_log(-1);
+  const bool ends_session = done.operation == std::to_underlying(Operation::close_session);
+  if (ends_session) {
+    confirmed_ = host_.now();  // nothing is held back any more
+    release_held();
+  }
+  answer(done.xid, reply.zxid, done.error == ErrorCode::ok ? reply.error : done.error, std::move(reply.body));
+  if (ends_session) {
+    end(ZnodeClosed::session_closed);
+  }
+  run();
+}
+
+void ClientConnection::on_synced() {
+  // Syncs may end in another order. Each that ends proves what the earlier ones wait for, too.
+  const auto first = std::ranges::find_if(
+      operations_, [](const Pending& request) { return request.kind == Kind::sync && !request.is_done; });
+  QUORATE_ASSERT(first != operations_.end(), "each sync ends once", number_);
+  first->is_done = true;
+  --syncs_;
+  run();
+}
+
+void ClientConnection::on_reconfigured(ErrorCode error, Buffer body) {
+  const auto request = std::ranges::find_if(
+      operations_, [](const Pending& one) { return one.kind == Kind::reconfiguration && !one.is_done; });
+  QUORATE_ASSERT(request != operations_.end(), "each reconfiguration ends once", number_);
+  request->is_done = true;
+  request->error = error;
+  request->body = std::move(body);
+  --syncs_;
+  run();
+}
+
+bool ClientConnection::is_closing_session() const {
+  return !operations_.empty() && operations_.front().operation == std::to_underlying(Operation::close_session) &&
+         operations_.front().ticket != 0;
+}
+
+bool ClientConnection::is_full() const {
+  return operations_.size() >= host_.config().max_pending_per_connection || held_bytes_ > kManyHeldBytes ||
+         (!operations_.empty() && host_.is_busy());
+}
+
+// ---- to the client --------------------------------------------------------------------------------------------
+
+void ClientConnection::answer(std::int32_t xid, std::int64_t zxid, ErrorCode error, Buffer body) {
+  if (client_ == nullptr) {
+    return;
+  }
+  ZnodeAnswer answer{
+      .xid = xid, .zxid = zxid, .error = error, .body = error == ErrorCode::ok ? std::move(body) : Buffer()};
+  if (held_.empty() && is_confirmed()) {
+    client_->on_answer(answer);
+    return;
+  }
+  hold({.answer = std::move(answer), .event = std::nullopt, .path = {}});
+}
+
+void ClientConnection::on_event(EventType type, std::int64_t zxid, ByteView path, znode::AccessId access) {
+  const znode::Caller caller(*identities_, host_.config().skips_acl);
+  if (caller.may(znode::Permission::read, access, host_.store().tree().access())) {
+    report(type, zxid, path);
+  }
+}
+
+void ClientConnection::report(EventType type, std::int64_t zxid, ByteView path) {
+  if (client_ == nullptr) {
+    return;
+  }
+  const ZnodeEvent event{.zxid = zxid, .type = type, .path = path};
+  if (held_.empty() && is_confirmed()) {
+    client_->on_event(event);
+    return;
+  }
+  hold({.answer = {}, .event = event, .path = std::string(path)});
+}
+
+void ClientConnection::hold(Held held) {
+  held_bytes_ += held.answer.body.size() + held.path.size() + sizeof(Held);
+  held_.push_back(std::move(held));
+  if (held_bytes_ > kMostHeldBytes) {
+    end(ZnodeClosed::unavailable);
+    return;
+  }
+  if (heard_ > asked_) {
+    renew();  // not for a silent client: otherwise events would keep its session alive
+  }
+}
+
+void ClientConnection::release_held() {
+  while (client_ != nullptr && !held_.empty() && is_confirmed()) {
+    Held next = std::move(held_.front());
+    held_.pop_front();
+    held_bytes_ -= next.answer.body.size() + next.path.size() + sizeof(Held);
+    if (next.event) {
+      next.event->path = next.path;
+      client_->on_event(*next.event);
+    } else {
+      client_->on_answer(next.answer);
+    }
+  }
+}
+
+// ---- the session's time ---------------------------------------------------------------------------------------
+
+bool ClientConnection::is_confirmed() const {
+  return host_.now() - confirmed_ <= timeout_ / 2 || QUORATE_INJECTED_BUG(znode_answers_when_cut_off);
+}
+
+void ClientConnection::touch() {
+  heard_ = host_.now();
+  const bool is_due = session_ != 0 && heard_ - confirmed_ >= timeout_ / kRenewalsPerTimeout;
+  if (client_ != nullptr && is_due && !is_renewal_due_ && renewal_ == 0) {
+    is_renewal_due_ = true;
+    host_.renew_soon(number_);
+  }
+}
+
+void ClientConnection::renew_if_due() {
+  is_renewal_due_ = false;
+  if (client_ != nullptr && heard_ > asked_) {
+    renew();
+  }
+}
+
+void ClientConnection::renew() {
+  if (renewal_ == 0 && session_ != 0) {
+    asked_ = host_.now();
+    renewal_ = host_.renew(number_, session_, timeout_ / 2);
+  }
+}
+
+void ClientConnection::on_renewed(std::optional<ExpiryTimes::State> state) {
+  renewal_ = 0;
+  if (!state) {
+    if (!held_.empty()) {
+      end(ZnodeClosed::unavailable);
+    }
+    return;
+  }
+  if (*state != ExpiryTimes::State::live) {
+    end(ZnodeClosed::session_expired);
+    return;
+  }
+  confirmed_ = asked_;
+  release_held();
+  if (client_ != nullptr && !held_.empty() && heard_ > asked_) {
+    renew();
+  }
+  run();
+}
+
+// ---- the end --------------------------------------------------------------------------------------------------
+
+void ClientConnection::end(ZnodeClosed why) {
+  if (ZnodeClient* const client = client_; client != nullptr) {
+    leave();
+    client->on_closed(why);
+  }
+}
+
+void ClientConnection::close() {
+  if (client_ != nullptr) {
+    send_collected();  // a client may end its session and close the socket at once
+    leave();
+  }
+}
+
+void ClientConnection::leave() {
+  client_ = nullptr;
+  host_.watches().remove_all(number_);
+  for (const Ticket ticket : {connecting_, renewal_}) {
+    if (ticket != 0) {
+      host_.abandon_for_client(ticket);
+    }
+  }
+  for (const Pending& request : operations_) {
+    if (request.ticket != 0) {
+      host_.abandon_for_client(request.ticket);
+    }
+  }
+  count_in_log(-static_cast<std::int64_t>(in_log_));
+  host_.release(number_);
+}
+
+}  // namespace quorate::service

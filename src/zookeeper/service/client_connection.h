@@ -1,0 +1,165 @@
+#pragma once
+// One client's connection: the order of its requests, answers and events.
+//
+// Writes go into the log at the end of the loop iteration, as a batch if there are several. Everything else is executed
+// here as soon as all requests before it are done. The store executes a client's writes in their order (znode/store.h),
+// so when it reports one, all requests before that write are done too.
+//
+//   get a | set a=1 | get a | set a=2       The second get runs inside the execution of "a=1".
+//
+// Writes wait for an earlier sync. Otherwise a read between the two would see the later write. They also wait behind
+// many reads, and behind a read that waits for a slow client. If a write reaches the leader out of order, it changes
+// nothing. It is sent again, with all later writes, when the earlier requests are done. Only pings do not wait for a
+// `reconfig`, because that may take longer than the client's patience.
+//
+// Invariants:
+//   1. The invariants of client.h.
+//   2. Answers and events are held back, in order, if the leader has not confirmed the session for half of its timeout.
+//   ZooKeeper's clients believe in their session for 2/3 of the timeout after the last message. So they stop before the
+//   leader lets it expire, even if this node is cut off.
+// Owned by the service, on the loop. client_writes.cc makes the commands, and client_reads.cc executes the reads.
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "zookeeper/service/client.h"
+#include "zookeeper/service/connection_host.h"
+#include "zookeeper/tree/read.h"
+
+namespace quorate::service {
+
+class ClientConnection final : public ZnodeConnection {
+ public:
+  /// How long the leader waits for a client. Clients ping three times in a timeout, and the node tells the leader up to
+  /// 100 ms later. If it fails before that, the client still has its whole timeout to reach another node.
+  [[nodiscard]] static std::chrono::milliseconds time_to_live(std::int32_t timeout_ms) {
+    return std::chrono::milliseconds(timeout_ms) * 4 / 3 + std::chrono::milliseconds(100);
+  }
+
+  ClientConnection(ConnectionHost& host, std::uint64_t number, const ZnodeConnect& request, std::string password,
+                   const std::vector<znode::Identity>& identities, ZnodeClient& client);
+
+  // ZnodeConnection
+  void set_identities(std::vector<znode::Identity> identities) override;
+  void submit(std::int32_t xid, std::int32_t operation, Buffer body) override;
+  void refuse(std::int32_t xid, znode::ErrorCode error) override;
+  void touch() override;
+  void resume() override { run(); }
+  [[nodiscard]] bool is_full() const override;
+  [[nodiscard]] std::size_t pending() const override { return operations_.size(); }
+  void close() override;
+
+  // ---- the service tells
+  void on_executed(Ticket ticket, znode::Reply reply);
+  void on_synced();
+  /// Of the oldest reconfiguration. `body`: of the answer.
+  void on_reconfigured(znode::ErrorCode error, Buffer body);
+  /// `state`: what the leader knows about the session; nothing: no answer came.
+  void on_renewed(std::optional<ExpiryTimes::State> state);
+  void on_event(znode::EventType type, std::int64_t zxid, ByteView path, znode::AccessId access);
+  void renew_if_due();
+  /// Gives the writes of this loop iteration to the log.
+  void send_collected();
+  /// Ends the connection, and tells the client why.
+  void end(ZnodeClosed why);
+
+  [[nodiscard]] std::int64_t session() const { return session_; }  ///< 0 until it is connected
+  /// True if the client's own request ends the session.
+  [[nodiscard]] bool is_closing_session() const;
+
+ private:
+  /// `sync`: a request that waits for a read round. If reads are linearizable, each read is one.
+  enum class Kind : std::uint8_t { write, sync, reconfiguration, local };
+  struct Pending {
+    std::int32_t xid = 0;
+    std::int32_t operation = 0;
+    Kind kind = Kind::local;
+    bool is_done = false;        ///< a sync or a reconfiguration that has ended
+    std::uint64_t sequence = 0;  ///< of a write
+    Ticket ticket = 0;           ///< 0: not submitted, or ended; the writes of a batch have the same
+    Buffer body;
+    znode::ErrorCode error = znode::ErrorCode::ok;  ///< of a refused request, or a reconfiguration that has ended
+    std::shared_ptr<const std::string> identities;  ///< of a write: those of the client when it was checked
+
+    [[nodiscard]] bool changes_members() const { return kind == Kind::reconfiguration && !is_done; }
+    /// Nothing behind it may happen before it has ended.
+    [[nodiscard]] bool holds_back() const { return (kind == Kind::sync && !is_done) || changes_members(); }
+  };
+  /// An answer or an event that is held back.
+  struct Held {
+    ZnodeAnswer answer;
+    std::optional<ZnodeEvent> event;
+    std::string path;
+  };
+
+  static constexpr int kRenewalsPerTimeout = 6;
+  /// The ticket of a write in collected_. No request of the engine has it.
+  static constexpr Ticket kCollected = UINT64_MAX;
+
+  void on_connected(const znode::Reply& reply);
+  [[nodiscard]] Kind kind_of(std::int32_t operation) const;
+  void send(Pending& write);
+  /// How many of `writes`, from the first one on, can share a command. At least one.
+  [[nodiscard]] std::size_t batch_size(std::span<Pending* const> writes) const;
+  [[nodiscard]] Ticket send_command(std::span<Pending* const> writes);
+  void count_in_log(std::int64_t more);
+  /// Sends the writes that wait, up to the first sync.
+  void send_waiting();
+  /// True if the next read must wait until the client has taken answers, or other clients had their turn.
+  [[nodiscard]] bool must_wait();
+  /// Executes the requests that need not wait for an earlier one.
+  void run();
+  void execute(const Pending& request);
+  void answer(std::int32_t xid, std::int64_t zxid, znode::ErrorCode error, Buffer body = {});
+  void report(znode::EventType type, std::int64_t zxid, ByteView path);
+
+  void read(const Pending& request);
+  void add_watch(const Pending& request);
+  void look_for_watches(const Pending& request);
+  void set_watches(const Pending& request);
+
+  /// Sets a watch. Ends the connection if it has too many.
+  void watch(ByteView path, WatchKind kind);
+
+  [[nodiscard]] bool is_confirmed() const;
+  void renew();
+  void hold(Held held);
+  void release_held();
+  void leave();
+
+  ConnectionHost& host_;
+  const std::uint64_t number_;
+  ZnodeClient* client_;                            ///< null: the connection has ended
+  std::shared_ptr<const std::string> identities_;  ///< never null; see znode::Caller
+  std::string password_;
+  std::int64_t last_zxid_seen_ = 0;
+  std::int64_t session_ = 0;
+  znode::ReadErrors read_errors_ = znode::ReadErrors::as_zookeeper;
+  std::uint64_t attachment_ = 0;
+  std::chrono::milliseconds timeout_{};
+  Ticket connecting_ = 0;
+
+  std::deque<Pending> operations_;
+  std::vector<Pending*> collected_;  ///< writes in operations_ that wait for send_collected()
+  std::uint64_t last_sequence_ = 0;
+  std::size_t syncs_ = 0;    ///< requests in operations_ that hold others back
+  std::size_t unsent_ = 0;   ///< writes
+  std::size_t in_log_ = 0;   ///< the other writes, also the collected ones
+  bool is_waiting_ = false;  ///< the first request is a read that must_wait()
+  bool is_running_ = false;
+
+  Instant heard_;      ///< the client's last message
+  Instant asked_;      ///< the last renewal began
+  Instant confirmed_;  ///< the last successful renewal began
+  Ticket renewal_ = 0;
+  bool is_renewal_due_ = false;  ///< renew_if_due() will be called
+  std::deque<Held> held_;
+  std::size_t held_bytes_ = 0;
+};
+
+}  // namespace quorate::service

@@ -1,0 +1,192 @@
+// How a client's writes get into the log.
+
+#include <random>
+
+#include <gtest/gtest.h>
+
+#include "zookeeper/service/cluster_for_test.h"
+#include "zookeeper/tree/command.h"
+
+namespace quorate::service {
+namespace {
+
+/// Sets the root `count` times. Each write needs the version that the one before it made, from `version` on.
+void set_root(test::TestClient& client, int count, int version = 0, const std::string& data = "x") {
+  for (int i = 0; i < count; ++i) {
+    client.submit(znode::Operation::set_data, znode::test::set_data_body("/", data, version + i));
+  }
+}
+
+/// The number of writes that succeed, and of the entries that they take.
+std::pair<std::size_t, std::size_t> writes_and_entries(test::TestClient& client) {
+  const std::size_t before = client.cluster.log.size();
+  const auto is_ok = [](const std::string& answer) { return answer.starts_with("ok"); };
+  const auto writes = static_cast<std::size_t>(std::ranges::count_if(client.hear(), is_ok));
+  return {writes, client.cluster.log.size() - before};
+}
+
+using Counts = std::pair<std::size_t, std::size_t>;
+
+TEST(znode_batches, writes_of_one_loop_iteration_share_an_entry) {
+  test::Cluster cluster;
+  test::TestClient client(cluster, 2);
+  set_root(client, 30);
+  EXPECT_EQ(writes_and_entries(client), Counts(30, 1));
+  set_root(client, 300, 30);
+  EXPECT_EQ(writes_and_entries(client), Counts(300, 3)) << "128 at most";
+  set_root(client, 5, 330, std::string(30'000, 'x'));
+  EXPECT_EQ(writes_and_entries(client), Counts(5, 3)) << "64 KiB at most";
+  EXPECT_EQ(cluster[2].service->pending(), 0U);
+}
+
+TEST(znode_batches, count_as_several_proposals_and_commits_as_in_zookeeper) {
+  test::Cluster cluster;
+  test::TestClient client(cluster, 2);
+  const ZnodeStats before = cluster[1].service->stats();
+  set_root(client, 30);
+  cluster.settle();
+  const ZnodeStats after = cluster[1].service->stats();
+  EXPECT_EQ(after.proposed - before.proposed, 30U);
+  EXPECT_EQ(after.leadership.commits - before.leadership.commits, 30U);
+  EXPECT_LT(after.proposals.max, 100);
+  EXPECT_EQ(cluster[2].service->stats().leadership.commits, 0U);
+}
+
+TEST(znode_batches, wait_until_all_members_know_them) {
+  test::Cluster cluster;
+  cluster.version = 1;
+  test::TestClient client(cluster, 2);
+  set_root(client, 3);
+  EXPECT_EQ(writes_and_entries(client), Counts(3, 3));
+}
+
+TEST(znode_batches, stay_below_the_limit_of_a_request) {
+  ZnodeConfig config;
+  config.max_request_bytes = 1000;
+  test::Cluster cluster(config);
+  test::TestClient client(cluster, 2);
+  set_root(client, 4, 0, std::string(300, 'x'));
+  EXPECT_EQ(writes_and_entries(client), Counts(4, 2));
+}
+
+TEST(znode_batches, have_no_write_that_saves_a_whole_node_again) {
+  test::Cluster cluster;
+  test::TestClient client(cluster, 2);
+  set_root(client, 2);
+  client.submit(znode::Operation::set_acl, znode::test::set_access_body("/", znode::test::kOpen));
+  set_root(client, 2, 2);
+  EXPECT_EQ(writes_and_entries(client), Counts(5, 3));
+}
+
+TEST(znode_batches, end_where_the_client_proves_an_identity) {
+  test::Cluster cluster;
+  test::TestClient client(cluster, 2);
+  client.create({.path = "/a", .access = {{31, {"auth", ""}}}});
+  client.connection->set_identities({{"digest", "user:" + std::string(28, 'x')}});
+  client.create({.path = "/b", .access = {{31, {"auth", ""}}}});
+  EXPECT_EQ(client.hear(), (std::vector<std::string>{"-114 1", "ok 2"}));
+}
+
+TEST(znode_batches, reads_between_their_writes_see_only_the_earlier_ones) {
+  for (const std::uint64_t work_units : {1U, 100U}) {
+    test::Cluster cluster;
+    cluster.work_units = work_units;
+    test::TestClient client(cluster, 2);
+    for (const char* data : {"1", "2", "3"}) {
+      client.set("/", data);
+      client.read(znode::Operation::get_data, "/");
+    }
+    EXPECT_EQ(writes_and_entries(client), Counts(6, 1));
+    EXPECT_EQ(client.data(1) + client.data(3) + client.data(5), "123");
+  }
+}
+
+TEST(znode_batches, keep_the_order_of_writes_when_some_are_sent_again) {
+  std::mt19937 random(1);
+  for (int round = 0; round < 200; ++round) {
+    test::Cluster cluster;
+    cluster.work_units = 1 + random() % 4;
+    test::TestClient client(cluster, 3);
+    int version = 0;
+    for (int step = 0; step < 30; ++step) {
+      cluster.drops_proposals = random() % 3 == 0;
+      const auto count = static_cast<int>(random() % 4);
+      set_root(client, count, std::exchange(version, version + count));
+      cluster.pass(test::Cluster::kHop);
+      if (random() % 5 == 0) {
+        cluster.elect(1 + random() % 2);  // the server sends again what the last leader has dropped
+      }
+    }
+    cluster.settle();
+    cluster.drops_proposals = false;
+    cluster.elect(1);
+    cluster.pass(std::chrono::milliseconds(500));
+    ASSERT_EQ(writes_and_entries(client).first, static_cast<std::size_t>(version)) << round;
+  }
+}
+
+TEST(znode_batches, each_of_their_writes_counts_when_the_server_slows_clients) {
+  ZnodeConfig config;
+  config.max_pending_requests = 20;
+  test::Cluster cluster(config);
+  test::TestClient client(cluster, 2);
+  {
+    test::TestClient other(cluster, 2);
+    set_root(other, 10);
+    client.set("/", "x");
+    EXPECT_TRUE(client.connection->is_full());
+  }
+  EXPECT_FALSE(client.connection->is_full()) << "the writes of a closed connection do not count";
+  cluster.settle();
+  set_root(client, 10);
+  EXPECT_FALSE(client.connection->is_full()) << "nor do answered ones";
+}
+
+TEST(znode_writes, a_client_may_end_its_session_and_close_at_once) {
+  test::Cluster cluster;
+  {
+    test::TestClient client(cluster, 2);
+    client.submit(znode::Operation::close_session, {});
+  }
+  cluster.settle();
+  EXPECT_EQ(cluster[1].service->stats().sessions, 0U);
+}
+
+TEST(znode_sessions, a_client_is_not_told_of_a_session_that_may_have_expired_meanwhile) {
+  ZnodeConfig config;
+  config.min_session_timeout = std::chrono::milliseconds(100);
+  test::Cluster cluster(config);
+  cluster[1].is_cut_off = true;  // it appends the command, but executes it late
+  test::TestClient client(cluster, 1, {.timeout_ms = 1000});
+  cluster.pass(std::chrono::milliseconds(600));
+  cluster[1].is_cut_off = false;
+  cluster[1].execute();
+  EXPECT_EQ(client.session.id, 0);
+  EXPECT_EQ(cluster[1].service->stats().connections, 0U);
+  EXPECT_EQ(client.closed, ZnodeClosed::unavailable);
+}
+
+// The engine reports a time-out at the end of the loop iteration. Entries may be executed before that.
+TEST(znode_writes, a_later_write_is_not_answered_after_an_earlier_one_has_timed_out) {
+  test::Cluster cluster;
+  test::TestClient client(cluster, 1, {.timeout_ms = 40'000});
+  test::Node& node = cluster[1];
+  struct CatchUp {
+    void on_time_out(std::uint64_t, const Answer&) {
+      node.is_cut_off = false;
+      node.execute();
+    }
+    test::Node& node;
+  } catch_up{node};
+  node.is_cut_off = true;
+  node.service->execute(encode(znode::ToolCommand{}), Instant::max(), AnswerTo::to<&CatchUp::on_time_out>(&catch_up));
+  client.set("/", "1");
+  cluster.pass(std::chrono::seconds(1));
+  client.set("/", "2");
+  cluster.pass(ZnodeConfig().request_timeout);
+  EXPECT_EQ(client.closed, ZnodeClosed::unavailable);
+  EXPECT_TRUE(client.heard.empty());
+}
+
+}  // namespace
+}  // namespace quorate::service

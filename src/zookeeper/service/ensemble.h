@@ -1,0 +1,62 @@
+#pragma once
+// The content of /zookeeper/config: the servers as ZooKeeper writes them, one line each.
+//
+//   server.<id>=<host>:<port of members>:<another port>:<participant|observer>;<client host>:<client port>
+//   group.<group>=<id>:<id>, and weight.<id>=<weight>, only if the voters have weights (consensus/quorum/weights.h)
+//   version=<hexadecimal>
+//
+// Clients such as Curator find the servers there. ZooKeeper's members need two ports, which must differ, or its clients
+// cannot read the line. Ours have one; the second number is the next one, or what a client gave to `reconfig`.
+// Pure.
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+
+namespace quorate::service {
+
+struct EnsembleServer {
+  std::uint64_t id = 0;  ///< small, as in ZooKeeper
+  std::string address;   ///< of the member for other members: host:port
+  bool is_voter = true;
+  std::string clients{};      ///< where it serves clients: host:port; empty: not known yet
+  std::string second_port{};  ///< empty: the next one
+  std::uint64_t group = 0;    ///< in which its weight counts
+  std::uint32_t weight = 0;   ///< 0: an observer, or majorities decide
+  friend bool operator==(const EnsembleServer&, const EnsembleServer&) = default;
+};
+
+struct Ensemble {
+  std::vector<EnsembleServer> servers;  ///< by id
+  std::int64_t version = 0;
+
+  /// Ignores lines that it cannot read.
+  [[nodiscard]] static Ensemble parse(ByteView text);
+  [[nodiscard]] std::string text() const;
+};
+
+/// A member of the cluster.
+struct EnsembleMember {
+  std::string address;  ///< for other members: host:port
+  bool is_voter = true;
+  std::optional<std::uint64_t> id{};  ///< that an operator has chosen
+  std::uint64_t group = 0;            ///< as in EnsembleServer, like `weight`
+  std::uint32_t weight = 0;
+};
+
+/// "host:port" with the second port.
+[[nodiscard]] std::string election_address(const EnsembleServer& server);
+
+/// "http://host:port,..." -> "host:port", the address in a server's line.
+[[nodiscard]] std::string member_address(std::string_view urls);
+
+/// The servers for `members`. A server that `known` has keeps the rest of its line, and also its id if the member has
+/// none of its own. A new one then gets the lowest free id.
+[[nodiscard]] std::vector<EnsembleServer> keep_known(const Ensemble& known, std::span<const EnsembleMember> members);
+
+}  // namespace quorate::service

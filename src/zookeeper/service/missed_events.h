@@ -1,0 +1,67 @@
+#pragma once
+// The events that a client missed while it was not connected: it sends its watches again, with the last zxid that it
+// saw.
+//
+// Pure; shared by connections that may write and those that may only read.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "base/bytes.h"
+#include "base/injected_bug.h"
+#include "zookeeper/service/watch_table.h"
+#include "zookeeper/tree/jute.h"
+#include "zookeeper/tree/tree.h"
+
+namespace quorate::service {
+
+/// Reads a SetWatches (`has_persistent`: SetWatches2). For each watch it calls `missed(event, path)` if the event has
+/// happened, else `watch(path, kind)`. Returns false if the request is malformed.
+template <class Missed, class Watch>
+[[nodiscard]] bool restore_watches(const znode::Tree& tree, ByteView request, bool has_persistent, const Missed& missed,
+                                   const Watch& watch) {
+  using znode::EventType;
+  codec::JuteReader in(request);
+  const std::int64_t since = in.int64();
+  const auto each = [&](WatchKind kind, const auto& event_at) {
+    for (std::size_t left = in.count(sizeof(std::int32_t)); left > 0; --left) {
+      const ByteView path = in.string();
+      if (!in.ok()) {
+        return;
+      }
+      if (const std::optional<EventType> event = event_at(tree.nodes().find(path))) {
+        missed(*event, path);
+      } else {
+        watch(path, kind);
+      }
+    }
+  };
+  const auto nothing = [](znode::NodeIndex) { return std::optional<EventType>(); };
+  each(WatchKind::data, [&](znode::NodeIndex node) -> std::optional<EventType> {
+    if (node == znode::kNoNode) {
+      return EventType::deleted;
+    }
+    const bool has_changed =
+        tree.nodes().history(node).modified_zxid > since && !QUORATE_INJECTED_BUG(znode_gap_of_watch);
+    return has_changed ? std::optional(EventType::data_changed) : std::nullopt;
+  });
+  each(WatchKind::data, [&](znode::NodeIndex node) {
+    const bool is_there = node != znode::kNoNode && !QUORATE_INJECTED_BUG(znode_gap_of_creation);
+    return is_there ? std::optional(EventType::created) : std::nullopt;
+  });
+  each(WatchKind::children, [&](znode::NodeIndex node) -> std::optional<EventType> {
+    if (node == znode::kNoNode) {
+      return EventType::deleted;
+    }
+    const bool has_changed = tree.children(node).zxid > since && !QUORATE_INJECTED_BUG(znode_gap_of_children);
+    return has_changed ? std::optional(EventType::children_changed) : std::nullopt;
+  });
+  if (has_persistent) {
+    each(WatchKind::persistent, nothing);
+    each(WatchKind::recursive, nothing);
+  }
+  return in.ok();
+}
+
+}  // namespace quorate::service

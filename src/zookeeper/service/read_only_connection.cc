@@ -1,0 +1,114 @@
+#include "zookeeper/service/read_only_connection.h"
+
+#include <utility>
+
+#include "zookeeper/service/missed_events.h"
+#include "zookeeper/tree/jute.h"
+#include "zookeeper/tree/read.h"
+#include "zookeeper/tree/write_request.h"
+
+namespace quorate::service {
+
+using znode::ErrorCode;
+using znode::Operation;
+
+ReadOnlyConnection::ReadOnlyConnection(Parts& parts, const znode::Store& store, bool skips_acl, ZnodeSession session,
+                                       const std::vector<znode::Identity>& identities, ZnodeClient& client,
+                                       Callback<> released)
+    : parts_(parts),
+      store_(store),
+      skips_acl_(skips_acl),
+      session_(std::move(session)),
+      identities_(znode::Caller::encode(identities)),
+      client_(&client),
+      released_(released),
+      opening_(parts.loop.arm(parts.clock.now(), Callback<>::to<&ReadOnlyConnection::open>(this))) {}
+
+void ReadOnlyConnection::open(std::uint64_t) {
+  opening_ = 0;
+  if (client_ != nullptr) {
+    client_->on_connected(session_);
+  }
+}
+
+void ReadOnlyConnection::set_identities(std::vector<znode::Identity> identities) {
+  identities_ = znode::Caller::encode(identities);
+}
+
+void ReadOnlyConnection::submit(std::int32_t xid, std::int32_t operation, Buffer body) {
+  if (client_ == nullptr) {
+    return;
+  }
+  if (parts_.leadership.has_leader()) {
+    end(ZnodeClosed::unavailable);
+    return;
+  }
+  znode::ReadResult result = execute(operation, body.view());
+  if (client_ == nullptr) {
+    return;  // ended by an event
+  }
+  const bool is_refused = result.error == ErrorCode::unimplemented;
+  client_->on_answer({.xid = xid,
+                      .zxid = is_refused ? -1 : store_.zxid(),
+                      .error = result.error,
+                      .body = result.error == ErrorCode::ok ? Buffer::adopt(std::move(result.body)) : Buffer()});
+  if (is_refused || operation == std::to_underlying(Operation::close_session)) {
+    end(is_refused ? ZnodeClosed::refused : ZnodeClosed::session_closed);
+  }
+}
+
+void ReadOnlyConnection::refuse(std::int32_t xid, ErrorCode error) {
+  if (client_ != nullptr) {
+    client_->on_answer({.xid = xid, .zxid = store_.zxid(), .error = error});
+  }
+}
+
+znode::ReadResult ReadOnlyConnection::execute(std::int32_t operation, ByteView body) const {
+  if (znode::is_read(operation)) {
+    return execute_read(store_.tree(), static_cast<Operation>(operation), body, znode::Caller(identities_, skips_acl_),
+                        session_.id);
+  }
+  if (znode::is_write(operation)) {
+    return {.error = ErrorCode::not_read_only};
+  }
+  switch (static_cast<Operation>(operation)) {
+    case Operation::sync:
+    case Operation::reconfigure: return {.error = ErrorCode::not_read_only};
+    case Operation::check_watches:
+    case Operation::remove_watches: return {.error = ErrorCode::no_watcher};
+    case Operation::add_watch: return {.body = std::string(sizeof(std::int32_t), '\0')};
+    case Operation::set_watches: return report_missed(body, false);
+    case Operation::set_watches_with_persistent: return report_missed(body, true);
+    case Operation::ping:
+    case Operation::close_session: return {};
+    default: return {.error = ErrorCode::unimplemented};
+  }
+}
+
+/// The client takes the answer's zxid for what it has seen, so it would not ask for these events again.
+znode::ReadResult ReadOnlyConnection::report_missed(ByteView watches, bool has_persistent) const {
+  const bool is_well_formed = restore_watches(
+      store_.tree(), watches, has_persistent,
+      [this](znode::EventType event, ByteView path) {
+        if (client_ != nullptr) {
+          client_->on_event({.zxid = -1, .type = event, .path = path});
+        }
+      },
+      [](ByteView, WatchKind) {});
+  return {.error = is_well_formed ? ErrorCode::ok : ErrorCode::marshalling_error};
+}
+
+void ReadOnlyConnection::close() {
+  if (std::exchange(client_, nullptr) != nullptr) {
+    released_();
+  }
+}
+
+void ReadOnlyConnection::end(ZnodeClosed why) {
+  if (ZnodeClient* const client = std::exchange(client_, nullptr); client != nullptr) {
+    released_();
+    client->on_closed(why);
+  }
+}
+
+}  // namespace quorate::service

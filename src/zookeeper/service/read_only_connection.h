@@ -1,0 +1,54 @@
+#pragma once
+// A client on a server without a leader: it may read what the server has, and must not write.
+//
+// A new session exists only here. An existing session stays valid. When there is a leader again, the connection ends at
+// the client's next request or ping, and the client connects again with its session. Until then nothing changes, so
+// there are no watches. But a client learns what it missed before. Owned by the service, on the loop.
+
+#include <string>
+#include <vector>
+
+#include "service/parts.h"
+#include "zookeeper/service/client.h"
+#include "zookeeper/tree/read.h"
+#include "zookeeper/tree/store.h"
+
+namespace quorate::service {
+
+class ReadOnlyConnection final : public ZnodeConnection {
+ public:
+  /// `released` is called once, when the connection has ended. It must not destroy this object at once.
+  ReadOnlyConnection(Parts& parts, const znode::Store& store, bool skips_acl, ZnodeSession session,
+                     const std::vector<znode::Identity>& identities, ZnodeClient& client, Callback<> released);
+  ~ReadOnlyConnection() override { parts_.loop.cancel(opening_); }
+  ReadOnlyConnection(const ReadOnlyConnection&) = delete;
+  ReadOnlyConnection& operator=(const ReadOnlyConnection&) = delete;
+
+  // ZnodeConnection
+  void set_identities(std::vector<znode::Identity> identities) override;
+  void submit(std::int32_t xid, std::int32_t operation, Buffer body) override;
+  void refuse(std::int32_t xid, znode::ErrorCode error) override;
+  void touch() override {}
+  void resume() override {}
+  [[nodiscard]] bool is_full() const override { return false; }
+  [[nodiscard]] std::size_t pending() const override { return 0; }
+  void close() override;
+
+  void end(ZnodeClosed why);
+
+ private:
+  void open(std::uint64_t);
+  [[nodiscard]] znode::ReadResult execute(std::int32_t operation, ByteView body) const;
+  [[nodiscard]] znode::ReadResult report_missed(ByteView watches, bool has_persistent) const;
+
+  Parts& parts_;
+  const znode::Store& store_;
+  const bool skips_acl_;
+  const ZnodeSession session_;
+  std::string identities_;
+  ZnodeClient* client_;  ///< null: the connection has ended
+  const Callback<> released_;
+  env::TimerId opening_;
+};
+
+}  // namespace quorate::service

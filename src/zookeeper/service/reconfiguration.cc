@@ -1,0 +1,253 @@
+#include "zookeeper/service/reconfiguration.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "zookeeper/tree/jute.h"
+#include "zookeeper/tree/path.h"
+
+namespace quorate::service {
+namespace {
+
+using znode::ErrorCode;
+
+constexpr Duration kReconfigurationPatience = std::chrono::seconds(20);
+constexpr Duration kRetryInterval = std::chrono::milliseconds(100);
+/// Members that have just started count as steady after some seconds.
+constexpr Duration kTimeToGetSteady = std::chrono::seconds(8);
+/// A server that runs connects again in this time.
+constexpr Duration kTimeToConnect = std::chrono::seconds(3);
+
+/// Nothing if the change may have happened.
+std::optional<ErrorCode> error_of(Outcome outcome) {
+  switch (outcome) {
+    case Outcome::bad_member_change:
+    case Outcome::member_not_found:
+    case Outcome::peer_url_exists:
+    case Outcome::too_many_members:
+    case Outcome::not_a_learner: return ErrorCode::bad_arguments;
+    case Outcome::not_enough_started:
+    case Outcome::unhealthy_cluster:
+    case Outcome::learner_not_ready:
+    case Outcome::quorums_do_not_fit: return ErrorCode::new_config_no_quorum;
+    default: return std::nullopt;
+  }
+}
+
+}  // namespace
+
+void Reconfiguration::ask(std::uint64_t connection, std::string identities, Buffer body) {
+  waiting_.push_back({connection, std::move(identities), std::move(body)});
+  if (waiting_.size() == 1) {
+    begin();
+  }
+}
+
+void Reconfiguration::shut_down() {
+  parts_.loop.cancel(std::exchange(timer_, 0));
+  if (changing_ != 0) {
+    members_->abandon(std::exchange(changing_, 0));
+  }
+  waiting_.clear();
+}
+
+void Reconfiguration::begin() {
+  deadline_ = parts_.clock.now() + kReconfigurationPatience;
+  has_changed_ = false;
+  static_cast<void>(
+      engine_.barrier_read(RequestEngine::ReadFrom::newest, deadline_, AnswerTo::to<&Reconfiguration::on_fresh>(this)));
+}
+
+void Reconfiguration::on_fresh(std::uint64_t, const Answer& answer) {
+  if (waiting_.empty()) {
+    return;  // shut down
+  }
+  if (answer.outcome != Outcome::ok) {
+    finish(std::nullopt);
+    return;
+  }
+  consider(0);
+}
+
+void Reconfiguration::consider(std::uint64_t) {
+  timer_ = 0;
+  const bool is_alone = fewest_voters_ > 1 && parts_.replica->status().membership.all_nodes().size() == 1;
+  if (!is_alone && !knows_all_members()) {
+    if (parts_.clock.now() >= deadline_) {
+      finish(std::nullopt);
+      return;
+    }
+    timer_ = parts_.loop.arm(parts_.clock.now() + kRetryInterval, Callback<>::to<&Reconfiguration::consider>(this));
+    return;
+  }
+  const ErrorCode error = check(waiting_.front());
+  const bool lacks_server = error == ErrorCode::ok ? replaces_lost_server() : error == ErrorCode::new_config_no_quorum;
+  const Instant now = parts_.clock.now();
+  if (lacks_server && now < deadline_ - kReconfigurationPatience + kTimeToConnect) {
+    timer_ = parts_.loop.arm(now + kRetryInterval, Callback<>::to<&Reconfiguration::consider>(this));
+    return;
+  }
+  if (error != ErrorCode::ok) {
+    finish(znode::ReadResult{.error = error});
+    return;
+  }
+  continue_changes(0);
+}
+
+bool Reconfiguration::replaces_lost_server() const {
+  const auto removes = [](const MemberChange& change) { return change.kind == MemberChange::Kind::remove; };
+  return !changes_.empty() && removes(changes_.front()) && !std::ranges::all_of(changes_, removes);
+}
+
+/// False if servers have just started or joined, and ConfigNode has not written them yet. A change of the old list
+/// would remove the new ones.
+bool Reconfiguration::knows_all_members() const {
+  const znode::NodeTable& nodes = store_.tree().nodes();
+  const Ensemble written = Ensemble::parse(nodes.data(nodes.find(znode::kConfigPath)).value_or(ByteView()));
+  const std::vector<consensus::MemberUrls> members = members_->urls();
+  return !written.servers.empty() && std::ranges::all_of(members, [&](const consensus::MemberUrls& member) {
+    return std::ranges::count(written.servers, member_address(member.urls), &EnsembleServer::address) != 0;
+  });
+}
+
+std::vector<PresentMember> Reconfiguration::present_members() const {
+  const consensus::Membership cluster = members_->status().membership;
+  std::vector<PresentMember> members;
+  for (const consensus::MemberUrls& one : members_->urls()) {
+    members.push_back({.node = one.node,
+                       .urls = one.urls,
+                       .will_vote = one.will_vote || cluster.is_voter(one.node),
+                       .is_running = one.node == parts_.self || parts_.replica->linked_since(one.node).has_value()});
+  }
+  return members;
+}
+
+/// Checks in ZooKeeper's order, because a client gets the first error.
+ErrorCode Reconfiguration::check(const Asked& asked) {
+  const znode::Tree& tree = store_.tree();
+  const znode::NodeIndex node = tree.nodes().find(znode::kConfigPath);
+  const Ensemble present = Ensemble::parse(tree.nodes().data(node).value_or(ByteView()));
+  const std::optional<ReconfigRequest> request = ReconfigRequest::decode(asked.body.view());
+  if (!request) {
+    return ErrorCode::marshalling_error;
+  }
+  if (present.servers.empty()) {
+    return ErrorCode::unimplemented;  // a server alone
+  }
+  if (request->version != -1 && request->version != present.version) {
+    return ErrorCode::bad_version;
+  }
+  const std::optional<std::vector<EnsembleServer>> wanted = wanted_servers(*request, present, fewest_voters_);
+  if (!wanted || !parts_.replica->status().membership.weights.empty()) {
+    return ErrorCode::bad_arguments;  // ZooKeeper has no such changes of servers with weights either
+  }
+  const auto changes = changes_to(*wanted, *request, present, present_members(), parts_.leadership.is_leader());
+  if (!changes) {
+    return changes.error();
+  }
+  if (!znode::Caller(asked.identities, skips_acl_)
+           .may(znode::Permission::write, tree.access().list(tree.nodes().at(node).access))) {
+    return ErrorCode::no_auth;
+  }
+  wanted_ = *wanted;
+  changes_.assign(changes->begin(), changes->end());
+  promoted_.clear();
+  for (const MemberChange& change : changes_) {
+    if (change.kind == MemberChange::Kind::promote) {
+      promoted_.push_back(change.node);
+    }
+  }
+  return ErrorCode::ok;
+}
+
+void Reconfiguration::continue_changes(std::uint64_t) {
+  timer_ = 0;
+  if (changes_.empty()) {
+    write_text(0);
+    return;
+  }
+  changing_ = members_->change(changes_.front(), deadline_, AnswerTo::to<&Reconfiguration::on_changed>(this));
+}
+
+void Reconfiguration::on_changed(std::uint64_t, const Answer& answer) {
+  changing_ = 0;
+  if (answer.outcome == Outcome::ok) {
+    changes_.pop_front();
+    has_changed_ = true;
+    continue_changes(0);
+    return;
+  }
+  const Instant now = parts_.clock.now();
+  const bool may_be_too_early =
+      answer.outcome == Outcome::unhealthy_cluster || answer.outcome == Outcome::not_enough_started;
+  if (may_be_too_early && now < deadline_ - kReconfigurationPatience + kTimeToGetSteady) {
+    // As long as nothing has changed, the plan may: a server that was not connected may be there now.
+    timer_ =
+        parts_.loop.arm(now + kRetryInterval, has_changed_ ? Callback<>::to<&Reconfiguration::continue_changes>(this)
+                                                           : Callback<>::to<&Reconfiguration::consider>(this));
+    return;
+  }
+  const std::optional<ErrorCode> error = error_of(answer.outcome);
+  finish(error ? Result(znode::ReadResult{.error = *error}) : std::nullopt);
+}
+
+void Reconfiguration::write_text(std::uint64_t) {
+  timer_ = 0;
+  if (parts_.clock.now() >= deadline_) {
+    finish(std::nullopt);
+    return;
+  }
+  const consensus::Membership members = parts_.replica->status().membership;
+  const consensus::Membership cluster = members_->status().membership;
+  const bool has_promoted = std::ranges::all_of(promoted_, [&](NodeId node) { return members.is_voter(node); });
+  if (members.is_joint() || members.all_nodes() != cluster.all_nodes() || !has_promoted) {
+    timer_ = parts_.loop.arm(parts_.clock.now() + kRetryInterval, Callback<>::to<&Reconfiguration::write_text>(this));
+    return;
+  }
+  const znode::NodeIndex node = store_.tree().nodes().find(znode::kConfigPath);
+  Ensemble next{wanted_, store_.zxid()};
+  for (const consensus::MemberUrls& member : members_->urls()) {
+    const auto server = std::ranges::find(next.servers, member_address(member.urls), &EnsembleServer::address);
+    if (server != next.servers.end()) {
+      server->is_voter = members.is_voter(member.node);  // a new one first catches up
+    }
+  }
+  codec::JuteWriter body;
+  body.string(znode::kConfigPath);
+  body.buffer(next.text());
+  body.int32(store_.tree().nodes().history(node).version);
+  static_cast<void>(
+      engine_.write(std::to_underlying(znode::CommandKind::tool),
+                    encode(znode::ToolCommand{std::to_underlying(znode::Operation::set_data), body.view()}), deadline_,
+                    AnswerTo::to<&Reconfiguration::on_written>(this)));
+}
+
+void Reconfiguration::on_written(std::uint64_t, const Answer& answer) {
+  if (waiting_.empty()) {
+    return;  // shut down
+  }
+  if (answer.outcome != Outcome::ok) {
+    finish(std::nullopt);
+    return;
+  }
+  if (codec::JuteReader(answer.body.view()).int32() != 0) {
+    timer_ = parts_.loop.arm(parts_.clock.now() + kRetryInterval, Callback<>::to<&Reconfiguration::write_text>(this));
+    return;  // ConfigNode was quicker
+  }
+  codec::JuteWriter body;
+  body.string(znode::kConfigPath);
+  body.boolean(false);
+  finish(execute_read(store_.tree(), znode::Operation::get_data, body.view(), znode::Caller({}, true), 0));
+}
+
+void Reconfiguration::finish(Result result) {
+  const std::uint64_t connection = waiting_.front().connection;
+  waiting_.pop_front();
+  if (!waiting_.empty()) {
+    begin();
+  }
+  end_(connection, result);
+}
+
+}  // namespace quorate::service

@@ -1,0 +1,86 @@
+#pragma once
+// Serves ZooKeeper's `reconfig`: it changes the members of the cluster, as `quorate member` does.
+//
+//   read round -> checks -> one change of the members after the other -> the tree has them -> /zookeeper/config ->
+//   answer
+//
+// The requests of this node's clients wait for each other. If a change is refused, those before it remain.
+// Owned by the group's service, on the loop.
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "service/cluster_members.h"
+#include "service/request_engine.h"
+#include "zookeeper/service/reconfig_request.h"
+#include "zookeeper/service/znode_config.h"
+#include "zookeeper/tree/read.h"
+#include "zookeeper/tree/store.h"
+
+namespace quorate::service {
+
+class Reconfiguration {
+ public:
+  /// Nothing if it is not known what has happened.
+  using Result = std::optional<znode::ReadResult>;
+  using End = std::function<void(std::uint64_t connection, const Result& result)>;
+
+  /// `config.members` null: no calls of ask().
+  Reconfiguration(Parts& parts, RequestEngine& engine, const znode::Store& store, const ZnodeConfig& config, End end)
+      : parts_(parts),
+        engine_(engine),
+        store_(store),
+        members_(config.members),
+        fewest_voters_(config.lists_single_server ? 1 : 2),
+        skips_acl_(config.skips_acl),
+        end_(std::move(end)) {}
+
+  /// `end` is called later, once, unless the service shuts down. `identities`: of the client, see znode::Caller.
+  void ask(std::uint64_t connection, std::string identities, Buffer body);
+  void shut_down();
+
+ private:
+  struct Asked {
+    std::uint64_t connection = 0;
+    std::string identities;
+    Buffer body;
+  };
+
+  void begin();
+  void on_fresh(std::uint64_t, const Answer& answer);
+  void consider(std::uint64_t);
+  [[nodiscard]] bool knows_all_members() const;
+  [[nodiscard]] std::vector<PresentMember> present_members() const;
+  /// Also fills `wanted_` and `changes_`.
+  [[nodiscard]] znode::ErrorCode check(const Asked& asked);
+  /// True if a server that is not connected has to make way for another one.
+  [[nodiscard]] bool replaces_lost_server() const;
+  void continue_changes(std::uint64_t);
+  void on_changed(std::uint64_t, const Answer& answer);
+  /// Writes the servers as the client named them, when the tree has the members of the cluster.
+  void write_text(std::uint64_t);
+  void on_written(std::uint64_t, const Answer& answer);
+  void finish(Result result);
+
+  Parts& parts_;
+  RequestEngine& engine_;
+  const znode::Store& store_;
+  ClusterMembers* const members_;
+  const std::size_t fewest_voters_;  ///< as in ZooKeeper
+  const bool skips_acl_;
+  const End end_;
+  std::deque<Asked> waiting_;  ///< the first one is served
+  Instant deadline_;
+  std::vector<EnsembleServer> wanted_;
+  std::deque<MemberChange> changes_;  ///< not done yet
+  bool has_changed_ = false;          ///< the first of them is done
+  std::vector<NodeId> promoted_;      ///< these get a vote for the tree soon after the one for the cluster
+  Ticket changing_ = 0;
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace quorate::service

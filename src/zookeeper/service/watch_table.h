@@ -1,0 +1,100 @@
+#pragma once
+// The watches of all connections of this node, by path.
+//
+// Standard watches end with their first event. A watch belongs to a connection, not to a session: a client that
+// reconnects sends its watches again (setWatches).
+//
+// Invariants:
+//   1. A connection gets at most one event of each type for a path and a change, whatever watches it has there.
+//   2. Events of one change have ZooKeeper's order: the node itself, then its parent.
+// Owned by the service, on the loop.
+
+#include <cstdint>
+#include <string>
+#include <unordered_map>
+#include <unordered_set>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/keyed_hash.h"
+#include "zookeeper/tree/access.h"
+#include "zookeeper/tree/tree.h"
+
+namespace quorate::service {
+
+enum class WatchKind : std::uint8_t {
+  data = 1,        ///< standard: set by exists and getData
+  children = 2,    ///< standard: set by getChildren
+  persistent = 4,  ///< data and children
+  recursive = 8,   ///< the node and everything below; no children_changed
+};
+/// A set of kinds.
+using WatchKinds = std::uint8_t;
+[[nodiscard]] constexpr WatchKinds operator|(WatchKind a, WatchKind b) {
+  return static_cast<WatchKinds>(std::to_underlying(a) | std::to_underlying(b));
+}
+
+class WatchTable {
+ public:
+  /// The number of a connection.
+  using Watcher = std::uint64_t;
+  struct Event {
+    Watcher watcher = 0;
+    znode::EventType type{};
+    ByteView path;               ///< in the change
+    znode::AccessId access = 0;  ///< a client that may not read this node does not get the event
+  };
+
+  explicit WatchTable(HashKey hash_key) : paths_(0, KeyedHash{hash_key}) {}
+
+  void add(Watcher watcher, ByteView path, WatchKind kind);
+  /// Returns those of `kinds` that were there.
+  WatchKinds remove(Watcher watcher, ByteView path, WatchKinds kinds);
+  void remove_all(Watcher watcher);
+  [[nodiscard]] WatchKinds find(Watcher watcher, ByteView path) const;
+  /// The memory that the watches of one connection need.
+  [[nodiscard]] std::size_t bytes_of(Watcher watcher) const;
+  /// The same for all connections.
+  [[nodiscard]] std::size_t bytes() const { return bytes_; }
+
+  /// Appends the events of one change, and removes the standard watches that it ends.
+  void fire(const znode::Change& change, std::vector<Event>& events);
+
+  /// Calls `visit(watcher, path, kinds)` for each, in no order.
+  template <class Visit>
+  void for_each(const Visit& visit) const {
+    for (const auto& [path, watches] : paths_) {
+      for (const Watch& watch : watches) {
+        visit(watch.watcher, path, watch.kinds);
+      }
+    }
+  }
+  [[nodiscard]] std::size_t paths() const { return paths_.size(); }
+  [[nodiscard]] std::size_t size() const { return size_; }  ///< pairs of a connection and a path
+
+ private:
+  struct Watch {
+    Watcher watcher = 0;
+    WatchKinds kinds = 0;
+  };
+  using Watches = std::vector<Watch>;  ///< by watcher
+  struct Own {
+    std::unordered_set<const std::string*> paths;  ///< keys of paths_
+    std::size_t bytes = 0;
+  };
+  using Paths = std::unordered_map<std::string, Watches, KeyedHash, std::equal_to<>>;
+
+  /// Appends the watchers of `path` that have one of `kinds`, and takes the standard ones from them.
+  void take(ByteView path, WatchKinds kinds, std::vector<Watcher>& watchers);
+  /// The watcher has no watch at this path any more. `path`: the key.
+  void forget(Watcher watcher, const std::string& path);
+
+  Paths paths_;
+  std::unordered_map<Watcher, Own> by_watcher_;
+  std::size_t size_ = 0;
+  std::size_t bytes_ = 0;
+  std::size_t recursive_ = 0;  ///< 0: nobody watches from above
+};
+
+}  // namespace quorate::service

@@ -1,0 +1,57 @@
+#pragma once
+// Settings of the znode service of one group.
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+
+#include "base/keyed_hash.h"
+#include "env/entropy.h"
+#include "service/cluster_members.h"
+#include "service/service_config.h"
+#include "zookeeper/tree/quotas.h"
+
+namespace quorate::service {
+
+struct ZnodeConfig : ServiceConfig {
+  env::Entropy* entropy = nullptr;  ///< needed; makes the passwords of sessions, which nobody may guess
+  HashKey hash_key{};               ///< for tables of names and paths, which clients choose; random in a server
+  /// Clients get a session timeout between these two.
+  std::chrono::milliseconds min_session_timeout = std::chrono::seconds(4);
+  std::chrono::milliseconds max_session_timeout = std::chrono::seconds(40);
+  /// A client that has no session after this time is sent away, and tries another server. An election is shorter.
+  Duration time_to_connect = std::chrono::seconds(2);
+  /// After this time without a leader the server takes clients that want to read only. Maximum: never.
+  Duration read_only_after = Duration::max();
+  /// Where this server's clients connect, "host:port", for /zookeeper/config. If empty, that node stays as it is.
+  std::string client_address{};
+  /// False: the address is only there if other servers have theirs there. Clients such as Curator use no servers but
+  /// those in the node, as soon as it has an address.
+  bool announces_client_address = true;
+  /// ZooKeeper's numbers of the servers in that node, by their address for members. Others get free ones.
+  std::map<std::string, std::uint64_t, std::less<>> server_ids{};
+  /// ZooKeeper's standaloneEnabled=false: a cluster of one also has that node, so `reconfig` can add and remove up to
+  /// it.
+  bool lists_single_server = false;
+  std::size_t max_pending_per_connection = 1000;      ///< see ZnodeConnection::is_full()
+  Duration clean_interval = std::chrono::minutes(1);  ///< between two searches for containers without children
+  std::size_t max_cleaned = 10'000;                   ///< deleted by one search
+  std::chrono::milliseconds unused_container_time{};  ///< then one that never had a child is deleted; 0: never
+  /// Each read of a client waits for a read round, as `sync` does. So it sees every write that was answered before.
+  bool linearizable_reads = false;
+  /// Carries out `reconfig`; null if that is disabled.
+  ClusterMembers* members = nullptr;
+  /// ZooKeeper's extendedTypesEnabled, enforceQuota and skipACL. The leader's values count, for all servers.
+  bool allows_ttl = true;
+  bool enforces_quota = false;
+  bool skips_acl = false;
+  /// A node was deleted because its session ended. Null: nobody wants to know.
+  std::function<void(std::int64_t session, std::int64_t zxid, ByteView path)> on_ephemeral_deleted{};
+  /// A subtree has passed the soft limit of its quota. Called only on the leader.
+  std::function<void(const znode::ExceededQuota&)> on_quota_exceeded{};
+};
+
+}  // namespace quorate::service

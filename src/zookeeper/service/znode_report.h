@@ -1,0 +1,76 @@
+#pragma once
+// Data about sessions, watches and the tree, for ZooKeeper's four-letter words and the page of a cluster. Values.
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/histogram.h"
+#include "zookeeper/tree/protocol.h"
+#include "zookeeper/tree/stat.h"
+
+namespace quorate::service {
+
+/// Sizes of messages, in bytes; -1: none yet.
+struct SizeRange {
+  std::int64_t last = -1;
+  std::int64_t min = -1;
+  std::int64_t max = -1;
+
+  void count(std::size_t bytes) {
+    last = static_cast<std::int64_t>(bytes);
+    min = min < 0 ? last : std::min(min, last);
+    max = std::max(max, last);
+  }
+};
+
+/// The last state that this server can read after a restart without the log, as from a snapshot of ZooKeeper.
+struct SavedState {
+  std::int64_t zxid = -1;    ///< -1: none since the start
+  std::int64_t unix_s = -1;  ///< when it became durable
+};
+
+/// How many clients watched each event. Events without any are not counted.
+struct WatcherCounts {
+  Histogram created{kCountBounds};
+  Histogram deleted{kCountBounds};
+  Histogram data_changed{kCountBounds};
+  Histogram children_changed{kCountBounds};
+
+  [[nodiscard]] Histogram& of(znode::EventType type) {
+    switch (type) {
+      case znode::EventType::created: return created;
+      case znode::EventType::deleted: return deleted;
+      case znode::EventType::data_changed: return data_changed;
+      case znode::EventType::children_changed: break;
+    }
+    return children_changed;
+  }
+};
+
+struct ZnodeSessionReport {
+  std::int64_t id = 0;
+  std::int32_t timeout_ms = 0;
+  std::optional<std::chrono::milliseconds> remaining;  ///< until it expires; only the leader knows it
+  std::vector<std::string> ephemerals{};               ///< paths, sorted
+};
+
+/// A watch for changes of a node's data. As in ZooKeeper, watches that are only for children are not reported.
+struct ZnodeWatchReport {
+  std::int64_t session = 0;
+  std::string path;
+};
+
+/// A node of the tree, as a client without any proved identity sees it.
+struct ZnodeNodeReport {
+  znode::ErrorCode error = znode::ErrorCode::ok;  ///< then everything else is empty
+  znode::Stat stat;
+  std::string data;
+  std::vector<std::string> children;  ///< some names, sorted
+};
+
+}  // namespace quorate::service

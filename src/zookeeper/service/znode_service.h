@@ -1,0 +1,78 @@
+#pragma once
+// The interface for front ends of a replicated tree of znodes, on any node of its group. See client.h.
+//
+// Owned by `server` or `sim`, on the node's loop.
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "service/members/change.h"
+#include "service/replicated_service.h"
+#include "zookeeper/service/client.h"
+#include "zookeeper/service/leadership_record.h"
+#include "zookeeper/service/quota_report.h"
+#include "zookeeper/service/znode_config.h"
+#include "zookeeper/service/znode_report.h"
+
+namespace quorate::service {
+
+/// Figures for ZooKeeper's four-letter words and metrics.
+struct ZnodeStats {
+  std::int64_t zxid = 0;  ///< of the last change that was executed here
+  std::uint64_t nodes = 0;
+  std::uint64_t ephemerals = 0;
+  std::uint64_t sessions = 0;  ///< of all servers
+  std::uint64_t data_bytes = 0;
+  std::uint64_t connections = 0;  ///< with an open session
+  std::uint64_t watches = 0;
+  std::uint64_t watched_paths = 0;
+  std::uint64_t pending = 0;           ///< requests without an answer
+  SizeRange proposals;                 ///< the commands that this node has proposed as leader; of a batch, its writes
+  std::uint64_t proposed = 0;          ///< their number
+  std::uint64_t expired_sessions = 0;  ///< that this node has ended as leader
+  std::uint64_t sent_snapshots = 0;    ///< to members that were far behind
+  LeadershipStats leadership;
+  SavedState saved;
+  WatcherCounts watchers;  ///< of the events for this node's clients
+  bool is_leader = false;
+  bool has_leader = false;
+  bool is_serving = false;    ///< false also while this member catches up and sends new clients away
+  bool is_read_only = false;  ///< takes clients although it has no leader
+  bool lacks_votes = false;   ///< see NodeGroups::lacks_votes()
+};
+
+class ZnodeService : public ReplicatedService {
+ public:
+  /// `place.config` is not used.
+  [[nodiscard]] static std::unique_ptr<ZnodeService> make(const ZnodeConfig& config, const ServicePlace& place);
+
+  /// Opens a session or continues one, for `client`, which must live until on_closed() or close(). Never reports inside
+  /// this call. `identities`: see ZnodeConnection::set_identities().
+  virtual ZnodeConnection& connect(const ZnodeConnect& request, std::vector<znode::Identity> identities,
+                                   ZnodeClient& client) = 0;
+
+  [[nodiscard]] virtual ZnodeStats stats() const = 0;
+
+  /// See group::Replica::pin_records().
+  virtual void pin_records(Callback<group::PinnedRecords> to) = 0;
+  /// True if a client with these identities has all permissions on the root.
+  [[nodiscard]] virtual bool has_root(const std::vector<znode::Identity>& identities) const = 0;
+
+  // For people who ask. These copy everything, so they take time if there is much.
+  /// The sessions of all servers, by id.
+  [[nodiscard]] virtual std::vector<ZnodeSessionReport> report_sessions() const = 0;
+  /// The quotas by top-level node. Empty while a change is half executed.
+  [[nodiscard]] virtual std::map<std::string, QuotaReport> report_quotas() const = 0;
+  /// The watches of this server, in no order.
+  [[nodiscard]] virtual std::vector<ZnodeWatchReport> report_watches() const = 0;
+  /// The part of a node that every client may read, whatever its address, with the first `most` children behind the
+  /// name `after`. Nothing if a change is half executed: then ask again.
+  [[nodiscard]] virtual std::optional<ZnodeNodeReport> report_node(ByteView path, ByteView after,
+                                                                   std::size_t most) const = 0;
+};
+
+}  // namespace quorate::service

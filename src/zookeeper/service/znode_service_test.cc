@@ -1,0 +1,725 @@
+#include "zookeeper/service/znode_service.h"
+
+#include <gtest/gtest.h>
+
+#include "zookeeper/service/cluster_for_test.h"
+#include "zookeeper/tree/command.h"
+
+namespace quorate::service {
+namespace {
+
+using std::chrono::milliseconds;
+using std::chrono::seconds;
+using test::Cluster;
+using test::TestClient;
+using znode::CreateMode;
+using znode::Operation;
+using Strings = std::vector<std::string>;
+
+bool exists(Cluster& cluster, std::uint64_t node, ByteView path) {
+  const Buffer query = encode(znode::ToolCommand{std::to_underlying(Operation::exists), znode::test::read_body(path)});
+  struct Asked {
+    void on_answer(std::uint64_t, const Answer& answer) {
+      found = answer.body.view().substr(0, 4) == std::string(4, 0);
+    }
+    bool found = false;
+  } asked;
+  cluster[node].service->read(query, Instant::max(), AnswerTo::to<&Asked::on_answer>(&asked));
+  cluster.settle();
+  return asked.found;
+}
+
+/// The client lives on: it sends a ping each second.
+void live(Cluster& cluster, TestClient& client, seconds time) {
+  for (seconds passed(0); passed < time && client.connection != nullptr; ++passed) {
+    client.ping();
+    cluster.pass(seconds(1));
+  }
+}
+
+TEST(znode_service, opens_a_session_and_serves_it_on_any_node) {
+  Cluster cluster;
+  TestClient first(cluster, 1);
+  TestClient second(cluster, 2);
+  EXPECT_EQ(first.session.timeout_ms, 6000);
+  EXPECT_EQ(first.session.password.size(), 16U);
+  EXPECT_NE(first.session.password, second.session.password);
+  second.create({.path = "/a", .data = "1"});
+  EXPECT_EQ(second.hear(), Strings{"ok 1"});
+  first.read(Operation::get_data, "/a");
+  EXPECT_EQ(first.hear(), Strings{"ok 1"});
+  EXPECT_EQ(first.data(0), "1");
+}
+
+TEST(znode_service, answers_a_refused_request_in_its_order) {
+  Cluster cluster;
+  TestClient client(cluster, 2);
+  client.create({.path = "/a"});
+  client.connection->refuse(++client.last_xid, znode::ErrorCode::throttled);
+  client.set("/a", "1");
+  EXPECT_EQ(client.hear(), (Strings{"ok 1", "-127 2", "ok 3"}));
+}
+
+TEST(znode_service, slows_a_client_and_keeps_it_while_execution_is_far_behind) {
+  ZnodeConfig config;
+  config.max_unexecuted_entries = 4;
+  Cluster cluster(config);
+  TestClient other(cluster, 1);
+  TestClient client(cluster, 2);
+  cluster[2].is_cut_off = true;
+  for (int i = 0; i < 10; ++i) {
+    other.set("/", "x");
+    cluster.settle();
+  }
+  cluster[2].is_cut_off = false;
+  ASSERT_FALSE(client.connection->is_full());
+  client.create({.path = "/a"});
+  EXPECT_TRUE(client.connection->is_full()) << "one request at a time";
+  EXPECT_EQ(client.hear(), Strings{"ok 1"});
+  EXPECT_EQ(client.closed, std::nullopt);
+}
+
+TEST(znode_service, uses_a_new_command_only_when_all_members_know_it) {
+  ZnodeConfig config;
+  config.version = kNextVersion;
+  Cluster cluster(config);
+  const auto marks = [&cluster] {
+    cluster.settle();
+    return std::ranges::count_if(cluster.log, [](const Cluster::Entry& entry) {
+      const auto command = state::decode_command(entry.command.view());
+      return command && command->header.kind == std::to_underlying(znode::CommandKind::next_version_mark);
+    });
+  };
+  cluster.elect(2);
+  EXPECT_EQ(marks(), 0) << "another member runs an older program";
+  cluster.version = kNextVersion;
+  cluster.elect(3);
+  EXPECT_EQ(marks(), 1);
+}
+
+TEST(znode_service, reports_to_everybody_only_what_everybody_may_read) {
+  Cluster cluster;
+  TestClient client(cluster, 1);
+  const znode::AccessList own = {{.permissions = 31, .who = {"ip", "127.0.0.1"}}};  // of the test's clients
+  client.create({.path = "/a", .data = "1"});
+  for (const char* path : {"/a/z", "/a/x", "/a/y"}) {
+    client.create({.path = path});
+  }
+  client.create({.path = "/own", .data = "2", .access = own});
+  cluster.settle();
+  const auto report = [&cluster](ByteView path, ByteView after) {
+    return *cluster[1].service->report_node(path, after, 2);
+  };
+  EXPECT_EQ(report("/a", "").data, "1");
+  EXPECT_EQ(report("/a", "").stat.child_count, 3);
+  EXPECT_EQ(report("/a", "").children, (Strings{"x", "y"}));
+  EXPECT_EQ(report("/a", "y").children, Strings{"z"});
+  EXPECT_EQ(report("/own", "").error, znode::ErrorCode::no_auth);
+  EXPECT_EQ(report("/own", "").data, "");
+  EXPECT_EQ(report("/b", "").error, znode::ErrorCode::no_node);
+}
+
+TEST(znode_service, reads_wait_while_their_client_does_not_take_answers) {
+  Cluster cluster;
+  TestClient client(cluster, 2);
+  client.create({.path = "/a", .data = "1"});
+  EXPECT_EQ(client.hear(), Strings{"ok 1"});
+  client.reads = false;
+  client.read(Operation::get_data, "/a");
+  client.set("/a", "2");
+  EXPECT_EQ(client.hear(), Strings{});
+  client.reads = true;
+  client.connection->resume();
+  EXPECT_EQ(client.hear(), (Strings{"ok 2", "ok 3"}));
+  EXPECT_EQ(client.data(1), "1") << "the write waits too, or the read would see it";
+}
+
+TEST(znode_service, many_reads_leave_other_clients_their_turn) {
+  constexpr std::int32_t kReads = 300;
+  Cluster cluster;
+  TestClient client(cluster, 2);
+  client.create({.path = "/a", .data = std::string(500'000, 'x')});
+  for (std::int32_t i = 0; i < kReads; ++i) {
+    client.read(Operation::get_data, "/a");
+  }
+  EXPECT_EQ(client.hear().size(), 1U + kReads);
+}
+
+TEST(znode_service, answers_pipelined_requests_in_order_and_reads_between_writes) {
+  Cluster cluster;
+  TestClient client(cluster, 2);
+  TestClient other(cluster, 1);
+  client.create({.path = "/a", .data = "1"});
+  client.read(Operation::get_data, "/a");
+  client.set("/a", "2");
+  client.read(Operation::get_data, "/a");
+  client.submit(Operation::sync, znode::test::read_body("/a"));
+  client.read(Operation::get_data, "/a");
+  client.set("/a", "3");
+  client.ping();
+  client.read(Operation::get_data, "/a");
+  other.read(Operation::exists, "/none");
+  EXPECT_EQ(other.heard, Strings{"-101 1"}) << "a read that waits for nothing is answered at once";
+  EXPECT_EQ(client.hear(), (Strings{"ok 1", "ok 2", "ok 3", "ok 4", "ok 5", "ok 6", "ok 7", "ok -2", "ok 8"}));
+  EXPECT_EQ(client.data(1) + client.data(3) + client.data(5) + client.data(8), "1223");
+}
+
+TEST(znode_service, linearizable_reads_see_each_earlier_write) {
+  for (const bool is_linearizable : {false, true}) {
+    ZnodeConfig config;
+    config.linearizable_reads = is_linearizable;
+    Cluster cluster(config);
+    TestClient reader(cluster, 3);
+    TestClient writer(cluster, 1);
+    writer.create({.path = "/a", .data = "1"});
+    writer.hear();
+    cluster[3].is_cut_off = true;
+    writer.set("/a", "2");
+    EXPECT_EQ(writer.hear(), Strings{"ok 2"});
+    reader.read(Operation::get_data, "/a");
+    reader.set("/a", "3");
+    EXPECT_EQ(reader.hear(), is_linearizable ? Strings() : Strings{"ok 1"}) << "the node cannot know the second write";
+    cluster[3].is_cut_off = false;
+    cluster.elect(1);
+    cluster.pass(seconds(1));
+    reader.hear();
+    EXPECT_EQ(reader.data(0), is_linearizable ? "2" : "1") << "and never the write behind the read";
+  }
+}
+
+TEST(znode_service, lets_clients_read_without_a_leader) {
+  ZnodeConfig config;
+  config.read_only_after = seconds(2);
+  Cluster cluster(config);
+  TestClient writer(cluster, 1);
+  writer.create({.path = "/a", .data = "1"});
+  writer.hear();
+  cluster.lose_leader();
+  TestClient early(cluster, 3, {.timeout_ms = 6000, .may_be_read_only = true});
+  EXPECT_EQ(early.session.id, 0) << "a leader may come soon";
+  cluster.pass(seconds(3));
+  TestClient other(cluster, 3, {.timeout_ms = 6000});
+  EXPECT_EQ(other.session.id, 0) << "it wants to write";
+  TestClient reader(cluster, 3, {.timeout_ms = 6000, .may_be_read_only = true});
+  EXPECT_TRUE(reader.session.is_read_only);
+  TestClient known(cluster, 3,
+                   {.session = writer.session.id, .password = writer.session.password, .may_be_read_only = true});
+  EXPECT_EQ(known.session.id, writer.session.id);
+  TestClient stranger(cluster, 3, {.session = writer.session.id, .password = "guess", .may_be_read_only = true});
+  EXPECT_EQ(stranger.session.id, 0);
+  reader.read(Operation::get_data, "/a", true);
+  reader.set("/a", "2");
+  reader.ping();
+  EXPECT_EQ(reader.hear(), (Strings{"ok 1", "-119 2", "ok -2"}));
+  EXPECT_EQ(reader.data(0), "1");
+  codec::JuteWriter watches;
+  watches.int64(0);  // nothing seen yet
+  watches.count(1);
+  watches.string("/a");
+  watches.count(0);
+  watches.count(0);
+  reader.submit(Operation::set_watches, watches.view());
+  EXPECT_EQ(reader.hear(), (Strings{"changed /a", "ok 3"})) << "it will not ask again";
+  cluster.elect(2);
+  EXPECT_EQ(reader.closed, ZnodeClosed::unavailable) << "it connects again, and may write then";
+}
+
+TEST(znode_service, keeps_the_order_of_writes_while_leaders_change) {
+  Cluster cluster;
+  TestClient client(cluster, 3);
+  client.create({.path = "/a", .data = "0"});
+  client.hear();
+  for (int i = 1; i <= 30; ++i) {
+    // Some writes reach a leader that drops them, and later ones a leader that does not.
+    cluster.drops_proposals = i % 3 == 0;
+    client.submit(Operation::set_data, znode::test::set_data_body("/a", std::to_string(i), i - 1));
+    cluster.pass(Cluster::kHop);
+    if (i % 10 == 0) {
+      cluster.elect(static_cast<std::uint64_t>(1 + i / 10 % 2));
+    }
+  }
+  cluster.drops_proposals = false;
+  cluster.pass(seconds(1));
+  Strings expected;
+  for (int i = 2; i <= 31; ++i) {
+    expected.push_back("ok " + std::to_string(i));
+  }
+  EXPECT_EQ(client.hear(), expected) << "each version is the one that the write before it made";
+}
+
+TEST(znode_service, tells_watchers_before_anybody_sees_the_change) {
+  Cluster cluster;
+  TestClient watcher(cluster, 2);
+  TestClient writer(cluster, 1);
+  watcher.read(Operation::exists, "/a", true);
+  watcher.read(Operation::get_children, "/", true);
+  EXPECT_EQ(watcher.hear(), (Strings{"-101 1", "ok 2"}));
+  writer.create({.path = "/a"});
+  EXPECT_EQ(watcher.hear(), (Strings{"created /a", "children /"}));
+  writer.set("/a", "x");
+  EXPECT_EQ(watcher.hear(), Strings()) << "a standard watch reports one change";
+  watcher.read(Operation::get_data, "/a", true);
+  watcher.read(Operation::get_children, "/a", true);
+  watcher.erase("/a");
+  EXPECT_EQ(watcher.hear(), (Strings{"ok 3", "ok 4", "deleted /a", "ok 5"})) << "its own change, before the answer";
+}
+
+TEST(znode_service, keeps_persistent_watches) {
+  Cluster cluster;
+  TestClient watcher(cluster, 2);
+  const auto add = [&](ByteView path, std::int32_t mode) {
+    codec::JuteWriter body;
+    body.string(path);
+    body.int32(mode);
+    watcher.submit(Operation::add_watch, body.view());
+  };
+  add("/a", 0);
+  add("/", 1);
+  EXPECT_EQ(watcher.hear(), (Strings{"ok 1", "ok 2"}));
+  TestClient writer(cluster, 1);
+  writer.create({.path = "/a"});
+  writer.create({.path = "/a/b"});
+  writer.set("/a", "x");
+  writer.erase("/a/b");
+  EXPECT_EQ(watcher.hear(),
+            (Strings{"created /a", "created /a/b", "children /a", "changed /a", "deleted /a/b", "children /a"}));
+  const auto remove = [&](std::int32_t type) {
+    codec::JuteWriter body;
+    body.string("/");
+    body.int32(type);
+    watcher.submit(Operation::remove_watches, body.view());
+  };
+  remove(4);
+  remove(5);
+  remove(3);
+  EXPECT_EQ(watcher.hear(), (Strings{"-121 3", "ok 4", "-121 5"}));
+  writer.set("/a", "y");
+  EXPECT_EQ(watcher.hear(), Strings{"changed /a"});
+}
+
+TEST(znode_service, does_not_tell_of_nodes_that_the_watcher_may_not_read) {
+  Cluster cluster;
+  TestClient watcher(cluster, 2);
+  TestClient writer(cluster, 1);
+  watcher.read(Operation::exists, "/secret", true);
+  watcher.read(Operation::get_children, "/", true);
+  watcher.hear();
+  writer.create({.path = "/secret", .access = {{31, {"ip", "10.0.0.1"}}}});
+  EXPECT_EQ(watcher.hear(), Strings{"children /"});
+}
+
+TEST(znode_service, reports_what_a_client_missed_when_it_sets_its_watches_again) {
+  Cluster cluster;
+  TestClient writer(cluster, 1);
+  for (const char* path : {"/same", "/changed", "/gone", "/parent"}) {
+    writer.create({.path = path});
+  }
+  writer.hear();
+  const std::int64_t seen = writer.answers.back().zxid;
+  writer.set("/changed", "x");
+  writer.erase("/gone");
+  writer.create({.path = "/new"});
+  writer.create({.path = "/parent/child"});
+  writer.hear();
+  TestClient client(cluster, 3);
+  codec::JuteWriter body;
+  const auto paths = [&](const Strings& list) {
+    body.count(list.size());
+    for (const std::string& path : list) {
+      body.string(path);
+    }
+  };
+  body.int64(seen);
+  paths({"/same", "/changed", "/gone"});
+  paths({"/new", "/none"});
+  paths({"/same", "/parent", "/gone"});
+  paths({"/same"});
+  paths({});
+  client.submit(Operation::set_watches_with_persistent, body.view());
+  EXPECT_EQ(client.hear(), (Strings{"changed /changed", "deleted /gone", "created /new", "children /parent",
+                                    "deleted /gone", "ok 1"}));
+  writer.create({.path = "/none"});
+  writer.set("/same", "1");
+  writer.set("/same", "2");
+  EXPECT_EQ(client.hear(), (Strings{"created /none", "changed /same", "changed /same"}));
+}
+
+TEST(znode_service, counts_what_zookeepers_metrics_show) {
+  Cluster cluster;
+  TestClient first(cluster, 2);
+  TestClient second(cluster, 2);
+  for (TestClient* const client : {&first, &second}) {
+    client->read(Operation::exists, "/a", true);
+    client->hear();
+  }
+  first.create({.path = "/a"});
+  first.set("/a", "x");
+  first.hear();
+  const ZnodeStats follower = cluster[2].service->stats();
+  EXPECT_EQ(follower.watchers.created.count(), 1U);
+  EXPECT_EQ(follower.watchers.created.sum(), 2) << "clients that watched the node";
+  EXPECT_EQ(follower.watchers.data_changed.count(), 0U) << "the watches had ended";
+  EXPECT_EQ(follower.leadership.commits, 0U);
+  const ZnodeStats leader = cluster[1].service->stats();
+  EXPECT_EQ(leader.watchers.created.count(), 0U);
+  EXPECT_GE(leader.proposed, 4U) << "two sessions and two writes";
+  EXPECT_EQ(leader.expired_sessions, 0U);
+  cluster.pass(seconds(30));
+  EXPECT_EQ(cluster[1].service->stats().expired_sessions, 2U);
+}
+
+TEST(znode_service, reports_quotas_by_top_level_node) {
+  Cluster cluster;
+  TestClient client(cluster, 1);
+  client.create({.path = "/app"});
+  client.create({.path = "/app/inner", .data = "1234"});
+  client.create({.path = "/zookeeper/quota/app"});
+  client.create({.path = "/zookeeper/quota/app/zookeeper_limits",
+                 .data = "count=5,bytes=-1=;byteHardLimit=100;countHardLimit=-1"});
+  client.create({.path = "/zookeeper/quota/app/zookeeper_stats", .data = "count=0,bytes=0"});
+  client.hear();
+  const std::map<std::string, QuotaReport> quotas = cluster[1].service->report_quotas();
+  ASSERT_EQ(quotas.size(), 1U);
+  const QuotaReport& quota = quotas.at("app");
+  EXPECT_EQ(quota.count_limit, 5) << "the soft limit, if there is no hard one";
+  EXPECT_EQ(quota.bytes_limit, 100);
+  EXPECT_EQ(quota.count, 2);
+  EXPECT_EQ(quota.bytes, 4);
+}
+
+TEST(znode_service, ends_a_silent_session_and_never_a_living_one) {
+  Cluster cluster;
+  TestClient living(cluster, 2);
+  TestClient silent(cluster, 3);
+  living.create({.path = "/living", .mode = CreateMode::ephemeral});
+  silent.create({.path = "/silent", .mode = CreateMode::ephemeral});
+  silent.hear();
+  live(cluster, living, seconds(5));
+  EXPECT_TRUE(exists(cluster, 1, "/silent")) << "its timeout has not passed";
+  live(cluster, living, seconds(4));
+  EXPECT_FALSE(exists(cluster, 1, "/silent"));
+  EXPECT_EQ(silent.closed, ZnodeClosed::session_expired);
+  live(cluster, living, seconds(60));
+  EXPECT_TRUE(exists(cluster, 1, "/living"));
+  EXPECT_EQ(living.closed, std::nullopt);
+}
+
+TEST(znode_service, gives_sessions_their_whole_time_again_after_an_election) {
+  Cluster cluster;
+  TestClient client(cluster, 3);
+  client.create({.path = "/e", .mode = CreateMode::ephemeral});
+  cluster.pass(seconds(5));
+  cluster.elect(2);
+  cluster.pass(seconds(5));
+  EXPECT_TRUE(exists(cluster, 1, "/e"));
+  cluster.pass(seconds(5));
+  EXPECT_FALSE(exists(cluster, 1, "/e"));
+}
+
+TEST(znode_service, continues_a_session_on_another_node) {
+  Cluster cluster;
+  TestClient before(cluster, 3);
+  before.create({.path = "/e", .mode = CreateMode::ephemeral});
+  before.hear();
+  TestClient after(cluster, 2, {.timeout_ms = 6000, .session = before.session.id, .password = before.session.password});
+  EXPECT_EQ(before.closed, ZnodeClosed::session_moved);
+  EXPECT_EQ(after.session.id, before.session.id);
+  live(cluster, after, seconds(20));
+  EXPECT_TRUE(exists(cluster, 1, "/e"));
+  after.submit(Operation::close_session, {});
+  EXPECT_EQ(after.hear().back(), "ok 1");
+  EXPECT_EQ(after.closed, ZnodeClosed::session_closed);
+  EXPECT_FALSE(exists(cluster, 1, "/e"));
+}
+
+TEST(znode_service, refuses_strangers_and_clients_from_the_future) {
+  Cluster cluster;
+  const TestClient client(cluster, 1);
+  const TestClient unknown(cluster, 1, {.timeout_ms = 6000, .session = 77, .password = client.session.password});
+  EXPECT_EQ(unknown.closed, ZnodeClosed::session_expired);
+  const TestClient thief(cluster, 1, {.timeout_ms = 6000, .session = client.session.id, .password = "guessed"});
+  EXPECT_EQ(thief.closed, ZnodeClosed::session_expired);
+  const TestClient future(cluster, 1, {.last_zxid_seen = std::int64_t{1} << 60, .timeout_ms = 6000, .password = {}});
+  EXPECT_EQ(future.closed, ZnodeClosed::behind);
+  EXPECT_EQ(client.closed, std::nullopt);
+}
+
+TEST(znode_service, sends_a_client_away_if_there_is_no_leader) {
+  Cluster cluster;
+  cluster[3].is_cut_off = true;
+  const TestClient client(cluster, 3);
+  cluster.pass(seconds(1));
+  EXPECT_EQ(client.closed, std::nullopt) << "an election takes less";
+  cluster.pass(seconds(2));
+  EXPECT_EQ(client.closed, ZnodeClosed::unavailable);
+}
+
+TEST(znode_service, tells_nothing_to_clients_while_the_leader_does_not_hear_of_them) {
+  Cluster cluster;
+  TestClient client(cluster, 3);
+  TestClient other(cluster, 1);
+  client.create({.path = "/lock", .mode = CreateMode::ephemeral});
+  client.hear();
+  cluster[3].is_cut_off = true;
+  const Instant cut = cluster.loop.now();
+  Instant last = cut;
+  while (client.connection != nullptr) {
+    client.heard.clear();
+    client.ping();
+    cluster.pass(milliseconds(500));
+    last = client.heard.empty() ? last : cluster.loop.now();
+  }
+  EXPECT_EQ(client.closed, ZnodeClosed::unavailable);
+  EXPECT_LE(last - cut, seconds(3) + milliseconds(500)) << "half of the timeout";
+  EXPECT_TRUE(exists(cluster, 1, "/lock")) << "the client believes in its session for 4 s more at most";
+  live(cluster, other, seconds(8));
+  EXPECT_FALSE(exists(cluster, 1, "/lock"));
+}
+
+TEST(znode_service, answers_unknown_operations_and_closes) {
+  Cluster cluster;
+  for (const std::int32_t operation : {0, 13, 20, -1, -10, 999}) {
+    TestClient client(cluster, 1);
+    client.connection->submit(5, operation, {});
+    EXPECT_EQ(client.hear(), Strings{"-6 5"}) << operation;
+    EXPECT_EQ(client.closed, ZnodeClosed::refused);
+  }
+}
+
+TEST(znode_service, answers_pings_while_the_servers_change) {
+  struct Members final : ClusterMembers {
+    Ticket change(MemberChange, Instant, AnswerTo) override { return 1; }
+    void abandon(Ticket) override {}
+    Ticket confirm(Instant, AnswerTo) override { return 1; }
+    [[nodiscard]] consensus::CoreStatus status() const override { return {}; }
+    [[nodiscard]] std::optional<std::string> published_name(NodeId) const override { return {}; }
+    [[nodiscard]] bool is_linked(NodeId) const override { return true; }
+    [[nodiscard]] std::vector<consensus::MemberUrls> urls() const override { return {}; }
+  } members;
+  ZnodeConfig config;
+  config.members = &members;
+  Cluster cluster(config);
+  TestClient client(cluster, 2);
+  client.submit(Operation::reconfigure, {});
+  client.read(Operation::exists, "/a");
+  client.ping();
+  EXPECT_EQ(client.hear(), Strings{"ok -2"}) << "the others wait";
+}
+
+TEST(znode_service, a_refused_reconfig_takes_a_zxid) {  // as in ZooKeeper, like every write that fails
+  Cluster cluster;
+  TestClient client(cluster, 2);
+  client.create({.path = "/a"});
+  client.submit(Operation::reconfigure, {});
+  EXPECT_EQ(client.hear().size(), 2U);
+  EXPECT_EQ(client.answers[1].error, znode::ErrorCode::reconfiguration_disabled);
+  EXPECT_EQ(client.answers[1].zxid, client.answers[0].zxid + 1);
+}
+
+TEST(znode_service, refuses_a_long_access_list_before_the_leader_hears_of_it) {
+  Cluster cluster;
+  TestClient client(cluster, 2);
+  std::vector<znode::Identity> users;
+  znode::AccessList everybody;
+  for (std::uint32_t i = 0; i < 90; ++i) {
+    users.push_back({"digest", "user" + std::to_string(i) + ":" + std::string(28, 'x')});
+    everybody.push_back({.permissions = i, .who = {"auth", ""}});
+  }
+  client.connection->set_identities(users);
+  client.hear();
+  const std::size_t entries = cluster.log.size();
+  client.create({.path = "/a", .access = everybody});
+  client.submit(
+      Operation::multi,
+      znode::test::multi_body({{Operation::create, znode::test::create_body({.path = "/a", .access = everybody})}}));
+  client.read(Operation::exists, "/a");
+  EXPECT_EQ(client.hear(), (Strings{"-114 1", "-114 2", "-101 3"}));
+  EXPECT_EQ(cluster.log.size(), entries);
+  everybody.resize(5);
+  client.create({.path = "/a", .access = everybody});
+  EXPECT_EQ(client.hear(), Strings{"ok 4"});
+}
+
+TEST(znode_service, a_write_has_the_identities_with_which_it_was_checked) {
+  Cluster cluster;
+  TestClient client(cluster, 2);
+  client.read(Operation::sync, "/");
+  client.create({.path = "/a", .access = {{31, {"auth", ""}}}});  // waits for the sync
+  client.connection->set_identities({{"digest", "user:" + std::string(28, 'x')}});
+  EXPECT_EQ(client.hear(), (Strings{"ok 1", "-114 2"})) << "the client had none";
+}
+
+TEST(znode_service, deletes_used_containers_and_nodes_whose_time_has_ended) {
+  Cluster cluster;
+  TestClient client(cluster, 2);
+  client.create({.path = "/used", .mode = CreateMode::container});
+  client.create({.path = "/used/child"});
+  client.create({.path = "/unused", .mode = CreateMode::container});
+  client.erase("/used/child");
+  client.hear();
+  EXPECT_TRUE(exists(cluster, 1, "/used"));
+  live(cluster, client, seconds(61));
+  EXPECT_FALSE(exists(cluster, 1, "/used"));
+  EXPECT_TRUE(exists(cluster, 1, "/unused"));
+}
+
+TEST(znode_service, reports_nodes_that_end_with_their_session) {
+  Strings deleted;
+  ZnodeConfig config;
+  config.on_ephemeral_deleted = [&deleted](std::int64_t session, std::int64_t, ByteView path) {
+    deleted.push_back(std::to_string(session) + std::string(path));
+  };
+  Cluster cluster(config);
+  TestClient client(cluster, 2);
+  client.create({.path = "/e", .mode = CreateMode::ephemeral});
+  client.create({.path = "/erased", .mode = CreateMode::ephemeral});
+  client.erase("/erased");
+  client.hear();
+  const std::string expected = std::to_string(client.session.id) + "/e";
+  client.submit(Operation::close_session, {});
+  client.hear();
+  cluster.pass(seconds(1));
+  EXPECT_EQ(deleted, Strings(3, expected)) << "on each node";
+}
+
+TEST(znode_service, reports_a_quota_once_when_its_soft_limit_is_passed) {
+  Strings exceeded;
+  ZnodeConfig config;
+  config.on_quota_exceeded = [&exceeded](const znode::ExceededQuota& quota) {
+    exceeded.push_back(quota.path + " " + znode::Quotas::usage_text(quota.usage));
+  };
+  Cluster cluster(config);
+  TestClient client(cluster, 2);
+  client.create({.path = "/a"});
+  client.create({.path = "/zookeeper/quota/a"});
+  client.create({.path = "/zookeeper/quota/a/zookeeper_limits", .data = "count=2,bytes=-1"});
+  client.create({.path = "/a/1"});
+  client.hear();
+  EXPECT_EQ(exceeded, Strings());
+  client.create({.path = "/a/2"});
+  client.create({.path = "/a/3"});
+  client.hear();
+  EXPECT_EQ(exceeded, Strings{"/a count=3,bytes=0"});
+  client.erase("/a/2");
+  client.erase("/a/3");
+  client.create({.path = "/a/4", .data = "x"});
+  client.hear();
+  EXPECT_EQ(exceeded, (Strings{"/a count=3,bytes=0", "/a count=3,bytes=1"}));
+}
+
+TEST(znode_service, may_lose_a_client_inside_its_own_callback) {
+  Cluster cluster;
+  struct Hasty final : ZnodeClient {
+    void on_connected(const ZnodeSession&) override {
+      connection->submit(1, std::to_underlying(Operation::ping), {});
+      connection->submit(2, std::to_underlying(Operation::ping), {});
+    }
+    [[nodiscard]] bool takes_answers() const override { return true; }
+    void on_answer(const ZnodeAnswer& answer) override {
+      ++answers;
+      connection->submit(answer.xid + 10, std::to_underlying(Operation::ping), {});
+      connection->close();
+    }
+    void on_event(const ZnodeEvent&) override {}
+    void on_closed(ZnodeClosed) override { ADD_FAILURE() << "it closed the connection itself"; }
+    ZnodeConnection* connection = nullptr;
+    int answers = 0;
+  } client;
+  client.connection = &cluster[2].service->connect({.timeout_ms = 6000, .password = {}}, {}, client);
+  cluster.settle();
+  EXPECT_EQ(client.answers, 1);
+  EXPECT_EQ(cluster[2].service->stats().connections, 0U);
+}
+
+TEST(znode_service, shows_all_ephemerals_of_a_session_or_none) {
+  constexpr std::int32_t kNodes = 30;
+  Cluster cluster;
+  TestClient owner(cluster, 1);
+  TestClient reader(cluster, 1);
+  for (int i = 0; i < kNodes; ++i) {
+    owner.create({.path = "/" + std::to_string(i), .mode = CreateMode::ephemeral});
+  }
+  cluster.settle();
+  cluster.work_units = 10;
+  owner.submit(Operation::close_session, {});
+  for (int i = 0; i < 2 * kNodes; ++i) {
+    reader.read(Operation::get_children, "/");
+    cluster.pass(Cluster::kHop);
+  }
+  cluster.settle();
+  EXPECT_GT(cluster.pauses, kNodes / 10);
+  ASSERT_EQ(reader.answers.size(), 2U * kNodes);
+  for (const ZnodeAnswer& answer : reader.answers) {
+    const std::int32_t children = codec::JuteReader(answer.body.view()).int32();
+    EXPECT_TRUE(children == kNodes + 1 || children == 1) << children;
+  }
+}
+
+TEST(znode_service, keeps_the_servers_in_the_configuration_node) {
+  ZnodeConfig config;
+  config.client_address = "0.0.0.0:2181";
+  Cluster cluster(config);
+  TestClient client(cluster, 1);
+  live(cluster, client, seconds(3));
+  client.answers.clear();
+  client.read(Operation::get_data, "/zookeeper/config", true);
+  client.hear();
+  const std::string text = client.data(0);
+  EXPECT_TRUE(
+      text.starts_with("server.1=a:1:2:participant;0.0.0.0:2181\n"
+                       "server.2=b:1:2:participant;0.0.0.0:2181\n"
+                       "server.3=c:1:2:participant;0.0.0.0:2181\nversion="))
+      << text;
+  const auto events = [&] {
+    live(cluster, client, seconds(3));
+    return std::ranges::count(client.hear(), std::string("changed /zookeeper/config"));
+  };
+  EXPECT_EQ(events(), 0) << "nothing is left to write";
+  for (auto& node : cluster.nodes) {
+    node->own.membership = {.voters = {NodeId(1), NodeId(2)}, .outgoing_voters = {}, .learners = {}};
+  }
+  EXPECT_EQ(events(), 1);
+}
+
+TEST(znode_service, a_client_that_asks_for_the_features_of_clickhouse_keeper_gets_its_answers) {
+  Cluster cluster;
+  TestClient client(cluster, 1);
+  const std::string request = znode::test::multi_body({{Operation::get_data, znode::test::read_body("/none")}});
+  client.submit(Operation::multi_read, request);
+  client.read(Operation::get_data, "/keeper/feature_flags");
+  client.submit(Operation::multi_read, request);
+  client.hear();
+  const auto type = [&client](std::size_t answer) {
+    return codec::JuteReader(client.answers.at(answer).body.view()).int32();
+  };
+  EXPECT_EQ(type(0), std::to_underlying(Operation::error));
+  EXPECT_EQ(type(2), std::to_underlying(Operation::get_data));
+}
+
+// As with `clientPort=` in zoo.cfg: Curator then keeps the addresses that it was given.
+TEST(znode_service, the_configuration_node_has_addresses_of_clients_for_all_servers_or_none) {
+  ZnodeConfig config;
+  config.client_address = "0.0.0.0:2181";
+  config.announces_client_address = false;
+  config.skips_acl = true;
+  Cluster cluster(config);
+  TestClient client(cluster, 1);
+  const auto text = [&] {
+    live(cluster, client, seconds(3));
+    client.hear();
+    client.answers.clear();
+    client.read(Operation::get_data, "/zookeeper/config");
+    client.hear();
+    return client.data(0);
+  };
+  EXPECT_TRUE(text().starts_with("server.1=a:1:2:participant\nserver.2=b:1:2:participant\n")) << text();
+  client.set("/zookeeper/config", "server.1=a:1:2:participant\nserver.3=c:1:2:participant;c:2181\nversion=7");
+  EXPECT_TRUE(
+      text().starts_with("server.1=a:1:2:participant;0.0.0.0:2181\n"
+                         "server.2=b:1:2:participant;0.0.0.0:2181\n"
+                         "server.3=c:1:2:participant;"))
+      << text();
+}
+
+}  // namespace
+}  // namespace quorate::service

@@ -1,0 +1,397 @@
+#include "zookeeper/sim/client.h"
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+#include <utility>
+
+#include "zookeeper/sim/requests.h"
+#include "zookeeper/tree/jute.h"
+
+namespace quorate::sim {
+namespace {
+
+constexpr std::string_view kLock = "/lock";
+constexpr std::string_view kQueue = "/queue";
+constexpr std::string_view kPairs = "/pairs";
+constexpr std::string_view kGuarded = "/guarded";  ///< its access list lets no client write
+constexpr std::string_view kLimited = "/limited";  ///< it has a quota
+constexpr std::string_view kQuota = "/zookeeper/quota/limited";
+
+/// A multi that creates two ephemeral nodes.
+std::string pair_body(const std::string& path) {
+  return multi_body(std::array{std::pair(znode::Operation::create, create_body(path + "a", kEphemeral)),
+                               std::pair(znode::Operation::create, create_body(path + "b", kEphemeral))});
+}
+
+}  // namespace
+
+ZnodeTestClient::ZnodeTestClient(Surroundings surroundings, std::uint32_t number, Random random)
+    : around_(std::move(surroundings)),
+      number_(number),
+      random_(random),
+      timeout_(static_cast<std::int64_t>(random_.between(250, 1200))) {}
+
+// ---- connections ----------------------------------------------------------------------------------------------
+
+void ZnodeTestClient::wait(Duration time) {
+  around_.cluster.queue().schedule(now() + time, Owner{}, Callback<>::to<&ZnodeTestClient::act>(this, ++generation_));
+}
+
+void ZnodeTestClient::act(std::uint64_t generation) {
+  if (generation != generation_ || is_stopped_) {
+    return;
+  }
+  if (is_connected_ && std::exchange(is_slow_, !is_calm_ && random_.chance(1, 15)) && !is_slow_) {
+    connection_->resume();
+  }
+  if (connection_ == nullptr) {
+    connect();
+  } else if (!is_heard() || is_deaf_) {
+    disconnect();
+  } else if (is_connected_) {
+    do_something();
+    is_deaf_ = random_.chance(1, 100);
+  }
+  // Now and then its process stands still, perhaps until its session has ended.
+  wait(std::chrono::microseconds(!is_calm_ && random_.chance(1, 40) ? random_.between(200'000, 2'500'000)
+                                                                    : random_.between(100, 60'000)));
+}
+
+void ZnodeTestClient::connect() {
+  const auto node = static_cast<std::uint32_t>(random_.between(1, around_.cluster.node_count()));
+  if (!around_.cluster.node(node).is_alive()) {
+    return;
+  }
+  node_ = node;
+  is_deaf_ = is_slow_ = false;
+  event_zxid_ = 0;
+  heard_ = now();
+  auto& service = static_cast<service::ZnodeService&>(around_.cluster.node(node).replicated_service(GroupId(1)));
+  connection_ = &service.connect({.last_zxid_seen = zxid_,
+                                  .timeout_ms = static_cast<std::int32_t>(timeout_.count()),
+                                  .session = session_.is_read_only ? 0 : session_.id,
+                                  .password = session_.password,
+                                  .may_be_read_only = !is_calm_ && random_.chance(1, 2)},
+                                 {{"ip", "10.0.0.1"}}, *this);
+}
+
+void ZnodeTestClient::disconnect() {
+  if (connection_ != nullptr) {
+    std::exchange(connection_, nullptr)->close();
+  }
+  is_connected_ = false;
+}
+
+void ZnodeTestClient::calm_down() {
+  is_calm_ = true;
+  wait(Duration());
+}
+
+void ZnodeTestClient::stop() {
+  is_stopped_ = true;
+  disconnect();
+}
+
+void ZnodeTestClient::on_process_ended(std::uint32_t node) {
+  if (node_ == node) {
+    connection_ = nullptr;
+    is_connected_ = false;
+  }
+}
+
+void ZnodeTestClient::on_closed(service::ZnodeClosed why) {
+  connection_ = nullptr;
+  is_connected_ = false;
+  if (why == service::ZnodeClosed::refused || why == service::ZnodeClosed::session_closed) {
+    fail("ZK-1", "a connection was closed without a reason");
+  }
+  if (why == service::ZnodeClosed::session_expired) {
+    if (now() - told_ <= timeout_ * 2 / 3) {
+      fail("ZK-5", "its session has ended although a server answered it a moment ago");
+    }
+    session_ = {};
+    watcher_.forget();
+    has_lock_ = false;
+    ++sessions_lost_;
+  }
+}
+
+void ZnodeTestClient::on_connected(const service::ZnodeSession& session) {
+  is_connected_ = true;
+  heard_ = now();
+  is_read_only_ = session.is_read_only;
+  told_ = is_read_only_ ? told_ : now();
+  if (!is_read_only_ || session_.id == 0) {
+    session_ = session;
+  }
+  asked_.clear();
+  ask(Asked::other, znode::Operation::set_watches_with_persistent, watcher_.reconnect(zxid_));
+  knows_own_node_ = knows_lock_ = false;
+  if (is_read_only_) {
+    return;
+  }
+  ask(Asked::own_node, znode::Operation::get_data, path_body(own_path(), false));
+  ask(Asked::lock_owner, znode::Operation::exists, path_body(kLock, false));
+}
+
+// ---- requests -------------------------------------------------------------------------------------------------
+
+void ZnodeTestClient::ask(Asked what, znode::Operation operation, std::string body) {
+  asked_.push_back({what, around_.witness.newest_zxid});
+  sent_ = now();
+  connection_->submit(0, std::to_underlying(operation), Buffer::adopt(std::move(body)));
+}
+
+void ZnodeTestClient::do_something() {
+  if (now() - sent_ > timeout_ / 3) {
+    ask(Asked::other, znode::Operation::ping, {});
+  }
+  if (is_read_only_) {
+    auto [operation, body] = watcher_.next_request(random_, true);
+    ask(Asked::watched, operation, std::move(body));
+    return;
+  }
+  if (has_lock_ && !is_calm_ && random_.chance(9, 10)) {
+    return;  // a holder is mostly busy with other things, and only sends pings
+  }
+  for (std::uint64_t left = random_.between(0, 4); left > 0 && is_connected_; --left) {
+    switch (random_.between(0, 16)) {
+      case 0:
+      case 1:
+      case 2:
+      case 3: {
+        auto [operation, body] = watcher_.next_request(random_, false);
+        ask(Asked::watched, operation, std::move(body));
+        break;
+      }
+      case 4: ask(Asked::sync, znode::Operation::sync, path_body("/")); break;
+      case 5:
+      case 6:
+        if (!knows_lock_) {
+          break;
+        }
+        if (has_lock_) {
+          has_lock_ = false;
+          ask(Asked::unlock, znode::Operation::erase, delete_body(kLock));
+        } else {
+          ask(Asked::lock, znode::Operation::create, create_body(kLock, kEphemeral));
+        }
+        break;
+      case 7:
+        ask(Asked::number, znode::Operation::create, create_body(std::string(kQueue) + "/n-", kEphemeralSequential));
+        break;
+      case 8:
+        ask(Asked::pair, znode::Operation::multi, pair_body(std::string(kPairs) + "/" + std::to_string(session_.id)));
+        break;
+      case 9: ask(Asked::pairs, znode::Operation::get_children, path_body(kPairs, false)); break;
+      case 10:
+        if (knows_own_node_) {
+          ask(Asked::get_own, znode::Operation::get_data, path_body(own_path(), false));
+        }
+        break;
+      case 11: write_by_flags(); break;
+      default:
+        if (knows_own_node_) {
+          ++submitted_;
+          ask(Asked::set_own, znode::Operation::set_data,
+              set_body(own_path(), std::to_string(submitted_), submitted_ - 1));
+        }
+        break;
+    }
+  }
+}
+
+void ZnodeTestClient::write_by_flags() {
+  const std::string child = std::string(kLimited) + "/" + std::to_string(random_.between(1, 4));
+  switch (random_.between(0, 3)) {
+    case 0: ask(Asked::other, znode::Operation::create_ttl, create_ttl_body(child)); break;
+    case 1: ask(Asked::other, znode::Operation::create, create_body(child, kPersistent)); break;
+    case 2: ask(Asked::other, znode::Operation::erase, delete_body(child)); break;
+    default: ask(Asked::guarded, znode::Operation::set_data, set_body(kGuarded, "x", -1)); break;
+  }
+}
+
+void ZnodeTestClient::make_flags_matter() {
+  ask(Asked::other, znode::Operation::create, create_body(kGuarded, kPersistent, "0", {"ip", "10.0.0.9"}));
+  ask(Asked::other, znode::Operation::create, create_body(kLimited, kPersistent));
+  ask(Asked::other, znode::Operation::create, create_body(kQuota, kPersistent));
+  ask(Asked::other, znode::Operation::create,
+      create_body(std::string(kQuota) + "/zookeeper_limits", kPersistent, "countHardLimit=3"));
+}
+
+void ZnodeTestClient::on_answer(const service::ZnodeAnswer& answer) {
+  if (is_deaf_) {
+    return;
+  }
+  heard_ = now();
+  told_ = is_read_only_ ? told_ : now();
+  check_zxid(answer.zxid);
+  zxid_ = answer.zxid;
+  if (asked_.empty()) {
+    fail("ZK-1", "an answer without a request");
+    return;
+  }
+  const auto [what, newest_zxid] = asked_.front();
+  asked_.pop_front();
+  ++answered_;
+  read_only_ += is_read_only_ ? 1 : 0;
+  around_.witness.newest_zxid = std::max(around_.witness.newest_zxid, answer.zxid);
+  const bool is_ok = answer.error == znode::ErrorCode::ok;
+  switch (what) {
+    case Asked::own_node: on_own_node(answer); break;
+    case Asked::create_own:
+      if (!is_ok) {
+        fail("ZK-1", "its node exists already, although the client had not seen it");
+      }
+      has_own_node_ = knows_own_node_ = true;
+      break;
+    case Asked::set_own: {
+      codec::JuteReader in(answer.body.view());
+      ++written_;
+      if (!is_ok || znode::Stat::read(in).version != written_) {
+        fail("ZK-1", "write " + std::to_string(written_) + " was not executed behind the one before it: error " +
+                         std::to_string(std::to_underlying(answer.error)));
+      }
+      ++acknowledged_;
+      break;
+    }
+    case Asked::get_own: {
+      codec::JuteReader in(answer.body.view());
+      if (const std::string data(in.string()); !is_ok || data != std::to_string(written_)) {
+        fail("ZK-1", "it read " + data + " behind write " + std::to_string(written_));
+      }
+      break;
+    }
+    case Asked::sync:
+      if (answer.zxid < newest_zxid) {
+        fail("ZK-7", "its sync ended at zxid " + std::to_string(answer.zxid) + ", but a client had seen " +
+                         std::to_string(newest_zxid) + " before it began");
+      }
+      break;
+    case Asked::number: on_number(answer); break;
+    case Asked::pairs: on_pairs(answer); break;
+    case Asked::watched: check_watches(watcher_.on_answer(answer)); break;
+    case Asked::lock:
+      if (is_ok) {
+        take_lock();
+      }
+      break;
+    case Asked::lock_owner: on_lock_owner(answer); break;
+    case Asked::guarded:
+      if (answer.error == znode::ErrorCode::no_node) {
+        make_flags_matter();
+      }
+      break;
+    case Asked::unlock:
+    case Asked::pair:
+    case Asked::other: break;
+  }
+}
+
+/// After a reconnection: some of the writes without an answer may have been executed, but only the first ones.
+void ZnodeTestClient::on_own_node(const service::ZnodeAnswer& answer) {
+  if (answer.error == znode::ErrorCode::no_node) {
+    if (has_own_node_) {
+      fail("ZK-1", "its node is lost");
+    }
+    ask(Asked::create_own, znode::Operation::create, create_body(own_path(), kPersistent));
+    return;
+  }
+  codec::JuteReader in(answer.body.view());
+  const std::string data(in.string());
+  const std::int32_t version = znode::Stat::read(in).version;
+  if (version < written_ || version > submitted_ || data != std::to_string(version)) {
+    fail("ZK-1", "of " + std::to_string(submitted_) + " writes, " + std::to_string(written_) +
+                     " were answered, but its node has version " + std::to_string(version) + " and data " + data);
+  }
+  written_ = submitted_ = version;
+  has_own_node_ = knows_own_node_ = true;
+}
+
+void ZnodeTestClient::on_number(const service::ZnodeAnswer& answer) {
+  if (answer.error != znode::ErrorCode::ok) {
+    ask(Asked::other, znode::Operation::create, create_body(kQueue, kPersistent));
+    return;
+  }
+  constexpr std::size_t kDigits = 10;
+  codec::JuteReader in(answer.body.view());
+  const std::string path(in.string());
+  const std::int64_t number = std::stoll(path.substr(path.size() - kDigits));
+  const auto [place, is_new] = around_.witness.zxid_of_number.emplace(number, answer.zxid);
+  const auto next = std::next(place);
+  const bool is_behind_last = place == around_.witness.zxid_of_number.begin() || std::prev(place)->second < answer.zxid;
+  if (!is_new || !is_behind_last || (next != around_.witness.zxid_of_number.end() && next->second < answer.zxid)) {
+    fail("ZK-8", "the number of " + path + " was given twice, or not in the order of the zxids");
+  }
+}
+
+void ZnodeTestClient::on_pairs(const service::ZnodeAnswer& answer) {
+  if (answer.error != znode::ErrorCode::ok) {
+    ask(Asked::other, znode::Operation::create, create_body(kPairs, kPersistent));
+    return;
+  }
+  codec::JuteReader in(answer.body.view());
+  std::map<std::string, int> halves;
+  for (std::size_t left = in.count(sizeof(std::int32_t)); left > 0; --left) {
+    std::string name(in.string());
+    name.pop_back();
+    ++halves[name];
+  }
+  for (const auto& [session, count] : halves) {
+    if (count != 2) {
+      fail("ZK-9", "it saw one of the two nodes that session " + session + " has created at once");
+    }
+  }
+}
+
+/// As in ZooKeeper's clients, only answers count for the last zxid: the other events of this change may be lost.
+void ZnodeTestClient::on_event(const service::ZnodeEvent& event) {
+  if (is_deaf_) {
+    return;
+  }
+  heard_ = now();
+  told_ = is_read_only_ ? told_ : now();
+  ++events_;
+  if (event.zxid > 0) {
+    check_zxid(event.zxid);
+    event_zxid_ = event.zxid;
+  }
+  check_watches(watcher_.on_event(event));
+}
+
+void ZnodeTestClient::check_watches(const std::string& wrong) {
+  if (!wrong.empty()) {
+    fail("ZK-3", wrong);
+  }
+}
+
+void ZnodeTestClient::on_lock_owner(const service::ZnodeAnswer& answer) {
+  codec::JuteReader in(answer.body.view());
+  const bool is_own = answer.error == znode::ErrorCode::ok && znode::Stat::read(in).ephemeral_owner == session_.id;
+  if (is_own && !has_lock_) {
+    take_lock();  // the answer to an earlier request was lost
+  }
+  has_lock_ = is_own;
+  knows_lock_ = true;
+}
+
+void ZnodeTestClient::take_lock() {
+  has_lock_ = true;
+  ++locks_;
+  around_.on_lock(*this);
+}
+
+bool ZnodeTestClient::believes_in_lock() const { return has_lock_ && is_connected_ && !is_read_only_ && is_heard(); }
+
+void ZnodeTestClient::check_zxid(std::int64_t zxid) {
+  if (const std::int64_t before = std::max(zxid_, event_zxid_); zxid < before) {
+    fail("ZK-2", "it saw zxid " + std::to_string(before) + ", and now " + std::to_string(zxid));
+  }
+}
+
+void ZnodeTestClient::fail(std::string_view invariant, const std::string& what) {
+  around_.fail(invariant, "client " + std::to_string(number_) + " on n" + std::to_string(node_) + ": " + what);
+}
+
+}  // namespace quorate::sim

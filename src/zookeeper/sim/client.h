@@ -1,0 +1,148 @@
+#pragma once
+// A client of ZooKeeper's tree in the simulator. It behaves as ZooKeeper's own: it sends pings, gives up a silent
+// connection, connects to another server with its session, and sets its watches again.
+//
+// It checks what it sees: see testing/runs/znode_run.h. Owned by the run.
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "testing/sim/cluster.h"
+#include "testing/sim/random.h"
+#include "zookeeper/service/znode_service.h"
+#include "zookeeper/sim/watcher.h"
+
+namespace quorate::sim {
+
+/// Everything that the clients of a run have seen, taken together.
+struct ZnodeWitness {
+  std::int64_t newest_zxid = 0;
+  std::map<std::int64_t, std::int64_t> zxid_of_number;  ///< of the sequential nodes
+};
+
+class ZnodeTestClient final : public service::ZnodeClient {
+ public:
+  struct Surroundings {
+    Cluster& cluster;
+    ZnodeWitness& witness;
+    /// `invariant`: such as "ZK-1".
+    std::function<void(std::string_view invariant, const std::string& what)> fail;
+    /// The client has got the lock.
+    std::function<void(const ZnodeTestClient& holder)> on_lock;
+  };
+
+  ZnodeTestClient(Surroundings surroundings, std::uint32_t number, Random random);
+
+  void start() { wait(Duration()); }
+  /// From now on its process never stands still, and it writes often, even while it has the lock.
+  void calm_down();
+  /// Closes the connection, and never connects again.
+  void stop();
+  /// The process behind its connection has ended.
+  void on_process_ended(std::uint32_t node);
+
+  [[nodiscard]] bool believes_in_lock() const;
+  [[nodiscard]] std::uint32_t number() const { return number_; }
+  [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }  ///< writes to its own node
+  [[nodiscard]] std::uint64_t answered() const { return answered_; }
+  [[nodiscard]] std::uint64_t sessions_lost() const { return sessions_lost_; }
+  [[nodiscard]] std::uint64_t events() const { return events_; }
+  [[nodiscard]] std::uint64_t read_only() const { return read_only_; }  ///< answers of servers without a leader
+  [[nodiscard]] std::uint64_t locks() const { return locks_; }
+
+  // service::ZnodeClient
+  void on_connected(const service::ZnodeSession& session) override;
+  void on_answer(const service::ZnodeAnswer& answer) override;
+  [[nodiscard]] bool takes_answers() const override { return !is_slow_; }
+  void on_event(const service::ZnodeEvent& event) override;
+  void on_closed(service::ZnodeClosed why) override;
+
+ private:
+  enum class Asked : std::uint8_t {
+    own_node,  ///< the results of the writes before a reconnection
+    create_own,
+    set_own,
+    get_own,
+    sync,
+    number,  ///< a sequential node
+    pair,    ///< two ephemeral nodes at once
+    pairs,
+    watched,  ///< of the watcher
+    lock,
+    unlock,
+    lock_owner,
+    guarded,  ///< a node that no client may write to
+    other,
+  };
+
+  struct Request {
+    Asked what = Asked::other;
+    std::int64_t newest_zxid = 0;  ///< that any client had seen before
+  };
+
+  void wait(Duration time);
+  void act(std::uint64_t generation);
+  void connect();
+  void disconnect();
+  void ask(Asked what, znode::Operation operation, std::string body);
+  void do_something();
+  /// A write whose result depends on the flags of the leader.
+  void write_by_flags();
+  void make_flags_matter();
+  void on_own_node(const service::ZnodeAnswer& answer);
+  void on_number(const service::ZnodeAnswer& answer);
+  void on_pairs(const service::ZnodeAnswer& answer);
+  void on_lock_owner(const service::ZnodeAnswer& answer);
+  void check_zxid(std::int64_t zxid);
+  void check_watches(const std::string& wrong);
+  void take_lock();
+  void fail(std::string_view invariant, const std::string& what);
+  [[nodiscard]] Instant now() const { return around_.cluster.now(); }
+  [[nodiscard]] bool is_heard() const { return now() - heard_ <= timeout_ * 2 / 3; }
+  [[nodiscard]] std::string own_path() const { return "/c" + std::to_string(number_); }
+
+  Surroundings around_;
+  const std::uint32_t number_;
+  Random random_;
+  const std::chrono::milliseconds timeout_;
+  std::uint64_t generation_ = 0;  ///< of the next step; earlier ones are void
+  bool is_calm_ = false;
+  bool is_stopped_ = false;
+
+  service::ZnodeConnection* connection_ = nullptr;
+  std::uint32_t node_ = 0;
+  bool is_connected_ = false;
+  bool is_deaf_ = false;       ///< the connection is breaking: what the server sends is lost
+  bool is_read_only_ = false;  ///< the server has no leader
+  bool is_slow_ = false;       ///< it reads no answers for a moment
+  service::ZnodeSession session_;
+  Instant heard_;  ///< the connection began, or brought something
+  Instant told_;   ///< a server told it something
+  Instant sent_;
+  std::deque<Request> asked_;
+  std::int64_t zxid_ = 0;        ///< of the last answer
+  std::int64_t event_zxid_ = 0;  ///< of the last event on this connection
+
+  // Its own node has as data the number of writes, which is also its version.
+  bool has_own_node_ = false;
+  bool knows_own_node_ = false;
+  std::int32_t written_ = 0;    ///< answered
+  std::int32_t submitted_ = 0;  ///< perhaps executed
+
+  ZnodeWatcher watcher_;
+  bool has_lock_ = false;
+  bool knows_lock_ = false;  ///< after a reconnection it asks first: an answer may have been lost
+  std::uint64_t acknowledged_ = 0;
+  std::uint64_t answered_ = 0;
+  std::uint64_t sessions_lost_ = 0;
+  std::uint64_t events_ = 0;
+  std::uint64_t read_only_ = 0;
+  std::uint64_t locks_ = 0;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,65 @@
+#include "zookeeper/sim/requests.h"
+
+#include "zookeeper/tree/access.h"
+#include "zookeeper/tree/jute.h"
+
+namespace quorate::sim {
+
+std::string path_body(std::string_view path, std::optional<bool> watch) {
+  codec::JuteWriter out;
+  out.string(path);
+  if (watch) {
+    out.boolean(*watch);
+  }
+  return out.take();
+}
+
+std::string create_body(std::string_view path, std::int32_t mode, std::string_view data, const znode::Identity& owner) {
+  codec::JuteWriter out;
+  out.string(path);
+  out.buffer(data);
+  out.encoded(znode::encode_access({{31, owner}}));
+  out.int32(mode);
+  return out.take();
+}
+
+std::string create_ttl_body(std::string_view path) {
+  constexpr std::int32_t kPersistentWithTtl = 5;
+  constexpr std::int64_t kTtlMs = 1000;
+  codec::JuteWriter out;
+  out.encoded(create_body(path, kPersistentWithTtl));
+  out.int64(kTtlMs);
+  return out.take();
+}
+
+std::string set_body(std::string_view path, std::string_view data, std::int32_t version) {
+  codec::JuteWriter out;
+  out.string(path);
+  out.buffer(data);
+  out.int32(version);
+  return out.take();
+}
+
+std::string delete_body(std::string_view path) {
+  codec::JuteWriter out;
+  out.string(path);
+  out.int32(-1);
+  return out.take();
+}
+
+std::string multi_body(std::span<const std::pair<znode::Operation, std::string>> parts) {
+  const auto header = [](codec::JuteWriter& out, std::int32_t type, bool is_last) {
+    out.int32(type);
+    out.boolean(is_last);
+    out.int32(-1);
+  };
+  codec::JuteWriter out;
+  for (const auto& [operation, body] : parts) {
+    header(out, std::to_underlying(operation), false);
+    out.encoded(body);
+  }
+  header(out, -1, true);
+  return out.take();
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,242 @@
+#include "zookeeper/sim/watcher.h"
+
+#include <algorithm>
+#include <array>
+
+#include "zookeeper/sim/requests.h"
+#include "zookeeper/tree/jute.h"
+#include "zookeeper/tree/path.h"
+
+namespace quorate::sim {
+
+namespace {
+
+constexpr std::array<std::string_view, 4> kPaths = {"/watched", "/watched/a", "/watched/b", "/watched/a/c"};
+constexpr std::array kReads = {znode::Operation::exists, znode::Operation::get_data,
+                               znode::Operation::get_children_with_stat};
+
+std::string watch_body(std::string_view path, std::int32_t kind) {
+  codec::JuteWriter out;
+  out.string(path);
+  out.int32(kind);
+  return out.take();
+}
+
+}  // namespace
+
+std::pair<znode::Operation, std::string> ZnodeWatcher::next_request(Random& random, bool only_reads) {
+  Request request{.path = std::string(kPaths.at(random.between(0, kPaths.size() - 1)))};
+  const std::string& path = request.path;
+  std::string body;
+  switch (random.between(only_reads ? 9 : 0, 15)) {
+    case 0:
+      request.operation = znode::Operation::add_watch;
+      request.kind = static_cast<std::int32_t>(random.between(0, 1));
+      body = watch_body(path, request.kind);
+      break;
+    case 1:
+    case 2:
+      request.operation = znode::Operation::remove_watches;
+      request.kind = static_cast<std::int32_t>(random.between(1, 5));
+      body = watch_body(path, request.kind);
+      break;
+    case 3:
+    case 4:
+      request.operation = znode::Operation::set_data;
+      body = set_body(path, "x", -1);
+      break;
+    case 5:
+    case 6:
+      request.operation = znode::Operation::create;
+      body = create_body(path, random.chance(1, 4) ? kEphemeral : kPersistent);
+      break;
+    case 7:
+      request.operation = znode::Operation::erase;
+      body = delete_body(path);
+      break;
+    case 8:
+      request.operation = znode::Operation::multi;
+      body = multi_body(std::array{std::pair(znode::Operation::erase, delete_body(path)),
+                                   std::pair(znode::Operation::create, create_body(path, kPersistent))});
+      break;
+    default:
+      request.operation = kReads.at(random.between(0, kReads.size() - 1));
+      request.watches = random.chance(2, 3);
+      body = path_body(path, request.watches);
+      break;
+  }
+  asked_.push_back(std::move(request));
+  return {asked_.back().operation, std::move(body)};
+}
+
+std::string ZnodeWatcher::on_answer(const service::ZnodeAnswer& answer) {
+  const Request request = std::move(asked_.front());
+  asked_.pop_front();
+  const bool is_ok = answer.error == znode::ErrorCode::ok;
+  codec::JuteReader in(answer.body.view());
+  switch (request.operation) {
+    case znode::Operation::exists: break;
+    case znode::Operation::get_data: static_cast<void>(in.string()); break;
+    case znode::Operation::get_children_with_stat:
+      for (std::size_t left = in.count(sizeof(std::int32_t)); left > 0; --left) {
+        static_cast<void>(in.string());
+      }
+      break;
+    case znode::Operation::add_watch: {
+      Node& node = nodes_[request.path];
+      (request.kind == 0 ? node.is_persistent : node.is_recursive) = true;
+      return is_ok ? "" : "a watch on " + request.path + " was refused";
+    }
+    case znode::Operation::remove_watches: return on_removed(request, is_ok);
+    default: return {};
+  }
+  return on_read(request, is_ok ? std::optional(znode::Stat::read(in)) : std::nullopt);
+}
+
+bool ZnodeWatcher::covers(std::string_view path, Part part) const {
+  const auto found = nodes_.find(path);
+  if (found != nodes_.end() && ((found->second.*part).has_watch || found->second.is_persistent)) {
+    return true;
+  }
+  if (part == &Node::children) {
+    return false;
+  }
+  for (std::string_view top = path; !top.empty(); top = znode::parent_of(top)) {
+    if (const auto above = nodes_.find(top); above != nodes_.end() && above->second.is_recursive) {
+      return true;
+    }
+  }
+  return false;
+}
+
+std::string ZnodeWatcher::on_read(const Request& request, const std::optional<znode::Stat>& stat) {
+  Node& node = nodes_[request.path];
+  const bool is_of_children = request.operation == znode::Operation::get_children_with_stat;
+  if (request.watches && (stat || request.operation == znode::Operation::exists)) {
+    (is_of_children ? node.children : node.data).has_watch = true;
+  }
+  std::string wrong;
+  const auto compare = [&](Part part, const Version& now, const std::string& name) {
+    WatchedPart& one = node.*part;
+    const auto text = [](const Version& version) {
+      return version.zxid == 0 ? "no node"
+                               : "version " + std::to_string(version.number) + " of " + std::to_string(version.zxid);
+    };
+    if (one.knowledge == Knowledge::exact && now != one.seen) {
+      wrong =
+          "it read " + text(now) + " of the " + name + " of " + request.path + ", but its events say " + text(one.seen);
+    } else if (one.knowledge == Knowledge::outdated && now == one.seen && now.zxid != 0) {
+      wrong = "an event told of a change of the " + name + " of " + request.path + ", but there was none since " +
+              text(now);
+    }
+    one.seen = now;
+    one.knowledge = covers(request.path, part) ? Knowledge::exact : Knowledge::nothing;
+  };
+  compare(&Node::data, stat ? Version{stat->modified_zxid, stat->version} : Version(), "data");
+  compare(&Node::children, stat ? Version{stat->children_zxid, stat->children_version} : Version(), "children");
+  return wrong;
+}
+
+std::string ZnodeWatcher::on_removed(const Request& request, bool was_there) {
+  Node& node = nodes_[request.path];
+  bool had_watch = false;
+  const auto remove = [&](std::int32_t kind, bool& watch) {
+    constexpr std::int32_t kAny = 3;
+    if (request.kind == kind || request.kind == kAny) {
+      had_watch = std::exchange(watch, false) || had_watch;
+    }
+  };
+  remove(1, node.children.has_watch);
+  remove(2, node.data.has_watch);
+  remove(4, node.is_persistent);
+  remove(5, node.is_recursive);
+  for (auto& [path, one] : nodes_) {
+    for (const Part part : {&Node::data, &Node::children}) {
+      if ((one.*part).knowledge == Knowledge::exact && !covers(path, part)) {
+        (one.*part).knowledge = Knowledge::nothing;
+      }
+    }
+  }
+  return had_watch == was_there ? "" : "its watch on " + request.path + (was_there ? " had ended" : " was lost");
+}
+
+std::string ZnodeWatcher::on_event(const service::ZnodeEvent& event) {
+  const std::string path(event.path);
+  bool has_watch = false;
+  bool is_possible = true;
+  if (event.zxid < 0) {
+    has_watch = true;
+    is_possible = on_missed(nodes_[path], event.type);
+  } else {
+    for (const Part part : {&Node::data, &Node::children}) {
+      const znode::EventType of_other =
+          part == &Node::data ? znode::EventType::children_changed : znode::EventType::data_changed;
+      if (event.type != of_other && covers(path, part)) {
+        has_watch = true;
+        is_possible = on_change(path, part, event) && is_possible;
+      }
+    }
+  }
+  if (has_watch && is_possible) {
+    return {};
+  }
+  return "event " + std::to_string(std::to_underlying(event.type)) + " of " + path + " at " +
+         std::to_string(event.zxid) + (has_watch ? " does not fit what it had seen" : " came without a watch");
+}
+
+bool ZnodeWatcher::on_change(const std::string& path, Part part, const service::ZnodeEvent& event) {
+  WatchedPart& one = nodes_[path].*part;
+  one.has_watch = false;
+  const bool is_created = event.type == znode::EventType::created;
+  const bool is_exact = one.knowledge == Knowledge::exact;
+  if (is_exact && is_created == (one.seen.zxid != 0)) {
+    return false;
+  }
+  if ((is_exact || is_created || event.type == znode::EventType::deleted) && covers(path, part)) {
+    one.seen = is_created                                ? Version{event.zxid, 0}
+               : event.type == znode::EventType::deleted ? Version()
+                                                         : Version{event.zxid, one.seen.number + 1};
+    one.knowledge = Knowledge::exact;
+  } else if (is_exact) {
+    one.knowledge = Knowledge::outdated;
+  }
+  return true;
+}
+
+bool ZnodeWatcher::on_missed(Node& node, znode::EventType type) {
+  const bool is_of_children =
+      type == znode::EventType::children_changed || (type == znode::EventType::deleted && !node.data.has_watch);
+  WatchedPart& part = is_of_children ? node.children : node.data;
+  part.knowledge = Knowledge::outdated;
+  return std::exchange(part.has_watch, false) && (type == znode::EventType::created) == (part.seen.zxid == 0);
+}
+
+std::string ZnodeWatcher::reconnect(std::int64_t since) {
+  asked_.clear();
+  codec::JuteWriter out;
+  out.int64(since);
+  const auto list = [&](const auto& belongs) {
+    const auto fits = [&](const auto& one) { return belongs(one.second); };
+    out.count(static_cast<std::size_t>(std::ranges::count_if(nodes_, fits)));
+    for (const auto& one : nodes_) {
+      if (fits(one)) {
+        out.string(one.first);
+      }
+    }
+  };
+  list([](const Node& node) { return node.data.has_watch && node.data.seen.zxid != 0; });
+  list([](const Node& node) { return node.data.has_watch && node.data.seen.zxid == 0; });
+  list([](const Node& node) { return node.children.has_watch; });
+  list([](const Node& node) { return node.is_persistent; });
+  list([](const Node& node) { return node.is_recursive; });
+  for (auto& [path, node] : nodes_) {
+    for (const Part part : {&Node::data, &Node::children}) {
+      if (!(node.*part).has_watch) {
+        (node.*part).knowledge = Knowledge::nothing;
+      }
+    }
+  }
+  return out.take();
+}
+
+}  // namespace quorate::sim

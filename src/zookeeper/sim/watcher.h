@@ -1,0 +1,87 @@
+#pragma once
+// The part of a simulated ZooKeeper client that watches. It uses all kinds of watches on a few nodes that all clients
+// change, and sets them again after a reconnection, as ZooKeeper's clients do.
+//
+// A node has two parts: its data with its existence, and its children. While a watch covers a part, the client knows
+// its version exactly, because each event is the change of one version. So the next read shows each event that was
+// lost, came twice, or came after the data.
+//
+//   read: data version 3 | event: data changed | read: data version 4      correct
+//   read: data version 3 | read: data version 4                            the event was lost, or is late
+//
+// ZooKeeper does not promise persistent watches the changes during a reconnection.
+//
+// Owned by the client.
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "testing/sim/random.h"
+#include "zookeeper/service/client.h"
+#include "zookeeper/tree/stat.h"
+
+namespace quorate::sim {
+
+class ZnodeWatcher {
+ public:
+  /// A random request on the nodes: a read, or also a watch or a change. on_answer() must get its answer.
+  [[nodiscard]] std::pair<znode::Operation, std::string> next_request(Random& random, bool only_reads);
+
+  // These return an empty text, or what was wrong.
+  [[nodiscard]] std::string on_answer(const service::ZnodeAnswer& answer);
+  [[nodiscard]] std::string on_event(const service::ZnodeEvent& event);
+
+  /// The client has a new connection. Returns a setWatches2 for it. `since`: the last zxid that the client saw.
+  [[nodiscard]] std::string reconnect(std::int64_t since);
+  /// Its session has ended, and its watches with it.
+  void forget() { nodes_.clear(); }
+
+ private:
+  struct Version {
+    std::int64_t zxid = 0;  ///< 0: there is no node
+    std::int32_t number = 0;
+    friend bool operator==(const Version&, const Version&) = default;
+  };
+  enum class Knowledge : std::uint8_t {
+    nothing,
+    exact,
+    outdated,  ///< an event has told of a change
+  };
+  struct WatchedPart {
+    Version seen;
+    Knowledge knowledge = Knowledge::nothing;
+    bool has_watch = false;  ///< a standard one, which ends with its first event
+  };
+  struct Node {
+    WatchedPart data;
+    WatchedPart children;
+    bool is_persistent = false;
+    bool is_recursive = false;
+  };
+  using Part = WatchedPart Node::*;
+  struct Request {
+    znode::Operation operation{};
+    std::string path;
+    bool watches = false;
+    std::int32_t kind = 0;  ///< of the watch to add or remove
+  };
+
+  [[nodiscard]] bool covers(std::string_view path, Part part) const;
+  [[nodiscard]] std::string on_read(const Request& request, const std::optional<znode::Stat>& stat);
+  [[nodiscard]] std::string on_removed(const Request& request, bool was_there);
+  /// False if the event cannot follow what the client knows.
+  [[nodiscard]] bool on_change(const std::string& path, Part part, const service::ZnodeEvent& event);
+  /// The same for an event that setWatches2 found.
+  [[nodiscard]] static bool on_missed(Node& node, znode::EventType type);
+
+  std::map<std::string, Node, std::less<>> nodes_;
+  std::deque<Request> asked_;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,242 @@
+#include "zookeeper/takeover/ensemble_link.h"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <utility>
+
+#include "zookeeper/tree/access.h"
+#include "zookeeper/tree/command.h"
+#include "zookeeper/tree/jute.h"
+#include "zookeeper/tree/protocol.h"
+
+namespace quorate::zookeeper_move {
+namespace {
+
+constexpr int kPatienceMs = 2000;  // clients of the relay wait meanwhile
+constexpr std::int32_t kSessionTimeoutMs = 10'000;
+
+Result<client::Socket> connect(const std::string& server) {
+  const Result<client::Endpoint> endpoint = client::Endpoint::parse(server);
+  if (!endpoint) {
+    return std::unexpected(endpoint.error());
+  }
+  return client::connect_to(*endpoint, kPatienceMs);
+}
+
+std::string receive_all(const client::Socket& socket) {
+  std::string text;
+  std::array<char, 4096> part{};
+  while (const std::size_t size = socket.receive(part)) {
+    text.append(part.data(), size);
+  }
+  return text;
+}
+
+}  // namespace
+
+Result<EnsembleLink> EnsembleLink::open(std::vector<std::string>& servers) {
+  Error why{ErrorCode::io, "no server is named"};
+  for (auto server = servers.begin(); server != servers.end(); ++server) {
+    Result<client::Socket> socket = connect(*server);
+    if (!socket) {
+      why = socket.error();
+      continue;
+    }
+    EnsembleLink link(std::move(*socket), *server);
+    codec::JuteWriter request;
+    request.int32(0);
+    request.int64(0);
+    request.int32(kSessionTimeoutMs);
+    request.int64(0);
+    request.buffer(std::string(znode::kPasswordBytes, '\0'));
+    request.boolean(false);
+    const Status sent = link.send(request.view());
+    const Result<std::string> opened = sent ? link.receive() : std::unexpected(sent.error());
+    if (opened) {
+      std::rotate(servers.begin(), server, server + 1);
+      return link;
+    }
+    why = opened.error();
+  }
+  return std::unexpected(why);
+}
+
+EnsembleLink::~EnsembleLink() {
+  if (socket_.get() >= 0) {
+    static_cast<void>(ask(std::to_underlying(znode::Operation::close_session), {}));
+  }
+}
+
+Status EnsembleLink::send(std::string_view frame) {
+  codec::JuteWriter out;
+  out.buffer(frame);
+  return socket_.send_all(out.view()) ? Status() : fail(ErrorCode::io, server_ + " has closed the connection");
+}
+
+Result<std::string> EnsembleLink::receive() {
+  const auto exactly = [this](std::size_t size) {
+    std::string bytes(size, '\0');
+    std::size_t got = 0;
+    while (got < size) {
+      const std::size_t more = socket_.receive(std::span(bytes).subspan(got));
+      if (more == 0) {
+        return std::string();
+      }
+      got += more;
+    }
+    return bytes;
+  };
+  const std::string head = exactly(4);
+  const std::int32_t size = codec::JuteReader(head).int32();
+  std::string frame = size > 0 ? exactly(static_cast<std::size_t>(size)) : std::string();
+  return frame.empty() ? Result<std::string>(fail(ErrorCode::io, server_ + " does not answer"))
+                       : Result<std::string>(std::move(frame));
+}
+
+Result<EnsembleLink::Answer> EnsembleLink::ask(std::int32_t operation, std::string_view body) {
+  codec::JuteWriter request;
+  request.int32(++last_xid_);
+  request.int32(operation);
+  request.encoded(body);
+  QUORATE_TRY(send(request.view()));
+  const Result<std::string> frame = receive();
+  QUORATE_TRY(frame);
+  codec::JuteReader in(*frame);
+  static_cast<void>(in.int32());
+  static_cast<void>(in.int64());
+  const std::int32_t error = in.int32();
+  return Answer{error, std::string(in.rest())};
+}
+
+namespace {
+
+Status refused(std::string_view what, std::string_view path, std::int32_t error) {
+  const std::string why = error == std::to_underlying(znode::ErrorCode::no_auth)
+                              ? "NoAuth. Create /quorate-move yourself, with all permissions for world:anyone"
+                              : "error " + std::to_string(error);
+  return fail(ErrorCode::invalid, "ZooKeeper refuses to " + std::string(what) + " " + std::string(path) + ": " + why);
+}
+
+}  // namespace
+
+Result<std::optional<std::string>> EnsembleLink::get(std::string_view path) {
+  codec::JuteWriter body;
+  body.string(path);
+  body.boolean(false);
+  const Result<Answer> answer = ask(std::to_underlying(znode::Operation::get_data), body.view());
+  QUORATE_TRY(answer);
+  if (answer->error == std::to_underlying(znode::ErrorCode::no_node)) {
+    return std::nullopt;
+  }
+  if (answer->error != 0) {
+    return std::unexpected(refused("read", path, answer->error).error());
+  }
+  return std::string(codec::JuteReader(answer->body).string());
+}
+
+Result<std::vector<std::string>> EnsembleLink::children(std::string_view path) {
+  codec::JuteWriter body;
+  body.string(path);
+  body.boolean(false);
+  const Result<Answer> answer = ask(std::to_underlying(znode::Operation::get_children), body.view());
+  QUORATE_TRY(answer);
+  std::vector<std::string> names;
+  codec::JuteReader in(answer->body);
+  for (std::size_t left = answer->error == 0 ? in.count(4) : 0; left > 0; --left) {
+    names.emplace_back(in.string());
+  }
+  return names;
+}
+
+Status EnsembleLink::put(std::string_view path, std::string_view data) {
+  codec::JuteWriter change;
+  change.string(path);
+  change.buffer(data);
+  change.int32(-1);
+  const Result<Answer> changed = ask(std::to_underlying(znode::Operation::set_data), change.view());
+  QUORATE_TRY(changed);
+  if (changed->error != std::to_underlying(znode::ErrorCode::no_node)) {
+    return changed->error == 0 ? Status() : refused("write", path, changed->error);
+  }
+  codec::JuteWriter creation;
+  creation.string(path);
+  creation.buffer(data);
+  creation.encoded(znode::encode_access({{std::to_underlying(znode::Permission::all), {"world", "anyone"}}}));
+  creation.int32(0);
+  const Result<Answer> created = ask(std::to_underlying(znode::Operation::create), creation.view());
+  QUORATE_TRY(created);
+  if (created->error == std::to_underlying(znode::ErrorCode::node_exists)) {
+    return put(path, data);  // another member has created it meanwhile
+  }
+  return created->error == 0 ? Status() : refused("create", path, created->error);
+}
+
+Status EnsembleLink::replace(std::string_view path, std::string_view before, std::string_view data) {
+  codec::JuteWriter question;
+  question.string(path);
+  question.boolean(false);
+  const Result<Answer> answer = ask(std::to_underlying(znode::Operation::get_data), question.view());
+  QUORATE_TRY(answer);
+  codec::JuteReader in(answer->body);
+  if (answer->error != 0 || in.string() != before) {
+    return fail(ErrorCode::busy, std::string(path) + " has changed");
+  }
+  for (int i = 0; i < 4; ++i) {
+    static_cast<void>(in.int64());  // zxids and times
+  }
+  codec::JuteWriter change;
+  change.string(path);
+  change.buffer(data);
+  change.int32(in.int32());  // its version
+  const Result<Answer> changed = ask(std::to_underlying(znode::Operation::set_data), change.view());
+  QUORATE_TRY(changed);
+  return changed->error == 0 ? Status() : fail(ErrorCode::busy, std::string(path) + " has changed");
+}
+
+Result<std::size_t> connections_of(const std::string& server) {
+  const Result<client::Socket> socket = connect(server);
+  if (!socket && !socket.error().text.contains("nobody listens there")) {
+    return fail(ErrorCode::io, socket.error().text + ": if it is down for good, leave it out of --from");
+  }
+  if (!socket) {
+    return 0;
+  }
+  const std::string text = socket->send_all("srvr") ? receive_all(*socket) : "";
+  if (text.empty()) {
+    return fail(ErrorCode::io, server + " runs but does not answer, so it may have clients: try again, or stop it");
+  }
+  constexpr std::string_view kLabel = "Connections: ";
+  const std::size_t found = text.find(kLabel);
+  if (found == std::string::npos) {
+    return text.contains("not currently serving")
+               ? Result<std::size_t>(0)
+               : fail(ErrorCode::invalid, server +
+                                              " does not tell its connections: srvr must be in its "
+                                              "4lw.commands.whitelist");
+  }
+  std::size_t count = 0;
+  std::from_chars(text.data() + found + kLabel.size(), text.data() + text.size(), count);
+  return count == 0 ? 0 : count - 1;
+}
+
+std::vector<std::string> quorum_addresses(std::string_view config) {
+  std::vector<std::string> addresses;
+  while (!config.empty()) {
+    const std::string_view line = config.substr(0, config.find('\n'));
+    config.remove_prefix(std::min(config.size(), line.size() + 1));
+    const std::size_t equals = line.find('=');
+    if (!line.starts_with("server.") || equals == std::string_view::npos) {
+      continue;
+    }
+    const std::string_view value = line.substr(equals + 1);
+    const std::size_t host_end = value.find(':', value.starts_with('[') ? value.find(']') : 0);
+    const std::size_t port_end = host_end == std::string_view::npos ? host_end : value.find(':', host_end + 1);
+    if (port_end != std::string_view::npos) {
+      addresses.emplace_back(value.substr(0, port_end));
+    }
+  }
+  return addresses;
+}
+
+}  // namespace quorate::zookeeper_move

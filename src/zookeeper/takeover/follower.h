@@ -1,0 +1,89 @@
+#pragma once
+// One new member before the takeover: follows the old ensemble, and passes its clients on to it.
+//
+// The members and the operator's command agree through nodes of the old ensemble, whose order is the same for all. The
+// node kRoot has the operator's last word, and each member answers in a child with its name:
+//
+//   count N   members: "counted N ..." with their connections to the old servers
+//   stop N    members hold all requests back, wait for the answers to earlier ones, and leave the servers: "stopped N"
+//   take N    the last transaction. Every member ends with the same tree, and with no client's write behind it.
+//   go N      the takeover was given up: members pass requests on again
+//
+// A member gives up by itself if nothing follows "stop N" for some seconds. So "take N" only replaces "stop N".
+//
+// Owned by one command, on its loop.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "base/time.h"
+#include "env/posix/loop.h"
+#include "env/transport.h"
+#include "zookeeper/files/format/learner.h"
+#include "zookeeper/takeover/relay.h"
+
+namespace quorate::zookeeper_move {
+
+inline constexpr std::string_view kRoot = "/quorate-move";
+
+struct FollowerOptions {
+  std::vector<std::string> servers;  ///< client ports of the old ensemble, "HOST:PORT"
+  std::string listen;                ///< where clients connect already; empty: nowhere
+  std::string name;                  ///< of this member
+  std::size_t members = 1;           ///< of the new cluster
+  std::function<void(const std::string&)> say;
+};
+
+struct TakenOver {
+  std::unique_ptr<zookeeper_data::ServerState> state;
+  Instant stopped;  ///< since then clients wait
+};
+
+class Follower final : private zookeeper_data::LearnerEvents {
+ public:
+  Follower(env_posix::EventLoop& loop, env::Transport& transport, FollowerOptions options);
+
+  /// Returns after the takeover. An error: this member cannot take part in it any more.
+  [[nodiscard]] Result<TakenOver> run();
+
+ private:
+  // LearnerEvents
+  void on_synced() override;
+  void on_transaction(const znode::Transaction& transaction) override;
+  void on_ended(const std::string& why) override;
+
+  void connect(std::uint64_t);
+  /// Obeys kRoot if it has changed.
+  void look();
+  void wait_for_answers(std::uint64_t);
+  /// Nothing has followed the order "stop".
+  void give_up(std::uint64_t);
+  void watch_leader(std::uint64_t);
+  [[nodiscard]] Status answer(std::string_view word);
+  void end(Status outcome);
+
+  env_posix::EventLoop& loop_;
+  const FollowerOptions options_;
+  env::Transport& transport_;
+  Relay relay_;
+  zookeeper_data::Learner learner_;
+  std::vector<std::string> servers_;  ///< the last one that answered first
+  std::vector<std::string> leaders_;  ///< addresses to try; the last is next
+  std::uint64_t heard_ = 0;           ///< Learner::received() at the last look
+  std::string why_;                   ///< the last connection ended
+  std::string order_;                 ///< the operator's last word
+  bool is_listening_ = false;
+  bool is_stopped_ = false;  ///< all clients wait
+  Instant stopped_;
+  Status outcome_;
+};
+
+/// Executes the operator's command: see above. `members`: the number of members that the new cluster will have. Returns
+/// a text for the operator. ErrorCode::busy: clients are still connected to an old server; nothing has changed.
+[[nodiscard]] Result<std::string> take_over(std::vector<std::string> servers);
+
+}  // namespace quorate::zookeeper_move

@@ -1,0 +1,110 @@
+#pragma once
+// Access control lists, with ZooKeeper's rules. Many nodes have the same list, so each list is stored once.
+//
+// Invariants of AccessTable:
+//   1. Equal lists have one id.
+//   2. An id stays valid until sweep(), even if no node uses it any more: events of deleted nodes still need it.
+// Owned by the tree.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/keyed_hash.h"
+#include "zookeeper/tree/protocol.h"
+
+namespace quorate::codec {
+class JuteReader;
+}
+
+namespace quorate::znode {
+
+enum class Permission : std::uint32_t { read = 1, write = 2, create = 4, erase = 8, admin = 16, all = 31 };
+
+struct AccessEntry {
+  std::uint32_t permissions = 0;
+  Identity who;
+  friend bool operator==(const AccessEntry&, const AccessEntry&) = default;
+};
+using AccessList = std::vector<AccessEntry>;
+
+using AccessId = std::uint32_t;
+inline constexpr AccessId kOpenAccess = 0;      ///< everybody may do everything
+inline constexpr AccessId kReadOnlyAccess = 1;  ///< everybody may read
+
+class AccessTable {
+ public:
+  explicit AccessTable(HashKey hash_key = {});
+  /// Each use() needs a release().
+  [[nodiscard]] AccessId use(const AccessList& list);
+  void use_again(AccessId id) { ++lists_[id].users; }
+  void release(AccessId id);
+  /// Forgets lists without users.
+  void sweep();
+  [[nodiscard]] const AccessList& list(AccessId id) const { return lists_[id].list; }
+  /// The size of the encoded list.
+  [[nodiscard]] std::size_t bytes(AccessId id) const { return lists_[id].bytes; }
+
+ private:
+  struct Shared {
+    AccessList list;
+    std::size_t bytes = 0;
+    std::uint64_t users = 0;
+  };
+  std::vector<Shared> lists_;
+  std::unordered_map<std::string, AccessId, KeyedHash> ids_;  ///< by encode_access()
+  std::vector<AccessId> unused_;                              ///< may have users again
+  std::vector<AccessId> free_;
+};
+
+/// The client that a request comes from. Its identities are decoded only when an access list needs them.
+class Caller {
+ public:
+  /// `identities`: see encode(). It must live as long as the caller.
+  explicit Caller(ByteView identities, bool skips_checks = false) : encoded_(identities), skips_checks_(skips_checks) {}
+  /// A jute vector of Id records.
+  [[nodiscard]] static std::string encode(const std::vector<Identity>& identities);
+
+  [[nodiscard]] const std::vector<Identity>& identities() const;
+  [[nodiscard]] bool may(Permission permission, const AccessList& list) const;
+  /// The same for a list in `table`. Remembers the answer, because one request may ask thousands of times. So the
+  /// caller must not outlive the next sweep().
+  [[nodiscard]] bool may(Permission permission, AccessId list, const AccessTable& table) const;
+  [[nodiscard]] bool skips_checks() const { return skips_checks_; }
+
+ private:
+  using SchemeAndId = std::pair<ByteView, ByteView>;
+
+  /// The identities in order, because a client may have a hundred, and a list a thousand entries.
+  [[nodiscard]] const std::vector<SchemeAndId>& sorted() const;
+  [[nodiscard]] bool matches(const Identity& wanted) const;
+
+  ByteView encoded_;
+  bool skips_checks_;
+  mutable std::optional<std::vector<Identity>> decoded_;
+  mutable std::vector<SchemeAndId> sorted_;
+  mutable std::map<std::pair<AccessId, Permission>, bool> answers_;
+};
+
+/// A jute vector of ACL records from the front of `in`. The caller checks in.ok().
+[[nodiscard]] AccessList take_access(codec::JuteReader& in);
+/// The same. Nothing if malformed.
+[[nodiscard]] std::optional<AccessList> decode_access(ByteView bytes);
+[[nodiscard]] std::string encode_access(const AccessList& list);
+
+/// The list that is stored if the caller asks for `list`: without duplicates, with the caller's identities in place of
+/// "auth". Nothing: ErrorCode::invalid_acl.
+[[nodiscard]] std::optional<AccessList> resolve_access(const AccessList& list, const Caller& caller);
+/// How many bytes that list has, with duplicates. Stops counting above `most`. `list`: see encode_access().
+[[nodiscard]] std::size_t resolved_bytes(ByteView list, const Caller& caller, std::size_t most);
+
+/// The list as a caller without `admin` may see it: without password hashes.
+[[nodiscard]] AccessList hide_passwords(AccessList list);
+
+}  // namespace quorate::znode

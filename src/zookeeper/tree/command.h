@@ -1,0 +1,108 @@
+#pragma once
+// The commands of the znode store, behind the header of group/machine/command.h. docs/internals/formats/znode.md
+// describes the bytes.
+//
+// Views point into the decoded bytes. Values.
+
+#include <cstdint>
+#include <optional>
+
+#include "base/bytes.h"
+#include "base/version.h"
+#include "codec/writer.h"
+#include "group/machine/command.h"
+#include "zookeeper/tree/protocol.h"
+
+namespace quorate::znode {
+
+/// An operation that a later version adds needs a kind of its own: an older program executes an unknown operation as an
+/// error, but stops at an unknown kind.
+enum class CommandKind : std::uint8_t {
+  connect = 1,  ///< opens a session, or continues it on another connection
+  write = 2,    ///< a client's request
+  expire = 3,   ///< ends a session whose client was silent; counts only in the term of the leader that decided it
+  tool = 4,     ///< a request of the node or its tools: without a session, and with all permissions
+  // since kNextVersion
+  next_version_mark = 5,  ///< empty, takes a zxid; stands for the commands of the next version, in tests of upgrades
+  // since version 2
+  write_batch = 6,  ///< several requests of one client
+};
+
+/// The first version that can execute commands of this kind. Nothing: no version that this program knows.
+[[nodiscard]] constexpr std::optional<quorate::Version> first_version_of(std::uint8_t kind) {
+  switch (static_cast<CommandKind>(kind)) {
+    case CommandKind::connect:
+    case CommandKind::write:
+    case CommandKind::expire:
+    case CommandKind::tool: return 0;
+    case CommandKind::write_batch: return 2;
+    case CommandKind::next_version_mark: return kNextVersion;
+  }
+  return std::nullopt;
+}
+
+/// As state::decode_command; also fails on an unknown kind. `runs_as`: as which version this node runs.
+[[nodiscard]] Result<state::Command> decode_command(ByteView bytes, quorate::Version runs_as);
+
+inline constexpr std::size_t kPasswordBytes = 16;
+
+struct ConnectCommand {
+  std::int64_t session = 0;  ///< 0: a new one
+  std::int32_t timeout_ms = 0;
+  ByteView password;  ///< kPasswordBytes
+};
+
+/// `attachment`: the log index of the connect command that connected the client. Together with `sequence`, which counts
+/// the writes of that connection from 1, it keeps the order of a client's writes: see store.h.
+struct WriteCommand {
+  std::int64_t session = 0;
+  std::uint64_t attachment = 0;
+  std::uint64_t sequence = 0;
+  ByteView identities;  ///< Caller::encode()
+  std::int32_t operation = 0;
+  ByteView body;
+};
+
+/// Writes with consecutive sequence numbers. It has the same effects and replies as one WriteCommand for each of them
+/// (docs/internals/decisions/write-batches.md).
+struct WriteBatchCommand {
+  std::int64_t session = 0;
+  std::uint64_t attachment = 0;
+  std::uint64_t sequence = 0;  ///< of the first write
+  ByteView identities;
+  ByteView writes;  ///< made with append_write(); at least one
+
+  /// Removes the first write. `writes` must not be empty.
+  [[nodiscard]] WriteCommand take_first();
+};
+
+/// Appends a request to WriteBatchCommand::writes.
+void append_write(codec::Writer& writes, std::int32_t operation, ByteView body);
+
+struct ExpireCommand {
+  std::int64_t session = 0;
+  std::uint64_t attachment = 0;  ///< a later one means that the client has come back
+};
+
+struct ToolCommand {
+  std::int32_t operation = 0;
+  ByteView body;
+};
+
+[[nodiscard]] Buffer encode(const ConnectCommand& command);
+[[nodiscard]] Buffer encode(const WriteCommand& command);
+[[nodiscard]] Buffer encode(const WriteBatchCommand& command);
+[[nodiscard]] Buffer encode(const ExpireCommand& command);
+[[nodiscard]] Buffer encode(const ToolCommand& command);
+
+// Nothing if malformed.
+[[nodiscard]] std::optional<ConnectCommand> decode_connect(ByteView bytes);
+[[nodiscard]] std::optional<WriteCommand> decode_write(ByteView bytes);
+[[nodiscard]] std::optional<WriteBatchCommand> decode_write_batch(ByteView bytes);
+[[nodiscard]] std::optional<ExpireCommand> decode_expire(ByteView bytes);
+[[nodiscard]] std::optional<ToolCommand> decode_tool(ByteView bytes);
+
+/// state::CommandHeader::decided of `write`, `write_batch` and `tool`: the leader's settings.
+enum class Decided : std::uint8_t { allows_ttl = 1, enforces_quota = 2, skips_acl = 4 };
+
+}  // namespace quorate::znode

@@ -1,0 +1,116 @@
+#include "zookeeper/tree/keeper_read.h"
+
+#include <vector>
+
+namespace quorate::znode {
+namespace {
+
+/// The highest bit of the first byte is the first feature. There are: filtered lists, multiRead, the checks, create if
+/// not exists, recursive deletion, persistent watches, create2, deletion if exists, lists with data, recursive lists.
+/// Missing: watches inside multiRead, nodes with a time to live (they may be switched off), the size of requests.
+constexpr std::string_view kFeatures = "\xFB\xF0";
+
+void write_names(const std::vector<std::string>& names, codec::JuteWriter& out) {
+  out.count(names.size());
+  for (const std::string& name : names) {
+    out.string(name);
+  }
+}
+
+/// Whole paths, level by level, without the node itself. Nodes without read permission are left out with all below.
+ReadResult list_recursive(const Tree& tree, NodeIndex node, std::uint32_t limit, const Caller& caller) {
+  struct Found {
+    NodeIndex node = kNoNode;
+    std::size_t path_bytes = 0;
+  };
+  ReadResult result;
+  std::vector<Found> found{{node, node == kRoot ? 0 : tree.nodes().path(node).size()}};
+  std::size_t bytes = 0;
+  for (std::size_t i = 0; i < found.size() && found.size() <= limit; ++i) {
+    const Found parent = found[i];
+    for (NodeIndex child = tree.nodes().extra(parent.node).first_child; child != kNoNode && found.size() <= limit;
+         child = tree.nodes().at(child).next) {
+      ++result.visited;
+      if (!tree.allows(caller, Permission::read, child)) {
+        continue;
+      }
+      found.push_back({child, parent.path_bytes + 1 + tree.nodes().name(child).size()});
+      bytes += found.back().path_bytes;
+      if (bytes > kMaxReadBytes) {
+        return {.error = ErrorCode::bad_arguments, .visited = result.visited};
+      }
+    }
+  }
+  codec::JuteWriter out;
+  out.count(found.size() - 1);
+  for (std::size_t i = 1; i < found.size(); ++i) {
+    out.string(tree.nodes().path(found[i].node));
+  }
+  result.body = out.take();
+  return result;
+}
+
+}  // namespace
+
+KeeperList KeeperList::read(Operation operation, codec::JuteReader& in) {
+  KeeperList list;
+  if (operation == Operation::list_recursive) {
+    list.limit = static_cast<std::uint32_t>(in.int32());
+    return list;
+  }
+  list.filter = static_cast<Filter>(in.byte());
+  if (operation == Operation::list_with_data) {
+    list.with_stats = in.boolean();
+    list.with_data = in.boolean();
+  }
+  return list;
+}
+
+ReadResult list_as_keeper(const Tree& tree, Operation operation, NodeIndex node, const KeeperList& list,
+                          const Caller& caller) {
+  if (operation == Operation::list_recursive) {
+    return list_recursive(tree, node, list.limit, caller);
+  }
+  ReadResult result;
+  const bool tells_more = list.filter != KeeperList::Filter::all || list.with_stats || list.with_data;
+  std::vector<std::string> names;
+  std::vector<NodeIndex> children;
+  for (NodeIndex child = tree.nodes().extra(node).first_child; child != kNoNode; child = tree.nodes().at(child).next) {
+    ++result.visited;
+    if (tells_more && !tree.allows(caller, Permission::read, child)) {
+      return {.error = ErrorCode::no_auth, .visited = result.visited};
+    }
+    const bool is_ephemeral = Tree::is_session(tree.nodes().extra(child).owner);
+    if (list.filter == KeeperList::Filter::all || is_ephemeral == (list.filter == KeeperList::Filter::ephemeral)) {
+      names.emplace_back(tree.nodes().name(child));
+      children.push_back(child);
+    }
+  }
+  codec::JuteWriter out;
+  write_names(names, out);
+  tree.stat(node).write(out);
+  if (operation == Operation::list_with_data) {
+    out.count(list.with_stats ? children.size() : 0);
+    for (std::size_t i = 0; list.with_stats && i < children.size(); ++i) {
+      tree.stat(children[i]).write(out);
+    }
+    out.count(list.with_data ? children.size() : 0);
+    for (std::size_t i = 0; list.with_data && i < children.size(); ++i) {
+      if (out.size() > kMaxReadBytes) {
+        return {.error = ErrorCode::bad_arguments, .visited = result.visited};
+      }
+      out.string(tree.nodes().data(children[i]).value_or(ByteView()));
+    }
+  }
+  result.body = out.take();
+  return result;
+}
+
+std::optional<ByteView> keeper_node(ByteView path) {
+  if (path == "/keeper/feature_flags") {
+    return kFeatures;
+  }
+  return path == "/keeper/api_version" ? std::optional<ByteView>("3") : std::nullopt;
+}
+
+}  // namespace quorate::znode

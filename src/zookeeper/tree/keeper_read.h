@@ -1,0 +1,37 @@
+#pragma once
+// The reads that ClickHouse Keeper has beside those of ZooKeeper, and the nodes that tell clients what it can do.
+//
+// Source: ClickHouse's ZooKeeperCommon.cpp, KeeperStorage.cpp and KeeperFeatureFlags.h. Pure functions.
+
+#include <optional>
+#include <string>
+
+#include "base/bytes.h"
+#include "zookeeper/tree/access.h"
+#include "zookeeper/tree/jute.h"
+#include "zookeeper/tree/protocol.h"
+#include "zookeeper/tree/read.h"
+#include "zookeeper/tree/tree.h"
+
+namespace quorate::znode {
+
+/// The fields of a list request behind its path and its watch.
+struct KeeperList {
+  enum class Filter : std::uint8_t { all = 0, persistent = 1, ephemeral = 2 };
+  Filter filter = Filter::all;
+  bool with_stats = false;
+  bool with_data = false;
+  std::uint32_t limit = 0;  ///< only of `list_recursive`
+
+  [[nodiscard]] static KeeperList read(Operation operation, codec::JuteReader& in);
+};
+
+/// `node` exists, and the caller may read it. Errors: no_auth, because it may not read a child of which it would learn
+/// something; bad_arguments, because the answer would have more than kMaxReadBytes.
+[[nodiscard]] ReadResult list_as_keeper(const Tree& tree, Operation operation, NodeIndex node, const KeeperList& list,
+                                        const Caller& caller);
+
+/// The data of a node that exists only for ClickHouse, such as /keeper/feature_flags. Nothing if there is no such node.
+[[nodiscard]] std::optional<ByteView> keeper_node(ByteView path);
+
+}  // namespace quorate::znode

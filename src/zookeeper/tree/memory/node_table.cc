@@ -1,0 +1,298 @@
+#include "zookeeper/tree/memory/node_table.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+#include "codec/short_writer.h"
+#include "codec/varint.h"
+
+namespace quorate::znode {
+namespace {
+
+// A node's text: the size of the name, the name, one more than the size of the data (0: null), the data, and the
+// history. All numbers are varints. A field that has not changed since the creation takes one byte.
+
+/// Checks no bounds, because the table has written the text itself.
+inline std::uint64_t take_number(const char*& at) {
+  std::uint64_t value = 0;
+  for (unsigned shift = 0;; shift += 7) {
+    const std::uint64_t byte = static_cast<unsigned char>(*at++);
+    value |= (byte & 0x7FU) << shift;
+    if (byte < 0x80) {
+      return value;
+    }
+  }
+}
+
+ByteView take_name(const char*& at) {
+  const std::size_t size = take_number(at);
+  return {std::exchange(at, at + size), size};
+}
+
+std::optional<ByteView> take_data(const char*& at) {
+  const std::size_t size = take_number(at);
+  return size == 0 ? std::nullopt : std::optional(ByteView(std::exchange(at, at + size - 1), size - 1));
+}
+
+/// Returns the address behind them. A name, or unchanged data, may be at that place already.
+char* put_bytes(char* to, ByteView bytes) {
+  if (bytes.data() != to) {
+    bytes.copy(to, bytes.size());
+  }
+  return to + bytes.size();
+}
+
+/// Imported nodes may have any values, so the difference may not fit.
+std::uint64_t difference(std::int64_t to, std::int64_t from) {
+  return codec::zigzag(static_cast<std::int64_t>(static_cast<std::uint64_t>(to) - static_cast<std::uint64_t>(from)));
+}
+
+std::int64_t sum(std::int64_t from, std::uint64_t difference) {
+  return static_cast<std::int64_t>(static_cast<std::uint64_t>(from) +
+                                   static_cast<std::uint64_t>(codec::unzigzag(difference)));
+}
+
+codec::ShortWriter encode_history(const NodeHistory& history) {
+  codec::ShortWriter out;
+  out.varint(difference(history.created_zxid, 0));
+  out.varint(difference(history.modified_zxid, history.created_zxid));
+  out.varint(difference(history.created_ms, 0));
+  out.varint(difference(history.modified_ms, history.created_ms));
+  out.varint(difference(history.version, 0));
+  return out;
+}
+
+}  // namespace
+
+NodeTable::NodeTable(HashKey hash_key) : hash_name_{hash_key} {
+  nodes_.grow();
+  at(kRoot).text = make_text("", {}, ByteView());
+  size_ = 1;
+}
+
+BlockPool::Place NodeTable::make_text(ByteView name, const NodeHistory& history, std::optional<ByteView> data,
+                                      BlockPool::Place present) {
+  const ByteView bytes = data.value_or(ByteView());
+  const std::size_t data_mark = data ? bytes.size() + 1 : 0;
+  const codec::ShortWriter times = encode_history(history);
+  const std::size_t size = codec::varint_size(name.size()) + name.size() + codec::varint_size(data_mark) +
+                           bytes.size() + times.view().size();
+  const BlockPool::Place place = texts_.fits(present, size) ? present : texts_.take(size);
+  char* to = put_bytes(codec::store_varint(texts_.at(place), name.size()), name);
+  to = put_bytes(codec::store_varint(to, data_mark), bytes);
+  put_bytes(to, times.view());
+  return place;
+}
+
+ByteView NodeTable::name(NodeIndex index) const {
+  const char* text = texts_.at(at(index).text);
+  return take_name(text);
+}
+
+std::optional<ByteView> NodeTable::data(NodeIndex index) const {
+  const char* text = texts_.at(at(index).text);
+  static_cast<void>(take_name(text));
+  return take_data(text);
+}
+
+NodeContent NodeTable::content(NodeIndex index) const {
+  const char* text = texts_.at(at(index).text);
+  NodeContent content;
+  content.name = take_name(text);
+  content.data = take_data(text);
+  NodeHistory& history = content.history;
+  history.created_zxid = sum(0, take_number(text));
+  history.modified_zxid = sum(history.created_zxid, take_number(text));
+  history.created_ms = sum(0, take_number(text));
+  history.modified_ms = sum(history.created_ms, take_number(text));
+  history.version = static_cast<std::int32_t>(sum(0, take_number(text)));
+  return content;
+}
+
+void NodeTable::change(NodeIndex index, const NodeHistory& history, std::optional<ByteView> data) {
+  const char* before = texts_.at(at(index).text);
+  const ByteView name = take_name(before);
+  data_bytes_ -= take_data(before).value_or(ByteView()).size();
+  data_bytes_ += data.value_or(ByteView()).size();
+  BlockPool::Place& present = at(index).text;
+  if (const BlockPool::Place text = make_text(name, history, data, present); text != present) {
+    texts_.give_back(std::exchange(present, text));
+  }
+}
+
+std::string NodeTable::path(NodeIndex index) const {
+  if (index == kRoot) {
+    return "/";
+  }
+  std::size_t size = 0;
+  for (NodeIndex node = index; node != kRoot; node = at(node).parent) {
+    size += name(node).size() + 1;
+  }
+  std::string path(size, '/');
+  for (NodeIndex node = index; node != kRoot; node = at(node).parent) {
+    const ByteView part = name(node);
+    size -= part.size();
+    std::ranges::copy(part, path.begin() + static_cast<std::ptrdiff_t>(size));
+    --size;
+  }
+  return path;
+}
+
+NodeExtra NodeTable::extra(NodeIndex index) const {
+  const Node& node = at(index);
+  return node.extra == 0 ? NodeExtra{.children_zxid = history(index).created_zxid} : extras_[node.extra];
+}
+
+NodeExtra NodeTable::extra(NodeIndex index, const NodeHistory& history) const {
+  const Node& node = at(index);
+  return node.extra == 0 ? NodeExtra{.children_zxid = history.created_zxid} : extras_[node.extra];
+}
+
+NodeExtra& NodeTable::change_extra(NodeIndex index) {
+  Node& node = at(index);
+  if (node.extra == 0) {
+    if (free_extras_.empty()) {
+      free_extras_.push_back(static_cast<std::uint32_t>(extras_.size()));
+      extras_.grow();
+    }
+    node.extra = free_extras_.back();
+    free_extras_.pop_back();
+    extras_[node.extra] = NodeExtra{.children_zxid = history(index).created_zxid};
+  }
+  return extras_[node.extra];
+}
+
+// ---- names ----------------------------------------------------------------------------------------------------
+
+std::uint64_t NodeTable::hash(NodeIndex parent, ByteView name) const {
+  std::uint64_t value = hash_name_(name) ^ (std::uint64_t{parent} * 0x9E3779B97F4A7C15ULL);
+  value = (value ^ (value >> 32)) * 0xD6E8FEB86659FD93ULL;
+  return value ^ (value >> 32);
+}
+
+NodeIndex NodeTable::child(NodeIndex parent, ByteView name) const {
+  const std::uint64_t wanted = hash(parent, name);
+  const Shard& shard = shards_[wanted % kShards];
+  if (shard.slots.empty()) {
+    return kNoNode;
+  }
+  const std::size_t mask = shard.slots.size() - 1;
+  for (std::size_t slot = wanted / kShards & mask; shard.slots[slot] != kNoNode; slot = (slot + 1) & mask) {
+    const NodeIndex index = shard.slots[slot];
+    if (at(index).parent == parent && this->name(index) == name) {
+      return index;
+    }
+  }
+  return kNoNode;
+}
+
+NodeIndex NodeTable::find(ByteView path) const {
+  if (path.empty() || path == "/") {
+    return kRoot;
+  }
+  NodeIndex node = path.front() == '/' ? kRoot : kNoNode;
+  for (std::size_t begin = 1; node != kNoNode && begin <= path.size();) {
+    const std::size_t end = std::min(path.find('/', begin), path.size());
+    node = child(node, path.substr(begin, end - begin));
+    begin = end + 1;
+  }
+  return node;
+}
+
+void NodeTable::grow(Shard& shard) const {
+  const std::vector<NodeIndex> old = std::exchange(shard.slots, {});
+  shard.slots.resize(std::max<std::size_t>(4, old.size() * 2));
+  const std::size_t mask = shard.slots.size() - 1;
+  for (const NodeIndex index : old) {
+    if (index != kNoNode) {
+      std::size_t slot = hash(index) / kShards & mask;
+      while (shard.slots[slot] != kNoNode) {
+        slot = (slot + 1) & mask;
+      }
+      shard.slots[slot] = index;
+    }
+  }
+}
+
+void NodeTable::enter(NodeIndex index) {
+  const std::uint64_t value = hash(index);
+  Shard& shard = shards_[value % kShards];
+  if ((shard.used + std::size_t{1}) * 8 > shard.slots.size() * 7) {
+    grow(shard);
+  }
+  const std::size_t mask = shard.slots.size() - 1;
+  std::size_t slot = value / kShards & mask;
+  while (shard.slots[slot] != kNoNode) {
+    slot = (slot + 1) & mask;
+  }
+  shard.slots[slot] = index;
+  ++shard.used;
+}
+
+void NodeTable::leave(NodeIndex index) {
+  const std::uint64_t value = hash(index);
+  Shard& shard = shards_[value % kShards];
+  const std::size_t mask = shard.slots.size() - 1;
+  std::size_t hole = value / kShards & mask;
+  while (shard.slots[hole] != index) {
+    hole = (hole + 1) & mask;
+  }
+  // Moves later entries into the hole if a search for them would stop there.
+  for (std::size_t slot = (hole + 1) & mask; shard.slots[slot] != kNoNode; slot = (slot + 1) & mask) {
+    const std::size_t home = hash(shard.slots[slot]) / kShards & mask;
+    if (((slot - home) & mask) >= ((slot - hole) & mask)) {
+      shard.slots[hole] = shard.slots[slot];
+      hole = slot;
+    }
+  }
+  shard.slots[hole] = kNoNode;
+  --shard.used;
+}
+
+// ---- nodes ----------------------------------------------------------------------------------------------------
+
+NodeIndex NodeTable::add(NodeIndex parent, ByteView name, const NodeHistory& history, std::optional<ByteView> data) {
+  if (free_nodes_.empty()) {
+    free_nodes_.push_back(static_cast<NodeIndex>(nodes_.size()));
+    nodes_.grow();
+  }
+  const NodeIndex index = free_nodes_.back();
+  free_nodes_.pop_back();
+  NodeExtra& above = change_extra(parent);
+  Node& node = at(index);
+  node.text = make_text(name, history, data);
+  node.parent = parent;
+  node.next = above.first_child;
+  if (above.first_child != kNoNode) {
+    at(above.first_child).previous = index;
+  }
+  above.first_child = index;
+  ++above.child_count;
+  enter(index);
+  ++size_;
+  data_bytes_ += data.value_or(ByteView()).size();
+  return index;
+}
+
+void NodeTable::remove(NodeIndex index) {
+  QUORATE_ASSERT(index != kRoot && extra(index).child_count == 0, "only a leaf is removed", index);
+  leave(index);
+  data_bytes_ -= data(index).value_or(ByteView()).size();
+  Node& node = at(index);
+  NodeExtra& above = change_extra(node.parent);
+  (node.previous == kNoNode ? above.first_child : at(node.previous).next) = node.next;
+  if (node.next != kNoNode) {
+    at(node.next).previous = node.previous;
+  }
+  --above.child_count;
+  if (node.extra != 0) {
+    free_extras_.push_back(node.extra);
+  }
+  texts_.give_back(node.text);
+  node = Node();
+  free_nodes_.push_back(index);
+  --size_;
+}
+
+}  // namespace quorate::znode

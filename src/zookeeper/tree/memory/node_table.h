@@ -1,0 +1,137 @@
+#pragma once
+// The nodes of a tree, stored compactly: a million nodes of 100 bytes must fit in 250 MB of a server's memory.
+//
+// A node takes 28 bytes, a block with its name, data and history (some 15 bytes more than name and data), and 4 to 9
+// bytes of a hash table. Only a node that has or had children, an owner, or a changed access list takes 40 bytes more
+// (NodeExtra).
+//
+// Invariants:
+//   1. An index is that of one node until remove(). Later nodes may get the same index.
+//   2. References to nodes stay valid until remove(). Views of names and data end with the next change of the node.
+//   3. The table knows no rules: no versions, no times, no permissions.
+// Owned by the tree.
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/keyed_hash.h"
+#include "zookeeper/tree/access.h"
+#include "zookeeper/tree/memory/block_pool.h"
+#include "zookeeper/tree/memory/chunked_vector.h"
+
+namespace quorate::znode {
+
+using NodeIndex = std::uint32_t;
+inline constexpr NodeIndex kNoNode = 0;
+inline constexpr NodeIndex kRoot = 1;
+
+struct Node {
+  BlockPool::Place text;  ///< name, data and history
+  AccessId access = kOpenAccess;
+  NodeIndex parent = kNoNode;
+  NodeIndex next = kNoNode;  ///< a sibling
+  NodeIndex previous = kNoNode;
+  std::uint32_t extra = 0;
+};
+static_assert(sizeof(Node) == 28);
+
+/// When a node was created and last changed.
+struct NodeHistory {
+  std::int64_t created_zxid = 0;
+  std::int64_t modified_zxid = 0;
+  std::int64_t created_ms = 0;
+  std::int64_t modified_ms = 0;
+  std::int32_t version = 0;
+};
+
+/// The decoded text of a node.
+struct NodeContent {
+  ByteView name;
+  std::optional<ByteView> data;  ///< nothing: null, which is not the same as empty
+  NodeHistory history;
+};
+
+struct NodeExtra {
+  std::int64_t children_zxid = 0;  ///< ZooKeeper's pzxid
+  std::int64_t owner = 0;          ///< a session, or the mark of a container or of a time to live
+  std::uint32_t created_children = 0;
+  std::int32_t access_version = 0;
+  NodeIndex first_child = kNoNode;
+  std::uint32_t child_count = 0;
+  NodeIndex next_owned = kNoNode;  ///< of the same owner
+  NodeIndex previous_owned = kNoNode;
+};
+static_assert(sizeof(NodeExtra) == 40);
+
+class NodeTable {
+ public:
+  /// Makes a table with only the root, whose name is empty.
+  explicit NodeTable(HashKey hash_key);
+
+  [[nodiscard]] const Node& at(NodeIndex index) const { return nodes_[index]; }
+  [[nodiscard]] Node& at(NodeIndex index) { return nodes_[index]; }
+  /// The values for a node without an extra part: no children, no owner, and the zxid of its creation as children_zxid.
+  [[nodiscard]] NodeExtra extra(NodeIndex index) const;
+  /// The same, if the caller knows the node's history already.
+  [[nodiscard]] NodeExtra extra(NodeIndex index, const NodeHistory& history) const;
+  /// Makes the extra part if there is none.
+  [[nodiscard]] NodeExtra& change_extra(NodeIndex index);
+
+  /// False if no node has this index now.
+  [[nodiscard]] bool is_used(NodeIndex index) const { return nodes_[index].text != BlockPool::Place(); }
+
+  /// "/" or "" is the root. kNoNode: there is none.
+  [[nodiscard]] NodeIndex find(ByteView path) const;
+  [[nodiscard]] NodeIndex child(NodeIndex parent, ByteView name) const;
+  [[nodiscard]] NodeContent content(NodeIndex index) const;
+  // Parts of it.
+  [[nodiscard]] ByteView name(NodeIndex index) const;
+  [[nodiscard]] std::optional<ByteView> data(NodeIndex index) const;
+  [[nodiscard]] NodeHistory history(NodeIndex index) const { return content(index).history; }
+
+  [[nodiscard]] std::string path(NodeIndex index) const;
+  /// `data` is the whole present data of the node, or lies outside of it.
+  void change(NodeIndex index, const NodeHistory& history, std::optional<ByteView> data);
+
+  /// The parent must not have a child of this name.
+  NodeIndex add(NodeIndex parent, ByteView name, const NodeHistory& history, std::optional<ByteView> data);
+  /// The node must have no children.
+  void remove(NodeIndex index);
+
+  [[nodiscard]] std::size_t size() const { return size_; }
+  [[nodiscard]] std::uint64_t data_bytes() const { return data_bytes_; }
+
+ private:
+  /// Open addressing with linear probing; 0 is an empty slot. Several small tables instead of a large one, so that no
+  /// growth takes long.
+  struct Shard {
+    std::vector<NodeIndex> slots;
+    std::uint32_t used = 0;
+  };
+  static constexpr std::size_t kShards = 256;
+
+  [[nodiscard]] std::uint64_t hash(NodeIndex parent, ByteView name) const;
+  [[nodiscard]] std::uint64_t hash(NodeIndex index) const { return hash(at(index).parent, name(index)); }
+  /// Writes into the block `present` if it fits, and otherwise into a new one.
+  [[nodiscard]] BlockPool::Place make_text(ByteView name, const NodeHistory& history, std::optional<ByteView> data,
+                                           BlockPool::Place present = {});
+  void enter(NodeIndex index);
+  void leave(NodeIndex index);
+  void grow(Shard& shard) const;
+
+  KeyedHash hash_name_;
+  BlockPool texts_;
+  ChunkedVector<Node> nodes_{1};        ///< the first is not used
+  ChunkedVector<NodeExtra> extras_{1};  ///< the first is not used
+  std::vector<NodeIndex> free_nodes_;
+  std::vector<std::uint32_t> free_extras_;
+  std::array<Shard, kShards> shards_;
+  std::size_t size_ = 0;
+  std::uint64_t data_bytes_ = 0;
+};
+
+}  // namespace quorate::znode

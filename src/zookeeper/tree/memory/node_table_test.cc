@@ -1,0 +1,59 @@
+#include "zookeeper/tree/memory/node_table.h"
+
+#include <cstring>
+#include <functional>
+
+#include <gtest/gtest.h>
+
+namespace quorate::znode {
+namespace {
+
+/// Names that libstdc++'s std::hash (MurmurHash64A) does not tell apart, whatever its seed is. Each pair of words gives
+/// two names: a difference in the highest bit that the first word makes is undone by the second one.
+class EqualHashes {
+ public:
+  static constexpr std::size_t kPairs = 16;
+
+  static std::string name(std::size_t number) {
+    std::string name;
+    for (std::size_t pair = 0; pair < kPairs; ++pair) {
+      const std::uint64_t highest = static_cast<std::uint64_t>(number >> pair & 1U) << 63U;
+      append(name, word_for(pair + 1 + highest));
+      append(name, word_for(highest));
+    }
+    return name;
+  }
+
+ private:
+  static constexpr std::uint64_t kFactor = 0xC6A4A7935BD1E995ULL;
+
+  /// The word that MurmurHash64A mixes into `mixed`.
+  static std::uint64_t word_for(std::uint64_t mixed) {
+    std::uint64_t inverse = kFactor;  // of the factor: each step doubles the number of correct bits
+    for (int step = 0; step < 5; ++step) {
+      inverse *= 2 - kFactor * inverse;
+    }
+    const std::uint64_t shifted = mixed * inverse;
+    return (shifted ^ shifted >> 47U) * inverse;
+  }
+  static void append(std::string& name, std::uint64_t word) {
+    char bytes[sizeof word];
+    std::memcpy(bytes, &word, sizeof word);
+    name.append(bytes, sizeof word);
+  }
+};
+
+TEST(node_table, clients_cannot_find_names_that_it_confuses) {
+  constexpr std::size_t kNames = std::size_t{1} << EqualHashes::kPairs;  // would take minutes with std::hash
+  ASSERT_EQ(std::hash<ByteView>()(EqualHashes::name(0)), std::hash<ByteView>()(EqualHashes::name(kNames - 1)));
+  NodeTable table({});
+  for (std::size_t i = 0; i < kNames; ++i) {
+    const std::string name = EqualHashes::name(i);
+    ASSERT_EQ(table.child(kRoot, name), kNoNode);
+    table.add(kRoot, name, {}, "");
+  }
+  EXPECT_NE(table.child(kRoot, EqualHashes::name(1)), table.child(kRoot, EqualHashes::name(2)));
+}
+
+}  // namespace
+}  // namespace quorate::znode

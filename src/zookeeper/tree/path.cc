@@ -1,0 +1,77 @@
+#include "zookeeper/tree/path.h"
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+
+namespace quorate::znode {
+namespace {
+
+/// Takes one code point from the front of `text`. Returns a forbidden one if the bytes are not UTF-8.
+inline std::uint32_t take_code_point(ByteView& text) {
+  const auto first = static_cast<unsigned char>(text.front());
+  text.remove_prefix(1);
+  if (first < 0x80) {
+    return first;
+  }
+  const bool is_two = (first & 0xE0U) == 0xC0;
+  const bool is_three = (first & 0xF0U) == 0xE0;
+  const std::size_t more = is_two ? 1 : 2;
+  if ((!is_two && !is_three) || text.size() < more) {
+    return 0;
+  }
+  std::uint32_t point = first & (is_two ? 0x1FU : 0x0FU);
+  for (const char byte : text.substr(0, more)) {
+    if ((static_cast<unsigned char>(byte) & 0xC0U) != 0x80) {
+      return 0;
+    }
+    point = point << 6 | (static_cast<unsigned char>(byte) & 0x3FU);
+  }
+  text.remove_prefix(more);
+  return point < (is_two ? 0x80U : 0x800U) ? 0 : point;
+}
+
+bool is_allowed(std::uint32_t point) {
+  return point > 0x1F && (point < 0x7F || point > 0x9F) && (point < 0xD800 || point > 0xF8FF) && point < 0xFFF0;
+}
+
+/// The names "", "." and ".." are forbidden.
+bool begins_with_forbidden_name(ByteView text) {
+  const std::size_t dots = text.starts_with("..") ? 2 : text.starts_with('.') ? 1 : 0;
+  return text.size() == dots || text[dots] == '/';
+}
+
+}  // namespace
+
+ByteView parent_of(ByteView path) {
+  const std::size_t slash = path.rfind('/');
+  return slash == ByteView::npos ? ByteView() : path.substr(0, slash);
+}
+
+ByteView name_of(ByteView path) { return path.substr(path.rfind('/') + 1); }
+
+bool is_valid_path(ByteView path) {
+  if (path == "/") {
+    return true;
+  }
+  if (path.empty() || path.front() != '/') {
+    return false;
+  }
+  for (ByteView rest = path; !rest.empty();) {
+    const std::uint32_t point = take_code_point(rest);
+    if (!is_allowed(point) || (point == '/' && begins_with_forbidden_name(rest))) {
+      return false;
+    }
+  }
+  return true;
+}
+
+bool has_parent(ByteView path) { return path.contains('/') && !path.contains('\0'); }
+
+bool is_permanent(ByteView path) {
+  constexpr std::array<std::string_view, 4> kPermanent{"/", "/zookeeper", kQuotaRoot, kConfigPath};
+  return std::ranges::find(kPermanent, path) != kPermanent.end();
+}
+
+}  // namespace quorate::znode

@@ -1,0 +1,158 @@
+#include "zookeeper/tree/record.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "codec/added_fields.h"
+#include "codec/reader.h"
+#include "codec/varint.h"
+#include "codec/writer.h"
+
+namespace quorate::znode {
+namespace {
+
+constexpr std::uint8_t kFormat = 1;
+constexpr std::uint8_t kFormatWithAddedFields = 2;  ///< only later programs write it
+
+enum Flags : std::uint8_t { kHasData = 1, kHasAccess = 2, kHasOwner = 4, kKnownFlags = 7 };
+
+codec::Writer begin() {
+  codec::Writer out;
+  out.u8(kFormat);
+  return out;
+}
+
+bool knows_format(codec::Reader& in, codec::UnknownField* unknown) {
+  const std::uint8_t format = in.u8();
+  return format == kFormat || (format == kFormatWithAddedFields && codec::skip_sized_added_fields(in, unknown));
+}
+
+void write_signed(codec::Writer& out, std::int64_t value) { out.varint(codec::zigzag(value)); }
+std::int64_t read_signed(codec::Reader& in) { return codec::unzigzag(in.varint()); }
+
+}  // namespace
+
+Buffer record_key(const Buffer& space, RecordKind kind, ByteView name) {
+  const char kind_byte = std::to_underlying(kind);
+  const std::array<ByteView, 3> parts{space.view(), ByteView(&kind_byte, 1), name};
+  return Buffer::concat(parts);
+}
+
+std::string session_key(std::int64_t id) {
+  std::string key;
+  for (int shift = 56; shift >= 0; shift -= 8) {
+    key.push_back(static_cast<char>(static_cast<std::uint64_t>(id) >> shift));
+  }
+  return key;
+}
+
+std::optional<std::int64_t> session_of(ByteView key) {
+  std::uint64_t id = 0;
+  for (const char byte : key) {
+    id = id << 8 | static_cast<unsigned char>(byte);
+  }
+  return key.size() == sizeof id ? std::optional(static_cast<std::int64_t>(id)) : std::nullopt;
+}
+
+std::string encode(const StateRecord& state) {
+  codec::Writer out = begin();
+  out.u64(state.index.value());
+  out.u64(static_cast<std::uint64_t>(state.zxid));
+  return out.take();
+}
+
+std::string encode(const NodeImage& image, const AccessTable& access) {
+  codec::Writer out = begin();
+  const bool has_access = image.access != kOpenAccess;
+  out.u8(static_cast<std::uint8_t>((image.data ? kHasData : 0) | (has_access ? kHasAccess : 0) |
+                                   (image.owner != 0 ? kHasOwner : 0)));
+  write_signed(out, image.created_zxid);
+  write_signed(out, image.modified_zxid - image.created_zxid);
+  write_signed(out, image.created_ms);
+  write_signed(out, image.modified_ms - image.created_ms);
+  write_signed(out, image.version);
+  write_signed(out, image.access_version);
+  if (has_access) {
+    out.sized_bytes(encode_access(access.list(image.access)));
+  }
+  if (image.owner != 0) {
+    out.u64(static_cast<std::uint64_t>(image.owner));
+  }
+  out.bytes(image.data ? ByteView(*image.data) : ByteView());
+  return out.take();
+}
+
+std::string encode(const ChildrenImage& children) {
+  codec::Writer out = begin();
+  write_signed(out, children.zxid);
+  out.varint(children.created);
+  return out.take();
+}
+
+std::string encode(const Session& session) {
+  codec::Writer out = begin();
+  out.varint(session.attachment);
+  out.varint(session.sequence);
+  out.u32(static_cast<std::uint32_t>(session.timeout_ms));
+  out.bytes({session.password.data(), session.password.size()});
+  return out.take();
+}
+
+bool decode(ByteView bytes, StateRecord& state, codec::UnknownField* unknown) {
+  codec::Reader in(bytes);
+  const bool is_known = knows_format(in, unknown);
+  state.index = LogIndex(in.u64());
+  state.zxid = static_cast<std::int64_t>(in.u64());
+  return is_known && in.finished();
+}
+
+bool decode(ByteView bytes, NodeImage& image, AccessTable& access, codec::UnknownField* unknown) {
+  codec::Reader in(bytes);
+  const bool is_known = knows_format(in, unknown);
+  const std::uint8_t flags = in.u8();
+  image.created_zxid = read_signed(in);
+  image.modified_zxid = image.created_zxid + read_signed(in);
+  image.created_ms = read_signed(in);
+  image.modified_ms = image.created_ms + read_signed(in);
+  image.version = static_cast<std::int32_t>(read_signed(in));
+  image.access_version = static_cast<std::int32_t>(read_signed(in));
+  const ByteView list_bytes = (flags & kHasAccess) != 0 ? in.sized_bytes() : ByteView();
+  image.owner = (flags & kHasOwner) != 0 ? static_cast<std::int64_t>(in.u64()) : 0;
+  const ByteView data = in.rest();
+  if (!is_known || !in.ok() || (flags & ~kKnownFlags) != 0) {
+    return false;
+  }
+  image.data = (flags & kHasData) != 0 ? std::optional(std::string(data)) : std::nullopt;
+  image.access = kOpenAccess;
+  if (list_bytes.empty()) {
+    access.use_again(kOpenAccess);
+    return true;
+  }
+  const std::optional<AccessList> list = decode_access(list_bytes);
+  if (list) {
+    image.access = access.use(*list);
+  }
+  return list.has_value();
+}
+
+bool decode(ByteView bytes, ChildrenImage& children, codec::UnknownField* unknown) {
+  codec::Reader in(bytes);
+  const bool is_known = knows_format(in, unknown);
+  children.zxid = read_signed(in);
+  children.created = static_cast<std::uint32_t>(in.varint());
+  return is_known && in.finished();
+}
+
+bool decode(ByteView bytes, Session& session, codec::UnknownField* unknown) {
+  codec::Reader in(bytes);
+  const bool is_known = knows_format(in, unknown);
+  session.attachment = in.varint();
+  session.sequence = in.varint();
+  session.timeout_ms = static_cast<std::int32_t>(in.u32());
+  const ByteView password = in.bytes(kPasswordBytes);
+  std::ranges::copy(password, session.password.begin());
+  return is_known && in.finished();
+}
+
+}  // namespace quorate::znode

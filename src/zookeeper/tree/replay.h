@@ -1,0 +1,45 @@
+#pragma once
+// Applies transactions as ZooKeeper logs them and sends them between its servers.
+//
+// Such a transaction says what to change, and not what a client asked for: nothing is checked.
+// Invariants: 1. the tree may already have effects of the transaction and of later ones, because ZooKeeper's snapshots
+//                are taken while it works. After the last of them the tree is that of ZooKeeper (DataTree.processTxn).
+//             2. the changes are in Tree::changes(), as for requests of clients.
+// Pure functions.
+
+#include <cstdint>
+#include <optional>
+
+#include "base/bytes.h"
+#include "zookeeper/tree/tree.h"
+
+namespace quorate::znode {
+
+struct Transaction {
+  static constexpr std::int32_t kCreateSession = -10;
+
+  std::int64_t session = 0;
+  std::int32_t cxid = 0;  ///< the client's number of the request
+  std::int64_t zxid = 0;
+  std::int64_t time_ms = 0;
+  std::int32_t type = 0;  ///< an Operation, or kCreateSession
+  ByteView body;          ///< points into the decoded bytes
+};
+
+/// ZooKeeper's digest of the whole tree behind a transaction.
+struct LoggedDigest {
+  std::int32_t version = 0;
+  std::int64_t value = 0;
+};
+
+/// Nothing if malformed.
+[[nodiscard]] std::optional<Transaction> decode_transaction(ByteView bytes);
+
+/// Sessions are the caller's: see opened_timeout_ms(). False if malformed, or a type that ZooKeeper 3.9 does not have.
+/// Then the tree is not usable. `digest` is set if the transaction has one.
+[[nodiscard]] bool replay(Tree& tree, const Transaction& transaction, std::optional<LoggedDigest>& digest);
+
+/// The timeout in the body of a kCreateSession.
+[[nodiscard]] std::int32_t opened_timeout_ms(const Transaction& transaction);
+
+}  // namespace quorate::znode

@@ -1,0 +1,42 @@
+#pragma once
+// Memory for the bodies of replies. Most are short and are released before the next one is written. Then the next one
+// gets the same memory, which is still in the processor's cache.
+//
+// Invariant: bytes that a Buffer refers to are never written again.
+// Owned by the store. Its Buffers stay on the loop.
+
+#include <cstddef>
+#include <memory>
+
+#include "base/bytes.h"
+#include "zookeeper/tree/jute.h"
+
+namespace quorate::znode {
+
+class ReplyWriter {
+ public:
+  /// Returns an empty writer for the next body.
+  [[nodiscard]] codec::JuteWriter& begin() {
+    if (writer_.use_count() != 1) {
+      writer_ = std::make_shared<codec::JuteWriter>();
+    }
+    writer_->clear();
+    return *writer_;
+  }
+
+  /// Returns the bytes that were written since begin().
+  [[nodiscard]] Buffer finish() {
+    const ByteView body = writer_->view();
+    if (body.size() > kShortBytes) {
+      return Buffer::adopt(writer_->take());  // so a short body never keeps a large block alive
+    }
+    return body.empty() ? Buffer() : Buffer::share({writer_, body.data()}, body);
+  }
+
+ private:
+  static constexpr std::size_t kShortBytes = 256;
+
+  std::shared_ptr<codec::JuteWriter> writer_;
+};
+
+}  // namespace quorate::znode

@@ -1,0 +1,414 @@
+#include "zookeeper/tree/store.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+#include "base/injected_bug.h"
+#include "codec/added_fields.h"
+#include "group/machine/record_space.h"
+#include "zookeeper/tree/path.h"
+#include "zookeeper/tree/write.h"
+
+namespace quorate::znode {
+namespace {
+
+bool has_decided(const state::CommandHeader& header, Decided what) {
+  return (header.decided & std::to_underlying(what)) != 0;
+}
+
+}  // namespace
+
+Store::Store(GroupId group, env::RecordStore& records, StoreObserver& observer, quorate::Version runs_as,
+             HashKey hash_key)
+    : group_(group),
+      records_(records),
+      observer_(observer),
+      runs_as_(runs_as),
+      hash_key_(hash_key),
+      live_(std::make_unique<State>(hash_key)) {
+  live_->generation = state::kFirstGeneration;
+}
+
+const Session* Store::find_session(std::int64_t id) const {
+  const auto found = live_->sessions.find(id);
+  return found == live_->sessions.end() ? nullptr : &found->second;
+}
+
+// ---- commands -------------------------------------------------------------------------------------------------
+
+state::Execution Store::execute(const EntryId& id, const Buffer& bytes, state::Work& work, Callback<> /*ready*/) {
+  QUORATE_ASSERT(id.index > live_->index, "an entry is executed once", id.index, live_->index);
+  const LogIndex before = std::exchange(live_->index, id.index);
+  do {
+    if (!ending_) {
+      begin_transaction(bytes, id, work);
+    }
+    if (ending_ && erase_ephemerals(work)) {
+      finish_ending();
+    }
+  } while (is_executing() && !work.is_used_up());
+  if (QUORATE_INJECTED_BUG(znode_paused_batch_forgotten)) {
+    batch_.reset();
+  }
+  if (is_executing()) {
+    live_->index = before;
+    return state::Execution::paused;
+  }
+  end_full_step();
+  return state::Execution::done;
+}
+
+void Store::begin_transaction(const Buffer& bytes, const EntryId& id, state::Work& work) {
+  constexpr std::uint64_t kNodesAUnit = 16;
+  if (batch_) {
+    ++additional_writes_;
+    continue_batch(id);
+  } else {
+    begin(bytes, id);
+  }
+  work.spend(1 + live_->tree.visited() / kNodesAUnit);
+  live_->tree.finish();
+}
+
+void Store::begin(const Buffer& bytes, const EntryId& id) {
+  const Result<state::Command> command = decode_command(bytes.view(), runs_as_);
+  if (!command) {
+    QUORATE_ASSERT(command.error().code != quorate::ErrorCode::newer_format, command.error().text, id.index);
+    return;
+  }
+  switch (static_cast<CommandKind>(command->header.kind)) {
+    case CommandKind::connect: connect(*command, id); break;
+    case CommandKind::write: write_one(*command, id); break;
+    case CommandKind::write_batch: begin_batch(bytes, *command, id); break;
+    case CommandKind::expire: expire(*command, id); break;
+    case CommandKind::tool: use_tool(*command, id); break;
+    case CommandKind::next_version_mark: count_mark(*command, id); break;
+  }
+}
+
+std::int64_t Store::next_zxid(Term term) const {
+  constexpr int kTermShift = 32;
+  return std::max(live_->zxid, static_cast<std::int64_t>(term.value() << kTermShift)) + 1;
+}
+
+std::int64_t Store::take_zxid(Term term) {
+  live_->zxid = next_zxid(term);
+  return live_->zxid;
+}
+
+std::int64_t Store::new_session(const EntryId& id, NodeId origin) const {
+  // As in ZooKeeper, the highest byte names the server, and is not that of containers and times to live. A log index is
+  // used once, but sessions may have come from another cluster.
+  constexpr int kServerShift = 56;
+  constexpr std::uint64_t kServers = 127;
+  auto session = static_cast<std::int64_t>((origin.value() % kServers + 1) << kServerShift | id.index.value());
+  while (live_->sessions.contains(session)) {
+    session += std::int64_t{1} << 48;
+  }
+  return session;
+}
+
+void Store::connect(const state::Command& command, const EntryId& id) {
+  const std::optional<ConnectCommand> request = decode_connect(command.request);
+  if (!request) {
+    report_reply(command.header.request, {.error = ErrorCode::marshalling_error, .zxid = live_->zxid});
+    return;
+  }
+  std::int64_t session_id = request->session;
+  if (session_id == 0) {
+    session_id = new_session(id, command.header.request.origin);
+    std::ranges::copy(request->password, live_->sessions[session_id].password.begin());
+    static_cast<void>(take_zxid(id.term));
+  }
+  const auto found = live_->sessions.find(session_id);
+  if (found == live_->sessions.end() || !std::ranges::equal(found->second.password, request->password)) {
+    report_reply(command.header.request, {.error = ErrorCode::session_expired, .zxid = live_->zxid});
+    return;
+  }
+  Session& session = found->second;
+  session.attachment = id.index.value();
+  session.sequence = 0;
+  session.timeout_ms = request->timeout_ms;
+  unsaved_.note_session(session_id);
+  observer_.on_session_connected(session_id, session);
+  report_reply(command.header.request, {.zxid = live_->zxid, .session = session_id});
+}
+
+void Store::write_one(const state::Command& command, const EntryId& id) {
+  if (const std::optional<WriteCommand> request = decode_write(command.request)) {
+    write(*request, command.header, id);
+  } else {
+    report_reply(command.header.request, {.error = ErrorCode::session_expired, .zxid = live_->zxid});
+  }
+}
+
+void Store::begin_batch(const Buffer& bytes, const state::Command& command, const EntryId& id) {
+  if (const std::optional<WriteBatchCommand> writes = decode_write_batch(command.request)) {
+    batch_ = Batch{bytes, command.header, *writes};
+    continue_batch(id);
+  } else {
+    report_reply(command.header.request, {.error = ErrorCode::session_expired, .zxid = live_->zxid});
+  }
+}
+
+void Store::continue_batch(const EntryId& id) {
+  write(batch_->rest.take_first(), batch_->header, id);
+  if (batch_->rest.writes.empty()) {
+    batch_.reset();
+  }
+}
+
+void Store::write(const WriteCommand& request, const state::CommandHeader& header, const EntryId& id) {
+  const state::RequestOrigin& origin = header.request;
+  if (live_->last_writer == nullptr || live_->last_writer->first != request.session) {
+    const auto found = live_->sessions.find(request.session);
+    if (found == live_->sessions.end()) {
+      report_reply(origin, {.error = ErrorCode::session_expired, .zxid = live_->zxid});
+      return;
+    }
+    live_->last_writer = &*found;
+  }
+  Session& session = live_->last_writer->second;
+  if (session.attachment != request.attachment) {
+    report_reply(origin, {.error = ErrorCode::session_moved, .zxid = live_->zxid});
+    return;
+  }
+  if (request.sequence != session.sequence + 1 && !QUORATE_INJECTED_BUG(znode_write_overtakes)) {
+    report_reply(origin, {.zxid = live_->zxid, .is_out_of_order = true});
+    return;
+  }
+  session.sequence = request.sequence;
+  const auto operation = static_cast<Operation>(request.operation);
+  if (operation == Operation::close_session) {
+    ending_ = Ending{request.session, {next_zxid(id.term), header.time.unix_ms}, origin};
+    return;
+  }
+  const Caller caller(request.identities, has_decided(header, Decided::skips_acl));
+  Reply reply = change(operation, request.body, caller, request.session, header, id);
+  unsaved_.note_session(request.session);
+  report_changes(live_->zxid);
+  report_reply(origin, std::move(reply));
+}
+
+void Store::expire(const state::Command& command, const EntryId& id) {
+  const std::optional<ExpireCommand> request = decode_expire(command.request);
+  const Session* const session = request ? find_session(request->session) : nullptr;
+  const bool is_silent = session != nullptr && session->attachment == request->attachment;
+  if ((is_silent && command.header.decided == id.term.value()) ||
+      (session != nullptr && QUORATE_INJECTED_BUG(znode_expires_returned_session))) {
+    ending_ = Ending{request->session, {next_zxid(id.term), command.header.time.unix_ms}, command.header.request};
+    return;
+  }
+  report_reply(command.header.request, {.zxid = live_->zxid});
+}
+
+void Store::use_tool(const state::Command& command, const EntryId& id) {
+  Reply reply{.error = ErrorCode::marshalling_error, .zxid = live_->zxid};
+  if (const std::optional<ToolCommand> request = decode_tool(command.request)) {
+    reply = change(static_cast<Operation>(request->operation), request->body, Caller({}, true), 0, command.header, id);
+  }
+  report_changes(live_->zxid);
+  report_reply(command.header.request, std::move(reply));
+}
+
+void Store::count_mark(const state::Command& command, const EntryId& id) {
+  const std::int64_t zxid = take_zxid(id.term);
+  report_reply(command.header.request, {.zxid = zxid});
+}
+
+Reply Store::change(Operation operation, ByteView body, const Caller& caller, std::int64_t session,
+                    const state::CommandHeader& header, const EntryId& id) {
+  const std::int64_t zxid = take_zxid(id.term);
+  const WriteContext context{.caller = caller,
+                             .session = session,
+                             .rules = {.allows_ttl = has_decided(header, Decided::allows_ttl),
+                                       .enforces_quota = has_decided(header, Decided::enforces_quota)},
+                             .stamp = {zxid, header.time.unix_ms},
+                             .wants_result = observer_.wants_reply(header.request)};
+  const ErrorCode error = execute_write(live_->tree, operation, body, context, replies_.begin());
+  return {.error = error, .zxid = zxid, .body = replies_.finish()};
+}
+
+bool Store::erase_ephemerals(state::Work& work) {
+  constexpr std::uint64_t kUnitsANode = 4;  // its record, the lists that it is in, and its watches
+  NodeIndex next = live_->tree.first_owned(ending_->session);
+  while (next != kNoNode) {
+    live_->tree.erase(next, ending_->stamp);
+    work.spend(kUnitsANode);
+    next = live_->tree.first_owned(ending_->session);
+    if (work.is_used_up()) {
+      break;
+    }
+  }
+  report_changes(ending_->stamp.zxid);
+  live_->tree.finish();
+  return next == kNoNode;
+}
+
+void Store::finish_ending() {
+  const Ending ended = *std::exchange(ending_, std::nullopt);
+  live_->zxid = ended.stamp.zxid;
+  live_->last_writer = nullptr;
+  live_->sessions.erase(ended.session);
+  unsaved_.note_session(ended.session);
+  observer_.on_session_ended(ended.session);
+  report_reply(ended.origin, {.zxid = live_->zxid});
+}
+
+void Store::report_reply(const state::RequestOrigin& origin, Reply reply) {
+  reply.is_last = !batch_ || batch_->rest.writes.empty();
+  observer_.on_reply(origin, std::move(reply));
+}
+
+// ---- records --------------------------------------------------------------------------------------------------
+
+void Store::report_changes(std::int64_t zxid) {
+  if (const std::span<const Change> changes = live_->tree.changes(); !changes.empty()) {
+    unsaved_.note(live_->tree, changes);
+    observer_.on_changes(zxid, changes);
+    for (const ExceededQuota& quota : live_->tree.exceeded_quotas()) {
+      observer_.on_quota_exceeded(quota);
+    }
+  }
+}
+
+void Store::end_step() {
+  step_end_ = live_->index;
+  unsaved_.end_step({live_->index, live_->zxid}, live_->tree, live_->sessions, {group_, live_->generation});
+}
+
+void Store::end_full_step() {
+  if (unsaved_.is_step_full()) {
+    end_step();
+  }
+}
+
+/// The log is nearly always still writing the latest entries. So a step that ends now may wait here until a later call.
+LogIndex Store::collect(LogIndex durable, env::RecordBatch& batch) {
+  if (!unsaved_.has_step() && step_end_ < live_->index && !is_executing()) {
+    end_step();
+  }
+  if (const std::optional<StateRecord> end = unsaved_.take_step(durable, batch)) {
+    collected_ = end->index;
+    unconfirmed_.push_back(*end);
+  }
+  return collected_;
+}
+
+void Store::on_saved(LogIndex index) {
+  std::optional<std::int64_t> zxid;
+  while (!unconfirmed_.empty() && unconfirmed_.front().index <= index) {
+    zxid = unconfirmed_.front().zxid;
+    unconfirmed_.pop_front();
+  }
+  if (zxid) {
+    observer_.on_saved(*zxid);
+  }
+}
+
+Result<LogIndex> Store::recover(Generation generation) {
+  begin_restore(generation);
+  const state::RecordSpace space{group_, generation};
+  const auto cursor = records_.scan(space.first().view(), space.behind().view());
+  bool is_empty = true;
+  for (; cursor->valid(); cursor->next()) {
+    is_empty = false;
+    QUORATE_TRY(restore(cursor->key().substr(state::kSpaceBytes), cursor->value()));
+  }
+  QUORATE_TRY(cursor->status());
+  if (!is_empty) {
+    const Result<LogIndex> index = finish_restore();
+    if (!index) {
+      return index;
+    }
+  }
+  live_ = std::move(restored_);
+  collected_ = step_end_ = live_->index;
+  unconfirmed_ = {{live_->index, live_->zxid}};
+  return live_->index;
+}
+
+void Store::begin_restore(Generation generation) {
+  restored_ = std::make_unique<State>(hash_key_);
+  restored_->generation = generation;
+}
+
+Status Store::restore(ByteView key, ByteView value) {
+  codec::UnknownField unknown;
+  const auto damaged = [&](const char* what) {
+    const std::string group = "group " + std::to_string(group_.value());
+    return unknown.is_there()
+               ? fail(quorate::ErrorCode::newer_format, group + " has a record of " + what + " with " + unknown.text())
+               : fail(quorate::ErrorCode::newer_format,
+                      group + " has an unreadable record of " + what + ": another version of the program wrote it");
+  };
+  if (key.empty()) {
+    return damaged("no kind");
+  }
+  const ByteView name = key.substr(1);
+  switch (static_cast<RecordKind>(key.front())) {
+    case RecordKind::state: {
+      StateRecord state;
+      if (!decode(value, state, &unknown)) {
+        return damaged("the state");
+      }
+      restored_->index = state.index;
+      restored_->zxid = state.zxid;
+      restored_->has_record = true;
+      return {};
+    }
+    case RecordKind::node: {
+      NodeImage image;
+      const bool is_good =
+          decode(value, image, restored_->tree.access(), &unknown) && restored_->tree.restore(name, image);
+      return is_good ? Status() : damaged("a node");
+    }
+    case RecordKind::children: {
+      ChildrenImage children;
+      return decode(value, children, &unknown) && restored_->tree.restore(name, children) ? Status()
+                                                                                          : damaged("children");
+    }
+    case RecordKind::session: {
+      const std::optional<std::int64_t> id = session_of(name);
+      Session session;
+      if (!id || !decode(value, session, &unknown)) {
+        return damaged("a session");
+      }
+      restored_->sessions.emplace_hint(restored_->sessions.end(), *id, session);
+      return {};
+    }
+  }
+  constexpr unsigned char kFirstOptional = 0x80;  // later programs use such kinds for what this one may ignore
+  return static_cast<unsigned char>(key.front()) >= kFirstOptional ? Status() : damaged("an unknown kind");
+}
+
+Result<LogIndex> Store::finish_restore() {
+  if (!restored_->has_record) {
+    return fail(quorate::ErrorCode::corrupt, "the records of group " + std::to_string(group_.value()) +
+                                                 " are no tree of znodes: the record of the state is missing");
+  }
+  restored_->tree.finish_restore();
+  return restored_->index;
+}
+
+void Store::adopt_restored() {
+  live_ = std::move(restored_);
+  ending_.reset();
+  batch_.reset();
+  unsaved_ = {};
+  collected_ = step_end_ = live_->index;
+  unconfirmed_ = {{live_->index, live_->zxid}};
+  observer_.on_replaced();
+}
+
+void Store::hash_into(Hasher& hasher) const {
+  hasher.add(static_cast<std::uint64_t>(live_->zxid));
+  for (const auto& [id, session] : live_->sessions) {
+    hasher.add(static_cast<std::uint64_t>(id));
+    hasher.add(encode(session));
+  }
+  live_->tree.hash_into(hasher);
+}
+
+}  // namespace quorate::znode

@@ -1,0 +1,172 @@
+#pragma once
+// The replicated state behind ZooKeeper's API: the tree of znodes, and the clients' sessions.
+//
+// Invariants:
+//   1. Zxids rise by one within a term, and over all. The first zxid of a term has the term in its upper half, as in
+//      ZooKeeper. If its lower half is used up, it simply continues: no election is needed.
+//   2. A client's write is executed only if it comes from the connection that its session was connected to last, and
+//      directly behind the write before it. Otherwise it changes nothing and takes no zxid. So the order of a client's
+//      writes holds even if they were forwarded to different leaders.
+//   3. Ephemeral nodes are deleted by the entry that ends their session. If there are many, several calls of execute()
+//      delete them. In between, is_readable() is false.
+//   4. Each write of a batch is a transaction of its own, with its own zxid and reply. execute() may pause between two
+//      of them, and the tree may be read then. The engine gets only whole entries.
+// Owned by the service, on the loop.
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "env/record_store.h"
+#include "group/machine/command.h"
+#include "group/machine/state_machine.h"
+#include "zookeeper/tree/command.h"
+#include "zookeeper/tree/protocol.h"
+#include "zookeeper/tree/record.h"
+#include "zookeeper/tree/reply_writer.h"
+#include "zookeeper/tree/tree.h"
+#include "zookeeper/tree/unsaved_records.h"
+
+namespace quorate::znode {
+
+struct Reply {
+  ErrorCode error = ErrorCode::ok;
+  std::int64_t zxid = 0;         ///< of the last change
+  bool is_out_of_order = false;  ///< an earlier write of the client is missing: nothing was done
+  Buffer body{};                 ///< as on the wire, behind the header
+  std::int64_t session = 0;      ///< of a connect command that succeeded
+  bool is_last = true;           ///< false: the command is a batch, and further replies follow
+};
+
+/// Receives the effects of an executed command, on every replica, in the order of these functions. Called inside
+/// execute(), when a whole transaction is in the tree.
+class StoreObserver {
+ public:
+  virtual ~StoreObserver() = default;
+  /// False if on_reply() would ignore the body of the reply to this request.
+  [[nodiscard]] virtual bool wants_reply(const state::RequestOrigin& origin) const = 0;
+
+  /// The changes of one zxid. Their access ids are valid during the call.
+  virtual void on_changes(std::int64_t zxid, std::span<const Change> changes) = 0;
+  /// A change has made a subtree larger than its soft limit.
+  virtual void on_quota_exceeded(const ExceededQuota& /*quota*/) {}
+  /// A session was opened, or continued on another connection.
+  virtual void on_session_connected(std::int64_t id, const Session& session) = 0;
+  virtual void on_session_ended(std::int64_t id) = 0;
+  virtual void on_reply(const state::RequestOrigin& origin, Reply reply) = 0;
+  /// A snapshot replaced the state.
+  virtual void on_replaced() = 0;
+  /// The state of this transaction is durable without the log. Not called inside execute().
+  virtual void on_saved(std::int64_t /*zxid*/) {}
+};
+
+class Store final : public state::StateMachine {
+ public:
+  /// `runs_as`: as which version this node runs.
+  Store(GroupId group, env::RecordStore& records, StoreObserver& observer, quorate::Version runs_as = kNewestVersion,
+        HashKey hash_key = {});
+
+  [[nodiscard]] const Tree& tree() const { return live_->tree; }
+  [[nodiscard]] std::int64_t zxid() const { return live_->zxid; }
+  [[nodiscard]] const std::map<std::int64_t, Session>& sessions() const { return live_->sessions; }
+  [[nodiscard]] const Session* find_session(std::int64_t id) const;
+  /// The session that the present entry ends; 0: none.
+  [[nodiscard]] std::int64_t ending_session() const { return ending_ ? ending_->session : 0; }
+
+  /// False while the tree has only a part of a transaction.
+  [[nodiscard]] bool is_readable() const { return !ending_.has_value(); }
+
+  // state::StateMachine
+  [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
+  [[nodiscard]] state::Execution execute(const EntryId& id, const Buffer& command, state::Work& work,
+                                         Callback<> ready) override;
+  [[nodiscard]] bool is_executing() const override { return ending_.has_value() || batch_.has_value(); }
+  [[nodiscard]] std::uint64_t additional_writes() const override { return additional_writes_; }
+  void skip(LogIndex index) override { live_->index = index; }
+  [[nodiscard]] LogIndex executed() const override { return live_->index; }
+  [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override;
+  void on_saved(LogIndex index) override;
+  void begin_restore(Generation generation) override;
+  [[nodiscard]] Status restore(ByteView key, ByteView value) override;
+  [[nodiscard]] Result<LogIndex> finish_restore() override;
+  void adopt_restored() override;
+  void abandon_restore() override { restored_.reset(); }
+  void hash_into(Hasher& hasher) const override;
+
+ private:
+  struct State {
+    explicit State(HashKey hash_key) : tree(hash_key) {}
+    Tree tree;
+    std::map<std::int64_t, Session> sessions;
+    std::pair<const std::int64_t, Session>* last_writer = nullptr;  ///< in `sessions`; saves the search in a batch
+    std::int64_t zxid = 0;
+    LogIndex index;
+    Generation generation;
+    bool has_record = false;  ///< only while it is restored
+  };
+  /// The session that the present entry ends, while its nodes are deleted.
+  struct Ending {
+    std::int64_t session = 0;
+    Stamp stamp;
+    state::RequestOrigin origin;
+  };
+  /// The writes of the present entry that have not begun.
+  struct Batch {
+    Buffer bytes;  ///< owns the views of `rest`
+    state::CommandHeader header;
+    WriteBatchCommand rest;
+  };
+
+  /// Executes the next transaction of the entry. If it ends a session, it only sets ending_.
+  void begin_transaction(const Buffer& bytes, const EntryId& id, state::Work& work);
+  void begin(const Buffer& bytes, const EntryId& id);
+  void connect(const state::Command& command, const EntryId& id);
+  void write_one(const state::Command& command, const EntryId& id);
+  void begin_batch(const Buffer& bytes, const state::Command& command, const EntryId& id);
+  void continue_batch(const EntryId& id);
+  void write(const WriteCommand& request, const state::CommandHeader& header, const EntryId& id);
+  void expire(const state::Command& command, const EntryId& id);
+  void use_tool(const state::Command& command, const EntryId& id);
+  void count_mark(const state::Command& command, const EntryId& id);
+  /// Changes the tree, and returns the reply.
+  [[nodiscard]] Reply change(Operation operation, ByteView body, const Caller& caller, std::int64_t session,
+                             const state::CommandHeader& header, const EntryId& id);
+  /// False if nodes are left.
+  [[nodiscard]] bool erase_ephemerals(state::Work& work);
+  void finish_ending();
+  [[nodiscard]] std::int64_t new_session(const EntryId& id, NodeId origin) const;
+  [[nodiscard]] std::int64_t next_zxid(Term term) const;
+  /// The next zxid, which is taken.
+  [[nodiscard]] std::int64_t take_zxid(Term term);
+
+  void report_reply(const state::RequestOrigin& origin, Reply reply);
+  /// To the observer, and to unsaved_.
+  void report_changes(std::int64_t zxid);
+  void end_step();
+  /// So that no step keeps the loop busy for long. Called behind each entry.
+  void end_full_step();
+
+  const GroupId group_;
+  env::RecordStore& records_;
+  StoreObserver& observer_;
+  const quorate::Version runs_as_;
+  const HashKey hash_key_;
+  std::unique_ptr<State> live_;
+  std::unique_ptr<State> restored_;
+  std::optional<Ending> ending_;
+  std::optional<Batch> batch_;
+  std::uint64_t additional_writes_ = 0;
+  ReplyWriter replies_;
+  UnsavedRecords unsaved_;
+  LogIndex step_end_;                    ///< of the last step in unsaved_
+  LogIndex collected_;                   ///< of the last step that the engine got
+  std::deque<StateRecord> unconfirmed_;  ///< the ends of steps that it may not have durably
+};
+
+}  // namespace quorate::znode

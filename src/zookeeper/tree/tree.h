@@ -1,0 +1,172 @@
+#pragma once
+// The tree of znodes and what each change does to it: stats, owners, quotas. The rules for clients are in write.cc.
+//
+// Invariants:
+//   1. Equal changes in equal order give equal trees, whatever the indexes of the nodes are.
+//   2. roll_back() undoes everything since begin().
+//   3. changes() has all changes since the last finish(), in order.
+// Owned by the store.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/hash.h"
+#include "zookeeper/tree/access.h"
+#include "zookeeper/tree/memory/node_table.h"
+#include "zookeeper/tree/quotas.h"
+#include "zookeeper/tree/stat.h"
+
+namespace quorate::znode {
+
+/// When a change happens: one value for all operations of a multi.
+struct Stamp {
+  std::int64_t zxid = 0;
+  std::int64_t time_ms = 0;  ///< the leader's clock
+};
+
+struct Change {
+  enum class Kind : std::uint8_t { created, erased, data_set, access_set };
+  Kind kind = Kind::created;
+  std::string path;
+  NodeIndex node = kNoNode;  ///< a later change of the same multi may have deleted it
+  AccessId access = kOpenAccess;
+  bool had_children = false;  ///< erased only
+  // Created and erased only.
+  NodeIndex parent = kNoNode;
+  AccessId parent_access = kOpenAccess;
+};
+
+/// Everything about a node but its place and its children.
+struct NodeImage {
+  std::int64_t created_zxid = 0;
+  std::int64_t modified_zxid = 0;
+  std::int64_t created_ms = 0;
+  std::int64_t modified_ms = 0;
+  std::int32_t version = 0;
+  std::int32_t access_version = 0;
+  std::int64_t owner = 0;
+  AccessId access = kOpenAccess;
+  std::optional<std::string> data{};
+};
+
+/// A node's counters of its children, including deleted ones.
+struct ChildrenImage {
+  std::int64_t zxid = 0;
+  std::uint32_t created = 0;  ///< the counter of sequential names
+  friend bool operator==(const ChildrenImage&, const ChildrenImage&) = default;
+};
+
+class Tree {
+ public:
+  // Owners that are not sessions (ZooKeeper's EphemeralType).
+  static constexpr std::int64_t kContainer = INT64_MIN;
+  static constexpr std::int64_t kTimeToLive = static_cast<std::int64_t>(0xFF00000000000000ULL);  ///< | milliseconds
+  static constexpr std::int64_t kMaxTimeToLive = (std::int64_t{1} << 40) - 1;
+  [[nodiscard]] static bool is_session(std::int64_t owner);
+
+  /// Makes a tree with only the nodes that always exist.
+  explicit Tree(HashKey hash_key = {});
+
+  [[nodiscard]] const NodeTable& nodes() const { return nodes_; }
+  [[nodiscard]] const AccessTable& access() const { return access_; }
+  [[nodiscard]] AccessTable& access() { return access_; }
+  [[nodiscard]] const AccessList& access_of(NodeIndex node) const { return access_.list(nodes_.at(node).access); }
+  [[nodiscard]] bool allows(const Caller& caller, Permission permission, NodeIndex node) const {
+    return caller.may(permission, nodes_.at(node).access, access_);
+  }
+  [[nodiscard]] Stat stat(NodeIndex node) const;
+  /// All nodes below, without the node itself.
+  [[nodiscard]] std::uint64_t count_below(NodeIndex node) const;
+  /// Nodes of a session; with kContainer or kTimeToLive all such nodes. In no order.
+  [[nodiscard]] std::vector<NodeIndex> owned_by(std::int64_t owner) const;
+  /// One of them; kNoNode: there is none.
+  [[nodiscard]] NodeIndex first_owned(std::int64_t owner) const;
+  [[nodiscard]] bool has_owned(std::int64_t owner) const { return owned_.contains(owner); }
+  [[nodiscard]] std::uint64_t ephemerals() const { return ephemerals_; }
+  /// True if the nearest hard limit above `path` does not allow so much more.
+  [[nodiscard]] bool exceeds_quota(ByteView path, Usage more);
+  [[nodiscard]] const Quotas& quotas() const { return quotas_; }
+  /// Quotas that have passed a soft limit since the last finish().
+  [[nodiscard]] std::span<const ExceededQuota> exceeded_quotas() const { return exceeded_quotas_; }
+  /// Nodes that new quotas have counted since the last finish().
+  [[nodiscard]] std::uint64_t counted() const { return counted_; }
+  /// Nodes that single requests have looked at since the last finish(), if there were many. For state::Work.
+  [[nodiscard]] std::uint64_t visited() const { return visited_; }
+  void add_visited(std::uint64_t nodes) { visited_ += nodes; }
+
+  // ---- changes. The caller has checked them. An AccessId is used up: see AccessTable::use().
+  NodeIndex create(NodeIndex parent, ByteView path, std::optional<ByteView> data, AccessId access, std::int64_t owner,
+                   Stamp stamp);
+  void erase(NodeIndex node, Stamp stamp);
+  void set_data(NodeIndex node, ByteView path, std::optional<ByteView> data, Stamp stamp);
+  void set_access(NodeIndex node, AccessId access);
+
+  // These overwrite the counters of a node with those in a transaction of ZooKeeper.
+  void set_version(NodeIndex node, std::int32_t version);
+  void set_access_version(NodeIndex node, std::int32_t version) { nodes_.change_extra(node).access_version = version; }
+  void set_children(NodeIndex node, const ChildrenImage& children);
+
+  void begin() { undo_.emplace(); }
+  void commit() { undo_.reset(); }
+  void roll_back();
+  [[nodiscard]] std::span<const Change> changes() const { return changes_; }
+  void finish();
+
+  // ---- for records
+  [[nodiscard]] NodeImage image(NodeIndex node) const;
+  [[nodiscard]] ChildrenImage children(NodeIndex node) const;
+  /// False if the parent is missing. A node that exists is replaced.
+  [[nodiscard]] bool restore(ByteView path, const NodeImage& image);
+  [[nodiscard]] bool restore(ByteView path, const ChildrenImage& children);
+  /// Call it after the last restore().
+  void finish_restore();
+  void hash_into(Hasher& hasher) const;
+
+ private:
+  struct Undo {
+    Change::Kind kind = Change::Kind::created;
+    NodeIndex node = kNoNode;
+    std::string path;
+    NodeImage image{};  ///< before the change; not of a created node
+    ChildrenImage children{};
+    ChildrenImage siblings{};              ///< the children of the parent
+    std::optional<Quotas::Quota> quota{};  ///< that an erased node began
+    std::optional<NodeImage> usage{};      ///< whose text a created node has replaced, because it began a quota
+  };
+
+  /// `quota`: that the node began when it was there before.
+  NodeIndex link(NodeIndex parent, ByteView path, const NodeImage& image, std::optional<ByteView> data,
+                 const std::optional<Quotas::Quota>& quota = {});
+  void unlink(NodeIndex node, ByteView path);
+  void own(NodeIndex node, std::int64_t owner);
+  void disown(NodeIndex node);
+  void note(Change::Kind kind, NodeIndex node, ByteView path);
+
+  /// Tells the quotas that the node `path` was created, changed or deleted.
+  void account(ByteView path, Usage more);
+  void begin_quota(ByteView target, ByteView limits);
+  /// Changes a quota, and notes it if that passes a soft limit.
+  void update(const std::string& target, Quotas::Quota& quota, const Quotas::Quota& after);
+  void show_usage(ByteView target, const Usage& usage);
+  /// The node that shows the usage of the quota that `path` begins, if it begins one.
+  [[nodiscard]] NodeIndex usage_node_of(ByteView path) const;
+  [[nodiscard]] Usage usage_of(NodeIndex node) const;
+
+  NodeTable nodes_;
+  AccessTable access_;
+  Quotas quotas_;
+  std::vector<ExceededQuota> exceeded_quotas_;
+  std::map<std::int64_t, NodeIndex> owned_;  ///< the first node of each owner
+  std::uint64_t ephemerals_ = 0;
+  std::uint64_t counted_ = 0;
+  std::uint64_t visited_ = 0;
+  std::vector<Change> changes_;
+  std::optional<std::vector<Undo>> undo_;
+  bool is_restoring_ = false;  ///< quotas are counted at the end
+};
+
+}  // namespace quorate::znode

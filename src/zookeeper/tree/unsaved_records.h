@@ -1,0 +1,68 @@
+#pragma once
+// The records that the engine does not have yet.
+//
+// A few nodes and sessions may change thousands of times a second. So only the places of changes are noted, and their
+// records are made for many entries at once.
+//
+// Invariants:
+//   1. A step has the records of all changes up to its entry, as they were behind that entry.
+//   2. The engine gets whole steps, in their order.
+// Owned by the store.
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "env/record_store.h"
+#include "group/machine/record_space.h"
+#include "zookeeper/tree/record.h"
+#include "zookeeper/tree/tree.h"
+
+namespace quorate::znode {
+
+class UnsavedRecords {
+ public:
+  using Sessions = std::map<std::int64_t, Session>;
+
+  /// The changes of one transaction.
+  void note(const Tree& tree, std::span<const Change> changes);
+  void note_session(std::int64_t id);
+  /// True if so much was noted that one step should not take more.
+  [[nodiscard]] bool is_step_full() const;
+
+  /// Ends a step at `state`: makes the records of everything that was noted.
+  void end_step(const StateRecord& state, const Tree& tree, const Sessions& sessions, state::RecordSpace space);
+  [[nodiscard]] bool has_step() const { return !steps_.empty(); }
+  /// Moves the first step to `batch`, if its entry is not behind `durable`. Returns the state at its end.
+  [[nodiscard]] std::optional<StateRecord> take_step(LogIndex durable, env::RecordBatch& batch);
+
+ private:
+  struct Erased {
+    std::string path;
+    bool had_children = false;
+  };
+  struct Step {
+    StateRecord end;  ///< with its last entry
+    std::vector<env::RecordBatch::Op> ops;
+  };
+
+  /// `bytes`: about the size of its record.
+  void note_node(NodeIndex node, std::size_t bytes);
+
+  // Noted. Nodes and sessions may be there several times, and may have been deleted since.
+  std::vector<NodeIndex> nodes_;
+  std::vector<NodeIndex> parents_;  ///< whose counters of children have changed
+  std::vector<Erased> erased_;
+  std::vector<std::int64_t> sessions_;
+  std::size_t bytes_ = 0;            ///< about the size of their records
+  std::size_t last_node_bytes_ = 0;  ///< the part of it for the last one in nodes_
+
+  std::deque<Step> steps_;
+};
+
+}  // namespace quorate::znode

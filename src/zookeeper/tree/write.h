@@ -1,0 +1,39 @@
+#pragma once
+// Executes clients' writes on the tree, with ZooKeeper's checks in ZooKeeper's order (PrepRequestProcessor).
+//
+// Pure functions of the tree, the request and the caller.
+
+#include <cstdint>
+
+#include "base/bytes.h"
+#include "zookeeper/tree/access.h"
+#include "zookeeper/tree/jute.h"
+#include "zookeeper/tree/protocol.h"
+#include "zookeeper/tree/tree.h"
+
+namespace quorate::znode {
+
+/// The decisions of the leader for all replicas.
+struct WriteRules {
+  bool allows_ttl = true;
+  bool enforces_quota = false;
+};
+
+struct WriteContext {
+  const Caller& caller;
+  std::int64_t session = 0;
+  WriteRules rules;
+  Stamp stamp;
+  bool wants_result = true;  ///< false: nobody waits here for the body
+};
+
+/// `body`: the client's request behind its header. A write that fails changes nothing. `result` must be empty. It gets
+/// the answer as on the wire, behind the header, and stays empty if there is an error.
+[[nodiscard]] ErrorCode execute_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context,
+                                      codec::JuteWriter& result);
+
+/// True if the request has a longer access list than a node may get, so that each replica would work long on it. Ask
+/// before the request is in the log: execute_write() takes it, because a member with another limit must do the same.
+[[nodiscard]] bool has_long_access(Operation operation, ByteView body, const Caller& caller);
+
+}  // namespace quorate::znode

@@ -1,0 +1,59 @@
+#pragma once
+// The clients' requests that change the tree, as they are on the wire.
+//
+// Views point into the request's bytes. Values.
+
+#include <cstdint>
+#include <optional>
+
+#include "base/bytes.h"
+#include "zookeeper/tree/jute.h"
+#include "zookeeper/tree/protocol.h"
+#include "zookeeper/tree/stat.h"
+
+namespace quorate::znode {
+
+/// ZooKeeper's CreateMode.
+enum class CreateMode : std::int32_t {
+  persistent = 0,
+  ephemeral = 1,
+  persistent_sequential = 2,
+  ephemeral_sequential = 3,
+  container = 4,
+  persistent_with_ttl = 5,
+  persistent_sequential_with_ttl = 6,
+};
+inline constexpr std::int32_t kLastCreateMode = 6;
+
+struct WriteRequest {
+  Operation operation = Operation::check;
+  ByteView path;
+  std::optional<ByteView> data{};
+  ByteView access{};          ///< a vector of ACL records
+  std::int32_t flags = 0;     ///< a CreateMode, if it is known
+  std::int64_t ttl_ms = -1;   ///< -1: the request has none
+  std::int32_t version = -1;  ///< -1: any
+  std::uint32_t limit = 0;    ///< of `erase_recursive`: the most nodes
+  Stat stat{};                ///< of `check_stat`: the wanted one; -1 in a field: any
+
+  [[nodiscard]] bool is_create() const;
+};
+
+/// Reads one request, alone or from a multi. Check `in.ok()` afterwards.
+[[nodiscard]] WriteRequest read_write_request(Operation operation, codec::JuteReader& in);
+
+/// True for the operations that change the tree when they are alone.
+[[nodiscard]] bool is_write(std::int32_t operation);
+/// True for what a multi may contain.
+[[nodiscard]] bool is_allowed_in_multi(std::int32_t operation);
+
+/// The header of each operation in a multi, in its response, and at the end of both.
+struct MultiHeader {
+  std::int32_t type = -1;
+  bool is_last = false;
+  std::int32_t error = -1;
+  [[nodiscard]] static MultiHeader read(codec::JuteReader& in);
+  void write(codec::JuteWriter& out) const;
+};
+
+}  // namespace quorate::znode

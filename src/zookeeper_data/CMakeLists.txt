@@ -1,1 +1,0 @@
-quorate_library(quorate_zookeeper_data PURE DEPS quorate_znode quorate_state quorate_codec quorate_env quorate_base TEST_DEPS quorate_storage)

@@ -1,1 +1,0 @@
-quorate_library(quorate_zookeeper_move COLD DEPS quorate_client quorate_zookeeper_data quorate_znode quorate_env_posix quorate_codec quorate_env quorate_base)

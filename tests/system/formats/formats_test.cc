@@ -1,0 +1,715 @@
+// The bytes of each message between nodes and of each stored record, as every released version wrote them.
+//
+// version_N.txt has what version N added: a name and the bytes in hexadecimal, one line each. The test reads the bytes
+// with today's decoders and writes them again, and the result must be the same. A file never changes after its release.
+// If you add a message, a record or a field, add it to all_formats(): QUORATE_REWRITE=1 appends the missing lines to
+// the file of the version that comes next. The files `identity` and `met_lives` are in the data directories beside
+// these files.
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <cstdlib>
+#include <fstream>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "base/version.h"
+#include "codec/added_fields.h"
+#include "consensus/contract/membership_codec.h"
+#include "consensus/multipaxos/acceptor_state.h"
+#include "consensus/multipaxos/messages_for_test.h"
+#include "consensus/paxos/cell.h"
+#include "consensus/paxos/messages_for_test.h"
+#include "consensus/prefix_log/hard_state.h"
+#include "consensus/raft/messages_for_test.h"
+#include "consensus/zab/messages_for_test.h"
+#include "env/memory/record_store.h"
+#include "etcd/auth/auth_state.h"
+#include "etcd/store/command.h"
+#include "etcd/store/image.h"
+#include "etcd/store/records/record.h"
+#include "etcd/store/records/version_record.h"
+#include "group/host/member_url_book.h"
+#include "group/machine/value_machine.h"
+#include "group/message.h"
+#include "group/repair/payload_repair_message.h"
+#include "group/snapshot/message.h"
+#include "net/peer/frame.h"
+#include "net/peer/handshake.h"
+#include "net/peer/heartbeat.h"
+#include "service/members/change.h"
+#include "service/service_message.h"
+#include "testing/fakes/loop.h"
+#include "wal/log_format.h"
+#include "zookeeper/tree/command.h"
+#include "zookeeper/tree/record.h"
+
+namespace quorate {
+namespace {
+
+/// A released version has all numbers below this one.
+constexpr Version kVersionOfToday = kNextVersion - 1;
+
+struct Format {
+  std::string name;
+  std::string written;                              ///< by today's encoder
+  std::function<std::string(const Buffer&)> again;  ///< decodes and encodes; empty: the bytes are refused
+};
+
+std::string joined(const std::vector<Buffer>& parts) {
+  std::string bytes;
+  for (const Buffer& part : parts) {
+    bytes += part.view();
+  }
+  return bytes;
+}
+
+std::string text(const Buffer& bytes) { return std::string(bytes.view()); }
+
+/// A format whose decoder returns an optional or a Result, and whose encoder takes its value.
+template <class Decode, class Encode>
+auto again(Decode decode, Encode encode) {
+  return [=](const Buffer& bytes) {
+    const auto value = decode(bytes);
+    return value ? std::string(encode(*value)) : std::string();
+  };
+}
+
+// ---- consensus ------------------------------------------------------------------------------------------
+
+template <class Message>
+void add_messages(std::vector<Format>& formats, const std::string& protocol, const std::vector<Message>& messages,
+                  std::optional<Message> (*decode)(ByteView, Version, codec::UnknownField*),
+                  const std::vector<std::string>& names) {
+  ASSERT_EQ(messages.size(), names.size()) << protocol;
+  for (std::size_t i = 0; i < messages.size(); ++i) {
+    formats.push_back({protocol + "." + names[i], text(encode(messages[i])),
+                       again([=](const Buffer& bytes) { return decode(bytes.view(), kVersionOfToday, nullptr); },
+                             [](const Message& message) { return text(encode(message)); })});
+  }
+}
+
+void add_raft(std::vector<Format>& formats) {
+  using namespace raft;  // NOLINT(google-build-using-namespace)
+  std::vector<Message> messages = one_of_each();
+  messages.emplace_back(AppendAccepted{Term(3), LogIndex(4), true});
+  messages.emplace_back(HeartbeatResponse{Term(3), 9, LogIndex(4), false, true});
+  add_messages(formats, "raft", messages, &raft::decode,
+               {"pre_vote_request", "pre_vote_response", "vote_request", "vote_response", "append", "append_accepted",
+                "append_rejected", "heartbeat", "heartbeat_response", "commit_notice", "read_request", "read_response",
+                "timeout_now", "append_accepted_uncounted", "heartbeat_response_uncounted"});
+  formats.push_back({"raft.hard_state", text(encode(consensus::HardState{Term(300), NodeId(7)})),
+                     again([](const Buffer& bytes) { return consensus::decode_hard_state(bytes.view()); },
+                           [](const consensus::HardState& state) { return text(encode(state)); })});
+}
+
+void add_multipaxos(std::vector<Format>& formats) {
+  using namespace multipaxos;  // NOLINT(google-build-using-namespace)
+  add_messages(formats, "multipaxos", one_of_each(), &multipaxos::decode,
+               {"inquiry", "inquiry_answer", "prepare", "promise", "promised_run", "refused", "accept", "accepted",
+                "decide", "learn_request", "learned", "confirmed", "heartbeat", "heartbeat_answer", "noted",
+                "read_request", "read_answer", "campaign_now"});
+  const AcceptorState state{.promised = Ballot{3, 2}.term(),
+                            .proposer = NodeId(2),
+                            .votes = {{LogIndex(4), LogIndex(9), Ballot{3, 2}.term()}}};
+  formats.push_back({"multipaxos.acceptor_state", text(encode(state)),
+                     again([](const Buffer& bytes) { return decode_acceptor_state(bytes.view()); },
+                           [](const AcceptorState& one) { return text(encode(one)); })});
+  formats.push_back({"multipaxos.decided", text(encode_decided(LogIndex(300))),
+                     again([](const Buffer& bytes) { return decode_decided(bytes.view()); },
+                           [](LogIndex decided) { return text(encode_decided(decided)); })});
+}
+
+void add_zab(std::vector<Format>& formats) {
+  using namespace zab;  // NOLINT(google-build-using-namespace)
+  std::vector<Message> messages = one_of_each();
+  messages.emplace_back(AppendAccepted{Term(3), LogIndex(4)});
+  messages.emplace_back(HeartbeatResponse{Term(3), 9, LogIndex(4)});
+  add_messages(
+      formats, "zab", messages, &zab::decode,
+      {"notification", "notification_response", "new_epoch", "ack_epoch", "sync", "broadcast",
+       "append_accepted_uncounted", "append_rejected", "heartbeat", "heartbeat_response_uncounted", "commit_notice",
+       "read_request", "read_response", "timeout_now", "append_accepted", "heartbeat_response"});
+}
+
+void add_paxos(std::vector<Format>& formats) {
+  using namespace paxos;  // NOLINT(google-build-using-namespace)
+  add_messages(formats, "paxos", one_of_each(), &paxos::decode,
+               {"prepare", "promise", "accept", "accepted", "refused", "decided", "survey", "survey_answer"});
+  const auto cell_again = again([](const Buffer& bytes) { return decode_cell(bytes); },
+                                [](const AcceptorCell& cell) { return text(encode(cell)); });
+  const Buffer value = Buffer::copy_of("value");
+  formats.push_back({"paxos.cell", text(encode(AcceptorCell{kBallot, kOther, value, false})), cell_again});
+  formats.push_back({"paxos.decided_cell", text(encode(AcceptorCell{kBallot, Ballot(), value, true})), cell_again});
+  formats.push_back({"paxos.floor", text(encode_floor(kBallot)),
+                     again([](const Buffer& bytes) { return decode_floor(bytes.view()); },
+                           [](const Ballot& floor) { return text(encode_floor(floor)); })});
+}
+
+consensus::Configuration some_configuration() {
+  return {{.voters = {NodeId(1), NodeId(300)}, .outgoing_voters = {NodeId(2)}, .learners = {NodeId(9)}},
+          {{NodeId(1), "http://a:1"}, {NodeId(9), "http://b:1,http://b:2", true}}};
+}
+
+void add_memberships(std::vector<Format>& formats) {
+  using namespace consensus;  // NOLINT(google-build-using-namespace)
+  Membership weighted = some_configuration().membership;
+  weighted.weights = {{0, NodeId(1), 3}, {7, NodeId(2), 1}, {7, NodeId(300), 200}};
+  formats.push_back({"membership", text(encode_membership(some_configuration().membership)),
+                     again([](const Buffer& bytes) { return decode_membership(bytes.view()); },
+                           [](const Membership& one) { return text(encode_membership(one)); })});
+  formats.push_back({"membership_with_weights", text(encode_membership(weighted)),
+                     again([](const Buffer& bytes) { return decode_membership(bytes.view()); },
+                           [](const Membership& one) { return text(encode_membership(one)); })});
+  formats.push_back({"configuration", text(encode_configuration(some_configuration())),
+                     again([](const Buffer& bytes) { return decode_configuration(bytes.view()); },
+                           [](const Configuration& one) { return text(encode_configuration(one)); })});
+}
+
+// ---- groups ---------------------------------------------------------------------------------------------
+
+std::string group_message(ByteView core_bytes, std::span<const storage::LogEntry> entries) {
+  std::string scratch;
+  std::vector<Buffer> parts;
+  group::encode_message(core_bytes, entries, scratch, parts);
+  return joined(parts);
+}
+
+std::string group_message_again(const Buffer& bytes) {
+  group::GroupMessage message;
+  if (!group::decode_message(bytes, message)) {
+    return {};
+  }
+  std::vector<storage::LogEntry> entries;
+  for (const consensus::Entry& entry : message.entries) {
+    entries.push_back({entry.id, static_cast<std::uint8_t>(entry.kind), entry.payload});
+  }
+  return group_message(message.core_bytes, entries);
+}
+
+void add_groups(std::vector<Format>& formats) {
+  using namespace group;  // NOLINT(google-build-using-namespace)
+  const std::array entries = {storage::LogEntry{{LogIndex(7), Term(3)}, 0, {}},
+                              storage::LogEntry{{LogIndex(8), Term(3)}, 1, Buffer::copy_of("first")},
+                              storage::LogEntry{{LogIndex(9), Term(5)}, 2, Buffer::copy_of("second")}};
+  formats.push_back({"group.message", group_message("core", entries), group_message_again});
+  formats.push_back({"group.message_without_entries", group_message("core", {}), group_message_again});
+
+  const auto snapshot_again = again([](const Buffer& bytes) { return decode_snapshot_message(bytes); },
+                                    [](const SnapshotMessage& one) { return joined(encode_snapshot_message(one)); });
+  const auto add_snapshot = [&](const std::string& name, const SnapshotMessage& message) {
+    formats.push_back({"snapshot." + name, joined(encode_snapshot_message(message)), snapshot_again});
+  };
+  SnapshotChunk chunk{
+      .session = 3, .number = 5, .sizes = {{3, 4}, {1, 0}}, .bytes = Buffer::copy_of("keyvalu!"), .whole = {}};
+  add_snapshot("offer", SnapshotOffer{1, {LogIndex(300), Term(3)}, some_configuration().membership});
+  add_snapshot("offer_for_payloads", SnapshotOffer{1, {LogIndex(300), Term(3)}, some_configuration().membership, true});
+  add_snapshot("want", SnapshotWant{.session = 2, .next = 3, .end = 19, .again = true});
+  add_snapshot("chunk", chunk);
+  chunk.whole = SnapshotChunk::Whole{.sum = 0xDEADBEEF, .records = 1000};
+  add_snapshot("last_chunk", chunk);
+  add_snapshot("end", SnapshotEnd{.session = 4, .outcome = SnapshotEnd::Outcome::has_it});
+
+  const auto repair_again =
+      again([](const Buffer& bytes) { return decode_payload_repair_message(bytes); },
+            [](const PayloadRepairMessage& one) { return joined(encode_payload_repair_message(one)); });
+  const auto add_repair = [&](const std::string& name, const PayloadRepairMessage& message) {
+    formats.push_back({"payload_repair." + name, joined(encode_payload_repair_message(message)), repair_again});
+  };
+  add_repair("question", PayloadQuestion{{{LogIndex(7), Term(2)}, {LogIndex(300), Term(3)}}});
+  add_repair("question_with_snapshot", PayloadQuestion{{{LogIndex(7), Term(2)}}, true});
+  add_repair("answer", PayloadAnswer{{LogIndex(7), Term(2)}, Buffer::copy_of("payload")});
+  add_repair("needless", PayloadNeedless{});
+
+  const MembersAnswer answer{ClusterId(7), some_configuration(), {.phase_1 = 4, .phase_2 = 2}};
+  formats.push_back({"peer.members", text(encode_members_answer(answer)),
+                     again([](const Buffer& bytes) { return decode_members_answer(bytes.view()); },
+                           [](const MembersAnswer& one) { return text(encode_members_answer(one)); })});
+}
+
+// ---- peers ----------------------------------------------------------------------------------------------
+
+std::string framed(const peer::Frame& frame) {
+  peer::FrameBatch batch;
+  batch.add(frame, {&frame.body, 1});
+  std::string bytes;
+  for (const Buffer& chunk : batch.chunks()) {
+    bytes += chunk.view();
+  }
+  return bytes;
+}
+
+void add_peers(std::vector<Format>& formats) {
+  using namespace peer;  // NOLINT(google-build-using-namespace)
+  formats.push_back({"peer.frame",
+                     framed({.type = FrameType::message,
+                             .channel = 2,
+                             .group = GroupId(3),
+                             .sender = Incarnation(4),
+                             .body = Buffer::copy_of("body")}),
+                     [](const Buffer& bytes) {
+                       FrameReader reader(1U << 10);
+                       reader.add(bytes);
+                       Frame frame;
+                       return reader.next(frame) == FrameReader::Found::frame ? framed(frame) : std::string();
+                     }});
+  Hello hello{.cluster = ClusterId(7), .from = NodeId(1), .to = NodeId(2), .attempt = 5};
+  hello.instance = {Incarnation(3), 0xB1, 0x57};
+  hello.consensus = "multipaxos";
+  hello.quorum_sizes = {.phase_1 = 4, .phase_2 = 2};
+  hello.runs_as = 1;
+  formats.push_back({"peer.hello", encode_hello(hello),
+                     again([](const Buffer& bytes) { return decode_hello(bytes.view()); },
+                           [](const Hello& one) { return encode_hello(one); })});
+  formats.push_back({"peer.question", encode_question({}), [](const Buffer& bytes) {
+                       return is_question(bytes.view()) ? encode_question({}) : std::string();
+                     }});
+  formats.push_back({"peer.refusal", encode_refusal({RefusalCode::wrong_node, "wrong node"}),
+                     again([](const Buffer& bytes) { return decode_refusal(bytes.view()); },
+                           [](const Refusal& one) { return encode_refusal(one); })});
+  formats.push_back(
+      {"peer.heartbeat",
+       text(encode_heartbeat({.sent_at = 5'000, .echo = 4'000, .held = 300, .wall_ms = 1'700'000'000'000})),
+       again([](const Buffer& bytes) { return decode_heartbeat(bytes.view()); },
+             [](const Heartbeat& one) { return text(encode_heartbeat(one)); })});
+}
+
+// ---- services -------------------------------------------------------------------------------------------
+
+std::string service_message_again(const Buffer& bytes) {
+  codec::Reader reader(bytes.view());
+  codec::Writer writer;
+  service::MessageHead head;
+  if (!service::read_head(reader, head)) {
+    return {};
+  }
+  service::write_head(writer, head);
+  while (!reader.at_end()) {
+    service::Item item;
+    if (!service::read_item(reader, item) || item.is_unknown) {
+      return {};
+    }
+    service::write_item(writer, item);
+  }
+  return writer.take();
+}
+
+void add_services(std::vector<Format>& formats) {
+  using namespace service;  // NOLINT(google-build-using-namespace)
+  codec::Writer message;
+  write_head(message, {.from = Incarnation(7), .to = Incarnation(9), .sequence = 11});
+  write_item(message, {.kind = ItemKind::propose, .detail = 3, .number = 300, .attempt = 5, .bytes = "request"});
+  write_item(message, {.kind = ItemKind::refuse, .detail = 2, .number = 6, .attempt = 7});
+  write_item(message, {.kind = ItemKind::ask, .detail = 1, .number = 6, .attempt = 7, .bytes = "question"});
+  write_item(message, {.kind = ItemKind::answer, .number = 6, .attempt = 7, .bytes = "answer"});
+  write_item(message,
+             {.kind = ItemKind::propose_in_term, .detail = 1, .number = 5, .term = Term(300), .bytes = "request"});
+  write_item(message, {.kind = ItemKind::hello});
+  formats.push_back({"service.message", message.take(), service_message_again});
+
+  const auto change_again = again([](const Buffer& bytes) { return decode_member_change(bytes.view()); },
+                                  [](const MemberChange& one) { return text(encode_member_change(one)); });
+  const MemberChange added{
+      .kind = MemberChange::Kind::add, .node = NodeId(9), .max_learners = 1, .urls = "http://a:1", .voters = {}};
+  const MemberChange set{.kind = MemberChange::Kind::set, .node = {}, .urls = {}, .voters = {NodeId(1), NodeId(300)}};
+  formats.push_back({"service.member_added", text(encode_member_change(added)), change_again});
+  formats.push_back({"service.members_set", text(encode_member_change(set)), change_again});
+  const MemberChange followed{
+      .kind = MemberChange::Kind::follow, .voters = {NodeId(1), NodeId(300)}, .learners = {NodeId(9)}};
+  formats.push_back({"service.members_followed", text(encode_member_change(followed)), change_again});
+}
+
+// ---- storage --------------------------------------------------------------------------------------------
+
+constexpr storage::SegmentIdentity kSegment{.log_id = 7, .sequence = 2};
+
+/// One frame at the beginning of a segment.
+std::string log_frame(GroupId group, WriteSeq write_seq, const std::vector<storage::LogOp>& ops) {
+  std::string bytes(storage::kFrameHeadBytes, '\0');
+  std::vector<std::uint32_t> checksums;
+  storage::append_group_meta(bytes, group, write_seq, ops, checksums);
+  const auto meta_size = static_cast<std::uint32_t>(bytes.size() - storage::kFrameHeadBytes);
+  for (const storage::LogOp& op : ops) {
+    bytes += op.entry.payload.view();
+  }
+  storage::seal_frame(bytes, 0,
+                      {.batch_start = 4096, .size = static_cast<std::uint32_t>(bytes.size()), .meta_size = meta_size},
+                      kSegment, 4096);
+  return bytes;
+}
+
+std::string log_end(storage::FrameKind kind, const storage::EndFrame& end) {
+  std::string bytes;
+  storage::append_end_frame(bytes, kind, end);
+  const auto size = static_cast<std::uint32_t>(bytes.size());
+  storage::seal_frame(
+      bytes, 0,
+      {.batch_start = 4096, .size = size, .meta_size = size - static_cast<std::uint32_t>(storage::kFrameHeadBytes)},
+      kSegment, 4096);
+  return bytes;
+}
+
+std::string log_frame_again(const Buffer& bytes) {
+  std::optional<storage::Frame> frame = storage::decode_frame(bytes.view());
+  if (!frame) {
+    return {};
+  }
+  for (const storage::Frame::Payload& payload : frame->payloads) {
+    frame->ops[payload.op].entry.payload = bytes.slice(payload.offset, payload.size);
+  }
+  return frame->kind == storage::FrameKind::group ? log_frame(frame->group, frame->write_seq, frame->ops)
+                                                  : log_end(frame->kind, frame->end);
+}
+
+void add_log(std::vector<Format>& formats) {
+  using namespace storage;  // NOLINT(google-build-using-namespace)
+  using Kind = LogOp::Kind;
+  const EntryId id{LogIndex(300), Term(3)};
+  const Buffer blob = Buffer::copy_of("blob");
+  const std::vector<LogOp> ops = {
+      {.kind = Kind::set_state, .entry = {}, .key = {}, .blob = blob},
+      {.kind = Kind::put, .entry = {id, 1, Buffer::copy_of("payload")}, .key = {}, .blob = {}},
+      {.kind = Kind::truncate_from, .entry = {{LogIndex(301), Term()}, 0, {}}, .key = {}, .blob = {}},
+      {.kind = Kind::discard_below, .entry = {id, 0, {}}, .generation = Generation(2), .key = {}, .blob = blob},
+      {.kind = Kind::reset_to, .entry = {id, 0, {}}, .generation = Generation(3), .key = {}, .blob = blob},
+      {.kind = Kind::set_cell, .entry = {}, .key = Buffer::copy_of("key"), .blob = blob},
+      {.kind = Kind::restore_base, .entry = {id, 0, {}}, .generation = Generation(4), .key = {}, .blob = blob}};
+  formats.push_back({"log.frame", log_frame(GroupId(1), WriteSeq(9), ops), log_frame_again});
+  formats.push_back({"log.removal",
+                     log_frame(GroupId(1), WriteSeq(9), {{.kind = Kind::remove_group, .generation = Generation(4)}}),
+                     log_frame_again});
+  formats.push_back(
+      {"log.batch_end", log_end(FrameKind::batch_end, {.first_live = 2, .uncertain_tail = true}), log_frame_again});
+  formats.push_back({"log.segment_end", log_end(FrameKind::segment_end, {.first_live = 2}), log_frame_again});
+  // Only the first copy: zeros and the second copy follow.
+  const auto copy_of = [](const SegmentHeader& header) {
+    return encode_segment_header(header).substr(0, kHeaderCopyBytes);
+  };
+  formats.push_back({"log.segment_header",
+                     copy_of({.log_id = 7,
+                              .sequence = 3,
+                              .first_live = 2,
+                              .capacity = 1U << 20,
+                              .previous_cut_at = 5000,
+                              .uncertain_tail = true}),
+                     again(
+                         [](const Buffer& bytes) {
+                           std::string block = text(bytes);
+                           block.resize(kSegmentHeaderBytes, '\0');
+                           return decode_segment_header(block);
+                         },
+                         copy_of)});
+}
+
+// ---- the key-value store --------------------------------------------------------------------------------
+
+std::string revision_again(const Buffer& bytes) {
+  const Result<kv::RecordView> view = kv::read_record(bytes.view());
+  if (!view) {
+    return {};
+  }
+  kv::NewRecord record = kv::NewRecord::make({}, view->kv, view->tombstone);
+  if (view->last) {
+    record.mark_last();
+  }
+  return text(record.buffer()).substr(kv::kRevisionKeyBytes);
+}
+
+void add_store(std::vector<Format>& formats) {
+  using namespace kv;  // NOLINT(google-build-using-namespace)
+  const state::CommandHeader header{.kind = std::to_underlying(CommandKind::lease_revoke),
+                                    .request = {NodeId(1), Incarnation(9), 300},
+                                    .time = {1'700'000'000'000},
+                                    .decided = 77};
+  formats.push_back(
+      {"command", text(state::encode_command(header, "request")),
+       again([](const Buffer& bytes) { return state::decode_command(bytes.view()); },
+             [](const state::Command& one) { return text(state::encode_command(one.header, one.request)); })});
+  formats.push_back({"kv.meta", text(encode_meta({.applied = LogIndex(300), .revision = 40, .compact_revision = 7})),
+                     again([](const Buffer& bytes) { return decode_meta(bytes.view()); },
+                           [](const Meta& one) { return text(encode_meta(one)); })});
+  formats.push_back({"kv.lease", text(encode_lease(60)),
+                     again([](const Buffer& bytes) { return decode_lease(bytes.view()); },
+                           [](std::int64_t ttl) { return text(encode_lease(ttl)); })});
+  formats.push_back({"kv.version", text(encode_version_record({.version = 1})),
+                     again([](const Buffer& bytes) { return read_version_record(bytes.view()); },
+                           [](const VersionRecord& one) { return text(encode_version_record(one)); })});
+  formats.push_back({"kv.version_of_member", text(with_version(Buffer(), 1)), [](const Buffer& bytes) {
+                       return text(with_version(Buffer(), published_version(bytes.view())));
+                     }});
+  formats.push_back(
+      {"kv.member_urls",
+       consensus::member_urls_text({.node = NodeId(1), .urls = "http://a:1,http://b:1", .will_vote = true}),
+       [](const Buffer& bytes) {
+         return consensus::member_urls_text(consensus::member_urls_from_text(NodeId(1), bytes.view()));
+       }});
+  formats.push_back({"kv.auth_status", text(auth::encode_status({.is_enabled = true, .revision = 300})),
+                     again([](const Buffer& bytes) { return auth::read_status(bytes.view()); },
+                           [](const auth::AuthStatus& one) { return text(auth::encode_status(one)); })});
+  const auth::User user{.password = "hash", .roles = {"reader", "root"}};
+  formats.push_back({"kv.user", text(auth::encode_user("name", user)),
+                     again([](const Buffer& bytes) { return auth::read_user(bytes.view()); },
+                           [](const auth::User& one) { return text(auth::encode_user("name", one)); })});
+  const auth::Role role{.permissions = {{auth::Permission::write, "a", "b"}, {auth::Permission::read_write, "c", ""}}};
+  formats.push_back({"kv.role", text(auth::encode_role("name", role)),
+                     again([](const Buffer& bytes) { return auth::read_role(bytes.view()); },
+                           [](const auth::Role& one) { return text(auth::encode_role("name", one)); })});
+  const auth::Request request{.name = "name",
+                              .role = "role",
+                              .no_password = true,
+                              .password = "hash",
+                              .has_permission = true,
+                              .permission = role.permissions[0],
+                              .token = "token"};
+  formats.push_back({"kv.auth_request", text(auth::encode_request(request)),
+                     again([](const Buffer& bytes) { return auth::read_request(bytes.view()); },
+                           [](const auth::Request& one) { return text(auth::encode_request(one)); })});
+  const auth::CallersRequest asked{
+      .caller = {.kind = auth::Caller::Kind::user, .user = "name", .revision = 300}, .kind = 1, .request = "request"};
+  formats.push_back({"kv.callers_request", text(auth::encode(asked)),
+                     again([](const Buffer& bytes) { return auth::read_callers_request(bytes.view()); },
+                           [](const auth::CallersRequest& one) { return text(auth::encode(one)); })});
+  formats.push_back({"kv.version_raise",
+                     text(encode_version_raise({.version = 1, .members = {NodeId(1), NodeId(300)}})),
+                     again([](const Buffer& bytes) { return read_version_raise(bytes.view()); },
+                           [](const VersionRaise& one) { return text(encode_version_raise(one)); })});
+  const codec::KeyValue pair{
+      .key = "key", .create_revision = 2, .mod_revision = 300, .version = 4, .value = "value", .lease = 77};
+  for (const bool is_tombstone : {false, true}) {
+    NewRecord record = NewRecord::make({}, is_tombstone ? codec::KeyValue{.key = "key"} : pair, is_tombstone);
+    record.mark_last();
+    formats.push_back({is_tombstone ? "kv.tombstone" : "kv.revision", text(record.buffer()).substr(kRevisionKeyBytes),
+                       revision_again});
+  }
+}
+
+// ---- small services -------------------------------------------------------------------------------------
+
+/// The smallest value that a small service can have.
+struct TextValue {
+  std::string text = "value";
+  [[nodiscard]] Buffer execute(ByteView command) {
+    text = command;
+    return {};
+  }
+  [[nodiscard]] Buffer read(ByteView /*query*/) const { return save(); }
+  [[nodiscard]] Buffer save() const { return Buffer::copy_of(text); }
+  [[nodiscard]] bool load(ByteView saved) {
+    text = saved;
+    return true;
+  }
+};
+
+/// Its state machine, which reads and writes its record as part of a snapshot.
+class SmallService final : public state::ReplyObserver {
+ public:
+  [[nodiscard]] Status restore(ByteView record) {
+    machine_.begin_restore(state::kFirstGeneration);
+    QUORATE_TRY(machine_.restore("\1", record));
+    QUORATE_TRY(machine_.finish_restore());
+    machine_.adopt_restored();
+    return {};
+  }
+  [[nodiscard]] std::string record(LogIndex index) {
+    env::RecordBatch batch;
+    static_cast<void>(machine_.collect(index, batch));
+    return text(batch.ops.at(0).value);
+  }
+  [[nodiscard]] LogIndex executed() const { return machine_.executed(); }
+
+  void on_reply(const state::RequestOrigin& /*origin*/, LogIndex /*index*/, Buffer /*reply*/) override {}
+  void on_replaced() override {}
+
+ private:
+  storage::TestLoop loop_;
+  storage::TestEntropy entropy_{1};
+  storage::MemoryRecords memory_;
+  storage::MemoryRecordStore records_{memory_, loop_, loop_, entropy_};
+  state::ValueMachine<TextValue> machine_{GroupId(3), records_, *this};
+};
+
+void add_small_services(std::vector<Format>& formats) {
+  formats.push_back({"small_service.value", SmallService().record(LogIndex(300)), [](const Buffer& bytes) {
+                       SmallService service;
+                       return service.restore(bytes.view()) ? service.record(service.executed()) : std::string();
+                     }});
+}
+
+// ---- the znode store ------------------------------------------------------------------------------------
+
+/// `decode`: one of the functions for the commands.
+template <class Command>
+void add_znode_command(std::vector<Format>& formats, const std::string& name, const Command& command,
+                       std::optional<Command> (*decode)(ByteView)) {
+  formats.push_back({"znode." + name, text(znode::encode(command)),
+                     again([decode](const Buffer& bytes) { return decode(bytes.view()); },
+                           [](const Command& one) { return text(znode::encode(one)); })});
+}
+
+template <class Record>
+void add_znode_record(std::vector<Format>& formats, const std::string& name, const Record& record) {
+  formats.push_back({"znode." + name, znode::encode(record), [](const Buffer& bytes) {
+                       Record one;
+                       return znode::decode(bytes.view(), one) ? znode::encode(one) : std::string();
+                     }});
+}
+
+void add_znode_node(std::vector<Format>& formats, const std::string& name, const znode::NodeImage& node,
+                    const znode::AccessTable& access) {
+  formats.push_back({"znode." + name, znode::encode(node, access), [](const Buffer& bytes) {
+                       znode::AccessTable lists;
+                       znode::NodeImage one;
+                       return znode::decode(bytes.view(), one, lists) ? znode::encode(one, lists) : std::string();
+                     }});
+}
+
+void add_znodes(std::vector<Format>& formats) {
+  using namespace znode;  // NOLINT(google-build-using-namespace)
+  constexpr std::string_view kPassword = "0123456789abcdef";
+  const std::string identities = Caller::encode({{"ip", "10.0.0.7"}});
+  add_znode_command(formats, "connect", ConnectCommand{.session = 7, .timeout_ms = 10'000, .password = kPassword},
+                    &decode_connect);
+  add_znode_command(formats, "write",
+                    WriteCommand{.session = 7,
+                                 .attachment = 300,
+                                 .sequence = 2,
+                                 .identities = identities,
+                                 .operation = std::to_underlying(Operation::set_data),
+                                 .body = "request"},
+                    &decode_write);
+  codec::Writer writes;
+  append_write(writes, std::to_underlying(Operation::set_data), "request");
+  append_write(writes, std::to_underlying(Operation::close_session), "");
+  add_znode_command(
+      formats, "write_batch",
+      WriteBatchCommand{
+          .session = 7, .attachment = 300, .sequence = 2, .identities = identities, .writes = writes.view()},
+      &decode_write_batch);
+  add_znode_command(formats, "expire", ExpireCommand{.session = 7, .attachment = 300}, &decode_expire);
+  add_znode_command(formats, "tool", ToolCommand{.operation = std::to_underlying(Operation::create), .body = "request"},
+                    &decode_tool);
+
+  add_znode_record(formats, "state", StateRecord{.index = LogIndex(300), .zxid = (std::int64_t{3} << 32) + 1});
+  add_znode_record(formats, "children", ChildrenImage{.zxid = (std::int64_t{3} << 32) + 1, .created = 300});
+  Session session{.attachment = 300, .sequence = 2, .timeout_ms = 10'000};
+  std::ranges::copy(kPassword, session.password.begin());
+  add_znode_record(formats, "session", session);
+  AccessTable access;
+  NodeImage node{.created_zxid = 300,
+                 .modified_zxid = 302,
+                 .created_ms = 1'700'000'000'000,
+                 .modified_ms = 1'700'000'000'500,
+                 .version = 2,
+                 .access_version = 1};
+  add_znode_node(formats, "node_without_data", node, access);
+  node.owner = 7;
+  node.access = access.use({{31, {"digest", "user:hash"}}, {1, {"world", "anyone"}}});
+  node.data = "data";
+  add_znode_node(formats, "node", node, access);
+}
+
+std::vector<Format> all_formats() {
+  std::vector<Format> formats;
+  for (auto* add : {add_raft, add_multipaxos, add_zab, add_paxos, add_memberships, add_groups, add_peers, add_services,
+                    add_log, add_store, add_small_services, add_znodes}) {
+    add(formats);
+  }
+  return formats;
+}
+
+// ---- the files ------------------------------------------------------------------------------------------
+
+std::string file_of(Version version) { return "version_" + std::to_string(version) + ".txt"; }
+
+std::string to_hex(const std::string& bytes) {
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string hex;
+  for (const char byte : bytes) {
+    hex += kDigits[static_cast<unsigned char>(byte) >> 4];
+    hex += kDigits[static_cast<unsigned char>(byte) & 15];
+  }
+  return hex;
+}
+
+std::string from_hex(const std::string& hex) {
+  std::string bytes;
+  for (std::size_t i = 0; i + 1 < hex.size(); i += 2) {
+    bytes += static_cast<char>(std::stoi(hex.substr(i, 2), nullptr, 16));
+  }
+  return bytes;
+}
+
+/// Name and hexadecimal bytes of each line.
+std::vector<std::pair<std::string, std::string>> lines_of(Version version) {
+  std::vector<std::pair<std::string, std::string>> lines;
+  std::ifstream file(file_of(version));
+  for (std::string name, hex; file >> name >> hex;) {
+    lines.emplace_back(name, hex);
+  }
+  return lines;
+}
+
+TEST(Formats, WhatEveryVersionWroteIsReadAndWrittenAgain) {
+  const std::vector<Format> formats = all_formats();
+  for (Version version = 1; version <= kVersionOfToday; ++version) {
+    for (const auto& [name, hex] : lines_of(version)) {
+      const auto format = std::ranges::find(formats, name, &Format::name);
+      ASSERT_NE(format, formats.end()) << file_of(version) << ": " << name << " is no format any more";
+      EXPECT_EQ(to_hex(format->again(Buffer::adopt(from_hex(hex)))), hex) << file_of(version) << ": " << name;
+    }
+  }
+}
+
+TEST(Formats, WhatIsWrittenTodayIsInAFile) {
+  std::string missing;
+  for (const Format& format : all_formats()) {
+    EXPECT_EQ(to_hex(format.again(Buffer::copy_of(format.written))), to_hex(format.written)) << format.name;
+    bool is_known = false;
+    for (Version version = 1; version <= kVersionOfToday; ++version) {
+      const auto lines = lines_of(version);
+      is_known |= std::ranges::count(lines, std::pair(format.name, to_hex(format.written))) > 0;
+    }
+    if (!is_known) {
+      missing += format.name + " " + to_hex(format.written) + "\n";
+    }
+  }
+  const char* const rewrite = std::getenv("QUORATE_REWRITE");
+  if (rewrite != nullptr && *rewrite != '\0') {
+    std::ofstream(file_of(kVersionOfToday), std::ios::app) << missing;
+  } else {
+    EXPECT_EQ(missing, "") << "Version " << kVersionOfToday
+                           << " does not write these bytes. If it is released, the change "
+                           << "needs a new version (src/base/version.h); else QUORATE_REWRITE=1 adds the lines to "
+                           << file_of(kVersionOfToday);
+  }
+}
+
+TEST(Formats, AnUnknownCriticalFieldOfARecordIsNamed) {
+  codec::Writer fields;
+  codec::write_critical_field(fields, 4, 9, "");
+  const std::string field = fields.take();
+  codec::Writer value;
+  value.u8(2);  // the format with added fields
+  value.u64(300);
+  value.sized_bytes(field);
+  const auto key = [](kv::RecordKind kind) { return std::string(1, static_cast<char>(kind)); };
+  kv::Image image(kVersionOfToday);
+  ASSERT_TRUE(image.add(key(kv::RecordKind::meta), kv::encode_meta({}).view()));
+  const std::string status = text(auth::encode_status({.is_enabled = true, .revision = 3})) + field;
+  const Status results[] = {SmallService().restore(value.view()), image.add(key(kv::RecordKind::auth), status)};
+  for (const Status& result : results) {
+    ASSERT_FALSE(result);
+    EXPECT_EQ(result.error().code, ErrorCode::newer_format);
+    EXPECT_TRUE(result.error().text.contains("has field 4, which version 9 has added")) << result.error().text;
+  }
+}
+
+}  // namespace
+}  // namespace quorate
