@@ -1,11 +1,16 @@
 #!/usr/bin/env python3
-"""Rejects includes that tools/layers.toml does not allow, cycles between folders, and protocol names in folders that serve
-all.
+"""Checks the tree against tools/layers.toml. Rejects includes that it does not allow, cycles between folders, protocol names
+in folders that serve all, and what breaks one of the three rules of the tree:
+
+1. The platform and the server include no product, and no product includes another. The known exceptions may only shrink.
+2. Inside a product, no folder includes a higher layer. Pure folders include only pure ones.
+3. Folders stay small, and the larger ones have a README.
 
     tools/check_layers.py [--root DIR]   one line per violation, exit code 1 if there is any
 """
 
 import argparse
+import collections
 import pathlib
 import re
 import sys
@@ -13,6 +18,7 @@ import tomllib
 
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')
 TEST_FILE = re.compile(r"_(test|conformance)\.(h|cc)$|_test_\w+\.h$")  # not part of what ships
+SOURCE_FILE = re.compile(r"(?!test_.*\.py$|.*_test\.py$).*\.(h|cc|py)")
 COMMENT = re.compile(r'//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"', re.S)
 
 
@@ -64,6 +70,9 @@ class Layers:
         self.neutral_folders = neutral["folders"]
         self.protocol_name = re.compile("|".join(neutral["names"]) or r"(?!)", re.I)
         self.exceptions = {(f"src/{file}", target) for file, targets in rules.get("exceptions", {}).items() for target in targets}
+        self.unused_exceptions = set(self.exceptions)
+        self.products = rules.get("products", {"names": [], "layers": [], "pure": []})
+        self.limits = rules.get("limits")
         self.violations = []
         self.edges = {}
 
@@ -77,6 +86,10 @@ class Layers:
             for path in sorted((self.root / "src" / folder).rglob("*")):
                 if path.is_file() and self.folder_of(path.parent.relative_to(self.root / "src").as_posix()) == folder:
                     self.check_names(path)
+        for file, target in sorted(self.unused_exceptions):
+            self.violations.append(f"tools/layers.toml: {file} no longer includes {target}: remove it from [exceptions]")
+        if self.limits:
+            self.check_sizes()
         cycle = find_cycle(self.edges)
         if cycle:
             self.violations.append(f"cycle between folders: {' -> '.join(cycle)}")
@@ -87,9 +100,51 @@ class Layers:
             for target in rule["may"] + rule.get("test", []):
                 if target not in self.folders:
                     self.violations.append(f"tools/layers.toml: {name} may include {target}, which has no entry")
+            product, layer = self.product_of(name)
+            if product and layer in self.products["pure"] and not rule.get("pure"):
+                self.violations.append(f"tools/layers.toml: {name} must be pure, as {layer} is in every product")
+            for target in rule["may"]:
+                if reason := self.objection(name, target):
+                    self.violations.append(f"tools/layers.toml: {name} may not include {target}: {reason}")
         cycle = find_cycle({name: set(rule["may"]) for name, rule in self.folders.items()})
         if cycle:
             self.violations.append(f"tools/layers.toml allows a cycle: {' -> '.join(cycle)}")
+
+    def product_of(self, folder):
+        """("etcd", "store") for etcd/store; (None, None) for a folder of no product."""
+        top, _, rest = folder.partition("/")
+        return (top, rest.partition("/")[0]) if top in self.products["names"] else (None, None)
+
+    def objection(self, folder, target):
+        """Why the table must not allow this edge, or None."""
+        if self.folders[folder].get("pure") and not self.folders.get(target, {"pure": True}).get("pure"):
+            return "a pure folder includes only pure ones"
+        if folder.startswith(("apps/", "tests/", "testing/")):
+            return None
+        (product, layer), (other_product, other_layer) = self.product_of(folder), self.product_of(target)
+        if other_product not in (None, product):
+            return f"only programs and src/testing know {other_product} from outside"
+        if layer != "sim" and (other_layer == "sim" or target.startswith(("tests/", "testing/"))):
+            return "a node includes nothing of the simulator"
+        heights = {name: height for height, names in enumerate(self.products["layers"]) for name in names.split()}
+        if layer in heights and heights.get(other_layer, 0) > heights[layer]:
+            return "it is a higher layer of the product"
+        return None
+
+    def check_sizes(self):
+        tops, most = sum(path.is_dir() for path in (self.root / "src").iterdir()), self.limits["folders_in_src"]
+        if tops > most:
+            self.violations.append(f"src has {tops} folders, at most {most}")
+        sources = collections.Counter(
+            path.parent.relative_to(self.root)
+            for top in ("src", "apps", "tests", "bench", "tools") for path in (self.root / top).rglob("*")
+            if SOURCE_FILE.fullmatch(path.name) and not TEST_FILE.search(path.name))
+        for directory, count in sorted(sources.items()):
+            if count > self.limits["sources_in_folder"]:
+                self.violations.append(f"{directory} has {count} source files without tests, at most "
+                                       f"{self.limits['sources_in_folder']}: give one of its subjects a subfolder")
+            if count > self.limits["sources_without_readme"] and not (self.root / directory / "README.md").is_file():
+                self.violations.append(f"{directory} has {count} source files: give it a README.md of a few lines")
 
     def folder_of(self, directory):
         """The folder (an entry of the rules) that a directory belongs to. It includes the subfolders that its entry names."""
@@ -143,7 +198,9 @@ class Layers:
             if included not in rule["may"] + rule.get("test", []):
                 self.violations.append(f"{where}: a test of {folder} may not include {included} ({target})")
             return
-        if (where.partition(":")[0], target) in self.exceptions:
+        include = (where.partition(":")[0], target)
+        if include in self.exceptions and self.product_of(included)[0]:
+            self.unused_exceptions.discard(include)
             return
         self.edges.setdefault(folder, set()).add(included)
         if included not in rule["may"]:
@@ -163,7 +220,7 @@ class Layers:
 
 
 def main():
-    parser = argparse.ArgumentParser(description="Checks the includes under src/ and apps/ against tools/layers.toml.")
+    parser = argparse.ArgumentParser(description="Checks the tree against tools/layers.toml.")
     parser.add_argument("--root", type=pathlib.Path, default=pathlib.Path(__file__).resolve().parent.parent)
     root = parser.parse_args().root
     rules = tomllib.loads((root / "tools/layers.toml").read_text())

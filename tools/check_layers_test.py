@@ -103,5 +103,49 @@ class CheckLayers(unittest.TestCase):
         self.one({"src/wire/w_test.cc": '#include "log/b.h"\n'}, "a test of wire may not include log")
 
 
+def with_products(folders={}, **more):
+    """RULES with the products kv and zk."""
+    own = {"kv/store": {"pure": True, "may": ["base"]}, "kv/api": {"may": ["kv/store"]}, "zk/api": {"may": []},
+           "testing/sim": {"pure": True, "may": ["kv/store"]}, "apps/node": {"may": ["server", "kv/api", "zk/api"]}}
+    products = {"names": ["kv", "zk"], "layers": ["store", "api", "hosting"], "pure": ["store"]}
+    return RULES | {"folder": RULES["folder"] | own | folders, "products": products} | more
+
+
+class RulesOfTheTree(unittest.TestCase):
+    one = CheckLayers.one
+
+    def test_programs_and_the_simulator_may_include_products(self):
+        self.assertEqual(violations({}, with_products()), [])
+
+    def test_the_table_cannot_allow_a_product_in_the_platform_or_in_another_product(self):
+        self.one({}, "server may not include kv/api", rules=with_products({"server": {"may": ["base", "log", "kv/api"]}}))
+        self.one({}, "zk/api may not include kv/store", rules=with_products({"zk/api": {"may": ["kv/store"]}}))
+
+    def test_the_table_cannot_allow_the_simulator_in_a_node(self):
+        self.one({}, "nothing of the simulator", rules=with_products({"zk/api": {"may": ["testing/sim"]}}))
+
+    def test_an_exception_allows_one_include_and_leaves_with_it(self):
+        rules = with_products(exceptions={"server/e.h": ["kv/store/s.h"]})
+        files = {"src/kv/store/s.h": "", "src/kv/store/t.h": "", "src/server/e.h": '#include "kv/store/s.h"\n'}
+        self.assertEqual(violations(files, rules), [])
+        self.one(files | {"src/server/f.h": '#include "kv/store/s.h"\n'}, "src/server/f.h:1", rules=rules)
+        self.one(files | {"src/server/e.h": '#include "kv/store/s.h"\n#include "kv/store/t.h"\n'}, "e.h:2", rules=rules)
+        self.one(files | {"src/server/e.h": ""}, "src/server/e.h no longer includes kv/store/s.h", rules=rules)
+
+    def test_the_layers_of_a_product_hold(self):
+        self.one({}, "higher layer", rules=with_products({"zk/hosting": {"may": []}, "zk/api": {"may": ["zk/hosting"]}}))
+        self.one({}, "zk/store must be pure", rules=with_products({"zk/store": {"may": []}}))
+        self.one({}, "only pure ones", rules=with_products({"zk/store": {"pure": True, "may": ["wire"]}}))
+
+    def test_folders_stay_small_and_explain_themselves(self):
+        limits = {"folders_in_src": 4, "sources_in_folder": 3, "sources_without_readme": 2}
+        rules = with_products(limits=limits)
+        three = {"src/base/b.h": "", "src/base/b.cc": "", "src/base/b_test.cc": ""}
+        self.one(three, "src/base has 3 source files", "README.md", rules=rules)
+        self.assertEqual(violations(three | {"src/base/README.md": ""}, rules), [])
+        self.one(three | {"src/base/README.md": "", "src/base/c.h": ""}, "has 4 source files without tests, at most 3", rules=rules)
+        self.one({"src/kv/store/s.h": ""}, "src has 5 folders, at most 4", rules=rules)
+
+
 if __name__ == "__main__":
     unittest.main()
