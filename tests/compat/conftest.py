@@ -21,7 +21,7 @@ def start_etcd():
     """Starts a real etcd, alone in its cluster, on a data directory; returns its endpoint. start_etcd.kill() kills all."""
     binary = os.environ.get("QUORATE_PEER_ETCD") or shutil.which("etcd")
     if binary is None:
-        pytest.skip("no etcd to compare with: run ./dev conformance, which fetches Debian's")
+        pytest.skip("no etcd to compare with: run ./dev check conformance, which fetches Debian's")
     processes = []
 
     def start(data_dir, peer, *flags):

@@ -9,7 +9,7 @@ import pytest
 from zookeeper_tree import running_tree
 
 
-@pytest.mark.skipif("QUORATE_PEER_ZOOKEEPER" not in os.environ, reason="no jars: ./dev conformance fetches them")
+@pytest.mark.skipif("QUORATE_PEER_ZOOKEEPER" not in os.environ, reason="no jars: ./dev check conformance fetches them")
 def test_curators_recipes_work_while_leaders_are_killed(tmp_path):
     with running_tree(tmp_path / "cluster") as tree:
         command = ["java", "-cp", f"{os.environ['QUORATE_PEER_ZOOKEEPER']}/*", pathlib.Path(__file__).with_name("CuratorRecipes.java"),

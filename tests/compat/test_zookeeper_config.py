@@ -572,7 +572,7 @@ def test_users_log_in_with_sasl(tmp_path, start):
         wrong.link.receive()
 
 
-@pytest.mark.skipif("QUORATE_PEER_ZOOKEEPER" not in os.environ, reason="no jars: ./dev conformance fetches them")
+@pytest.mark.skipif("QUORATE_PEER_ZOOKEEPER" not in os.environ, reason="no jars: ./dev check conformance fetches them")
 def test_the_java_client_logs_in_with_sasl(tmp_path, start):
     module = "org.apache.zookeeper.server.auth.DigestLoginModule required"
     flags = jaas_file(tmp_path, f'Server {{ {module} user_alice="secret"; }};\n'
@@ -589,7 +589,7 @@ def test_the_java_client_logs_in_with_sasl(tmp_path, start):
 def realm(tmp_path):
     """A realm of Kerberos, with a service on 127.0.0.1 and the user alice."""
     if not kerberos_realm.is_there():
-        pytest.skip("no KDC: ./dev conformance unpacks Debian's")
+        pytest.skip("no KDC: ./dev check conformance unpacks Debian's")
     made = kerberos_realm.Realm(tmp_path / "realm")
     try:
         made.service = made.add("zookeeper/127.0.0.1")
@@ -652,7 +652,7 @@ def first_token(service):
     return kerberos.authGSSClientResponse(context)
 
 
-@pytest.mark.skipif("QUORATE_PEER_ZOOKEEPER" not in os.environ, reason="no jars: ./dev conformance fetches them")
+@pytest.mark.skipif("QUORATE_PEER_ZOOKEEPER" not in os.environ, reason="no jars: ./dev check conformance fetches them")
 def test_the_java_client_logs_in_with_kerberos(tmp_path, start, realm):
     server = server_with_kerberos(tmp_path, realm, "sessionRequireClientSASLAuth=true\n")
     start(server)

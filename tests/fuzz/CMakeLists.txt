@@ -1,4 +1,4 @@
-# One line each; built with -DQUORATE_FUZZ=ON by clang, run by `./dev fuzz`.
+# One line each; built with -DQUORATE_FUZZ=ON by clang, run by `./dev check fuzz`.
 quorate_fuzzer(peer_frame_fuzz peer_frame_fuzz.cc DEPS quorate_net_peer)
 quorate_fuzzer(log_segment_fuzz log_segment_fuzz.cc DEPS quorate_wal)
 quorate_fuzzer(rpc_fuzz rpc_fuzz.cc DEPS quorate_net_rpc)

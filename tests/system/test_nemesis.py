@@ -1,4 +1,4 @@
-"""Tests ./dev nemesis itself: the seed decides the schedule, and a run with too few kinds of fault is not clean."""
+"""Tests ./dev check nemesis itself: the seed decides the schedule, and a run with too few kinds of fault is not clean."""
 
 import itertools
 import os

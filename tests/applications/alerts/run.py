@@ -1,4 +1,4 @@
-"""./dev alerts: etcd's alert rules and Grafana dashboards on the metrics of three nodes, read by a real Prometheus.
+"""./dev check alerts: etcd's alert rules and Grafana dashboards on the metrics of three nodes, read by a real Prometheus.
 
 Each panel must have data, a healthy cluster must raise no alert, and each alert must fire at its real fault. Time in the rules passes 20
 times faster than in production. Exit code 0: all of this was so.
@@ -27,7 +27,7 @@ CANNOT_FIRE = {("etcdDatabaseHighFragmentationRatio", "warning")}  # docs/operat
 
 
 def parse(arguments):
-    parser = argparse.ArgumentParser(prog="./dev alerts", description=__doc__.splitlines()[0])
+    parser = argparse.ArgumentParser(prog="./dev check alerts", description=__doc__.splitlines()[0])
     parser.add_argument("--prometheus", type=pathlib.Path, required=True, help="the server's binary")
     parser.add_argument("faults", nargs="*", help="only faults whose names contain one of these texts")
     return parser.parse_args(arguments)

@@ -1,4 +1,4 @@
-"""./dev clickhouse: a table with two replicas, and maps, of ClickHouse with its state in three nodes of Quorate.
+"""./dev check clickhouse: a table with two replicas, and maps, of ClickHouse with its state in three nodes of Quorate.
 
 Debian's server of 2018 has the replicated table. It uses only ZooKeeper's own operations. The newest ClickHouse, as a Python package,
 uses those of ClickHouse Keeper. It cannot copy data between replicas, so it works with maps, which it stores in Quorate. The tree's
@@ -23,7 +23,7 @@ ROWS = 100  # of one insertion
 
 
 def parse(arguments):
-    parser = argparse.ArgumentParser(prog="./dev clickhouse", description=__doc__.splitlines()[0])
+    parser = argparse.ArgumentParser(prog="./dev check clickhouse", description=__doc__.splitlines()[0])
     parser.add_argument("--server", type=pathlib.Path, required=True, help="Debian's clickhouse-server")
     parser.add_argument("--chdb", type=pathlib.Path, required=True, help="a Python that has the package chdb-core")
     parser.add_argument("--rounds", type=int, default=3, help="how often the leader is killed (3)")

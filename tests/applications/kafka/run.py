@@ -1,4 +1,4 @@
-"""./dev kafka: three Kafka brokers with their state in three nodes of Quorate, which they take for ZooKeeper.
+"""./dev check kafka: three Kafka brokers with their state in three nodes of Quorate, which they take for ZooKeeper.
 
 Messages are produced and consumed, and topics created, while the tree's leader is killed again and again. Then the broker that is
 Kafka's controller is killed too. Exit code 0: every acknowledged message was consumed, and each partition has a leader and all
@@ -28,7 +28,7 @@ from zookeeper_tree import Tree  # noqa: E402
 
 
 def parse(arguments):
-    parser = argparse.ArgumentParser(prog="./dev kafka", description=__doc__.splitlines()[0])
+    parser = argparse.ArgumentParser(prog="./dev check kafka", description=__doc__.splitlines()[0])
     parser.add_argument("--jars", type=pathlib.Path, required=True, help="folder with Kafka's jars")
     parser.add_argument("--rounds", type=int, default=3, help="how often the leader is killed (3)")
     parser.add_argument("--login", choices=LOGINS, help="how the brokers log in to Quorate; if not given, they do not")

@@ -1,4 +1,4 @@
-"""./dev kubernetes: a Kubernetes control plane on three members over TLS, whose leaders are killed while clients work.
+"""./dev check kubernetes: a Kubernetes control plane on three members over TLS, whose leaders are killed while clients work.
 
 Exit code 0: everything that kubectl and the API server acknowledged is there, nothing deleted is back, and the controllers go
 on. 1: the output says what is wrong, and where the logs are. The same is done with etcd, for the figures.
@@ -207,7 +207,7 @@ def table(results):
 
 
 def parse(arguments):
-    parser = argparse.ArgumentParser(prog="./dev kubernetes", description=__doc__.splitlines()[0])
+    parser = argparse.ArgumentParser(prog="./dev check kubernetes", description=__doc__.splitlines()[0])
     parser.add_argument("--peer", choices=("none", "etcd"), default="etcd", help="the other system that is measured (etcd)")
     parser.add_argument("--objects", type=int, help="how many are created at first (3000)")
     parser.add_argument("--kills", type=int, help="how many leaders are killed (5)")

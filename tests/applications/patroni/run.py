@@ -1,4 +1,4 @@
-"""./dev patroni: PostgreSQL under Patroni, both from Debian, with its state in three nodes of Quorate over TLS, with a user.
+"""./dev check patroni: PostgreSQL under Patroni, both from Debian, with its state in three nodes of Quorate over TLS, with a user.
 
 Kills Quorate's leader, then PostgreSQL's primary, then both at once. Exit code 0: there were never two primaries, the death of
 a node of Quorate changed nothing, and a new primary came within Patroni's own times. 1: something else happened.
@@ -26,7 +26,7 @@ Programs = collections.namedtuple("Programs", "patroni modules postgresql")
 
 
 def parse(arguments):
-    parser = argparse.ArgumentParser(prog="./dev patroni", description=__doc__.splitlines()[0])
+    parser = argparse.ArgumentParser(prog="./dev check patroni", description=__doc__.splitlines()[0])
     parser.add_argument("--patroni", type=pathlib.Path, required=True, help="folder with Debian's patroni and python3-etcd")
     parser.add_argument("--postgresql", type=pathlib.Path, help="folder with PostgreSQL's programs (Debian's newest)")
     parser.add_argument("--rounds", type=int, default=2, help="how often each fault comes (2)")

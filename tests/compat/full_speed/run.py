@@ -1,4 +1,4 @@
-"""./dev full-speed: runs the client libraries of five languages on one cluster, all at once, each at its highest rate.
+"""./dev check full-speed: runs the client libraries of five languages on one cluster, all at once, each at its highest rate.
 
 No request may fail, and the servers may not end a connection or reset a stream. Clients reconnect silently, so the test reads
 the servers' own counters. Every few seconds one server is stopped for a moment.
@@ -115,7 +115,7 @@ def run(cluster, names, seconds):
 
 
 def main():
-    parser = argparse.ArgumentParser(prog="./dev full-speed", description=__doc__.splitlines()[0])
+    parser = argparse.ArgumentParser(prog="./dev check full-speed", description=__doc__.splitlines()[0])
     parser.add_argument("--minutes", type=float, default=1, help="how long the clients run (1)")
     parser.add_argument("--clients", default=",".join(CLIENTS), help="only these, separated by commas: " + ", ".join(CLIENTS))
     parser.add_argument("--consensus", help="the protocol of the cluster, of those of `quorate protocols`")

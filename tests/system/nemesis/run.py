@@ -1,4 +1,4 @@
-"""./dev nemesis: injects real faults into real nodes while clients work, then checks everything that the clients saw.
+"""./dev check nemesis: injects real faults into real nodes while clients work, then checks everything that the clients saw.
 
 Exit code 0: clean. 1: a violation: a lost, reordered or invented write, read or watch event, nodes that differ, a node that
 died by itself, or a cluster that did not recover. 2: too few kinds of fault for a result.
@@ -32,7 +32,7 @@ NEW_WRITES = 5
 
 def parse(arguments):
     kinds = {kind.name: kind for kind in KINDS}
-    parser = argparse.ArgumentParser(prog="./dev nemesis", description=__doc__.splitlines()[0])
+    parser = argparse.ArgumentParser(prog="./dev check nemesis", description=__doc__.splitlines()[0])
     parser.add_argument("--minutes", type=float, default=3, help="how long faults are injected (3)")
     parser.add_argument("--seed", type=int, default=1, help="decides the schedule: kinds, victims, amounts (1)")
     parser.add_argument("--nodes", type=int, default=3, choices=(3, 5), help="of the cluster (3)")
@@ -129,7 +129,7 @@ def run(options, directory):
         kinds = sum(1 for count in nemesis.counts.values() if count)
         if finding:
             print(f"\nFINDING: {finding}\nLogs, history and disks are in {directory}; the same schedule again: "
-                  f"./dev nemesis --seed {options.seed} --minutes {options.minutes:g} --nodes {options.nodes} --consensus {consensus()}")
+                  f"./dev check nemesis --seed {options.seed} --minutes {options.minutes:g} --nodes {options.nodes} --consensus {consensus()}")
         if not finding and kinds < LEAST_KINDS:
             print(f"NOT CLEAN: {kinds} kinds of fault; {LEAST_KINDS} are the least that prove anything")
         print(f"{'clean' if not finding and kinds >= LEAST_KINDS else 'NOT CLEAN'}: seed {options.seed}, {summary(nemesis)}")

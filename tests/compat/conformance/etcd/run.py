@@ -1,4 +1,4 @@
-"""./dev conformance etcd: runs etcd's own test suites on this binary, and on etcd for comparison.
+"""./dev check conformance etcd: runs etcd's own test suites on this binary, and on etcd for comparison.
 
 Exit code 0: no test failed but those that `exceptions.txt` names. Logs and results stay in build/conformance.
 """
@@ -21,7 +21,7 @@ ETCD = "etcd 3.7.3"
 
 
 def parse(arguments):
-    parser = argparse.ArgumentParser(prog="./dev conformance etcd", description=__doc__.splitlines()[0])
+    parser = argparse.ArgumentParser(prog="./dev check conformance etcd", description=__doc__.splitlines()[0])
     parser.add_argument("--peer", action="store_true", help="run etcd too; else its figures are those of the last run with --peer")
     parser.add_argument("--quick", action="store_true", help="the form for CI: fewer kinds of cluster, no slow tests")
     parser.add_argument("--jobs", type=int, default=2 * os.cpu_count(), help="tests beside each other (two for each processor)")

@@ -1,4 +1,4 @@
-"""./dev conformance zookeeper: runs the test suites of kazoo and go-zookeeper on ZooKeeper and on this binary.
+"""./dev check conformance zookeeper: runs the test suites of kazoo and go-zookeeper on ZooKeeper and on this binary.
 
 Exit code 0: each test that passes with ZooKeeper passes here, but for those that `exceptions.txt` names. Logs and results stay
 in build/conformance/zookeeper.
@@ -20,7 +20,7 @@ from exceptions import Exceptions  # noqa: E402
 
 
 def parse(arguments):
-    parser = argparse.ArgumentParser(prog="./dev conformance zookeeper", description=__doc__.splitlines()[0])
+    parser = argparse.ArgumentParser(prog="./dev check conformance zookeeper", description=__doc__.splitlines()[0])
     parser.add_argument("--quick", action="store_true", help="the form for CI: without ZooKeeper, and without slow tests")
     parser.add_argument("--jobs", type=int, default=2 * os.cpu_count(), help="tests beside each other (two for each processor)")
     parser.add_argument("--binary", type=pathlib.Path, default=ROOT / "build" / "release" / "quorate")
