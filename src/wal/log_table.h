@@ -98,7 +98,6 @@ class LogTable {
   [[nodiscard]] Behind stands_behind(GroupId group, std::uint64_t serial) const;
 
   [[nodiscard]] std::vector<RecoveredGroup> recovered() const;
-  [[nodiscard]] std::uint64_t cached_bytes() const { return cached_bytes_; }
 
  private:
   struct Record {

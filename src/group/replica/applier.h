@@ -56,7 +56,6 @@ class Applier {
   [[nodiscard]] LogIndex executed() const { return executed_; }
   /// Term of the last entry that this incarnation executed; none: it executed nothing yet.
   [[nodiscard]] Term executed_term() const { return executed_term_; }
-  [[nodiscard]] bool is_waiting() const { return waiting_ != Waiting::nothing; }
 
  private:
   /// The event that the next entry waits for. Any other wake-up is ignored: a machine that asked for several records is

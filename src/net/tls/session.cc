@@ -196,13 +196,6 @@ Status Session::check_resumed() const {
   return has_expired ? fail(ErrorCode::invalid, "certificate has expired") : Status();
 }
 
-std::string_view Session::application_protocol() const {
-  const unsigned char* name = nullptr;
-  unsigned size = 0;
-  SSL_get0_alpn_selected(ssl_.get(), &name, &size);
-  return {reinterpret_cast<const char*>(name), size};
-}
-
 void Session::fail_with(std::string why) {
   if (failure_.empty()) {
     failure_ = std::move(why);

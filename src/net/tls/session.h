@@ -42,8 +42,6 @@ class Session {
   [[nodiscard]] const std::string& failure() const { return failure_; }
   /// See env::Stream::peer_common_name().
   [[nodiscard]] std::string_view peer_common_name() const { return peer_common_name_; }
-  /// The protocol that both sides chose: "h2", "http/1.1" or nothing.
-  [[nodiscard]] std::string_view application_protocol() const;
   [[nodiscard]] bool is_resumed() const { return SSL_session_reused(ssl_.get()) == 1; }
 
   // ---- content

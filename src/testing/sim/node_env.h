@@ -36,8 +36,6 @@ class NodeEnv : public env::Clock, public env::Loop, public env::Entropy {
   void defer(Callback<> work) override;
   std::uint64_t next() override { return random_.next(); }
 
-  [[nodiscard]] std::size_t armed_timers() const { return timers_.size(); }
-
  private:
   void fire(std::uint64_t timer);
   void end_iteration(std::uint64_t);

@@ -43,7 +43,6 @@ class Recipe {
   /// Sends a request to this server. Each call of on_message() or on_failure() may ask the next one, or end the recipe.
   void ask(std::string_view path, const google::protobuf::Message& request);
   void watch(const etcdserverpb::WatchCreateRequest& request);
-  void stop_asking() { inner_.reset(); }
   virtual void on_message(ByteView message) = 0;
   virtual void on_failure(rpc::Code code, const std::string& text) = 0;
 

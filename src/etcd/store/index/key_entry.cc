@@ -95,16 +95,6 @@ const Version* KeyEntry::before(Revision at) const {
   return behind == older.begin() ? nullptr : &*std::prev(behind);
 }
 
-void KeyEntry::versions_from(std::int64_t from, std::vector<Version>& out) const {
-  if (history_) {
-    const auto& older = history_->older;
-    out.insert(out.end(), std::ranges::lower_bound(older, from, {}, &Version::main), older.end());
-  }
-  if (latest_.main >= from) {
-    out.push_back(latest_);
-  }
-}
-
 std::size_t KeyEntry::obsolete_at(std::int64_t revision) const {
   std::size_t reached = 0;  // number of versions with main <= revision
   if (latest_.main <= revision) {

@@ -66,8 +66,6 @@ class KeyEntry {
   [[nodiscard]] bool find_at(std::int64_t revision, VersionInfo& out) const;
   /// The version before the one at `at`, including tombstones; null if there is none.
   [[nodiscard]] const Version* before(Revision at) const;
-  /// The versions from main revision `from` on, oldest first.
-  void versions_from(std::int64_t from, std::vector<Version>& out) const;
   [[nodiscard]] std::size_t version_count() const;
 
   /// How many of the oldest versions a compaction at `revision` removes; all of them if the key is deleted at that
