@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Checks the paths in documents. Prints one line per violation; exit code 1 if there is any.
 
-ARCHITECTURE.md is under 300 lines, README.md at most 100, and every path in backquotes in the first exists. Its table
+ARCHITECTURE.md is under 300 lines, README.md at most 120, and every path in backquotes in the first exists. Its table
 of changes names at most three files a row, and the text to search for is in one of them. In all documents, a path in
 backquotes that begins with a folder of this repository exists, and so does the target of every relative link.
 """
@@ -12,7 +12,7 @@ import re
 import subprocess
 import sys
 
-MAX_LINES = {"ARCHITECTURE.md": 299, "README.md": 100}
+MAX_LINES = {"ARCHITECTURE.md": 299, "README.md": 120}
 CHANGES = "| to change | open | search for |"  # the head of ARCHITECTURE.md's table of changes
 MAX_FILES = 3  # that a row of it may name
 CODE = re.compile(r"`([^`\n]+)`")

@@ -33,10 +33,11 @@
 namespace {
 
 constexpr const char* kHelp =
-    "quorate: a replicated key-value store with etcd's API\n"
+    "quorate: consensus that you can run, in place of etcd or ZooKeeper, and watch\n"
+    "         Raft, Multi-Paxos, Basic Paxos and ZAB\n"
     "\n"
     "  quorate dev      three nodes on this machine, ready to try (start here)\n"
-    "  quorate serve    one member of a cluster; speaks etcd's v3 API, takes etcd's flags\n"
+    "  quorate serve    one member of a cluster, with the APIs of etcd and ZooKeeper; takes etcd's flags or a zoo.cfg\n"
     "  quorate status   the state of all members, the leader, alarms and disks\n"
     "  quorate doctor   problems of a cluster, or of the data of stopped members, and what to do\n"
     "  quorate ui       the page of a cluster in your browser, with your certificate\n"

@@ -6,6 +6,7 @@ does. With --png DIRECTORY it also takes photographs at 1,280 and 360 pixels, to
 """
 
 import argparse
+import itertools
 import pathlib
 import re
 import sys
@@ -16,7 +17,7 @@ import time
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
 from browser import open_tab, set_screen, start_chromium  # noqa: E402
-from etcd_client import Client  # noqa: E402
+from etcd_client import Client, grpc  # noqa: E402
 from processes import ROOT, Cluster, wait_for  # noqa: E402
 
 WIDTH = 1280
@@ -41,15 +42,16 @@ def styles():
 
 
 def work(cluster, is_over):
-    """Some writes all the time, and more now and then."""
-    client = Client(cluster.nodes[1].endpoint)
+    """Some writes all the time, and more now and then. After a failure it asks the next node, as client libraries do."""
+    clients = itertools.cycle([Client(node.endpoint) for node in cluster.nodes])
+    client = next(clients)
     number = 0
     while not is_over.wait(0.02 if number // 500 % 3 else 0.005):
         number += 1
         try:
-            client.put(f"orders/{number % 400}".encode(), b"x" * 200)
-        except Exception:  # noqa: BLE001, while there is no leader
-            time.sleep(0.1)
+            client.put(f"orders/{number % 400}".encode(), b"x" * 200, timeout=1)
+        except grpc.RpcError:
+            client = next(clients)
 
 
 def picture(tab, url):
