@@ -1,6 +1,6 @@
 """Sends large requests beside 200 small puts a second, to three nodes of Quorate, or of etcd if QUORATE_PEER_ETCD names one.
 
-Prints a line for each request: its duration, and its effect on the puts and the leader (docs/start/benchmarks.md).
+Prints a line for each request: its duration, and its effect on the puts and the leader (docs/internals/measurements.md).
 
     bench/large_requests.py [--system quorate|etcd] [--keys N] [--big-values N] [--step NAME]...
 """
