@@ -205,6 +205,15 @@ def test_a_server_alone_keeps_its_tree_and_never_ignores_that_of_zookeeper(tmp_p
     assert sorted(path.name for path in (other.folder / "data").iterdir()) == ["version-2"]
 
 
+@pytest.mark.parametrize("number", [1, 2])
+def test_a_single_line_never_keeps_a_server_from_starting(tmp_path, start, number):
+    server = Server(tmp_path / "alone", free_ports(1)[0], "maxClientCnxns=-1\nserver.1=nowhere.invalid:2888:3888\n", number)
+    start(server)
+    with client(server) as link:
+        link.create("/a")
+    assert "Mode: standalone" in ask(server.port, "srvr")
+
+
 def test_an_audit_log_has_every_write(tmp_path, start):
     server = Server(tmp_path / "audited", free_ports(1)[0], "audit.enable=true\n")
     start(server)

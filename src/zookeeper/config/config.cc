@@ -10,6 +10,8 @@
 #include <sstream>
 #include <utility>
 
+#include <netdb.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "env/posix/data_directory.h"
@@ -36,15 +38,35 @@ struct Refused {
   std::string_view why;
 };
 constexpr Refused kRefused[] = {
-    {"admin.forceHttps", "false", "the admin server has no TLS; it may listen on 127.0.0.1: admin.serverAddress"},
-    {"admin.needClientAuth", "false", "the admin server has no TLS; it may listen on 127.0.0.1: admin.serverAddress"},
-    {"ssl.ocsp", "false", "OCSP is not supported; revoked certificates may be in a file: --client-crl-file"},
     {"quorum.auth.enableSasl", "false",
      "servers prove their identity with certificates here: sslQuorum=true, with ssl.quorum.keyStore.location and "
      "ssl.quorum.trustStore.location"},
     {"DigestAuthenticationProvider.enabled", "true", "the scheme digest is always there"},
-    {"DigestAuthenticationProvider.digestAlg", "SHA1", "only SHA1 is supported"},
 };
+
+/// For a server alone. No other member connects to it.
+Url any_local_port() { return Url{"http", "127.0.0.1", 0}; }
+
+/// False if the host has no address on this machine, or the port is in use.
+bool can_listen_at(const Url& url) {
+  addrinfo wanted{};
+  wanted.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (::getaddrinfo(url.host.c_str(), std::to_string(url.port).c_str(), &wanted, &found) != 0) {
+    return false;
+  }
+  bool is_free = false;
+  for (const addrinfo* address = found; address != nullptr && !is_free; address = address->ai_next) {
+    if (const int probe = ::socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0); probe >= 0) {
+      const int yes = 1;
+      ::setsockopt(probe, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+      is_free = ::bind(probe, address->ai_addr, address->ai_addrlen) == 0;
+      ::close(probe);
+    }
+  }
+  ::freeaddrinfo(found);
+  return is_free;
+}
 
 /// Puts one setting after the other into the options.
 class ZookeeperConfig {
@@ -93,7 +115,11 @@ class ZookeeperConfig {
         return bad_setting(refused.key, *value, refused.why);
       }
     }
-    return {};
+    constexpr std::string_view kAlgorithm = "DigestAuthenticationProvider.digestAlg";
+    const std::string algorithm = take(settings_, kAlgorithm).value_or("SHA1");
+    return is_same_word(algorithm, "SHA1") || is_same_word(algorithm, "SHA-1") || is_same_word(algorithm, "SHA")
+               ? Status()
+               : bad_setting(kAlgorithm, algorithm, "only SHA1 is supported");
   }
 
   Status set_directories() {
@@ -109,7 +135,8 @@ class ZookeeperConfig {
       zookeeper.log_dir = fs::absolute(*log, ignored).lexically_normal().string();
       options_.wal_dir = (fs::path(zookeeper.log_dir) / "quorate").string();
     }
-    return take_switch(settings_, "datadir.autocreate", zookeeper.makes_directories);
+    take_property(settings_, "datadir.autocreate", zookeeper.makes_directories);
+    return {};
   }
 
   /// None if there is no such file.
@@ -154,12 +181,16 @@ class ZookeeperConfig {
 
   Status set_servers() {
     const Result<std::vector<ZookeeperServer>> servers = take_servers();
-    const Result<std::optional<std::uint64_t>> own_id = read_own_id();
     QUORATE_TRY(servers);
+    const Result<std::optional<std::uint64_t>> own_id =
+        servers->empty() ? std::optional<std::uint64_t>() : read_own_id();
     QUORATE_TRY(own_id);
+    QUORATE_TRY(take_switch(settings_, "standaloneEnabled", options_.zookeeper.allows_standalone));
+    if (servers->size() == 1 && servers->front().votes && options_.zookeeper.allows_standalone) {
+      return use_single_line(servers->front(), *own_id);
+    }
     if (servers->empty()) {
-      // Alone: no other member ever connects, so any free port will do.
-      options_.listen_peer_urls = options_.advertise_peer_urls = {Url{"http", "127.0.0.1", 0}};
+      options_.listen_peer_urls = options_.advertise_peer_urls = {any_local_port()};
       return {};
     }
     if (!*own_id && servers->size() > 1) {
@@ -184,6 +215,30 @@ class ZookeeperConfig {
     options_.zookeeper.own_id = id;
     options_.zookeeper.election_port = self->election_port;
     return use_servers(*servers, *self);
+  }
+
+  /// ZooKeeper runs alone then, and ignores the line. Here it lets other servers join, if it can be used. Otherwise it
+  /// stays in the settings, so that the warning names it.
+  Status use_single_line(ZookeeperServer server, std::optional<std::uint64_t> own_id) {
+    const std::string key = "server." + std::to_string(server.id);
+    if (own_id.value_or(server.id) != server.id) {
+      settings_[key] = "";
+      options_.zookeeper.server_lines.clear();
+      options_.listen_peer_urls = options_.advertise_peer_urls = {any_local_port()};
+      return {};
+    }
+    if (!own_id && settings_.contains("clientPort")) {
+      server.clients.reset();  // without myid, ZooKeeper does not take the line for its own
+    }
+    QUORATE_TRY(take_peer_type(true));
+    options_.zookeeper.own_id = server.id;
+    options_.zookeeper.election_port = server.election_port;
+    QUORATE_TRY(use_servers({server}, server));
+    if (!std::ranges::all_of(options_.listen_peer_urls, can_listen_at)) {
+      settings_[key] = "";
+      options_.listen_peer_urls = {any_local_port()};  // the member keeps its name and address for a later start
+    }
+    return {};
   }
 
   /// As in ZooKeeper, the server's line decides. A warning names a type that differs.
@@ -271,7 +326,6 @@ class ZookeeperConfig {
       options_.zookeeper_words = split_names(*words);
     }
     QUORATE_TRY(take_switch(settings_, "reconfigEnabled", zookeeper.allows_reconfig));
-    QUORATE_TRY(take_switch(settings_, "standaloneEnabled", zookeeper.allows_standalone));
     take_property(settings_, kReadOnlyMode, zookeeper.serves_read_only);
     take_property(settings_, "extendedTypesEnabled", zookeeper.allows_ttl);
     take_property(settings_, "enforceQuota", zookeeper.enforces_quota);
@@ -294,16 +348,21 @@ class ZookeeperConfig {
   /// ZooKeeper 3.9 always has one, at port 8080. Here it is off by default, as from ZooKeeper 3.10 on.
   Status set_admin_server() {
     constexpr std::uint16_t kPort = 8080;
-    std::uint16_t port = 0;
-    QUORATE_TRY(take_number(settings_, "admin.serverPort", port));
+    std::int64_t port = 0;
+    take_property(settings_, "admin.serverPort", port, 0, UINT16_MAX);
     bool is_wanted = port != 0;
     take_property(settings_, "admin.enableServer", is_wanted);
     const std::string host = take(settings_, "admin.serverAddress").value_or("0.0.0.0");
     options_.zookeeper.admin_url = take(settings_, "admin.commandURL").value_or("/commands");
     take_property(settings_, "admin.snapshot.enabled", options_.zookeeper.sends_snapshots);
-    if (is_wanted) {
-      options_.zookeeper_admin_listen = Url{"http", host, port == 0 ? kPort : port};
+    if (!is_wanted) {
+      return {};
     }
+    for (const std::string_view key : {"admin.forceHttps", "admin.needClientAuth"}) {
+      QUORATE_TRY(refuse_property(settings_, key,
+                                  "the admin server has no TLS; it may listen on 127.0.0.1: admin.serverAddress"));
+    }
+    options_.zookeeper_admin_listen = Url{"http", host, port == 0 ? kPort : static_cast<std::uint16_t>(port)};
     return {};
   }
 

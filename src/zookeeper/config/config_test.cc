@@ -368,6 +368,48 @@ TEST_F(ZookeeperConfigTest, ClientsMayHaveToAuthenticate) {
   EXPECT_EQ(required("sessionRequireClientSASLAuth=true\n"), Schemes{"sasl"});
 }
 
+TEST_F(ZookeeperConfigTest, NegativeLimitsMeanNoLimit) {
+  const ServeOptions options =
+      read("clientPort=+2181\nmaxClientCnxns=-1\nmaxCnxns=-1\n", "-Dznode.container.maxPerMinute=-1");
+  EXPECT_EQ(options.zookeeper_connections_per_address, 0U);
+  EXPECT_EQ(options.zookeeper.max_connections, ZookeeperSettings().max_connections);
+  EXPECT_GT(options.zookeeper.containers_per_minute, 1'000'000U);
+  EXPECT_TRUE(idle_.empty());
+  EXPECT_EQ(read("clientPort=2181\nmaxCnxns=0x10\n").zookeeper.max_connections, 16U);
+}
+
+TEST_F(ZookeeperConfigTest, ValuesThatZooKeeperIgnoresAreOnlyNamed) {
+  for (const std::string line :
+       {"maxCnxns=many", "admin.serverPort=-1", "admin.serverPort=none", "datadir.autocreate=no", "ssl.ocsp=true",
+        "admin.forceHttps=true", "DigestAuthenticationProvider.superDigest=none", "znode.container.checkIntervalMs=1m",
+        "znode.container.maxNeverUsedIntervalMs=-1"}) {
+    EXPECT_TRUE(read("clientPort=2181\n" + line).zookeeper.super_users.empty());
+    EXPECT_EQ(idle_, std::vector<std::string>{line.substr(0, line.find('='))});
+  }
+  write("myid", "-1");
+  read("clientPort=2181\nDigestAuthenticationProvider.digestAlg=SHA-1\nadmin.serverPort=81\nadmin.forceHttps=no\n");
+}
+
+TEST_F(ZookeeperConfigTest, SettingsForMoreSafetyAreRefusedWhereTheyWouldCount) {
+  EXPECT_TRUE(refusal("clientPort=2181\nadmin.serverPort=81\nadmin.forceHttps=true\n").contains("has no TLS"));
+  EXPECT_TRUE(refusal("clientPort=2181\nadmin.enableServer=true\nadmin.needClientAuth=TRUE\n").contains("has no TLS"));
+  EXPECT_TRUE(refusal("secureClientPort=2281\nssl.ocsp=true\n").contains("--client-crl-file"));
+  EXPECT_TRUE(refusal("clientPort=2181\nDigestAuthenticationProvider.digestAlg=SHA-256\n").contains("only SHA1"));
+}
+
+TEST_F(ZookeeperConfigTest, ASingleLineThatCannotBeUsedIsOnlyNamed) {
+  const std::string file = "clientPort=2181\nserver.1=192.0.2.1:2888:3888;2191\n";  // no machine has this address
+  const ServeOptions elsewhere = read(file);
+  EXPECT_EQ(join(elsewhere.listen_peer_urls), "http://127.0.0.1:0");
+  EXPECT_EQ(join(elsewhere.advertise_peer_urls), "http://192.0.2.1:2888");
+  EXPECT_EQ(elsewhere.zookeeper_listen->port, 2181);
+  EXPECT_EQ(idle_, std::vector<std::string>{"server.1"});
+  write("myid", "2");
+  EXPECT_EQ(read(file).zookeeper_listen->port, 2181);
+  EXPECT_EQ(idle_, std::vector<std::string>{"server.1"});
+  EXPECT_TRUE(refusal(file + "standaloneEnabled=false\n").contains("there is no line server.2"));
+}
+
 TEST_F(ZookeeperConfigTest, OtherFlagsHavePriority) {
   write("zoo.cfg", "dataDir=" + folder_ + "\nclientPort=2181\nmaxClientCnxns=7\n");
   const auto parsed = parse_serve_flags(

@@ -42,10 +42,11 @@ Status take_switch(Properties& settings, std::string_view key, bool& to) {
   return {};
 }
 
-void take_property(Properties& settings, std::string_view key, std::int64_t& to, std::int64_t least) {
+void take_property(Properties& settings, std::string_view key, std::int64_t& to, std::int64_t least,
+                   std::int64_t most) {
   const auto found = settings.find(key);
   const std::optional<std::int64_t> number = found == settings.end() ? std::nullopt : java_integer(found->second);
-  if (number && *number >= least && *number <= INT32_MAX) {
+  if (number && *number >= least && *number <= most) {
     to = *number;
     settings.erase(found);
   }
@@ -59,6 +60,12 @@ void take_property(Properties& settings, std::string_view key, bool& to) {
       settings.erase(found);
     }
   }
+}
+
+Status refuse_property(Properties& settings, std::string_view key, std::string_view why) {
+  bool is_true = false;
+  take_property(settings, key, is_true);
+  return is_true ? bad_setting(key, "true", why) : Status();
 }
 
 }  // namespace quorate::server

@@ -4,6 +4,7 @@
 // Blocking functions; only at start.
 
 #include <charconv>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -35,8 +36,11 @@ inline constexpr std::string_view kContainerPrefix = "znode.container.";
 /// For system properties: ZooKeeper takes every word but `true` for `false`. A word that is neither also stays in
 /// `settings`, so that the warning names it.
 void take_property(Properties& settings, std::string_view key, bool& to);
-/// The same for a whole number as Java reads it, from `least` to INT32_MAX.
-void take_property(Properties& settings, std::string_view key, std::int64_t& to, std::int64_t least);
+/// The same for a whole number as Java reads it, from `least` to `most`.
+void take_property(Properties& settings, std::string_view key, std::int64_t& to, std::int64_t least,
+                   std::int64_t most = INT32_MAX);
+/// Fails if the property is `true`.
+[[nodiscard]] Status refuse_property(Properties& settings, std::string_view key, std::string_view why);
 
 template <class Number>
 [[nodiscard]] Status take_number(Properties& settings, std::string_view key, Number& to) {
@@ -46,7 +50,7 @@ template <class Number>
   }
   Number number{};
   const char* const end = value->data() + value->size();
-  const auto parsed = std::from_chars(value->data(), end, number);
+  const auto parsed = std::from_chars(value->data() + (value->starts_with('+') ? 1 : 0), end, number);
   if (parsed.ec != std::errc() || parsed.ptr != end) {
     return bad_setting(key, *value, "must be a number");
   }

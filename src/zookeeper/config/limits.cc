@@ -14,18 +14,30 @@ namespace {
 
 constexpr std::uint32_t kMostRequestBytes = 12U << 20;  // a message between members has at most 16 MiB
 
-Status set_containers(Properties& settings, ZookeeperSettings& zookeeper) {
+void take_containers(Properties& settings, ZookeeperSettings& zookeeper) {
   const auto name = [](std::string_view key) { return std::string(kContainerPrefix).append(key); };
-  std::uint32_t interval = static_cast<std::uint32_t>(zookeeper.container_interval.count());
-  std::uint32_t unused = 0;
-  QUORATE_TRY(take_number(settings, name("checkIntervalMs"), interval));
-  QUORATE_TRY(take_number(settings, name("maxPerMinute"), zookeeper.containers_per_minute));
-  QUORATE_TRY(take_number(settings, name("maxNeverUsedIntervalMs"), unused));
-  if (interval == 0) {
-    return bad_setting(name("checkIntervalMs"), "0", "must be at least 1");
-  }
+  std::int64_t interval = zookeeper.container_interval.count();
+  std::int64_t per_minute = zookeeper.containers_per_minute;
+  std::int64_t unused = 0;
+  take_property(settings, name("checkIntervalMs"), interval, 1);
+  take_property(settings, name("maxPerMinute"), per_minute, INT32_MIN);
+  take_property(settings, name("maxNeverUsedIntervalMs"), unused, 0, INT64_MAX);
   zookeeper.container_interval = std::chrono::milliseconds(interval);
+  zookeeper.containers_per_minute = static_cast<std::uint32_t>(per_minute < 0 ? INT32_MAX : per_minute);
   zookeeper.unused_container_time = std::chrono::milliseconds(unused);
+}
+
+/// For ZooKeeper, 0 and every negative number mean that there is no limit.
+Status take_connection_limits(Properties& settings, ServeOptions& options) {
+  std::int64_t from_address = options.zookeeper_connections_per_address;
+  std::int64_t of_all = 0;
+  QUORATE_TRY(take_number(settings, "maxClientCnxns", from_address));
+  take_property(settings, "maxCnxns", of_all, INT32_MIN);
+  options.zookeeper_connections_per_address =
+      static_cast<std::uint32_t>(std::clamp<std::int64_t>(from_address, 0, INT32_MAX));
+  if (of_all > 0) {
+    options.zookeeper.max_connections = static_cast<std::uint32_t>(of_all);
+  }
   return {};
 }
 
@@ -108,15 +120,13 @@ void take_request_throttle(Properties& settings, zookeeper::RequestThrottleConfi
 
 Status apply_zookeeper_limits(Properties& settings, ServeOptions& options) {
   ZookeeperSettings& zookeeper = options.zookeeper;
-  std::uint32_t most = 0;
-  QUORATE_TRY(take_number(settings, "maxClientCnxns", options.zookeeper_connections_per_address));
-  QUORATE_TRY(take_number(settings, "maxCnxns", most));
-  zookeeper.max_connections = most == 0 ? zookeeper.max_connections : most;
+  QUORATE_TRY(take_connection_limits(settings, options));
   take_request_limit(settings, zookeeper);
   take_outstanding_limit(settings, options);
   take_connection_throttle(settings, zookeeper.connection_throttle);
   take_request_throttle(settings, zookeeper.request_throttle);
-  return set_containers(settings, zookeeper);
+  take_containers(settings, zookeeper);
+  return {};
 }
 
 }  // namespace quorate::server

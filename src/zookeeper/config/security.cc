@@ -59,6 +59,8 @@ Status set_tls_for_clients(Properties& settings, ServeOptions& options) {
   if (port != 0) {
     options.zookeeper_secure_listen = Url{"https", host, port};
   }
+  QUORATE_TRY(refuse_property(settings, "ssl.ocsp",
+                              "OCSP is not supported; revoked certificates may be in a file: --client-crl-file"));
   tls::Settings& tls = options.zookeeper_tls;
   QUORATE_TRY(take_tls(settings, "ssl.", tls));
   if (tls.cert_file.empty()) {
@@ -105,12 +107,8 @@ Status set_tls_for_servers(Properties& settings, ServeOptions& options) {
   take_property(settings, "ssl.quorum.clientHostnameVerification", tls.check_client_address);
   tls.check_client_address &= tls.verify_server_name;
   take_property(settings, "ssl.quorum.crl", zookeeper.needs_member_crl);
-  bool asks_authority = false;
-  take_property(settings, "ssl.quorum.ocsp", asks_authority);
-  if (asks_authority) {
-    return bad_setting("ssl.quorum.ocsp", "true",
-                       "OCSP is not supported; revoked certificates may be in a file: --peer-crl-file");
-  }
+  QUORATE_TRY(refuse_property(settings, "ssl.quorum.ocsp",
+                              "OCSP is not supported; revoked certificates may be in a file: --peer-crl-file"));
   if (const auto asks = settings.find("ssl.quorum.clientAuth");
       asks != settings.end() && is_same_word(asks->second, "need")) {
     settings.erase(asks);
@@ -120,11 +118,10 @@ Status set_tls_for_servers(Properties& settings, ServeOptions& options) {
 
 Status set_authentication(Properties& settings, ServeOptions& options) {
   ZookeeperSettings& zookeeper = options.zookeeper;
-  const std::optional<std::string> digest = take(settings, "DigestAuthenticationProvider.superDigest");
-  if (digest && !digest->contains(':')) {
-    return fail(ErrorCode::invalid, "DigestAuthenticationProvider.superDigest must be like super:HASH");
+  constexpr std::string_view kSuperDigest = "DigestAuthenticationProvider.superDigest";
+  if (const auto digest = settings.find(kSuperDigest); digest != settings.end() && digest->second.contains(':')) {
+    add_super_user(options, "digest", take(settings, kSuperDigest));  // any other text is no client's digest
   }
-  add_super_user(options, "digest", digest);
   std::vector<std::string> super_users;  // `superUser`, `superUser.1` and so on
   for (const auto& [key, value] : settings) {
     if (key == "superUser" || key.starts_with("superUser.")) {
