@@ -22,7 +22,7 @@ constexpr std::size_t kMostReservedBytes = 4096;  // for answers that have not c
 constexpr std::size_t kMaxInFlightBytes = 16U << 20;
 constexpr std::size_t kMaxUnsentBytesToRead = 4U << 20;
 constexpr std::size_t kSmallHeldBytes = 64U << 10;  // a connection that holds less is not closed for the others' bytes
-constexpr Duration kTimeToConnect = std::chrono::seconds(10);
+constexpr Duration kTimeToRead = std::chrono::seconds(10);  // the rest of the output, while the connection closes
 constexpr Duration kLinger = std::chrono::seconds(2);
 constexpr Duration kMaxPause = std::chrono::seconds(60);
 
@@ -191,7 +191,8 @@ void Connection::report_broken(std::string_view reason, std::int64_t bytes, std:
 
 void Connection::answer_four_letters(const std::string& word) {
   std::string argument;
-  if (word == "stmk") {
+  std::string text = front_end_.objection_to(word);
+  if (word == "stmk" && text.empty()) {
     constexpr std::size_t kMaskBytes = 8;
     argument = input_.peek(word.size() + kMaskBytes).substr(word.size());
     if (argument.size() < kMaskBytes) {
@@ -199,7 +200,9 @@ void Connection::answer_four_letters(const std::string& word) {
     }
   }
   count_received();
-  const std::string text = front_end_.execute_word(word, argument);
+  if (text.empty()) {
+    text = front_end_.execute_word(word, argument);
+  }
   ++traffic_.sent;
   ++front_end_.traffic_.sent;
   append(Buffer::copy_of(text));
@@ -500,7 +503,7 @@ void Connection::leave() {
 bool Connection::check_timeouts(Instant now) {
   switch (state_) {
     case State::fresh:
-      if (now - state_since_ < kTimeToConnect) {
+      if (now - state_since_ < front_end_.config_.time_to_connect) {
         return true;
       }
       ++front_end_.traffic_.expired_without_session;
@@ -514,7 +517,7 @@ bool Connection::check_timeouts(Instant now) {
       has_timed_out_ =
           now - last_heard_ >= std::chrono::milliseconds(timeout_ms_) + (is_reading_ ? Duration() : kMaxPause);
       return !has_timed_out_;
-    case State::closing: return now - state_since_ < (output_.unsent_bytes() > 0 ? kTimeToConnect : kLinger);
+    case State::closing: return now - state_since_ < (output_.unsent_bytes() > 0 ? kTimeToRead : kLinger);
   }
   return false;
 }
@@ -525,7 +528,7 @@ void Connection::reset_counters() {
 }
 
 ConnectionReport Connection::report() const {
-  const Duration patience = session_ == 0 ? kTimeToConnect : std::chrono::milliseconds(timeout_ms_);
+  const Duration patience = session_ == 0 ? front_end_.config_.time_to_connect : std::chrono::milliseconds(timeout_ms_);
   return {.number = number_,
           .remote = std::string(output_.remote()),
           .traffic = traffic_,

@@ -96,6 +96,7 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   void submit(Request request);
 
   void authenticate(std::int32_t xid, codec::JuteReader packet);
+  void check_ensemble(std::int32_t xid, ByteView name);
   void continue_sasl(std::int32_t xid, codec::JuteReader request);
   [[nodiscard]] SaslStep continue_digest_md5(ByteView token);
   void continue_kerberos(std::int32_t xid, ByteView token);

@@ -22,7 +22,17 @@ void Connection::authenticate(std::int32_t xid, codec::JuteReader packet) {
   (void)packet.int32();  // always 0
   const ByteView scheme = packet.string();
   const ByteView credentials = packet.string();
+  if (packet.ok() && scheme == "ensemble" && front_end_.config_.ensemble_names) {
+    check_ensemble(xid, credentials);
+    return;
+  }
   std::optional<znode::Identity> identity = identity_of(scheme, credentials, output_.remote());
+  if (scheme == "key" && front_end_.config_.knows_key_scheme) {
+    const std::optional<std::string> key = front_end_.service_.data_of("/key");
+    if (!key || is_multiple_of_key(credentials, *key)) {
+      identity = {.scheme = "key", .id = ""};
+    }
+  }
   if (scheme == "x509" && !output_.peer_common_name().empty()) {
     identity = {.scheme = "x509", .id = std::string(output_.peer_common_name())};  // proved by the handshake
   }
@@ -35,6 +45,20 @@ void Connection::authenticate(std::int32_t xid, codec::JuteReader packet) {
   service_->touch();
   prove_in_session(std::move(*identity));
   write_answer(xid, 0, znode::ErrorCode::ok, {});
+}
+
+/// A client of another ensemble gets no error. It would give up then, instead of trying its next server.
+void Connection::check_ensemble(std::int32_t xid, ByteView name) {
+  const FrontEndConfig& config = front_end_.config_;
+  if (name.empty() || config.ensemble_names->empty() || std::ranges::count(*config.ensemble_names, name) > 0) {
+    service_->touch();
+    write_answer(xid, 0, znode::ErrorCode::ok, {});
+    return;
+  }
+  if (config.on_failed_login) {
+    config.on_failed_login(identities_.front().id, "it asks for an ensemble that ensembleAuthName does not name");
+  }
+  close_after_output("other_ensemble", false);
 }
 
 void Connection::continue_sasl(std::int32_t xid, codec::JuteReader request) {

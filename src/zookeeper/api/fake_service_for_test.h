@@ -79,6 +79,7 @@ struct FakeService final : service::ZnodeService {
   [[nodiscard]] bool has_root(const std::vector<znode::Identity>& identities) const override {
     return is_root_open || identities.front().scheme == "super";
   }
+  [[nodiscard]] std::optional<std::string> data_of(ByteView) const override { return data; }
   [[nodiscard]] std::vector<service::ZnodeSessionReport> report_sessions() const override { return session_reports; }
   [[nodiscard]] std::vector<service::ZnodeWatchReport> report_watches() const override { return watches; }
   [[nodiscard]] std::map<std::string, service::QuotaReport> report_quotas() const override { return quotas; }
@@ -98,6 +99,7 @@ struct FakeService final : service::ZnodeService {
 
   std::vector<std::unique_ptr<FakeSession>> sessions;
   service::ZnodeStats tree{.zxid = 0x1d, .nodes = 5, .is_leader = true, .has_leader = true, .is_serving = true};
+  std::optional<std::string> data;  ///< of every node
   std::vector<Callback<group::PinnedRecords>> pins;
   bool is_root_open = false;
   std::vector<service::ZnodeSessionReport> session_reports;

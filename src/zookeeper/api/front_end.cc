@@ -101,12 +101,12 @@ std::vector<znode::Identity> FrontEnd::identities_behind(znode::Identity identit
   return identities;
 }
 
-std::string FrontEnd::execute_word(std::string_view word, std::string_view argument) {
+std::string FrontEnd::objection_to(std::string_view word) const {
   const service::ZnodeStats tree = service_.stats();
-  std::string objection = objection_to_word(word, config_.allowed_words, tree.is_serving || tree.is_read_only);
-  if (!objection.empty()) {
-    return objection;
-  }
+  return objection_to_word(word, config_.allowed_words, tree.is_serving || tree.is_read_only);
+}
+
+std::string FrontEnd::execute_word(std::string_view word, std::string_view argument) {
   if (word == "stmk") {
     set_trace_mask(codec::JuteReader(argument).int64());
   } else if (word == "srst") {

@@ -4,6 +4,7 @@
 // The service decides everything about requests. This folder knows frames, headers, credentials and four-letter words.
 // Owned by `server`, on the node's loop; outlives its connections.
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -44,7 +45,8 @@ struct FrontEndConfig {
   std::size_t max_held_bytes = 256U << 20;
   /// A client that does not read is disconnected above it.
   std::size_t max_unsent_bytes = 64U << 20;
-  std::size_t max_connections_per_address = 60;  ///< 0: no limit
+  std::size_t max_connections_per_address = 60;         ///< 0: no limit
+  Duration time_to_connect = std::chrono::seconds(10);  ///< for a new connection to send its ConnectRequest
   ConnectionThrottleConfig connection_throttle;
   RequestThrottleConfig request_throttle;
   /// While more requests than that have no answer, a client that waits for one may not send another one. 0: no limit
@@ -57,6 +59,9 @@ struct FrontEndConfig {
   bool keeps_failed_sasl_clients = false;  ///< they go on without an identity
   /// Clients must prove an identity with one of these schemes before their first request. Empty: none.
   std::vector<std::string> required_schemes;
+  /// A client that asks for another ensemble is sent away. Empty: any name will do. None: the scheme is unknown.
+  std::optional<std::vector<std::string>> ensemble_names;
+  bool knows_key_scheme = false;                                      ///< see is_multiple_of_key()
   std::function<void(const BrokenConnection&)> on_broken_connection;  ///< hostile clients cause many calls
   std::function<void(std::string_view client, std::string_view why)> on_failed_login;
   /// A client's write was answered. Null: there is no audit log.
@@ -103,6 +108,8 @@ class FrontEnd {
   /// False if the address has too many connections.
   [[nodiscard]] bool add_connection(const std::string& address);
   void remove_connection(const std::string& address);
+  /// The answer to a four-letter word that is not executed now. Empty if it is.
+  [[nodiscard]] std::string objection_to(std::string_view word) const;
   /// Executes a four-letter word. `argument`: the eight bytes that follow `stmk`.
   [[nodiscard]] std::string execute_word(std::string_view word, std::string_view argument);
 

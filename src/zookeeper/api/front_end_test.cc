@@ -392,6 +392,40 @@ TEST_F(FrontEndTest, ADigestProvesAnIdentity) {
   EXPECT_EQ(session().client, nullptr);
 }
 
+TEST_F(FrontEndTest, AClientOfAnotherEnsembleIsSentAwayWithoutAnError) {
+  begin({.ensemble_names = std::vector<std::string>{"red", "blue"}});
+  connect();
+  for (const char* const name : {"blue", ""}) {
+    client->send_frame(auth_packet("ensemble", name));
+    EXPECT_EQ(client->next_frame(), header(-4, 0));
+  }
+  EXPECT_EQ(session().identities.size(), 1U) << "the name proves nothing";
+  client->send_frame(auth_packet("ensemble", "green"));
+  EXPECT_EQ(client->received, "");
+  EXPECT_FALSE(client->is_open);
+}
+
+TEST_F(FrontEndTest, TheSchemeKeyTakesMultiplesOfTheKey) {
+  const auto passes = [this](bool is_known, std::string_view number) {
+    begin({.knows_key_scheme = is_known});
+    connect();
+    client->send_frame(auth_packet("key", number));
+    return client->next_frame() == header(-4, 0) && session().identities.back().scheme == "key";
+  };
+  EXPECT_FALSE(passes(false, "25"));
+  EXPECT_TRUE(passes(true, "anything")) << "there is no key yet";
+  service.data = "5";
+  EXPECT_TRUE(passes(true, "25"));
+  EXPECT_FALSE(passes(true, "26"));
+  EXPECT_FALSE(passes(true, "anything"));
+}
+
+TEST_F(FrontEndTest, TheTimeToAskForASessionIsASetting) {
+  begin({.time_to_connect = std::chrono::seconds(2)});
+  EXPECT_TRUE(client->connection->check_timeouts(clock.time + std::chrono::seconds(1)));
+  EXPECT_FALSE(client->connection->check_timeouts(clock.time + std::chrono::seconds(2)));
+}
+
 TEST_F(FrontEndTest, ClientsWithSaslGoOnWithoutIt) {
   connect();
   client->send_frame(FakeClient::request(1, kSasl, "\0\0\0\0"s));
@@ -558,6 +592,7 @@ TEST_F(FrontEndTest, FourLetterWordsAreAnsweredIfTheyAreAllowed) {
   EXPECT_EQ(ask("srvr"),
             "Zookeeper version: 3.9.5\nLatency min/avg/max: 0/0.0/0\nReceived: 3\nSent: 2\nConnections: 2\n"
             "Outstanding: 0\nZxid: 0x1d\nMode: leader\nNode count: 5\nProposal sizes last/min/max: -1/-1/-1\n");
+  EXPECT_EQ(ask("stmk"), "stmk is not executed because it is not in the whitelist.\n");
   EXPECT_NE(ask("mntr").find("zk_znode_count\t5\n"), std::string::npos);
   service.tree.has_leader = service.tree.is_serving = false;
   EXPECT_EQ(ask("srvr"), "This ZooKeeper instance is not currently serving requests\n");

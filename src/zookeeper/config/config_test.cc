@@ -410,6 +410,17 @@ TEST_F(ZookeeperConfigTest, ASingleLineThatCannotBeUsedIsOnlyNamed) {
   EXPECT_TRUE(refusal(file + "standaloneEnabled=false\n").contains("there is no line server.2"));
 }
 
+TEST_F(ZookeeperConfigTest, KnowsTheProvidersThatComeWithZooKeeper) {
+  const ServeOptions options = read(
+      "clientPort=2181\nauthProvider.1=org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider\n"
+      "authProvider.2=org.apache.zookeeper.server.auth.KeyAuthenticationProvider\nensembleAuthName=red, blue\n",
+      "-Dzookeeper.nio.sessionlessCnxnTimeout=2000");
+  EXPECT_TRUE(options.zookeeper.has_ensemble_provider && options.zookeeper.has_key_provider);
+  EXPECT_EQ(options.zookeeper.ensemble_names, (std::vector<std::string>{"red", "blue"}));
+  EXPECT_EQ(options.zookeeper.time_to_connect, 2s);
+  EXPECT_TRUE(idle_.empty());
+}
+
 TEST_F(ZookeeperConfigTest, OtherFlagsHavePriority) {
   write("zoo.cfg", "dataDir=" + folder_ + "\nclientPort=2181\nmaxClientCnxns=7\n");
   const auto parsed = parse_serve_flags(

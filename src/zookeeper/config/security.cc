@@ -131,9 +131,17 @@ Status set_authentication(Properties& settings, ServeOptions& options) {
   for (const std::string& key : super_users) {
     add_super_user(options, "sasl", take(settings, key));
   }
-  std::erase_if(settings, [](const auto& setting) {
-    return setting.first.starts_with("authProvider.") && setting.second.ends_with(".SASLAuthenticationProvider");
-  });
+  const auto take_provider = [&settings](std::string_view java_class) {
+    return 0 < std::erase_if(settings, [java_class](const auto& setting) {
+             return setting.first.starts_with("authProvider.") && setting.second.ends_with(java_class);
+           });
+  };
+  take_provider(".SASLAuthenticationProvider");
+  zookeeper.has_key_provider = take_provider(".zookeeper.server.auth.KeyAuthenticationProvider");
+  zookeeper.has_ensemble_provider = take_provider(".zookeeper.server.auth.EnsembleAuthenticationProvider");
+  if (zookeeper.has_ensemble_provider) {
+    zookeeper.ensemble_names = split_names(take(settings, "ensembleAuthName").value_or(""));
+  }
   options.zookeeper_logins = take(settings, kLoginFile).value_or("");
   zookeeper.kerberos_config = take(settings, kKerberosFile).value_or("");
   take_property(settings, "kerberos.removeHostFromPrincipal", zookeeper.removes_kerberos_host);

@@ -16,8 +16,9 @@ struct ZookeeperSettings {
   std::chrono::milliseconds tick_time = std::chrono::seconds(2);
   std::chrono::milliseconds min_session_timeout = 2 * tick_time;
   std::chrono::milliseconds max_session_timeout = 20 * tick_time;
-  std::uint32_t max_connections = 20'000;     ///< `maxCnxns`, of all clients
-  std::uint32_t max_request_bytes = 0xfffff;  ///< `jute.maxbuffer`
+  std::chrono::milliseconds time_to_connect = std::chrono::seconds(10);  ///< `nio.sessionlessCnxnTimeout`
+  std::uint32_t max_connections = 20'000;                                ///< `maxCnxns`, of all clients
+  std::uint32_t max_request_bytes = 0xfffff;                             ///< `jute.maxbuffer`
   /// This server's part of `globalOutstandingLimit`; 0: none, because the memory of requests has a limit anyway.
   std::size_t max_outstanding_requests = 0;
   zookeeper::ConnectionThrottleConfig connection_throttle;
@@ -31,7 +32,10 @@ struct ZookeeperSettings {
   bool removes_kerberos_realm = false;     ///< `kerberos.removeRealmFromPrincipal`
   std::string kerberos_rules = "DEFAULT";  ///< `security.auth_to_local`
   std::vector<std::string> required_schemes;  ///< `enforce.auth.schemes`: clients must authenticate with one of them
-  bool allows_ttl = true;                     ///< `extendedTypesEnabled`
+  bool has_ensemble_provider = false;         ///< in `authProvider.N`, like the next one
+  bool has_key_provider = false;
+  std::vector<std::string> ensemble_names;  ///< `ensembleAuthName`
+  bool allows_ttl = true;                   ///< `extendedTypesEnabled`
   bool enforces_quota = false;
   bool skips_acl = false;
 

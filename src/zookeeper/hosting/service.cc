@@ -146,6 +146,11 @@ Status ZookeeperService::open_front_end() {
   config.super_users = settings.super_users;
   config.keeps_failed_sasl_clients = settings.keeps_failed_sasl_clients;
   config.required_schemes = settings.required_schemes;
+  config.time_to_connect = settings.time_to_connect;
+  config.knows_key_scheme = settings.has_key_provider;
+  if (settings.has_ensemble_provider) {
+    config.ensemble_names = settings.ensemble_names;
+  }
   QUORATE_TRY(read_logins(config));
   config.on_failed_login = [this](std::string_view client, std::string_view why) {
     node_.log.warn("a ZooKeeper client could not log in",

@@ -94,7 +94,7 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
   operations_.push_back({.xid = xid, .operation = operation, .kind = kind_of(operation), .body = std::move(body)});
   Pending& request = operations_.back();
   if (request.kind == Kind::write &&
-      has_long_access(static_cast<Operation>(operation), request.body.view(), znode::Caller(*identities_))) {
+      has_refused_access(static_cast<Operation>(operation), request.body.view(), znode::Caller(*identities_))) {
     request.kind = Kind::local;
     request.error = ErrorCode::invalid_acl;
   }

@@ -89,6 +89,13 @@ bool GroupZnodeService::has_root(const std::vector<znode::Identity>& identities)
   });
 }
 
+std::optional<std::string> GroupZnodeService::data_of(ByteView path) const {
+  const znode::NodeTable& nodes = store_.tree().nodes();
+  const znode::NodeIndex node = nodes.find(path);
+  const std::optional<ByteView> data = node == znode::kNoNode ? std::nullopt : nodes.data(node);
+  return data.transform([](ByteView bytes) { return std::string(bytes); });
+}
+
 // ---- without a client -----------------------------------------------------------------------------------------
 
 Ticket GroupZnodeService::execute(Buffer command, Instant deadline, AnswerTo to) {

@@ -57,6 +57,7 @@ class GroupZnodeService final : public ZnodeService,
   [[nodiscard]] ZnodeStats stats() const override;
   void pin_records(Callback<group::PinnedRecords> to) override { parts_.replica->pin_records(to); }
   [[nodiscard]] bool has_root(const std::vector<znode::Identity>& identities) const override;
+  [[nodiscard]] std::optional<std::string> data_of(ByteView path) const override;
   [[nodiscard]] std::vector<ZnodeSessionReport> report_sessions() const override;
   [[nodiscard]] std::vector<ZnodeWatchReport> report_watches() const override;
   [[nodiscard]] std::map<std::string, QuotaReport> report_quotas() const override;

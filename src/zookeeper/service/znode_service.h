@@ -61,6 +61,8 @@ class ZnodeService : public ReplicatedService {
   virtual void pin_records(Callback<group::PinnedRecords> to) = 0;
   /// True if a client with these identities has all permissions on the root.
   [[nodiscard]] virtual bool has_root(const std::vector<znode::Identity>& identities) const = 0;
+  /// The data of a node, whatever its access list says. Nothing if there is no such node, or its data is null.
+  [[nodiscard]] virtual std::optional<std::string> data_of(ByteView path) const = 0;
 
   // For people who ask. These copy everything, so they take time if there is much.
   /// The sessions of all servers, by id.

@@ -540,6 +540,24 @@ TEST(znode_service, refuses_a_long_access_list_before_the_leader_hears_of_it) {
   EXPECT_EQ(client.hear(), Strings{"ok 4"});
 }
 
+TEST(znode_service, refuses_names_that_are_none_for_their_scheme) {
+  Cluster cluster;
+  TestClient client(cluster, 2);
+  const auto is_taken = [&client](const std::string& scheme, const std::string& id) {
+    client.create({.path = "/a", .mode = CreateMode::persistent_sequential, .access = {{31, {scheme, id}}}});
+    client.hear();
+    return client.answers.back().error != znode::ErrorCode::invalid_acl;
+  };
+  for (const char* const name : {"a", "a/b/c", "a@B", "a/host@B"}) {
+    EXPECT_TRUE(is_taken("sasl", name)) << name;
+  }
+  for (const char* const name : {"a@B@C", "a/b/c@B", "a@B/c"}) {
+    EXPECT_FALSE(is_taken("sasl", name)) << name;
+  }
+  EXPECT_TRUE(is_taken("x509", "CN=alice"));
+  EXPECT_FALSE(is_taken("x509", "alice"));
+}
+
 TEST(znode_service, a_write_has_the_identities_with_which_it_was_checked) {
   Cluster cluster;
   TestClient client(cluster, 2);

@@ -31,6 +31,13 @@ bool is_well_formed(const Identity& who) {
   return (who.scheme == "x509" || who.scheme == kSasl) && !who.id.empty();
 }
 
+/// "name[/host]@REALM", or any name without a realm.
+bool is_principal(ByteView id) {
+  const std::size_t at = id.find('@');
+  return at == ByteView::npos ||
+         (std::ranges::count(id.substr(0, at), '/') <= 1 && id.find_first_of("/@", at + 1) == ByteView::npos);
+}
+
 /// An address can change, so it does not stand for the caller.
 bool is_lasting(const Identity& identity) { return identity.scheme != kIp && identity.scheme != kSuper; }
 
@@ -179,6 +186,19 @@ std::size_t resolved_bytes(ByteView list, const Caller& caller, std::size_t most
     }
   }
   return bytes;
+}
+
+bool has_malformed_name(ByteView list) {
+  codec::JuteReader in(list);
+  for (std::size_t left = in.count(kMinEntryBytes); left > 0; --left) {
+    static_cast<void>(in.int32());
+    const ByteView scheme = in.string();
+    const ByteView id = in.string();
+    if ((scheme == kSasl && !is_principal(id)) || (scheme == "x509" && !id.empty() && !id.contains('='))) {
+      return true;
+    }
+  }
+  return false;
 }
 
 AccessList hide_passwords(AccessList list) {

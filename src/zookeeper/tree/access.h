@@ -103,6 +103,9 @@ class Caller {
 [[nodiscard]] std::optional<AccessList> resolve_access(const AccessList& list, const Caller& caller);
 /// How many bytes that list has, with duplicates. Stops counting above `most`. `list`: see encode_access().
 [[nodiscard]] std::size_t resolved_bytes(ByteView list, const Caller& caller, std::size_t most);
+/// True if the list has a name that is none for its scheme: a principal of Kerberos or the subject of a certificate.
+/// resolve_access() takes such names, because logs have them. `list`: see encode_access().
+[[nodiscard]] bool has_malformed_name(ByteView list);
 
 /// The list as a caller without `admin` may see it: without password hashes.
 [[nodiscard]] AccessList hide_passwords(AccessList list);

@@ -389,24 +389,24 @@ ErrorCode execute_multi(Tree& tree, ByteView body, const WriteContext& context, 
 
 }  // namespace
 
-bool has_long_access(Operation operation, ByteView body, const Caller& caller) {
+bool has_refused_access(Operation operation, ByteView body, const Caller& caller) {
   if (operation == Operation::set_data || operation == Operation::erase) {
     return false;  // the most frequent writes have no list
   }
   constexpr std::size_t kMostBytes = 32U << 10;  // each change of a node writes its list again
   constexpr std::size_t kMostBytesOfAll = 16U << 20;
   std::size_t bytes_of_all = 0;
-  const auto is_long = [&](const WriteRequest& request) {
+  const auto is_refused = [&](const WriteRequest& request) {
     const std::size_t bytes = resolved_bytes(request.access, caller, kMostBytes);
     bytes_of_all += bytes;
-    return bytes > kMostBytes || bytes_of_all > kMostBytesOfAll;
+    return bytes > kMostBytes || bytes_of_all > kMostBytesOfAll || has_malformed_name(request.access);
   };
   if (operation == Operation::multi) {
     const std::optional<std::vector<WriteRequest>> requests = read_multi(body);
-    return requests && std::ranges::any_of(*requests, is_long);
+    return requests && std::ranges::any_of(*requests, is_refused);
   }
   codec::JuteReader in(body);
-  return is_long(read_write_request(operation, in));
+  return is_refused(read_write_request(operation, in));
 }
 
 ErrorCode execute_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context,

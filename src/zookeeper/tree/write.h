@@ -32,8 +32,9 @@ struct WriteContext {
 [[nodiscard]] ErrorCode execute_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context,
                                       codec::JuteWriter& result);
 
-/// True if the request has a longer access list than a node may get, so that each replica would work long on it. Ask
-/// before the request is in the log: execute_write() takes it, because a member with another limit must do the same.
-[[nodiscard]] bool has_long_access(Operation operation, ByteView body, const Caller& caller);
+/// True if the request has an access list with a malformed name, or one so long that each replica would work long on
+/// it. Ask before the request is in the log: execute_write() takes it, because members of all versions must do the
+/// same.
+[[nodiscard]] bool has_refused_access(Operation operation, ByteView body, const Caller& caller);
 
 }  // namespace quorate::znode

@@ -1,6 +1,8 @@
 #include "zookeeper/api/logins/credentials.h"
 
 #include <array>
+#include <charconv>
+#include <cstdint>
 #include <string>
 
 #include <openssl/evp.h>
@@ -37,6 +39,17 @@ std::optional<znode::Identity> identity_of(std::string_view scheme, ByteView cre
     return identity_of_address(remote);
   }
   return std::nullopt;
+}
+
+bool is_multiple_of_key(ByteView credentials, ByteView key) {
+  const auto number_in = [](ByteView text) -> std::optional<std::int64_t> {
+    std::int32_t number = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+    return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
+  };
+  const std::optional<std::int64_t> multiple = number_in(credentials);
+  const std::optional<std::int64_t> divisor = number_in(key);
+  return multiple && divisor && (*divisor == 0 || *multiple % *divisor == 0);
 }
 
 }  // namespace quorate::zookeeper
