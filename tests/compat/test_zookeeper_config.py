@@ -795,7 +795,7 @@ def test_clients_change_the_servers(tmp_path, start):
     start(*servers)
     new = f"{lines[3]}:participant;127.0.0.1:{ports[12]}"
     with client(servers[1]) as anybody, client(servers[1], auth_data=[("digest", "super:secret")]) as root:
-        wait_for(lambda: anybody.get("/zookeeper/config")[0], 60, "the servers know each other")
+        assert anybody.get("/zookeeper/config")[0].count(b"server.") == 3, "also for the very first client"
         with pytest.raises(NoAuthError):
             anybody.reconfig(joining=new, leaving=None, new_members=None)
         with pytest.raises(BadVersionError):

@@ -110,6 +110,9 @@ Status ZookeeperService::open_groups() {
     const std::size_t equals = line.find('=');
     if (const auto server = parse_zookeeper_server(line.substr(0, equals), line.substr(equals + 1))) {
       config.server_ids[server->peer_urls.front().address()] = server->id;
+      if (server->clients) {
+        config.client_addresses[server->peer_urls.front().address()] = server->clients->address();
+      }
       config.announces_client_address |= server->id == node_.options.zookeeper.own_id && server->clients;
     }
   }

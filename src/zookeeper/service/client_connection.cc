@@ -55,11 +55,17 @@ void ClientConnection::on_connected(const znode::Reply& reply) {
     end(ZnodeClosed::behind);
     return;
   }
+  attachment_ = host_.store().find_session(session_)->attachment;
+  if (host_.may_welcome(number_)) {
+    welcome();
+  }
+}
+
+void ClientConnection::welcome() {
   if (!is_confirmed()) {
     end(ZnodeClosed::unavailable);  // this took so long that the session may have expired since
     return;
   }
-  attachment_ = host_.store().find_session(session_)->attachment;
   client_->on_connected(
       {.id = session_, .timeout_ms = static_cast<std::int32_t>(timeout_.count()), .password = password_});
 }

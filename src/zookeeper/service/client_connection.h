@@ -56,6 +56,8 @@ class ClientConnection final : public ZnodeConnection {
 
   // ---- the service tells
   void on_executed(Ticket ticket, znode::Reply reply);
+  /// Tells the client that its session is open.
+  void welcome();
   void on_synced();
   /// Of the oldest reconfiguration. `body`: of the answer.
   void on_reconfigured(znode::ErrorCode error, Buffer body);

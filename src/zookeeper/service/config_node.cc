@@ -14,6 +14,9 @@ namespace quorate::service {
 namespace {
 
 constexpr Duration kCompareInterval = std::chrono::milliseconds(300);
+constexpr Duration kFirstInterval = std::chrono::milliseconds(20);  // until the node is complete
+/// Then clients are served with an incomplete node. A member that hangs must not keep them out.
+constexpr Duration kLongestWait = std::chrono::seconds(3);
 constexpr Duration kPatience = std::chrono::seconds(2);
 
 /// A client may have given a server's address to `reconfig`, and that says more than "on all interfaces".
@@ -26,11 +29,56 @@ bool has_same_port(std::string_view known, std::string_view own) {
 
 void ConfigNode::start() {
   if (!config_.client_address.empty()) {
-    timer_ = parts_.loop.arm(parts_.clock.now() + kCompareInterval, Callback<>::to<&ConfigNode::compare>(this));
+    compare_after(kFirstInterval);
   }
 }
 
 void ConfigNode::shut_down() { parts_.loop.cancel(std::exchange(timer_, 0)); }
+
+void ConfigNode::compare_after(Duration time) {
+  parts_.loop.cancel(timer_);
+  timer_ = parts_.loop.arm(parts_.clock.now() + time, Callback<>::to<&ConfigNode::compare>(this));
+}
+
+void ConfigNode::look() {
+  if (!admits_clients_ && timer_ != 0) {
+    compare_after({});
+  }
+}
+
+bool ConfigNode::must_client_wait() {
+  if (!admits_clients_ && !waited_since_) {
+    admits_clients_ = is_complete();
+    waited_since_ = parts_.clock.now();
+    look();
+  }
+  return !admits_clients_;
+}
+
+Ensemble ConfigNode::written() const {
+  const znode::NodeTable& nodes = store_.tree().nodes();
+  return Ensemble::parse(nodes.data(nodes.find(znode::kConfigPath)).value_or(ByteView()));
+}
+
+bool ConfigNode::needs_addresses(const Ensemble& ensemble) const {
+  return config_.announces_client_address ||
+         !std::ranges::all_of(ensemble.servers, &std::string::empty, &EnsembleServer::clients);
+}
+
+bool ConfigNode::is_complete() const {
+  const consensus::Membership members = parts_.replica->status().membership;
+  const Ensemble present = written();
+  if (members.all_nodes() == std::vector{parts_.self} && present.servers.empty() && !config_.lists_single_server) {
+    return true;
+  }
+  const auto is_missing = [&](const consensus::MemberUrls& member) {
+    const auto line = std::ranges::find(present.servers, member_address(member.urls), &EnsembleServer::address);
+    const bool runs = member.node == parts_.self || parts_.replica->linked_since(member.node).has_value();
+    return members.contains(member.node) &&
+           (line == present.servers.end() || (runs && line->clients.empty() && needs_addresses(present)));
+  };
+  return members.contains(parts_.self) && std::ranges::none_of(parts_.replica->member_urls(), is_missing);
+}
 
 std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
   const consensus::CoreStatus status = parts_.replica->status();
@@ -60,11 +108,15 @@ std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
       return std::nullopt;  // an address is not known yet
     }
     next.servers = keep_known(present, wanted);
+    for (EnsembleServer& server : next.servers) {
+      const auto known = config_.client_addresses.find(server.address);
+      if (server.clients.empty() && known != config_.client_addresses.end()) {
+        server.clients = known->second;
+      }
+    }
   }
-  const bool needs_address = config_.announces_client_address ||
-                             !std::ranges::all_of(next.servers, &std::string::empty, &EnsembleServer::clients);
   const auto line = std::ranges::find(next.servers, own, &EnsembleServer::address);
-  if (line != next.servers.end() && needs_address && !has_same_port(line->clients, config_.client_address)) {
+  if (line != next.servers.end() && needs_addresses(next) && !has_same_port(line->clients, config_.client_address)) {
     line->clients = config_.client_address;
   }
   return next.servers == present.servers ? std::nullopt : std::optional(std::move(next));
@@ -72,14 +124,17 @@ std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
 
 void ConfigNode::compare(std::uint64_t) {
   timer_ = 0;
-  const znode::NodeIndex node = store_.tree().nodes().find(znode::kConfigPath);
-  const std::optional<Ensemble> next =
-      parts_.leadership.has_leader() ? correct(Ensemble::parse(store_.tree().nodes().data(node).value_or(ByteView())))
-                                     : std::nullopt;
+  if (!admits_clients_ && waited_since_ && (is_complete() || parts_.clock.now() - *waited_since_ >= kLongestWait)) {
+    admits_clients_ = true;
+    on_complete_();
+  }
+  const bool has_leader = parts_.leadership.has_leader();
+  const std::optional<Ensemble> next = has_leader ? correct(written()) : std::nullopt;
   if (!next) {
-    start();
+    compare_after(has_leader && !admits_clients_ && !is_complete() ? kFirstInterval : kCompareInterval);
     return;
   }
+  const znode::NodeIndex node = store_.tree().nodes().find(znode::kConfigPath);
   codec::JuteWriter body;
   body.string(znode::kConfigPath);
   body.buffer(next->text());
@@ -92,7 +147,7 @@ void ConfigNode::compare(std::uint64_t) {
 
 void ConfigNode::on_written(std::uint64_t, const Answer& /*answer*/) {
   if (!parts_.is_stopped) {
-    start();
+    compare_after(admits_clients_ ? kCompareInterval : kFirstInterval);
   }
 }
 

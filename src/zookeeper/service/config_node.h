@@ -5,6 +5,8 @@
 // if ZnodeConfig::announces_client_address says so, or if other lines have such an address.
 // Each writes only over the version that it has read, so nothing is lost if two write at once.
 //
+// Clients such as Curator read the node at once. So the first clients of a server wait until it is complete.
+//
 // Off without ZnodeConfig::client_address. A cluster of one has no such text, as a ZooKeeper alone,
 // unless ZnodeConfig::lists_single_server.
 // Owned by the group's service, on the loop.
@@ -21,14 +23,25 @@ namespace quorate::service {
 
 class ConfigNode {
  public:
-  ConfigNode(Parts& parts, RequestEngine& engine, const znode::Store& store, const ZnodeConfig& config)
-      : parts_(parts), engine_(engine), store_(store), config_(config) {}
+  /// `on_complete` is called when clients need not wait any more.
+  ConfigNode(Parts& parts, RequestEngine& engine, const znode::Store& store, const ZnodeConfig& config,
+             Callback<> on_complete)
+      : parts_(parts), engine_(engine), store_(store), config_(config), on_complete_(on_complete) {}
 
   /// Call it after the replica was attached.
   void start();
   void shut_down();
+  /// The leader or the members have changed.
+  void look();
+  /// Ask when a client's session is open: this server has caught up then. If true, `on_complete` follows.
+  [[nodiscard]] bool must_client_wait();
 
  private:
+  void compare_after(Duration time);
+  [[nodiscard]] Ensemble written() const;
+  /// True if the node has all members, and the addresses for clients of those that run, if it has any.
+  [[nodiscard]] bool is_complete() const;
+  [[nodiscard]] bool needs_addresses(const Ensemble& ensemble) const;
   void compare(std::uint64_t);
   void on_written(std::uint64_t, const Answer& answer);
   /// The new content in place of `present`. Nothing if `present` is right, or if another member must write.
@@ -38,7 +51,10 @@ class ConfigNode {
   RequestEngine& engine_;
   const znode::Store& store_;
   const ZnodeConfig& config_;
-  env::TimerId timer_ = 0;
+  const Callback<> on_complete_;
+  env::TimerId timer_ = 0;                                ///< 0 while it writes
+  bool admits_clients_ = config_.client_address.empty();  ///< never becomes false again
+  std::optional<Instant> waited_since_;                   ///< by the first client
 };
 
 }  // namespace quorate::service

@@ -29,6 +29,8 @@ class ConnectionHost {
   [[nodiscard]] virtual bool allows_batches() const = 0;
   /// Adds `more`, which may be negative, to the number of writes on their way through the log. For is_busy().
   virtual void count_writes(std::int64_t more) = 0;
+  /// False if the client must not learn of its session yet. ClientConnection::welcome() is called when it may.
+  [[nodiscard]] virtual bool may_welcome(std::uint64_t connection) = 0;
   /// Ends when this node has executed everything that is committed now: on_synced(). If that fails, the connection
   /// ends.
   virtual Ticket sync(std::uint64_t connection) = 0;

@@ -30,6 +30,22 @@ ZnodeConnection& GroupZnodeService::connect(const ZnodeConnect& request, std::ve
   return *place;
 }
 
+bool GroupZnodeService::may_welcome(std::uint64_t connection) {
+  if (!config_node_.must_client_wait()) {
+    return true;
+  }
+  to_welcome_.push_back(connection);
+  return false;
+}
+
+void GroupZnodeService::welcome_clients(std::uint64_t) {
+  for (const std::uint64_t number : std::exchange(to_welcome_, {})) {
+    if (ClientConnection* const connection = find(number)) {
+      connection->welcome();
+    }
+  }
+}
+
 bool GroupZnodeService::is_read_only() const {
   return !parts_.leadership.has_leader() && !lacks_votes() && now() - attached_ >= config_.read_only_after &&
          parts_.leadership.time_without_leader(now()) >= config_.read_only_after;
@@ -81,6 +97,7 @@ void GroupZnodeService::on_group_changed() {
     leadership_record_.look(parts_.leadership, status.last, status.commit, now());
   }
   cleaner_.look();
+  config_node_.look();
   mark_.look();
   if (parts_.leadership.has_leader()) {
     end_read_only();

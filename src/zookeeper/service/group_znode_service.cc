@@ -32,7 +32,7 @@ GroupZnodeService::GroupZnodeService(const ZnodeConfig& config, const ServicePla
       store_(place.group, place.records, *this, config.version, config.hash_key),
       watches_(config.hash_key),
       cleaner_(parts_, engine_, store_, config_),
-      config_node_(parts_, engine_, store_, config_),
+      config_node_(parts_, engine_, store_, config_, Callback<>::to<&GroupZnodeService::welcome_clients>(this)),
       reconfiguration_(parts_, engine_, store_, config_,
                        [this](std::uint64_t connection, const Reconfiguration::Result& result) {
                          on_reconfigured(connection, result);

@@ -86,6 +86,7 @@ class GroupZnodeService final : public ZnodeService,
   void send_soon(std::uint64_t connection) override;
   [[nodiscard]] bool allows_batches() const override;
   void count_writes(std::int64_t more) override { writes_in_log_ += more; }
+  [[nodiscard]] bool may_welcome(std::uint64_t connection) override;
   Ticket sync(std::uint64_t connection) override;
   void reconfigure(std::uint64_t connection, const std::string& identities, Buffer body) override {
     reconfiguration_.ask(connection, identities, std::move(body));
@@ -129,6 +130,7 @@ class GroupZnodeService final : public ZnodeService,
   /// The connection of a session on this node.
   [[nodiscard]] ClientConnection* find_session(std::int64_t session);
   void end_all(ZnodeClosed why);
+  void welcome_clients(std::uint64_t);
   /// Null if this client must wait for a leader.
   [[nodiscard]] ZnodeConnection* connect_read_only(const ZnodeConnect& request,
                                                    const std::vector<znode::Identity>& identities, ZnodeClient& client);
@@ -161,6 +163,7 @@ class GroupZnodeService final : public ZnodeService,
   std::map<std::uint64_t, std::unique_ptr<ReadOnlyConnection>> read_only_;  ///< by number
   std::vector<std::unique_ptr<ZnodeConnection>> released_;  ///< destroyed at the end of the loop iteration
   std::vector<std::uint64_t> paused_;                       ///< connections to resume
+  std::vector<std::uint64_t> to_welcome_;                   ///< connections that wait for the ConfigNode
   std::uint64_t read_work_ = 0;                             ///< since read_again()
   env::TimerId read_timer_ = 0;                             ///< for read_again()
   std::vector<std::uint64_t> to_renew_;                     ///< connections that called renew_soon()

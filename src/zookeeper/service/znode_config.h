@@ -33,6 +33,8 @@ struct ZnodeConfig : ServiceConfig {
   bool announces_client_address = true;
   /// ZooKeeper's numbers of the servers in that node, by their address for members. Others get free ones.
   std::map<std::string, std::uint64_t, std::less<>> server_ids{};
+  /// Where these servers serve clients, as far as their lines say it. So the node has it before such a server runs.
+  std::map<std::string, std::string, std::less<>> client_addresses{};
   /// ZooKeeper's standaloneEnabled=false: a cluster of one also has that node, so `reconfig` can add and remove up to
   /// it.
   bool lists_single_server = false;

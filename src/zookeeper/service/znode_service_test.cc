@@ -699,6 +699,56 @@ TEST(znode_service, keeps_the_servers_in_the_configuration_node) {
   EXPECT_EQ(events(), 1);
 }
 
+/// The text of /zookeeper/config for a client that reads it as soon as it has a session.
+std::string first_configuration(Cluster& cluster, std::uint64_t node) {
+  TestClient client(cluster, node, {.timeout_ms = 30'000});
+  for (int i = 0; i < 1000 && client.session.id == 0; ++i) {
+    cluster.settle();
+  }
+  if (client.session.id == 0) {
+    return "no session";
+  }
+  client.read(Operation::get_data, "/zookeeper/config");
+  const std::string text = client.data(0);
+  return text.substr(0, text.find("version="));
+}
+
+TEST(znode_service, the_first_client_finds_all_servers_in_the_configuration_node) {
+  ZnodeConfig config;
+  config.client_address = "0.0.0.0:2181";
+  Cluster cluster(config);
+  EXPECT_EQ(first_configuration(cluster, 2),
+            "server.1=a:1:2:participant;0.0.0.0:2181\nserver.2=b:1:2:participant;0.0.0.0:2181\n"
+            "server.3=c:1:2:participant;0.0.0.0:2181\n");
+}
+
+TEST(znode_service, the_first_client_of_a_new_server_finds_it_in_the_configuration_node) {
+  ZnodeConfig config;
+  config.client_address = "0.0.0.0:2181";
+  Cluster cluster(config);
+  for (auto& node : cluster.nodes) {
+    node->own.membership.voters.pop_back();
+  }
+  cluster.pass(seconds(2));
+  EXPECT_FALSE(first_configuration(cluster, 1).contains("server.3"));
+  for (auto& node : cluster.nodes) {
+    node->own.membership.learners = {NodeId(3)};
+  }
+  EXPECT_TRUE(first_configuration(cluster, 3).contains("server.3=c:1:2:observer;0.0.0.0:2181\n"));
+}
+
+TEST(znode_service, a_server_that_hangs_does_not_keep_the_first_client_out) {
+  ZnodeConfig config;
+  config.client_address = "0.0.0.0:2181";
+  Cluster unknown(config);
+  unknown[3].is_cut_off = true;
+  EXPECT_TRUE(first_configuration(unknown, 2).ends_with("server.3=c:1:2:participant\n"));
+  config.client_addresses["c:1"] = "c:2181";
+  Cluster known(config);
+  known[3].is_cut_off = true;
+  EXPECT_TRUE(first_configuration(known, 2).ends_with("server.3=c:1:2:participant;c:2181\n"));
+}
+
 TEST(znode_service, a_client_that_asks_for_the_features_of_clickhouse_keeper_gets_its_answers) {
   Cluster cluster;
   TestClient client(cluster, 1);
