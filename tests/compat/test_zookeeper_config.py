@@ -11,6 +11,7 @@ import shutil
 import signal
 import socket
 import ssl
+import struct
 import subprocess
 import tempfile
 import time
@@ -266,6 +267,29 @@ def test_hostile_clients_are_in_the_log_and_the_metrics_but_cannot_fill_them(tmp
         'connections_total{reason="only a part of a request came"} 1',
         'connection_bytes{reason="a request is too long",client="127.0.0.1"} 2001',
         'connection_limit_bytes{reason="a request is too long"} 2000'}
+
+
+def test_an_answer_may_be_longer_than_the_limit_for_clients_that_do_not_read(tmp_path, start):
+    server = Server(tmp_path / "alone", free_ports(1)[0], "4lw.commands.whitelist=wchc\n")
+    start(server)
+    link = Link(server.port, 40_000)
+    names = sorted(f"{i}{'n' * 1_000_000}" for i in range(70))
+    for name in ["", *(f"/{name}" for name in names)]:
+        assert link.ask(1, text(f"/d{name}") + data(b"") + acl(OPEN_ACL) + bytes(4), "b")[2] == 0
+    link.send(struct.pack(">ii", 1000, 8) + text("/d") + b"\0")
+    link.send(struct.pack(">ii", 1001, 2) + text(f"/d/{names[0]}") + struct.pack(">i", -1))
+    answer = link.receive()
+    assert struct.unpack(">iqii", answer[:20])[::3] == (1000, len(names))
+    assert len(answer) == 20 + sum(4 + len(name) for name in names)
+    assert struct.unpack(">iqi", link.receive())[::2] == (1001, 0)
+
+    for name in names:
+        link.ask(3, text(f"/{name}") + b"\1", "")
+    with socket.create_connection(("127.0.0.1", server.port), timeout=60) as word:
+        word.sendall(b"wchc\n")
+        word.shutdown(socket.SHUT_WR)  # as `nc` does
+        lines = b"".join(iter(lambda: word.recv(1 << 20), b"")).decode().split()
+    assert sorted(line[1:] for line in lines[1:]) == names
 
 
 def test_local_sessions_are_sessions_of_all_servers(tmp_path, start):

@@ -118,13 +118,13 @@ class Link:
 
     def receive(self):
         def exactly(size):
-            got = b""
+            got = bytearray()
             while len(got) < size:
                 part = self.socket.recv(size - len(got))
                 if not part:
                     raise ConnectionError("the server closed the connection")
                 got += part
-            return got
+            return bytes(got)
         return exactly(struct.unpack(">i", exactly(4))[0])
 
     def ask(self, kind, body, answer):

@@ -7,6 +7,7 @@
 
 #include "zookeeper/api/four_letter_words.h"
 #include "zookeeper/api/logins/credentials.h"
+#include "zookeeper/tree/frozen_nodes.h"
 #include "zookeeper/tree/write_request.h"
 
 namespace quorate::zookeeper {
@@ -17,7 +18,8 @@ constexpr std::size_t kReplyHeaderBytes = 16;   // ReplyHeader
 constexpr std::size_t kMaxConnectBytes = 1024;  // a ConnectRequest has 45
 constexpr std::size_t kPasswordBytes = 16;
 constexpr std::size_t kCopyBelow = 2048;  // copying a smaller answer is cheaper than sending it as a part of its own
-constexpr std::size_t kMostReservedBytes = 4096;  // for answers that have not come yet
+constexpr std::size_t kMostReservedBytes = 4096;    // for answers that have not come yet
+constexpr std::size_t kShortTextBytes = 64U << 10;  // of a four-letter word
 // Above one of these, requests wait in the client's socket.
 constexpr std::size_t kMaxInFlightBytes = 16U << 20;
 constexpr std::size_t kMaxUnsentBytesToRead = 4U << 20;
@@ -68,7 +70,7 @@ Connection::Connection(FrontEnd& front_end, rpc::Output& output)
 
 Connection::~Connection() {
   const std::optional<std::int32_t> length = input_.incomplete_length();
-  if (length && state_ != State::closing && !is_draining_) {
+  if (length && state_ != State::closing && state_ != State::listing && !is_draining_) {
     report_broken("only a part of a request came", *length, front_end_.config_.max_frame_bytes);
   }
   if (service_ != nullptr) {
@@ -79,6 +81,7 @@ Connection::~Connection() {
   }
   drop_throttled();
   front_end_.held_bytes_ -= counted_bytes_;
+  front_end_.long_text_bytes_ -= long_text_bytes_;
   front_end_.outstanding_requests_ -= counted_requests_;
   front_end_.request_throttle_.wake(front_end_.outstanding_requests_);
   front_end_.remove_connection(identities_.front().id);
@@ -144,7 +147,7 @@ std::size_t Connection::outstanding_requests() const {
 }
 
 bool Connection::may_read() const {
-  if (is_draining_ || kerberos_xid_ || throttled_ || state_ == State::connecting || state_ == State::closing) {
+  if (is_draining_ || kerberos_xid_ || throttled_ || (state_ != State::fresh && state_ != State::open)) {
     return false;
   }
   return state_ == State::fresh ||
@@ -156,10 +159,12 @@ bool Connection::must_wait_for_answers() const {
   return limit != 0 && !in_flight_.empty() && outstanding_requests() > limit;
 }
 
-bool Connection::takes_answers() const { return unsent_bytes() < kMaxUnsentBytesToRead; }
+bool Connection::takes_answers() const { return long_answers_.empty() && unsent_bytes() < kMaxUnsentBytesToRead; }
 
 void Connection::update_reading() {
-  const bool reads = state_ == State::closing || input_.held_bytes() == 0 || may_read();
+  // A client such as `nc` closes its half behind a four-letter word. To read that end would cut a long text off.
+  const bool awaits_text = state_ == State::listing || long_text_bytes_ > 0;
+  const bool reads = !awaits_text && (state_ == State::closing || input_.held_bytes() == 0 || may_read());
   if (reads != std::exchange(is_reading_, reads)) {
     output_.set_reading(reads);
   }
@@ -190,9 +195,9 @@ void Connection::report_broken(std::string_view reason, std::int64_t bytes, std:
 }
 
 void Connection::answer_four_letters(const std::string& word) {
+  std::string objection = front_end_.objection_to(word);
   std::string argument;
-  std::string text = front_end_.objection_to(word);
-  if (word == "stmk" && text.empty()) {
+  if (word == "stmk" && objection.empty()) {
     constexpr std::size_t kMaskBytes = 8;
     argument = input_.peek(word.size() + kMaskBytes).substr(word.size());
     if (argument.size() < kMaskBytes) {
@@ -200,12 +205,37 @@ void Connection::answer_four_letters(const std::string& word) {
     }
   }
   count_received();
-  if (text.empty()) {
-    text = front_end_.execute_word(word, argument);
+  if (!objection.empty()) {
+    write_text(std::move(objection));
+  } else if (std::optional<Listing> listing = Listing::for_word(word)) {
+    state_ = State::listing;
+    listed_.reset(new ListedWord{word, std::move(*listing), QueuePlace(output_, front_end_.listings_)});
+    listed_->place.ask();
+  } else {
+    write_text(front_end_.execute_word(word, argument, {}));
   }
+}
+
+void Connection::continue_listing() {
+  if (!listed_->place.is_first()) {
+    return;
+  }
+  const bool begins = listed_->listing.place.next == 0;  // the texts of others may have come meanwhile
+  if (std::string objection = begins ? front_end_.objection_to(listed_->word) : ""; !objection.empty()) {
+    write_text(std::move(objection));
+  } else if (listed_->listing.collect(front_end_.service_)) {
+    write_text(front_end_.execute_word(listed_->word, {}, std::move(listed_->listing)));
+  } else {
+    listed_->place.ask();
+  }
+}
+
+void Connection::write_text(std::string text) {
   ++traffic_.sent;
   ++front_end_.traffic_.sent;
-  append(Buffer::copy_of(text));
+  long_text_bytes_ = text.size() > kShortTextBytes ? text.size() : 0;
+  front_end_.long_text_bytes_ += long_text_bytes_;
+  append(Buffer::adopt(std::move(text)));
   write_output();  // now: the client may have closed its half already
   close_after_output("four_letter_word", false);
 }
@@ -345,7 +375,11 @@ void Connection::on_answer(const service::ZnodeAnswer& answer) {
       front_end_.config_.on_change(session_, identities_, answer.zxid, event);
     }
   }
-  write_answer(answer.xid, answer.zxid, answer.error, answer.body);
+  if (answer.long_body != nullptr) {
+    begin_long_answer(answer);
+  } else {
+    write_answer(answer.xid, answer.zxid, answer.error, answer.body);
+  }
 }
 
 void Connection::on_event(const service::ZnodeEvent& event) {
@@ -426,7 +460,8 @@ void Connection::append(const Buffer& bytes) {
     chunks_.push_back(Buffer::adopt(small_.take()));
     chunks_.push_back(bytes);
   }
-  if (unsent_bytes() > front_end_.config_.max_unsent_bytes && state_ != State::closing) {
+  // These bytes do not count: the client had no chance to read them.
+  if (unsent_bytes() - bytes.size() > front_end_.config_.max_unsent_bytes && state_ != State::closing) {
     report_broken("the client does not read its answers", static_cast<std::int64_t>(unsent_bytes()),
                   front_end_.config_.max_unsent_bytes);
     close_after_output("client_does_not_read", false);
@@ -437,8 +472,35 @@ void Connection::append(const Buffer& bytes) {
   }
 }
 
-void Connection::write_output() {
+void Connection::begin_long_answer(const service::ZnodeAnswer& answer) {
   if (unwritten_bytes_ > 0) {
+    chunks_.push_back(Buffer::adopt(small_.take()));
+  }
+  long_answers_.add(std::exchange(chunks_, {}), answer);
+  unwritten_bytes_ = 0;
+  if (!is_calling_) {
+    output_.request_flush();
+  }
+}
+
+void Connection::continue_long_answer() {
+  if (long_answers_.is_lost()) {
+    if (state_ != State::closing) {
+      report_broken("the nodes of a long answer changed too much before the client had read it",
+                    static_cast<std::int64_t>(unsent_bytes()), znode::FrozenReaders::kMostBytes);
+      close_after_output("long_answer_lost", false);
+    }
+    drops_output_ = true;
+  } else if (long_answers_.may_make_slice()) {
+    last_heard_ = state_since_ = front_end_.clock_.now();  // the client reads, or waits for this server
+    if (const std::optional<std::size_t> bytes = long_answers_.make_slice()) {
+      count_sent(*bytes);
+    }
+  }
+}
+
+void Connection::write_output() {
+  if (unwritten_bytes_ > 0 && long_answers_.empty()) {
     chunks_.push_back(Buffer::adopt(small_.take()));
     output_.write(chunks_);
     chunks_.clear();
@@ -447,9 +509,14 @@ void Connection::write_output() {
 }
 
 bool Connection::flush() {
+  if (!long_answers_.empty() && !drops_output_) {
+    continue_long_answer();
+  }
   if (state_ != State::closing) {
     is_calling_ = true;
-    if (state_ == State::open && takes_answers()) {
+    if (state_ == State::listing) {
+      continue_listing();
+    } else if (state_ == State::open && takes_answers()) {
       service_->resume();
     }
     read_frames();  // those that waited for the answers of this loop iteration
@@ -466,11 +533,17 @@ bool Connection::flush() {
   if (was_full && takes_answers()) {
     output_.request_flush();  // answers may wait in the service
   }
+  if (!long_answers_.empty()) {
+    long_answers_.ask_for_slice();
+    return true;
+  }
   return state_ != State::closing || lets_client_read_ || output_.unsent_bytes() > 0;
 }
 
 /// A flush would take another loop iteration. A client that has all its answers needs none.
-bool Connection::on_drained() { return state_ != State::open || !in_flight_.empty() || input_.held_bytes() > 0; }
+bool Connection::on_drained() {
+  return state_ != State::open || !in_flight_.empty() || input_.held_bytes() > 0 || !long_answers_.empty();
+}
 
 // ---- the end
 
@@ -483,6 +556,7 @@ void Connection::close_after_output(std::string_view reason, bool lets_client_re
   lets_client_read_ = lets_client_read;
   input_ = {};
   kerberos_.reset();
+  listed_.reset();
   drop_throttled();
   in_flight_ = {};
   in_flight_bytes_ = 0;
@@ -501,6 +575,9 @@ void Connection::leave() {
 }
 
 bool Connection::check_timeouts(Instant now) {
+  if (long_answers_.is_lost()) {
+    output_.request_flush();
+  }
   switch (state_) {
     case State::fresh:
       if (now - state_since_ < front_end_.config_.time_to_connect) {
@@ -509,6 +586,7 @@ bool Connection::check_timeouts(Instant now) {
       ++front_end_.traffic_.expired_without_session;
       has_timed_out_ = true;
       return false;
+    case State::listing: return true;     // does not wait for any client
     case State::connecting: return true;  // the service has a deadline
     case State::open:
       if (!is_reading_ && now - last_heard_ < std::chrono::milliseconds(timeout_ms_) + kMaxPause) {
@@ -517,7 +595,11 @@ bool Connection::check_timeouts(Instant now) {
       has_timed_out_ =
           now - last_heard_ >= std::chrono::milliseconds(timeout_ms_) + (is_reading_ ? Duration() : kMaxPause);
       return !has_timed_out_;
-    case State::closing: return now - state_since_ < (output_.unsent_bytes() > 0 ? kTimeToRead : kLinger);
+    case State::closing:
+      if (long_text_bytes_ > 0 || !long_answers_.empty()) {
+        return now - state_since_ < kMaxPause;
+      }
+      return now - state_since_ < (output_.unsent_bytes() > 0 ? kTimeToRead : kLinger);
   }
   return false;
 }

@@ -2,7 +2,7 @@
 // One client of ZooKeeper's port: frames in, frames out.
 //
 //   fresh --ConnectRequest--> connecting --on_connected--> open --> closing
-//     +--four-letter word or a mistake--------------------------------^
+//     +--four-letter word (some through `listing`) or a mistake-------^
 //
 // Invariants:
 //   1. Nothing is submitted before the session is open. Requests that a client sends right behind its ConnectRequest
@@ -28,6 +28,7 @@
 #include "zookeeper/api/front_end.h"
 #include "zookeeper/api/logins/digest_md5.h"
 #include "zookeeper/api/logins/kerberos.h"
+#include "zookeeper/api/long_answers.h"
 #include "zookeeper/api/traffic.h"
 #include "zookeeper/service/client.h"
 #include "zookeeper/tree/jute.h"
@@ -56,7 +57,13 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   void reset_counters();
 
  private:
-  enum class State : std::uint8_t { fresh, connecting, open, closing };
+  enum class State : std::uint8_t { fresh, connecting, open, listing, closing };
+  /// A four-letter word whose list is being collected.
+  struct ListedWord {
+    std::string word;
+    Listing listing;
+    QueuePlace place;
+  };
   struct Request {
     std::int32_t xid = 0;
     std::int32_t operation = 0;
@@ -113,6 +120,8 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   /// `reason`, `bytes` and `limit`: see BrokenConnection.
   void report_broken(std::string_view reason, std::int64_t bytes, std::size_t limit) const;
   void answer_four_letters(const std::string& word);
+  void continue_listing();
+  void write_text(std::string text);
 
   void write_connect_response(const service::ZnodeSession& session);
   void count_received();
@@ -120,7 +129,11 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   void write_answer(std::int32_t xid, std::int64_t zxid, znode::ErrorCode error, const Buffer& body);
   void append(const Buffer& bytes);
   void write_output();
-  [[nodiscard]] std::size_t unsent_bytes() const { return unwritten_bytes_ + output_.unsent_bytes(); }
+  void begin_long_answer(const service::ZnodeAnswer& answer);
+  void continue_long_answer();
+  [[nodiscard]] std::size_t unsent_bytes() const {
+    return unwritten_bytes_ + long_answers_.waiting_bytes() + output_.unsent_bytes();
+  }
   /// Releases the session's connection. The output that waits is still sent, and then the connection closes. `reason`
   /// is for metrics.
   void close_after_output(std::string_view reason, bool lets_client_read);
@@ -134,7 +147,7 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   bool is_draining_ = false;       ///< after shut_down()
   bool knows_read_only_ = true;    ///< false for clients of 3.3 and before: their ConnectResponse has a field less
   bool lets_client_read_ = false;  ///< while closing: until the client closes, or kLinger has passed
-  bool drops_output_ = false;      ///< too much of it waits
+  bool drops_output_ = false;      ///< too much of it waits, or a part of it is lost
   bool has_timed_out_ = false;     ///< the server ends it, because the client is silent
 
   FrameReader input_;
@@ -146,6 +159,9 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   codec::JuteWriter small_;           ///< the end of the output, behind `chunks_`
   std::vector<Buffer> chunks_;
   std::size_t unwritten_bytes_ = 0;
+  LongAnswers long_answers_{output_, front_end_.slices_};  ///< before `chunks_`
+  std::unique_ptr<ListedWord> listed_;                     ///< not null in the state `listing`
+  std::size_t long_text_bytes_ = 0;                        ///< of FrontEnd::long_text_bytes_
 
   service::ZnodeConnection* service_ = nullptr;  ///< from the ConnectRequest to the last report
   std::vector<znode::Identity> identities_;
@@ -155,7 +171,7 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   Fifo<InFlight> in_flight_;                  ///< in the order of their answers
   std::size_t in_flight_bytes_ = 0;
   Instant last_heard_;
-  Instant state_since_;  ///< of `fresh` and `closing`
+  Instant state_since_;  ///< of `fresh` and `closing`, or the last slice of a long answer
 
   Traffic traffic_;
   std::int64_t session_ = 0;

@@ -81,7 +81,13 @@ struct FakeService final : service::ZnodeService {
   }
   [[nodiscard]] std::optional<std::string> data_of(ByteView) const override { return data; }
   [[nodiscard]] std::vector<service::ZnodeSessionReport> report_sessions() const override { return session_reports; }
-  [[nodiscard]] std::vector<service::ZnodeWatchReport> report_watches() const override { return watches; }
+  [[nodiscard]] service::ZnodeListSlice list_watches(service::ZnodeListPlace& place) const override {
+    const bool is_first = place.next++ == 0;
+    return {.entries = watches, .is_first = is_first, .is_last = place.next == watch_slices};
+  }
+  [[nodiscard]] service::ZnodeListSlice list_ephemerals(service::ZnodeListPlace&) const override {
+    return {.entries = ephemerals};
+  }
   [[nodiscard]] std::map<std::string, service::QuotaReport> report_quotas() const override { return quotas; }
   [[nodiscard]] std::optional<service::ZnodeNodeReport> report_node(ByteView, ByteView, std::size_t) const override {
     return {};
@@ -103,7 +109,9 @@ struct FakeService final : service::ZnodeService {
   std::vector<Callback<group::PinnedRecords>> pins;
   bool is_root_open = false;
   std::vector<service::ZnodeSessionReport> session_reports;
-  std::vector<service::ZnodeWatchReport> watches;
+  std::vector<service::ZnodePathReport> watches;
+  std::size_t watch_slices = 1;  ///< each has all `watches`
+  std::vector<service::ZnodePathReport> ephemerals;
   std::map<std::string, service::QuotaReport> quotas;
 };
 

@@ -6,7 +6,6 @@
 #include <cstdio>
 #include <ctime>
 #include <map>
-#include <set>
 #include <utility>
 
 #include "zookeeper/api/figures.h"
@@ -154,71 +153,35 @@ std::string list_sessions(const ServerReport& server, const std::vector<service:
   return "Session" + sets.text();
 }
 
-std::string dump(const ServerReport& server) {
-  const std::vector<service::ZnodeSessionReport> sessions = server.service.report_sessions();
-  std::string owners;
-  std::size_t owner_count = 0;
-  for (const service::ZnodeSessionReport& session : sessions) {
-    if (!session.ephemerals.empty()) {
-      ++owner_count;
-      owners += in_hex(session.id) + ":\n";
-      for (const std::string& path : session.ephemerals) {
-        owners += "\t" + path + "\n";
-      }
-    }
+/// Each session with `colon`, then its paths.
+std::string list_by_session(const Listing& listing, std::string_view colon) {
+  std::string text;
+  for (const auto& [session, lines] : listing.by_session) {
+    text.append(in_hex(session)).append(colon).append("\n").append(lines);
   }
+  return text;
+}
+
+std::string dump(const ServerReport& server) {
   ExpirySets connections(server.now);
   for (const ConnectionReport& connection : server.connections) {
     connections.add(in_ms(connection.remaining),
                     "ip: /" + connection.remote + " sessionId: " + in_hex(connection.session));
   }
-  return "SessionTracker dump:\n" + list_sessions(server, sessions) +
-         "ephemeral nodes dump:\nSessions with Ephemerals (" + std::to_string(owner_count) + "):\n" + owners +
-         "Connections dump:\nConnections" + connections.text();
+  return "SessionTracker dump:\n" + list_sessions(server, server.service.report_sessions()) +
+         "ephemeral nodes dump:\nSessions with Ephemerals (" + std::to_string(server.listing.by_session.size()) +
+         "):\n" + list_by_session(server.listing, ":") + "Connections dump:\nConnections" + connections.text();
 }
 
 std::string wchs(const ServerReport& server) {
-  const std::vector<service::ZnodeWatchReport> watches = server.service.report_watches();
-  std::set<std::int64_t> sessions;
-  std::set<std::string_view> paths;
-  for (const service::ZnodeWatchReport& watch : watches) {
-    sessions.insert(watch.session);
-    paths.insert(watch.path);
-  }
-  return std::to_string(sessions.size()) + " connections watching " + std::to_string(paths.size()) +
-         " paths\nTotal watches:" + std::to_string(watches.size()) + "\n";
+  const Listing& watches = server.listing;
+  return std::to_string(watches.by_session.size()) + " connections watching " + std::to_string(watches.paths) +
+         " paths\nTotal watches:" + std::to_string(watches.entries) + "\n";
 }
 
-/// Each key once, then its values.
-std::string list_groups(std::vector<std::pair<std::string, std::string>> pairs) {
-  std::ranges::sort(pairs);
-  std::string text;
-  std::string_view key;
-  for (const auto& [first, second] : pairs) {
-    if (first != key) {
-      text += first + "\n";
-      key = first;
-    }
-    text += "\t" + second + "\n";
-  }
-  return text + "\n";
-}
+std::string wchc(const ServerReport& server) { return list_by_session(server.listing, "") + "\n"; }
 
-std::string wchc(const ServerReport& server) {
-  std::vector<std::pair<std::string, std::string>> pairs;
-  for (service::ZnodeWatchReport& watch : server.service.report_watches()) {
-    pairs.emplace_back(in_hex(watch.session), std::move(watch.path));
-  }
-  return list_groups(std::move(pairs));
-}
-
-std::string wchp(const ServerReport& server) {
-  std::vector<std::pair<std::string, std::string>> pairs;
-  for (service::ZnodeWatchReport& watch : server.service.report_watches()) {
-    pairs.emplace_back(std::move(watch.path), in_hex(watch.session));
-  }
-  return list_groups(std::move(pairs));
-}
+std::string wchp(const ServerReport& server) { return server.listing.by_path + "\n"; }
 
 // ---- the rest -------------------------------------------------------------------------------------------------
 
@@ -320,6 +283,10 @@ std::string word_of(std::int32_t length) {
 }
 
 bool is_known_word(std::string_view word) { return std::ranges::find(kWords, word, &Word::name) != std::end(kWords); }
+
+bool may_have_long_text(std::string_view word) {
+  return word == "cons" || word == "stat" || word == "dump" || word == "wchc" || word == "wchp";
+}
 
 std::string objection_to_word(std::string_view word, const std::vector<std::string>& allowed, bool is_serving) {
   const bool is_allowed = word == "srvr" || std::ranges::any_of(allowed, [word](std::string_view one) {

@@ -17,6 +17,8 @@ namespace quorate::zookeeper {
 [[nodiscard]] std::string word_of(std::int32_t length);
 
 [[nodiscard]] bool is_known_word(std::string_view word);
+/// True if its text lists all connections, sessions or watches.
+[[nodiscard]] bool may_have_long_text(std::string_view word);
 
 /// Why a word is not executed: the text for the client. Empty if it may be executed. `word` must be known.
 [[nodiscard]] std::string objection_to_word(std::string_view word, const std::vector<std::string>& allowed,

@@ -29,10 +29,16 @@ class FourLetterWordsTest : public ::testing::Test {
          .last = {.operation = 12, .xid = 7, .zxid = 3, .at = Instant(28926294ms), .latency = 4ms},
          .remaining = 12'500ms},
         {.number = 2, .remote = "127.0.0.1:51092", .traffic = {.received = 1}, .remaining = 12'500ms}};
-    service.session_reports = {
-        {.id = kSession, .timeout_ms = 10'000, .remaining = 10'500ms, .ephemerals = {"/e1", "/e2"}},
-        {.id = kSession + 1, .timeout_ms = 4000, .remaining = 3000ms}};
+    service.session_reports = {{.id = kSession, .timeout_ms = 10'000, .remaining = 10'500ms},
+                               {.id = kSession + 1, .timeout_ms = 4000, .remaining = 3000ms}};
+    service.ephemerals = {{kSession, "/e2"}, {kSession, "/e1"}};
     service.watches = {{kSession, "/nn"}, {kSession, "/a"}, {kSession + 1, "/a"}};
+  }
+
+  std::string listed(std::string_view word) {
+    server.listing = *Listing::for_word(word);
+    EXPECT_TRUE(server.listing.collect(service));
+    return answer_word(word, server);
   }
 
   testing::FakeService service;
@@ -63,20 +69,20 @@ TEST_F(FourLetterWordsTest, DumpListsExpiriesAndEphemeralNodes) {
       "ephemeral nodes dump:\nSessions with Ephemerals (1):\n0x10001b932520000:\n\t/e1\n\t/e2\n"
       "Connections dump:\nConnections Sets (1)/(2):\n2 expire at Wed Dec 23 20:28:33 UTC 2026:\n"
       "\tip: /127.0.0.1:51042 sessionId: 0x10001b932520000\n\tip: /127.0.0.1:51092 sessionId: 0x0\n";
-  EXPECT_EQ(answer_word("dump", server),
+  EXPECT_EQ(listed("dump"),
             "SessionTracker dump:\nSession Sets (2)/(2):\n1 expire at Wed Dec 23 20:28:24 UTC 2026:\n"
             "\t0x10001b932520001\n1 expire at Wed Dec 23 20:28:31 UTC 2026:\n\t0x10001b932520000\n" +
                 owners);
   server.tree.is_leader = false;
   EXPECT_EQ(
-      answer_word("dump", server),
+      listed("dump"),
       "SessionTracker dump:\nGlobal Sessions(2):\n0x10001b932520000\t10000ms\n0x10001b932520001\t4000ms\n" + owners);
 }
 
 TEST_F(FourLetterWordsTest, WatchesAreListedByConnectionAndByPath) {
-  EXPECT_EQ(answer_word("wchs", server), "2 connections watching 2 paths\nTotal watches:3\n");
-  EXPECT_EQ(answer_word("wchc", server), "0x10001b932520000\n\t/a\n\t/nn\n0x10001b932520001\n\t/a\n\n");
-  EXPECT_EQ(answer_word("wchp", server), "/a\n\t0x10001b932520000\n\t0x10001b932520001\n/nn\n\t0x10001b932520000\n\n");
+  EXPECT_EQ(listed("wchs"), "2 connections watching 2 paths\nTotal watches:3\n");
+  EXPECT_EQ(listed("wchc"), "0x10001b932520000\n\t/a\n\t/nn\n0x10001b932520001\n\t/a\n\n");
+  EXPECT_EQ(listed("wchp"), "/a\n\t0x10001b932520000\n\t0x10001b932520001\n/nn\n\t0x10001b932520000\n\n");
 }
 
 TEST_F(FourLetterWordsTest, TheOthersAskTheNode) {

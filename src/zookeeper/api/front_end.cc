@@ -103,10 +103,15 @@ std::vector<znode::Identity> FrontEnd::identities_behind(znode::Identity identit
 
 std::string FrontEnd::objection_to(std::string_view word) const {
   const service::ZnodeStats tree = service_.stats();
-  return objection_to_word(word, config_.allowed_words, tree.is_serving || tree.is_read_only);
+  std::string objection = objection_to_word(word, config_.allowed_words, tree.is_serving || tree.is_read_only);
+  if (objection.empty() && long_text_bytes_ > config_.max_unsent_bytes && may_have_long_text(word)) {
+    return std::string(word) + " is not executed because other clients still read " + std::to_string(long_text_bytes_) +
+           " bytes of such answers; the limit is " + std::to_string(config_.max_unsent_bytes) + ". Try again.\n";
+  }
+  return objection;
 }
 
-std::string FrontEnd::execute_word(std::string_view word, std::string_view argument) {
+std::string FrontEnd::execute_word(std::string_view word, std::string_view argument, Listing listing) {
   if (word == "stmk") {
     set_trace_mask(codec::JuteReader(argument).int64());
   } else if (word == "srst") {
@@ -114,7 +119,9 @@ std::string FrontEnd::execute_word(std::string_view word, std::string_view argum
   } else if (word == "crst") {
     reset_connections();
   }
-  return answer_word(word, report());
+  ServerReport server = report();
+  server.listing = std::move(listing);
+  return answer_word(word, server);
 }
 
 }  // namespace quorate::zookeeper

@@ -22,6 +22,7 @@
 #include "zookeeper/api/connection_throttle.h"
 #include "zookeeper/api/logins/digest_md5.h"
 #include "zookeeper/api/logins/kerberos.h"
+#include "zookeeper/api/queue_place.h"
 #include "zookeeper/api/request_throttle.h"
 #include "zookeeper/api/server_facts.h"
 #include "zookeeper/api/server_report.h"
@@ -43,7 +44,7 @@ struct FrontEndConfig {
   std::size_t max_frame_bytes = 0xfffff;              ///< ZooKeeper's jute.maxbuffer
   /// The limit for all connections together, of bytes in frames that are incomplete or wait.
   std::size_t max_held_bytes = 256U << 20;
-  /// A client that does not read is disconnected above it.
+  /// A client that does not read is disconnected above it. Also the limit for long texts of all four-letter words.
   std::size_t max_unsent_bytes = 64U << 20;
   std::size_t max_connections_per_address = 60;         ///< 0: no limit
   Duration time_to_connect = std::chrono::seconds(10);  ///< for a new connection to send its ConnectRequest
@@ -111,7 +112,7 @@ class FrontEnd {
   /// The answer to a four-letter word that is not executed now. Empty if it is.
   [[nodiscard]] std::string objection_to(std::string_view word) const;
   /// Executes a four-letter word. `argument`: the eight bytes that follow `stmk`.
-  [[nodiscard]] std::string execute_word(std::string_view word, std::string_view argument);
+  [[nodiscard]] std::string execute_word(std::string_view word, std::string_view argument, Listing listing);
 
   service::ZnodeService& service_;
   const ServerFacts& facts_;
@@ -122,6 +123,9 @@ class FrontEnd {
   std::int64_t trace_mask_ = 306;  ///< ZooKeeper's default; without effect here
   std::size_t held_bytes_ = 0;
   std::size_t outstanding_requests_ = 0;
+  std::size_t long_text_bytes_ = 0;  ///< answers to four-letter words whose connections are still open
+  QueuePlace::Queue slices_;         ///< see LongAnswers
+  QueuePlace::Queue listings_;       ///< only the first one collects, because a Listing takes memory
   ConnectionThrottle connection_throttle_;
   RequestThrottle request_throttle_;
   std::uint64_t connections_made_ = 0;

@@ -7,6 +7,8 @@
 #include <gtest/gtest.h>
 
 #include "zookeeper/api/fake_service_for_test.h"
+#include "zookeeper/tree/long_answer.h"
+#include "zookeeper/tree/requests_for_test.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -160,6 +162,137 @@ TEST_F(FrontEndTest, ALargeAnswerIsNotCut) {
   session().answer(large);
   client->flush();
   EXPECT_EQ(client->next_frame(), header(1, 1) + large);
+}
+
+/// The service answers with the children of the root: 5 MB.
+class LongListTest : public FrontEndTest {
+ protected:
+  LongListTest() {
+    for (int i = 0; i < 50; ++i) {
+      tree->create(znode::kRoot, "/" + std::to_string(i) + std::string(100'000, 'n'), "",
+                   tree->access().use(znode::test::kOpen), 0, {});
+    }
+    begin({.max_unsent_bytes = 2U << 20, .on_broken_connection = reporter()});
+    connect();
+  }
+  [[nodiscard]] std::shared_ptr<znode::LongAnswer> list() const {
+    return execute_read(*tree, znode::Operation::get_children, znode::test::read_body("/"), znode::Caller({}), 0)
+        .long_body;
+  }
+  void answer_with_list() {
+    const std::int32_t xid = session().requests.front().xid;
+    session().requests.pop_front();
+    session().client->on_answer({.xid = xid, .zxid = 9, .body = {}, .long_body = list()});
+  }
+  /// As the listener does it. Returns the number of flushes.
+  static int flush_while_asked(FakeClient& one) {
+    int count = 0;
+    for (; std::exchange(one.flushes, 0) > 0 && one.is_open; ++count) {
+      one.flush();
+    }
+    return count;
+  }
+
+  std::unique_ptr<znode::Tree> tree = std::make_unique<znode::Tree>();
+};
+
+TEST_F(LongListTest, ItKeepsItsPlaceAmongAnswersAndEvents) {
+  for (int xid = 1; xid <= 4; ++xid) {
+    client->send_frame(FakeClient::request(xid, kGetData));
+  }
+  session().answer("before");
+  answer_with_list();
+  session().client->on_event({.zxid = 10, .type = znode::EventType::created, .path = "/a"});
+  answer_with_list();
+  session().answer("after");
+  EXPECT_FALSE(session().client->takes_answers());
+  session().end(Mode::session_closed);
+  EXPECT_GT(flush_while_asked(*client), 20);
+  const std::string body = list()->read_all();
+  EXPECT_EQ(client->next_frame(), header(1, 1) + "before");
+  EXPECT_TRUE(client->next_frame() == header(2, 9) + body);
+  EXPECT_TRUE(client->next_frame().starts_with(header(-1, 10)));
+  EXPECT_TRUE(client->next_frame() == header(3, 9) + body);
+  EXPECT_EQ(client->next_frame(), header(4, 2) + "after");
+  EXPECT_FALSE(client->is_open);
+  EXPECT_TRUE(broken.empty());
+}
+
+TEST_F(LongListTest, ItWaitsForASlowClientWhichHoldsUpNoOther) {
+  client->send_frame(FakeClient::request(1, kGetData));
+  client->reads = false;
+  answer_with_list();
+  FakeSession& slow = session();
+  FakeClient other(*front_end, clock);
+  other.send_frame(FakeClient::connect_request());
+  session().client->on_connected({.id = 2, .timeout_ms = 8000, .password = "p"});
+  other.send_frame(FakeClient::request(1, kGetData));
+  other.received.clear();
+  answer_with_list();
+  while (flush_while_asked(*client) + flush_while_asked(other) > 0) {
+  }
+  EXPECT_GT(other.next_frame().size(), 5'000'000U);
+  EXPECT_LT(client->unread.size(), 3 * znode::LongAnswer::kSliceBytes);
+
+  client->reads = true;
+  client->received = std::exchange(client->unread, {});
+  ASSERT_TRUE(client->connection->on_drained());
+  client->flush();
+  const int resumptions = slow.resumptions;
+  flush_while_asked(*client);
+  EXPECT_GT(client->next_frame().size(), 5'000'000U);
+  EXPECT_GT(slow.resumptions, resumptions);
+  EXPECT_TRUE(client->is_open);
+}
+
+TEST_F(LongListTest, IfItsRestIsLostTheConnectionEndsWithThatReason) {
+  client->send_frame(FakeClient::request(1, kGetData));
+  answer_with_list();
+  tree.reset();
+  flush_while_asked(*client);
+  EXPECT_FALSE(client->is_open);
+  EXPECT_EQ(client->ended, "long_answer_lost");
+}
+
+TEST_F(FrontEndTest, ALongTextLeavesWholeAndOthersWaitUntilItIsRead) {
+  begin({.allowed_words = {"*"}, .max_unsent_bytes = 1U << 20, .on_broken_connection = reporter()});
+  service.watches = {{1, std::string(2U << 20, 'p')}};
+  const auto ask = [this](std::string_view word) {
+    FakeClient asking(*front_end, clock);
+    asking.send(word);
+    return asking.received;
+  };
+  client->reads = false;
+  client->send("wchp");
+  EXPECT_GT(client->unread.size(), 2U << 20);
+  EXPECT_TRUE(client->is_open);
+  EXPECT_FALSE(client->is_read) << "the client may have closed its half";
+  EXPECT_TRUE(broken.empty());
+  EXPECT_TRUE(ask("wchc").starts_with("wchc is not executed because other clients still read"));
+  EXPECT_EQ(ask("ruok"), "imok");
+  client.reset();
+  EXPECT_GT(ask("wchc").size(), 2U << 20);
+}
+
+TEST_F(FrontEndTest, ListsOfFourLetterWordsAreCollectedInSlicesAndOneAtATime) {
+  begin({.allowed_words = {"*"}});
+  service.watches = {{1, "/a"}};
+  service.watch_slices = 3;
+  FakeClient second(*front_end, clock);
+  client->send("wchc");
+  second.send("wchs");
+  for (int slice = 2; slice <= 3; ++slice) {
+    EXPECT_EQ(client->received + second.received, "");
+    EXPECT_GT(std::exchange(client->flushes, 0), 0);
+    EXPECT_EQ(second.flushes, 0);
+    second.flush();
+    client->flush();
+  }
+  EXPECT_EQ(client->received, "0x1\n\t/a\n\t/a\n\t/a\n\n");
+  while (std::exchange(second.flushes, 0) > 0) {
+    second.flush();
+  }
+  EXPECT_TRUE(second.received.ends_with("Total watches:3\n"));
 }
 
 TEST_F(FrontEndTest, AFullServiceStopsReadingFromTheClient) {

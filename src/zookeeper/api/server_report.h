@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "zookeeper/api/listing.h"
 #include "zookeeper/api/server_facts.h"
 #include "zookeeper/api/traffic.h"
 #include "zookeeper/service/znode_service.h"
@@ -51,6 +52,7 @@ struct ServerReport {
   WallTime now;
   Duration uptime{};
   std::int64_t trace_mask = 0;
+  Listing listing{};  ///< only for the words that need one
 };
 
 }  // namespace quorate::zookeeper

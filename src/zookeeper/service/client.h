@@ -14,6 +14,7 @@
 // Owned by the service, on the node's loop.
 
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -21,6 +22,10 @@
 
 #include "base/bytes.h"
 #include "zookeeper/tree/protocol.h"
+
+namespace quorate::znode {
+class LongAnswer;
+}
 
 namespace quorate::service {
 
@@ -46,6 +51,8 @@ struct ZnodeAnswer {
   std::int64_t zxid = 0;  ///< of the write, or of the state that was read
   znode::ErrorCode error = znode::ErrorCode::ok;
   Buffer body;  ///< empty if there is an error
+  /// In place of `body`, if that is long. It has the error, and shows the state of `zxid` whenever it is read.
+  std::shared_ptr<znode::LongAnswer> long_body{};
 };
 
 struct ZnodeEvent {

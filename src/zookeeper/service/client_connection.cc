@@ -245,12 +245,16 @@ bool ClientConnection::is_full() const {
 
 // ---- to the client --------------------------------------------------------------------------------------------
 
-void ClientConnection::answer(std::int32_t xid, std::int64_t zxid, ErrorCode error, Buffer body) {
+void ClientConnection::answer(std::int32_t xid, std::int64_t zxid, ErrorCode error, Buffer body,
+                              std::shared_ptr<znode::LongAnswer> long_body) {
   if (client_ == nullptr) {
     return;
   }
-  ZnodeAnswer answer{
-      .xid = xid, .zxid = zxid, .error = error, .body = error == ErrorCode::ok ? std::move(body) : Buffer()};
+  ZnodeAnswer answer{.xid = xid,
+                     .zxid = zxid,
+                     .error = error,
+                     .body = error == ErrorCode::ok ? std::move(body) : Buffer(),
+                     .long_body = std::move(long_body)};
   if (held_.empty() && is_confirmed()) {
     client_->on_answer(answer);
     return;
@@ -277,8 +281,13 @@ void ClientConnection::report(EventType type, std::int64_t zxid, ByteView path) 
   hold({.answer = {}, .event = event, .path = std::string(path)});
 }
 
+std::size_t ClientConnection::Held::bytes() const {
+  constexpr std::size_t kLongAnswerBytes = 1U << 20;  // it may keep so much of the tree's old state
+  return (answer.long_body ? kLongAnswerBytes : answer.body.size()) + path.size() + sizeof(Held);
+}
+
 void ClientConnection::hold(Held held) {
-  held_bytes_ += held.answer.body.size() + held.path.size() + sizeof(Held);
+  held_bytes_ += held.bytes();
   held_.push_back(std::move(held));
   if (held_bytes_ > kMostHeldBytes) {
     end(ZnodeClosed::unavailable);
@@ -293,7 +302,7 @@ void ClientConnection::release_held() {
   while (client_ != nullptr && !held_.empty() && is_confirmed()) {
     Held next = std::move(held_.front());
     held_.pop_front();
-    held_bytes_ -= next.answer.body.size() + next.path.size() + sizeof(Held);
+    held_bytes_ -= next.bytes();
     if (next.event) {
       next.event->path = next.path;
       client_->on_event(*next.event);

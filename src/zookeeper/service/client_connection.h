@@ -97,6 +97,8 @@ class ClientConnection final : public ZnodeConnection {
     ZnodeAnswer answer;
     std::optional<ZnodeEvent> event;
     std::string path;
+
+    [[nodiscard]] std::size_t bytes() const;
   };
 
   static constexpr int kRenewalsPerTimeout = 6;
@@ -117,7 +119,8 @@ class ClientConnection final : public ZnodeConnection {
   /// Executes the requests that need not wait for an earlier one.
   void run();
   void execute(const Pending& request);
-  void answer(std::int32_t xid, std::int64_t zxid, znode::ErrorCode error, Buffer body = {});
+  void answer(std::int32_t xid, std::int64_t zxid, znode::ErrorCode error, Buffer body = {},
+              std::shared_ptr<znode::LongAnswer> long_body = {});
   void report(znode::EventType type, std::int64_t zxid, ByteView path);
 
   void read(const Pending& request);

@@ -68,7 +68,8 @@ void ClientConnection::read(const Pending& request) {
     const bool is_of_data = operation == Operation::exists || operation == Operation::get_data;
     watch(result.path, is_of_data ? WatchKind::data : WatchKind::children);
   }
-  answer(request.xid, host_.store().zxid(), result.error, Buffer::adopt(std::move(result.body)));
+  answer(request.xid, host_.store().zxid(), result.error, Buffer::adopt(std::move(result.body)),
+         std::move(result.long_body));
 }
 
 void ClientConnection::watch(ByteView path, WatchKind kind) {

@@ -39,28 +39,59 @@ ZnodeStats GroupZnodeService::stats() const {
 }
 
 std::vector<ZnodeSessionReport> GroupZnodeService::report_sessions() const {
-  const znode::Tree& tree = store_.tree();
   std::vector<ZnodeSessionReport> reports;
   reports.reserve(store_.sessions().size());
   for (const auto& [id, session] : store_.sessions()) {
-    ZnodeSessionReport& report = reports.emplace_back(
-        ZnodeSessionReport{.id = id, .timeout_ms = session.timeout_ms, .remaining = engine_.expiry().remaining(id)});
-    for (const znode::NodeIndex node : tree.owned_by(id)) {
-      report.ephemerals.push_back(tree.nodes().path(node));
-    }
-    std::ranges::sort(report.ephemerals);
+    reports.push_back({.id = id, .timeout_ms = session.timeout_ms, .remaining = engine_.expiry().remaining(id)});
   }
   return reports;
 }
 
-std::vector<ZnodeWatchReport> GroupZnodeService::report_watches() const {
-  std::vector<ZnodeWatchReport> reports;
-  watches_.for_each([&](WatchTable::Watcher watcher, const std::string& path, WatchKinds kinds) {
-    if (kinds != std::to_underlying(WatchKind::children)) {
-      reports.push_back({connections_.at(watcher)->session(), path});
+namespace {
+
+/// Calls `visit(index, entries)` for the next indexes below `end`, until the slice is full.
+template <class Visit>
+ZnodeListSlice next_slice(ZnodeListPlace& place, std::size_t end, const Visit& visit) {
+  constexpr std::size_t kSliceBytes = 256U << 10;
+  constexpr std::size_t kIndexBytes = 8;  // to look at an index takes as long as to copy so many
+  constexpr std::size_t kEntryBytes = 128;
+  ZnodeListSlice slice{.is_first = place.next == 0};
+  std::size_t counted = 0;
+  for (std::size_t work = 0; place.next < end && work < kSliceBytes; work += kIndexBytes) {
+    visit(place.next++, slice.entries);
+    for (; counted < slice.entries.size(); ++counted) {
+      work += kEntryBytes + slice.entries[counted].path.size();
+    }
+  }
+  slice.is_last = place.next >= end;
+  return slice;
+}
+
+}  // namespace
+
+ZnodeListSlice GroupZnodeService::list_watches(ZnodeListPlace& place) const {
+  if (place.table_size != watches_.buckets()) {
+    place = {.next = 0, .table_size = watches_.buckets()};
+  }
+  return next_slice(place, place.table_size, [this](std::size_t bucket, std::vector<ZnodePathReport>& entries) {
+    watches_.for_each_in(bucket, [&](WatchTable::Watcher watcher, const std::string& path, WatchKinds kinds) {
+      if (kinds != std::to_underlying(WatchKind::children)) {
+        entries.push_back({connections_.at(watcher)->session(), path});
+      }
+    });
+  });
+}
+
+/// By the indexes of nodes, which stay while the lists of the sessions change.
+ZnodeListSlice GroupZnodeService::list_ephemerals(ZnodeListPlace& place) const {
+  const znode::NodeTable& nodes = store_.tree().nodes();
+  return next_slice(place, nodes.end_index(), [&nodes](std::size_t index, std::vector<ZnodePathReport>& entries) {
+    const auto node = static_cast<znode::NodeIndex>(index);
+    const std::int64_t owner = node == znode::kNoNode || nodes.at(node).extra == 0 ? 0 : nodes.extra(node).owner;
+    if (znode::Tree::is_session(owner)) {
+      entries.push_back({owner, nodes.path(node)});
     }
   });
-  return reports;
 }
 
 std::map<std::string, QuotaReport> GroupZnodeService::report_quotas() const {

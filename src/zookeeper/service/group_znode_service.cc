@@ -6,6 +6,7 @@
 
 #include "service/node_groups.h"
 #include "zookeeper/tree/jute.h"
+#include "zookeeper/tree/long_answer.h"
 #include "zookeeper/tree/read.h"
 
 namespace quorate::service {
@@ -130,6 +131,10 @@ void GroupZnodeService::serve(Request& read) {
       result = execute_read(store_.tree(), static_cast<znode::Operation>(query->operation), query->body,
                             znode::Caller({}, true), 0);
     }
+  }
+  if (result.long_body != nullptr) {
+    result.body = result.long_body->read_all();
+    result.error = result.long_body->error();
   }
   parts_.finish(read, Answer{.revision = revision(), .body = tool_reply(result.error, result.body)});
 }

@@ -59,7 +59,8 @@ class GroupZnodeService final : public ZnodeService,
   [[nodiscard]] bool has_root(const std::vector<znode::Identity>& identities) const override;
   [[nodiscard]] std::optional<std::string> data_of(ByteView path) const override;
   [[nodiscard]] std::vector<ZnodeSessionReport> report_sessions() const override;
-  [[nodiscard]] std::vector<ZnodeWatchReport> report_watches() const override;
+  [[nodiscard]] ZnodeListSlice list_watches(ZnodeListPlace& place) const override;
+  [[nodiscard]] ZnodeListSlice list_ephemerals(ZnodeListPlace& place) const override;
   [[nodiscard]] std::map<std::string, QuotaReport> report_quotas() const override;
   [[nodiscard]] std::optional<ZnodeNodeReport> report_node(ByteView path, ByteView after,
                                                            std::size_t most) const override;

@@ -51,7 +51,8 @@ void ReadOnlyConnection::submit(std::int32_t xid, std::int32_t operation, Buffer
   client_->on_answer({.xid = xid,
                       .zxid = is_refused ? -1 : store_.zxid(),
                       .error = result.error,
-                      .body = result.error == ErrorCode::ok ? Buffer::adopt(std::move(result.body)) : Buffer()});
+                      .body = result.error == ErrorCode::ok ? Buffer::adopt(std::move(result.body)) : Buffer(),
+                      .long_body = std::move(result.long_body)});
   if (is_refused || operation == std::to_underlying(Operation::close_session)) {
     end(is_refused ? ZnodeClosed::refused : ZnodeClosed::session_closed);
   }

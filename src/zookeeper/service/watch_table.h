@@ -61,12 +61,14 @@ class WatchTable {
   /// Appends the events of one change, and removes the standard watches that it ends.
   void fire(const znode::Change& change, std::vector<Event>& events);
 
-  /// Calls `visit(watcher, path, kinds)` for each, in no order.
+  /// A path stays in its bucket until the number of buckets changes.
+  [[nodiscard]] std::size_t buckets() const { return paths_.bucket_count(); }
+  /// Calls `visit(watcher, path, kinds)` for each watch in the bucket.
   template <class Visit>
-  void for_each(const Visit& visit) const {
-    for (const auto& [path, watches] : paths_) {
-      for (const Watch& watch : watches) {
-        visit(watch.watcher, path, watch.kinds);
+  void for_each_in(std::size_t bucket, const Visit& visit) const {
+    for (auto path = paths_.begin(bucket); path != paths_.end(bucket); ++path) {
+      for (const Watch& watch : path->second) {
+        visit(watch.watcher, path->first, watch.kinds);
       }
     }
   }

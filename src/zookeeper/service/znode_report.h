@@ -56,13 +56,25 @@ struct ZnodeSessionReport {
   std::int64_t id = 0;
   std::int32_t timeout_ms = 0;
   std::optional<std::chrono::milliseconds> remaining;  ///< until it expires; only the leader knows it
-  std::vector<std::string> ephemerals{};               ///< paths, sorted
 };
 
-/// A watch for changes of a node's data. As in ZooKeeper, watches that are only for children are not reported.
-struct ZnodeWatchReport {
+/// A watch, or an ephemeral node.
+struct ZnodePathReport {
   std::int64_t session = 0;
   std::string path;
+};
+
+/// Where a walk over a table goes on. Only the service changes it.
+struct ZnodeListPlace {
+  std::size_t next = 0;
+  std::size_t table_size = 0;
+};
+
+/// Some thousand entries of such a walk, in no order. A path is in only one slice.
+struct ZnodeListSlice {
+  std::vector<ZnodePathReport> entries{};
+  bool is_first = true;  ///< also if the walk begins again, because the table has grown: forget the slices before
+  bool is_last = true;
 };
 
 /// A node of the tree, as a client without any proved identity sees it.

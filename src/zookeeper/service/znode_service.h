@@ -64,13 +64,15 @@ class ZnodeService : public ReplicatedService {
   /// The data of a node, whatever its access list says. Nothing if there is no such node, or its data is null.
   [[nodiscard]] virtual std::optional<std::string> data_of(ByteView path) const = 0;
 
-  // For people who ask. These copy everything, so they take time if there is much.
+  // For people who ask. The reports copy everything, so they take time if there is much.
   /// The sessions of all servers, by id.
   [[nodiscard]] virtual std::vector<ZnodeSessionReport> report_sessions() const = 0;
   /// The quotas by top-level node. Empty while a change is half executed.
   [[nodiscard]] virtual std::map<std::string, QuotaReport> report_quotas() const = 0;
-  /// The watches of this server, in no order.
-  [[nodiscard]] virtual std::vector<ZnodeWatchReport> report_watches() const = 0;
+  /// The next slice of this server's watches. As in ZooKeeper, watches that are only for children are left out.
+  [[nodiscard]] virtual ZnodeListSlice list_watches(ZnodeListPlace& place) const = 0;
+  /// The same for the ephemeral nodes of all sessions.
+  [[nodiscard]] virtual ZnodeListSlice list_ephemerals(ZnodeListPlace& place) const = 0;
   /// The part of a node that every client may read, whatever its address, with the first `most` children behind the
   /// name `after`. Nothing if a change is half executed: then ask again.
   [[nodiscard]] virtual std::optional<ZnodeNodeReport> report_node(ByteView path, ByteView after,

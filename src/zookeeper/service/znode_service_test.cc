@@ -4,6 +4,7 @@
 
 #include "zookeeper/service/cluster_for_test.h"
 #include "zookeeper/tree/command.h"
+#include "zookeeper/tree/long_answer.h"
 
 namespace quorate::service {
 namespace {
@@ -132,6 +133,55 @@ TEST(znode_service, reads_wait_while_their_client_does_not_take_answers) {
   client.connection->resume();
   EXPECT_EQ(client.hear(), (Strings{"ok 2", "ok 3"}));
   EXPECT_EQ(client.data(1), "1") << "the write waits too, or the read would see it";
+}
+
+TEST(znode_service, a_long_list_shows_no_write_of_its_client_that_comes_after_it) {
+  Cluster cluster;
+  TestClient client(cluster, 2);
+  const std::string name(400'000, 'n');
+  for (const char* const first : {"/a", "/b", "/c"}) {
+    client.create({.path = first + name});
+  }
+  client.read(Operation::get_children, "/");
+  client.erase("/a" + name);
+  client.create({.path = "/later"});
+  ASSERT_EQ(client.hear().size(), 6U);
+  ASSERT_NE(client.answers[3].long_body, nullptr);
+  EXPECT_TRUE(znode::test::read_names(client.answers[3].long_body->read_all()) ==
+              (Strings{"a" + name, "b" + name, "c" + name, "zookeeper"}));
+}
+
+TEST(znode_service, lists_each_watch_and_ephemeral_node_once_while_more_come) {
+  Cluster cluster;
+  TestClient client(cluster, 2);
+  Strings made;
+  const auto make = [&](int count) {
+    for (int i = 0; i < count; ++i) {
+      made.push_back("/" + std::to_string(made.size()) + std::string(20'000, 'n'));
+      client.create({.path = made.back(), .mode = CreateMode::ephemeral});
+      client.read(Operation::exists, made.back(), true);
+      client.hear();
+    }
+  };
+  make(20);
+  for (const auto list : {&ZnodeService::list_watches, &ZnodeService::list_ephemerals}) {
+    ZnodeListPlace place;
+    Strings listed;
+    for (int slices = 0;; ++slices) {
+      const ZnodeListSlice slice = (*cluster[2].service.*list)(place);
+      EXPECT_LT(slice.entries.size(), 20U);
+      listed.resize(slice.is_first ? 0 : listed.size());
+      for (const ZnodePathReport& entry : slice.entries) {
+        EXPECT_EQ(entry.session, client.session.id);
+        listed.push_back(entry.path);
+      }
+      if (slice.is_last) {
+        break;
+      }
+      make(slices == 0 ? 40 : 0);  // the table of watches grows
+    }
+    EXPECT_TRUE(std::ranges::is_permutation(listed, made));
+  }
 }
 
 TEST(znode_service, many_reads_leave_other_clients_their_turn) {

@@ -76,6 +76,7 @@ class Caller {
   /// The same for a list in `table`. Remembers the answer, because one request may ask thousands of times. So the
   /// caller must not outlive the next sweep().
   [[nodiscard]] bool may(Permission permission, AccessId list, const AccessTable& table) const;
+  [[nodiscard]] ByteView encoded() const { return encoded_; }
   [[nodiscard]] bool skips_checks() const { return skips_checks_; }
 
  private:

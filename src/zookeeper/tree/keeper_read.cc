@@ -10,13 +10,6 @@ namespace {
 /// Missing: watches inside multiRead, nodes with a time to live (they may be switched off), the size of requests.
 constexpr std::string_view kFeatures = "\xFB\xF0";
 
-void write_names(const std::vector<std::string>& names, codec::JuteWriter& out) {
-  out.count(names.size());
-  for (const std::string& name : names) {
-    out.string(name);
-  }
-}
-
 /// Whole paths, level by level, without the node itself. Nodes without read permission are left out with all below.
 ReadResult list_recursive(const Tree& tree, NodeIndex node, std::uint32_t limit, const Caller& caller) {
   struct Found {
@@ -72,35 +65,21 @@ ReadResult list_as_keeper(const Tree& tree, Operation operation, NodeIndex node,
     return list_recursive(tree, node, list.limit, caller);
   }
   ReadResult result;
-  const bool tells_more = list.filter != KeeperList::Filter::all || list.with_stats || list.with_data;
-  std::vector<std::string> names;
-  std::vector<NodeIndex> children;
-  for (NodeIndex child = tree.nodes().extra(node).first_child; child != kNoNode; child = tree.nodes().at(child).next) {
-    ++result.visited;
-    if (tells_more && !tree.allows(caller, Permission::read, child)) {
-      return {.error = ErrorCode::no_auth, .visited = result.visited};
-    }
-    const bool is_ephemeral = Tree::is_session(tree.nodes().extra(child).owner);
-    if (list.filter == KeeperList::Filter::all || is_ephemeral == (list.filter == KeeperList::Filter::ephemeral)) {
-      names.emplace_back(tree.nodes().name(child));
-      children.push_back(child);
-    }
-  }
   codec::JuteWriter out;
-  write_names(names, out);
+  const auto leave_gap = [&](Gap::Kind kind) {
+    result.gaps.push_back({.kind = kind, .at = out.size(), .id = node, .first = tree.nodes().extra(node).first_child});
+    if (list.filter != KeeperList::Filter::all) {
+      result.gaps.back().is_ephemeral = list.filter == KeeperList::Filter::ephemeral;
+    }
+  };
+  if (list.filter != KeeperList::Filter::all || list.with_stats || list.with_data) {
+    leave_gap(Gap::Kind::check);
+  }
+  leave_gap(Gap::Kind::names);
   tree.stat(node).write(out);
   if (operation == Operation::list_with_data) {
-    out.count(list.with_stats ? children.size() : 0);
-    for (std::size_t i = 0; list.with_stats && i < children.size(); ++i) {
-      tree.stat(children[i]).write(out);
-    }
-    out.count(list.with_data ? children.size() : 0);
-    for (std::size_t i = 0; list.with_data && i < children.size(); ++i) {
-      if (out.size() > kMaxReadBytes) {
-        return {.error = ErrorCode::bad_arguments, .visited = result.visited};
-      }
-      out.string(tree.nodes().data(children[i]).value_or(ByteView()));
-    }
+    list.with_stats ? leave_gap(Gap::Kind::stats) : out.count(0);
+    list.with_data ? leave_gap(Gap::Kind::child_data) : out.count(0);
   }
   result.body = out.take();
   return result;

@@ -26,8 +26,8 @@ struct KeeperList {
   [[nodiscard]] static KeeperList read(Operation operation, codec::JuteReader& in);
 };
 
-/// `node` exists, and the caller may read it. Errors: no_auth, because it may not read a child of which it would learn
-/// something; bad_arguments, because the answer would have more than kMaxReadBytes.
+/// `node` exists, and the caller may read it. The result may have gaps. They fail with no_auth if the caller may not
+/// read a child of which it would learn more than the name. A recursive list above kMaxReadBytes is bad_arguments.
 [[nodiscard]] ReadResult list_as_keeper(const Tree& tree, Operation operation, NodeIndex node, const KeeperList& list,
                                         const Caller& caller);
 

@@ -8,16 +8,43 @@
 
 #include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/keeper_read.h"
+#include "zookeeper/tree/long_answer.h"
 #include "zookeeper/tree/write_request.h"
 
 namespace quorate::znode {
 namespace {
 
-void write_children(const Tree& tree, NodeIndex node, codec::JuteWriter& out) {
+/// A request copies only so much at once. The rest becomes gaps.
+struct Room {
+  std::size_t names = 8192;
+  std::size_t bytes = 1U << 20;
+};
+
+void write_children(const Tree& tree, NodeIndex node, Room& room, codec::JuteWriter& out, std::vector<Gap>& gaps) {
   const NodeExtra extra = tree.nodes().extra(node);
-  out.count(extra.child_count);
-  for (NodeIndex child = extra.first_child; child != kNoNode; child = tree.nodes().at(child).next) {
-    out.string(tree.nodes().name(child));
+  if (extra.child_count <= room.names) {
+    out.count(extra.child_count);
+    for (NodeIndex child = extra.first_child; child != kNoNode && out.size() <= room.bytes;
+         child = tree.nodes().at(child).next) {
+      out.string(tree.nodes().name(child));
+    }
+    if (out.size() <= room.bytes) {
+      room = {room.names - extra.child_count, room.bytes - out.size()};
+      return;
+    }
+    room = {0, 0};
+    out.clear();
+  }
+  gaps.push_back({.kind = Gap::Kind::names, .id = node, .first = extra.first_child});
+}
+
+void write_data(const Tree& tree, NodeIndex node, Room& room, codec::JuteWriter& out, std::vector<Gap>& gaps) {
+  const std::optional<ByteView> data = tree.nodes().data(node);
+  if (const std::size_t bytes = data.value_or(ByteView()).size(); bytes <= room.bytes || bytes <= Gap::kBytes) {
+    room.bytes -= std::min(bytes, room.bytes);
+    out.buffer(data);
+  } else {
+    gaps.push_back({.kind = Gap::Kind::data, .id = node, .first = node});
   }
 }
 
@@ -27,36 +54,34 @@ void write_access(const Tree& tree, NodeIndex node, const Caller& caller, codec:
 }
 
 /// The response for a node that exists and that the caller may read.
-void write_node(const Tree& tree, Operation operation, NodeIndex node, const Caller& caller, codec::JuteWriter& out) {
+void write_node(const Tree& tree, Operation operation, NodeIndex node, const Caller& caller, Room& room,
+                ReadResult& result) {
+  codec::JuteWriter out;
   switch (operation) {
-    case Operation::get_data: out.buffer(tree.nodes().data(node)); break;
+    case Operation::get_data: write_data(tree, node, room, out, result.gaps); break;
     case Operation::get_acl: write_access(tree, node, caller, out); break;
     case Operation::get_children:
-    case Operation::get_children_with_stat: write_children(tree, node, out); break;
-    case Operation::get_all_children_number: out.int32(static_cast<std::int32_t>(tree.count_below(node))); return;
+    case Operation::get_children_with_stat: write_children(tree, node, room, out, result.gaps); break;
+    case Operation::get_all_children_number: {
+      const std::uint64_t count = tree.count_below(node);
+      out.int32(static_cast<std::int32_t>(count));
+      result.visited = node == kRoot ? 0 : count;
+      break;
+    }
     default: break;
   }
-  if (operation != Operation::get_children) {
+  if (operation != Operation::get_children && operation != Operation::get_all_children_number) {
     tree.stat(node).write(out);
   }
+  result.body = out.take();
 }
 
-std::string ephemerals(const Tree& tree, ByteView prefix, std::int64_t session, std::uint64_t& visited) {
-  std::vector<std::string> paths;
+Gap ephemerals(const Tree& tree, ByteView prefix, std::int64_t session) {
   const bool is_blank = std::ranges::all_of(prefix, [](char c) { return c == ' ' || c == '\t'; });
-  for (const NodeIndex node : tree.owned_by(session)) {
-    ++visited;
-    if (std::string path = tree.nodes().path(node); is_blank || path.starts_with(prefix)) {
-      paths.push_back(std::move(path));
-    }
-  }
-  std::ranges::sort(paths);
-  codec::JuteWriter out;
-  out.count(paths.size());
-  for (const std::string& path : paths) {
-    out.string(path);
-  }
-  return out.take();
+  return {.kind = Gap::Kind::paths,
+          .id = session,
+          .first = tree.first_owned(session),
+          .text = std::string(is_blank ? ByteView() : prefix)};
 }
 
 std::string who_am_i(const Caller& caller) {
@@ -85,14 +110,96 @@ bool is_allowed_in_multi_read(Operation operation) {
   return has_watch(operation) || operation == Operation::list_recursive;
 }
 
-ReadResult read_multi(const Tree& tree, ByteView body, const Caller& caller, std::int64_t session, ReadErrors errors) {
+/// A read of one path. Its result may have gaps.
+ReadResult read_one(const Tree& tree, Operation operation, ByteView body, const Caller& caller, std::int64_t session,
+                    Room& room) {
+  codec::JuteReader in(body);
+  ReadResult result;
+  result.path = in.string();
+  result.wants_watch = has_watch(operation) && in.boolean();
+  const KeeperList list = is_keeper_list(operation) ? KeeperList::read(operation, in) : KeeperList();
+  if (!in.ok()) {
+    return {.error = ErrorCode::marshalling_error};
+  }
+  if (operation == Operation::get_ephemerals) {
+    result.gaps.push_back(ephemerals(tree, result.path, session));
+    return result;
+  }
+  if (operation == Operation::exists && result.path.contains('\0')) {
+    return {.error = ErrorCode::bad_arguments};
+  }
+  const NodeIndex node = result.path.empty() ? kNoNode : tree.nodes().find(result.path);
+  if (node == kNoNode) {
+    const std::optional<ByteView> data = operation == Operation::get_data ? keeper_node(result.path) : std::nullopt;
+    if (!data) {
+      result.error = ErrorCode::no_node;
+      return result;
+    }
+    codec::JuteWriter out;
+    out.buffer(data);
+    Stat{.data_length = static_cast<std::int32_t>(data->size())}.write(out);
+    return {.body = out.take()};
+  }
+  const bool is_allowed = tree.allows(caller, Permission::read, node) ||
+                          (operation == Operation::get_acl && tree.allows(caller, Permission::admin, node));
+  if (!is_allowed) {
+    result.error = ErrorCode::no_auth;
+    return result;
+  }
+  if (operation == Operation::list_filtered && list.filter == KeeperList::Filter::all) {
+    operation = Operation::get_children_with_stat;
+  }
+  if (is_keeper_list(operation)) {
+    ReadResult listed = list_as_keeper(tree, operation, node, list, caller);
+    listed.path = result.path;
+    listed.wants_watch = result.wants_watch;
+    return listed;
+  }
+  write_node(tree, operation, node, caller, room, result);
+  return result;
+}
+
+void write_failure(std::int32_t type, ErrorCode error, ReadErrors errors, codec::JuteWriter& out) {
+  const std::int32_t code = std::to_underlying(error);
+  const bool has_record = errors == ReadErrors::as_zookeeper;
+  MultiHeader{has_record ? std::to_underlying(Operation::error) : type, false, code}.write(out);
+  if (has_record) {
+    out.int32(code);
+  }
+}
+
+/// Appends the result of one read to that of a multiRead.
+void write_part(std::int32_t type, ReadResult part, ReadErrors errors, codec::JuteWriter& out, std::vector<Gap>& gaps) {
+  if (part.error != ErrorCode::ok) {
+    write_failure(type, part.error, errors, out);
+    return;
+  }
+  const std::size_t begin = out.size();
+  MultiHeader{type, false, 0}.write(out);
+  for (Gap& gap : part.gaps) {
+    gap.at += out.size();
+    if (gap.kind == Gap::Kind::check) {  // the other reads do not fail with this one
+      codec::JuteWriter failure;
+      write_failure(type, ErrorCode::no_auth, errors, failure);
+      gap.text = failure.take();
+      gap.at = begin;
+      gap.checked_bytes = out.size() - begin + part.body.size();
+      gap.checked_gaps = part.gaps.size() - 1;
+    }
+    gaps.push_back(std::move(gap));
+  }
+  out.encoded(part.body);
+}
+
+ReadResult read_multi(const Tree& tree, ByteView body, const Caller& caller, std::int64_t session, ReadErrors errors,
+                      Room& room) {
+  constexpr std::uint64_t kMaxVisited = 1'000'000;
   codec::JuteReader in(body);
   codec::JuteWriter out;
-  constexpr std::uint64_t kMaxVisited = 1'000'000;
-  std::uint64_t visited = 0;
+  ReadResult result;
   for (MultiHeader header = MultiHeader::read(in); !header.is_last; header = MultiHeader::read(in)) {
-    if (out.size() > kMaxReadBytes || visited > kMaxVisited) {  // a short request may ask for one large node many times
-      return {.error = ErrorCode::bad_arguments, .visited = visited};
+    if (out.size() + result.gaps.size() * Gap::kBytes > kMaxReadBytes || result.visited > kMaxVisited) {
+      return {.error = ErrorCode::bad_arguments, .visited = result.visited};
     }
     const auto operation = static_cast<Operation>(header.type);
     if (!in.ok() || !is_allowed_in_multi_read(operation)) {
@@ -106,23 +213,31 @@ ReadResult read_multi(const Tree& tree, ByteView body, const Caller& caller, std
     if (is_keeper_list(operation)) {
       static_cast<void>(KeeperList::read(operation, in));
     }
-    const ReadResult one = execute_read(tree, operation, rest.substr(0, rest.size() - in.remaining()), caller, session);
-    visited += one.visited;
-    const bool is_ok = one.error == ErrorCode::ok;
-    const auto error = static_cast<std::int32_t>(one.error);
-    const bool has_record = !is_ok && errors == ReadErrors::as_zookeeper;
-    MultiHeader{has_record ? static_cast<std::int32_t>(Operation::error) : header.type, false, error}.write(out);
-    if (has_record) {
-      out.int32(error);
-    } else if (is_ok) {
-      out.encoded(one.body);
-    }
+    ReadResult part = read_one(tree, operation, rest.substr(0, rest.size() - in.remaining()), caller, session, room);
+    result.visited += part.visited;
+    write_part(header.type, std::move(part), errors, out, result.gaps);
   }
   if (!in.ok()) {
     return {.error = ErrorCode::marshalling_error};
   }
   MultiHeader{.is_last = true}.write(out);
-  return {.body = out.take(), .visited = visited};
+  result.body = out.take();
+  return result;
+}
+
+/// At once if one slice is enough.
+void fill_gaps(const Tree& tree, const Caller& caller, ReadResult& result) {
+  auto answer =
+      std::make_shared<LongAnswer>(tree, caller, std::exchange(result.body, {}), std::exchange(result.gaps, {}));
+  answer->measure();
+  result.visited += answer->visited();
+  if (answer->is_measured()) {
+    result.error = answer->error();
+    result.body = answer->read_all();
+  } else {
+    answer->freeze();
+    result.long_body = std::move(answer);
+  }
 }
 
 }  // namespace
@@ -150,53 +265,11 @@ ReadResult execute_read(const Tree& tree, Operation operation, ByteView body, co
   if (operation == Operation::who_am_i) {
     return {.body = who_am_i(caller)};
   }
-  if (operation == Operation::multi_read) {
-    return read_multi(tree, body, caller, session, errors);
-  }
-  codec::JuteReader in(body);
-  ReadResult result;
-  result.path = in.string();
-  result.wants_watch = has_watch(operation) && in.boolean();
-  const KeeperList list = is_keeper_list(operation) ? KeeperList::read(operation, in) : KeeperList();
-  if (!in.ok()) {
-    return {.error = ErrorCode::marshalling_error};
-  }
-  if (operation == Operation::get_ephemerals) {
-    result.body = ephemerals(tree, result.path, session, result.visited);
-    return result;
-  }
-  if (operation == Operation::exists && result.path.contains('\0')) {
-    return {.error = ErrorCode::bad_arguments};
-  }
-  const NodeIndex node = result.path.empty() ? kNoNode : tree.nodes().find(result.path);
-  if (node == kNoNode) {
-    const std::optional<ByteView> data = operation == Operation::get_data ? keeper_node(result.path) : std::nullopt;
-    if (!data) {
-      result.error = ErrorCode::no_node;
-      return result;
-    }
-    codec::JuteWriter out;
-    out.buffer(data);
-    Stat{.data_length = static_cast<std::int32_t>(data->size())}.write(out);
-    return {.body = out.take()};
-  }
-  const bool is_allowed = tree.allows(caller, Permission::read, node) ||
-                          (operation == Operation::get_acl && tree.allows(caller, Permission::admin, node));
-  if (!is_allowed) {
-    result.error = ErrorCode::no_auth;
-    return result;
-  }
-  if (is_keeper_list(operation)) {
-    ReadResult listed = list_as_keeper(tree, operation, node, list, caller);
-    listed.path = result.path;
-    listed.wants_watch = result.wants_watch;
-    return listed;
-  }
-  codec::JuteWriter out;
-  write_node(tree, operation, node, caller, out);
-  result.body = out.take();
-  if (operation == Operation::get_all_children_number && node != kRoot) {
-    result.visited = static_cast<std::uint64_t>(codec::JuteReader(result.body).int32());
+  Room room;
+  ReadResult result = operation == Operation::multi_read ? read_multi(tree, body, caller, session, errors, room)
+                                                         : read_one(tree, operation, body, caller, session, room);
+  if (!result.gaps.empty()) {
+    fill_gaps(tree, caller, result);
   }
   return result;
 }

@@ -5,7 +5,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <optional>
 #include <string>
+#include <vector>
 
 #include "base/bytes.h"
 #include "zookeeper/tree/access.h"
@@ -14,15 +17,44 @@
 
 namespace quorate::znode {
 
-/// Of an answer that may have many nodes. ZooKeeper's clients take 4 MiB.
+class LongAnswer;
+
+/// Of the parts of an answer that are made at once: a recursive list, and the short fields of a multiRead.
 inline constexpr std::size_t kMaxReadBytes = 16U << 20;
+
+/// A part of an answer that may be long. A LongAnswer fills it.
+struct Gap {
+  static constexpr std::size_t kBytes = 256;  ///< of memory, with its entries in tables
+  enum class Kind : std::uint8_t {
+    data,   ///< of one node
+    names,  ///< a vector with an element for each child, like the next two
+    stats,
+    child_data,
+    paths,  ///< a vector of a session's nodes that begin with `text`
+    check,  ///< If the caller may not read all children, `text` replaces what is checked. Without a text, the read
+            ///< fails.
+  };
+  Kind kind = Kind::data;
+  std::size_t at = 0;                  ///< in the body
+  std::int64_t id = 0;                 ///< the node, the parent or the session
+  NodeIndex first = kNoNode;           ///< of its nodes
+  std::optional<bool> is_ephemeral{};  ///< only such children; none: all
+  std::string text{};
+  std::size_t checked_bytes = 0;  ///< of the body, from `at` on
+  std::size_t checked_gaps = 0;   ///< after this one
+  // Known when the answer is measured.
+  std::uint32_t count = 0;
+  bool is_refused = false;
+};
 
 struct ReadResult {
   ErrorCode error = ErrorCode::ok;
   std::string body{};  ///< as on the wire, behind the header
   ByteView path{};     ///< in the request
   bool wants_watch = false;
-  std::uint64_t visited = 0;  ///< nodes that were looked at and are not in the body
+  std::uint64_t visited = 0;                ///< nodes that were looked at and are not in the body
+  std::vector<Gap> gaps{};                  ///< in `body`; none in a result of execute_read()
+  std::shared_ptr<LongAnswer> long_body{};  ///< in place of `body`; it may still find an error
 };
 
 /// How a multiRead says that one of its reads has failed. ZooKeeper's clients expect a record of the error. ClickHouse
@@ -32,6 +64,7 @@ enum class ReadErrors : std::uint8_t { as_zookeeper, as_keeper };
 /// True for what execute_read() can answer.
 [[nodiscard]] bool is_read(std::int32_t operation);
 
+/// Not inside a transaction.
 [[nodiscard]] ReadResult execute_read(const Tree& tree, Operation operation, ByteView body, const Caller& caller,
                                       std::int64_t session, ReadErrors errors = ReadErrors::as_zookeeper);
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "zookeeper/tree/frozen_nodes.h"
 #include "zookeeper/tree/path.h"
 
 namespace quorate::znode {
@@ -108,7 +109,20 @@ NodeIndex Tree::first_owned(std::int64_t owner) const {
   return found == owned_.end() ? kNoNode : found->second;
 }
 
+const std::shared_ptr<FrozenReaders>& Tree::frozen_readers() const {
+  if (frozen_readers_ == nullptr) {
+    frozen_readers_ = std::make_shared<FrozenReaders>();
+  }
+  return frozen_readers_;
+}
+
 // ---- changes --------------------------------------------------------------------------------------------------
+
+void Tree::before_change(NodeIndex node) {
+  if (frozen_readers_ != nullptr && !frozen_readers_->empty()) {
+    frozen_readers_->before_change(nodes_, node);
+  }
+}
 
 NodeIndex Tree::create(NodeIndex parent, ByteView path, std::optional<ByteView> data, AccessId access,
                        std::int64_t owner, Stamp stamp) {
@@ -151,6 +165,7 @@ void Tree::set_data(NodeIndex index, ByteView path, std::optional<ByteView> data
   if (undo_) {
     undo_->push_back({.kind = Change::Kind::data_set, .path = std::string(path), .image = image(index)});
   }
+  before_change(index);
   NodeContent before = nodes_.content(index);
   const std::int64_t more = size_of(data) - size_of(before.data);
   NodeHistory& history = before.history;
@@ -164,6 +179,7 @@ void Tree::set_data(NodeIndex index, ByteView path, std::optional<ByteView> data
 
 void Tree::set_access(NodeIndex index, AccessId access) {
   QUORATE_ASSERT(!undo_, "a multi never changes access lists", index);
+  before_change(index);
   Node& node = nodes_.at(index);
   access_.release(std::exchange(node.access, access));
   NodeExtra& extra = nodes_.change_extra(index);
@@ -171,7 +187,13 @@ void Tree::set_access(NodeIndex index, AccessId access) {
   note(Change::Kind::access_set, index, nodes_.path(index));
 }
 
+void Tree::set_access_version(NodeIndex node, std::int32_t version) {
+  before_change(node);
+  nodes_.change_extra(node).access_version = version;
+}
+
 void Tree::set_version(NodeIndex node, std::int32_t version) {
+  before_change(node);
   NodeHistory history = nodes_.history(node);
   history.version = version;
   nodes_.change(node, history, nodes_.data(node));
@@ -234,6 +256,7 @@ void Tree::note(Change::Kind kind, NodeIndex node, ByteView path) {
 
 NodeIndex Tree::link(NodeIndex parent, ByteView path, const NodeImage& image, std::optional<ByteView> data,
                      const std::optional<Quotas::Quota>& quota) {
+  before_change(parent);
   const NodeIndex index = nodes_.add(parent, name_of(path), history_of(image), data);
   nodes_.at(index).access = image.access;
   if (image.access_version != 0) {
@@ -254,6 +277,9 @@ NodeIndex Tree::link(NodeIndex parent, ByteView path, const NodeImage& image, st
 }
 
 void Tree::unlink(NodeIndex node, ByteView path) {
+  if (frozen_readers_ != nullptr && !frozen_readers_->empty()) {
+    frozen_readers_->before_removal(nodes_, node);
+  }
   account(path, {-1, -size_of(nodes_.data(node))});
   if (const ByteView target = Quotas::target_of_limits(path); !target.empty()) {
     quotas_.remove(target);
@@ -268,6 +294,7 @@ void Tree::unlink(NodeIndex node, ByteView path) {
 }
 
 void Tree::set_children(NodeIndex node, const ChildrenImage& children) {
+  before_change(node);
   NodeExtra& extra = nodes_.change_extra(node);
   extra.children_zxid = children.zxid;
   extra.created_children = children.created;
@@ -341,6 +368,7 @@ void Tree::update(const std::string& target, Quotas::Quota& quota, const Quotas:
 void Tree::show_usage(ByteView target, const Usage& usage) {
   // Not a change for clients: the stat stays as it is, and no watch fires.
   if (const NodeIndex node = nodes_.find(Quotas::usage_path(target)); node != kNoNode) {
+    before_change(node);
     nodes_.change(node, nodes_.history(node), Quotas::usage_text(usage));
   }
 }

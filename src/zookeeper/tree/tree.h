@@ -5,10 +5,12 @@
 //   1. Equal changes in equal order give equal trees, whatever the indexes of the nodes are.
 //   2. roll_back() undoes everything since begin().
 //   3. changes() has all changes since the last finish(), in order.
+//   4. The FrozenReaders hear of each change before it happens.
 // Owned by the store.
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -21,6 +23,8 @@
 #include "zookeeper/tree/stat.h"
 
 namespace quorate::znode {
+
+class FrozenReaders;
 
 /// When a change happens: one value for all operations of a multi.
 struct Stamp {
@@ -97,6 +101,8 @@ class Tree {
   /// Nodes that single requests have looked at since the last finish(), if there were many. For state::Work.
   [[nodiscard]] std::uint64_t visited() const { return visited_; }
   void add_visited(std::uint64_t nodes) { visited_ += nodes; }
+  /// Readers that need an earlier state of some nodes: see frozen_nodes.h.
+  [[nodiscard]] const std::shared_ptr<FrozenReaders>& frozen_readers() const;
 
   // ---- changes. The caller has checked them. An AccessId is used up: see AccessTable::use().
   NodeIndex create(NodeIndex parent, ByteView path, std::optional<ByteView> data, AccessId access, std::int64_t owner,
@@ -107,7 +113,7 @@ class Tree {
 
   // These overwrite the counters of a node with those in a transaction of ZooKeeper.
   void set_version(NodeIndex node, std::int32_t version);
-  void set_access_version(NodeIndex node, std::int32_t version) { nodes_.change_extra(node).access_version = version; }
+  void set_access_version(NodeIndex node, std::int32_t version);
   void set_children(NodeIndex node, const ChildrenImage& children);
 
   void begin() { undo_.emplace(); }
@@ -142,6 +148,7 @@ class Tree {
   NodeIndex link(NodeIndex parent, ByteView path, const NodeImage& image, std::optional<ByteView> data,
                  const std::optional<Quotas::Quota>& quota = {});
   void unlink(NodeIndex node, ByteView path);
+  void before_change(NodeIndex node);
   void own(NodeIndex node, std::int64_t owner);
   void disown(NodeIndex node);
   void note(Change::Kind kind, NodeIndex node, ByteView path);
@@ -166,7 +173,8 @@ class Tree {
   std::uint64_t visited_ = 0;
   std::vector<Change> changes_;
   std::optional<std::vector<Undo>> undo_;
-  bool is_restoring_ = false;  ///< quotas are counted at the end
+  mutable std::shared_ptr<FrozenReaders> frozen_readers_;  ///< null until the first one comes
+  bool is_restoring_ = false;                              ///< quotas are counted at the end
 };
 
 }  // namespace quorate::znode

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 #include <charconv>
+#include <iterator>
 #include <map>
 #include <vector>
 
@@ -104,6 +105,19 @@ void dirs(JsonItems& out, const ServerReport& server) {
   out.number("datadir_size", sizes.data_bytes).number("logdir_size", sizes.log_bytes);
 }
 
+/// All slices of one of the service's lists, at once.
+std::vector<service::ZnodePathReport> list_all(const ServerReport& server,
+                                               decltype(&service::ZnodeService::list_watches) list) {
+  std::vector<service::ZnodePathReport> all;
+  service::ZnodeListPlace place;
+  for (bool is_complete = false; !is_complete;) {
+    service::ZnodeListSlice slice = (server.service.*list)(place);
+    std::ranges::move(slice.entries, std::back_inserter(all));
+    is_complete = slice.is_last;
+  }
+  return all;
+}
+
 /// A JSON object: each key with the list of its values.
 std::string groups(const std::map<std::string, std::vector<std::string>>& values) {
   JsonItems all;
@@ -124,9 +138,9 @@ void dump(JsonItems& out, const ServerReport& server) {
     if (session.remaining) {
       expiring[std::to_string(server.now.unix_ms + session.remaining->count())].push_back(std::to_string(session.id));
     }
-    for (const std::string& path : session.ephemerals) {
-      owned[std::to_string(session.id)].push_back(json_text(path));
-    }
+  }
+  for (const service::ZnodePathReport& node : list_all(server, &service::ZnodeService::list_ephemerals)) {
+    owned[std::to_string(node.session)].push_back(json_text(node.path));
   }
   out.raw("expiry_time_to_session_ids", groups(expiring)).raw("session_id_to_ephemeral_paths", groups(owned));
 }
@@ -218,7 +232,7 @@ void voting_view(JsonItems& out, const ServerReport& server) {
 
 void watches(JsonItems& out, const ServerReport& server) {
   std::map<std::string, std::vector<std::string>> paths;
-  for (const service::ZnodeWatchReport& watch : server.service.report_watches()) {
+  for (const service::ZnodePathReport& watch : list_all(server, &service::ZnodeService::list_watches)) {
     paths[std::to_string(watch.session)].push_back(json_text(watch.path));
   }
   out.raw("session_id_to_watched_paths", groups(paths));
@@ -226,7 +240,7 @@ void watches(JsonItems& out, const ServerReport& server) {
 
 void watches_by_path(JsonItems& out, const ServerReport& server) {
   std::map<std::string, std::vector<std::string>> sessions;
-  for (const service::ZnodeWatchReport& watch : server.service.report_watches()) {
+  for (const service::ZnodePathReport& watch : list_all(server, &service::ZnodeService::list_watches)) {
     sessions[watch.path].push_back(std::to_string(watch.session));
   }
   out.raw("path_to_session_ids", groups(sessions));
@@ -235,8 +249,8 @@ void watches_by_path(JsonItems& out, const ServerReport& server) {
 void watch_summary(JsonItems& out, const ServerReport& server) {
   std::map<std::int64_t, int> sessions;
   std::map<std::string_view, int> paths;
-  const std::vector<service::ZnodeWatchReport> all = server.service.report_watches();
-  for (const service::ZnodeWatchReport& watch : all) {
+  const std::vector<service::ZnodePathReport> all = list_all(server, &service::ZnodeService::list_watches);
+  for (const service::ZnodePathReport& watch : all) {
     ++sessions[watch.session];
     ++paths[watch.path];
   }

@@ -102,6 +102,8 @@ class NodeTable {
   /// The node must have no children.
   void remove(NodeIndex index);
 
+  /// All indexes are below it.
+  [[nodiscard]] std::size_t end_index() const { return nodes_.size(); }
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] std::uint64_t data_bytes() const { return data_bytes_; }
 

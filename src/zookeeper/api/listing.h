@@ -1,0 +1,34 @@
+#pragma once
+// All watches or ephemeral nodes, for a four-letter word. They are collected in slices, and other work runs between
+// two of them. An entry that comes or goes meanwhile may be in the list or not, as in ZooKeeper's `dump`.
+//
+// A value. Only the entries of one slice are sorted.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "zookeeper/service/znode_service.h"
+
+namespace quorate::zookeeper {
+
+struct Listing {
+  enum class Form : std::uint8_t { ephemerals_by_session, watches_by_session, watches_by_path, watch_counts };
+
+  /// None if the word needs no listing.
+  [[nodiscard]] static std::optional<Listing> for_word(std::string_view word);
+  /// Adds one slice. True if it was the last one.
+  [[nodiscard]] bool collect(const service::ZnodeService& service);
+
+  Form form = Form::watch_counts;
+  service::ZnodeListPlace place{};
+  std::map<std::int64_t, std::string> by_session{};  ///< every session; in the forms by session, with lines "\tpath"
+  std::string by_path{};                             ///< each path, then lines "\tsession"
+  std::size_t entries = 0;
+  std::size_t paths = 0;
+};
+
+}  // namespace quorate::zookeeper

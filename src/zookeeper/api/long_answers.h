@@ -1,0 +1,57 @@
+#pragma once
+// The answers of one connection that leave in slices (zookeeper/tree/long_answer.h), with the output between them.
+//
+// Invariants:
+//   1. Frames leave whole and in order: later answers and events wait for the last slice.
+//   2. A slice is made only if the socket has taken the one before, or most of it.
+//   3. The connections of a port wait in one queue, and each slice has a loop iteration. So a ping waits for one.
+// Owned by a connection, on the loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "base/bytes.h"
+#include "net/rpc/server.h"
+#include "zookeeper/api/queue_place.h"
+#include "zookeeper/service/client.h"
+
+namespace quorate::zookeeper {
+
+class LongAnswers {
+ public:
+  /// `queue`: the connections of the port that wait to make a slice.
+  LongAnswers(rpc::Output& output, QueuePlace::Queue& queue) : output_(output), place_(output, queue) {}
+
+  [[nodiscard]] bool empty() const { return answers_.empty(); }
+  /// Of the output between the answers.
+  [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
+  /// True if the next answer can never be completed.
+  [[nodiscard]] bool is_lost() const;
+
+  /// `before`: all output that is not written yet.
+  void add(std::vector<Buffer> before, const service::ZnodeAnswer& answer);
+  /// Makes a slice, if may_make_slice(). Returns the size of the frame if that was its last one.
+  [[nodiscard]] std::optional<std::size_t> make_slice();
+  /// Call it at the end of each flush. Another flush follows when the next slice may be made.
+  void ask_for_slice();
+  [[nodiscard]] bool may_make_slice() const { return place_.is_first(); }
+
+ private:
+  struct Answer {
+    std::vector<Buffer> before;
+    service::ZnodeAnswer answer;
+  };
+
+  void write_before_first();
+
+  rpc::Output& output_;
+  QueuePlace place_;
+  std::list<Answer> answers_;
+  std::size_t waiting_bytes_ = 0;
+};
+
+}  // namespace quorate::zookeeper

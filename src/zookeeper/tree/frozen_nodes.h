@@ -1,0 +1,114 @@
+#pragma once
+// Chosen parts of the tree as they were at one moment, for an answer that is made in slices while the tree changes.
+//
+// Nothing is copied at first. Before the tree changes a chosen node, it saves the old values here (copy on write). New
+// nodes come to the front of their lists, so a walk from the old first node never meets them.
+//
+// Invariants:
+//   1. Unless is_lost(), the chosen parts read as they did when they were chosen.
+//   2. The saved values of all readers have a limit. Above it, a reader that has many of them is lost.
+// Owned by a LongAnswer, on the loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <unordered_map>
+#include <vector>
+
+#include "base/bytes.h"
+#include "zookeeper/tree/tree.h"
+
+namespace quorate::znode {
+
+class FrozenNodes {
+ public:
+  enum class Part : std::uint8_t {
+    content,         ///< of one node
+    child_names,     ///< of a parent
+    child_contents,  ///< of a parent
+    owned_paths,     ///< of a session; a reader has either these or names
+  };
+  /// An element of a list. The view is valid until the next call.
+  struct Link {
+    ByteView name;  ///< or path
+    NodeIndex next = kNoNode;
+  };
+  struct Content {
+    Stat stat;
+    std::optional<ByteView> data;
+  };
+
+  FrozenNodes(const Tree& tree, const Caller& caller)
+      : tree_(tree), identities_(caller.encoded()), skips_checks_(caller.skips_checks()) {}
+  ~FrozenNodes();
+  FrozenNodes(const FrozenNodes&) = delete;
+  FrozenNodes& operator=(const FrozenNodes&) = delete;
+
+  /// Keeps a part as it is now. Not inside a transaction. `id`: the node or the session.
+  void freeze(Part part, std::int64_t id);
+  /// Counts memory of the owner for the limit.
+  void charge(std::size_t bytes);
+  /// True if too much has changed, or a snapshot has replaced the tree. Nothing may be read then.
+  [[nodiscard]] bool is_lost() const { return is_lost_ || (!keys_.empty() && readers_.expired()); }
+
+  [[nodiscard]] Link child(NodeIndex node) const;
+  [[nodiscard]] Link owned(NodeIndex node);
+  [[nodiscard]] Content content(NodeIndex node) const;
+  /// Use it only until the tree changes: it remembers its answers.
+  [[nodiscard]] Caller caller() const { return Caller(identities_, skips_checks_); }
+  [[nodiscard]] bool is_readable(NodeIndex node, const Caller& caller) const;
+
+ private:
+  friend class FrozenReaders;
+  using Key = std::tuple<Part, std::int64_t, std::uint64_t>;  ///< the last is number_
+  struct SavedLink {
+    std::string name;
+    NodeIndex next = kNoNode;
+  };
+  struct SavedContent {
+    Stat stat;
+    std::optional<std::string> data;
+    bool is_readable = false;
+  };
+
+  /// Only the first call for a node counts.
+  void save(Part part, NodeIndex node);
+
+  const Tree& tree_;
+  const std::string identities_;
+  const bool skips_checks_;
+  std::weak_ptr<FrozenReaders> readers_;
+  std::uint64_t number_ = 0;
+  std::vector<Key> keys_;  ///< in readers_
+  std::unordered_map<NodeIndex, SavedLink> links_;
+  std::unordered_map<NodeIndex, SavedContent> contents_;
+  std::string path_;  ///< of the last owned()
+  std::size_t bytes_ = 0;
+  bool is_lost_ = false;
+};
+
+/// The FrozenNodes of one tree, by the parts that they keep. Owned by the tree.
+class FrozenReaders {
+ public:
+  static constexpr std::size_t kMostBytes = 256U << 20;
+  static constexpr std::size_t kFewBytes = 1U << 20;  ///< a reader with less is not lost for the bytes of others
+
+  [[nodiscard]] bool empty() const { return by_part_.empty(); }
+  /// The stat, the data or the access list of the node is about to change.
+  void before_change(const NodeTable& nodes, NodeIndex node);
+  void before_removal(const NodeTable& nodes, NodeIndex node);
+
+ private:
+  friend class FrozenNodes;
+  void save(FrozenNodes::Part part, std::int64_t id, NodeIndex node);
+
+  std::map<FrozenNodes::Key, FrozenNodes*> by_part_;
+  std::uint64_t last_number_ = 0;
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace quorate::znode
