@@ -29,6 +29,17 @@ class NoTraces final : public TraceSink {
   void trace(const TraceEvent&) override {}
 };
 
+/// The loop's time, with a time of day that passes too.
+class DayClock final : public env::Clock {
+ public:
+  explicit DayClock(const env::Clock& loop) : loop_(loop) {}
+  [[nodiscard]] Instant now() const override { return loop_.now(); }
+  [[nodiscard]] WallTime wall() const override { return {now().time_since_epoch() / std::chrono::milliseconds(1)}; }
+
+ private:
+  const env::Clock& loop_;
+};
+
 class Cluster;
 
 class Node final : public group::Replica {
@@ -145,6 +156,7 @@ class Cluster {
     Buffer message;
   };
   storage::TestLoop loop;
+  DayClock clock{loop};
   NoTraces traces;
   NodeId leader;
   Term term;
@@ -168,7 +180,7 @@ inline Node::Node(Cluster& the_cluster, NodeId the_id, const ZnodeConfig& config
                                                         .group = GroupId(1),
                                                         .self = id,
                                                         .incarnation = Incarnation(1),
-                                                        .clock = cluster.loop,
+                                                        .clock = cluster.clock,
                                                         .loop = cluster.loop,
                                                         .records = records,
                                                         .traces = cluster.traces})) {

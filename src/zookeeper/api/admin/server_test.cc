@@ -150,6 +150,15 @@ TEST_F(AdminServerTest, AnOldOrEmptyTreeGivesNoRights) {
   EXPECT_EQ(answer->response.status, 403);
 }
 
+TEST_F(AdminServerTest, SnapshotsMayBeSwitchedOff) {
+  AdminServer admin(front_end_, service_, "/commands", false);
+  const auto kept = std::make_shared<KeptResponse>();
+  admin.on_request({.method = "GET", .target = "/commands/snap", .headers = {{"authorization", "digest super:secret"}}},
+                   kept);
+  EXPECT_EQ(kept->response.status, 503);
+  EXPECT_TRUE(service_.pins.empty());
+}
+
 TEST_F(AdminServerTest, ASnapshotWaitsForASlowClient) {
   znode::test::World world;
   znode::test::Client client = world.connect();
