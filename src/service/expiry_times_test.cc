@@ -26,6 +26,46 @@ TEST(ExpiryTimes, ANewLeaderSpreadsTheExpiriesOfMany) {
   EXPECT_EQ(expired_within(3000, 4s), 3000U);
 }
 
+TEST(ExpiryTimes, ARenewalNeitherShortensNorRevives) {
+  ExpiryTimes times;
+  const Instant start(1h);
+  const Expiring thing{.id = 1, .ttl = 10s};
+  times.start({&thing, 1}, start, 5s);
+  EXPECT_EQ(times.renew(1, start).remaining, 15s);
+  std::vector<std::int64_t> expired;
+  times.take_expired(start + 20s, 10, expired);
+  EXPECT_EQ(times.renew(1, start + 20s).remaining, 0s);
+}
+
+TEST(ExpiryTimes, AnIdThatWasCreatedAgainExpiresOnce) {
+  ExpiryTimes times;
+  const Instant start(1h);
+  times.add({.id = 1, .ttl = 1s}, start);
+  times.remove(1);
+  times.add({.id = 1, .ttl = 1s}, start);
+  std::vector<std::int64_t> expired;
+  times.take_expired(start + 2s, 10, expired);
+  EXPECT_EQ(expired.size(), 1U);
+}
+
+TEST(ExpiryTimes, ASuspensionGivesAtMostTheFullTtl) {
+  ExpiryTimes times;
+  const Instant start(1h);
+  times.add({.id = 1, .ttl = 1s}, start);
+  times.forgive(start + 2s, 100s);
+  EXPECT_EQ(times.look(1, start + 2s).remaining, 1s);
+}
+
+TEST(ExpiryTimes, SpreadingMovesNoExpiryToAnEarlierTime) {
+  std::vector<Expiring> things;
+  for (std::int64_t id = 1; id <= 2000; ++id) {
+    things.push_back({.id = id, .ttl = id == 1 ? 1000s : 10s});
+  }
+  ExpiryTimes times;
+  times.start(things, Instant(1h), 0s);
+  EXPECT_EQ(times.look(1, Instant(1h)).remaining, 1000s);
+}
+
 TEST(ExpiryTimes, HoldALongTimeWithoutOverflow) {
   ExpiryTimes times;
   const Expiring longest{.id = 1, .ttl = 9'000'000'000s};

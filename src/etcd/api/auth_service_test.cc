@@ -174,6 +174,47 @@ TEST_F(AuthApiTest, a_member_that_catches_up_identifies_its_client_afterwards) {
   EXPECT_EQ(outcome(stream), "OK");
 }
 
+TEST_F(AuthApiTest, an_ended_token_moves_no_leader_and_shows_no_lease) {
+  for (const char* path : {"/etcdserverpb.Maintenance/MoveLeader", "/etcdserverpb.Lease/LeaseTimeToLive"}) {
+    service.known_tokens.add("root", "root.1", {}, time.now());
+    const std::int32_t stream = unary(path, pb::StatusRequest(), {{"token", "root.1"}});
+    service.known_tokens.end_tokens_of("root");
+    answer_last({});
+    EXPECT_EQ(outcome(stream), "etcdserver: invalid auth token") << path;
+  }
+}
+
+TEST_F(AuthApiTest, an_invalid_token_does_no_harm_where_none_is_needed) {
+  const std::int32_t login = unary(kLogin, pb::AuthenticateRequest(), {{"token", "ended.1"}});
+  answer_last({});
+  EXPECT_EQ(outcome(login), "waits") << "for the check of its password";
+  change(Operation::disable, {});
+  EXPECT_EQ(outcome(unary(kStatus, pb::StatusRequest(), {{"token", "ended.1"}})), "OK");
+}
+
+TEST_F(AuthApiTest, a_watch_knows_its_certificate_before_authentication_is_on) {
+  change(Operation::disable, {});
+  wire->output.common_name = "root";
+  pb::WatchRequest request;
+  request.mutable_create_request()->set_key("a");
+  unary("/etcdserverpb.Watch/Watch", request);
+  EXPECT_EQ(service.hub.watchers.at(0).spec.client.user.view(), "root");
+}
+
+TEST_F(AuthApiTest, a_member_that_catches_up_says_so_at_once) {
+  service.catch_up = service::Outcome::catching_up;
+  EXPECT_EQ(outcome(unary("/quorate.v1.Membership/Describe", pb::StatusRequest(), {{"token", "u.1"}})), "OK");
+}
+
+TEST_F(AuthApiTest, a_certificate_is_no_user_without_client_cert_auth) {
+  Api other({.cluster = ClusterId(0xC1), .self = NodeId(7)}, time, time);
+  other.add_group(GroupId(1), service);
+  wire = std::make_unique<rpc::testing::Wire>(other, http);
+  wire->output.common_name = "root";
+  EXPECT_EQ(outcome(unary(kDefragment, pb::DefragmentRequest())), "etcdserver: user name is empty");
+  wire.reset();
+}
+
 TEST_F(AuthApiTest, another_group_does_not_show_the_members) {
   service::testing::FakeService second;
   api.add_group(GroupId(2), second);

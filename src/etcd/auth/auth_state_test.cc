@@ -174,6 +174,51 @@ TEST_F(AuthStateTest, users_may_look_at_themselves) {
       << "only a node that has checked the password";
 }
 
+TEST_F(AuthStateTest, protects_only_root_and_only_while_authentication_is_on) {
+  make_root();
+  make_user("u", "r");
+  for (const Request& grant : {Request{.name = "u", .role = "root"}, Request{.name = "root", .role = "r"}}) {
+    EXPECT_EQ(run(Operation::user_grant_role, grant), Refusal::none);
+    EXPECT_EQ(run(Operation::user_revoke_role, grant), Refusal::none);
+  }
+  EXPECT_EQ(run(Operation::disable), Refusal::none);
+  EXPECT_EQ(run(Operation::user_revoke_role, {.name = "root", .role = "root"}), Refusal::none);
+}
+
+TEST_F(AuthStateTest, a_user_without_a_password_never_gets_one) {
+  ASSERT_EQ(run(Operation::user_add, {.name = "u", .no_password = true, .password = "hash"}), Refusal::none);
+  EXPECT_EQ(state.find_user("u")->password, "");
+  ASSERT_EQ(run(Operation::user_change_password, {.name = "u", .password = "hash"}), Refusal::none);
+  EXPECT_EQ(state.find_user("u")->password, "");
+}
+
+TEST_F(AuthStateTest, a_permission_is_named_by_its_key_and_its_end) {
+  make_root();
+  make_user("u", "r");
+  ASSERT_EQ(grant("r", "a", "c"), Refusal::none);
+  ASSERT_EQ(grant("r", "a", "e"), Refusal::none);
+  EXPECT_EQ(read("u", "d"), Refusal::none);
+  for (const Permission& other : {Permission{.key = "a", .range_end = "d"}, Permission{.key = "b", .range_end = "e"}}) {
+    EXPECT_EQ(run(Operation::role_revoke_permission, {.name = "r", .permission = other}),
+              Refusal::permission_not_granted);
+  }
+  ASSERT_EQ(run(Operation::role_revoke_permission, {.name = "r", .permission = {.key = "a", .range_end = "e"}}),
+            Refusal::none);
+  EXPECT_EQ(read("u", "b"), Refusal::none);
+  EXPECT_EQ(read("u", "d"), Refusal::permission_denied);
+}
+
+TEST_F(AuthStateTest, names_the_reason_in_rare_cases) {
+  Caller node = Caller::node();
+  node.revision = state.revision();
+  EXPECT_EQ(state.check_operation(node, Operation::authenticate, {.name = "root"}), Refusal::not_enabled);
+  make_root();
+  make_user("u", "r");
+  EXPECT_EQ(state.check_root(as("")), Refusal::user_name_empty);
+  EXPECT_EQ(state.check_operation(as("u"), Operation::role_delete, {.name = "r"}), Refusal::permission_denied);
+  EXPECT_EQ(state.check_operation({.user = "u"}, Operation::user_get, {.name = "u"}), Refusal::user_name_empty);
+}
+
 TEST_F(AuthStateTest, is_restored_from_its_records) {
   make_root();
   make_user("u", "r");

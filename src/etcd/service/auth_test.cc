@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "etcd/service/auth_fixture_for_test.h"
+#include "etcd/service/large_reads.h"
 
 namespace quorate::service::test {
 namespace {
@@ -12,6 +13,8 @@ namespace {
 using auth::Operation;
 using auth::Refusal;
 using std::chrono::seconds;
+
+constexpr kv::Failure kDeniedRead = kv::failure_of(Refusal::permission_denied);
 
 class AuthTest : public AuthFixture {
  protected:
@@ -78,6 +81,103 @@ TEST_F(AuthTest, every_member_knows_a_token_until_the_password_changes) {
   }
   manage(Operation::user_change_password, {.name = "u", .password = "new"});
   EXPECT_FALSE(cluster[3].service->tokens().use(token, cluster.loop.now()));
+}
+
+TEST_F(AuthTest, a_range_needs_the_right_to_read_all_its_keys) {
+  permit("w", auth::Permission::write);
+  EXPECT_EQ(range(2, "w", client(2, "u")), kDeniedRead);
+  cluster[2].service->range(codec::encode_request(codec::RangeRequest{.key = "a", .range_end = "c"}), client(2, "u"),
+                            to());
+  EXPECT_EQ(result(), kDeniedRead);
+  // success { request_range { key "b" } }
+  cluster[2].service->txn(Buffer::copy_of("\x12\x05\x0A\x03\x0A\x01"
+                                          "b"),
+                          client(2, "u"), to());
+  EXPECT_EQ(result(), kDeniedRead);
+}
+
+TEST_F(AuthTest, hashes_and_lists_need_their_rights) {
+  KvService& service = *cluster[2].service;
+  const Client nobody = Instant::max();
+  service.hash_kv({}, client(2, "u"), to());
+  EXPECT_EQ(result(), kDeniedRead);
+  service.auth(Operation::user_list, {}, client(2, "u"), to());
+  EXPECT_EQ(result(), kDeniedRead);
+  service.alarm({}, nobody, to());
+  EXPECT_EQ(result(), kv::failure_of(Refusal::user_name_empty));
+  service.lease_leases({}, nobody, to());
+  EXPECT_EQ(result(), kv::failure_of(Refusal::user_name_empty));
+}
+
+TEST_F(AuthTest, the_list_of_leases_needs_the_right_to_read_all_their_keys) {
+  permit("r", auth::Permission::read);
+  const auto list_with = [this](std::int64_t lease, std::string_view key) {
+    KvService& service = *cluster[1].service;
+    service.lease_grant(codec::encode_request(codec::LeaseGrantRequest{.ttl = 100, .id = lease}), client(1, "root"),
+                        to());
+    EXPECT_EQ(result(), kv::Failure::none);
+    service.put(codec::encode_request(codec::PutRequest{.key = key, .lease = lease}), client(1, "root"), to());
+    EXPECT_EQ(result(), kv::Failure::none);
+    service.lease_leases({}, client(1, "u"), to());
+    return result();
+  };
+  EXPECT_EQ(list_with(2, "r"), kv::Failure::none);
+  EXPECT_EQ(list_with(1, "secret"), kDeniedRead);
+}
+
+TEST_F(AuthTest, a_large_read_is_checked_again_when_it_gets_a_place) {
+  const std::string value(600'000, 'x');
+  for (const char* key : {"a", "b", "c"}) {
+    cluster[1].service->put(codec::encode_request(codec::PutRequest{.key = key, .value = value}), client(1, "root"),
+                            to());
+    EXPECT_EQ(result(), kv::Failure::none);
+  }
+  manage(Operation::user_grant_role, {.name = "u", .role = "root"});
+  const Buffer request = codec::encode_request(codec::RangeRequest{.key = "a", .range_end = "x"});
+  std::vector<Asked*> reads;
+  for (std::size_t i = 0; i <= LargeReads::kMaxWalks; ++i) {
+    reads.push_back(
+        &cluster.ask([&](AnswerTo answer) { return cluster[1].service->range(request, client(1, "u"), answer); }));
+  }
+  cluster.settle();
+  manage(Operation::user_revoke_role, {.name = "u", .role = "root"});
+  reads.front()->answer = {};
+  cluster.pass(seconds(1));
+  EXPECT_EQ(reads.back()->answer.failure, kv::failure_of(Refusal::old_revision));
+}
+
+TEST_F(AuthTest, tokens_end_with_their_user_with_a_snapshot_and_with_authentication) {
+  KvService& service = *cluster[1].service;
+  const auto give = [&](std::string_view user) { service.on_token(user, user, cluster.loop.wall()); };
+  const auto is_valid = [&](std::string_view user) {
+    return service.tokens().use(user, cluster.loop.now()).has_value();
+  };
+  give("u");
+  give("root");
+  manage(Operation::user_delete, {.name = "u"});
+  EXPECT_FALSE(is_valid("u"));
+  EXPECT_TRUE(is_valid("root"));
+  service.on_replaced(service.store().revision());
+  EXPECT_FALSE(is_valid("root")) << "the snapshot may have another password";
+  service.on_token("root", "root", {cluster.loop.wall().unix_ms - 3'600'000});
+  EXPECT_FALSE(is_valid("root")) << "its entry is executed again after a restart";
+  give("root");
+  manage(Operation::disable, {});
+  EXPECT_FALSE(is_valid("root"));
+}
+
+TEST(SimpleTokens, get_neither_more_nor_less_than_their_time) {
+  SimpleTokens tokens(seconds(10));
+  const Instant now = Instant() + seconds(100);
+  tokens.add("u", "aged", seconds(4), now);
+  tokens.add("u", "of a leader whose clock is ahead", seconds(-50), now);
+  tokens.add("u", "first", {}, now);
+  for (int i = 0; i < 100; ++i) {
+    tokens.add("u", std::to_string(i), {}, now);
+  }
+  EXPECT_TRUE(tokens.use("first", now));
+  EXPECT_FALSE(tokens.use("aged", now + seconds(6)));
+  EXPECT_FALSE(tokens.use("of a leader whose clock is ahead", now + seconds(10)));
 }
 
 TEST(SimpleTokens, live_as_long_as_they_are_used) {

@@ -67,7 +67,7 @@ Ticket Authorizer::back_up(const Client& client, Callback<group::PinnedRecords> 
 void Authorizer::on_state(Ticket number, const Answer& waited) {
   Call& call = calls_.at(number);
   call.ticket = 0;
-  const bool has_no_leader = waited.outcome == Outcome::waits_for_leader && call.subject != Subject::newest_members;
+  const bool has_no_leader = waited.outcome == Outcome::waits_for_leader;
   Answer answer = waited.outcome == Outcome::ok || has_no_leader ? check(call.subject, call.client) : waited;
   if (answer.outcome == Outcome::ok && call.pinned) {
     service_.pin_records(Callback<group::PinnedRecords>::to<&Authorizer::on_pinned>(this, number));

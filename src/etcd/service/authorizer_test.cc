@@ -242,6 +242,43 @@ TEST_F(AuthorizerTest, each_watcher_keeps_its_own_client) {
   EXPECT_EQ(hub.watcher_count(), 0U);
 }
 
+TEST_F(AuthorizerTest, a_snapshot_ends_the_watchers_that_it_forbids) {
+  RefusedWatchers sink;
+  enable_without(3);
+  cluster[3].service->watches().create({.key = Buffer::copy_of("a")}, sink);
+  cluster[1].give_to_engine();
+  kv::Store& store = *cluster[3].store;
+  const state::RecordSpace space{GroupId(1), state::kFirstGeneration};
+  store.begin_restore(state::kFirstGeneration);
+  for (auto cursor = cluster[1].records->scan(space.first().view(), space.behind().view()); cursor->valid();
+       cursor->next()) {
+    ASSERT_TRUE(store.restore(cursor->key().substr(space.first().size()), cursor->value()));
+  }
+  ASSERT_TRUE(store.finish_restore());
+  store.adopt_restored();
+  EXPECT_EQ(sink.refused.size(), 1U);
+}
+
+TEST_F(AuthorizerTest, the_leader_demands_root_unless_a_node_asks) {
+  manage(auth::Operation::enable, {});
+  MemberChange change = removal;
+  change.caller = auth::encode_caller(client(1, "u").caller());
+  cluster[1].service->change_members(change, nobody().deadline, to());
+  EXPECT_EQ(result(), kDenied);
+  cluster[1].service->change_members(removal, nobody().deadline, to());
+  EXPECT_EQ(cluster[1].changes.size(), 1U);
+}
+
+TEST_F(AuthorizerTest, the_newest_members_need_a_read_round) {
+  cluster.wait_for_catch_up(3);
+  enable_without(3);
+  EXPECT_TRUE(at(3).must_wait(Subject::newest_members));
+  at(3).admit(Subject::newest_members, nobody(), to());
+  cluster.settle();
+  catch_up(3);
+  EXPECT_EQ(result(), kNoUser);
+}
+
 class SmallQuotaTest : public AuthFixture {
  protected:
   SmallQuotaTest() : AuthFixture(config()) {}
@@ -261,6 +298,63 @@ TEST_F(SmallQuotaTest, a_client_without_rights_raises_no_alarm) {
     cluster.settle();
   }
   EXPECT_EQ(cluster[1].store->alarms().size(), 1U);
+}
+
+TEST_F(SmallQuotaTest, the_alarm_is_raised_once_and_again_after_it_was_cleared) {
+  const std::string value(20'000, 'x');
+  for (int round = 0; round < 2; ++round) {
+    const std::size_t entries = cluster.log.size();
+    EXPECT_EQ(cluster.put(1, "a", value).answer.outcome, Outcome::no_space) << "it does not fit the empty store";
+    cluster.put(1, "a", value);
+    cluster.settle();
+    EXPECT_EQ(cluster.log.size(), entries + 1);
+    const codec::AlarmRequest clear{
+        .action = codec::AlarmRequest::deactivate, .member = 1, .alarm = codec::AlarmRequest::no_space};
+    cluster[1].service->alarm(codec::encode_request(clear), Instant::max(), to());
+    EXPECT_EQ(result(), kv::Failure::none);
+  }
+}
+
+TEST(Quota, zero_is_none_and_an_alarm_refuses_only_what_it_names) {
+  KvConfig config;
+  config.quota_bytes = 0;
+  Cluster cluster(3, config);
+  cluster.elect(1);
+  const auto outcome_of = [&](const Asked& asked) {
+    cluster.settle();
+    return asked.answer.outcome;
+  };
+  const auto alarm = [&](std::int32_t action, std::int32_t type) {
+    const Buffer request = codec::encode_request(codec::AlarmRequest{.action = action, .member = 1, .alarm = type});
+    return outcome_of(cluster.ask([&](AnswerTo to) { return cluster[1].service->alarm(request, Instant::max(), to); }));
+  };
+  for (const auto& [type, refusal] :
+       {std::pair<std::int32_t, Outcome>(codec::AlarmRequest::no_space, Outcome::no_space),
+        std::pair<std::int32_t, Outcome>(codec::AlarmRequest::corrupt, Outcome::corrupt)}) {
+    EXPECT_EQ(outcome_of(cluster.put(1, "a", "1")), Outcome::ok);
+    EXPECT_EQ(alarm(codec::AlarmRequest::activate, type), Outcome::ok);
+    EXPECT_EQ(outcome_of(cluster.put(1, "a", "1")), refusal);
+    EXPECT_EQ(alarm(codec::AlarmRequest::deactivate, type), Outcome::ok);
+  }
+}
+
+TEST(Quota, a_store_above_it_takes_deletions_without_an_alarm) {
+  KvConfig config;
+  config.quota_bytes = 10'000;
+  Cluster cluster(3, config);
+  cluster.elect(1);
+  cluster.commits = false;  // so each write is compared with the empty store
+  for (const char* key : {"a", "b", "c", "d"}) {
+    cluster.put(1, key, std::string(4000, 'x'));
+  }
+  cluster.commits = true;
+  cluster.commit();
+  const Buffer request = codec::encode_request(codec::DeleteRangeRequest{.key = "a"});
+  const Asked& erased =
+      cluster.ask([&](AnswerTo to) { return cluster[1].service->delete_range(request, Instant::max(), to); });
+  cluster.settle();
+  EXPECT_TRUE(erased.ok());
+  EXPECT_TRUE(cluster[1].store->alarms().empty());
 }
 
 }  // namespace

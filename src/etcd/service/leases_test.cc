@@ -109,6 +109,19 @@ TEST(Leases, ANewLeaderGivesThemTheirFullTtl) {
   EXPECT_TRUE(cluster[1].store->leases().empty());
 }
 
+TEST(Leases, ALeaderThatIsElectedAgainGivesThemTheirFullTtl) {
+  Cluster cluster;
+  cluster.elect(1);
+  cluster.settle();
+  settled(cluster, cluster.grant(1, 5, 7));
+  cluster.pass(4s);
+  cluster.elect(1);
+  cluster.pass(5900ms);
+  EXPECT_EQ(cluster[1].store->leases().size(), 1U);
+  cluster.pass(800ms);
+  EXPECT_TRUE(cluster[1].store->leases().empty());
+}
+
 TEST(Leases, ADeposedLeaderRenewsNothing) {
   Cluster cluster;
   cluster.elect(1);
@@ -138,6 +151,21 @@ TEST(Leases, AKeepAliveWhoseLeaderWasDeposedGoesToTheNext) {
   cluster.pass(1s);
   EXPECT_TRUE(own.ok());
   EXPECT_TRUE(forwarded.ok());
+}
+
+TEST(Leases, ARenewalCountsOnlyInTheTermOfItsRound) {
+  for (const int next_leader : {1, 2}) {
+    Cluster cluster;
+    cluster.elect(1);
+    cluster.settle();
+    settled(cluster, cluster.grant(1, 50, 7));
+    const Asked& kept = cluster.keep_alive(1, 7);
+    cluster.elect(next_leader);
+    cluster.pass(1s);
+    EXPECT_EQ(ttl_of(kept), 50);
+    EXPECT_EQ(cluster.traces.count("service.question_after_term"), 1);
+    EXPECT_EQ(cluster[next_leader].service->stats().renewals, 1U);
+  }
 }
 
 TEST(Leases, WithoutALeaderQueriesFailWithNoLeader) {
@@ -199,7 +227,7 @@ TEST(Leases, ASuspendedLeaderExtendsItsLeases) {
   settled(cluster, cluster.grant(1, 5, 7));
   // The process is suspended for a minute. Its timers fire late, before it reads the keep-alive in its socket.
   cluster.loop.stand_still(60s);
-  cluster.pass(1ms);
+  cluster.pass(1s);
   EXPECT_EQ(cluster[1].store->leases().size(), 1U);
   EXPECT_EQ(ttl_of(settled(cluster, cluster.keep_alive(1, 7))), 5);
   cluster.pass(6s);

@@ -87,6 +87,45 @@ TEST_F(AuthorizeTest, a_previous_value_needs_the_right_to_read) {
   EXPECT_EQ(put({.key = "a", .prev_kv = true}), Failure::none);
 }
 
+TEST_F(AuthorizeTest, a_deletion_needs_each_right_for_its_whole_range) {
+  permit(auth::Permission::write, "c", "e");
+  EXPECT_EQ(erase({.key = "a", .range_end = "e", .prev_kv = true}), kDenied) << "u may read only up to c";
+  EXPECT_EQ(erase({.key = "a", .range_end = "e"}), Failure::none);
+  EXPECT_EQ(erase({.key = "r"}), kDenied);
+}
+
+TEST_F(AuthorizeTest, the_right_to_read_does_not_replace_the_right_to_write) {
+  EXPECT_EQ(put({.key = "r", .prev_kv = true}), kDenied);
+  EXPECT_EQ(erase({.key = "r", .prev_kv = true}), kDenied);
+  world.run(CommandKind::as_caller,
+            auth::encode({.caller = auth::Caller::node(),
+                          .kind = std::to_underlying(CommandKind::put),
+                          .request = codec::encode_request(codec::PutRequest{.key = "r", .lease = 7}).view()})
+                .view());
+  EXPECT_EQ(put({.key = "b", .lease = 7}), kDenied);
+  EXPECT_EQ(as("u", CommandKind::lease_revoke, codec::encode_request(codec::LeaseRevokeRequest{.id = 7}).view()),
+            kDenied);
+  const auth::Caller caller{.kind = auth::Caller::Kind::user, .user = "u", .revision = world.store->auth().revision()};
+  EXPECT_EQ(world.store->may_use_lease(caller, 7, auth::Access::read), Failure::none);
+}
+
+TEST_F(AuthorizeTest, reads_of_a_transaction_need_the_right_to_read_their_whole_range) {
+  EXPECT_EQ(txn(TxnBuilder().compare(0, 0, "w", 0)), kDenied);
+  EXPECT_EQ(txn(TxnBuilder().range(true, {.key = "w"})), kDenied);
+  EXPECT_EQ(txn(TxnBuilder().range(true, {.key = "a", .range_end = "d"})), kDenied);
+  EXPECT_EQ(txn(TxnBuilder().compare(0, 0, "r", 0).range(true, {.key = "r"})), Failure::none);
+}
+
+TEST_F(AuthorizeTest, a_lease_without_keys_still_needs_a_user) {
+  EXPECT_EQ(erase({.key = "a"}), Failure::none);
+  EXPECT_EQ(world.revoke(7).failure, failure_of(Refusal::user_name_empty));
+}
+
+TEST_F(AuthorizeTest, root_may_use_a_lease_with_an_older_token) {
+  const auth::Caller root{.kind = auth::Caller::Kind::user, .user = "root", .revision = 1};
+  EXPECT_EQ(world.store->may_use_lease(root, 8, auth::Access::write), Failure::none);
+}
+
 /// A client without a user, and a command that was written when authentication was off.
 TEST_F(AuthorizeTest, refuses_requests_without_a_user) {
   const Failure failure = failure_of(Refusal::user_name_empty);
@@ -101,6 +140,16 @@ TEST_F(AuthorizeTest, refuses_requests_without_a_user) {
 TEST_F(AuthorizeTest, an_expired_lease_needs_no_user) {
   EXPECT_EQ(world.revoke(8, Term(4)).failure, Failure::none);
   EXPECT_EQ(world.store->leases().size(), 1U);
+}
+
+TEST_F(AuthorizeTest, a_grant_with_the_leaders_ttl_is_no_expiry) {
+  const Buffer grant = codec::encode_request(codec::LeaseGrantRequest{.ttl = 1, .id = 9});
+  EXPECT_EQ(world.run(CommandKind::lease_grant, grant.view(), 50).failure, failure_of(Refusal::user_name_empty));
+  EXPECT_EQ(manage(Operation::disable), Failure::none);
+  world.run(CommandKind::lease_grant, grant.view(), 50);
+  LeaseInfo lease;
+  EXPECT_TRUE(world.store->find_lease(9, lease));
+  EXPECT_EQ(lease.granted_ttl, 50);
 }
 
 /// The right is checked on the state on which the command is executed, not when it was proposed.
@@ -200,6 +249,8 @@ TEST_F(AuthorizeTest, a_token_is_given_only_at_the_revision_of_the_password_chec
   EXPECT_EQ(reply.failure, Failure::none);
   const std::string token = "random." + std::to_string(world.store->executed().value());
   EXPECT_EQ(reply.body.view(), auth::token_reply(token).view());
+  EXPECT_EQ(manage(Operation::disable), Failure::none);
+  EXPECT_TRUE(login(revision + 1, "u").body.empty()) << "no token while authentication is off";
 }
 
 }  // namespace
