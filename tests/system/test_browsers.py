@@ -67,6 +67,8 @@ def test_metrics_urls_serve_nothing_else(tmp_path):
                  extra_flags=[f"--listen-metrics-urls=http://127.0.0.1:{metrics_port}"]) as cluster:
         cluster.start()
         assert ask(metrics_port, "localhost", path="/health")[0].status == 200
+        for path in ("/debug/vars", "/debug/%76ars"):
+            assert ask(metrics_port, "localhost", path=path)[0].status == 404, "it has the command line"
         assert ask(metrics_port, "localhost", "POST", "/v3/kv/range", "{}")[0].status == 404
         client = Client(f"127.0.0.1:{metrics_port}")
         with contextlib.closing(client), pytest.raises(grpc.RpcError, match="unknown service"):

@@ -76,11 +76,17 @@ ui::Answer ask_page_of_member(const std::string& endpoint, const client::Securit
   for (const auto& [name, value] : question.parameters) {
     path += (path.contains('?') ? "&" : "?") + name + "=" + percent_encoded(value);
   }
-  if (const Result<client::Endpoint> member = client::Endpoint::parse(endpoint, security)) {
-    if (const std::optional<HttpAnswer> answer = http_get(*member, path, timeout_ms, "X-Quorate-Page: 1\r\n");
-        answer && answer->status == 200) {
-      return {.json = answer->body};
-    }
+  const std::string token =
+      question.token.empty() && security.login != nullptr ? security.login->token() : question.token;
+  const std::string headers =
+      "X-Quorate-Page: 1\r\n" + (token.empty() ? "" : "Authorization: Bearer " + token + "\r\n");
+  const Result<client::Endpoint> member = client::Endpoint::parse(endpoint, security);
+  const std::optional<HttpAnswer> answer = member ? http_get(*member, path, timeout_ms, headers) : std::nullopt;
+  if (answer && answer->status == 200) {
+    return {.json = answer->body};
+  }
+  if (answer && answer->status == 403) {
+    return {.status = 403, .json = json::Object().add("error", json::text(answer->body)).done()};
   }
   return {.status = 503, .json = R"({"error":"this member shows no page"})"};
 }

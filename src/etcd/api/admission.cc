@@ -1,9 +1,7 @@
 #include "etcd/api/admission.h"
 
-#include <optional>
-
 #include "etcd/api/api.h"
-#include "etcd/api/credentials.h"
+#include "etcd/api/token_user.h"
 
 namespace quorate::etcd {
 namespace {
@@ -44,18 +42,12 @@ Admission Api::identify(const rpc::Call& call, Group& group, MethodId method) {
     return out;
   }
   const auth::AuthState& state = group.service->store().auth();
-  if (!token.empty() && config_.signed_tokens != nullptr) {
-    if (std::optional<SignedTokens::Claims> claims = config_.signed_tokens->verify(token)) {
-      out.client = {call.deadline(), std::move(claims->user), claims->revision};
-    }
-  } else if (!token.empty()) {
-    std::optional<Buffer> user = group.service->tokens().use(token, clock_.now());
+  if (!token.empty()) {
+    out.client = client_of_token(token, *group.service, config_.signed_tokens, clock_.now(), call.deadline());
+    const bool is_known = out.client.kind != auth::Caller::Kind::anonymous;
     const bool is_ahead = service::index_of_token(token).value_or(0) > group.service->store().executed().value();
-    if (user ? needs_newest_token(method) : is_ahead) {
+    if (config_.signed_tokens == nullptr && (is_known ? needs_newest_token(method) : is_ahead)) {
       out.wait = Admission::Wait::newest;
-    }
-    if (user) {
-      out.client = {call.deadline(), std::move(*user), state.revision()};
     }
   } else if (state.is_enabled() || method == MethodId::watch || needs_newest_token(method)) {
     // These calls may go on when authentication is turned on. For others, the copy of the name is not worth its time.

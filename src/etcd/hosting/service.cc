@@ -10,6 +10,7 @@
 #include "etcd/gateway/gateway.h"
 #include "etcd/hosting/jwt.h"
 #include "etcd/hosting/metrics.h"
+#include "etcd/hosting/page_access.h"
 #include "etcd/hosting/password_thread.h"
 #include "etcd/hosting/slow_requests.h"
 #include "etcd/http/pages.h"
@@ -69,8 +70,10 @@ struct EtcdService::FrontEnd {
   std::unique_ptr<OtlpTraces> traces;  ///< null: not wanted
   std::unique_ptr<etcd::Api> api;
   std::unique_ptr<http::Pages> pages;
+  std::unique_ptr<MonitoringPages> monitoring_pages;
   std::unique_ptr<gateway::Gateway> gateway;
   std::unique_ptr<rpc::HttpHandler> operator_page;  ///< null: none
+  std::unique_ptr<TreePageAccess> tree_page;
   std::unique_ptr<ClientPort> port;
   std::unique_ptr<PeerProbes> probes;
   std::unique_ptr<Readiness> readiness;
@@ -239,15 +242,25 @@ Status EtcdService::open_front_end() {
     front_end_->gateway = std::make_unique<gateway::Gateway>(*front_end_->api, *http, loop, loop);
     http = front_end_->gateway.get();
   }
+  std::optional<Url> page_socket;
   if (options.has_page && options.make_page) {
-    front_end_->operator_page = options.make_page(
-        place_of_page(options, loop, *http, {.read_znode = node_.read_znode, .may_write = options.page_writes}));
-    http = front_end_->operator_page.get();
+    PagePlace place =
+        place_of_page(options, loop, *http, {.read_znode = node_.read_znode, .may_write = options.page_writes});
+    page_socket = avoid_server_certificate(options, place, node_.log);
+    front_end_->operator_page = options.make_page(std::move(place));
+    front_end_->tree_page = std::make_unique<TreePageAccess>(*front_end_->operator_page, *groups_.front()->service,
+                                                             front_end_->signed_tokens.get(), loop);
+    http = front_end_->tree_page.get();
   }
   front_end_->port = std::make_unique<ClientPort>(options, *front_end_->api, *http, loop, node_.log);
   QUORATE_TRY(front_end_->port->listen(options.listen_client_urls));
   QUORATE_TRY(front_end_->port->listen(options.listen_client_http_urls));
-  return front_end_->port->listen_for_pages(options.listen_metrics_urls, *front_end_->pages);
+  if (page_socket) {
+    QUORATE_TRY(front_end_->port->listen({*page_socket}));
+    QUORATE_TRY(keep_private(*page_socket));
+  }
+  front_end_->monitoring_pages = std::make_unique<MonitoringPages>(*front_end_->pages);
+  return front_end_->port->listen_for_pages(options.listen_metrics_urls, *front_end_->monitoring_pages);
 }
 
 void EtcdService::start(std::function<void()> ready) {

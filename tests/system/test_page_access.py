@@ -1,0 +1,50 @@
+"""The data that visitors of the cluster's page get, tested without a browser."""
+
+import json
+import urllib.error
+import urllib.request
+
+from certificates import Authority
+from processes import Cluster, free_ports, wait_for
+from test_auth import add_user, enable, login
+
+FOR_EVERY_PROTOCOL = False
+
+
+def ask(node, question, client=None):
+    token = {"Authorization": f"Bearer {client.metadata[0][1]}"} if client else {}
+    request = urllib.request.Request(f"http://{node.endpoint}/ui/data/{question}", None, {"X-Quorate-Page": "1", **token})
+    try:
+        with urllib.request.urlopen(request, timeout=60) as answer:
+            return answer.status, answer.read().decode()
+    except urllib.error.HTTPError as error:
+        return error.code, error.read().decode()
+
+
+def test_only_root_sees_the_tree_while_authentication_is_on(tmp_path):
+    flags = ["--bcrypt-cost=4", f"--zookeeper-listen=127.0.0.1:{free_ports(1)[0]}"]
+    with Cluster(tmp_path / "c", size=1, extra_flags=flags) as cluster:
+        node = cluster.start().nodes[0]
+        wait_for(lambda: ask(node, "znode?path=/")[0] == 200, 60, "everybody sees it")
+        root = enable(cluster)
+        add_user(root, "u", "r")
+        for question in ("znode?path=/", "%7Anode?path=/"):
+            assert ask(node, question)[0] in (403, 404)
+        assert ask(node, "znode?path=/", login(node.endpoint, "u"))[0] == 403
+        wait_for(lambda: "zookeeper" in ask(node, "znode?path=/", root)[1], 60, "root sees it")
+
+
+def test_a_certificate_only_for_servers(tmp_path_factory):
+    directory = tmp_path_factory.mktemp("page")  # short, for the path of a socket
+    authority = Authority(directory / "certificates")
+    authority.issue("server", "server", hosts="IP:127.0.0.1\nextendedKeyUsage = serverAuth")
+    authority.issue("peer", "peer")
+
+    def answering(cluster):
+        status, text = ask(cluster.nodes[0], "cluster")
+        return status == 200 and sum(member["answers"] for member in json.loads(text)["members"])
+
+    for size, peer_flags in ((1, ["--peer-auto-tls"]), (2, authority.flags("peer", "peer-"))):
+        with Cluster(directory / str(size), size=size, tls_flags=[*authority.flags("server"), *peer_flags]) as cluster:
+            cluster.start()
+            wait_for(lambda: answering(cluster) == size, 30, "the page shows every member")
