@@ -17,7 +17,7 @@ endmacro()
 if(QUORATE_UNITY AND NOT QUORATE_TESTS)
   quorate_bundle(base codec env consensus/quorum consensus/contract consensus/leadership consensus/prefix_log consensus/raft
     consensus/paxos consensus/multipaxos consensus/zab consensus/protocols group/machine)
-  quorate_bundle(env/memory net/peer wal group service node/history node register/store register/service)
+  quorate_bundle(env/memory net/peer wal group service node/history node/health node register/store register/service)
   quorate_bundle(env/posix env/rocksdb net/tls net/kerberos net/client register/client)
   quorate_bundle(net/rpc etcd/api etcd/gateway etcd/http zookeeper/api register/api)
   quorate_bundle(server/ui server/command_line zookeeper/takeover)

@@ -81,7 +81,8 @@ spec:
             - {name: peer, containerPort: 2380}
             - {name: metrics, containerPort: 2381}
           startupProbe:
-            httpGet: {path: /readyz, port: metrics}
+            # A failed startup probe kills the pod, so it does not ask about other services than etcd's API.
+            httpGet: {path: /readyz/linearizable_read, port: metrics}
             periodSeconds: 2
             failureThreshold: 300
           readinessProbe:

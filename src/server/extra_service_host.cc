@@ -31,6 +31,7 @@ Status ExtraServiceHost::open_groups() {
                                         "; those with a log are " + protocols::names(protocols::ordered()));
   }
   const service::ServicePlace place = place_of(node_, extra_.group, *protocol);
+  quorum_sizes_ = place.config.quorum_sizes;
   service_ = extra_.make(place);
   return add_group(node_, extra_.name, place, *protocol, *service_);
 }
@@ -53,6 +54,13 @@ void ExtraServiceHost::begin_to_stop() { listener_->port.begin_to_stop(); }
 bool ExtraServiceHost::has_clients() const { return listener_->port.has_clients(); }
 
 void ExtraServiceHost::close_front_end() { listener_.reset(); }
+
+health::ServiceReport ExtraServiceHost::health() const {
+  return {.name = extra_.name,
+          .start_with = "a program that has this service",
+          .quorum_sizes = quorum_sizes_,
+          .limits = listener_->port.clients().reached_limits()};
+}
 
 void ExtraServiceHost::add_metrics(Metrics& metrics) const {
   metrics.gauge("quorate_service_connections", "Open connections to a hosted service.",

@@ -29,12 +29,14 @@ class ExtraServiceHost final : public HostedService {
   void close_front_end() override;
 
   void add_metrics(Metrics& metrics) const override;
+  [[nodiscard]] health::ServiceReport health() const override;
 
  private:
   struct Listener;
 
   const NodeContext node_;
   const ExtraService extra_;
+  quorum::PhaseSizes quorum_sizes_;
   std::unique_ptr<service::ReplicatedService> service_;
   std::unique_ptr<Listener> listener_;
 };

@@ -13,8 +13,8 @@
 
 #include "base/trace.h"
 #include "consensus/contract/protocol.h"
-#include "etcd/store/store.h"
 #include "group/host/host.h"
+#include "node/health/report.h"
 #include "node/history/node_history.h"
 #include "node/roster.h"
 #include "server/config/options.h"
@@ -31,7 +31,6 @@ namespace quorate::server {
 struct NodeCondition {
   bool is_ready = false;
   bool is_stopping = false;
-  std::vector<std::string> warnings;  ///< one line each
 };
 
 /// The objects that a node gives to its services. They outlive the services.
@@ -49,6 +48,8 @@ struct NodeContext {
   history::NodeHistory& history;
   std::function<std::string()> metrics;  ///< the text of /metrics
   std::function<NodeCondition()> condition;
+  std::function<health::NodeReport()> health;           ///< only while the node runs, like the next
+  std::function<std::vector<std::string>()> warnings;   ///< one line each
   std::function<consensus::Membership()> tree_members;  ///< those of ZooKeeper's tree; empty: it is not served
   ZnodeReader read_znode;                               ///< for the page; null: everybody may see nothing
   std::function<void(const Error&)> failed;             ///< to be called when this node must not go on
@@ -90,8 +91,8 @@ class HostedService {
   virtual void close_front_end() = 0;
 
   virtual void add_metrics(Metrics& metrics) const = 0;
-  /// For operators: the alarms that are raised.
-  [[nodiscard]] virtual std::vector<kv::Alarm> alarms() const { return {}; }
+  /// The part of its report that only the service knows. The node adds the state of its groups.
+  [[nodiscard]] virtual health::ServiceReport health() const = 0;
   /// The member as it published itself; see name_of_member().
   [[nodiscard]] virtual std::map<NodeId, Buffer> published_members() const { return {}; }
 };

@@ -37,6 +37,14 @@ constexpr Duration kAnswerPatience = std::chrono::seconds(5);           // time 
 constexpr Duration kClosePatience = std::chrono::seconds(1);  // time for clients without requests to close connections
 constexpr Duration kLastAnswers = std::chrono::milliseconds(100);  // time to write them, before the loop ends
 
+health::ServiceReport describe_absent_group(GroupId group) {
+  if (is_zookeeper_group(group)) {
+    return zookeeper_health(group);
+  }
+  return {.name = "the service of group " + std::to_string(group.value()),
+          .start_with = "a program that has this service"};
+}
+
 }  // namespace
 
 /// The members are constructed in this order, and destroyed in the reverse order.
@@ -54,7 +62,8 @@ struct Node::Parts {
   std::unique_ptr<ServerAdmission> admission;            ///< null: only operators add members
   std::unique_ptr<group::Host> host;
   std::size_t services_ready = 0;
-  std::unique_ptr<ConditionWatch> conditions;  ///< set while this node serves
+  bool is_ready = false;
+  std::unique_ptr<ConditionWatch> conditions;  ///< set when this node runs
   TraceCounts traces;
   std::atomic<bool> stop_asked{false};
   bool stopping = false;
@@ -230,6 +239,8 @@ NodeContext Node::context() {
       .history = *parts_->history,
       .metrics = [this] { return metrics_text(); },
       .condition = [this] { return condition(); },
+      .health = [this] { return parts_->conditions->report(); },
+      .warnings = [this] { return parts_->conditions->warnings(); },
       .tree_members =
           [this] { return parts_->zookeeper == nullptr ? consensus::Membership() : parts_->zookeeper->membership(); },
       .read_znode = znode_reader(),
@@ -327,18 +338,10 @@ void Node::report_recovery() {
 /// Keys that nobody serves would look lost to clients. The data of another service can wait until that service is back.
 Status Node::check_absent_groups() const {
   for (const GroupId group : parts_->host->absent_groups()) {
-    const std::string number = std::to_string(group.value());
-    if (is_zookeeper_group(group)) {
-      log_.warn("this member has ZooKeeper's tree, but does not serve it",
-                {{"next", "start it with --zookeeper-listen, as before; until then it has no vote for the tree"}});
-      continue;
-    }
-    if (group < kFirstExtraGroup) {
-      return fail(ErrorCode::invalid, "the log has data of group " + number +
+    if (group < kFirstExtraGroup && !is_zookeeper_group(group)) {
+      return fail(ErrorCode::invalid, "the log has data of group " + std::to_string(group.value()) +
                                           ", but this node is to serve fewer groups: start it with --groups as before");
     }
-    log_.warn("the log has data of a service that this program does not have",
-              {{"group", number}, {"next", "start a program with that service; until then its data takes disk space"}});
   }
   return {};
 }
@@ -356,6 +359,8 @@ Status Node::open_front_ends() {
 // ---- running --------------------------------------------------------------------------------------------
 
 Status Node::run() {
+  parts_->conditions = std::make_unique<ConditionWatch>(ConditionWatch::Subject{
+      .node = context(), .services = parts_->services, .describe_absent = describe_absent_group});
   parts_->roster->start([this] { on_service_ready(); });
   for (const auto& service : parts_->services) {
     service->start([this] { on_service_ready(); });
@@ -377,24 +382,11 @@ void Node::on_service_ready() {
   }
   log_.info("ready to serve client requests", {{"clients", join(options_.listen_client_urls)}});
   parts_->home.systemd->ready();
-  parts_->conditions = std::make_unique<ConditionWatch>(
-      ConditionWatch::Subject{.host = *parts_->host,
-                              .files = *parts_->home.files,
-                              .history = *parts_->history,
-                              .data_dir = options_.data_dir,
-                              .self = identity_.self,
-                              .quorum_sizes = identity_.quorum_sizes,
-                              .election_timeout = std::chrono::milliseconds(options_.election_ms),
-                              .has_leaders = protocol_.keeps_log(),
-                              .alarms = [this] { return parts_->services.front()->alarms(); },
-                              .name_of = [this](NodeId member) { return name_of(member); }},
-      *parts_->home.loop, *parts_->home.loop, log_);
+  parts_->is_ready = true;
 }
 
 NodeCondition Node::condition() const {
-  return {.is_ready = parts_->conditions != nullptr,
-          .is_stopping = removed_ || parts_->stopping,
-          .warnings = parts_->conditions == nullptr ? std::vector<std::string>() : parts_->conditions->warnings()};
+  return {.is_ready = parts_->is_ready && !parts_->stopping, .is_stopping = removed_ || parts_->stopping};
 }
 
 std::string Node::name_of(NodeId member) const {
@@ -430,7 +422,6 @@ bool Node::leads_others() const {
 void Node::begin_to_stop() {
   log_.info("stopping", {{"why", removed_ ? "removed from the cluster" : "signal"}});
   parts_->home.systemd->stopping();
-  parts_->conditions.reset();
   parts_->admission.reset();
   parts_->stop_began = parts_->home.loop->now();
   for (const auto& service : parts_->services) {

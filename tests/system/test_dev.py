@@ -71,6 +71,13 @@ def test_up_down_and_up_again_keeps_the_data(directory):
     for address in re.search(r"zkCli.sh -server (\S+) create /greeting hello", result.stdout)[1].split(","):
         wait_for(lambda: "Mode: " in answer_to_srvr(address), 60, f"ZooKeeper's API on {address}")
     Client(nodes["n1"][2]).put(b"greeting", b"hello")
+    killed = re.search(r"# the leader, (n\d)", result.stdout)[1]
+    assert f"{nodes[killed][2]}/ui" not in result.stdout, "the page outlives the suggested kill"
+    os.kill(int(nodes["n3"][0]), signal.SIGSTOP)
+    try:
+        assert status(directory)["n3"][1] == "frozen"
+    finally:
+        os.kill(int(nodes["n3"][0]), signal.SIGCONT)
     down = dev(directory, "down")
     assert down.returncode == 0 and "stopped 3 of 3" in down.stdout
     assert {row[1] for row in status(directory).values()} == {"down"}

@@ -39,7 +39,7 @@ def test_running_members(tmp_path):
         first, second, third = cluster.nodes
         assert doctor("--endpoints", first.endpoint) == (0, {}, [])
         said = subprocess.run([str(BINARY), "doctor", "--endpoints", first.endpoint], capture_output=True, text=True)
-        assert said.stdout == "nothing is wrong\n"
+        assert said.stdout == "nothing is wrong with etcd on n1, n2 and n3\n"
 
         limits = resource.prlimit(second.process.pid, resource.RLIMIT_NOFILE)
         resource.prlimit(second.process.pid, resource.RLIMIT_NOFILE, (80, limits[1]))

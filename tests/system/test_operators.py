@@ -70,7 +70,7 @@ def test_each_problem_is_logged_once_and_when_it_ends(tmp_path):
         third.kill()
         assert "cut off" in told(first, "no leader: 1 of 3 members reachable, 2 needed")[0]["means"]
         said = quorate("status", "--endpoints", cluster.endpoints, code=1)
-        assert "No leader: 1 of 3 members reachable, 2 needed" in said
+        assert "etcd has no majority and no leader: 1 of 3 members reachable, 2 needed" in said
         assert said.count("does not answer") == 2
 
 

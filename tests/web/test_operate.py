@@ -73,13 +73,55 @@ def test_an_operator_sees_how_a_killed_leader_is_replaced(running, page):
     page.waits_for("verdict", "leads, and all members answer")
     first.kill()
     verdict = page.waits_for("verdict", rf"(n\d) leads, but {first.name} does not answer: 2 of 3 voting members are up")
-    page.waits_for("reason", "Reason for the election: no heartbeat from a leader")
-    page.waits_for("event-list", rf"{verdict[1]}\s+leads in term \d+: no heartbeat from a leader")
+    page.waits_for("reason", "Reason for the election: the connection to the leader ended")
+    page.waits_for("event-list", rf"{verdict[1]}\s+leads in term \d+: the connection to the leader ended")
     page.waits_for("cards", rf"{first.name}\s+down")
     page.waits_for("findings", f"member {first.name} does not answer")
+    assert "memory lost" not in page.tab.locator("#ring").text_content()
+    page.waits_for("event-list", f"member {first.name} does not answer")
     first.start()
     running.wait_healthy().wait_linked()
     page.waits_for("verdict", "and all members answer")
+    wait_for(lambda: "answers again" in "".join(page.tab.locator("#event-list .recovery").all_text_contents()), PATIENCE, "a recovery")
+
+
+def test_the_bar_of_a_leader_ends_when_the_members_lose_it(running, page):
+    def ends(leader_now, *members):
+        listed = [{"id": name, "events": events} for name, events in zip("abc", members)]
+        return page.tab.evaluate("""([members, leader]) => import('./events.js').then(({ reigns }) =>
+            reigns(members, leader).map((reign) => String(reign.end)))""", [listed, leader_now])
+
+    def follows(at, leader, term):
+        return {"at": at, "kind": "election", "leader": leader, "term": term}
+
+    def asks(at):
+        return {"at": at, "kind": "election", "leader": "", "term": 0}
+
+    page.open(f"http://{running.nodes[0].endpoint}/ui")
+    assert ends("", [], [follows(1, "a", 1), asks(10)]) == ["10"]
+    assert ends("c", [], [follows(1, "a", 1), asks(10), follows(50, "c", 2)]) == ["10", "Infinity"]
+    assert ends("a", [], [follows(1, "a", 1), asks(10)]) == ["Infinity"], "only this member is cut off"
+
+
+def test_a_tree_without_a_majority_is_not_green_and_a_dead_node_shows_no_leader(tmp_path, page):
+    with Cluster(tmp_path / "c") as cluster:
+        first = cluster.nodes[0]
+        first.extra_flags = [f"--zookeeper-listen=127.0.0.1:{free_ports(1)[0]}"]
+        for node in cluster.nodes:
+            node.start()
+        wait_for(first.healthy, PATIENCE, "etcd's API works")
+        page.open(f"http://{first.endpoint}/ui")
+        page.waits_for("verdict", "leads, but zookeeper has no majority")
+        assert page.tab.locator("#state").get_attribute("class") == "bad"
+        page.waits_for("services", "zookeeper: not served, 1 of 3 voters")
+        page.waits_for("findings", "start n2 and n3 with --zookeeper-listen")
+        cluster.nodes[2].kill()
+        cluster.nodes[1].kill()
+        page.waits_for("findings", "run quorate snapshot save")
+        assert "`" not in page.text("findings")
+        first.kill()
+        page.waits_for("verdict", "This node does not answer")
+        assert page.tab.locator("#cards .leads, #ring .node.leader").count() == 0
 
 
 def test_the_messages_between_the_members_travel(running, page):

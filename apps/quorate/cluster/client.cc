@@ -1,6 +1,7 @@
 #include "cluster/client.h"
 
 #include <algorithm>
+#include <chrono>
 #include <future>
 #include <optional>
 
@@ -11,15 +12,7 @@ namespace {
 
 constexpr std::string_view kDescribe = "/quorate.v1.Membership/Describe";
 constexpr int kChangeTimeoutMs = 10'000;
-
-/// "host:port", or "unix:PATH".
-std::string without_scheme(const std::string& url) {
-  const std::size_t scheme = url.find("://");
-  if (scheme == std::string::npos) {
-    return url;
-  }
-  return (url.starts_with("unix") ? url.substr(0, scheme + 1) : "") + url.substr(scheme + 3);
-}
+constexpr auto kFreshAnswer = std::chrono::seconds(1);
 
 Result<MembershipView> describe(const std::string& endpoint, const client::Security& security, int timeout_ms,
                                 const std::string& request) {
@@ -56,7 +49,7 @@ std::vector<std::string> unasked_endpoints(const std::vector<NodeAnswer>& answer
     if (std::ranges::any_of(answers, knows) || member.client_urls.empty()) {
       continue;
     }
-    const std::string endpoint = without_scheme(member.client_urls.front());
+    const std::string endpoint = endpoint_of_url(member.client_urls.front());
     if (std::ranges::find(answers, endpoint, &NodeAnswer::endpoint) == answers.end()) {
       endpoints.push_back(endpoint);
     }
@@ -65,6 +58,14 @@ std::vector<std::string> unasked_endpoints(const std::vector<NodeAnswer>& answer
 }
 
 }  // namespace
+
+std::string endpoint_of_url(const std::string& url) {
+  const std::size_t scheme = url.find("://");
+  if (scheme == std::string::npos) {
+    return url;
+  }
+  return (url.starts_with("unix") ? url.substr(0, scheme + 1) : "") + url.substr(scheme + 3);
+}
 
 std::vector<std::string> split_list(std::string_view list) {
   std::vector<std::string> words;
@@ -80,7 +81,9 @@ std::vector<std::string> split_list(std::string_view list) {
 
 const MembershipView* best_view(const std::vector<NodeAnswer>& answers) {
   const auto rank = [](const MembershipView& view) {
-    return std::tuple(!view.members.empty(), view.told_by_leader, view.node.term, view.leader != 0, view.commit);
+    const auto linked = std::ranges::count(view.members, false, &MemberLine::unreachable);
+    return std::tuple(!view.members.empty(), view.told_by_leader, view.node.term, view.leader != 0, view.commit,
+                      linked);
   };
   const MembershipView* best = nullptr;
   for (const NodeAnswer& answer : answers) {
@@ -95,11 +98,22 @@ ClusterClient::ClusterClient(std::string_view endpoints, client::Security securi
     : endpoints_(split_list(endpoints)), security_(std::move(security)), timeout_ms_(timeout_ms) {
   const auto is_secure = [](const std::string& endpoint) { return endpoint.starts_with("https://"); };
   security_.insecure_transport = security_.insecure_transport && std::ranges::none_of(endpoints_, is_secure);
-  std::ranges::transform(endpoints_, endpoints_.begin(), without_scheme);
+  std::ranges::transform(endpoints_, endpoints_.begin(), endpoint_of_url);
 }
 
 std::vector<NodeAnswer> ClusterClient::ask_all(const std::string& request) {
+  const auto began = std::chrono::steady_clock::now();
   std::vector<NodeAnswer> answers = ask_at_once(endpoints_, security_, timeout_ms_, request);
+  std::vector<NodeAnswer> more = ask_at_once(unasked_endpoints(answers), security_, timeout_ms_, request);
+  std::ranges::move(more, std::back_inserter(answers));
+  if (std::chrono::steady_clock::now() - began > kFreshAnswer) {
+    // A frozen node took all the time. The early answers do not know of it yet, and may name it as the leader.
+    for (NodeAnswer& answer : answers) {
+      if (answer.view) {
+        answer.view = describe(answer.endpoint, security_, timeout_ms_, request);
+      }
+    }
+  }
   if (const MembershipView* best = best_view(answers); best != nullptr && best->members.empty()) {
     for (NodeAnswer& answer : answers) {  // members that catch up tell nothing about the cluster
       if (answer.view) {
@@ -107,8 +121,6 @@ std::vector<NodeAnswer> ClusterClient::ask_all(const std::string& request) {
       }
     }
   }
-  std::vector<NodeAnswer> more = ask_at_once(unasked_endpoints(answers), security_, timeout_ms_, request);
-  std::ranges::move(more, std::back_inserter(answers));
   return answers;
 }
 

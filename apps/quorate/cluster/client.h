@@ -44,6 +44,9 @@ class ClusterClient {
 /// The leader's view, or else the one with most knowledge; null if there is none.
 [[nodiscard]] const MembershipView* best_view(const std::vector<NodeAnswer>& answers);
 
+/// "host:port", or "unix:PATH".
+[[nodiscard]] std::string endpoint_of_url(const std::string& url);
+
 /// "a,b" as a list, without empty words.
 [[nodiscard]] std::vector<std::string> split_list(std::string_view list);
 

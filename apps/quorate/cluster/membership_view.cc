@@ -5,8 +5,8 @@
 
 #include "codec/proto_fields.h"
 #include "codec/varint.h"
+#include "node/health/survey.h"
 #include "server/command_line/json.h"
-#include "server/health/condition_report.h"
 
 namespace quorate {
 namespace {
@@ -158,6 +158,7 @@ bool read_node(std::string_view message, NodeView& node) {
       case 20: ok = read_sample(fields.bytes(), node.samples.emplace_back()); break;
       case 21: ok = read_sent(fields.bytes(), node.sent); break;
       case 22: ok = read_tree_member(fields.bytes(), node.tree.emplace_back()); break;
+      case 23: node.health = health::decode_report(fields.bytes()); break;
       default: break;
     }
   }
@@ -397,13 +398,13 @@ std::string describe_quorum(const MembershipView& view, const std::vector<std::u
 }
 
 std::string describe_lost_leader(const MembershipView& view) {
-  if (view.leader != 0) {
+  if (view.leader != 0 || !view.needs_leader()) {
     return "";
   }
   const auto reachable = static_cast<std::size_t>(std::ranges::count_if(
       view.members, [&](const MemberLine& member) { return view.votes(member.id) && !member.unreachable; }));
   return "No leader: " +
-         server::reachable_text(reachable, view.voters.size(), view.quorum_sizes.larger_of(view.voters.size()));
+         health::reachable_text(reachable, view.voters.size(), view.quorum_sizes.larger_of(view.voters.size()));
 }
 
 std::string members_as_json(const MembershipView& view) {

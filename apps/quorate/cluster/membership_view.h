@@ -12,6 +12,7 @@
 
 #include "base/result.h"
 #include "consensus/quorum/phase_sizes.h"
+#include "node/health/report.h"
 
 namespace quorate {
 
@@ -88,7 +89,8 @@ struct NodeView {
   std::vector<EventView> events;
   std::vector<SampleView> samples;
   SentView sent;
-  std::vector<TreeMember> tree;  ///< empty: the voters of the cluster decide there too
+  std::vector<TreeMember> tree;              ///< empty: the voters of the cluster decide there too
+  std::optional<health::NodeReport> health;  ///< none: an older version
 };
 
 struct MembershipView {
@@ -105,6 +107,8 @@ struct MembershipView {
   /// one.
   [[nodiscard]] Result<const MemberLine*> find(std::string_view name) const;
   [[nodiscard]] const MemberLine* find(std::uint64_t id) const;
+  /// False if the cluster has no log, and so no leader.
+  [[nodiscard]] bool needs_leader() const { return !node.health || node.health->services.front().needs_leader; }
   [[nodiscard]] bool votes(std::uint64_t id) const;
   /// The member's name, or its id if it has none.
   [[nodiscard]] std::string label(std::uint64_t id) const;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "doctor/member_problems.h"
+#include "page/cluster_json.h"
 #include "server/command_line/json.h"
 
 namespace quorate {
@@ -21,18 +21,40 @@ std::string size_text(std::uint64_t bytes) {
   return text;
 }
 
-MemberStatus judge_member(const MembershipView& view, const MemberLine& member, const NodeAnswer* answer) {
-  const auto state = [&]() -> std::string {
-    if (answer == nullptr) {
-      return member.name.empty() ? "never started" : "down";
-    }
-    if (!answer->view->node.not_ready.empty()) {
-      return "not ready";
-    }
-    const std::string role = role_of(view, member);
-    return role == "voter" ? "follower" : role;
-  };
-  return {.member = &member, .answer = answer, .state = state()};
+std::string state_of_member(const MembershipView& view, const health::Survey& survey, const MemberLine& member,
+                            const NodeAnswer* answer) {
+  if (survey.refusal_of(NodeId(member.id)) != nullptr) {
+    return "refused";
+  }
+  if (!survey.is_up(NodeId(member.id))) {
+    return member.name.empty() ? "never started" : "down";
+  }
+  if (answer == nullptr && can_be_asked(member)) {
+    return "no answer";
+  }
+  if (answer != nullptr && !answer->view->node.not_ready.empty()) {
+    return "not ready";
+  }
+  const std::string role = role_of(view, member);
+  return role == "voter" && view.needs_leader() ? "follower" : role;
+}
+
+/// "-" if the service has no leader.
+std::string leader_of(const health::Survey& survey, const health::ServiceState& service) {
+  return service.report->leader.is_none() ? "-" : survey.name_of(service.report->leader);
+}
+
+std::string describe_services(const health::Survey& survey) {
+  std::vector<std::vector<std::string>> rows = {{"SERVICE", "STATE", "LEADER", "VOTERS"}};
+  for (const health::ServiceState& service : survey.services()) {
+    const bool is_hosted = service.report->is_hosted;
+    rows.push_back({service.report->name,
+                    !is_hosted               ? "not running"
+                    : service.is_available() ? "serves"
+                                             : "down",
+                    leader_of(survey, service), is_hosted ? service.count_text() : "-"});
+  }
+  return table_of(std::move(rows));
 }
 
 std::string log_of(const MembershipView& view, const MemberStatus& status) {
@@ -55,12 +77,15 @@ ClusterStatus judge_cluster(const std::vector<NodeAnswer>& answers) {
     return status;
   }
   const MembershipView& view = *status.view;
+  ClusterHealth health = judge_health(answers);
   for (const MemberLine& member : view.members) {
-    status.members.push_back(judge_member(view, member, answer_of(answers, member.id)));
+    const NodeAnswer* answer = answer_of(answers, member.id);
+    status.members.push_back({&member, answer, state_of_member(view, health.survey, member, answer)});
   }
-  for (Finding& problem : find_member_problems(view, answers)) {
+  for (Finding& problem : health.findings) {
     status.problems.push_back(std::move(problem.headline));
   }
+  status.survey.emplace(std::move(health.survey));
   return status;
 }
 
@@ -81,14 +106,14 @@ std::string describe_status(const ClusterStatus& status) {
          node.disk_bytes == 0 ? "-" : size_text(node.disk_free_bytes) + " of " + size_text(node.disk_bytes),
          node.version, member.answer->endpoint});
   }
-  std::string text =
-      table_of(std::move(rows)) + "\ncluster version " + std::to_string(status.view->node.cluster_version) + "\n";
-  if (status.problems.empty()) {
-    return text + "all is well\n";
-  }
-  text += "not well:\n";
+  std::string text = table_of(std::move(rows)) + "\n" + describe_services(*status.survey) + "\ncluster version " +
+                     std::to_string(status.view->node.cluster_version) + "\n";
+  text += status.problems.empty() ? "all is well with " + status.survey->scope() + "\n" : "not well:\n";
   for (const std::string& problem : status.problems) {
     text += "  " + problem + "\n";
+  }
+  for (const std::string& gap : status.survey->gaps()) {
+    text += "not looked at: " + gap + "\n";
   }
   return text;
 }
@@ -123,7 +148,9 @@ std::string status_as_json(const ClusterStatus& status) {
       .add("cluster_version", std::to_string(status.view == nullptr ? 0 : status.view->node.cluster_version))
       .add("leader", json::text(has_leader ? status.view->label(status.view->leader) : ""))
       .add("members", json::list(members))
+      .add("services", status.survey ? services_as_json(*status.survey) : "[]")
       .add("problems", json::texts(status.problems))
+      .add("not_looked_at", json::texts(status.survey ? status.survey->gaps() : std::vector<std::string>()))
       .done();
 }
 

@@ -1,10 +1,11 @@
 #pragma once
-// Summarises the answers of a cluster's nodes: a line for each member, and all problems. Pure.
+// Summarises the answers of a cluster's nodes: a line for each member and each service, and all problems. Pure.
 
+#include <optional>
 #include <string>
 #include <vector>
 
-#include "cluster/client.h"
+#include "cluster/health.h"
 
 namespace quorate {
 
@@ -12,11 +13,12 @@ namespace quorate {
 struct MemberStatus {
   const MemberLine* member = nullptr;
   const NodeAnswer* answer = nullptr;  ///< nullptr: it did not answer
-  std::string state;                   ///< "leader", "follower", "learner", "not ready", "down", "never started"
+  std::string state;                   ///< "leader", "follower", "learner", "not ready", "refused", "down", ...
 };
 
 struct ClusterStatus {
   const MembershipView* view = nullptr;  ///< nullptr: no node answered
+  std::optional<health::Survey> survey;  ///< set with `view`
   std::vector<MemberStatus> members;
   std::vector<std::string> problems;  ///< empty: all is well
 };

@@ -9,18 +9,21 @@
 
 #include "cluster/client.h"
 #include "cluster/status.h"
+#include "dev/print.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 
 namespace quorate {
 
 int status_command(std::span<const std::string> arguments) {
-  std::string endpoints = "127.0.0.1:2379";
+  std::string endpoints = dev::default_endpoints();
   std::string format = "simple";
   int timeout = 5;
   client::Security security;
-  CLI::App app("the state of all members, the leader, alarms and disks; the exit code is 0 if all is well, else 1",
-               "quorate status");
+  CLI::App app(
+      "the state of all members and services, with leaders, alarms and disks; the exit code is 0 if all is well, else "
+      "1",
+      "quorate status");
   app.add_option("--endpoints", endpoints,
                  "host:port of one node or several, separated by commas; the other members are asked too")
       ->envname("ETCDCTL_ENDPOINTS")
@@ -42,7 +45,7 @@ int status_command(std::span<const std::string> arguments) {
     for (const std::string& problem : status.problems) {
       why += (why.empty() ? "" : "; ") + problem;
     }
-    return complain("quorate status", (answers.empty() ? "" : "no node answers: ") + why);
+    return complain("quorate status", (answers.empty() || why.contains(" refused: ") ? "" : "no node answers: ") + why);
   } else {
     std::fputs(describe_status(status).c_str(), stdout);
   }

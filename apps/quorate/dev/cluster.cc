@@ -187,6 +187,10 @@ NodeState Cluster::state(const NodePlan& node) const {
   }
   const auto metrics = http_get({"127.0.0.1", node.client_port}, "/metrics", kHttpTimeoutMs);
   state.answers = metrics.has_value();
+  if (!state.answers) {
+    state.listens = client::connect_to({"127.0.0.1", node.client_port}, kHttpTimeoutMs).has_value();
+    return state;
+  }
   state.is_leader = metrics && metrics->body.find("\netcd_server_is_leader 1") != std::string::npos;
   state.ready = is_ready(node, kHttpTimeoutMs);
   return state;

@@ -2,8 +2,10 @@
 
 #include <cstdio>
 #include <filesystem>
+#include <ranges>
 
 #include "consensus/protocols/protocols.h"
+#include "dev/process.h"
 #include "env/posix/data_directory.h"
 #include "server/command_line/own_program.h"
 
@@ -33,7 +35,7 @@ std::string role_of(const NodeState& state) {
     return "down";
   }
   if (!state.answers) {
-    return "starting";
+    return state.listens ? "frozen" : "starting";
   }
   if (state.is_leader) {
     return "leader";
@@ -56,6 +58,7 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
   std::string trees;  // the addresses for ZooKeeper's clients
   pid_t leader = 0;
   std::string leader_name = "n1";
+  std::string page;  // of a node that survives the suggested kill
   for (const NodePlan& node : cluster.nodes()) {
     endpoints += (endpoints.empty() ? "" : ",") + endpoint_of(node);
     if (node.zookeeper_port != 0) {
@@ -65,6 +68,8 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
     if (state.is_leader) {
       leader = state.pid;
       leader_name = node.name;
+    } else if (page.empty() && state.answers) {
+      page = node.client_url();
     }
   }
   std::printf("\nTry:\n");
@@ -88,7 +93,8 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
                 leader_name.c_str());
   }
   std::printf("  %s start %s\n", program.c_str(), leader_name.c_str());
-  std::printf("\nSee the cluster in a browser: %s/ui\n", cluster.nodes().front().client_url().c_str());
+  std::printf("\nSee the cluster in a browser: %s/ui\n",
+              (page.empty() ? cluster.nodes().front().client_url() : page).c_str());
   std::fflush(stdout);
 }
 
@@ -117,6 +123,20 @@ bool print_environment(const Cluster& cluster) {
   }
   print_exports(endpoints);
   return true;
+}
+
+std::string default_endpoints() {
+  const std::string usual = "127.0.0.1:2379";
+  const std::optional<DevFolder> folder = DevFolder::find(absolute_path(std::string(kDefaultDirectory)));
+  std::string endpoints = usual;
+  if (folder && !folder->nodes().empty() && endpoint_of(folder->nodes().front()) == usual) {
+    for (const NodePlan& node : folder->nodes() | std::views::drop(1)) {
+      if (process_of(folder->pid_file(node), "--data-dir=" + folder->data_directory(node)) != 0) {
+        endpoints += "," + endpoint_of(node);
+      }
+    }
+  }
+  return endpoints;
 }
 
 /// No name that ends in .invalid ever has an address (RFC 2606).

@@ -25,4 +25,8 @@ void print_what_next(const Cluster& cluster, const std::string& program);
 /// Points etcdctl to no node. Otherwise it would use an earlier setting, or any process on the usual port.
 void print_empty_environment();
 
+/// For commands without --endpoints: the usual port of this machine. If that belongs to the cluster of `quorate dev` in
+/// this directory, also its other nodes, which answer when the first one is down.
+[[nodiscard]] std::string default_endpoints();
+
 }  // namespace quorate::dev

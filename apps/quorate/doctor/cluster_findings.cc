@@ -6,8 +6,8 @@
 #include <set>
 #include <utility>
 
+#include "cluster/health.h"
 #include "cluster/metrics_text.h"
-#include "doctor/member_problems.h"
 #include "net/client/tcp_connect.h"
 #include "server/command_line/output.h"
 
@@ -37,29 +37,13 @@ std::string host_of(const std::string& url) {
 
 bool is_own_host(const std::string& host) { return host == "localhost" || host == "[::1]" || host.starts_with("127."); }
 
-/// The members without a connection to each other, both of which answer. Only one of the two may have noticed it.
-std::set<std::pair<std::uint64_t, std::uint64_t>> cut_links(const std::vector<NodeAnswer>& answers) {
-  std::set<std::pair<std::uint64_t, std::uint64_t>> pairs;
-  for (const NodeAnswer& answer : answers) {
-    for (const MemberLine& other : answer.view ? answer.view->members : std::vector<MemberLine>()) {
-      const std::uint64_t self = answer.view->node.id;
-      if (other.unreachable && self != other.id && answer_of(answers, other.id) != nullptr) {
-        pairs.insert(std::minmax(self, other.id));
-      }
-    }
-  }
-  return pairs;
-}
-
 /// Collects the findings about one cluster.
 class Examination {
  public:
   Examination(const ClusterFacts& facts, const MembershipView& view) : facts_(facts), view_(view) {}
 
   [[nodiscard]] std::vector<Finding> run() {
-    findings_ = find_member_problems(view_, facts_.answers);
-    merge_clocks();
-    look_at_links();
+    findings_ = judge_health(facts_.answers).findings;
     look_at_peer_urls();
     look_at_client_urls();
     look_at_voters();
@@ -79,8 +63,6 @@ class Examination {
   }
 
  private:
-  void merge_clocks();
-  void look_at_links();
   void look_at_peer_urls();
   void look_at_client_urls();
   void look_at_voters();
@@ -108,45 +90,6 @@ class Examination {
   const MembershipView& view_;
   std::vector<Finding> findings_;
 };
-
-/// If one clock is wrong, all other members report it, and its own member reports all others.
-void Examination::merge_clocks() {
-  const auto is_clock = [](const Finding& finding) { return finding.kind == "clock_differs"; };
-  const auto first = std::ranges::find_if(findings_, is_clock);
-  if (first == findings_.end()) {
-    return;
-  }
-  Finding all = *first;
-  for (auto next = first + 1; next != findings_.end(); ++next) {
-    all.headline += is_clock(*next) ? "; " + next->headline : "";
-  }
-  std::erase_if(findings_, is_clock);
-  findings_.push_back(std::move(all));
-}
-
-/// Names the member with the most missing connections first: it is probably the cause.
-void Examination::look_at_links() {
-  std::set<std::pair<std::uint64_t, std::uint64_t>> pairs = cut_links(facts_.answers);
-  while (!pairs.empty()) {
-    std::map<std::uint64_t, std::vector<std::string>> missing;
-    for (const auto& [one, other] : pairs) {
-      missing[one].push_back(view_.label(other));
-      missing[other].push_back(view_.label(one));
-    }
-    const auto worst = std::ranges::max_element(missing, {}, [](const auto& entry) { return entry.second.size(); });
-    const std::uint64_t id = worst->first;
-    const MemberLine* member = view_.find(id);
-    findings_.push_back(
-        {.urgency = Urgency::soon,
-         .kind = "link_missing",
-         .headline = "member " + view_.label(id) + " has no connection to " + list_of_members(worst->second),
-         .means = "it answers clients, but cannot exchange log entries and votes with these members",
-         .advice = "its log names the reason. Check that the members reach each other's peer URLs (" +
-                   (member == nullptr ? "" : list_of_names(member->peer_urls)) +
-                   "): --initial-advertise-peer-urls, firewalls, certificates"});
-    std::erase_if(pairs, [id](const auto& pair) { return pair.first == id || pair.second == id; });
-  }
-}
 
 /// If no peer URL can be reached from here, the members have a network of their own.
 void Examination::look_at_peer_urls() {
@@ -177,7 +120,7 @@ void Examination::look_at_client_urls() {
   }
   for (const MemberLine& member : view_.members) {
     for (const std::string& url : member.client_urls) {
-      const std::string host = host_of(url);
+      const std::string host = url.starts_with("unix") ? "" : host_of(url);  // a socket is meant for its own machine
       if (host == "0.0.0.0" || host == "[::]" || (is_own_host(host) && hosts.size() > 1)) {
         findings_.push_back(
             {.urgency = Urgency::later,
@@ -275,12 +218,16 @@ void Examination::compare_members() {
                                                        .headline = "the members have different --heartbeat-interval",
                                                        .means = "how soon a failure is noticed depends on who leads",
                                                        .advice = "restart the members one by one with the same value"});
-  compare([&](const MemberLine& member) { return std::to_string(node_of(member).quota_bytes) + " bytes"; },
-          {.urgency = Urgency::later,
-           .kind = "quotas_differ",
-           .headline = "the members have different --quota-backend-bytes",
-           .means = "the smallest quota stops the writes of the whole cluster",
-           .advice = "restart the members one by one with the same value"});
+  compare(
+      [&](const MemberLine& member) {
+        const bool has_told = !answer_of(facts_.answers, member.id)->view->members.empty();
+        return has_told ? std::to_string(node_of(member).quota_bytes) + " bytes" : "";
+      },
+      {.urgency = Urgency::later,
+       .kind = "quotas_differ",
+       .headline = "the members have different --quota-backend-bytes",
+       .means = "the smallest quota stops the writes of the whole cluster",
+       .advice = "restart the members one by one with the same value"});
 }
 
 void Examination::look_at_database(const MemberLine& member, const NodeView& node) {
@@ -326,17 +273,13 @@ void Examination::look_at_process(const MemberLine& member) {
 
 void Examination::look_at_log(const MemberLine& member) {
   const double places = metric(member, "quorate_log_damaged_places").value_or(0);
-  if (places > 0) {
-    const bool waits = metric(member, "quorate_groups_in_repair").value_or(0) > 0;
-    findings_.push_back(
-        {.urgency = waits ? Urgency::now : Urgency::later,
-         .kind = waits ? "log_in_repair" : "log_was_damaged",
-         .headline = "the log of member " + view_.label(member.id) + " was damaged in " + number_text(places) +
-                     (places == 1 ? " place" : " places"),
-         .means = waits ? "the member waits until the others have repaired it, and does not lead"
-                        : "the other members have repaired it; nothing is missing",
-         .advice = waits ? "start all other members; \"When a log is damaged\" in docs/operating/operations.md"
-                         : "check its disk (SMART, kernel log), and replace it if errors repeat"});
+  if (places > 0 && metric(member, "quorate_groups_in_repair").value_or(0) == 0) {
+    findings_.push_back({.urgency = Urgency::later,
+                         .kind = "log_was_damaged",
+                         .headline = "the log of member " + view_.label(member.id) + " was damaged in " +
+                                     number_text(places) + (places == 1 ? " place" : " places"),
+                         .means = "the other members have repaired it; nothing is missing",
+                         .advice = "check its disk (SMART, kernel log), and replace it if errors repeat"});
   }
 }
 
@@ -389,7 +332,5 @@ std::vector<Finding> examine_cluster(const ClusterFacts& facts) {
   const MembershipView* view = best_view(facts.answers);
   return view == nullptr ? std::vector<Finding>() : Examination(facts, *view).run();
 }
-
-bool has_cut_links(const std::vector<NodeAnswer>& answers) { return !cut_links(answers).empty(); }
 
 }  // namespace quorate

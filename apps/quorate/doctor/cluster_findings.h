@@ -1,5 +1,6 @@
 #pragma once
-// Everything that `quorate doctor` finds wrong with a running cluster. Pure: command.cc collects the facts.
+// Everything that `quorate doctor` finds wrong with a running cluster: its health (cluster/health.h), and settings and
+// figures that will cause trouble later. Pure: diagnosis.cc collects the facts.
 
 #include <chrono>
 #include <cstdint>
@@ -28,8 +29,5 @@ struct ClusterFacts {
 
 /// The most urgent first. `facts` must have an answer of at least one node.
 [[nodiscard]] std::vector<Finding> examine_cluster(const ClusterFacts& facts);
-
-/// True if members that answer have no connection to each other. After a start this may take a moment.
-[[nodiscard]] bool has_cut_links(const std::vector<NodeAnswer>& answers);
 
 }  // namespace quorate

@@ -8,6 +8,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "dev/print.h"
 #include "doctor/diagnosis.h"
 #include "doctor/directory_findings.h"
 #include "server/command_line/command_line.h"
@@ -22,7 +23,7 @@ constexpr std::string_view kDoctor = "quorate doctor";
 constexpr auto kLinkPatience = std::chrono::seconds(3);
 
 struct DoctorOptions {
-  std::string endpoints = "127.0.0.1:2379";
+  std::string endpoints = dev::default_endpoints();
   std::vector<std::string> directories;
   client::Security security;
   bool is_json = false;
@@ -35,6 +36,7 @@ Diagnosis examine_stopped(const DoctorOptions& options) {
   for (const std::string& path : options.directories) {
     if (Result<server::StoppedDirectory> found = server::look_at_stopped(path)) {
       directories.push_back(std::move(*found));
+      diagnosis.looked_at += (diagnosis.looked_at.empty() ? "the data in '" : ", '") + path + "'";
     } else {
       diagnosis.not_seen.push_back(found.error().text);
     }
@@ -50,6 +52,8 @@ void print_diagnosis(const Diagnosis& diagnosis, bool is_json) {
                   .add("healthy", json::boolean(diagnosis.findings.empty() && diagnosis.not_seen.empty()))
                   .add("findings", findings_as_json(diagnosis.findings))
                   .add("not_seen", json::texts(diagnosis.not_seen))
+                  .add("looked_at", json::text(diagnosis.looked_at))
+                  .add("not_looked_at", json::texts(diagnosis.not_looked_at))
                   .done()
                   .c_str());
     return;
@@ -60,7 +64,10 @@ void print_diagnosis(const Diagnosis& diagnosis, bool is_json) {
   std::fputs(diagnosis.summary.c_str(), stdout);
   std::fputs(describe_findings(diagnosis.findings).c_str(), stdout);
   if (diagnosis.findings.empty() && diagnosis.not_seen.empty()) {
-    std::puts("nothing is wrong");
+    print_line("nothing is wrong with " + diagnosis.looked_at);
+  }
+  for (const std::string& gap : diagnosis.not_looked_at) {
+    print_line("not looked at: " + gap);
   }
 }
 

@@ -1,13 +1,14 @@
 #include "doctor/diagnosis.h"
 
+#include <algorithm>
 #include <future>
 #include <optional>
 #include <thread>
 #include <utility>
 
+#include "cluster/health.h"
 #include "cluster/http_get.h"
 #include "doctor/cluster_findings.h"
-#include "doctor/member_problems.h"
 
 namespace quorate {
 namespace {
@@ -41,23 +42,36 @@ MemberProbe probe_member(const std::string& endpoint, const MemberLine& member, 
   return probe;
 }
 
+/// After a start, members need a moment to connect to each other and to hear of the leaders.
+bool may_be_starting(const std::vector<NodeAnswer>& answers) {
+  return best_view(answers) != nullptr && std::ranges::any_of(judge_health(answers).findings, [](const Finding& one) {
+           return one.kind == "link_missing" || one.kind == "no_leader" || one.kind == "member_without_leader";
+         });
+}
+
 }  // namespace
 
 Diagnosis examine_running(ClusterClient& cluster, std::chrono::seconds link_patience) {
   std::vector<NodeAnswer> answers = cluster.ask_all();
-  for (auto waited = std::chrono::seconds(0); waited < link_patience && has_cut_links(answers); ++waited) {
+  for (auto waited = std::chrono::seconds(0); waited < link_patience && may_be_starting(answers); ++waited) {
     std::this_thread::sleep_for(std::chrono::seconds(1));
     answers = cluster.ask_all();
   }
   if (best_view(answers) != nullptr) {
     return examine_answers(cluster, std::move(answers));
   }
+  for (const NodeAnswer& answer : answers) {
+    if (const std::string& text = answer.view.error().text; text.contains(" refused: ")) {
+      return {.not_seen = {text}};  // it runs, and says what the command lacks
+    }
+  }
   std::string why = "no member answers";
   for (const NodeAnswer& answer : answers) {
     const std::string& text = answer.view.error().text;
     why += (&answer == answers.data() ? ": " : "; ") + text.substr(0, text.find(';'));
   }
-  return {.not_seen = {why + ". If all are stopped, look at their data: --data-dir DIRECTORY"}};
+  return {.not_seen = {why + ". --endpoints needs the client URL of a member, not its port for peers or for "
+                             "ZooKeeper's clients. If all are stopped, look at their data: --data-dir DIRECTORY"}};
 }
 
 Diagnosis examine_answers(const ClusterClient& cluster, std::vector<NodeAnswer> answers) {
@@ -79,6 +93,9 @@ Diagnosis examine_answers(const ClusterClient& cluster, std::vector<NodeAnswer> 
   }
   facts.now = std::chrono::duration<double>(std::chrono::system_clock::now().time_since_epoch()).count();
   diagnosis.findings = examine_cluster(facts);
+  const ClusterHealth health = judge_health(facts.answers);
+  diagnosis.looked_at = health.survey.scope();
+  diagnosis.not_looked_at = health.survey.gaps();
   return diagnosis;
 }
 

@@ -14,7 +14,9 @@ namespace quorate {
 struct Diagnosis {
   std::string summary;  ///< a table, or empty
   std::vector<Finding> findings;
-  std::vector<std::string> not_seen;
+  std::vector<std::string> not_seen;  ///< what was asked for, and failed
+  std::string looked_at;
+  std::vector<std::string> not_looked_at;  ///< what cannot be seen from here, though nothing failed
 };
 
 /// Blocking. `link_patience`: how long members that answer may need to connect to each other.

@@ -3,8 +3,9 @@
 #include <algorithm>
 
 #include "cluster/membership_view.h"
+#include "node/health/rules.h"
+#include "node/health/trends.h"
 #include "server/command_line/output.h"
-#include "server/health/condition_report.h"
 
 namespace quorate {
 namespace {
@@ -109,16 +110,8 @@ void judge_files(const StoppedDirectory& directory, std::vector<Finding>& findin
                         .advice = "was it started once as another user? Run `chown -R --reference=" + directory.path +
                                   " " + directory.path + "`"});
   }
-  if (server::is_nearly_full(directory.space.free_bytes, directory.space.total_bytes)) {
-    const server::ConditionEvent event{.condition = server::Condition::disk_nearly_full, .member = {}, .since = {}};
-    server::NodeFacts facts;
-    facts.disk_free_bytes = directory.space.free_bytes;
-    facts.disk_bytes = directory.space.total_bytes;
-    findings.push_back({.urgency = Urgency::soon,
-                        .kind = std::string(server::condition_name(event.condition)),
-                        .headline = quoted(directory) + ": " + server::headline_of(event, facts, {}),
-                        .means = server::meaning_of(event, facts),
-                        .advice = server::advice_for(event, facts)});
+  if (health::is_nearly_full(directory.space.free_bytes, directory.space.total_bytes)) {
+    findings.push_back(health::full_disk_finding(quoted(directory), directory.space));
   }
 }
 

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "cluster/health.h"
 #include "doctor/cluster_findings.h"
 #include "doctor/directory_findings.h"
 
@@ -23,7 +24,7 @@ std::string kinds_of(const std::vector<Finding>& findings) {
   return kinds;
 }
 
-/// Three members, all well. n1 leads.
+/// Three members, all well. n1 leads. They answer as the last version does, without a report about their health.
 class ClusterDoctorTest : public ::testing::Test {
  protected:
   ClusterDoctorTest() {
@@ -96,8 +97,8 @@ TEST_F(ClusterDoctorTest, without_a_majority_it_names_the_survivor_and_what_woul
   view(1).leader = 0;
   EXPECT_EQ(kinds(), "no_majority, member_silent, member_silent");
   const Finding first = examine()[0];
-  EXPECT_EQ(first.headline, "No leader: 1 of 3 members reachable, 2 needed");
-  EXPECT_NE(first.means.find("only n1 answers; it has the data up to revision 51"), std::string::npos) << first.means;
+  EXPECT_EQ(first.headline, "etcd has no majority and no leader: 1 of 3 members reachable, 2 needed");
+  EXPECT_NE(first.means.find("Only n1 answers; it has the data up to revision 51"), std::string::npos) << first.means;
   EXPECT_NE(first.advice.find("start n2 and n3"), std::string::npos) << first.advice;
   EXPECT_NE(first.advice.find("--endpoints 10.0.0.1:2379"), std::string::npos) << first.advice;
 }
@@ -123,27 +124,55 @@ TEST_F(ClusterDoctorTest, alarms_are_named_once_with_their_remedy) {
   EXPECT_NE(examine()[0].advice.find("raise the quota"), std::string::npos);
 }
 
-TEST_F(ClusterDoctorTest, what_members_say_of_themselves_is_explained) {
-  view(1).node.warnings = {"member n3 is behind by 5000 entries"};
+TEST_F(ClusterDoctorTest, the_warnings_of_an_older_version_are_passed_on) {
   view(2).node.warnings = {"the disk is slow"};
-  view(3).node.warnings = {"the disk is nearly full: 1.9 GiB of 40.0 GiB free", "something of a later version"};
-  view(3).node.not_ready = "";
-  const std::vector<Finding> findings = examine();
-  ASSERT_EQ(findings.size(), 4U);
-  EXPECT_EQ(findings[0].kind + findings[1].kind + findings[2].kind + findings[3].kind,
-            "member_behinddisk_slowdisk_nearly_fullwarning");
-  EXPECT_NE(findings[1].advice.find("faster"), std::string::npos);
+  ASSERT_EQ(kinds(), "warning");
+  EXPECT_EQ(examine()[0].headline, "member n2 says: the disk is slow");
 }
 
-TEST_F(ClusterDoctorTest, one_wrong_clock_is_one_finding) {
-  view(1).node.warnings = {"the clock of member n3 is 2.0 s ahead of that of this machine"};
-  view(2).node.warnings = {"the clock of member n3 is 2.1 s ahead of that of this machine"};
-  EXPECT_EQ(kinds(), "clock_differs");
+TEST_F(ClusterDoctorTest, it_says_that_an_older_version_reports_only_etcd) {
+  EXPECT_EQ(
+      judge_health(facts_.answers).survey.gaps(),
+      std::vector<std::string>{"other services than etcd on n1, n2 and n3: an older version does not report them"});
+}
+
+TEST_F(ClusterDoctorTest, members_with_unix_sockets_on_other_machines_are_no_problem) {
+  facts_.answers.erase(facts_.answers.begin() + 1, facts_.answers.end());
+  facts_.answers[0].endpoint = "unix:/data/1/etcd.sock";
+  for (MemberLine& member : view(1).members) {
+    member.client_urls = {"unix:///data/" + std::to_string(member.id) + "/etcd.sock"};
+  }
+  facts_.answers.push_back({"unix:/data/2/etcd.sock", fail(ErrorCode::io, "cannot connect")});
+  EXPECT_EQ(kinds(), "");
+  view(1).members[2].unreachable = true;
+  EXPECT_EQ(kinds(), "member_silent");
+}
+
+TEST_F(ClusterDoctorTest, a_removed_member_that_still_runs_is_no_other_cluster) {
+  view(1).node.health = judge_health(facts_.answers).survey.reports().front();
+  facts_.answers.push_back({"10.0.0.9:2379", view(1)});
+  facts_.answers.back().view->told_by_leader = false;
+  facts_.answers.back().view->node.id = 9;
+  EXPECT_EQ(kinds(), "former_member");
+}
+
+TEST_F(ClusterDoctorTest, two_processes_that_answer_as_one_member) {
+  view(1).node.health = judge_health(facts_.answers).survey.reports().front();
+  facts_.answers.push_back({"10.0.0.9:2379", view(1)});
+  EXPECT_EQ(kinds(), "") << "two addresses of one process";
+  facts_.answers.back().view->node.health->process = 2;
+  EXPECT_EQ(kinds(), "same_member");
 }
 
 TEST_F(ClusterDoctorTest, a_member_that_waits_for_a_majority) {
   view(2).node.not_ready = "it has started and waits for a majority";
   EXPECT_EQ(kinds(), "not_ready");
+}
+
+TEST_F(ClusterDoctorTest, a_member_that_tells_only_that_it_catches_up) {
+  view(2) = {.node = {.id = 2, .version = "1.0.0", .not_ready = "it is catching up"}};
+  ASSERT_EQ(kinds(), "not_ready");
+  EXPECT_EQ(examine()[0].headline, "member n2 is not ready: it is catching up");
 }
 
 TEST_F(ClusterDoctorTest, a_member_that_never_started) {
@@ -156,7 +185,7 @@ TEST_F(ClusterDoctorTest, a_member_that_never_started) {
 
 TEST_F(ClusterDoctorTest, a_client_url_that_only_the_members_reach) {
   lose(3);
-  view(1).members[2].unreachable = false;
+  view(1).members[2].unreachable = view(2).members[2].unreachable = false;
   EXPECT_EQ(kinds(), "client_url_unreachable");
 }
 
@@ -243,11 +272,11 @@ TEST_F(ClusterDoctorTest, messages_with_wrong_checksums) {
   EXPECT_EQ(kinds(), "messages_damaged");
 }
 
-TEST_F(ClusterDoctorTest, a_damaged_log_that_waits_for_repair_and_one_that_was_repaired) {
+TEST_F(ClusterDoctorTest, a_damaged_log_that_was_repaired) {
   set_metric(1, "quorate_log_damaged_places", "1");
   EXPECT_EQ(kinds(), "log_was_damaged");
   set_metric(1, "quorate_groups_in_repair", "1");
-  EXPECT_EQ(kinds(), "log_in_repair");
+  EXPECT_EQ(kinds(), "") << "the member itself reports that it waits for repair";
 }
 
 TEST_F(ClusterDoctorTest, a_certificate_that_ends_soon) {
@@ -263,7 +292,8 @@ TEST_F(ClusterDoctorTest, endpoints_that_do_not_belong_to_the_cluster) {
   MembershipView other;
   other.node.id = 77;
   facts_.answers.back().view = other;
-  EXPECT_EQ(kinds(), "foreign_endpoint");
+  ASSERT_EQ(kinds(), "foreign_endpoint");
+  EXPECT_EQ(examine()[0].urgency, Urgency::now);
 }
 
 TEST_F(ClusterDoctorTest, a_removed_member_with_a_weight_in_zookeepers_tree) {

@@ -1,7 +1,5 @@
 #include "doctor/finding.h"
 
-#include <algorithm>
-
 #include "server/command_line/json.h"
 
 namespace quorate {
@@ -17,8 +15,6 @@ const char* text_of_urgency(Urgency urgency) {
 }
 
 }  // namespace
-
-void sort_by_urgency(std::vector<Finding>& findings) { std::ranges::stable_sort(findings, {}, &Finding::urgency); }
 
 std::string describe_findings(const std::vector<Finding>& findings) {
   std::string text;
@@ -37,6 +33,7 @@ std::string findings_as_json(const std::vector<Finding>& findings) {
     all.push_back(json::Object()
                       .add("urgency", json::text(text_of_urgency(finding.urgency)))
                       .add("kind", json::text(finding.kind))
+                      .add("service", json::text(finding.service))
                       .add("headline", json::text(finding.headline))
                       .add("means", json::text(finding.means))
                       .add("do", json::text(finding.advice))

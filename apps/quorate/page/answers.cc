@@ -65,6 +65,7 @@ ui::Answer find_problems(ClusterClient& cluster) {
   return {.json = json::Object()
                       .add("findings", findings_as_json(diagnosis.findings))
                       .add("not_seen", json::texts(diagnosis.not_seen))
+                      .add("not_looked_at", json::texts(diagnosis.not_looked_at))
                       .done()};
 }
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "doctor/member_problems.h"
+#include "cluster/health.h"
 #include "server/command_line/json.h"
 
 namespace quorate {
@@ -19,6 +19,7 @@ std::string member_as_json(const MembershipView& view, const MemberLine& member,
       .add("votes", json::boolean(view.votes(member.id)))
       .add("started", json::boolean(!member.name.empty()))
       .add("linked", json::boolean(!member.unreachable))
+      .add("can_be_asked", json::boolean(can_be_asked(member)))
       .add("client_urls", json::texts(member.client_urls))
       .add("peer_urls", json::texts(member.peer_urls));
   if (const std::string role = tree_role_of(view, member.id); !role.empty()) {
@@ -92,15 +93,10 @@ std::string all_as_json(const std::vector<Item>& items, std::string (*as_json)(c
 std::string cluster_as_json(const std::vector<NodeAnswer>& answers) {
   const MembershipView& view = *best_view(answers);
   std::vector<std::string> members;
-  std::size_t reachable = 0;
+  const ClusterHealth health = judge_health(answers);
   for (const MemberLine& member : view.members) {
     const NodeAnswer* answer = answer_of(answers, member.id);
-    reachable += view.votes(member.id) && (answer != nullptr || !member.unreachable) ? 1 : 0;
     members.push_back(member_as_json(view, member, answer));
-  }
-  std::vector<std::string> alarms;
-  for (const auto& [member, name] : view.node.alarms) {
-    alarms.push_back(json::Object().add("member", json::text(view.label(member))).add("name", json::text(name)).done());
   }
   const NodeAnswer* leader = answer_of(answers, view.leader);  // it knows best since when and why
   const NodeView& told = leader == nullptr ? view.node : leader->view->node;
@@ -113,11 +109,28 @@ std::string cluster_as_json(const std::vector<NodeAnswer>& answers) {
       .add("term", std::to_string(view.node.term))
       .add("commit", std::to_string(view.commit))
       .add("voters", std::to_string(view.voters.size()))
-      .add("reachable", std::to_string(reachable))
+      .add("reachable", std::to_string(health.survey.services().front().working.size()))
       .add("needed", std::to_string(view.quorum_sizes.larger_of(view.voters.size())))
-      .add("alarms", json::list(alarms))
+      .add("services", services_as_json(health.survey))
+      .add("problems", findings_as_json(health.findings))
       .add("members", json::list(members))
       .done();
+}
+
+std::string services_as_json(const health::Survey& survey) {
+  std::vector<std::string> services;
+  for (const health::ServiceState& service : survey.services()) {
+    const health::ServiceReport& report = *service.report;
+    services.push_back(json::Object()
+                           .add("name", json::text(report.name))
+                           .add("serves", json::boolean(service.is_available()))
+                           .add("leader", json::text(report.leader.is_none() ? "" : survey.name_of(report.leader)))
+                           .add("voters", std::to_string(report.membership.voters.size()))
+                           .add("working", std::to_string(service.working.size()))
+                           .add("survives_failure", json::boolean(service.survives_failure))
+                           .done());
+  }
+  return json::list(services);
 }
 
 std::string history_as_json(const std::vector<NodeAnswer>& answers) {

@@ -7,11 +7,14 @@
 #include <vector>
 
 #include "cluster/client.h"
+#include "node/health/survey.h"
 
 namespace quorate {
 
 /// `answers` must have at least one view. The first is of the node that serves the page.
 [[nodiscard]] std::string cluster_as_json(const std::vector<NodeAnswer>& answers);
+/// A list with an object for each service. Its leader is named, not numbered.
+[[nodiscard]] std::string services_as_json(const health::Survey& survey);
 /// Events and samples of all members that answered.
 [[nodiscard]] std::string history_as_json(const std::vector<NodeAnswer>& answers);
 /// The messages of all members that answered: {"members": [{"id", "sent": {"count", "now", "messages": [[number,

@@ -120,7 +120,7 @@ export class Ring {
     const value = cell?.match(/decided (\S+)/) || cell?.match(/accepted (\S+) in/) || cell?.match(/promised (\S+)/);
     const decided = cell?.match(/decided (\S+)/)?.[1];
     const promised = state.startsWith("promised") ? state.split(",")[0].replace(" in all cells", "") : "";
-    const below = node.removed ? "" : !node.up ? "memory lost" : value ? value[0].replace(/ in$|,$/, "") : vote ? `voted ${vote}` : promised;
+    const below = node.removed ? "" : !node.up ? (node.absence ?? "memory lost") : value ? value[0].replace(/ in$|,$/, "") : vote ? `voted ${vote}` : promised;
     const role = node.removed ? "removed" : !node.up ? "down" : node.hangs ? "disk hangs" : node.memory.cells ? "" : node.role === "pre-candidate" ? "asks first" : node.role;
     const hasTerm = node.up && node.term !== "0" && Boolean(node.memory.log);
     const isOn = hasTerm || Boolean(decided);

@@ -50,6 +50,7 @@ struct NodeReport {
   std::uint64_t disk_bytes = 0;  ///< 0: not known
   std::vector<std::string> warnings;
   consensus::Membership tree;  ///< of ZooKeeper's tree; empty: there is none
+  std::string health;          ///< encoded
 };
 
 struct ApiConfig {

@@ -253,6 +253,7 @@ void describe_node(const ApiConfig& config, service::KvService& service, const q
       out.add_warnings(warning);
     }
     describe_tree(report.tree, out);
+    out.set_health(report.health);
   }
 }
 

@@ -8,6 +8,7 @@
 #include "env/posix/entropy.h"
 #include "etcd/api/version.h"
 #include "etcd/gateway/gateway.h"
+#include "etcd/hosting/health.h"
 #include "etcd/hosting/jwt.h"
 #include "etcd/hosting/metrics.h"
 #include "etcd/hosting/page_access.h"
@@ -17,10 +18,10 @@
 #include "etcd/service/auto_compaction.h"
 #include "etcd/service/kv_service.h"
 #include "etcd/service/store_members.h"
+#include "node/health/rules.h"
 #include "node/history/sent_messages.h"
 #include "server/config/node_config.h"
 #include "server/health/announced_group.h"
-#include "server/health/condition_watch.h"
 #include "server/health/damage_report.h"
 #include "server/health/peer_probes.h"
 #include "server/health/readiness.h"
@@ -234,6 +235,7 @@ Status EtcdService::open_front_end() {
       http::Versions{std::string(etcd::kServerVersion), std::string(etcd::kClusterVersion),
                      std::string(etcd::kStorageVersion)});
   front_end_->pages->serve_vars(debug_vars);
+  front_end_->pages->check_services([this] { return check_other_services(); });
   if (options.profile_pages) {
     front_end_->pages->serve_profiles();
   }
@@ -323,27 +325,40 @@ std::map<NodeId, Buffer> EtcdService::published_members() const {
   return groups_.empty() ? std::map<NodeId, Buffer>() : groups_.front()->store->members();
 }
 
-std::vector<kv::Alarm> EtcdService::alarms() const { return groups_.front()->store->alarms(); }
-
-etcd::NodeReport EtcdService::report_node() const {
-  etcd::NodeReport report;
-  report.version = version_number();
-  const DiskSpace space = disk_space_of(node_.options.data_dir);
-  report.disk_free_bytes = space.free_bytes;
-  report.disk_bytes = space.total_bytes;
-  report.tree = node_.tree_members();
-  NodeCondition condition = node_.condition();
-  if (groups_.front()->service->status().loss.kind != consensus::Loss::Kind::none) {
-    report.not_ready = "its log was damaged; it waits for repair by the other members";
-  } else if (!condition.is_ready) {
-    const bool waits_for_votes = node_.roster.is_joining() && !first_store().status().leader.is_none();
-    report.not_ready = condition.is_stopping ? "it is stopping"
-                       : waits_for_votes     ? "it is new, and waits for its votes"
-                                             : "it has started and waits for a majority";
-  } else {
-    report.warnings = std::move(condition.warnings);
+health::ServiceReport EtcdService::health() const {
+  constexpr std::int32_t kNoSpaceAlarm = 1;  // etcdserverpb.AlarmType
+  const kv::Store& store = *groups_.front()->store;
+  health::ServiceReport report = etcd_health(static_cast<std::uint64_t>(store.revision()));
+  report.setup = "--groups " + std::to_string(groups_.size());
+  report.quorum_sizes = node_.identity.quorum_sizes;
+  report.limits = front_end_->port->clients().reached_limits();
+  for (const auto& group : groups_) {
+    for (const kv::Alarm& alarm : group->store->alarms()) {
+      report.alarms.push_back(etcd_alarm(alarm.type == kNoSpaceAlarm, name_of(NodeId(alarm.member))));
+    }
   }
   return report;
+}
+
+etcd::NodeReport EtcdService::report_node() const {
+  const health::NodeReport health = node_.health();
+  return {.version = std::string(version_number()),
+          .not_ready = health.not_ready,
+          .disk_free_bytes = health.disk.free_bytes,
+          .disk_bytes = health.disk.total_bytes,
+          .warnings = node_.warnings(),
+          .tree = node_.tree_members(),
+          .health = health::encode_report(health)};
+}
+
+/// etcd's own checks cover the first service.
+std::vector<http::ServiceCheck> EtcdService::check_other_services() const {
+  std::vector<http::ServiceCheck> checks;
+  for (health::ServiceCheck& check : health::check_services(node_.health())) {
+    checks.push_back({std::move(check.service), std::move(check.failure)});
+  }
+  checks.erase(checks.begin());
+  return checks;
 }
 
 void EtcdService::add_metrics(Metrics& metrics) const {

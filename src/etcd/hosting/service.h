@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "etcd/api/api.h"
+#include "etcd/http/pages.h"
 #include "etcd/service/corruption_check.h"
 #include "server/hosted_service.h"
 
@@ -36,7 +37,7 @@ class EtcdService final : public HostedService {
   [[nodiscard]] service::KvService& first_store() const;
 
   void add_metrics(Metrics& metrics) const override;
-  [[nodiscard]] std::vector<kv::Alarm> alarms() const override;
+  [[nodiscard]] health::ServiceReport health() const override;
   [[nodiscard]] std::map<NodeId, Buffer> published_members() const override;
 
  private:
@@ -46,6 +47,7 @@ class EtcdService final : public HostedService {
   [[nodiscard]] Status open_group(GroupId group);
   [[nodiscard]] std::string name_of(NodeId member) const;
   [[nodiscard]] etcd::NodeReport report_node() const;
+  [[nodiscard]] std::vector<http::ServiceCheck> check_other_services() const;
   /// This member's name and URLs are committed.
   void on_published();
   void on_data_compared(std::uint64_t group, const service::CorruptionCheck::Report& report);

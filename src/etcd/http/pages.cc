@@ -89,22 +89,22 @@ void Pages::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpRespon
   } else if (path == "/health") {
     begin_health(target, std::move(responder));
   } else if (path.starts_with("/livez")) {
-    begin_checks(target, "/livez", {Check::serializable_read}, std::move(responder));
-  } else {
-    begin_checks(target, "/readyz",
-                 {Check::data_corruption, Check::serializable_read, Check::linearizable_read, Check::non_learner},
+    begin_checks(target, "/livez", {{.check = Check::serializable_read, .name = "serializable_read"}},
                  std::move(responder));
+  } else {
+    begin_checks(target, "/readyz", readiness_checks(), std::move(responder));
   }
 }
 
-std::string_view Pages::name_of(Check check) {
-  switch (check) {
-    case Check::data_corruption: return "data_corruption";
-    case Check::serializable_read: return "serializable_read";
-    case Check::linearizable_read: return "linearizable_read";
-    case Check::non_learner: break;
+std::vector<Pages::Outcome> Pages::readiness_checks() const {
+  std::vector<Outcome> checks = {{.check = Check::data_corruption, .name = "data_corruption"},
+                                 {.check = Check::serializable_read, .name = "serializable_read"},
+                                 {.check = Check::linearizable_read, .name = "linearizable_read"},
+                                 {.check = Check::non_learner, .name = "non_learner"}};
+  for (ServiceCheck& service : services_ ? services_() : std::vector<ServiceCheck>()) {
+    checks.push_back({.check = Check::service, .name = std::move(service.name), .failure = std::move(service.failure)});
   }
-  return "non_learner";
+  return checks;
 }
 
 bool Pages::has_alarm(std::int32_t type) const {
@@ -135,7 +135,7 @@ void Pages::begin_health(const Target& target, std::shared_ptr<rpc::HttpResponde
   run(std::move(inquiry));
 }
 
-void Pages::begin_checks(const Target& target, std::string_view root, std::vector<Check> checks,
+void Pages::begin_checks(const Target& target, std::string_view root, std::vector<Outcome> checks,
                          std::shared_ptr<rpc::HttpResponder> responder) {
   std::string_view wanted = std::string_view(target.path).substr(root.size());
   if (wanted.starts_with('/')) {
@@ -145,10 +145,10 @@ void Pages::begin_checks(const Target& target, std::string_view root, std::vecto
   inquiry->responder = std::move(responder);
   inquiry->verbose = target.has("verbose");
   inquiry->type = root.substr(1);
-  for (const Check check : checks) {
-    if (wanted.empty() || name_of(check) == wanted) {
-      inquiry->outcomes.push_back(
-          {.check = check, .excluded = wanted.empty() && target.has_value("exclude", name_of(check))});
+  for (Outcome& check : checks) {
+    if (wanted.empty() || check.name == wanted) {
+      check.excluded = wanted.empty() && target.has_value("exclude", check.name);
+      inquiry->outcomes.push_back(std::move(check));
     }
   }
   if (inquiry->outcomes.empty()) {
@@ -174,7 +174,7 @@ void Pages::run(std::unique_ptr<Inquiry> inquiry) {
   Inquiry& running = *inquiries_[slot];
   for (std::size_t i = 0; i < running.outcomes.size(); ++i) {
     Outcome& outcome = running.outcomes[i];
-    if (outcome.excluded) {
+    if (outcome.excluded || outcome.check == Check::service) {
       continue;
     }
     if (outcome.check == Check::non_learner) {
@@ -222,7 +222,7 @@ void Pages::complete(std::size_t slot) {
 void Pages::count(const Inquiry& inquiry) {
   for (const Outcome& outcome : inquiry.outcomes) {
     if (!outcome.excluded) {
-      HealthCounts::Check& check = counts_.checks[{inquiry.type, name_of(outcome.check)}];
+      HealthCounts::Check& check = counts_.checks[{inquiry.type, outcome.name}];
       check.is_ok = outcome.failure.empty();
       ++(check.is_ok ? check.successes : check.failures);
     }
@@ -241,7 +241,7 @@ rpc::HttpResponse Pages::checks_page(const Inquiry& inquiry) {
   std::string lines;
   bool has_failed = false;
   for (const Outcome& outcome : inquiry.outcomes) {
-    const std::string name(name_of(outcome.check));
+    const std::string& name = outcome.name;
     if (outcome.excluded) {
       lines += "[+]" + name + " excluded: ok\n";
     } else if (outcome.failure.empty()) {

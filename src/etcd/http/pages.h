@@ -40,14 +40,22 @@ struct HealthCounts {
   };
   std::uint64_t successes = 0;  ///< of /health
   std::uint64_t failures = 0;
-  std::uint64_t metrics_reads = 0;                                        ///< of /metrics, with the one in progress
-  std::map<std::pair<std::string_view, std::string_view>, Check> checks;  ///< by "livez" or "readyz", and name
+  std::uint64_t metrics_reads = 0;                                   ///< of /metrics, with the one in progress
+  std::map<std::pair<std::string_view, std::string>, Check> checks;  ///< by "livez" or "readyz", and name
+};
+
+/// Whether the node can serve the clients of another service than etcd's API.
+struct ServiceCheck {
+  std::string name;
+  std::string failure;  ///< empty: it can
 };
 
 class Pages : public rpc::HttpHandler {
  public:
   /// Turns on /debug/vars: `vars` returns its JSON.
   void serve_vars(std::function<std::string()> vars) { vars_ = std::move(vars); }
+  /// Adds these checks to /readyz. /livez and /health stay as etcd's, because a restart gives no service its majority.
+  void check_services(std::function<std::vector<ServiceCheck>()> checks) { services_ = std::move(checks); }
   /// Turns on /debug/pprof, which says what to use in place of Go's profiles.
   void serve_profiles() { serves_profiles_ = true; }
   /// `metrics` returns the text of /metrics.
@@ -61,11 +69,12 @@ class Pages : public rpc::HttpHandler {
   [[nodiscard]] const HealthCounts& health_counts() const { return counts_; }
 
  private:
-  enum class Check : std::uint8_t { data_corruption, serializable_read, linearizable_read, non_learner };
+  enum class Check : std::uint8_t { data_corruption, serializable_read, linearizable_read, non_learner, service };
   struct Outcome {
     Check check;
+    std::string name{};
     bool excluded = false;
-    std::string failure;  ///< empty: healthy
+    std::string failure{};  ///< empty: healthy
   };
   /// One request that waits for reads.
   struct Inquiry {
@@ -78,9 +87,9 @@ class Pages : public rpc::HttpHandler {
     std::size_t waiting = 0;
   };
 
-  [[nodiscard]] static std::string_view name_of(Check check);
+  [[nodiscard]] std::vector<Outcome> readiness_checks() const;
   void begin_health(const Target& target, std::shared_ptr<rpc::HttpResponder> responder);
-  void begin_checks(const Target& target, std::string_view root, std::vector<Check> checks,
+  void begin_checks(const Target& target, std::string_view root, std::vector<Outcome> checks,
                     std::shared_ptr<rpc::HttpResponder> responder);
   void run(std::unique_ptr<Inquiry> inquiry);
   void on_read(std::uint64_t token, const service::Answer& answer);
@@ -95,6 +104,7 @@ class Pages : public rpc::HttpHandler {
   std::function<std::string()> metrics_;
   Versions versions_;
   std::function<std::string()> vars_;
+  std::function<std::vector<ServiceCheck>()> services_;
   bool serves_profiles_ = false;
   std::vector<std::unique_ptr<Inquiry>> inquiries_;  ///< by slot; null: free
   HealthCounts counts_;

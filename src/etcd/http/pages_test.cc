@@ -84,6 +84,19 @@ TEST_F(PagesTest, ReadinessListsItsChecks) {
   EXPECT_EQ(ask("/readyz/nothing")->response.status, 404);
 }
 
+TEST_F(PagesTest, AnotherServiceCountsOnlyForReadiness) {
+  pages->check_services([] { return std::vector<ServiceCheck>{{"tree", "no leader"}, {"counter", ""}}; });
+  const std::string without_reads = "/readyz?verbose&exclude=linearizable_read&exclude=serializable_read";
+  EXPECT_EQ(ask(without_reads)->response.status, 503);
+  EXPECT_TRUE(ask(without_reads)->response.body.ends_with("[-]tree failed: no leader\n[+]counter ok\n"));
+  EXPECT_EQ(ask(without_reads + "&exclude=tree")->response.status, 200);
+  EXPECT_EQ(ask("/readyz/tree")->response.status, 503);
+  EXPECT_EQ(ask("/readyz/counter")->response.body, "ok\n");
+  const auto alive = ask("/livez");
+  service.answer(0, {});
+  EXPECT_EQ(alive->response.status, 200);
+}
+
 TEST_F(PagesTest, ALearnerIsAliveButNotReady) {
   service.learns = true;
   EXPECT_EQ(ask("/readyz/non_learner")->response.body, "[-]non_learner failed: not supported for learner\n");

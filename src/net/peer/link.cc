@@ -146,7 +146,9 @@ void Link::handle_refusal(const Frame& frame) {
   if (repairable) {
     report_rejection(refusal->text);
   }
-  go_down(only_asked ? "has not connected yet" : refusal->text, repairable);
+  // The answer to a question is news only from another cluster, whose nodes never connect to this one.
+  const std::string waits = reported_rejection_.empty() ? "has not connected yet" : reported_rejection_;
+  go_down(only_asked && refusal->code != RefusalCode::wrong_cluster ? waits : refusal->text, repairable);
   if (refusal->code == RefusalCode::removed) {
     context_.events.on_removed(refusal->text);
   }

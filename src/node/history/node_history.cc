@@ -15,6 +15,7 @@ std::string_view name_of(EventKind kind) {
     case EventKind::members: return "members";
     case EventKind::snapshot: return "snapshot";
     case EventKind::condition: return "condition";
+    case EventKind::recovery: return "recovery";
   }
   return "";
 }
@@ -37,8 +38,10 @@ void NodeHistory::on_role_changed(const consensus::RoleChanged& change, std::str
   const bool is_campaign = change.to == Role::pre_candidate || change.to == Role::candidate;
   const bool was_campaign = change.from == Role::pre_candidate || change.from == Role::candidate;
   if (is_campaign && !was_campaign) {
-    cause_ = change.why;
-    add(EventKind::election, "asks for votes: " + why);
+    // A protocol only knows that it heard nothing in time. A link that ends makes that time short.
+    const bool was_unlinked = leader_unlinked_ && clock_.now() - *leader_unlinked_ < kSampleInterval;
+    cause_ = was_unlinked ? "the connection to the leader ended" : change.why;
+    add(EventKind::election, "asks for votes: " + std::string(cause_));
   }
   if (change.from == Role::leader && change.to != Role::leader) {
     add(EventKind::leader, "no longer leads: " + why);
@@ -60,6 +63,16 @@ void NodeHistory::on_role_changed(const consensus::RoleChanged& change, std::str
                    .since_ms = clock_.wall().unix_ms,
                    .cause = change.to == Role::leader ? std::string(cause_) : ""};
     term_ = change.term;
+  }
+  if (!change.leader.is_none()) {
+    last_leader_ = change.leader;
+    leader_unlinked_.reset();
+  }
+}
+
+void NodeHistory::on_peer_down(NodeId node) {
+  if (node == last_leader_) {
+    leader_unlinked_ = clock_.now();
   }
 }
 

@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,7 +24,7 @@
 
 namespace quorate::history {
 
-enum class EventKind : std::uint8_t { start, leader, election, members, snapshot, condition };
+enum class EventKind : std::uint8_t { start, leader, election, members, snapshot, condition, recovery };
 [[nodiscard]] std::string_view name_of(EventKind kind);
 
 struct Event {
@@ -76,6 +77,7 @@ class NodeHistory {
   void add(EventKind kind, std::string text) { add({.kind = kind, .text = std::move(text)}); }
   /// `leader`: the name of change.leader.
   void on_role_changed(const consensus::RoleChanged& change, std::string_view leader);
+  void on_peer_down(NodeId node);
   void observe(Reading reading);
 
   [[nodiscard]] const std::deque<Event>& events() const { return events_; }
@@ -89,11 +91,13 @@ class NodeHistory {
   std::deque<Event> events_;
   std::deque<Sample> samples_;
   Leadership leadership_;
-  Term term_;               ///< of leadership_
-  std::string_view cause_;  ///< why this node began to ask for votes
-  Sample current_;          ///< the sample that is not complete
-  Instant began_;           ///< when current_ began
-  Reading first_;           ///< the reading with which it began
+  Term term_;                               ///< of leadership_
+  std::string_view cause_;                  ///< why this node began to ask for votes
+  NodeId last_leader_;                      ///< stays while none is known
+  std::optional<Instant> leader_unlinked_;  ///< when the link to it ended
+  Sample current_;                          ///< the sample that is not complete
+  Instant began_;                           ///< when current_ began
+  Reading first_;                           ///< the reading with which it began
   bool has_first_ = false;
 };
 

@@ -44,6 +44,14 @@ TEST_F(NodeHistoryTest, an_election_is_told_with_its_cause) {
   EXPECT_TRUE(texts().ends_with("no longer leads: a higher term\n"));
 }
 
+TEST_F(NodeHistoryTest, an_election_after_the_end_of_the_leaders_link_has_that_cause) {
+  history_.on_role_changed({Role::follower, Role::follower, Term(4), kOther, "the leader sent a message"}, "n2");
+  history_.on_peer_down(kOther);
+  history_.on_role_changed({Role::follower, Role::candidate, Term(5), NodeId(), "no heartbeat"}, "");
+  history_.on_role_changed({Role::candidate, Role::leader, Term(5), kSelf, "elected"}, "n1");
+  EXPECT_EQ(history_.leadership().cause, "the connection to the leader ended");
+}
+
 TEST_F(NodeHistoryTest, a_node_that_asks_for_votes_in_vain_keeps_its_other_events) {
   history_.add(EventKind::start, "started");
   for (int i = 0; i < 1000; ++i) {

@@ -24,7 +24,7 @@ constexpr std::string_view kNoMajority =
     "and "
     "asking again is harmless";
 
-enum MethodId : std::uint32_t { kPropose, kLearn, kForeign };
+enum MethodId : std::uint32_t { kPropose, kLearn, kDescribe, kForeign };
 
 struct Fields {
   ByteView key;
@@ -89,11 +89,15 @@ Api::Api(service::RegisterService& keys, const env::Clock& clock, std::function<
       version_(std::move(version)),
       propose_{.path = "/quorate.v1.Register/Propose", .id = kPropose},
       learn_{.path = "/quorate.v1.Register/Learn", .id = kLearn},
+      describe_{.path = "/quorate.v1.Membership/Describe", .id = kDescribe},
       foreign_{.path = "/etcdserverpb", .client_streams = true, .server_streams = true, .id = kForeign} {}
 
 // ---- gRPC -----------------------------------------------------------------------------------------------
 
 const rpc::Method* Api::find(std::string_view path) const {
+  if (description_ && path == describe_.path) {
+    return &describe_;
+  }
   return path == propose_.path ? &propose_
          : path == learn_.path ? &learn_
          : path.starts_with("/etcdserverpb.") || path.starts_with("/v3lockpb.") || path.starts_with("/v3electionpb.")
@@ -110,6 +114,12 @@ void Api::on_call(rpc::Call& call) {
 }
 
 void Api::on_message(rpc::Call& call, Buffer message) {
+  if (call.method().id == kDescribe) {
+    codec::Writer writer;
+    writer.bytes(description_());
+    finish(call, writer);
+    return;
+  }
   const Fields fields = read(message.view());
   if (!fields.ok || fields.key.empty() || fields.key.front() == '\0') {
     refuse(call, Outcome::refused);

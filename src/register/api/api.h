@@ -27,6 +27,9 @@ class Api final : public rpc::Handler, public rpc::HttpHandler {
   Api(service::RegisterService& keys, const env::Clock& clock, std::function<std::string()> metrics,
       std::function<Version()> version);
 
+  /// Turns on quorate.v1.Membership/Describe, for `quorate status` and `quorate doctor`: `describe` returns its answer.
+  void serve_description(std::function<std::string()> describe) { description_ = std::move(describe); }
+
   /// Reads a key that is reserved for the server, which needs a majority. Health checks use it. `to` gets the outcome.
   void ask_majority(Duration patience, service::RegisterAnswerTo to);
 
@@ -56,8 +59,10 @@ class Api final : public rpc::Handler, public rpc::HttpHandler {
   const env::Clock& clock_;
   std::function<std::string()> metrics_;
   std::function<Version()> version_;
+  std::function<std::string()> description_;
   rpc::Method propose_;
   rpc::Method learn_;
+  rpc::Method describe_;
   rpc::Method foreign_;  ///< stands for all methods of etcd
   std::uint64_t last_token_ = 0;
   std::map<std::uint64_t, Waiting> waiting_;

@@ -3,11 +3,13 @@
 #include <string>
 #include <utility>
 
+#include "codec/field_writer.h"
+#include "node/health/survey.h"
 #include "register/api/api.h"
 #include "server/config/node_config.h"
-#include "server/health/condition_report.h"
 #include "server/listen/client_port.h"
 #include "server/metrics/node_metrics.h"
+#include "server/serve.h"
 
 namespace quorate::server {
 namespace {
@@ -47,6 +49,7 @@ Status RegisterFront::open_front_end() {
   front_end_ = std::make_unique<FrontEnd>();
   front_end_->api =
       std::make_unique<register_api::Api>(*service_, loop, node_.metrics, [this] { return cluster_version(); });
+  front_end_->api->serve_description([this] { return describe(); });
   front_end_->port = std::make_unique<ClientPort>(node_.options, *front_end_->api, *front_end_->api, loop, node_.log);
   QUORATE_TRY(front_end_->port->listen(node_.options.listen_client_urls));
   QUORATE_TRY(front_end_->port->listen(node_.options.listen_client_http_urls));
@@ -76,8 +79,9 @@ void RegisterFront::on_majority(std::uint64_t, const service::RegisterAnswer& an
     reachable += link.up ? 1 : 0;
   }
   const std::size_t members = node_.identity.members.size();
-  node_.log.warn("waiting for a majority",
-                 {{"reachable", reachable_text(reachable, members, node_.identity.quorum_sizes.larger_of(members))}});
+  node_.log.warn(
+      "waiting for a majority",
+      {{"reachable", health::reachable_text(reachable, members, node_.identity.quorum_sizes.larger_of(members))}});
   env_posix::EventLoop& loop = *node_.home.loop;
   retry_timer_ = loop.arm(loop.now() + kPauseBeforeRetry, Callback<>::to<&RegisterFront::ask_majority>(this));
 }
@@ -97,6 +101,32 @@ void RegisterFront::close_front_end() {
 /// Without a log the members cannot agree on a version.
 Version RegisterFront::cluster_version() const {
   return peer::lowest_version(node_.options.run_as_version, node_.host.links());
+}
+
+health::ServiceReport RegisterFront::health() const {
+  return {.name = "register",
+          .needs_leader = false,
+          .quorum_sizes = node_.identity.quorum_sizes,
+          .limits = front_end_->port->clients().reached_limits(),
+          .way_back = "its members cannot be replaced, so create a new cluster (docs/library/register.md)"};
+}
+
+/// Without a log, a member does not know the client URLs of the others.
+std::string RegisterFront::describe() const {
+  const health::NodeReport report = node_.health();
+  codec::FieldWriter response;
+  for (const consensus::MemberUrls& member : node_.host.member_urls()) {
+    const health::PeerReport* peer = report.find_peer(member.node);
+    codec::FieldWriter line;
+    line.number(1, member.node.value()).bytes(2, peer == nullptr ? report.name : peer->name).bytes(3, member.urls);
+    response.number(4, member.node.value()).bytes(6, line.flag(7, peer != nullptr && !peer->is_linked).take());
+  }
+  codec::FieldWriter self;
+  self.number(1, report.self.value()).bytes(2, version_number()).bytes(3, report.not_ready);
+  self.number(8, report.disk.free_bytes).number(9, report.disk.total_bytes).number(12, cluster_version());
+  self.number(14, keys_->size()).bytes(23, health::encode_report(report));
+  const quorum::PhaseSizes sizes = node_.identity.quorum_sizes;
+  return response.number(7, sizes.phase_1).number(8, sizes.phase_2).bytes(9, self.take()).take();
 }
 
 void RegisterFront::add_metrics(Metrics& metrics) const {

@@ -29,9 +29,12 @@ class RegisterFront final : public HostedService {
   void close_front_end() override;
 
   void add_metrics(Metrics& metrics) const override;
+  [[nodiscard]] health::ServiceReport health() const override;
 
  private:
   [[nodiscard]] Version cluster_version() const;
+  /// An encoded quorate.v1.DescribeResponse (proto/quorate/membership.proto).
+  [[nodiscard]] std::string describe() const;
   struct FrontEnd;
 
   void ask_majority(std::uint64_t);

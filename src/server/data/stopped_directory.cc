@@ -12,6 +12,7 @@
 #include "env/posix/files.h"
 #include "env/posix/loop.h"
 #include "env/rocksdb/store.h"
+#include "server/data/disk_space.h"
 #include "server/data/unchanged_files.h"
 #include "server/data/unused_directory.h"
 #include "wal/log.h"

@@ -14,7 +14,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "env/posix/data_directory.h"
-#include "server/health/condition_watch.h"
+#include "node/health/report.h"
 
 namespace quorate::server {
 
@@ -29,7 +29,7 @@ struct StoppedDirectory {
   Status records;                                     ///< the record store; an error names the damaged file
   std::vector<std::string> old_records;               ///< damaged record stores that earlier starts have put aside
   std::vector<std::string> foreign_files;             ///< which the owner of the directory does not own
-  DiskSpace space;
+  health::DiskReport space;
 };
 
 /// Errors say why the directory cannot be examined. not_found: there is none. busy: a process uses it. io: it cannot be

@@ -93,7 +93,12 @@ void AnnouncedGroup::on_service_message(NodeId from, Buffer message) {
   service_.on_service_message(from, std::move(message));
 }
 
-void AnnouncedGroup::on_peer_down(NodeId node) { service_.on_peer_down(node); }
+void AnnouncedGroup::on_peer_down(NodeId node) {
+  if (history_ != nullptr) {
+    history_->on_peer_down(node);
+  }
+  service_.on_peer_down(node);
+}
 
 void AnnouncedGroup::on_loss_made_good() {
   log_.info("repaired: this member has all its data again", {{"group", std::to_string(group_.value())}});

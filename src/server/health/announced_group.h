@@ -12,8 +12,8 @@
 #include "etcd/service/kv_service.h"
 #include "group/host/host.h"
 #include "node/history/node_history.h"
-#include "server/health/condition_report.h"
 #include "server/logging/event_log.h"
+#include "server/members/member_names.h"
 #include "server/metrics/snapshot_counts.h"
 
 namespace quorate::server {

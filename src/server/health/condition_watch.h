@@ -1,70 +1,51 @@
 #pragma once
-// Checks the running node once a second, and logs what an operator must know (conditions.h). The node's history gets it
-// too, with measurements.
+// Makes the node's report about its health (node/health/README.md). Once a second it logs the conditions that began or
+// ended. The node's history gets them too, with measurements.
 //
-// With several groups it checks only the first. Owned by the node, on the loop; it exists from "ready" until the node
-// stops.
+// Owned by the node, on the loop, while it runs.
 
 #include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
-#include "env/clock.h"
-#include "env/loop.h"
-#include "env/posix/files.h"
-#include "etcd/store/store.h"
-#include "group/host/host.h"
-#include "node/history/node_history.h"
-#include "server/config/options.h"
-#include "server/health/condition_report.h"
-#include "server/health/conditions.h"
-#include "server/logging/event_log.h"
+#include "node/health/conditions.h"
+#include "node/health/trends.h"
+#include "server/hosted_service.h"
 
 namespace quorate::server {
 
 class ConditionWatch {
  public:
   struct Subject {
-    group::Host& host;
-    env_posix::PosixFiles& files;
-    history::NodeHistory& history;
-    std::string data_dir;
-    NodeId self;
-    quorum::PhaseSizes quorum_sizes;
-    Duration election_timeout;
-    bool has_leaders = true;                         ///< false for protocols without a leader
-    std::function<std::vector<kv::Alarm>()> alarms;  ///< may be empty
-    NameOf name_of;
+    NodeContext node;
+    const std::vector<std::unique_ptr<HostedService>>& services;  ///< the first one keeps the cluster's members
+    /// Name and flags of the service to which a group belongs that is not hosted.
+    std::function<health::ServiceReport(GroupId)> describe_absent;
   };
 
-  ConditionWatch(Subject subject, env::Loop& loop, const env::Clock& clock, EventLog& log);
+  explicit ConditionWatch(Subject subject);
   ~ConditionWatch();
   ConditionWatch(const ConditionWatch&) = delete;
   ConditionWatch& operator=(const ConditionWatch&) = delete;
 
-  /// One line for each reported condition that continues and cannot be seen from outside: disk, clocks, slow members.
+  [[nodiscard]] health::NodeReport report();
+  /// One line for each logged condition that continues, except those that the list of members and alarms shows.
   [[nodiscard]] std::vector<std::string> warnings() const;
 
  private:
   void look(std::uint64_t);
-  [[nodiscard]] NodeFacts gather() const;
-  void measure();
+  [[nodiscard]] health::ServiceReport describe(const HostedService& service) const;
+  void add_peers(health::NodeReport& report) const;
+  void announce(const health::ConditionEvent& event);
+  void measure(Duration longest_sync, LogIndex commit);
 
   const Subject subject_;
-  env::Loop& loop_;
-  const env::Clock& clock_;
-  EventLog& log_;
-  Conditions conditions_;
-  NodeFacts facts_;
+  const NodeContext& node_;
+  health::Trends trends_;
+  health::Conditions conditions_;
+  bool has_begun_ = false;  ///< until the first majority, the log says "waiting for a majority" instead
   env::TimerId timer_ = 0;
 };
-
-struct DiskSpace {
-  std::uint64_t free_bytes = 0;
-  std::uint64_t total_bytes = 0;  ///< 0: unknown
-};
-/// The space that this process may still use on the file system of the data or of the log, whichever has less. Local
-/// file systems answer from memory, so this does not block the loop.
-[[nodiscard]] DiskSpace disk_space_of(const std::string& data_dir);
 
 }  // namespace quorate::server

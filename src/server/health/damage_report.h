@@ -10,8 +10,8 @@
 #include "base/result.h"
 #include "consensus/contract/core.h"
 #include "etcd/service/corruption_check.h"
-#include "server/health/condition_report.h"
 #include "server/logging/event_log.h"
+#include "server/members/member_names.h"
 #include "wal/log.h"
 
 namespace quorate::server {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "server/health/condition_report.h"
+#include "node/health/survey.h"
 #include "server/health/damage_report.h"
 
 namespace quorate::server {
@@ -98,7 +98,7 @@ std::string Readiness::missing_majority() const {
                      (says_why ? link.last_error : std::string(probes_.found(link.node))));
   }
   std::ranges::sort(absent);
-  std::string text = reachable_text(reachable, members, identity_.quorum_sizes.larger_of(members));
+  std::string text = health::reachable_text(reachable, members, identity_.quorum_sizes.larger_of(members));
   for (const std::string& peer : absent) {
     text += (&peer == absent.data() ? ": " : ", ") + peer;
   }

@@ -148,6 +148,13 @@ env::StreamEvents& ClientListener::on_accepted(std::unique_ptr<env::Stream> stre
   return connection;
 }
 
+std::vector<health::ReachedLimit> ClientListener::reached_limits(const std::string& setting) const {
+  if (connections_.size() < max_connections_) {
+    return {};
+  }
+  return {{.what = "connections", .limit = max_connections_, .setting = setting}};
+}
+
 void ClientListener::needs_flush(ClientConnection& connection) {
   if (!connection.queued) {
     connection.queued = true;

@@ -19,6 +19,7 @@
 #include "env/loop.h"
 #include "env/transport.h"
 #include "net/rpc/server.h"
+#include "node/health/report.h"
 
 namespace quorate::server {
 
@@ -48,6 +49,8 @@ class ClientListener : public env::AcceptEvents {
   void count_rejected_handshake() { ++ended_connections_["tls_handshake"]; }
 
   [[nodiscard]] std::size_t connection_count() const { return connections_.size(); }
+  /// The limit of connections, if further ones are refused now. `setting` raises it.
+  [[nodiscard]] std::vector<health::ReachedLimit> reached_limits(const std::string& setting = "") const;
   [[nodiscard]] std::uint64_t received_bytes() const { return received_bytes_; }
   [[nodiscard]] std::uint64_t sent_bytes() const { return sent_bytes_; }
   /// Connections that the server ended, and streams that it reset, by reason. Clients just reconnect and do not report

@@ -1,6 +1,7 @@
 #pragma once
 // Readable names of members, for log lines.
 
+#include <functional>
 #include <map>
 #include <string>
 
@@ -9,6 +10,9 @@
 #include "server/members/identity.h"
 
 namespace quorate::server {
+
+/// A member's name, or its id if it has none.
+using NameOf = std::function<std::string(NodeId)>;
 
 /// The name that the member published at its start (`published`: one encoded etcdserverpb.Member for each). Otherwise
 /// the name in --initial-cluster, otherwise the id.

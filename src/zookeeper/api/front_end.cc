@@ -38,6 +38,18 @@ bool FrontEnd::add_connection(const std::string& address) {
   return false;
 }
 
+std::vector<std::string> FrontEnd::refused_addresses(std::size_t most) const {
+  std::vector<std::string> refused;
+  for (const auto& [address, known] : addresses_) {
+    if (known.is_reported) {
+      refused.push_back(address);
+    }
+  }
+  std::ranges::sort(refused);
+  refused.resize(std::min(refused.size(), most));
+  return refused;
+}
+
 void FrontEnd::remove_connection(const std::string& address) {
   const auto known = addresses_.find(address);
   if (known->second.connections <= 1) {

@@ -87,6 +87,8 @@ class FrontEnd {
   [[nodiscard]] ServerReport report() const;
   /// The same without the list of connections, which may be long.
   [[nodiscard]] ServerReport report_numbers() const;
+  /// The first `most` addresses, sorted, of which a connection was refused and that are still at their limit.
+  [[nodiscard]] std::vector<std::string> refused_addresses(std::size_t most) const;
   /// A client did not complete its TLS handshake.
   void count_failed_handshake() { ++traffic_.failed_handshakes; }
   void set_trace_mask(std::int64_t mask) { trace_mask_ = mask; }

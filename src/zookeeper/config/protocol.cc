@@ -44,6 +44,16 @@ Result<const consensus::Protocol*> choose_zookeeper_protocol(std::string_view wa
               "made it");
 }
 
+health::ServiceReport zookeeper_health(GroupId group) {
+  health::ServiceReport report{.name = "zookeeper", .start_with = "--zookeeper-listen"};
+  for (const consensus::Protocol* protocol : protocols::ordered()) {
+    if (zookeeper_group_of(*protocol) == group) {
+      report.setup = "--zookeeper-consensus " + std::string(protocol->name());
+    }
+  }
+  return report;
+}
+
 Status check_weights_fit(const consensus::Protocol& protocol, const ClusterIdentity& identity) {
   if (protocol.cores.takes_weights || identity.weights.empty()) {
     return {};

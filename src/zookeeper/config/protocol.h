@@ -11,6 +11,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "consensus/contract/protocol.h"
+#include "node/health/report.h"
 #include "server/members/identity.h"
 
 namespace quorate::server {
@@ -23,6 +24,9 @@ namespace quorate::server {
 /// a wish it is the protocol of the existing tree, or ZooKeeper's own. ErrorCode::foreign: the tree has another one.
 [[nodiscard]] Result<const consensus::Protocol*> choose_zookeeper_protocol(std::string_view wanted,
                                                                            std::span<const GroupId> stored);
+
+/// The names and advice for the health of the tree in that group, also if it is not hosted.
+[[nodiscard]] health::ServiceReport zookeeper_health(GroupId group);
 
 /// ErrorCode::invalid: zoo.cfg has groups and weights, and the protocol decides only by majorities.
 [[nodiscard]] Status check_weights_fit(const consensus::Protocol& protocol, const ClusterIdentity& identity);

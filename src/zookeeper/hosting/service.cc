@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/name_list.h"
 #include "env/posix/tcp_transport.h"
 #include "server/config/node_config.h"
 #include "server/listen/client_listener.h"
@@ -103,6 +104,7 @@ Status ZookeeperService::open_groups() {
   QUORATE_TRY(check_weights_fit(**protocol, node_.identity));
   group_ = zookeeper_group_of(**protocol);
   const service::ServicePlace place = place_of(node_, group_, **protocol);
+  quorum_sizes_ = place.config.quorum_sizes;
   service::ZnodeConfig config = znode_config_of(node_, place);
   config.entropy = &entropy_;
   config.hash_key = {entropy_.next(), entropy_.next()};
@@ -294,6 +296,21 @@ std::optional<service::ZnodeNodeReport> ZookeeperService::report_node(const std:
                                                                       const std::string& after) const {
   constexpr std::size_t kMostChildren = 100;
   return tree_->report_node(path, after, kMostChildren);
+}
+
+health::ServiceReport ZookeeperService::health() const {
+  constexpr std::size_t kMostAddresses = 3;
+  health::ServiceReport report = zookeeper_health(group_);
+  report.quorum_sizes = quorum_sizes_;
+  report.limits = front_end_->clients.reached_limits("maxCnxns in zoo.cfg");
+  if (const std::vector<std::string> refused = front_end_->protocol.refused_addresses(kMostAddresses);
+      !refused.empty()) {
+    report.limits.push_back({.what = "connections from one address",
+                             .limit = node_.options.zookeeper_connections_per_address,
+                             .who = list_of_names(refused),
+                             .setting = "maxClientCnxns in zoo.cfg, or --zookeeper-max-client-cnxns"});
+  }
+  return report;
 }
 
 /// Only the last client of each reason has a time series, so hostile clients cannot make the page long.

@@ -42,6 +42,7 @@ class ZookeeperService final : public HostedService {
   [[nodiscard]] consensus::Membership membership() const { return node_.host.status(group_).membership; }
 
   void add_metrics(Metrics& metrics) const override;
+  [[nodiscard]] health::ServiceReport health() const override;
   /// See ZnodeReader.
   [[nodiscard]] std::optional<service::ZnodeNodeReport> report_node(const std::string& path,
                                                                     const std::string& after) const;
@@ -64,6 +65,7 @@ class ZookeeperService final : public HostedService {
 
   const NodeContext node_;
   GroupId group_;
+  quorum::PhaseSizes quorum_sizes_;
   Duration recovery_{};  ///< how long the tree was read from the disk
   env_posix::SystemEntropy entropy_;
   std::map<std::string_view, BrokenConnections> broken_;  ///< by reason; the front end adds to it until its end

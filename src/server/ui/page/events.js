@@ -8,11 +8,18 @@ const LANE = 24;
 const BOTTOM = 18;
 const MOST_LINES = 60;
 /// The most important first: of signs that would cover each other, that one is drawn. The list has all.
-const SIGNS = { leader: "★", start: "▲", condition: "!", members: "◆", snapshot: "■", election: "●" };
+const SIGNS = { leader: "★", start: "▲", condition: "!", recovery: "✓", members: "◆", snapshot: "■", election: "●" };
 const SIGN_WIDTH = 12;
 
-/// The leader of each term, from the records of all members: a leader that was killed has lost its own.
-function reigns(members) {
+let leader = ""; // of the last answer about the cluster
+export const noteLeader = (id) => (leader = id);
+
+/// A member that asks for votes has lost its leader, and a leader says when it steps down.
+const losesLeader = (event) => !event.leader && (event.kind === "election" || event.kind === "leader");
+
+/// The leader of each term, from the records of all members: a leader that was killed has lost its own. `end` is when the
+/// members lost it. One member alone may lose a leader that goes on, so that counts only if the term has ended.
+export function reigns(members, leaderNow) {
   const terms = new Map();
   for (const member of members) {
     for (const event of member.events) {
@@ -21,7 +28,18 @@ function reigns(members) {
       if (!known || event.at < known.at) terms.set(event.term, { at: event.at, leader: event.leader });
     }
   }
-  return [...terms.entries()].sort(([one], [other]) => one - other).map(([term, reign]) => ({ term, ...reign }));
+  const led = [...terms.entries()].sort(([one], [other]) => one - other).map(([term, reign]) => ({ term, ...reign }));
+  return led.map((reign, i) => {
+    const next = led[i + 1]?.at ?? Infinity;
+    if (next === Infinity && leaderNow) return { ...reign, end: next };
+    const losses = members.flatMap((member) => {
+      const events = member.events.filter((event) => event.at >= reign.at && event.at <= next);
+      const loss = events.slice(events.findLastIndex((event) => event.term === reign.term) + 1).find(losesLeader);
+      return loss ? [{ at: loss.at, isOwn: member.id === reign.leader }] : [];
+    });
+    const own = losses.find((loss) => loss.isOwn);
+    return { ...reign, end: own ? own.at : losses.length ? Math.max(...losses.map((loss) => loss.at)) : next };
+  });
 }
 
 const isFollowing = (event) => event.leader && event.kind === "election";
@@ -42,10 +60,9 @@ function drawLanes(members, width, time) {
   const height = LANE * (members.length + 1) + BOTTOM;
   const { x, marks } = timeAxis(width, time, height);
   const names = new Map(members.map((member) => [member.id, member.name]));
-  const led = reigns(members);
-  const bars = led.flatMap((reign, i) => {
+  const bars = reigns(members, leader).flatMap((reign) => {
     const from = x(Math.max(time.from, reign.at));
-    const to = i + 1 < led.length ? x(led[i + 1].at) : x(time.to);
+    const to = x(Math.min(reign.end, time.to));
     const name = names.get(reign.leader) || "?";
     return [
       draw("rect", { x: from, y: 4, width: Math.max(2, to - from - 1), height: LANE - 8, rx: 3, class: `reign c${colourOf(name)}` }),
@@ -64,7 +81,7 @@ function drawLanes(members, width, time) {
 }
 
 /// "n1 leads in term 7", but "n1: the disk is slow"
-const isReport = (event) => event.kind === "condition" || event.kind === "members";
+const isReport = (event) => ["condition", "recovery", "members"].includes(event.kind);
 
 /// Members that report the same within some seconds share a line.
 function lines(members) {
@@ -91,7 +108,7 @@ export function showEvents() {
         { class: event.kind },
         make("time", {}, clock(event.at)),
         make("span", { class: `mark ${event.kind}`, "aria-hidden": "true" }, SIGNS[event.kind] || "?"),
-        make("span", {}, make("b", {}, list(event.names.sort())), isReport(event) ? ": " : " ", event.text.replace(/^over: (.*)/, "$1: this is over"), event.times > 1 ? ` (${event.times} times)` : ""),
+        make("span", {}, make("b", {}, list(event.names.sort())), isReport(event) ? ": " : " ", event.text, event.times > 1 ? ` (${event.times} times)` : ""),
       ),
     ),
   );

@@ -1,18 +1,19 @@
 // What `quorate doctor` finds, the most urgent first.
 
-import { $, make } from "./make.js";
+import { $, make, withCode } from "./make.js";
 
-export function showFindings({ findings, not_seen: notSeen }) {
+export function showFindings({ findings, not_seen: notSeen, not_looked_at: gaps }) {
   const items = findings.map((one) =>
     make(
       "li",
       { class: one.urgency },
-      make("p", { class: "headline" }, make("span", { class: "urgency" }, one.urgency), " ", one.headline),
-      one.means ? make("p", {}, one.means) : null,
-      one.do ? make("p", { class: "do" }, "Do: ", one.do) : null,
+      make("p", { class: "headline" }, make("span", { class: "urgency" }, one.urgency), " ", ...withCode(one.headline)),
+      one.means ? make("p", {}, ...withCode(one.means)) : null,
+      one.do ? make("p", { class: "do" }, "Do: ", ...withCode(one.do)) : null,
     ),
   );
   items.push(...notSeen.map((text) => make("li", { class: "now" }, text)));
+  $("gaps").textContent = gaps.map((gap) => `Not looked at: ${gap}.`).join(" ");
   $("findings").replaceChildren(...items);
   $("problems").hidden = items.length === 0;
 }

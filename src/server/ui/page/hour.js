@@ -14,11 +14,14 @@ export function since() {
   return newest.length ? Math.min(...newest) : 1;
 }
 
+/// Older versions mark the end of a problem only in its text.
+const withRecovery = (event) => (event.text.startsWith("over: ") ? { ...event, kind: "recovery", text: `${event.text.slice(6)}: this is over` } : event);
+
 export function take(answer) {
   for (const told of answer.members) {
     const known = members.get(told.id) || { id: told.id, events: [], samples: [] };
     known.name = told.name;
-    merge(known.events, told.events);
+    merge(known.events, told.events.map(withRecovery));
     merge(known.samples, told.samples);
     members.set(told.id, known);
   }

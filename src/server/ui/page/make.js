@@ -21,6 +21,9 @@ function fill(element, attributes, children) {
   return element;
 }
 
+/// The parts of a text, with what stands between backticks as code.
+export const withCode = (text) => text.split("`").map((part, i) => (i % 2 ? make("code", {}, part) : part));
+
 const toBytes = (hex) => Uint8Array.from(hex.match(/../g) || [], (pair) => parseInt(pair, 16));
 export const toHex = (text) => Array.from(new TextEncoder().encode(text), (byte) => byte.toString(16).padStart(2, "0")).join("");
 

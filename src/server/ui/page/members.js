@@ -5,21 +5,43 @@ import { change } from "./ask.js";
 
 let before = null; // the answer before, for rates
 let mayMove = false;
+let findings = 0;
 
 const nameOf = (cluster, id) => cluster.members.find((member) => member.id === id)?.name || id;
 
-/// How bad it is, and the sentence.
+/// A member whose clients use a unix socket cannot be asked from here. Then the word of the others counts.
+export const isUp = (member) => member.answers || (!member.can_be_asked && member.linked);
+
+/// How bad it is, and the sentence. It is good only if no rule has found anything.
 function judge(cluster) {
   const leader = nameOf(cluster, cluster.leader);
-  const silent = cluster.members.filter((member) => !member.answers && member.started).map((member) => member.name);
+  const silent = cluster.members.filter((member) => !isUp(member) && member.started && !member.linked).map((member) => member.name);
   const up = `${cluster.reachable} of ${cluster.voters} voting members are up, ${cluster.needed} are needed`;
+  const [worst] = cluster.problems;
   if (!cluster.leader) return ["bad", `No leader: nothing can be written. ${up}.`];
-  if (cluster.alarms.length) return ["bad", `Writes are refused: alarm ${list(cluster.alarms.map((alarm) => `${alarm.name} of ${alarm.member}`))}.`];
-  if (silent.length) {
-    const risk = cluster.reachable <= cluster.needed ? " If one more fails, nothing can be written." : "";
+  if (worst?.urgency === "now") return ["bad", `${leader} leads, but ${worst.headline}.`];
+  if (silent.length && cluster.problems.some((one) => one.kind === "member_silent")) {
+    const risk = cluster.services.some((service) => !service.survives_failure) ? " If one more fails, nothing can be written." : "";
     return ["warn", `${leader} leads, but ${list(silent)} ${silent.length > 1 ? "do" : "does"} not answer: ${up}.${risk}`];
   }
+  if (worst) return ["warn", `${leader} leads, but ${worst.headline}.`];
+  if (findings) return ["warn", `${leader} leads, and all members answer. ${findings === 1 ? "One thing needs" : `${findings} things need`} attention.`];
   return ["good", `${leader} leads, and all members answer.`];
+}
+
+const describeService = (service) =>
+  `${service.name}: ${service.serves ? `${service.leader} leads` : "not served"}${service.voters ? `, ${service.working} of ${service.voters} voters` : ""}.`;
+
+function showVerdict(cluster) {
+  const [kind, sentence] = judge(cluster);
+  $("state").className = kind;
+  if ($("verdict").textContent !== sentence) $("verdict").textContent = sentence;
+}
+
+/// The doctor looks at more than the health of the members, and is asked less often.
+export function noteFindings(count) {
+  findings = count;
+  if (before) showVerdict(before);
 }
 
 function reason(cluster) {
@@ -50,7 +72,7 @@ function showFigures(cluster, leases) {
 
 function stateOf(member) {
   if (!member.started) return ["off", "never started"];
-  if (!member.answers) return ["off", member.linked ? "not reached from here" : "down"];
+  if (!isUp(member)) return ["off", member.linked ? "not reached from here" : "down"];
   if (member.not_ready) return ["off", "not ready"];
   return member.role === "leader" ? ["leads", "leader"] : ["", member.role === "voter" ? "follower" : member.role];
 }
@@ -113,9 +135,8 @@ $("move").addEventListener("submit", async (event) => {
 });
 
 export function showCluster(cluster, leases) {
-  const [kind, sentence] = judge(cluster);
-  $("state").className = kind;
-  if ($("verdict").textContent !== sentence) $("verdict").textContent = sentence;
+  showVerdict(cluster);
+  $("services").textContent = cluster.services.map(describeService).join(" ");
   $("reason").textContent = reason(cluster);
   $("from").textContent = `seen from ${nameOf(cluster, cluster.asked)}`;
   showFigures(cluster, leases);
@@ -127,6 +148,11 @@ export function showCluster(cluster, leases) {
 
 /// The node does not answer: what is shown is old.
 export function showSilence(text) {
+  $("services").textContent = "";
+  for (const card of $("cards").children) {
+    card.className = "card off";
+    card.querySelector(".state").textContent = "unknown";
+  }
   $("state").className = "bad";
   $("verdict").textContent = text;
   $("reason").textContent = before ? `What you see is from ${clock(before.at)}.` : "";

@@ -2,12 +2,12 @@
 
 import { $ } from "./make.js";
 import { ask, isLoggedIn, logIn, logOut } from "./ask.js";
-import { allowMoves, showCluster, showSilence } from "./members.js";
+import { allowMoves, noteFindings, showCluster, showSilence } from "./members.js";
 import { showFindings } from "./findings.js";
 import { leases, since, take } from "./hour.js";
 import { showPlots } from "./plots.js";
-import { showEvents } from "./events.js";
-import { followMessages, showMembers } from "./traffic.js";
+import { noteLeader, showEvents } from "./events.js";
+import { followMessages, forgetMembers, showMembers } from "./traffic.js";
 import { allowChanges, showKeys } from "./keys.js";
 import { showZnode } from "./znodes.js";
 
@@ -15,20 +15,27 @@ const QUESTIONS = [
   { every: 1000, ask: askCluster },
   { every: 1000, ask: followMessages },
   { every: 5000, ask: async () => showHour(await ask("history", { since: since() })) },
-  { every: 20000, ask: async () => showFindings(await ask("findings")) },
+  { every: 20000, ask: askFindings },
 ];
 
-let condition = ""; // who leads, and who answers
+let condition = ""; // who leads, who answers, and what is wrong
 
 async function askCluster() {
   const cluster = { ...(await ask("cluster")), at: Date.now() };
   showCluster(cluster, leases);
   showMembers(cluster);
-  const now = JSON.stringify([cluster.leader, cluster.alarms, cluster.members.map((member) => member.answers)]);
+  noteLeader(cluster.leader);
+  const now = JSON.stringify([cluster.leader, cluster.problems.map((one) => one.kind), cluster.members.map((member) => member.answers)]);
   if (now !== condition) {
     condition = now;
-    showFindings(await ask("findings"));
+    await askFindings();
   }
+}
+
+async function askFindings() {
+  const answer = await ask("findings");
+  showFindings(answer);
+  noteFindings(answer.findings.length);
 }
 
 function showHour(answer) {
@@ -44,6 +51,7 @@ function onFailure(error) {
     if (wasLoggedIn) $("login-why").textContent = "Your login has ended.";
     showLogin(true);
   } else {
+    forgetMembers();
     showSilence(error.status ? error.message : "This node does not answer. The page asks again every second. The other members have the same page: follow their addresses below.");
   }
 }

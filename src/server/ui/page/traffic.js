@@ -3,6 +3,7 @@
 
 import { $, whole } from "./make.js";
 import { ask } from "./ask.js";
+import { isUp } from "./members.js";
 import { Ring } from "./ring.js";
 
 const TRAVEL_MS = 700;
@@ -27,12 +28,19 @@ export function showMembers(cluster) {
   members = cluster.members.toSorted((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
   const nodes = Object.fromEntries(members.map((member, i) => [i + 1, {
     name: member.name,
-    up: member.answers,
+    up: isUp(member),
+    absence: member.started ? "no answer" : "never started", // its memory may well be there
     role: member.id === cluster.leader ? "leader" : member.votes ? "follower" : "learner",
     term: `${member.term ?? 0}`,
     memory: { state: "", log: [] },
   }]));
   ring.draw({ count: members.length, cut: [], slow: [], nodes }, null, () => 0);
+}
+
+/// The node that serves the page does not answer, so nothing is known of the others.
+export function forgetMembers() {
+  const nodes = Object.fromEntries(members.map((member, i) => [i + 1, { name: member.name, up: true, role: "unknown", term: "0", memory: { state: "", log: [] } }]));
+  if (members.length) ring.draw({ count: members.length, cut: [], slow: [], nodes }, null, () => 0);
 }
 
 /// Takes what the members have sent since the last question.

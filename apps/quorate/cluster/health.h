@@ -1,0 +1,28 @@
+#pragma once
+// Gives the answers of a cluster's nodes to the rules of health (node/health/rules.h), for `quorate status`,
+// `quorate doctor` and the page. It adds what only a client can see: endpoints that do not answer, or belong elsewhere.
+// Pure.
+
+#include <cstdint>
+#include <vector>
+
+#include "cluster/client.h"
+#include "doctor/finding.h"
+#include "node/health/survey.h"
+
+namespace quorate {
+
+struct ClusterHealth {
+  health::Survey survey;
+  std::vector<Finding> findings;  ///< the most urgent first
+};
+
+/// `answers` must have at least one view.
+[[nodiscard]] ClusterHealth judge_health(const std::vector<NodeAnswer>& answers);
+
+/// The answer of that member, or null.
+[[nodiscard]] const NodeAnswer* answer_of(const std::vector<NodeAnswer>& answers, std::uint64_t member);
+/// False if the member has no client URL that another machine could use. Then its silence means nothing.
+[[nodiscard]] bool can_be_asked(const MemberLine& member);
+
+}  // namespace quorate

@@ -1,0 +1,25 @@
+#pragma once
+// Lists of names in sentences.
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+namespace quorate {
+
+/// "n1", "n1 and n2", "n1, n2 and n3"
+[[nodiscard]] inline std::string list_of_names(const std::vector<std::string>& names) {
+  std::string text;
+  for (std::size_t i = 0; i < names.size(); ++i) {
+    text += (i == 0 ? "" : i + 1 == names.size() ? " and " : ", ") + names[i];
+  }
+  return text;
+}
+
+/// The same for members, which a cluster keeps in the order of their ids.
+[[nodiscard]] inline std::string list_of_members(std::vector<std::string> names) {
+  std::ranges::sort(names);
+  return list_of_names(names);
+}
+
+}  // namespace quorate

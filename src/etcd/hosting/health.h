@@ -1,0 +1,36 @@
+#pragma once
+// The health of etcd's API, as the service reports it. Commands make the same from the answer of an older version.
+
+#include <cstdint>
+#include <string>
+
+#include "node/health/report.h"
+
+namespace quorate::server {
+
+[[nodiscard]] inline health::ServiceReport etcd_health(std::uint64_t revision) {
+  return {.name = "etcd",
+          .revision = revision,
+          .way_back =
+              "do not restart the survivors, run `quorate snapshot save FILE --endpoints ENDPOINT`, and go on with "
+              "\"When the majority is lost for good\" in docs/operating/operations.md"};
+}
+
+/// For the alarm NOSPACE, or else CORRUPT. `member`: the name of the one that raised it.
+[[nodiscard]] inline health::Finding etcd_alarm(bool is_no_space, const std::string& member) {
+  const std::string alarm = is_no_space ? "alarm NOSPACE" : "alarm CORRUPT";
+  return {.urgency = health::Urgency::now,
+          .kind = is_no_space ? "alarm_no_space" : "alarm_corrupt",
+          .headline = alarm + ", raised by member " + member + ": writes are refused",
+          .means = is_no_space ? "the database of that member has reached --quota-backend-bytes; all members refuse "
+                                 "writes, except deletions"
+                               : "the members' data differ; all members refuse writes",
+          .advice =
+              is_no_space
+                  ? "compact and delete, or raise the quota, then `etcdctl alarm disarm`: docs/operating/operations.md"
+                  : "compare the members with `etcdctl endpoint hashkv`, replace the one that differs, then "
+                    "`etcdctl alarm disarm`",
+          .over = alarm + " of member " + member + " is cleared"};
+}
+
+}  // namespace quorate::server

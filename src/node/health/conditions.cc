@@ -1,0 +1,82 @@
+#include "node/health/conditions.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "node/health/rules.h"
+#include "node/health/trends.h"
+
+namespace quorate::health {
+namespace {
+
+/// False if a finding is missing only because the node no longer knows enough.
+bool can_tell(const NodeReport& report, const Finding& finding) {
+  if (finding.member.is_none() || finding.member == report.self) {
+    return true;
+  }
+  const PeerReport* peer = report.find_peer(finding.member);
+  const auto service = std::ranges::find(report.services, finding.service, &ServiceReport::name);
+  return peer != nullptr && peer->is_linked && (service == report.services.end() || service->leader == report.self);
+}
+
+/// Trends has waited for these already.
+Duration age_at_first_sight(const Finding& finding) {
+  if (finding.kind == "member_behind") {
+    return Trends::kBehind;
+  }
+  return finding.kind == "clock_differs" ? Trends::kClockPatience : Duration();
+}
+
+}  // namespace
+
+Duration Conditions::patience_for(const Finding& finding, const NodeReport& report) const {
+  if (finding.kind == "no_leader" || finding.kind == "no_majority") {
+    return 2 * election_timeout_;
+  }
+  const PeerReport* peer = report.find_peer(finding.member);
+  return peer != nullptr && !peer->is_linked ? kSilence : Duration();
+}
+
+std::vector<ConditionEvent> Conditions::observe(Instant now, const NodeReport& report) {
+  const std::vector<Finding> findings = judge(Survey({report}));
+  std::vector<ConditionEvent> events;
+  for (auto& [over, state] : states_) {
+    if (std::ranges::find(findings, over, &Finding::over) == findings.end()) {
+      if (std::exchange(state.is_reported, false) && can_tell(report, state.finding)) {
+        events.push_back({.finding = state.finding, .is_over = true, .since = *state.since});
+      }
+      state.since.reset();
+    }
+  }
+  for (const Finding& finding : findings) {
+    if (finding.over.empty()) {
+      continue;
+    }
+    State& state = states_[finding.over];
+    state.finding = finding;
+    state.since = state.since.value_or(now - age_at_first_sight(finding));
+    const bool is_repeated = state.reported && now - *state.reported < kRepeatInterval;
+    if (!state.is_reported && !is_repeated && now - *state.since >= patience_for(finding, report)) {
+      state.is_reported = true;
+      state.reported = now;
+      events.push_back({.finding = finding, .since = *state.since});
+    }
+  }
+  std::erase_if(states_, [now](const auto& entry) {
+    const State& state = entry.second;
+    return !state.since && (!state.reported || now - *state.reported >= kRepeatInterval);
+  });
+  return events;
+}
+
+std::vector<Finding> Conditions::present() const {
+  std::vector<Finding> findings;
+  for (const auto& [over, state] : states_) {
+    if (state.is_reported) {
+      findings.push_back(state.finding);
+    }
+  }
+  return findings;
+}
+
+}  // namespace quorate::health

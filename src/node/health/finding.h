@@ -1,0 +1,39 @@
+#pragma once
+// A problem of a cluster or of a member: what is wrong, what that means, and what to do. A value.
+
+#include <algorithm>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+
+namespace quorate::health {
+
+enum class Urgency : std::uint8_t {
+  now,    ///< clients are refused, or data are in danger
+  soon,   ///< clients notice nothing yet; one more failure may change that
+  later,  ///< something is not as it should be
+};
+
+struct Finding {
+  Urgency urgency = Urgency::soon;
+  std::string kind{};      ///< for programs: "disk_slow"
+  std::string headline{};  ///< one line, with the names of the members
+  std::string means{};
+  std::string advice{};
+  /// The log line for its end. It has no figures, and so identifies the problem while it lasts. Empty: it is not
+  /// logged.
+  std::string over{};
+  std::string service{};  ///< empty: it concerns no single service
+  NodeId member{};        ///< none: it concerns no single member
+
+  friend bool operator==(const Finding&, const Finding&) = default;
+};
+
+/// The most urgent first. Findings of equal urgency keep their order.
+inline void sort_by_urgency(std::vector<Finding>& findings) {
+  std::ranges::stable_sort(findings, {}, &Finding::urgency);
+}
+
+}  // namespace quorate::health

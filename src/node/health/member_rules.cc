@@ -1,0 +1,202 @@
+#include "node/health/member_rules.h"
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "node/health/rules.h"
+#include "node/health/service_rules.h"
+
+namespace quorate::health {
+namespace {
+
+/// With one decimal.
+std::string decimal_text(double value) {
+  const auto tenths = static_cast<std::uint64_t>(value * 10 + 0.5);
+  return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
+}
+
+std::string gib_text(std::uint64_t bytes) { return decimal_text(static_cast<double>(bytes) / (1ULL << 30)) + " GiB"; }
+
+/// ": refused". Empty if the link's error says nothing new.
+std::string cause_of(const PeerReport* peer) {
+  return peer == nullptr || peer->link_error.empty() || peer->link_error.ends_with("connected yet")
+             ? ""
+             : ": " + peer->link_error;
+}
+
+/// The service that suffers most without the member. Null if it votes for none.
+const ServiceState* weakest_service(const Survey& survey, NodeId member) {
+  const auto strength = [](const ServiceState& service) {
+    return std::pair(service.has_quorum, service.survives_failure);
+  };
+  const ServiceState* weakest = nullptr;
+  for (const ServiceState& service : survey.services()) {
+    if (service.report->membership.is_voter(member) && (weakest == nullptr || strength(service) < strength(*weakest))) {
+      weakest = &service;
+    }
+  }
+  return weakest;
+}
+
+Finding explain_absence(const Survey& survey, NodeId member) {
+  const std::string name = survey.name_of(member);
+  const ServiceState* service = weakest_service(survey, member);
+  const ServiceState& first = survey.services().front();
+  const PeerReport* peer = survey.peer_of(member);
+  Finding finding{
+      .kind = "member_silent",
+      .headline = "member " + name + " does not answer" + cause_of(peer),
+      .means = service == nullptr  ? "it does not count for a majority"
+               : service == &first ? describe_reserve(first)
+                                   : service->report->name + ": " + describe_reserve(*service),
+      .advice = "start it, or repair the network to it; if its disk is lost, replace it: docs/operating/operations.md",
+      .over = "member " + name + " answers again",
+      .member = member};
+  if (const RefusalCause* cause = survey.refusal_of(member)) {
+    finding.kind = cause->kind;
+    finding.headline = "member " + name + " " + std::string(cause->headline);
+    finding.advice = cause->advice;
+    if (const NodeReport* own = survey.report_of(member); own != nullptr && !own->services.front().leader.is_none()) {
+      finding.means += ". It has a leader of its own, and answers clients from the wrong data";
+      finding.advice = "stop it now. Then " + finding.advice;
+    }
+    finding.urgency = Urgency::now;  // it does not end by itself, and the member's clients are refused
+  } else if (peer != nullptr && !peer->has_started && first.is_available()) {  // else the data may be too old to tell
+    finding.kind = "never_started";
+    finding.headline = "member " + name + " has never started, or never reached the others" + cause_of(peer);
+    finding.advice =
+        "start it, with --initial-cluster-state=existing if it was added later. If it runs, look at its "
+        "log, and check that it listens at " +
+        peer->urls + ". Or remove it: `quorate member remove`";
+    finding.urgency = service == nullptr ? Urgency::later : Urgency::soon;
+  }
+  return finding;
+}
+
+/// Pairs of members that are both up, and have no link. Only one of the two may have noticed it.
+std::set<std::pair<NodeId, NodeId>> find_cut_links(const Survey& survey) {
+  std::set<std::pair<NodeId, NodeId>> pairs;
+  for (const NodeReport& node : survey.reports()) {
+    for (const PeerReport& peer : node.peers) {
+      if (!peer.is_linked && survey.is_up(node.self) && survey.is_up(peer.node)) {
+        pairs.insert(std::minmax(node.self, peer.node));
+      }
+    }
+  }
+  return pairs;
+}
+
+/// The first error of a link from or to the member that says something.
+std::string cause_of_cut(const Survey& survey, NodeId member) {
+  for (const NodeReport& node : survey.reports()) {
+    for (const PeerReport& peer : node.peers) {
+      if ((node.self == member || peer.node == member) && survey.is_up(peer.node) && !cause_of(&peer).empty()) {
+        return cause_of(&peer);
+      }
+    }
+  }
+  return "";
+}
+
+/// Names the member with the most missing links first: it is probably the cause.
+void judge_links(const Survey& survey, std::vector<Finding>& findings) {
+  std::set<std::pair<NodeId, NodeId>> pairs = find_cut_links(survey);
+  while (!pairs.empty()) {
+    std::map<NodeId, std::vector<NodeId>> missing;
+    for (const auto& [one, other] : pairs) {
+      missing[one].push_back(other);
+      missing[other].push_back(one);
+    }
+    const auto worst = std::ranges::max_element(missing, {}, [](const auto& entry) { return entry.second.size(); });
+    const NodeId member = worst->first;
+    const PeerReport* peer = survey.peer_of(member);
+    findings.push_back({.kind = "link_missing",
+                        .headline = "member " + survey.name_of(member) + " has no connection to " +
+                                    survey.names_of(worst->second) + cause_of_cut(survey, member),
+                        .means = "it runs, but cannot exchange log entries and votes with these members",
+                        .advice = "its log names the reason. Check that the members reach each other's peer URLs (" +
+                                  (peer == nullptr ? "" : peer->urls) +
+                                  "): --initial-advertise-peer-urls, firewalls, certificates",
+                        .member = member});
+    std::erase_if(pairs, [member](const auto& pair) { return pair.first == member || pair.second == member; });
+  }
+}
+
+/// If one clock is wrong, its member sees an offset to all others. So the member with the fewest offsets is right.
+void judge_clocks(const Survey& survey, std::vector<Finding>& findings) {
+  const auto offsets = [](const NodeReport& node) {
+    const auto count =
+        std::ranges::count_if(node.peers, [](const auto& peer) { return peer.clock_offset.has_value(); });
+    return std::pair(count == 0, count);
+  };
+  const NodeReport& node = *std::ranges::min_element(survey.reports(), {}, offsets);
+  for (const PeerReport& peer : node.peers) {
+    if (peer.clock_offset) {
+      const double seconds = std::chrono::duration<double>(std::chrono::abs(*peer.clock_offset)).count();
+      const std::string clock = "the clock of member " + peer.name;
+      findings.push_back({.urgency = Urgency::later,
+                          .kind = "clock_differs",
+                          .headline = clock + " is " + decimal_text(seconds) + " s " +
+                                      (*peer.clock_offset < Duration() ? "behind" : "ahead of") + " that of " +
+                                      node.name,
+                          .means = "times in the members' logs cannot be compared; the data is not affected",
+                          .advice = "synchronise the clocks (NTP) of both machines",
+                          .over = clock + " agrees again",
+                          .member = peer.node});
+    }
+  }
+}
+
+void judge_node(const Survey& survey, const NodeReport& node, std::vector<Finding>& findings) {
+  const std::string member = "member " + node.name;
+  const bool is_explained = std::ranges::any_of(findings, [&node](const Finding& finding) {
+    return finding.member == node.self && (finding.kind == "link_missing" || finding.kind == "log_in_repair");
+  });
+  if (!node.not_ready.empty() && survey.is_up(node.self) && !is_explained) {
+    findings.push_back({.kind = "not_ready",
+                        .headline = member + " is not ready: " + node.not_ready,
+                        .means = "it does not serve clients",
+                        .advice = "nothing if it has just started; else look at its log",
+                        .member = node.self});
+  }
+  if (node.disk.is_slow) {
+    findings.push_back({.kind = "disk_slow",
+                        .headline = member + ": the disk is slow",
+                        .means = "each write waits for the disks of a majority; a leader with a slow disk is replaced",
+                        .advice = "find what else uses the disk, or give the data directory a faster one",
+                        .over = member + ": the disk is fast again",
+                        .member = node.self});
+  }
+  if (node.disk.is_nearly_full) {
+    findings.push_back(full_disk_finding(member, node.disk));
+    findings.back().member = node.self;
+  }
+}
+
+}  // namespace
+
+Finding full_disk_finding(const std::string& where, const DiskReport& disk) {
+  return {.kind = "disk_nearly_full",
+          .headline = where + ": the disk is nearly full: " + gib_text(disk.free_bytes) + " of " +
+                      gib_text(disk.total_bytes) + " free",
+          .means = "a member whose disk is full stops; nothing that it acknowledged is lost",
+          .advice = "free disk space, or move the data directory to a larger disk",
+          .over = where + ": the disk has room again"};
+}
+
+void judge_members(const Survey& survey, std::vector<Finding>& findings) {
+  for (const NodeId member : survey.members()) {
+    if (!survey.is_up(member)) {
+      findings.push_back(explain_absence(survey, member));
+    }
+  }
+  judge_links(survey, findings);
+  for (const NodeReport& node : survey.reports()) {
+    judge_node(survey, node, findings);
+  }
+  judge_clocks(survey, findings);
+}
+
+}  // namespace quorate::health

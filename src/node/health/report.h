@@ -1,0 +1,114 @@
+#pragma once
+// A node's report about itself, its links and each of its services. Facts only: rules.h judges them.
+//
+// Values. docs/internals/formats/health.md has the encoding, in which commands get a report.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/time.h"
+#include "consensus/contract/entry.h"
+#include "consensus/quorum/phase_sizes.h"
+#include "node/health/finding.h"
+
+namespace quorate::health {
+
+/// Another member, as the reporting node sees it.
+struct PeerReport {
+  NodeId node{};
+  std::string name{};  ///< its id if it has none
+  std::string urls{};  ///< for peers, separated by commas
+  bool has_started = true;
+  bool is_linked = true;
+  std::string link_error{};                ///< why it is not linked: "refused", "wrong cluster: ..."
+  std::optional<Duration> clock_offset{};  ///< its wall clock minus ours; Trends keeps only large ones that last
+
+  friend bool operator==(const PeerReport&, const PeerReport&) = default;
+};
+
+/// The log of another member. Only the leader knows it.
+struct Progress {
+  NodeId node{};
+  LogIndex match{};
+  bool is_behind = false;  ///< lacks entries that were committed long ago; set by Trends
+
+  friend bool operator==(const Progress&, const Progress&) = default;
+};
+
+/// A limit at which a service refuses clients now.
+struct ReachedLimit {
+  std::string what{};  ///< "connections from one address"
+  std::uint64_t limit = 0;
+  std::string who{};      ///< the clients that are refused; empty: all
+  std::string setting{};  ///< the flag that raises it; empty: it is fixed
+
+  friend bool operator==(const ReachedLimit&, const ReachedLimit&) = default;
+};
+
+struct ServiceReport {
+  // The service itself says these.
+  std::string name{};
+  std::string start_with{};  ///< completes "start it with ...", for a member that does not run the service
+  std::string setup{};       ///< settings in which all members must agree, in words
+  bool needs_leader = true;
+  quorum::PhaseSizes quorum_sizes{};
+  std::vector<ReachedLimit> limits{};
+  std::vector<Finding> alarms{};  ///< problems that only this service has; all its members may report the same
+  std::uint64_t revision = 0;     ///< of its data here; 0: it counts none
+  /// Advice for a majority that is lost for good. The word ENDPOINT stands for the survivor with the newest data.
+  std::string way_back = "see \"When a service has lost its majority\" in docs/operating/operations.md";
+
+  // The node adds these. Of several groups it describes one without a leader, or else the first.
+  GroupId first_group{};
+  bool is_hosted = true;  ///< false: the node has its data, but does not run it, and knows nothing of the following
+  bool is_in_repair = false;
+  NodeId leader{};
+  Term term{};
+  LogIndex commit{};
+  consensus::Membership membership{};
+  std::vector<Progress> progress{};
+
+  friend bool operator==(const ServiceReport&, const ServiceReport&) = default;
+};
+
+struct DiskReport {
+  std::uint64_t free_bytes = 0;
+  std::uint64_t total_bytes = 0;  ///< 0: unknown
+  bool is_nearly_full = false;    ///< set by Trends, like the next
+  bool is_slow = false;
+
+  friend bool operator==(const DiskReport&, const DiskReport&) = default;
+};
+
+struct NodeReport {
+  NodeId self{};
+  std::string name{};
+  ClusterId cluster{};
+  std::uint64_t process = 0;  ///< differs between any two starts, also of copies of one member
+  std::string not_ready{};    ///< why it does not serve clients; empty: it does
+  DiskReport disk{};
+  std::vector<PeerReport> peers{};
+  std::vector<ServiceReport> services{};  ///< the first one keeps the cluster's members
+
+  // A command adds these; they are not encoded.
+  std::string endpoint{};
+  bool names_all_services = true;  ///< false: made from the answer of an older version
+
+  /// Null if the node does not know that member.
+  [[nodiscard]] const PeerReport* find_peer(NodeId node) const;
+  /// This node's entry for the service that `other` describes, or null.
+  [[nodiscard]] const ServiceReport* find_service(const ServiceReport& other) const;
+
+  friend bool operator==(const NodeReport&, const NodeReport&) = default;
+};
+
+[[nodiscard]] std::string encode_report(const NodeReport& report);
+/// None if it is malformed. Fields of later versions are ignored.
+[[nodiscard]] std::optional<NodeReport> decode_report(ByteView message);
+
+}  // namespace quorate::health

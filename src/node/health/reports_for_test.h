@@ -1,0 +1,40 @@
+#pragma once
+// The reports of a healthy cluster, in which a test breaks one thing.
+
+#include <string>
+#include <vector>
+
+#include "node/health/report.h"
+
+namespace quorate::health {
+
+/// Members 1 to 3, named n1 to n3, run the services "keys" and "tree". n1 leads both.
+inline std::vector<NodeReport> healthy_reports() {
+  std::vector<NodeReport> reports;
+  const std::vector<NodeId> all = {NodeId(1), NodeId(2), NodeId(3)};
+  const auto name_of = [](NodeId node) { return "n" + std::to_string(node.value()); };
+  for (const NodeId self : all) {
+    NodeReport& report = reports.emplace_back();
+    report.self = self;
+    report.name = name_of(self);
+    report.disk = {.free_bytes = 50ULL << 30, .total_bytes = 100ULL << 30};
+    for (const NodeId other : all) {
+      if (other != self) {
+        report.peers.push_back({.node = other, .name = name_of(other), .urls = "http://" + name_of(other)});
+      }
+    }
+    for (const std::string name : {"keys", "tree"}) {
+      ServiceReport& service = report.services.emplace_back();
+      service.name = name;
+      service.start_with = "--" + name;
+      service.first_group = GroupId(report.services.size());
+      service.leader = all.front();
+      service.term = Term(2);
+      service.commit = LogIndex(100);
+      service.membership.voters = all;
+    }
+  }
+  return reports;
+}
+
+}  // namespace quorate::health

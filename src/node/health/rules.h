@@ -1,0 +1,34 @@
+#pragma once
+// The rules that say what is wrong with members and their services, with the words for operators.
+//
+// Invariants:
+//   1. One cause gives one finding. For example, a member that the others refuse is not also called slow or not ready.
+//   2. Each finding says what it means and what to do.
+// Pure functions.
+
+#include <string>
+#include <vector>
+
+#include "node/health/finding.h"
+#include "node/health/survey.h"
+
+namespace quorate::health {
+
+/// The most urgent first.
+[[nodiscard]] std::vector<Finding> judge(const Survey& survey);
+
+/// For a disk that is nearly full. `where`: "member n1", or a path.
+[[nodiscard]] Finding full_disk_finding(const std::string& where, const DiskReport& disk);
+
+/// Whether a node can serve the clients of one service.
+struct ServiceCheck {
+  std::string service;
+  std::string failure;  ///< empty: it can
+
+  friend bool operator==(const ServiceCheck&, const ServiceCheck&) = default;
+};
+/// One for each service that the node runs. A reached limit fails no check: the other members would get its clients,
+/// and reach theirs.
+[[nodiscard]] std::vector<ServiceCheck> check_services(const NodeReport& report);
+
+}  // namespace quorate::health

@@ -1,0 +1,256 @@
+#include "node/health/service_rules.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+namespace quorate::health {
+namespace {
+
+/// Which members still have the data, and what they lack if the others never come back. Also the endpoint of the one
+/// with the newest data.
+std::pair<std::string, std::string> describe_survivors(const Survey& survey, const ServiceState& service) {
+  std::vector<NodeId> survivors;
+  const NodeReport* newest = nullptr;
+  std::uint64_t revision = 0;
+  for (const NodeReport& node : survey.reports()) {
+    const ServiceReport* its = node.find_service(*service.report);
+    if (its != nullptr && its->revision > 0 && !node.endpoint.empty() && survey.is_up(node.self)) {
+      survivors.push_back(node.self);
+      newest = its->revision > revision ? &node : newest;
+      revision = std::max(revision, its->revision);
+    }
+  }
+  if (newest == nullptr) {
+    return {};
+  }
+  const std::string names = survey.names_of(survivors);
+  return {". " + (survivors.size() == 1 ? "Only " + names + " answers; it" : names + " answer; " + newest->name) +
+              " has the data up to revision " + std::to_string(revision) +
+              ". If the other members are lost for good, later writes are lost with them",
+          newest->endpoint};
+}
+
+Finding explain_lost_majority(const Survey& survey, const ServiceState& service) {
+  const ServiceReport& report = *service.report;
+  const auto [survivors, endpoint] = describe_survivors(survey, service);
+  Finding finding{.kind = "no_majority",
+                  .headline = report.name + " has no majority" + (report.needs_leader ? " and no leader: " : ": ") +
+                              service.count_text(),
+                  .means = "its clients cannot write, or read the newest data"};
+  if (service.working.size() == 1 && service.idle.empty()) {
+    finding.means = survey.names_of(service.working) + " is cut off, or all others are down; " + finding.means;
+  }
+  finding.means += survivors;
+  std::vector<std::string> steps;
+  if (!service.idle.empty()) {
+    finding.headline += "; not running it: " + survey.names_of(service.idle);
+    steps.push_back("start " + survey.names_of(service.idle) + " with " + report.start_with);
+  }
+  std::vector<NodeId> silent;
+  std::vector<NodeId> refused;
+  for (const NodeId member : service.down) {
+    (survey.refusal_of(member) == nullptr ? silent : refused).push_back(member);
+  }
+  if (!silent.empty()) {
+    steps.push_back("start " + survey.names_of(silent) + ", or repair the network");
+  }
+  if (!refused.empty()) {
+    steps.push_back("see what is said about " + survey.names_of(refused));
+  }
+  for (const std::string& step : steps) {
+    finding.advice += (finding.advice.empty() ? "" : "; ") + step;
+  }
+  finding.advice += ". Only if they are lost for good: " + report.way_back;
+  constexpr std::string_view kPlace = "ENDPOINT";
+  if (const std::size_t at = finding.advice.find(kPlace); at != std::string::npos && !endpoint.empty()) {
+    finding.advice.replace(at, kPlace.size(), endpoint);
+  }
+  return finding;
+}
+
+Finding explain_missing_leader(const Survey& survey, const ServiceState& service) {
+  const ServiceReport& report = *service.report;
+  const bool sees_all = std::ranges::all_of(service.working, [&survey](NodeId member) {
+    return survey.report_of(member) != nullptr && survey.report_of(member)->names_all_services;
+  });
+  const bool may_be_idle = !sees_all && &service != &survey.services().front();
+  return {.kind = "no_leader",
+          .headline = report.name + " has no leader: " + service.count_text(),
+          .means = "its clients cannot write, or read the newest data",
+          .advice = "nothing if an election has just begun. Else look at the logs of the other members: " +
+                    (may_be_idle ? "were they started with " + report.start_with + "? `quorate doctor` asks them"
+                                 : "can they reach each other, and do their disks work?")};
+}
+
+/// The members that were asked have its data, and none of them runs it.
+Finding explain_unused_data(const Survey& survey, const ServiceReport& service) {
+  std::vector<NodeId> holders;
+  for (const NodeReport& node : survey.reports()) {
+    if (node.find_service(service) != nullptr) {
+      holders.push_back(node.self);
+    }
+  }
+  const bool sees_all = std::ranges::all_of(survey.members(), [&survey](NodeId member) {
+    return survey.report_of(member) != nullptr && survey.report_of(member)->names_all_services;
+  });
+  const std::string names = survey.names_of(holders);
+  return {.urgency = sees_all ? Urgency::now : Urgency::soon,
+          .kind = "service_not_running",
+          .headline = service.name + " does not run on " + names + ", although its data are there",
+          .means = sees_all ? "no member serves its clients" : "there it has no vote, and serves no clients",
+          .advice = "start " + names + " with " + service.start_with +
+                    ", as before. If it is no longer needed, its data go when a member is replaced",
+          .over = service.name + " runs again"};
+}
+
+void judge_idle_members(const Survey& survey, const ServiceState& service, std::vector<Finding>& findings) {
+  if (service.idle.empty() || !(service.has_quorum || service.is_available())) {
+    return;  // the finding about the majority names them
+  }
+  const std::string names = survey.names_of(service.idle);
+  findings.push_back({.kind = "service_not_running",
+                      .headline = service.report->name + " does not run on " + names,
+                      .means = describe_reserve(service),
+                      .advice = "start " + names + " with " + service.report->start_with});
+}
+
+/// Returns true if the members differ.
+bool judge_setups(const Survey& survey, const ServiceState& service, std::vector<Finding>& findings) {
+  std::map<std::string, std::vector<NodeId>> members;
+  for (const NodeReport& node : survey.reports()) {
+    const ServiceReport* its = node.find_service(*service.report);
+    if (its != nullptr && !its->setup.empty()) {
+      members[its->setup].push_back(node.self);
+    }
+  }
+  if (members.size() < 2) {
+    return false;
+  }
+  std::string all;
+  for (const auto& [setup, nodes] : members) {
+    all += (all.empty() ? "" : "; ") + setup + " (" + survey.names_of(nodes) + ")";
+  }
+  findings.push_back({.urgency = Urgency::now,
+                      .kind = "setups_differ",
+                      .headline = "the members run " + service.report->name + " differently: " + all,
+                      .means = "they do not keep the same data, and fewer failures are tolerated than it seems",
+                      .advice = "start all members with the same value. If a member refuses that, replace it: "
+                                "\"Adding, replacing and removing members\" in docs/operating/operations.md"});
+  return true;
+}
+
+void judge_progress(const Survey& survey, const ServiceState& service, std::vector<Finding>& findings) {
+  const ServiceReport& report = *service.report;
+  for (const Progress& progress : report.progress) {
+    if (!progress.is_behind || std::ranges::find(service.idle, progress.node) != service.idle.end()) {
+      continue;
+    }
+    const std::string member = "member " + survey.name_of(progress.node);
+    const bool may_be_idle = survey.report_of(progress.node) == nullptr && &service != &survey.services().front();
+    findings.push_back(
+        {.kind = "member_behind",
+         .headline = member + " is behind by " + std::to_string(report.commit.value() - progress.match.value()) +
+                     " entries of " + report.name,
+         .means = "it lacks everything that was committed since then; if the leader fails, it cannot become the leader",
+         .advice = "look at its log, its disk and the network to it" +
+                   (may_be_idle ? ". Was it started with " + report.start_with + "?" : ""),
+         .over = member + " has caught up with " + report.name,
+         .member = progress.node});
+  }
+}
+
+/// A member is expected to be without a leader while it starts, is cut off or waits for repair. Other rules say that.
+void judge_followers(const Survey& survey, const ServiceState& service, std::vector<Finding>& findings) {
+  for (const NodeReport& node : survey.reports()) {
+    const ServiceReport* its = node.find_service(*service.report);
+    const PeerReport* leader = node.find_peer(service.report->leader);
+    if (its != nullptr && its->is_hosted && its->leader.is_none() && !its->is_in_repair && node.not_ready.empty() &&
+        leader != nullptr && leader->is_linked) {
+      findings.push_back({.kind = "member_without_leader",
+                          .headline = "member " + node.name + " knows no leader of " + its->name + ", although " +
+                                      leader->name + " leads",
+                          .means = "it does not serve the clients of " + its->name,
+                          .advice = "nothing if it has just started or joined; else look at its log",
+                          .member = node.self});
+    }
+  }
+}
+
+void judge_replica(const NodeReport& node, const ServiceReport& service, std::vector<Finding>& findings) {
+  const std::string where = service.name + " on " + node.name;
+  if (service.is_in_repair) {
+    findings.push_back({.urgency = Urgency::now,
+                        .kind = "log_in_repair",
+                        .headline = "the log of " + where + " is damaged",
+                        .means = "the member waits until the others have repaired it, and does not lead",
+                        .advice = "start all other members; \"When a log is damaged\" in docs/operating/operations.md",
+                        .member = node.self});
+  }
+  for (const ReachedLimit& limit : service.limits) {
+    findings.push_back(
+        {.urgency = Urgency::now,
+         .kind = "limit_reached",
+         .headline = where + " refuses " + (limit.who.empty() ? "new clients" : "clients at " + limit.who) +
+                     ": the limit of " + std::to_string(limit.limit) + " " + limit.what + " is reached",
+         .means = "further connections are closed at once; those that exist go on",
+         .advice =
+             "look for a client that does not close its connections" +
+             (limit.setting.empty() ? ", or spread the clients over more members" : ", or raise " + limit.setting),
+         .over = where + " is below its limit of " + limit.what + " again",
+         .member = node.self});
+  }
+  for (const Finding& alarm : service.alarms) {
+    if (std::ranges::find(findings, alarm.headline, &Finding::headline) == findings.end()) {
+      findings.push_back(alarm);
+    }
+  }
+}
+
+}  // namespace
+
+std::string describe_reserve(const ServiceState& service) {
+  return service.count_text() + (!service.has_quorum        ? ": nothing can be written"
+                                 : service.survives_failure ? ": the cluster continues to work"
+                                                            : ": if one more fails, nothing can be written");
+}
+
+Finding explain_outage(const Survey& survey, const ServiceState& service) {
+  const ServiceReport& report = *service.report;
+  Finding finding;
+  if (report.membership.voters.empty()) {
+    finding = {.kind = "no_leader",
+               .headline = report.name + " has no leader here: this member has not been added to it yet",
+               .means = "this member does not serve its clients",
+               .advice = "nothing if it has just joined; else ask all members: `quorate doctor`"};
+  } else {
+    finding = service.has_quorum ? explain_missing_leader(survey, service) : explain_lost_majority(survey, service);
+  }
+  finding.urgency = Urgency::now;
+  finding.over = report.name + (report.needs_leader ? " has a leader again" : " has a majority again");
+  return finding;
+}
+
+void judge_service(const Survey& survey, const ServiceState& service, std::vector<Finding>& findings) {
+  const std::size_t first = findings.size();
+  if (!service.report->is_hosted) {
+    findings.push_back(explain_unused_data(survey, *service.report));
+  } else if (!service.is_available() && survey.is_up(survey.reports().front().self)) {  // else nobody knows
+    findings.push_back(explain_outage(survey, service));
+  }
+  if (!judge_setups(survey, service, findings)) {
+    judge_idle_members(survey, service, findings);
+    judge_followers(survey, service, findings);
+  }
+  judge_progress(survey, service, findings);
+  for (const NodeReport& node : survey.reports()) {
+    if (const ServiceReport* its = node.find_service(*service.report)) {
+      judge_replica(node, *its, findings);
+    }
+  }
+  for (std::size_t i = first; i < findings.size(); ++i) {
+    findings[i].service = service.report->name;
+  }
+}
+
+}  // namespace quorate::health

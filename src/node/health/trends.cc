@@ -1,0 +1,66 @@
+#include "node/health/trends.h"
+
+#include <algorithm>
+
+namespace quorate::health {
+namespace {
+
+/// The number of bytes that must be free.
+std::uint64_t disk_limit(std::uint64_t total_bytes) { return std::min<std::uint64_t>(2ULL << 30, total_bytes / 10); }
+
+}  // namespace
+
+bool is_nearly_full(std::uint64_t free_bytes, std::uint64_t total_bytes) {
+  return free_bytes < disk_limit(total_bytes);
+}
+
+void Trends::note_sync(Instant now, Duration took) {
+  if (took >= election_timeout_ / 2) {
+    slow_sync_ = now;
+  }
+}
+
+void Trends::complete(Instant now, NodeReport& report) {
+  complete_progress(now, report);
+  complete_clocks(now, report);
+  // A full disk ends a quarter above the limit. Otherwise that would change with each new log segment.
+  const std::uint64_t limit = disk_limit(report.disk.total_bytes);
+  is_nearly_full_ = report.disk.free_bytes < (is_nearly_full_ ? limit + limit / 4 : limit);
+  report.disk.is_nearly_full = is_nearly_full_;
+  report.disk.is_slow = slow_sync_ && now - *slow_sync_ < kSlowDiskMemory;
+}
+
+/// Measures how long a member is behind, not by how many entries. So it finds both a slow member and one that has
+/// stopped.
+void Trends::complete_progress(Instant now, NodeReport& report) {
+  const auto before = std::exchange(targets_, {});
+  for (ServiceReport& service : report.services) {
+    for (Progress& progress : service.progress) {
+      const PeerReport* peer = report.find_peer(progress.node);
+      if (peer == nullptr || !peer->is_linked) {
+        continue;
+      }
+      const std::pair key(service.first_group, progress.node);
+      const auto known = before.find(key);
+      const bool is_open = known != before.end() && progress.match < known->second.match;
+      const Target target = targets_[key] = is_open ? known->second : Target{service.commit, now};
+      progress.is_behind = now - target.since >= kBehind;
+    }
+  }
+}
+
+void Trends::complete_clocks(Instant now, NodeReport& report) {
+  const auto before = std::exchange(clocks_apart_, {});
+  for (PeerReport& peer : report.peers) {
+    Instant since = now;
+    if (peer.is_linked && peer.clock_offset && std::chrono::abs(*peer.clock_offset) >= kClockOffset) {
+      const auto known = before.find(peer.node);
+      since = clocks_apart_[peer.node] = known == before.end() ? now : known->second;
+    }
+    if (now - since < kClockPatience) {
+      peer.clock_offset.reset();
+    }
+  }
+}
+
+}  // namespace quorate::health

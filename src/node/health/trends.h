@@ -1,0 +1,51 @@
+#pragma once
+// Adds to a node's report the facts that take time to see: members that stay behind, clocks that stay apart, a disk
+// that was slow a moment ago.
+//
+// Pure: the caller has the clock, and its time must not decrease. Owned by the node.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "base/time.h"
+#include "node/health/report.h"
+
+namespace quorate::health {
+
+/// True if less than 2 GiB and less than a tenth of the disk are free.
+[[nodiscard]] bool is_nearly_full(std::uint64_t free_bytes, std::uint64_t total_bytes);
+
+class Trends {
+ public:
+  static constexpr Duration kBehind = std::chrono::seconds(15);        ///< time to get the entries that were committed
+  static constexpr Duration kClockOffset = std::chrono::seconds(1);    ///< as etcd
+  static constexpr Duration kClockPatience = std::chrono::seconds(3);  ///< one late heartbeat looks like an offset
+  static constexpr Duration kSlowDiskMemory = std::chrono::minutes(1);
+
+  explicit Trends(Duration election_timeout) : election_timeout_(election_timeout) {}
+
+  /// `took`: the longest sync of the log since the last call.
+  void note_sync(Instant now, Duration took);
+  /// Must be called about once a second, or more often.
+  void complete(Instant now, NodeReport& report);
+
+ private:
+  /// The index that a member must reach to count as up to date.
+  struct Target {
+    LogIndex match;
+    Instant since;
+  };
+
+  void complete_progress(Instant now, NodeReport& report);
+  void complete_clocks(Instant now, NodeReport& report);
+
+  const Duration election_timeout_;
+  std::map<std::pair<GroupId, NodeId>, Target> targets_;
+  std::map<NodeId, Instant> clocks_apart_;  ///< since when
+  std::optional<Instant> slow_sync_;        ///< time of the last one
+  bool is_nearly_full_ = false;
+};
+
+}  // namespace quorate::health
