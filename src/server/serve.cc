@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "etcd/api/version.h"
+#include "etcd/files/restored_folder.h"
 #include "server/config/flags.h"
 #include "server/logging/event_log.h"
 #include "server/members/discovery.h"
@@ -160,6 +161,10 @@ int serve_main(std::span<const std::string> arguments, std::span<const ExtraServ
   const std::string directory = parsed->options.data_dir;
   if (::getpid() == 1) {  // in a container: without a handler the kernel ignores the signal, and opening may take long
     std::signal(SIGTERM, [](int) { std::_Exit(0); });
+  }
+  const bool has_other_services = !extra.empty() || serves_zookeeper(options) || options.groups > 1;
+  if (const Status taken = take_over_restored_folder(options, has_other_services, log); !taken) {
+    return complain(taken.error(), 1);
   }
   Result<std::unique_ptr<Node>> node = Node::open(std::move(parsed->options), extra, log);
   if (!node) {

@@ -367,6 +367,12 @@ Status DataDirectory::make_or_check() {
   if (::access(path_.c_str(), W_OK | X_OK) != 0) {
     return refused("write to data directory '" + path_ + "'", errno);
   }
+  // Checked before the lock, so that a refusal leaves no file. Another process writes the identity before any data.
+  if (holds_data(path_) && ::faccessat(directory_.get(), "identity", F_OK, 0) != 0) {
+    return fail(ErrorCode::corrupt, "data directory '" + path_ +
+                                        "' holds files but no identity: it is not Quorate's, or its identity file "
+                                        "was removed; choose another directory");
+  }
   return {};
 }
 
@@ -397,17 +403,6 @@ Status DataDirectory::check_identity(const DataIdentity& wanted, const DataOrigi
     return std::unexpected(text.error());
   }
   if (!text->has_value()) {
-    if (::faccessat(directory_.get(), "member/snap/db", F_OK, 0) == 0) {
-      return fail(ErrorCode::invalid, "data directory '" + path_ +
-                                          "' is etcd's; to take its data over, import it into another directory, with "
-                                          "this node's --name and --initial-cluster: quorate import etcd '" +
-                                          path_ + "' --data-dir=DIRECTORY");
-    }
-    if (holds_data(path_)) {
-      return fail(ErrorCode::corrupt, "data directory '" + path_ +
-                                          "' holds files but no identity: it is not Quorate's, or its identity file "
-                                          "was removed; choose another directory");
-    }
     is_new_ = true;
     identity_ = wanted;
     origin_ = origin;

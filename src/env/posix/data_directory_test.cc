@@ -117,10 +117,10 @@ TEST_F(DataDirectoryTest, AVolumeMayBeOpenToOthersButItsContentIsNot) {
   }
 }
 
-TEST_F(DataDirectoryTest, ADirectoryOfEtcdIsRefusedWithTheWayToRestoreIt) {
-  std::filesystem::create_directories(path_ + "/member/snap");
-  std::ofstream(path_ + "/member/snap/db") << "x";
-  expect_refusal(ErrorCode::invalid, "quorate import etcd '" + path_ + "'", me_);
+TEST_F(DataDirectoryTest, ARefusedStartLeavesNoLockAmongForeignFiles) {
+  std::filesystem::create_directories(path_ + "/notes");
+  expect_refusal(ErrorCode::corrupt, "holds files but no identity", me_);
+  EXPECT_FALSE(std::filesystem::exists(path_ + "/lock"));
 }
 
 TEST_F(DataDirectoryTest, KeepsTheMembersOfItsCreation) {

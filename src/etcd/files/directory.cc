@@ -11,7 +11,10 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <unistd.h>
+#include <yaml-cpp/yaml.h>
 
+#include "codec/crc32c.h"
+#include "codec/proto_fields.h"
 #include "env/posix/system_error.h"
 #include "etcd/files/backup/command.h"
 #include "etcd/files/backup/log.h"
@@ -60,9 +63,12 @@ Result<std::vector<fs::path>> log_files(const fs::path& directory, std::uint64_t
     }
   }
   std::ranges::sort(files);
+  if (error && error != std::errc::no_such_file_or_directory) {
+    return std::unexpected(env_posix::system_error("list '" + directory.string() + "'", error.value()));
+  }
   if (files.empty()) {
-    return fail(ErrorCode::invalid, "there are no log files of etcd in '" + directory.string() +
-                                        "'; if etcd had a --wal-dir, name it with --etcd-wal-dir");
+    return fail(ErrorCode::not_found, "there are no log files of etcd in '" + directory.string() +
+                                          "'; if etcd had a --wal-dir, name it with --etcd-wal-dir");
   }
   const auto later =
       std::ranges::find_if(files, [&](const fs::path& file) { return *first_index(file) > applied + 1; });
@@ -94,7 +100,81 @@ Result<backup::EtcdLog> read_log(const fs::path& directory, std::uint64_t applie
   return log;
 }
 
+struct ContentHash final : backup::RecordSink {
+  Status put(Buffer key, Buffer value) override {
+    hash = codec::crc32c(value.view(), codec::crc32c(key.view(), hash));
+    return {};
+  }
+  std::uint32_t hash = 0;
+};
+
+/// `change`: a raftpb.ConfChange, whose context describes the member in JSON.
+std::optional<MemberIdentity> added_member(ByteView change) {
+  MemberIdentity member;
+  std::string context;
+  for (codec::FieldReader fields(change); fields.next();) {
+    member.id = fields.is_varint(3) ? NodeId(fields.value()) : member.id;
+    context = fields.is_bytes(4) ? std::string(fields.bytes()) : context;
+  }
+  try {
+    member.peer_urls = YAML::Load(context)["peerURLs"].as<std::vector<std::string>>();
+  } catch (const YAML::Exception&) {
+    return std::nullopt;
+  }
+  return member.id.is_none() || member.peer_urls.empty() ? std::nullopt : std::optional(member);
+}
+
+Result<ClusterIdentity> restored_identity(const backup::EtcdLog& log, const std::string& wal_dir) {
+  ClusterIdentity identity{.cluster = ClusterId(log.cluster_id()), .self = NodeId(log.member_id()), .members = {}};
+  for (const backup::EtcdEntry& entry : log.entries()) {
+    const std::optional<MemberIdentity> member = added_member(entry.data);
+    if (!member) {
+      return fail(ErrorCode::corrupt, "etcd's log in '" + wal_dir + "': a member is not readable");
+    }
+    const Result<std::vector<Url>> urls = parse_urls("initial-cluster", join_urls(member->peer_urls));
+    if (!urls || std::ranges::any_of(*urls, &Url::is_unix)) {
+      return fail(ErrorCode::invalid, "the restore has the peer URL " + join_urls(member->peer_urls) +
+                                          "; restore again with http://HOST:PORT or https://HOST:PORT");
+    }
+    identity.members.push_back(*member);
+  }
+  std::ranges::sort(identity.members, {}, &MemberIdentity::id);
+  if (identity.cluster.is_none() || std::ranges::count(identity.members, identity.self, &MemberIdentity::id) != 1) {
+    return fail(ErrorCode::corrupt, "etcd's log in '" + wal_dir + "' does not say whose it is");
+  }
+  return identity;
+}
+
 }  // namespace
+
+Result<EtcdRestore> read_etcd_restore(const std::string& member, const std::string& wal_dir) {
+  const std::string database = member + "/snap/db";
+  QUORATE_TRY(check_stopped(database));
+  const auto has_run = [&member] { return fail(ErrorCode::foreign, "etcd has run on '" + member + "'"); };
+  const Result<std::vector<fs::path>> files = log_files(wal_dir, 0);
+  if (files ? files->size() > 1 : files.error().code == ErrorCode::corrupt) {  // a restore writes only the first file
+    return has_run();
+  }
+  const Result<backup::EtcdLog> log = read_log(wal_dir, 0);
+  QUORATE_TRY(log);
+  if (!log->is_only_restored()) {
+    return has_run();
+  }
+  Result<ClusterIdentity> identity = restored_identity(*log, wal_dir);
+  QUORATE_TRY(identity);
+  Result<SnapshotFile> file = SnapshotFile::open(database);
+  if (!file) {
+    return std::unexpected(file.error());
+  }
+  ContentHash content;
+  const Result<backup::Figures> figures =
+      file->import(backup::Importer({GroupId(1), state::kFirstGeneration}, LogIndex(1), &content));
+  QUORATE_TRY(figures);
+  if (figures->applied > log->last_index()) {
+    return fail(ErrorCode::not_found, "the log in '" + wal_dir + "' is not that of '" + database + "'");
+  }
+  return EtcdRestore{database, std::move(*identity), content.hash};
+}
 
 Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::string& wal_dir) {
   const fs::path member = fs::path(path) / "member";

@@ -2,7 +2,7 @@
 // The data directory of a stopped etcd member: its database, and the requests of its log that the database does not
 // have yet.
 //
-// Reading never changes the directory. Used by `quorate import etcd`, blocking.
+// Reading never changes the directory. Used by `quorate import etcd` and by restored_folder.h, blocking.
 
 #include <cstdint>
 #include <string>
@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "server/members/identity.h"
 
 namespace quorate::server {
 
@@ -27,5 +28,15 @@ struct EtcdDirectory {
 /// The directory with the newest log. Only that one is sure to have every acknowledged write: etcd acknowledges a write
 /// when it is in the logs of a majority.
 [[nodiscard]] const EtcdDirectory& newest(const std::vector<EtcdDirectory>& directories);
+
+/// The result of `etcdutl snapshot restore`.
+struct EtcdRestore {
+  std::string database;
+  ClusterIdentity identity;        ///< from the flags of that command; the members have no names
+  std::uint32_t content_hash = 0;  ///< of keys, leases and users: the same with every version of that command
+};
+
+/// `member`: the folder with snap/db. foreign: etcd has run on it. not_found: there is no log in `wal_dir`.
+[[nodiscard]] Result<EtcdRestore> read_etcd_restore(const std::string& member, const std::string& wal_dir);
 
 }  // namespace quorate::server

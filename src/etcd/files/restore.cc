@@ -8,16 +8,15 @@
 #include "server/data/new_member.h"
 
 namespace quorate::server {
-namespace {
-
-constexpr GroupId kRestoredGroup{1};  // the first group, because a backup contains one group
-
-}  // namespace
 
 Result<RestoredMember> restore_snapshot(const RestoreOptions& options) {
-  Result<MemberPlan> plan = plan_member(options.member);
+  Result<MemberPlan> plan = plan_member(options.member, options.identity);
   if (!plan) {
     return std::unexpected(plan.error());
+  }
+  if (!plan->protocol->keeps_log()) {
+    return fail(ErrorCode::invalid, "--consensus=" + std::string(plan->protocol->name()) +
+                                        " does not serve etcd's API, so it cannot begin with a snapshot");
   }
   // Reads the whole file before anything is created from it.
   const Result<SnapshotStatus> checked = read_snapshot_status(options.file, options.needs_sum);
@@ -25,7 +24,7 @@ Result<RestoredMember> restore_snapshot(const RestoreOptions& options) {
     return std::unexpected(checked.error());
   }
   const std::int64_t revision = checked->figures.revision + options.bump_revision;
-  std::uint32_t hash = checked->figures.hash;
+  std::uint32_t hash = options.content_hash.value_or(checked->figures.hash);
   for (const Buffer& command : options.later) {
     hash = codec::crc32c(command.view(), hash);
   }

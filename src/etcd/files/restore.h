@@ -4,6 +4,7 @@
 // its thread; blocking.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,8 +12,11 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "server/config/options.h"
+#include "server/members/identity.h"
 
 namespace quorate::server {
+
+inline constexpr GroupId kRestoredGroup{1};  ///< the first group, because a backup contains one group
 
 struct RestoreOptions {
   std::string file;
@@ -22,7 +26,10 @@ struct RestoreOptions {
   std::int64_t bump_revision = 0;
   /// Commands that the new cluster executes after the snapshot's state, in order.
   std::vector<Buffer> later;
-  ServeOptions member;  ///< completed; name, data directory, initial cluster and token are used
+  ServeOptions member;                        ///< completed; name, data directory, initial cluster and token are used
+  std::optional<ClusterIdentity> identity{};  ///< in place of name, initial cluster and token
+  /// In place of the hash of the file, which differs between copies that other programs have changed.
+  std::optional<std::uint32_t> content_hash{};
 };
 
 struct RestoredMember {

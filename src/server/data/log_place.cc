@@ -38,11 +38,6 @@ std::unexpected<Error> refused(const std::string& what) {
   return std::unexpected(env_posix::system_error(what, errno));
 }
 
-Status sync_directory(const fs::path& directory) {
-  const env_posix::Descriptor opened(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  return opened.is_open() && ::fsync(opened.get()) == 0 ? Status() : refused("sync '" + directory.string() + "'");
-}
-
 /// Writes `owner` atomically.
 Status write_owner(const fs::path& directory, std::uint64_t birth) {
   const std::string text = owner_text(birth);
@@ -214,6 +209,11 @@ class LogPlace {
 Result<env_posix::Descriptor> settle_log_place(const std::string& data_dir, const std::string& wal_dir,
                                                std::uint64_t birth) {
   return LogPlace(data_dir, birth).settle(wal_dir);
+}
+
+Status sync_directory(const std::string& directory) {
+  const env_posix::Descriptor opened(::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return opened.is_open() && ::fsync(opened.get()) == 0 ? Status() : refused("sync '" + directory + "'");
 }
 
 bool has_own_log(const std::string& data_dir, std::uint64_t birth) { return LogPlace(data_dir, birth).has_own_log(); }

@@ -27,4 +27,7 @@ namespace quorate::server {
 /// False if `log` in the data directory is a link that does not lead to its own log. Changes nothing.
 [[nodiscard]] bool has_own_log(const std::string& data_dir, std::uint64_t birth);
 
+/// Makes the names in a directory durable.
+[[nodiscard]] Status sync_directory(const std::string& directory);
+
 }  // namespace quorate::server

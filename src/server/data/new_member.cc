@@ -1,11 +1,10 @@
 #include "server/data/new_member.h"
 
+#include <cerrno>
+#include <cstdio>
 #include <filesystem>
 #include <memory>
 #include <utility>
-
-#include <fcntl.h>
-#include <unistd.h>
 
 #include "env/posix/data_directory.h"
 #include "env/posix/entropy.h"
@@ -14,6 +13,7 @@
 #include "env/rocksdb/store.h"
 #include "group/host/restored_log.h"
 #include "server/config/protocol_choice.h"
+#include "server/config/quorum_choice.h"
 #include "server/data/log_place.h"
 #include "server/members/join.h"
 #include "wal/log.h"
@@ -149,15 +149,6 @@ class NewDirectory final : storage::LogEvents {
   Status outcome_;
 };
 
-Status sync_parent(const fs::path& path) {
-  const fs::path parent = path.parent_path().empty() ? fs::path(".") : path.parent_path();
-  const env_posix::Descriptor directory(::open(parent.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!directory.is_open() || ::fsync(directory.get()) != 0) {
-    return std::unexpected(env_posix::system_error("sync '" + parent.string() + "'", errno));
-  }
-  return {};
-}
-
 /// Removes the directory, and the log if it is elsewhere.
 void remove_unfinished(const std::string& directory) {
   std::error_code error;
@@ -181,7 +172,7 @@ std::string unfinished_of(const ServeOptions& options) { return target_of(option
 
 }  // namespace
 
-Result<MemberPlan> plan_member(const ServeOptions& options) {
+Result<MemberPlan> plan_member(const ServeOptions& options, std::optional<ClusterIdentity> given) {
   const fs::path target = target_of(options);
   std::error_code error;
   if (fs::exists(target, error) && (!fs::is_directory(target, error) || !fs::is_empty(target, error))) {
@@ -193,7 +184,12 @@ Result<MemberPlan> plan_member(const ServeOptions& options) {
   if (!protocol) {
     return std::unexpected(protocol.error());
   }
-  Result<ClusterIdentity> identity = found_cluster(options, **protocol);
+  if (given) {
+    const Result<quorum::PhaseSizes> sizes = sizes_of_new_cluster(options, **protocol, given->members.size());
+    QUORATE_TRY(sizes);
+    given->quorum_sizes = *sizes;
+  }
+  Result<ClusterIdentity> identity = given ? std::move(*given) : found_cluster(options, **protocol);
   if (!identity) {
     return std::unexpected(identity.error());
   }
@@ -222,7 +218,7 @@ Result<ClusterId> create_member(const MemberPlan& plan, std::span<const NewGroup
     remove_unfinished(unfinished);
     return cluster;
   }
-  QUORATE_TRY(sync_parent(target));
+  QUORATE_TRY(sync_directory(target / ".."));
   return cluster;
 }
 

@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -40,8 +41,9 @@ struct NewGroup {
   std::vector<quorum::VoterWeight> weights{};  ///< of the group's voters; empty: majorities decide
 };
 
-/// ErrorCode::already_exists: the directory is not empty. `options` must outlive the plan.
-[[nodiscard]] Result<MemberPlan> plan_member(const ServeOptions& options);
+/// ErrorCode::already_exists: the directory is not empty. `options` must outlive the plan. `given`: the members, if
+/// they are not those of the flags.
+[[nodiscard]] Result<MemberPlan> plan_member(const ServeOptions& options, std::optional<ClusterIdentity> given = {});
 
 /// Fails as create_member() would because of the directories. Leaves no data there.
 [[nodiscard]] Status try_directories(const MemberPlan& plan);

@@ -22,13 +22,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// Reads the log as a start would, and notes what it finds.
-Status read_log(StoppedDirectory& found) {
+/// Reads the log as a start would.
+Result<storage::Recovery> recover_unchanged(const std::string& path) {
   Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
   if (!loop) {
     return std::unexpected(loop.error());
   }
-  const Result<std::unique_ptr<env_posix::PosixFiles>> files = env_posix::PosixFiles::open(found.path, **loop);
+  const Result<std::unique_ptr<env_posix::PosixFiles>> files = env_posix::PosixFiles::open(path, **loop);
   if (!files) {
     return std::unexpected(files.error());
   }
@@ -41,6 +41,15 @@ Status read_log(StoppedDirectory& found) {
   if (!log) {
     return std::unexpected(log.error());
   }
+  return recovery;
+}
+
+Status read_log(StoppedDirectory& found) {
+  const Result<storage::Recovery> recovered = recover_unchanged(found.path);
+  if (!recovered) {
+    return std::unexpected(recovered.error());
+  }
+  const storage::Recovery& recovery = *recovered;
   if (!recovery.damage_is_repaired) {
     found.log_damage = recovery.damage;
   }
@@ -83,6 +92,20 @@ Status check_is_free(const std::string& path) {
 }
 
 }  // namespace
+
+std::optional<std::vector<GroupId>> groups_in_log(const std::string& path) {
+  const Result<storage::Recovery> recovery = recover_unchanged(path);
+  if (!recovery || recovery->groups.empty() || (recovery->lost_frames && recovery->groups.size() == 1)) {
+    return std::nullopt;
+  }
+  std::vector<GroupId> groups;
+  for (const storage::RecoveredGroup& group : recovery->groups) {
+    if (!group.is_removed) {
+      groups.push_back(group.group);
+    }
+  }
+  return groups;
+}
 
 Result<StoppedDirectory> look_at_stopped(const std::string& path) {
   QUORATE_TRY(check_is_free(path));

@@ -36,4 +36,7 @@ struct StoppedDirectory {
 /// read.
 [[nodiscard]] Result<StoppedDirectory> look_at_stopped(const std::string& path);
 
+/// The groups of which the log has data, by id. None if the log is missing, or too damaged to tell.
+[[nodiscard]] std::optional<std::vector<GroupId>> groups_in_log(const std::string& path);
+
 }  // namespace quorate::server

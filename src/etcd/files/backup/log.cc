@@ -13,9 +13,21 @@ constexpr std::size_t kLengthBytes = 8;
 /// A disk writes whole sectors. So an incomplete write leaves sectors that have only zeros.
 constexpr std::size_t kSectorBytes = 512;
 
-// The types of walpb.Record. The others are the member's ids, raft's term and vote, and the positions of snapshots.
+// The types of walpb.Record
+constexpr std::int64_t kIdsRecord = 1;
 constexpr std::int64_t kEntryRecord = 2;
+constexpr std::int64_t kStateRecord = 3;
 constexpr std::int64_t kChecksumRecord = 4;
+constexpr std::int64_t kSnapshotRecord = 5;
+
+/// 0 if the message has no such field.
+std::uint64_t number_in(ByteView message, std::uint32_t field) {
+  std::uint64_t number = 0;
+  for (codec::FieldReader fields(message); fields.next();) {
+    number = fields.is_varint(field) ? fields.value() : number;
+  }
+  return number;
+}
 
 std::uint64_t read_length(ByteView bytes) {
   std::uint64_t length = 0;
@@ -94,7 +106,22 @@ Status EtcdLog::add_record(ByteView record) {
     return fail(ErrorCode::corrupt, "a record has a wrong checksum");
   }
   checksum_ = expected;
-  return type == kEntryRecord ? add_entry(data) : Status();
+  switch (type) {
+    case kEntryRecord: return add_entry(data);
+    case kStateRecord: current_term_ = number_in(data, 1); break;
+    case kSnapshotRecord: snapshot_index_ = number_in(data, 1); break;
+    case kIdsRecord:
+      member_id_ = number_in(data, 1);
+      cluster_id_ = number_in(data, 2);
+      break;
+    default: break;
+  }
+  return {};
+}
+
+bool EtcdLog::is_only_restored() const {
+  return current_term_ == 1 && !entries_.empty() && snapshot_index_ == last_index_ &&
+         std::ranges::all_of(entries_, &EtcdEntry::changes_members);
 }
 
 Status EtcdLog::add_entry(ByteView message) {

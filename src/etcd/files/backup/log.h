@@ -34,6 +34,11 @@ class EtcdLog {
   /// Of the newest entry, also of a skipped one; 0 if there is none.
   [[nodiscard]] std::uint64_t last_term() const { return last_term_; }
   [[nodiscard]] std::uint64_t last_index() const { return last_index_; }
+  [[nodiscard]] std::uint64_t member_id() const { return member_id_; }
+  [[nodiscard]] std::uint64_t cluster_id() const { return cluster_id_; }
+  /// True if the log is as `etcdutl snapshot restore` writes it: one entry of term 1 for each member, then a snapshot.
+  /// A new cluster has no such snapshot, and an election raises the term. Needs `applied` 0.
+  [[nodiscard]] bool is_only_restored() const;
 
  private:
   [[nodiscard]] Status add_record(ByteView record);
@@ -42,6 +47,10 @@ class EtcdLog {
   std::uint64_t applied_;
   std::uint64_t last_index_;
   std::uint64_t last_term_ = 0;
+  std::uint64_t member_id_ = 0;
+  std::uint64_t cluster_id_ = 0;
+  std::uint64_t current_term_ = 0;
+  std::uint64_t snapshot_index_ = 0;
   std::uint32_t checksum_ = 0;  ///< of all data since the last checksum record, and that record's
   std::vector<EtcdEntry> entries_;
 };

@@ -1,0 +1,26 @@
+#pragma once
+// Takes over the folder `member` that `etcdutl snapshot restore` has put into a data directory, when a node starts.
+//
+// Invariants:
+//   1. A node never starts while etcd's data waits in its directory. It takes the data over, or says why it cannot.
+//   2. A refusal changes nothing.
+//   3. The data is taken over once. After a crash at any step, the next start finishes the work or begins it again.
+//   4. No file of the operator is deleted. Old data and etcd's files are set aside, each on its own disk.
+// Blocking. docs/internals/formats/data_directory.md has the steps.
+
+#include <string>
+
+#include "base/result.h"
+#include "server/config/options.h"
+#include "server/logging/event_log.h"
+
+namespace quorate::server {
+
+/// True if the directory has data of etcd, or if a start was interrupted while it took such data over.
+[[nodiscard]] bool has_restored_folder(const std::string& data_dir);
+
+/// Call it before the data directory is opened. Does nothing if there is no data of etcd. `options` are complete.
+/// `has_other_services`: the node is to serve more than the one store that a snapshot of etcd has.
+[[nodiscard]] Status take_over_restored_folder(const ServeOptions& options, bool has_other_services, EventLog& log);
+
+}  // namespace quorate::server

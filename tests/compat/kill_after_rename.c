@@ -1,0 +1,17 @@
+/* Preloaded into a process: kills it after the Nth rename of a restore. N is in KILL_AFTER_RENAME. */
+#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+
+int rename(const char* from, const char* to) {
+  static int count;
+  const int result = ((int (*)(const char*, const char*))dlsym(RTLD_NEXT, "rename"))(from, to);
+  const int counts = (strstr(from, "/restore.") != NULL || strstr(to, "/before-restore-") != NULL) &&
+                     strstr(from, "/engine/") == NULL && strstr(from, "/log/") == NULL;
+  if (counts && ++count == atoi(getenv("KILL_AFTER_RENAME"))) {
+    raise(SIGKILL);
+  }
+  return result;
+}

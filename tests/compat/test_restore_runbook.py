@@ -1,0 +1,183 @@
+"""etcd's runbook for a restore, with etcd's own tool: a start takes over what that tool has made."""
+
+import itertools
+import os
+import pathlib
+import shutil
+import signal
+import subprocess
+
+import pytest
+
+from etcd_client import Client
+from processes import BINARY, Cluster, free_ports, wait_for
+
+FOR_EVERY_PROTOCOL = False
+
+TOOL = shutil.which("etcdutl") or "etcdctl"
+QUICK = ["--heartbeat-interval=20", "--election-timeout=200", "--log-segment-bytes=8388608"]
+TAKEN = "took over a restored snapshot"
+
+
+def run(*words):
+    subprocess.run(list(map(str, words)), env={**os.environ, "ETCDCTL_API": "3"}, check=True, capture_output=True, timeout=60)
+
+
+def restore(snapshot, directory, *flags, node=None):
+    if node:
+        flags += (f"--name={node.name}", f"--initial-cluster={node.cluster.initial_cluster()}",
+                  f"--initial-advertise-peer-urls={node.peer_url}", f"--initial-cluster-token={node.cluster.token}")
+    run(TOOL, "snapshot", "restore", snapshot, f"--data-dir={directory}", *flags)
+    return directory
+
+
+def value(node):
+    return Client(node.endpoint).range(b"a", timeout=60).kvs[0].value
+
+
+def put(node, text):
+    Client(node.endpoint).put(b"a", text, timeout=60)
+
+
+def files(directory):
+    return {path: path.is_file() and path.stat().st_size for path in directory.rglob("*")}
+
+
+def refusal(node):
+    """The last words of a start, which must fail and change nothing."""
+    before = files(node.data_dir)
+    assert node.start().process.wait(timeout=60) == 1
+    assert files(node.data_dir) == before
+    return node.log().splitlines()[-1]
+
+
+@pytest.fixture(scope="module")
+def snapshots(tmp_path_factory):
+    """Backups in which the key `a` is "good" and "other"."""
+    folder = tmp_path_factory.mktemp("snapshots")
+    with Cluster(folder / "cluster", size=1, extra_flags=QUICK) as cluster:
+        node = cluster.start().nodes[0]
+        for name in ("good", "other"):
+            put(node, name.encode())
+            run(BINARY, "snapshot", "save", folder / name, f"--endpoints={node.endpoint}")
+    return folder
+
+
+@pytest.fixture
+def node(tmp_path):
+    with Cluster(tmp_path / "cluster", size=1, extra_flags=QUICK) as cluster:
+        yield cluster.nodes[0]
+
+
+def make_bad(node):
+    node.cluster.start()
+    put(node, b"bad")
+    node.stop()
+
+
+def test_a_member_folder_replaces_the_data_once_and_the_old_data_is_kept(node, snapshots, tmp_path):
+    make_bad(node)
+    restore(snapshots / "good", tmp_path / "r")  # without flags: the member is not the one of --initial-cluster
+    (tmp_path / "r/member").rename(node.data_dir / "member")
+    node.cluster.start()
+    assert value(node) == b"good"
+    put(node, b"later")
+    node.stop()
+    node.cluster.start()
+    assert (value(node), node.log().count(TAKEN)) == (b"later", 1)
+    node.stop()
+
+    old, = node.data_dir.glob("before-restore-*")
+    run("mv", restore(snapshots / "other", tmp_path / "r2") / "member", node.data_dir / "member")  # lands inside
+    node.cluster.start()
+    assert value(node) == b"other"
+    node.stop()
+
+    node.data_dir = old
+    node.cluster.start()
+    assert value(node) == b"bad"
+
+
+def test_only_members_of_the_same_snapshot_form_a_cluster(snapshots, tmp_path):
+    with Cluster(tmp_path / "cluster", extra_flags=QUICK) as cluster:
+        first, second, third = cluster.nodes
+        for node, name in zip(cluster.nodes, ("good", "good", "other")):
+            restore(snapshots / name, node.data_dir, node=node)
+            node.extra_flags = [f"--initial-cluster={node.name}={node.peer_url}"]  # the restore names the members
+            node.start()
+        for node in (first, second):
+            wait_for(node.ready, 60, "two members have the same snapshot")
+            assert value(node) == b"good"
+        wait_for(lambda: "wrong cluster" in third.log(), 60, "another snapshot is refused")
+        assert not third.ready()
+
+        third.kill()
+        shutil.rmtree(third.data_dir)
+        third.extra_flags = []  # the same flags as the restore had, so the same ids
+        third.start()
+        wait_for(lambda: "wrong cluster" in third.log()[third.log_start:], 60, "a member without a restore is refused")
+
+        third.kill()
+        (restore(snapshots / "good", tmp_path / "r", node=third) / "member").rename(third.data_dir / "member")
+        cluster.start()
+        assert value(third) == b"good"
+
+
+def test_a_start_that_is_killed_at_any_step_is_finished_by_the_next(node, snapshots, tmp_path):
+    """With --wal-dir, which has the most steps. The restore of each round replaces the data of the one before."""
+    library = tmp_path / "kill.so"
+    run("cc", "-shared", "-fPIC", "-o", library, pathlib.Path(__file__).with_name("kill_after_rename.c"))
+    wal = tmp_path / "wal"
+    node.extra_flags = [f"--wal-dir={wal}"]
+    make_bad(node)
+    restore(snapshots / "good", tmp_path / "r", f"--wal-dir={tmp_path / 'w'}", node=node)
+    etcd_log, = (tmp_path / "w").glob("*.wal")
+    os.truncate(etcd_log, 4096)  # the rest has only zeros
+    for step in itertools.count(1):
+        shutil.copytree(tmp_path / "r/member/snap", node.data_dir / "member/snap")
+        shutil.copy(etcd_log, wal)
+        node.environment = {"LD_PRELOAD": str(library), "KILL_AFTER_RENAME": str(step)}
+        node.start()
+        wait_for(lambda: node.ready() or not node.alive, 60, "it is killed, or has no more steps")
+        if node.alive:
+            break
+        assert node.process.returncode == -signal.SIGKILL, node.log()
+        node.environment = {}
+        node.cluster.start()
+        assert value(node) == b"good", step
+        put(node, b"bad")
+        node.kill()
+        assert not [*node.data_dir.glob("restore.*"), *wal.glob("restore.*"), *wal.glob("*.wal")], step
+        aside, = node.data_dir.glob("before-restore-*")
+        assert (aside / "identity").exists() and (aside / "engine").exists() and (wal / aside.name / "owner").exists()
+        for folder in (aside, wal / aside.name):
+            shutil.rmtree(folder)
+    assert step > 10 and value(node) == b"good"
+
+
+def test_a_directory_on_which_etcd_has_run_is_refused(node, snapshots, start_etcd):
+    peer = free_ports(1)[0]
+    restore(snapshots / "good", node.data_dir, "--name=e1", f"--initial-cluster=e1=http://127.0.0.1:{peer}",
+            f"--initial-advertise-peer-urls=http://127.0.0.1:{peer}")
+    start_etcd(node.data_dir, peer)
+    start_etcd.kill()
+    assert f"quorate import etcd '{node.data_dir}'" in refusal(node)
+
+
+def test_old_data_is_not_served_beside_a_part_of_a_restore(node, snapshots):
+    make_bad(node)
+    (node.data_dir / "member").mkdir()
+    shutil.copy(snapshots / "good", node.data_dir / "member/db")
+    assert "unclear which data to serve" in refusal(node)
+    (node.data_dir / "member/snap").mkdir()
+    (node.data_dir / "member/db").rename(node.data_dir / "member/snap/db")
+    assert "quorate snapshot restore" in refusal(node)
+
+
+def test_data_of_another_service_stops_the_start(node, snapshots, tmp_path):
+    node.extra_flags = [f"--zookeeper-listen=127.0.0.1:{free_ports(1)[0]}"]
+    make_bad(node)
+    node.extra_flags = []
+    (restore(snapshots / "good", tmp_path / "r", node=node) / "member").rename(node.data_dir / "member")
+    said = refusal(node)
+    assert "ZooKeeper's tree" in said and "quorate snapshot restore" in said
