@@ -48,6 +48,8 @@ class Stream {
   /// The common name in the other side's verified certificate. Empty if it showed none, or none was asked for.
   [[nodiscard]] virtual std::string_view peer_common_name() const { return {}; }
   [[nodiscard]] virtual bool is_encrypted() const { return false; }
+  /// True if each step of opening (look-up, connection, TLS) has a time limit here. The user then needs none.
+  [[nodiscard]] virtual bool limits_opening() const { return false; }
 };
 
 /// Receives accepted streams, on the loop.

@@ -30,6 +30,7 @@ namespace {
 constexpr const char* kEngineDirectory = "engine";
 // Followed by the number of the start that found the damage
 const std::string kLaidAside = "engine.damaged-";
+constexpr Duration kConnectTime = std::chrono::seconds(1);  // for a peer, beyond an election timeout; as in etcd
 constexpr Duration kStopCheckInterval = std::chrono::milliseconds(50);  // how often a node checks whether to stop
 constexpr Duration kStopStep = std::chrono::milliseconds(10);           // between two checks during an orderly stop
 constexpr Duration kTransferPatience = std::chrono::seconds(2);         // time for another member to become leader
@@ -191,7 +192,8 @@ Status Node::open_records() {
 Status Node::open_host() {
   env_posix::EventLoop& loop = *parts_->home.loop;
   parts_->peers.reset();
-  parts_->transport = std::make_unique<env_posix::TcpTransport>(loop);
+  parts_->transport =
+      std::make_unique<env_posix::TcpTransport>(loop, kConnectTime + std::chrono::milliseconds(options_.election_ms));
   Result<std::unique_ptr<tls::TlsTransport>> peers =
       add_tls(TlsSide::peers, options_, loop, *parts_->transport, log_, [] {});
   if (!peers) {

@@ -1,6 +1,7 @@
 #include "env/posix/resolver.h"
 
 #include <deque>
+#include <map>
 #include <mutex>
 #include <string>
 #include <system_error>
@@ -10,18 +11,27 @@
 namespace quorate::env_posix {
 
 struct Resolver::Shared {
-  struct Request {
-    HostPort host;
-    Answer answer;
+  using Key = std::pair<std::string, std::uint16_t>;
+  struct Name {
+    std::vector<Answer> waiting;  ///< not empty: a lookup runs or is queued
+    std::vector<SocketAddress> last_answer;
   };
 
   std::shared_ptr<Poster> poster;
-  std::mutex mutex;
-  std::deque<Request> waiting;  // guarded by mutex
-  std::size_t threads = 0;      // guarded by mutex
+  std::mutex mutex;  // guards the members below
+  std::map<Key, Name> names;
+  std::deque<Key> queue;
+  std::size_t threads = 0;
 
   void reply(Answer answer, Result<std::vector<SocketAddress>> result) const {
     poster->post([answer = std::move(answer), result = std::move(result)]() mutable { answer(std::move(result)); });
+  }
+  void finish(const Key& key, const Result<std::vector<SocketAddress>>& result) {
+    Name& name = names[key];
+    name.last_answer = result.value_or(std::vector<SocketAddress>());
+    for (Answer& answer : std::exchange(name.waiting, {})) {
+      reply(std::move(answer), result);
+    }
   }
 };
 
@@ -31,16 +41,31 @@ Resolver::Resolver(std::shared_ptr<Poster> poster) : shared_(std::make_shared<Sh
 
 Resolver::~Resolver() {
   const std::lock_guard lock(shared_->mutex);
-  shared_->waiting.clear();
+  shared_->queue.clear();
+}
+
+std::vector<SocketAddress> Resolver::last_answer(const HostPort& host) const {
+  const std::lock_guard lock(shared_->mutex);
+  const auto name = shared_->names.find({host.host, host.port});
+  return name == shared_->names.end() ? std::vector<SocketAddress>() : name->second.last_answer;
 }
 
 void Resolver::look_up(HostPort host, Answer answer) {
   const std::lock_guard lock(shared_->mutex);
-  if (shared_->waiting.size() >= kMaxWaiting) {
-    shared_->reply(std::move(answer), fail(ErrorCode::busy, "'" + host.host + "' does not resolve (too many lookups)"));
+  const Shared::Key key(std::move(host.host), host.port);
+  auto& names = shared_->names;
+  if (names.size() >= kMaxNames) {
+    std::erase_if(names, [](const auto& name) { return name.second.waiting.empty(); });
+  }
+  if (names.contains(key) ? names[key].waiting.size() >= kMaxWaiting : names.size() >= kMaxNames) {
+    shared_->reply(std::move(answer), fail(ErrorCode::busy, "'" + key.first + "' does not resolve (too many lookups)"));
     return;
   }
-  shared_->waiting.push_back({std::move(host), std::move(answer)});
+  names[key].waiting.push_back(std::move(answer));
+  if (names[key].waiting.size() > 1) {
+    return;
+  }
+  shared_->queue.push_back(key);
   if (shared_->threads == kMaxThreads) {
     return;
   }
@@ -49,28 +74,23 @@ void Resolver::look_up(HostPort host, Answer answer) {
     ++shared_->threads;
   } catch (const std::system_error& refused) {
     if (shared_->threads == 0) {  // no other thread would answer
-      Shared::Request request = std::move(shared_->waiting.back());
-      shared_->waiting.pop_back();
-      shared_->reply(std::move(request.answer),
-                     fail(ErrorCode::io, "'" + request.host.host + "' does not resolve (" + refused.what() + ")"));
+      shared_->queue.pop_back();
+      shared_->finish(key, fail(ErrorCode::io, "'" + key.first + "' does not resolve (" + refused.what() + ")"));
     }
   }
 }
 
 void Resolver::work(const std::shared_ptr<Shared>& shared) {
-  while (true) {
-    Shared::Request request;
-    {
-      const std::lock_guard lock(shared->mutex);
-      if (shared->waiting.empty()) {
-        --shared->threads;
-        return;
-      }
-      request = std::move(shared->waiting.front());
-      shared->waiting.pop_front();
-    }
-    shared->reply(std::move(request.answer), env_posix::look_up(request.host, Lookup::full));
+  std::unique_lock lock(shared->mutex);
+  while (!shared->queue.empty()) {
+    const Shared::Key key = std::move(shared->queue.front());
+    shared->queue.pop_front();
+    lock.unlock();
+    const Result<std::vector<SocketAddress>> result = env_posix::look_up({key.first, key.second}, Lookup::full);
+    lock.lock();
+    shared->finish(key, result);
   }
+  --shared->threads;
 }
 
 }  // namespace quorate::env_posix

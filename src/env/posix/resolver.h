@@ -1,9 +1,10 @@
 #pragma once
-// Resolves names without blocking the loop: getaddrinfo() runs on at most four threads.
+// Resolves names without blocking the loop: getaddrinfo() runs on a few threads.
 //
 // Invariants:
 // 1. Answers arrive on the loop, one per call.
-// 2. At most kMaxThreads lookups run and kMaxWaiting more wait. Further ones fail at once.
+// 2. Calls for one name share a lookup, so a name that hangs takes one thread. At most kMaxThreads lookups run.
+//    Beyond kMaxNames names, or kMaxWaiting calls for one name, calls fail at once.
 // 3. A lookup that hangs does not delay the end of the process.
 // Owned by the transport; the threads keep alive what they need.
 
@@ -20,7 +21,8 @@ namespace quorate::env_posix {
 class Resolver {
  public:
   using Answer = std::function<void(Result<std::vector<SocketAddress>>)>;
-  static constexpr std::size_t kMaxThreads = 4;
+  static constexpr std::size_t kMaxThreads = 16;
+  static constexpr std::size_t kMaxNames = 1024;
   static constexpr std::size_t kMaxWaiting = 1024;
 
   explicit Resolver(std::shared_ptr<Poster> poster);
@@ -30,6 +32,8 @@ class Resolver {
 
   /// Calls `answer` on the loop in a later iteration, unless the loop has ended.
   void look_up(HostPort host, Answer answer);
+  /// The result of the last finished lookup; empty if there was none, or if it failed.
+  [[nodiscard]] std::vector<SocketAddress> last_answer(const HostPort& host) const;
 
  private:
   struct Shared;

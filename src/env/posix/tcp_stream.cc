@@ -32,8 +32,13 @@ env::CloseReason reason_of(int system_error) {
 }  // namespace
 
 TcpStream::TcpStream(EventLoop& loop, std::shared_ptr<ReceiveBlocks> blocks, env::StreamEvents& events,
-                     std::string name)
-    : loop_(loop), blocks_(std::move(blocks)), events_(&events), id_(loop.attach(*this)), name_(std::move(name)) {}
+                     std::string name, Duration connect_limit)
+    : loop_(loop),
+      blocks_(std::move(blocks)),
+      events_(&events),
+      id_(loop.attach(*this)),
+      connect_limit_(connect_limit),
+      name_(std::move(name)) {}
 
 TcpStream::TcpStream(EventLoop& loop, std::shared_ptr<ReceiveBlocks> blocks, int descriptor, std::string name)
     : loop_(loop),
@@ -47,6 +52,7 @@ TcpStream::~TcpStream() {
   if (state_ == State::open && !blocked_ && write_error_ == 0) {
     write_some();
   }
+  arm_limit({});
   loop_.detach(id_);
   close_descriptor();
 }
@@ -63,6 +69,7 @@ void TcpStream::start(env::StreamEvents& events) {
 }
 
 void TcpStream::give_up(env::CloseReason reason, std::string detail) {
+  arm_limit({});
   state_ = State::closing;
   pending_reason_ = reason;
   detail_ = std::move(detail);
@@ -70,6 +77,46 @@ void TcpStream::give_up(env::CloseReason reason, std::string detail) {
 }
 
 // Connecting.
+
+/// Zero: no limit any more.
+void TcpStream::arm_limit(Duration limit) {
+  if (limit_timer_ != 0) {
+    loop_.cancel(std::exchange(limit_timer_, 0));
+  }
+  if (limit != Duration()) {
+    limit_timer_ = loop_.arm(loop_.now() + limit, Callback<>::to<&TcpStream::on_limit>(this));
+  }
+}
+
+void TcpStream::on_limit(std::uint64_t /*token*/) {
+  limit_timer_ = 0;
+  if (state_ == State::connecting) {
+    detail_ = "timed out";
+    try_next_address();
+  } else if (addresses_.empty()) {
+    give_up(env::CloseReason::unreachable, "'" + host_of(name_) + "' does not resolve (no answer in time)");
+  } else {
+    on_resolved(std::exchange(addresses_, {}));
+  }
+}
+
+void TcpStream::await_addresses(std::vector<SocketAddress> earlier) {
+  state_ = State::resolving;
+  addresses_ = std::move(earlier);
+  arm_limit(addresses_.empty() ? kLookUpLimit : kLookUpPatience);
+}
+
+void TcpStream::on_resolved(Result<std::vector<SocketAddress>> found) {
+  if (state_ != State::resolving) {
+    return;
+  }
+  state_ = State::connecting;
+  if (found) {
+    connect_to(std::move(*found));
+  } else {
+    give_up(env::CloseReason::unreachable, found.error().text);
+  }
+}
 
 void TcpStream::connect_to(std::vector<SocketAddress> addresses) {
   QUORATE_ASSERT(state_ == State::connecting && descriptor_ < 0 && !addresses.empty(), "connects once");
@@ -88,6 +135,7 @@ void TcpStream::try_next_address() {
     const int on = 1;
     if (descriptor_ >= 0 && ::setsockopt(descriptor_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0 &&
         (::connect(descriptor_, address.get(), address.size) == 0 || errno == EINPROGRESS)) {
+      arm_limit(connect_limit_);
       // Watched only from here on: a socket that never tried to connect reports a hang-up.
       if (const Status watched = loop_.watch(id_, descriptor_); !watched) {
         give_up(env::CloseReason::unreachable, watched.error().text);
@@ -105,6 +153,7 @@ void TcpStream::finish_connecting() {
   socklen_t size = sizeof failure;
   ::getsockopt(descriptor_, SOL_SOCKET, SO_ERROR, &failure, &size);
   if (failure == 0) {
+    arm_limit({});
     state_ = State::open;
     addresses_ = {};
     if (unsent_bytes_ > 0 && !flush_requested_) {
@@ -129,6 +178,9 @@ void TcpStream::on_ready(Readiness readiness) {
   EventLoop& loop = loop_;
   if (state_ == State::closing) {
     close(pending_reason_, std::move(detail_));
+    return;
+  }
+  if (state_ == State::resolving) {
     return;
   }
   if (state_ == State::connecting) {
@@ -303,6 +355,7 @@ void TcpStream::fail_with(int system_error) {
 }
 
 void TcpStream::close(env::CloseReason reason, std::string detail) {
+  arm_limit({});
   state_ = State::closed;
   close_descriptor();
   out_ = {};

@@ -27,9 +27,15 @@ namespace quorate::env_posix {
 class TcpStream final : public env::Stream, private Source {
  public:
   static constexpr std::size_t kReceiveBudget = 256U << 10;
+  /// Longer than the system waits for two silent name servers.
+  static constexpr Duration kLookUpLimit = std::chrono::seconds(30);
+  /// After this time, the addresses that the name had before are tried.
+  static constexpr Duration kLookUpPatience = std::chrono::milliseconds(250);
 
   /// A stream that waits for connect_to() or give_up(). `name`: the other side's address as the user wrote it.
-  TcpStream(EventLoop& loop, std::shared_ptr<ReceiveBlocks> blocks, env::StreamEvents& events, std::string name);
+  /// `connect_limit`: the time for each of its addresses.
+  TcpStream(EventLoop& loop, std::shared_ptr<ReceiveBlocks> blocks, env::StreamEvents& events, std::string name,
+            Duration connect_limit);
   /// Takes ownership of an accepted, non-blocking socket. No events until start().
   TcpStream(EventLoop& loop, std::shared_ptr<ReceiveBlocks> blocks, int descriptor, std::string name);
   ~TcpStream() override;
@@ -37,12 +43,17 @@ class TcpStream final : public env::Stream, private Source {
   void send(std::span<const Buffer> chunks) override;
   [[nodiscard]] std::size_t unsent_bytes() const override { return unsent_bytes_; }
   void set_reading(bool reads) override;
+  [[nodiscard]] bool limits_opening() const override { return true; }
 
   /// Identifies the stream in the loop, for users that must not keep a pointer to it.
   [[nodiscard]] SourceId id() const { return id_; }
   /// The stream with this id, or null if it was destroyed.
   [[nodiscard]] static TcpStream* find(const EventLoop& loop, SourceId id);
 
+  /// Waits for on_resolved(). `earlier`: the name's last known addresses; may be empty.
+  void await_addresses(std::vector<SocketAddress> earlier);
+  /// Ignored if the stream waits no longer.
+  void on_resolved(Result<std::vector<SocketAddress>> found);
   /// Tries the addresses one after the other; on_opened or on_closed follows in a later loop iteration.
   void connect_to(std::vector<SocketAddress> addresses);
   /// on_closed follows in a later loop iteration.
@@ -51,11 +62,13 @@ class TcpStream final : public env::Stream, private Source {
   void start(env::StreamEvents& events);
 
  private:
-  enum class State : std::uint8_t { connecting, open, closing, closed };
+  enum class State : std::uint8_t { resolving, connecting, open, closing, closed };
 
   void on_ready(Readiness readiness) override;
   void on_iteration_end() override;
 
+  void arm_limit(Duration limit);
+  void on_limit(std::uint64_t token);
   void try_next_address();
   void finish_connecting();
   void receive();
@@ -71,6 +84,8 @@ class TcpStream final : public env::Stream, private Source {
   const std::shared_ptr<ReceiveBlocks> blocks_;
   env::StreamEvents* events_ = nullptr;
   SourceId id_ = 0;
+  Duration connect_limit_{};
+  env::TimerId limit_timer_ = 0;  ///< of the present step of opening
   int descriptor_ = -1;
   State state_ = State::connecting;
   bool flush_requested_ = false;

@@ -165,12 +165,15 @@ class TcpTransport::Listener final : private Source {
   env::TimerId retry_ = 0;
 };
 
-TcpTransport::TcpTransport(EventLoop& loop)
-    : loop_(loop), blocks_(std::make_shared<ReceiveBlocks>()), resolver_(loop.shared_poster()) {}
+TcpTransport::TcpTransport(EventLoop& loop, Duration connect_limit)
+    : loop_(loop),
+      connect_limit_(connect_limit),
+      blocks_(std::make_shared<ReceiveBlocks>()),
+      resolver_(loop.shared_poster()) {}
 TcpTransport::~TcpTransport() = default;
 
 std::unique_ptr<env::Stream> TcpTransport::connect(std::string_view address, env::StreamEvents& events) {
-  auto stream = std::make_unique<TcpStream>(loop_, blocks_, events, std::string(address));
+  auto stream = std::make_unique<TcpStream>(loop_, blocks_, events, std::string(address), connect_limit_);
   const Result<HostPort> host = parse_host_port(address);
   if (!host) {
     stream->give_up(env::CloseReason::unreachable, host.error().text);
@@ -180,15 +183,10 @@ std::unique_ptr<env::Stream> TcpTransport::connect(std::string_view address, env
     stream->connect_to(std::move(*numeric));
     return stream;
   }
+  stream->await_addresses(resolver_.last_answer(*host));
   resolver_.look_up(*host, [&loop = loop_, id = stream->id()](Result<std::vector<SocketAddress>> found) {
-    TcpStream* const waiting = TcpStream::find(loop, id);  // null: destroyed in the meantime
-    if (waiting == nullptr) {
-      return;
-    }
-    if (found) {
-      waiting->connect_to(std::move(*found));
-    } else {
-      waiting->give_up(env::CloseReason::unreachable, found.error().text);
+    if (TcpStream* const waiting = TcpStream::find(loop, id); waiting != nullptr) {
+      waiting->on_resolved(std::move(found));
     }
   });
   return stream;

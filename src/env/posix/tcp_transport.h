@@ -5,7 +5,8 @@
 // Invariants:
 // 1. Accepted streams are already open: on_opened is only for connecting ones.
 // 2. If descriptors run out, new connections are refused at once, and existing ones are not affected.
-// 3. Names are resolved off the loop, except by listen(), which is for start-up.
+// 3. Names are resolved off the loop, except by listen(), which is for start-up. Each connection looks its name up
+//    again. If the answer is slow, it uses the one before, and the late answer serves the next connection.
 // Sockets have TCP_NODELAY. Accepted ones also have TCP keep-alive, which detects a lost client within 90 s.
 // Owned by `server`, on the loop. The loop outlives transport and streams; streams may outlive the transport.
 
@@ -25,7 +26,8 @@ namespace quorate::env_posix {
 
 class TcpTransport final : public env::Transport {
  public:
-  explicit TcpTransport(EventLoop& loop);
+  /// `connect_limit`: how long connect() tries each address of a host.
+  explicit TcpTransport(EventLoop& loop, Duration connect_limit = std::chrono::seconds(2));
   ~TcpTransport() override;
   TcpTransport(const TcpTransport&) = delete;
   TcpTransport& operator=(const TcpTransport&) = delete;
@@ -46,6 +48,7 @@ class TcpTransport final : public env::Transport {
   [[nodiscard]] Status accept_from(Descriptor descriptor, std::string path, env::AcceptEvents& events);
 
   EventLoop& loop_;
+  const Duration connect_limit_;
   std::shared_ptr<ReceiveBlocks> blocks_;
   Resolver resolver_;
   std::vector<std::unique_ptr<Listener>> listeners_;

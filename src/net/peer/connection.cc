@@ -1,8 +1,19 @@
 #include "net/peer/connection.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace quorate::peer {
+namespace {
+
+/// With TLS 1.3 a stream is open before the other side has checked our certificate. That check may look up names.
+constexpr Duration kCertificateCheckLimit = std::chrono::seconds(30);
+
+}  // namespace
+
+Duration Connection::answer_limit(Duration usual) const {
+  return stream_->is_encrypted() ? std::max(usual, kCertificateCheckLimit) : usual;
+}
 
 void Connection::send(FrameBatch& batch) {
   if (!closed_ && stream_ != nullptr && !batch.empty()) {
@@ -19,6 +30,7 @@ void Connection::send(FrameType type, Incarnation sender, std::string body) {
 }
 
 void Connection::on_opened() {
+  is_open_ = true;
   if (!closed_) {
     owner_->on_connected(*this);
   }

@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "base/bytes.h"
+#include "base/time.h"
 #include "env/transport.h"
 #include "net/peer/frame.h"
 #include "net/peer/handshake.h"
@@ -45,7 +46,10 @@ class Connection final : public env::StreamEvents {
   explicit Connection(ConnectionOwner& owner) : owner_(&owner), reader_(kMaxHandshakeBytes) {}
 
   void connect(env::Transport& transport, std::string_view address) { stream_ = transport.connect(address, *this); }
-  void accept(std::unique_ptr<env::Stream> stream) { stream_ = std::move(stream); }
+  void accept(std::unique_ptr<env::Stream> stream) {
+    stream_ = std::move(stream);
+    is_open_ = true;
+  }
 
   void set_owner(ConnectionOwner& owner) { owner_ = &owner; }
   void allow_messages(std::size_t max_frame_bytes) { reader_.set_limit(max_frame_bytes); }
@@ -54,6 +58,11 @@ class Connection final : public env::StreamEvents {
   /// Sends a single frame.
   void send(FrameType type, Incarnation sender, std::string body);
   [[nodiscard]] std::size_t unsent_bytes() const { return stream_ == nullptr ? 0 : stream_->unsent_bytes(); }
+
+  /// True while a stream opens that has time limits of its own: the owner must wait for its outcome.
+  [[nodiscard]] bool is_opening_within_limits() const { return !is_open_ && stream_->limits_opening(); }
+  /// The time that the other side gets for its answer to the first frame. `usual`: without TLS.
+  [[nodiscard]] Duration answer_limit(Duration usual) const;
 
   /// No event follows. The stream itself is closed when this object is destroyed.
   void close() { closed_ = true; }
@@ -68,6 +77,7 @@ class Connection final : public env::StreamEvents {
   ConnectionOwner* owner_;
   std::unique_ptr<env::Stream> stream_;
   FrameReader reader_;
+  bool is_open_ = false;
   bool closed_ = false;
 };
 

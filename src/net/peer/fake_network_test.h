@@ -93,7 +93,11 @@ class FakeStream : public env::Stream {
   ~FakeStream() override;
   void send(std::span<const Buffer> chunks) override;
   [[nodiscard]] std::size_t unsent_bytes() const override { return unsent; }
+  [[nodiscard]] bool limits_opening() const override { return has_limits; }
+  [[nodiscard]] bool is_encrypted() const override { return has_tls; }
 
+  bool has_limits = false;
+  bool has_tls = false;
   FakeNetwork& network_;
   env::StreamEvents* events = nullptr;
   FakeStream* other = nullptr;

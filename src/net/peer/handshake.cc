@@ -14,6 +14,7 @@ namespace {
 
 constexpr std::string_view kHelloMagic = "quorpeer";
 constexpr std::size_t kMaxRefusalText = 256;
+constexpr std::uint8_t kOffersLink = '\n';    // ends a line, so that a server of HTTP answers at once
 constexpr std::string_view kUntold = "raft";  // the only protocol of the versions that do not send this field
 
 std::string versions(std::uint16_t oldest, std::uint16_t newest) {
@@ -45,6 +46,9 @@ std::string encode_hello(const Hello& hello) {
   writer.u64(hello.instance.birth);
   writer.u64(hello.instance.start);
   writer.u32(hello.runs_as);
+  if (hello.offers_link) {
+    writer.u8(kOffersLink);
+  }
   return writer.take();
 }
 
@@ -72,6 +76,7 @@ Result<Hello> decode_hello(ByteView body) {
   if (reader.ok() && reader.remaining() > 0) {
     hello.runs_as = reader.u32();
   }
+  hello.offers_link = reader.ok() && reader.remaining() > 0 && reader.u8() == kOffersLink;
   // Later versions may append fields: ignore the rest.
   if (!reader.ok() || magic != kHelloMagic) {
     return fail(ErrorCode::invalid, "the first message is not a hello of Quorate");

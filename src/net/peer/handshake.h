@@ -43,6 +43,8 @@ struct Hello {
   quorum::PhaseSizes quorum_sizes{};  ///< of that protocol, in those groups
   /// As which version the sender runs (base/version.h). 0 also if the hello does not have this field.
   Version runs_as = 0;
+  /// The sender has opened this connection, and takes it as the link whichever id is greater.
+  bool offers_link = false;
 
   friend bool operator==(const Hello&, const Hello&) = default;
 };
@@ -56,7 +58,7 @@ enum class RefusalCode : std::uint8_t {
   /// A newer instance of the same node was accepted before, or another one with the same incarnation.
   older_incarnation = 6,
   older_attempt = 7,     ///< a newer connection of the same instance exists; needs no operator
-  wrong_side = 8,        ///< the node with the greater id connected, but must wait for the other
+  wrong_side = 8,        ///< the node with the greater id connected, but the other uses its own connection
   removed = 9,           ///< the other side was removed from the cluster for good
   wrong_consensus = 10,  ///< the other side's groups run another consensus protocol
   wrong_quorums = 11,    ///< the other side's groups have other quorum sizes

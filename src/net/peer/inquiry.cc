@@ -13,17 +13,24 @@ Inquiry::Inquiry(env::Loop& loop, const env::Clock& clock, env::Transport& trans
 Inquiry::~Inquiry() { loop_.cancel(timer_); }
 
 void Inquiry::ask(std::vector<std::string> addresses, Duration patience) {
-  timer_ = loop_.arm(clock_.now() + patience, Callback<>::to<&Inquiry::on_timer>(this));
+  patience_ = patience;
   for (std::string& address : addresses) {
-    pending_.push_back({std::move(address), std::make_unique<Connection>(static_cast<ConnectionOwner&>(*this))});
+    pending_.push_back({std::move(address), std::make_unique<Connection>(static_cast<ConnectionOwner&>(*this)),
+                        clock_.now() + patience});
     pending_.back().connection->allow_messages(kMaxAnswerBytes);
   }
   for (std::size_t i = 0; i < pending_.size(); ++i) {
     pending_[i].connection->connect(transport_, pending_[i].address);
   }
+  arm_timer();
 }
 
 void Inquiry::on_connected(Connection& connection) {
+  for (Pending& one : pending_) {
+    if (one.connection.get() == &connection) {
+      one.deadline = clock_.now() + connection.answer_limit(patience_);
+    }
+  }
   // A node that asks has no instance in the cluster yet; any number but 0 is valid.
   connection.send(FrameType::question, Incarnation(1), encode_question(joining_));
 }
@@ -59,10 +66,27 @@ void Inquiry::end(const Connection& connection, Result<Buffer> answer) {
   }
 }
 
+void Inquiry::arm_timer() {
+  if (!pending_.empty()) {
+    const Instant first = std::ranges::min_element(pending_, {}, &Pending::deadline)->deadline;
+    timer_ = loop_.arm(first, Callback<>::to<&Inquiry::on_timer>(this));
+  }
+}
+
 void Inquiry::on_timer(std::uint64_t) {
   timer_ = 0;
-  while (!pending_.empty()) {
-    end(*pending_.front().connection, fail(ErrorCode::io, "timed out"));
+  std::vector<const Connection*> late;
+  for (Pending& one : pending_) {
+    if (one.deadline <= clock_.now()) {
+      one.deadline = clock_.now() + patience_;
+      if (!one.connection->is_opening_within_limits()) {
+        late.push_back(one.connection.get());
+      }
+    }
+  }
+  arm_timer();
+  for (const Connection* connection : late) {
+    end(*connection, fail(ErrorCode::io, "timed out"));
   }
 }
 

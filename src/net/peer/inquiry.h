@@ -37,7 +37,8 @@ class Inquiry final : private ConnectionOwner {
 
   /// Before ask(): this node wants to be added with these peer URLs.
   void join_as(std::string urls) { joining_ = std::move(urls); }
-  /// Call this once. `done` is called when every address has its outcome, after `patience` at the latest.
+  /// Call this once. `done` is called when every address has its outcome. `patience`: the time for an answer. A
+  /// look-up and TLS do not count if the transport limits them itself.
   void ask(std::vector<std::string> addresses, Duration patience);
   [[nodiscard]] const std::vector<Outcome>& outcomes() const { return outcomes_; }
 
@@ -45,6 +46,7 @@ class Inquiry final : private ConnectionOwner {
   struct Pending {
     std::string address;
     std::unique_ptr<Connection> connection;
+    Instant deadline;
   };
 
   void on_connected(Connection& connection) override;
@@ -52,6 +54,7 @@ class Inquiry final : private ConnectionOwner {
   void on_frame(Connection& connection, Frame& frame) override;
   void on_lost(Connection& connection, const Loss& loss) override;
   void end(const Connection& connection, Result<Buffer> answer);
+  void arm_timer();
   void on_timer(std::uint64_t);
 
   env::Loop& loop_;
@@ -59,6 +62,7 @@ class Inquiry final : private ConnectionOwner {
   env::Transport& transport_;
   std::function<void()> done_;
   std::string joining_;
+  Duration patience_{};
   std::vector<Pending> pending_;
   std::vector<std::unique_ptr<Connection>> ended_;
   std::vector<Outcome> outcomes_;

@@ -9,7 +9,6 @@
 namespace quorate::peer {
 namespace {
 
-constexpr int kQuestionAfterLimits = 5;  // silence limits without a connection
 constexpr std::size_t kSmallMessage = 4096;
 constexpr std::size_t kBulkPart = 4;
 constexpr std::int64_t kMostOffsetMs = 1'000'000'000'000;  // 31 years: a larger offset would overflow a Duration
@@ -48,8 +47,8 @@ void MeshContext::clear_ended(std::uint64_t /*token*/) { clear_in_order(ended); 
 
 Link::Link(MeshContext& context, Peer peer) : context_(context), peer_(std::move(peer)) {
   status_.node = peer_.node;
-  status_.last_error = connects() ? "not connected yet" : "has not connected yet";
-  back_off_ = context_.config.reconnect_min;
+  status_.last_error = "not connected yet";
+  back_off_ = least_back_off();
   down_since_ = context_.clock.now();
 }
 
@@ -64,11 +63,16 @@ LinkStatus Link::status() const {
 }
 
 void Link::start() {
-  if (connects()) {
+  if (connects_first()) {
     connect(0);
   } else {
-    schedule_question();
+    schedule_connect(false);
   }
+}
+
+/// With working addresses the node with the smaller id has made the link before the other one tries.
+Duration Link::least_back_off() const {
+  return connects_first() ? context_.config.reconnect_min : context_.config.reconnect_max / 2;
 }
 
 void Link::close() {
@@ -86,7 +90,8 @@ Hello Link::own_hello() const {
                .attempt = attempt_,
                .consensus = context_.config.consensus,
                .quorum_sizes = context_.config.quorum_sizes,
-               .runs_as = context_.config.version};
+               .runs_as = context_.config.version,
+               .offers_link = !accepted_};
 }
 
 // Connecting and greeting.
@@ -103,6 +108,7 @@ void Link::connect(std::uint64_t /*token*/) {
 
 void Link::on_connected(Connection& /*connection*/) {
   state_ = State::greeting;
+  arm(context_.clock.now() + connection_->answer_limit(context_.config.silence_limit));
   connection_->send(FrameType::hello, context_.config.instance.incarnation, encode_hello(own_hello()));
 }
 
@@ -141,14 +147,13 @@ void Link::handle_refusal(const Frame& frame) {
     return;
   }
   trace("peer.refused_by", static_cast<std::uint64_t>(refusal->code));
-  const bool only_asked = !connects() && !accepted_;
-  const bool repairable = refusal->code != RefusalCode::older_attempt && !only_asked;
+  const bool is_wrong_side = refusal->code == RefusalCode::wrong_side;
+  const bool repairable = refusal->code != RefusalCode::older_attempt && !is_wrong_side;
   if (repairable) {
     report_rejection(refusal->text);
   }
-  // The answer to a question is news only from another cluster, whose nodes never connect to this one.
   const std::string waits = reported_rejection_.empty() ? "has not connected yet" : reported_rejection_;
-  go_down(only_asked && refusal->code != RefusalCode::wrong_cluster ? waits : refusal->text, repairable);
+  go_down(is_wrong_side ? waits : refusal->text, repairable);
   if (refusal->code == RefusalCode::removed) {
     context_.events.on_removed(refusal->text);
   }
@@ -174,6 +179,20 @@ std::optional<Refusal> Link::judge_again(const Hello& hello) const {
   return std::nullopt;
 }
 
+/// Two hellos that cross must not both be accepted: each node would close its own connection. But this node's own
+/// hello may have gone to a stale address. So it refuses only every other time.
+std::optional<Refusal> Link::judge_side(const Hello& hello) {
+  if (!connects_first()) {
+    return std::nullopt;
+  }
+  refused_crossing_ = state_ == State::greeting && !refused_crossing_;
+  if (hello.offers_link && !refused_crossing_) {
+    return std::nullopt;
+  }
+  return Refusal{RefusalCode::wrong_side, "node " + hex(peer_.node.value()) + " has to wait for node " +
+                                              hex(context_.config.self.value()) + " to connect"};
+}
+
 void Link::adopt(std::unique_ptr<Connection> connection, const Hello& hello) {
   if (state_ != State::waiting) {
     go_down(hello.instance == peer_instance_ ? "connected again" : "restarted", false);
@@ -181,7 +200,6 @@ void Link::adopt(std::unique_ptr<Connection> connection, const Hello& hello) {
   connection_ = std::move(connection);
   connection_->set_owner(*this);
   ++attempt_;
-  peer_attempt_ = hello.attempt;
   accepted_ = true;
   arm(context_.clock.now() + context_.config.silence_limit);
   meet(hello);
@@ -190,6 +208,7 @@ void Link::adopt(std::unique_ptr<Connection> connection, const Hello& hello) {
 void Link::meet(const Hello& hello) {
   state_ = State::noting;
   peer_instance_ = hello.instance;
+  peer_attempt_ = hello.attempt;
   peer_version_ = hello.runs_as;
   if (context_.met.note(peer_.node, peer_instance_)) {
     on_incarnation_noted();
@@ -240,7 +259,8 @@ void Link::come_up() {
   status_.unreachable += now - down_since_;
   up_since_ = last_heard_ = now;
   echo_ = 0;
-  if (connects()) {
+  refused_crossing_ = false;
+  if (!accepted_) {
     send_heartbeat(FrameType::heartbeat, now);
     next_heartbeat_ = now + context_.config.heartbeat_interval;
   } else {
@@ -261,13 +281,9 @@ void Link::go_down(std::string why, bool patient) {
   context_.loop.cancel(timer_);
   timer_ = 0;
   if (was_up && context_.clock.now() - up_since_ >= context_.config.reconnect_max) {
-    back_off_ = context_.config.reconnect_min;  // the link was stable, so the next attempt may come soon
+    back_off_ = least_back_off();  // the link was stable, so the next attempt may come soon
   }
-  if (connects()) {
-    schedule_connect(patient);
-  } else {
-    schedule_question();
-  }
+  schedule_connect(patient);
   if (was_up) {
     ++status_.losses;
     down_since_ = context_.clock.now();
@@ -286,14 +302,6 @@ void Link::schedule_connect(bool patient) {
   timer_ = context_.loop.arm(context_.clock.now() + delay, Callback<>::to<&Link::connect>(this));
 }
 
-/// The node with the greater id waits for a connection. If it was removed without learning so, it would wait forever.
-/// So it connects now and then: a peer that knows it answers that it must wait; any other peer answers why it is
-/// refused.
-void Link::schedule_question() {
-  timer_ = context_.loop.arm(context_.clock.now() + kQuestionAfterLimits * context_.config.silence_limit,
-                             Callback<>::to<&Link::connect>(this));
-}
-
 void Link::on_lost(Connection& /*connection*/, const Loss& loss) {
   if (loss.by_damage) {
     damaged(loss.detail);
@@ -301,7 +309,7 @@ void Link::on_lost(Connection& /*connection*/, const Loss& loss) {
   }
   if (loss.reason == env::CloseReason::refused) {
     // The host answers, so its process is starting or was just killed. Try often; it costs little.
-    back_off_ = std::min(back_off_, std::max(context_.config.reconnect_min, context_.config.reconnect_max / 8));
+    back_off_ = std::min(back_off_, std::max(least_back_off(), context_.config.reconnect_max / 8));
   }
   go_down(words(loss), false);
 }
@@ -451,6 +459,9 @@ void Link::arm(Instant deadline) {
 
 void Link::on_timer(std::uint64_t /*token*/) {
   timer_ = 0;
+  if (state_ == State::connecting && connection_->is_opening_within_limits()) {
+    return;
+  }
   if (state_ != State::up) {
     go_down(state_ == State::connecting ? "timed out" : "connected, but does not answer", false);
     return;

@@ -5,12 +5,10 @@
 //  waiting ---------> connecting ---------> greeting ---------> noting ----------------------> up
 //           adopt()          their instance is recorded, hello        their first frame
 //  waiting ---------> noting --------------------------> answered -------------------> up
-//           connect          opened, hello          their refusal
-//  waiting ---------> connecting ---------> greeting -------------> waiting
 //  any: closed, damaged, silent, refused ---> waiting
 //  any: close() ---> closed
-// Line 1 is the node with the smaller id. It tries again after a back-off with jitter. Line 2 is the node with the
-// greater id. Line 3 is the same node after a long wait: it connects only to learn whether it is still a member.
+// Both nodes connect while there is no link, after a back-off with jitter: one of them may have a stale address. The
+// node with the greater id waits longer, and the other one decides when two connections cross.
 //
 // Invariants:
 // 1. Messages are delivered only while the link is up, and only from the instance that did the handshake.
@@ -78,6 +76,8 @@ class Link final : public ConnectionOwner {
   [[nodiscard]] Hello own_hello() const;
   /// Checks a hello that judge_hello() accepted: it must be newer than the connection that this link has.
   [[nodiscard]] std::optional<Refusal> judge_again(const Hello& hello) const;
+  /// Call it for a hello that judge_again() accepted. Refuses it if this node's own connection is to be the link.
+  [[nodiscard]] std::optional<Refusal> judge_side(const Hello& hello);
   /// Takes over an accepted connection whose hello was accepted.
   void adopt(std::unique_ptr<Connection> connection, const Hello& hello);
   /// The peer's instance is durable here: the handshake continues.
@@ -99,7 +99,8 @@ class Link final : public ConnectionOwner {
   void on_lost(Connection& connection, const Loss& loss) override;
 
   [[nodiscard]] bool has_room(Channel channel, std::size_t bytes) const;
-  [[nodiscard]] bool connects() const { return context_.config.self < peer_.node; }
+  [[nodiscard]] bool connects_first() const { return context_.config.self < peer_.node; }
+  [[nodiscard]] Duration least_back_off() const;
   void connect(std::uint64_t token);
   void handle_greeting(const Frame& frame);
   void handle_refusal(const Frame& frame);
@@ -117,7 +118,6 @@ class Link final : public ConnectionOwner {
   void go_down(std::string why, bool patient);
   void damaged(std::string_view what);
   void schedule_connect(bool patient);
-  void schedule_question();
   void arm(Instant deadline);
   void on_timer(std::uint64_t token);
   void request_flush();
@@ -136,7 +136,8 @@ class Link final : public ConnectionOwner {
   Version peer_version_ = 0;        ///< as which that instance runs
   std::uint64_t peer_attempt_ = 0;  ///< the newest connection of that instance
   bool accepted_ = false;           ///< the peer made this connection
-  std::uint64_t attempt_ = 0;       ///< counts this node's own connections
+  std::uint64_t attempt_ = 0;       ///< counts the connections of both sides
+  bool refused_crossing_ = false;   ///< the peer's last connection crossed one of this node
   std::string reported_rejection_;
 
   env::TimerId timer_ = 0;

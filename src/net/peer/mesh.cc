@@ -109,7 +109,7 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
   void on_frame(Connection& connection, Frame& frame) override;
   void on_lost(Connection& connection, const Loss& loss) override;
 
-  [[nodiscard]] std::optional<Refusal> judge(const Hello& hello) const;
+  [[nodiscard]] std::optional<Refusal> judge(const Hello& hello);
   void answer_question(Arrival& arrival, std::string_view joining);
   void close_links(Instant now);
   void clear_closed(std::uint64_t) { clear_in_order(closed_links_); }
@@ -188,8 +188,8 @@ void NodeMesh::on_frame(Connection& connection, Frame& frame) {
   find(hello->from)->adopt(remove(connection), *hello);
 }
 
-std::optional<Refusal> NodeMesh::judge(const Hello& hello) const {
-  const Link* link = find(hello.from);
+std::optional<Refusal> NodeMesh::judge(const Hello& hello) {
+  Link* link = find(hello.from);
   const Hello self{.cluster = context_.config.cluster,
                    .from = context_.config.self,
                    .instance = context_.config.instance,
@@ -205,11 +205,10 @@ std::optional<Refusal> NodeMesh::judge(const Hello& hello) const {
   if (link == nullptr) {  // only with an injected bug
     return Refusal{RefusalCode::unknown_node, "unknown node"};
   }
-  if (hello.from > context_.config.self) {
-    return Refusal{RefusalCode::wrong_side, "node " + hex(hello.from.value()) + " has to wait for node " +
-                                                hex(context_.config.self.value()) + " to connect"};
+  if (std::optional<Refusal> refusal = link->judge_again(hello)) {
+    return refusal;
   }
-  return link->judge_again(hello);
+  return link->judge_side(hello);
 }
 
 void NodeMesh::refuse(Arrival& arrival, const Hello& hello, const Refusal& refusal) {
@@ -219,11 +218,13 @@ void NodeMesh::refuse(Arrival& arrival, const Hello& hello, const Refusal& refus
   arrival.deadline = context_.clock.now() + kRefusedLimit;
   arrival.connection->send(FrameType::refusal, context_.config.instance.incarnation, encode_refusal(refusal));
   arm_timer();
-  const bool only_asks = hello.from > context_.config.self && find(hello.from) != nullptr;
-  if (refusal.code == RefusalCode::older_attempt || only_asks) {
-    return;  // the peer only asks about its membership; this side's own attempts report the same problem
+  if (refusal.code == RefusalCode::older_attempt || refusal.code == RefusalCode::wrong_side) {
+    return;
   }
-  Link* link = refusal.code == RefusalCode::wrong_cluster ? nullptr : find(hello.from);
+  Link* link = find(hello.from);
+  if (link != nullptr && link->is_up() && refusal.code == RefusalCode::wrong_cluster) {
+    link = nullptr;  // a node of another cluster has the id of a member
+  }
   if (link != nullptr) {
     link->report_rejection(refusal.text);
   } else {

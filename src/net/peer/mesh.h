@@ -8,7 +8,7 @@
 // 3. Each pair has one heartbeat. A peer is down after a reset, or after a silence longer than the limit.
 // 4. An instance older than one that this node has ever accepted is refused, also after a restart.
 // 5. All messages of a loop iteration leave in one write per peer.
-// Of two nodes, the one with the smaller id connects. Format: docs/internals/formats/peer.md.
+// Either node of a pair may open the connection. Format: docs/internals/formats/peer.md.
 // Owned by the node's host, on the loop.
 
 #include <cstdint>

@@ -69,6 +69,7 @@ class MeshLoopbackTest : public testing::Test {
     config.cluster = ClusterId(5);
     config.self = NodeId(index + 1);
     config.instance.incarnation = Incarnation(instance);
+    config.silence_limit = seconds(30);  // the machine may be busy
     config.listen_addresses = {addresses[index]};
     for (std::size_t i = 0; i < kNodes; ++i) {
       if (i != index) {

@@ -27,6 +27,11 @@ std::string address_of(NodeId node) { return "n" + std::to_string(node.value()) 
 /// One node: its mesh and the events that it got.
 struct Node : MeshEvents, TraceSink {
   Node(FakeLoop& loop_, FakeNetwork& network_) : loop(loop_), network(network_) {}
+  ~Node() override {
+    std::erase_if(network.listeners, [this](const auto& listener) {
+      return dynamic_cast<void*>(listener.second) == dynamic_cast<void*>(mesh.get());
+    });
+  }
 
   void on_message(NodeId from, Channel channel, GroupId group, Buffer message) override {
     EXPECT_TRUE(mesh->is_up(from));
@@ -216,8 +221,8 @@ TEST_F(MeshTest, ARecycledAddressIsRefused) {
   other.listen_addresses = {address_of(NodeId(2))};
   auto three = start(other);
   network.run(seconds(3));
-  EXPECT_EQ(one->log,
-            std::vector<std::string>{"rejected 2: wrong node: node 1 looked for node 2 where node 3 answers"});
+  EXPECT_EQ(one->log, (std::vector<std::string>{"rejected 2: wrong node: node 1 looked for node 2 where node 3 answers",
+                                                "rejected 3: unknown node: 3 is not a member that node 1 knows"}));
   EXPECT_FALSE(three->mesh->is_up(NodeId(1)));
 }
 
@@ -243,7 +248,7 @@ TEST_F(MeshTest, OfTwoNodesWithOneIdTheOlderIncarnationIsRefused) {
                                      "incarnation 10, node 2 already knows incarnation 11"});
 }
 
-// C-12: the node with the greater id waits for a connection, but still learns why it is refused.
+// C-12: the refused node learns why, whichever id it has.
 TEST_F(MeshTest, AKnownNodeWithAnotherDataDirectoryIsRefused) {
   for (const NodeId lost : {NodeId(1), NodeId(2)}) {
     const NodeId whole = lost == NodeId(1) ? NodeId(2) : NodeId(1);
@@ -367,7 +372,7 @@ TEST_F(MeshTest, AnOlderConnectionOfTheSameIncarnationIsRefusedQuietly) {
   EXPECT_EQ(two->log.back(), "up 1 instance 11") << "it sent a frame, so it has accepted";
 }
 
-TEST_F(MeshTest, TheGreaterIdHasToWait) {
+TEST_F(MeshTest, AnOlderProgramWithTheGreaterIdHasToWait) {
   one = start(config(NodeId(1), 11, {NodeId(2)}));
   Stranger eager;
   eager.stream = network.connect(address_of(NodeId(1)), eager);
@@ -376,6 +381,83 @@ TEST_F(MeshTest, TheGreaterIdHasToWait) {
   network.deliver();
   EXPECT_EQ(eager.refusal().code, RefusalCode::wrong_side);
   EXPECT_FALSE(one->mesh->is_up(NodeId(2)));
+}
+
+TEST_F(MeshTest, OneWorkingAddressIsEnoughForALink) {
+  struct Silent : env::AcceptEvents {
+    env::StreamEvents& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view) override {
+      streams.push_back(std::move(stream));
+      return events;
+    }
+    Stranger events;
+    std::vector<std::unique_ptr<env::Stream>> streams;
+  } silent;
+  ASSERT_TRUE(network.listen("silent:2380", silent));
+  for (const char* stale : {"nobody:2380", "silent:2380"}) {
+    MeshConfig with = config(NodeId(1), 11, {});
+    with.peers = {{NodeId(2), stale}};
+    with.silence_limit = seconds(30);  // its own hello stays without an answer
+    one = start(with);
+    two = start(config(NodeId(2), 22, {NodeId(1)}));
+    network.run(seconds(2));
+    EXPECT_TRUE(one->send(NodeId(2), "there"));
+    EXPECT_TRUE(two->send(NodeId(1), "back"));
+    network.run(seconds(60));
+    EXPECT_EQ(one->log, std::vector<std::string>{"up 2 instance 22"}) << stale;
+    EXPECT_EQ(two->log, std::vector<std::string>{"up 1 instance 11"}) << stale;
+    EXPECT_EQ(one->messages.size() + two->messages.size(), 2U);
+    one.reset();
+    two.reset();
+  }
+}
+
+TEST_F(MeshTest, TheGreaterIdIsCheckedWhenItConnects) {
+  MeshConfig with = config(NodeId(1), 11, {});
+  with.peers = {{NodeId(2), "nobody:2380"}};
+  one = start(with);
+  ASSERT_TRUE(one->met.note(NodeId(2), {Incarnation(22), 7, 1}));
+  with = config(NodeId(2), 99, {NodeId(1)});
+  with.instance.birth = 8;
+  two = start(with);
+  network.run(seconds(10));
+  ASSERT_EQ(two->log.size(), 1U);
+  EXPECT_TRUE(two->log[0].starts_with("rejected 1: lost data: node 2")) << two->log[0];
+  EXPECT_FALSE(one->mesh->is_up(NodeId(2)));
+}
+
+TEST_F(MeshTest, TwoHellosThatCrossLeaveOneLink) {
+  one = start(config(NodeId(1), 11, {}));
+  two = start(config(NodeId(2), 22, {NodeId(1)}));
+  loop.advance_to(loop.next_deadline());  // node 2 connects
+  one->mesh->set_peer({NodeId(2), address_of(NodeId(2))});
+  network.deliver();
+  EXPECT_TRUE(one->mesh->is_up(NodeId(2)));
+  network.run(seconds(10));
+  EXPECT_EQ(one->log, std::vector<std::string>{"up 2 instance 22"});
+  EXPECT_EQ(two->log, std::vector<std::string>{"up 1 instance 11"});
+  EXPECT_EQ(network.streams.size(), 2U);
+}
+
+TEST_F(MeshTest, AStreamWithLimitsOfItsOwnMayTakeLongToOpen) {
+  network.black_hole = true;
+  one = start(config(NodeId(1), 11, {NodeId(2)}));
+  Inquiry inquiry(loop, loop, network, [] {});
+  inquiry.ask({"slow:2380"}, seconds(1));
+  const std::vector<FakeStream*> opening = network.streams;
+  for (FakeStream* stream : opening) {
+    stream->has_limits = stream->has_tls = true;
+  }
+  network.run(seconds(20));
+  ASSERT_EQ(network.streams, opening);
+  for (FakeStream* stream : opening) {
+    stream->events->on_opened();
+  }
+  network.run(seconds(20));  // the other side checks the certificate
+  EXPECT_EQ(network.connects[address_of(NodeId(2))], 1);
+  EXPECT_TRUE(inquiry.outcomes().empty());
+  network.run(seconds(11));
+  EXPECT_GT(network.connects[address_of(NodeId(2))], 1);
+  EXPECT_EQ(inquiry.outcomes().size(), 1U);
 }
 
 TEST_F(MeshTest, MessagesBeforeTheHandshakeAreIgnored) {
@@ -643,7 +725,8 @@ TEST_F(MeshTest, UnknownConnectionsDoNotBlockThePort) {
 
 TEST_F(MeshTest, ANewPeerIsLinkedAndAMovedOneIsFoundAgain) {
   one = start(config(NodeId(1), 11, {}));
-  two = start(config(NodeId(2), 22, {NodeId(1)}));
+  two = start(config(NodeId(2), 22, {}));
+  two->mesh->set_peer({NodeId(1), "nowhere:2380"});
   network.run(seconds(1));
   EXPECT_FALSE(one->mesh->is_up(NodeId(2)));
   one->mesh->set_peer({NodeId(2), "nowhere:2380"});
@@ -672,14 +755,12 @@ TEST_F(MeshTest, ARetiredPeerGetsTheLastMessagesAndIsRefusedForGood) {
   EXPECT_TRUE(two->mesh->links().empty());
 }
 
-TEST_F(MeshTest, ARemovedNodeThatWaitsForAConnectionAsksInTheEnd) {
+TEST_F(MeshTest, ARemovedNodeWithTheGreaterIdLearnsItToo) {
   one = start(config(NodeId(1), 11, {}));
   one->mesh->retire(NodeId(2));
   network.run(seconds(2));
   two = start(config(NodeId(2), 22, {NodeId(1)}));
-  network.run(seconds(4));
-  EXPECT_TRUE(two->log.empty());
-  network.run(seconds(4));
+  network.run(seconds(1));
   ASSERT_FALSE(two->log.empty());
   EXPECT_TRUE(two->log.back().starts_with("removed: ")) << two->log.back();
 }

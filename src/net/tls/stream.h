@@ -66,6 +66,7 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   [[nodiscard]] std::size_t unsent_bytes() const override;
   void set_reading(bool reads) override;
   [[nodiscard]] std::string_view peer_common_name() const override;
+  [[nodiscard]] bool limits_opening() const override { return below_ != nullptr && below_->limits_opening(); }
   [[nodiscard]] bool is_encrypted() const override { return session_ != nullptr; }
 
   [[nodiscard]] const std::string& remote() const { return remote_; }
