@@ -382,6 +382,9 @@ void Node::on_service_ready() {
   if (++parts_->services_ready < services_and_roster || parts_->stopping) {
     return;
   }
+  if (protocol_.keeps_log()) {
+    log_.info("published local member to cluster through raft", {{"local-member-id", hex_id(identity_.self.value())}});
+  }
   log_.info("ready to serve client requests", {{"clients", join(options_.listen_client_urls)}});
   parts_->home.systemd->ready();
   parts_->is_ready = true;
@@ -470,12 +473,29 @@ void Node::on_peer_rejected(NodeId node, std::string_view why) {
   log_.warn("peer rejected", {{"member", name_of(node)}, {"why", std::string(why)}});
 }
 
+/// Scripts wait for these texts of etcd: docs/operating/operations.md, "Lines that scripts wait for".
+void Node::on_link_news(NodeId node, peer::LinkNews news) {
+  const Field self{"local-member-id", hex_id(identity_.self.value())};
+  const Field other{"remote-peer-id", hex_id(node.value())};
+  switch (news) {
+    case peer::LinkNews::established:
+      log_.info("established TCP streaming connection with remote peer", {self, other});
+      break;
+    case peer::LinkNews::taken_for_another: log_.warn("ignored streaming request; ID mismatch", {self, other}); break;
+    case peer::LinkNews::other_cluster:
+      log_.warn("request sent was ignored by remote peer due to cluster ID mismatch",
+                {self, other, {"error", "cluster ID mismatch"}});
+      break;
+  }
+}
+
 void Node::on_removed(std::string_view why) {
   if (!removed_) {
     removed_ = true;
     log_.warn("this member was removed from the cluster",
               {{"member", hex_id(identity_.self.value())},
                {"cluster", hex_id(identity_.cluster.value())},
+               {"error", "the member has been permanently removed from the cluster"},
                {"why", std::string(why)},
                {"next", "to use this machine again, remove '" + options_.data_dir +
                             "' and add it as a new member (etcdctl member add)"}});

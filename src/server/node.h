@@ -37,6 +37,7 @@ class Node final : public group::HostEvents, public TraceSink {
 
   void on_stopped(const Error& why) override;
   void on_peer_rejected(NodeId node, std::string_view why) override;
+  void on_link_news(NodeId node, peer::LinkNews news) override;
   void on_removed(std::string_view why) override;
   group::Standing on_join_asked(std::string_view urls) override;
   void trace(const TraceEvent& event) override;

@@ -35,6 +35,12 @@ int complain(const Error& error, int code) {
   return code;
 }
 
+/// Scripts that read the log wait for the level `fatal`.
+int end_with(const Error& error, EventLog& log) {
+  log.write(Level::fatal, "this node ends", {{"error", error.text}});
+  return complain(error, 1);
+}
+
 /// --NAME-url of each service, and its own flags.
 std::vector<FlagSpec> flags_of(std::span<const ExtraService> services) {
   std::vector<FlagSpec> flags;
@@ -152,10 +158,10 @@ int serve_main(std::span<const std::string> arguments, std::span<const ExtraServ
     return complain(completed.error(), 2);
   }
   if (const Status unused = check_zookeeper_data(parsed->options); !unused) {
-    return complain(unused.error(), 1);
+    return end_with(unused.error(), log);
   }
   if (const Status made = make_zookeeper_directories(parsed->options.zookeeper); !made) {
-    return complain(made.error(), 1);
+    return end_with(made.error(), log);
   }
   log_flag_warnings(*parsed, log);
   const std::string directory = parsed->options.data_dir;
@@ -164,11 +170,11 @@ int serve_main(std::span<const std::string> arguments, std::span<const ExtraServ
   }
   const bool has_other_services = !extra.empty() || serves_zookeeper(options) || options.groups > 1;
   if (const Status taken = take_over_restored_folder(options, has_other_services, log); !taken) {
-    return complain(taken.error(), 1);
+    return end_with(taken.error(), log);
   }
   Result<std::unique_ptr<Node>> node = Node::open(std::move(parsed->options), extra, log);
   if (!node) {
-    return complain(with_directory(node.error(), directory), 1);
+    return end_with(with_directory(node.error(), directory), log);
   }
   g_node = node->get();
   std::signal(SIGTERM, on_signal);
@@ -176,7 +182,7 @@ int serve_main(std::span<const std::string> arguments, std::span<const ExtraServ
   std::signal(SIGPIPE, SIG_IGN);
   const Status ended = (*node)->run();
   g_node = nullptr;
-  return ended ? 0 : complain(with_directory(ended.error(), directory), 1);
+  return ended ? 0 : end_with(with_directory(ended.error(), directory), log);
 }
 
 }  // namespace quorate::server

@@ -167,7 +167,8 @@ Status EtcdService::learn_members() {
     consensus::MemberUrls member = consensus::member_urls_from_text(node, text.view());
     const bool was_removed = member.urls.empty();
     if (node == identity.self && was_removed) {
-      known = fail(ErrorCode::foreign, "member " + hex_id(identity.self.value()) + " was removed from cluster " +
+      known = fail(ErrorCode::foreign, "the member has been permanently removed from the cluster: member " +
+                                           hex_id(identity.self.value()) + " was removed from cluster " +
                                            hex_id(identity.cluster.value()) +
                                            " and cannot come back under this id; remove '" + node_.options.data_dir +
                                            "' and add the node as a new member (etcdctl member add)");

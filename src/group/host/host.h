@@ -134,6 +134,7 @@ class HostEvents {
   virtual ~HostEvents() = default;
   virtual void on_stopped(const Error& why) = 0;
   virtual void on_peer_rejected(NodeId node, std::string_view why) = 0;
+  virtual void on_link_news(NodeId /*node*/, peer::LinkNews /*news*/) {}
   /// This node is no longer a member of the cluster. It may run until it is stopped, but the members ignore it.
   virtual void on_removed(std::string_view why) = 0;
   /// A node with these peer URLs has no data, and asks to be added to the cluster.

@@ -77,6 +77,7 @@ class HostRuntime final : public Host,
   void on_peer_up(NodeId node, Incarnation incarnation) override;
   void on_peer_down(NodeId node, Incarnation incarnation, std::string_view why) override;
   void on_peer_rejected(NodeId node, std::string_view why) override;
+  void on_link_news(NodeId node, peer::LinkNews news) override { events_.on_link_news(node, news); }
   void on_removed(std::string_view why) override;
   [[nodiscard]] Buffer describe_members(std::string_view joining) override;
 

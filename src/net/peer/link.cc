@@ -154,6 +154,9 @@ void Link::handle_refusal(const Frame& frame) {
   }
   const std::string waits = reported_rejection_.empty() ? "has not connected yet" : reported_rejection_;
   go_down(is_wrong_side ? waits : refusal->text, repairable);
+  if (refusal->code == RefusalCode::wrong_cluster) {
+    context_.events.on_link_news(peer_.node, LinkNews::other_cluster);
+  }
   if (refusal->code == RefusalCode::removed) {
     context_.events.on_removed(refusal->text);
   }
@@ -268,6 +271,7 @@ void Link::come_up() {
   }
   arm(std::min(next_heartbeat_, last_heard_ + context_.config.silence_limit));
   trace("peer.link_up", peer_instance_.incarnation.value());
+  context_.events.on_link_news(peer_.node, LinkNews::established);
   context_.events.on_peer_up(peer_.node, peer_instance_.incarnation);
 }
 

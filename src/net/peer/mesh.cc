@@ -222,6 +222,9 @@ void NodeMesh::refuse(Arrival& arrival, const Hello& hello, const Refusal& refus
     return;
   }
   Link* link = find(hello.from);
+  if (link != nullptr && refusal.code == RefusalCode::wrong_node) {
+    context_.events.on_link_news(hello.from, LinkNews::taken_for_another);
+  }
   if (link != nullptr && link->is_up() && refusal.code == RefusalCode::wrong_cluster) {
     link = nullptr;  // a node of another cluster has the id of a member
   }

@@ -93,6 +93,13 @@ struct LinkStatus {
 /// The lowest version of this node, which runs as `own`, and of the peers that are linked.
 [[nodiscard]] Version lowest_version(Version own, std::span<const LinkStatus> links);
 
+/// Outcomes of a handshake that tell a node whether it is the member that the others expect.
+enum class LinkNews : std::uint8_t {
+  established,
+  taken_for_another,  ///< a peer has connected, and expected another member at this address
+  other_cluster,      ///< this node has connected, and another cluster answers at the peer's address
+};
+
 class MeshEvents {
  public:
   virtual ~MeshEvents() = default;
@@ -102,6 +109,8 @@ class MeshEvents {
   virtual void on_peer_down(NodeId node, Incarnation incarnation, std::string_view why) = 0;
   /// One side refused the other for a reason that an operator must repair (wrong cluster, same id twice).
   virtual void on_peer_rejected(NodeId node, std::string_view why) = 0;
+  /// For the log. Repeated with each handshake.
+  virtual void on_link_news(NodeId /*node*/, LinkNews /*news*/) {}
   /// A peer says that this node was removed from the cluster.
   virtual void on_removed(std::string_view why) = 0;
   /// The answer to a node that wants to join: the members, in the host's own format. `joining`: see encode_question().

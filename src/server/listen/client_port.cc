@@ -78,9 +78,10 @@ Status ClientPort::listen(const std::vector<Url>& urls, ClientListener& clients)
     }
     if (url.is_secure()) {
       log_.info("serving client traffic securely", {{"traffic", "grpc+http"}, {"address", url.address()}});
-    } else if (!url.is_loopback()) {
-      log_.warn("serving client traffic insecurely; this is strongly discouraged!",
-                {{"traffic", "http"}, {"address", url.address()}});
+    } else {
+      log_.write(url.is_loopback() ? Level::info : Level::warn,
+                 "serving client traffic insecurely; this is strongly discouraged!",
+                 {{"traffic", "http"}, {"address", url.address()}});
     }
   }
   return {};

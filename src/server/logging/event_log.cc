@@ -43,6 +43,7 @@ std::string_view level_name(Level level) {
     case Level::info: return "info";
     case Level::warn: return "warn";
     case Level::error: return "error";
+    case Level::fatal: return "fatal";
   }
   return "info";
 }
@@ -53,6 +54,7 @@ spdlog::level::level_enum spdlog_level(Level level) {
     case Level::info: return spdlog::level::info;
     case Level::warn: return spdlog::level::warn;
     case Level::error: return spdlog::level::err;
+    case Level::fatal: return spdlog::level::critical;
   }
   return spdlog::level::info;
 }
@@ -97,8 +99,8 @@ struct EventLog::Lines {
 EventLog::EventLog(LogFormat format, std::string_view level, LogSinks outputs) : lines_(std::make_unique<Lines>()) {
   lines_->logger = std::make_unique<spdlog::logger>("quorate", outputs.begin(), outputs.end());
   lines_->logger->set_pattern("%v");
-  const bool is_silent = level == "panic" || level == "fatal";
-  lines_->logger->set_level(is_silent ? spdlog::level::off : spdlog::level::from_str(std::string(level)));
+  const bool is_highest = level == "panic" || level == "fatal";
+  lines_->logger->set_level(is_highest ? spdlog::level::critical : spdlog::level::from_str(std::string(level)));
   lines_->logger->flush_on(spdlog::level::debug);
   const bool is_for_people = format == LogFormat::automatic && isatty(STDERR_FILENO) != 0;
   lines_->format = is_for_people ? LogFormat::automatic : format == LogFormat::console ? format : LogFormat::json;
@@ -113,6 +115,9 @@ void EventLog::write_line(Level level, std::string_view message, std::span<const
   }
   std::string text;
   const bool is_for_people = lines_->format == LogFormat::automatic;
+  if (level == Level::fatal && is_for_people) {
+    return;  // the program's last words on the terminal say the same
+  }
   const auto add = [&text, is_for_people](std::string_view name, std::string_view value) {
     if (is_for_people) {
       text += fmt::format(" {}={}", name, needs_quotes(value) ? json_string(value) : value);

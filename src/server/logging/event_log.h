@@ -18,13 +18,13 @@
 
 namespace quorate::server {
 
-enum class Level : std::uint8_t { debug, info, warn, error };
+enum class Level : std::uint8_t { debug, info, warn, error, fatal };
 
 using Field = std::pair<std::string_view, std::string>;
 
 class EventLog {
  public:
-  /// `level`: lines below it are left out. There are none of the levels panic and fatal.
+  /// `level`: lines below it are left out. There are none of the level panic.
   EventLog(LogFormat format, std::string_view level, LogSinks outputs);
   ~EventLog();
   EventLog(const EventLog&) = delete;
