@@ -169,3 +169,13 @@ def test_refuses_what_is_not_a_whole_directory(tmp_path, start_etcd, name, direc
             file.unlink()
     assert complaint in run_import(tmp_path / directory, f"--data-dir={tmp_path / 'new'}", code=1), name
     assert not (tmp_path / "new").exists()
+
+
+@pytest.mark.parametrize("state", ["new", "existing"])
+def test_a_member_that_is_pointed_at_etcd_names_the_way_to_move(tmp_path, start_etcd, state):
+    with Cluster(tmp_path / "cluster", size=2, extra_flags=[f"--initial-cluster-state={state}"]) as cluster:
+        ours, theirs = cluster.nodes
+        start_etcd(tmp_path / "etcd", theirs.peer_port, "--heartbeat-interval=10", "--election-timeout=50")
+        ours.start()
+        wait_for(lambda: "quorate import etcd" in ours.log(), 30, "the advice")
+        assert "checksum" not in ours.log()

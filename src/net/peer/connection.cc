@@ -9,6 +9,10 @@ namespace {
 /// With TLS 1.3 a stream is open before the other side has checked our certificate. That check may look up names.
 constexpr Duration kCertificateCheckLimit = std::chrono::seconds(30);
 
+constexpr std::string_view kAnswersHttp =
+    "answers with HTTP, so it is a member of etcd, or a port for clients. Quorate cannot join a cluster of etcd: to "
+    "move, stop all its members and run `quorate import etcd` (docs/etcd/moving-from-etcd.md)";
+
 }  // namespace
 
 Duration Connection::answer_limit(Duration usual) const {
@@ -38,6 +42,11 @@ void Connection::on_opened() {
 
 void Connection::on_bytes(Buffer bytes) {
   if (closed_) {
+    return;
+  }
+  if (!std::exchange(has_heard_, true) && bytes.view().starts_with("HTTP/1.")) {
+    closed_ = true;
+    owner_->on_lost(*this, Loss{.detail = kAnswersHttp, .is_foreign = true});
     return;
   }
   owner_->on_heard(*this, bytes.size());

@@ -27,6 +27,7 @@ struct Loss {
   bool by_damage = false;  ///< the bytes broke the format; otherwise the stream closed
   env::CloseReason reason = env::CloseReason::local;
   std::string_view detail;  ///< text for log lines
+  bool is_foreign = false;  ///< another kind of server has answered; `detail` says what to do
 };
 
 class ConnectionOwner {
@@ -78,6 +79,7 @@ class Connection final : public env::StreamEvents {
   std::unique_ptr<env::Stream> stream_;
   FrameReader reader_;
   bool is_open_ = false;
+  bool has_heard_ = false;
   bool closed_ = false;
 };
 

@@ -311,6 +311,11 @@ void Link::on_lost(Connection& /*connection*/, const Loss& loss) {
     damaged(loss.detail);
     return;
   }
+  if (loss.is_foreign) {
+    report_rejection(loss.detail);
+    go_down(std::string(loss.detail), true);
+    return;
+  }
   if (loss.reason == env::CloseReason::refused) {
     // The host answers, so its process is starting or was just killed. Try often; it costs little.
     back_off_ = std::min(back_off_, std::max(least_back_off(), context_.config.reconnect_max / 8));
