@@ -50,7 +50,7 @@ TEST_F(LogOutputsTest, LinesHaveZapsFormInEachFile) {
     log.info("hello", {{"name", "a \"b\""}});
   }
   const std::regex line(
-      R"(\{"level":"info","ts":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z","caller":"server/log_outputs_test\.cc:\d+",)"
+      R"(\{"level":"info","ts":"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}Z","caller":"server/logging/log_outputs_test\.cc:\d+",)"
       R"("msg":"hello","name":"a \\"b\\""\}\n)");
   const std::string text = read(path("a.log"));
   EXPECT_TRUE(std::regex_match(text.substr(0, text.find('\n') + 1), line)) << text;
@@ -65,7 +65,7 @@ TEST_F(LogOutputsTest, TheConsoleFormIsZaps) {
     log.info("no fields");
   }
   const std::regex lines(
-      "[-0-9]{10}T[:0-9]{8}\\.[0-9]{6}Z\twarn\tserver/log_outputs_test\\.cc:[0-9]+\thello\t"
+      "[-0-9]{10}T[:0-9]{8}\\.[0-9]{6}Z\twarn\tserver/logging/log_outputs_test\\.cc:[0-9]+\thello\t"
       "\\{\"name\":\"x\"\\}\n[^\n]*\tno fields\n");
   EXPECT_TRUE(std::regex_match(read(path("a.log")), lines)) << read(path("a.log"));
 }

@@ -373,7 +373,7 @@ TEST(znode_store, a_multi_that_fails_leaves_the_text_of_a_quota_as_it_was) {
   world.create(client, {.path = "/zookeeper/quota/a"});
   world.create(client, {.path = "/zookeeper/quota/a/zookeeper_stats", .data = "x"});
   const std::uint64_t before = world.store->tree().nodes().data_bytes();
-  const Creation limits{.path = "/zookeeper/quota/a/zookeeper_limits", .data = "count=9"};
+  const test::Creation limits{.path = "/zookeeper/quota/a/zookeeper_limits", .data = "count=9"};
   world.write(client, Operation::multi,
               test::multi_body({{Operation::create, test::create_body(limits)},
                                 {Operation::check, test::check_body("/missing", 0)}}));
