@@ -161,7 +161,9 @@ void MultiPaxosCore::on(NodeId from, const LearnRequest& message) {
     send_snapshot(from, message.first);
     return;
   }
-  const LogIndex end = std::min(message.last, decided_told_to(from));
+  // A change that is chosen waits for the notes of the new voters. One of them may have missed its Accept.
+  const Follower* const follower = lead_ ? find_follower(from) : nullptr;
+  const LogIndex end = std::min(message.last, follower != nullptr ? decided_for(*follower) : decided_told_to(from));
   if (message.first > end) {
     trace(TracePoint::stale_message_ignored, from.value(), Ballot::of(message.ballot).round);
     return;
