@@ -18,9 +18,13 @@ std::string_view token_of(const rpc::Call& call) {
   return token;
 }
 
-/// These calls are checked on the newest state, so their token must be valid in that state.
+/// These calls are checked on the newest state, so their token must be valid in that state. Calls with keys need no
+/// read round for that: they carry the revision of their token's state, and are refused if it is old.
 bool needs_newest_token(MethodId method) {
-  return is_member_change(method) || method == MethodId::move_leader || method == MethodId::lease_time_to_live;
+  using enum MethodId;
+  const bool is_about_users = method >= auth_enable && method <= role_revoke_permission;
+  return is_about_users || is_member_change(method) || method == move_leader || method == compact || method == alarm ||
+         method == lease_grant || method == lease_revoke || method == lease_time_to_live || method == lease_leases;
 }
 
 /// These calls tell why a member does not serve, so they never wait for it.

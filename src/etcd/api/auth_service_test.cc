@@ -174,8 +174,12 @@ TEST_F(AuthApiTest, a_member_that_catches_up_identifies_its_client_afterwards) {
   EXPECT_EQ(outcome(stream), "OK");
 }
 
-TEST_F(AuthApiTest, an_ended_token_moves_no_leader_and_shows_no_lease) {
-  for (const char* path : {"/etcdserverpb.Maintenance/MoveLeader", "/etcdserverpb.Lease/LeaseTimeToLive"}) {
+TEST_F(AuthApiTest, an_ended_token_has_no_effect_at_a_member_that_was_behind) {
+  for (const char* path :
+       {"/etcdserverpb.Maintenance/MoveLeader", "/etcdserverpb.Lease/LeaseTimeToLive", "/etcdserverpb.Auth/AuthDisable",
+        "/etcdserverpb.Auth/UserChangePassword", "/etcdserverpb.Auth/RoleRevokePermission", "/etcdserverpb.KV/Compact",
+        "/etcdserverpb.Maintenance/Alarm", "/etcdserverpb.Lease/LeaseGrant", "/etcdserverpb.Lease/LeaseRevoke",
+        "/etcdserverpb.Lease/LeaseLeases"}) {
     service.known_tokens.add("root", "root.1", {}, time.now());
     const std::int32_t stream = unary(path, pb::StatusRequest(), {{"token", "root.1"}});
     service.known_tokens.end_tokens_of("root");
@@ -282,16 +286,21 @@ TEST_F(AuthApiTest, only_the_hash_of_a_new_password_is_replicated) {
   request.set_name("x");
   request.set_password("plain");
   const std::string_view path = "/etcdserverpb.Auth/UserAdd";
-  EXPECT_EQ(outcome(unary(path, request, {{"token", "u.1"}})), "etcdserver: permission denied");
+  const auto call_as = [&](const char* token) {
+    const std::int32_t stream = unary(path, request, {{"token", token}});
+    answer_last({});  // the round for the token
+    return stream;
+  };
+  EXPECT_EQ(outcome(call_as("u.1")), "etcdserver: permission denied");
   EXPECT_TRUE(passwords.hashes.empty()) << "others do not cost the time of a hash";
-  const std::int32_t stream = unary(path, request, {{"token", "root.1"}});
+  const std::int32_t stream = call_as("root.1");
   passwords.answer();
   EXPECT_EQ(service.asked.back().what, "auth 3");
   EXPECT_EQ(auth::read_request(service.asked.back().request)->password, "hash of plain");
   answer_last({});
   EXPECT_EQ(outcome(stream), "OK");
   request.set_password(std::string(73, 'x'));
-  EXPECT_EQ(outcome(unary(path, request, {{"token", "root.1"}})), "bcrypt: password length exceeds 72 bytes");
+  EXPECT_EQ(outcome(call_as("root.1")), "bcrypt: password length exceeds 72 bytes");
 }
 
 TEST_F(AuthApiTest, a_client_may_leave_while_its_password_is_checked) {
