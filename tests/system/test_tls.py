@@ -7,6 +7,7 @@ import ssl
 import subprocess
 import threading
 import time
+import urllib.request
 
 import etcd3
 import grpc
@@ -14,7 +15,7 @@ import pytest
 
 from certificates import Authority
 from etcd_client import Client
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, Cluster, free_ports, wait_for
 
 FOR_EVERY_PROTOCOL = False
 
@@ -298,3 +299,36 @@ def test_certificates_with_the_subject_of_their_authority(tmp_path):
         expired = run(["openssl", "x509", "-req", "-CA", paths("ca"), "-CAkey", paths("ca-key"), "-days", "-1"], request)
         paths("server").write_text(expired.stdout)
         assert "certificate has expired" in own_command().stderr
+
+
+def test_an_authority_that_the_file_rejects_is_not_trusted(tmp_path):
+    """The root has signed it, and a client shows it. But the file of authorities excludes it for clients."""
+    def openssl(words):
+        subprocess.run(f"openssl {words}", shell=True, check=True, capture_output=True, cwd=tmp_path)
+
+    def issue(name, issuer, extension):
+        (tmp_path / "extensions").write_text(extension)
+        openssl(f"req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout {name}.key -subj /CN={name} -out request")
+        openssl(f"x509 -req -in request -days 2 -extfile extensions -out {name}.crt " +
+                (f"-CA {issuer}.crt -CAkey {issuer}.key" if issuer else f"-signkey {name}.key"))
+
+    def ask(name, port):
+        context = ssl.create_default_context(cafile=tmp_path / "root.crt")
+        context.load_cert_chain(tmp_path / f"{name}.crt", tmp_path / f"{name}.key")
+        return urllib.request.urlopen(f"https://127.0.0.1:{port}/version", context=context, timeout=60).status
+
+    issue("root", None, "basicConstraints=critical,CA:TRUE")
+    issue("rejected", "root", "basicConstraints=critical,CA:TRUE")
+    issue("server", "root", "subjectAltName=IP:127.0.0.1")
+    issue("good", "root", "extendedKeyUsage=clientAuth")
+    issue("bad", "rejected", "extendedKeyUsage=clientAuth")
+    openssl("x509 -in rejected.crt >> bad.crt")
+    openssl("x509 -in rejected.crt -addreject clientAuth -trustout | cat root.crt - > authorities")
+    with Cluster(tmp_path / "cluster", size=1) as cluster:
+        [node], [port] = cluster.nodes, free_ports(1)
+        node.extra_flags = [f"--listen-client-urls=http://{node.endpoint},https://127.0.0.1:{port}", f"--cert-file={tmp_path}/server.crt",
+                            f"--key-file={tmp_path}/server.key", f"--trusted-ca-file={tmp_path}/authorities", "--client-cert-auth"]
+        cluster.start()
+        assert ask("good", port) == 200
+        with pytest.raises(OSError):
+            ask("bad", port)

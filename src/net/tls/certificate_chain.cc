@@ -34,34 +34,34 @@ class ChainSearch {
   [[nodiscard]] int run() {
     X509& leaf = *X509_STORE_CTX_get0_cert(&context_);
     path_ = {&leaf};
-    return is_trusted(leaf) || reaches_authority() ? check_alone(leaf) : verdict_;
+    return is_known(leaf, false) || reaches_authority() ? check_alone(leaf) : verdict_;
   }
 
  private:
-  /// Without those that their file excludes for this purpose.
-  [[nodiscard]] std::vector<Certificate> trusted_with_name(const X509_NAME* subject) const {
+  /// From the file of authorities: those that it allows for this purpose, or those that it excludes.
+  [[nodiscard]] std::vector<Certificate> known_with_name(const X509_NAME* subject, bool are_rejected) const {
     const int purpose = is_of_client_ ? X509_TRUST_SSL_CLIENT : X509_TRUST_SSL_SERVER;
     STACK_OF(X509)* const found = X509_STORE_CTX_get1_certs(&context_, subject);
-    std::vector<Certificate> trusted;
+    std::vector<Certificate> known;
     while (Certificate next{sk_X509_shift(found)}) {
-      if (X509_check_trust(next.get(), purpose, 0) != X509_TRUST_REJECTED) {
-        trusted.push_back(std::move(next));
+      if ((X509_check_trust(next.get(), purpose, 0) == X509_TRUST_REJECTED) == are_rejected) {
+        known.push_back(std::move(next));
       }
     }
     sk_X509_free(found);
-    return trusted;
+    return known;
   }
 
-  [[nodiscard]] bool is_trusted(const X509& certificate) const {
+  [[nodiscard]] bool is_known(const X509& certificate, bool as_rejected) const {
     return std::ranges::any_of(
-        trusted_with_name(X509_get_subject_name(&certificate)),
+        known_with_name(X509_get_subject_name(&certificate), as_rejected),
         [&certificate](const Certificate& one) { return X509_cmp(one.get(), &certificate) == 0; });
   }
 
   /// True if valid issuers lead from the end of the path to a trusted one.
   [[nodiscard]] bool reaches_authority() {
     const X509_NAME* const name = X509_get_issuer_name(path_.back());
-    for (const Certificate& issuer : trusted_with_name(name)) {
+    for (const Certificate& issuer : known_with_name(name, false)) {
       if (tries_left_-- > 0 && has_issued(*issuer, true)) {
         return true;
       }
@@ -131,6 +131,9 @@ class ChainSearch {
   }
 
   [[nodiscard]] int check_alone(X509& certificate) const {
+    if (is_known(certificate, true)) {
+      return X509_V_ERR_CERT_REJECTED;
+    }
     const std::uint32_t flags = X509_get_extension_flags(&certificate);
     if ((flags & (EXFLAG_INVALID | EXFLAG_PROXY)) != 0) {
       return X509_V_ERR_INVALID_EXTENSION;
