@@ -28,7 +28,8 @@ void FrozenNodes::charge(std::size_t bytes) {
   FrozenReaders& readers = *tree_.frozen_readers();
   bytes_ += bytes;
   readers.bytes_ += bytes;
-  if (readers.bytes_ > FrozenReaders::kMostBytes && bytes_ > FrozenReaders::kFewBytes) {
+  if (readers.bytes_ >
+      (bytes_ > FrozenReaders::kFewBytes ? FrozenReaders::kMostBytes : FrozenReaders::kMostBytesOfAll)) {
     is_lost_ = true;
     links_ = decltype(links_)();
     contents_ = decltype(contents_)();

@@ -95,7 +95,8 @@ class FrozenNodes {
 class FrozenReaders {
  public:
   static constexpr std::size_t kMostBytes = 256U << 20;
-  static constexpr std::size_t kFewBytes = 1U << 20;  ///< a reader with less is not lost for the bytes of others
+  static constexpr std::size_t kFewBytes = 1U << 20;  ///< a reader with less is lost only above the next limit
+  static constexpr std::size_t kMostBytesOfAll = kMostBytes + kMostBytes / 4;
 
   [[nodiscard]] bool empty() const { return by_part_.empty(); }
   /// The stat, the data or the access list of the node is about to change.

@@ -5,9 +5,19 @@
 #include "base/assert.h"
 
 namespace quorate::znode {
+namespace {
+
+// One list may have all nodes of the tree. A multiRead must not ask for such a list again and again.
+constexpr std::uint64_t kVisitsOfAnyAnswer = 1'000'000;
+constexpr std::uint64_t kWalksOfOneList = 4;  // for rights, names, data and stats
+
+}  // namespace
 
 LongAnswer::LongAnswer(const Tree& tree, const Caller& caller, std::string bytes, std::vector<Gap> gaps)
-    : nodes_(tree, caller), bytes_(std::move(bytes)), gaps_(std::move(gaps)) {}
+    : nodes_(tree, caller),
+      bytes_(std::move(bytes)),
+      gaps_(std::move(gaps)),
+      most_visited_(kVisitsOfAnyAnswer + kWalksOfOneList * tree.nodes().size()) {}
 
 void LongAnswer::freeze() {
   using Part = FrozenNodes::Part;
@@ -28,7 +38,7 @@ void LongAnswer::measure() {
   codec::JuteWriter out;
   is_measured_ = walk(out);
   size_bytes_ += out.size();
-  if (size_bytes_ > kMostBytes) {
+  if (size_bytes_ > kMostBytes || visited_ > most_visited_) {
     error_ = ErrorCode::bad_arguments;
   }
   if (error_ != ErrorCode::ok) {

@@ -34,7 +34,8 @@ class LongAnswer {
   /// Works for one slice. Call it until is_measured().
   void measure();
   [[nodiscard]] bool is_measured() const { return is_measured_; }
-  /// When it is measured. no_auth: see Gap::Kind::check. bad_arguments: a frame cannot have so many bytes.
+  /// When it is measured. no_auth: see Gap::Kind::check. bad_arguments: a frame cannot have so many bytes,
+  /// or a multiRead walks too many nodes.
   [[nodiscard]] ErrorCode error() const { return error_; }
   /// When it is measured; 0 if there is an error.
   [[nodiscard]] std::size_t size_bytes() const { return size_bytes_; }
@@ -57,6 +58,7 @@ class LongAnswer {
   FrozenNodes nodes_;
   const std::string bytes_;
   std::vector<Gap> gaps_;
+  const std::uint64_t most_visited_;  ///< while it is measured
   // The place of the walk.
   std::size_t offset_ = 0;  ///< in bytes_
   std::size_t gap_ = 0;

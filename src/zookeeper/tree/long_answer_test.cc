@@ -140,6 +140,27 @@ TEST_F(LongAnswerTest, AnAnswerThatFitsNoFrameIsAnError) {
   EXPECT_EQ(result.long_body->error(), ErrorCode::bad_arguments);
 }
 
+TEST_F(LongAnswerTest, AMultiReadCannotWalkOneListWithoutEnd) {
+  fill(10'000, 0);
+  const test::MultiOperation list{Operation::get_children, test::read_body("/d")};
+  const ReadResult result = read(Operation::multi_read, test::multi_body(std::vector(200, list)));
+  ASSERT_NE(result.long_body, nullptr);
+  EXPECT_EQ(result.long_body->read_all().size(), 0U);
+  EXPECT_EQ(result.long_body->error(), ErrorCode::bad_arguments);
+}
+
+TEST_F(LongAnswerTest, ManyModestReadersHaveALimitToo) {
+  constexpr std::size_t kBytes = FrozenReaders::kFewBytes * 3 / 4;
+  const NodeIndex large = create("/large", std::string(kBytes, 'x'));
+  const test::MultiOperation get{Operation::get_data, test::read_body("/large")};
+  std::vector<std::shared_ptr<LongAnswer>> answers;
+  while (answers.size() < FrozenReaders::kMostBytesOfAll / kBytes + 10) {
+    answers.push_back(read(Operation::multi_read, test::multi_body({get, get})).long_body);
+  }
+  tree->set_data(large, "/large", "", {++zxid, 0});
+  EXPECT_GE(std::ranges::count_if(answers, &LongAnswer::is_lost), 10);
+}
+
 TEST_F(LongAnswerTest, ReadersThatKeepTooMuchOfAnOldStateAreLost) {
   constexpr std::size_t kBytes = 8U << 20;
   constexpr std::size_t kFitting = FrozenReaders::kMostBytes / kBytes - 1;
