@@ -9,10 +9,12 @@
 #include "env/posix/tcp_transport.h"
 #include "env/rocksdb/store.h"
 #include "etcd/hosting/service.h"
+#include "node/member_lookup.h"
 #include "register/hosting/front.h"
 #include "server/config/node_config.h"
 #include "server/config/protocol_choice.h"
 #include "server/data/node_home.h"
+#include "server/data/unused_directory.h"
 #include "server/extra_service_host.h"
 #include "server/health/condition_watch.h"
 #include "server/health/damage_report.h"
@@ -21,7 +23,7 @@
 #include "server/members/member_names.h"
 #include "server/metrics/node_metrics.h"
 #include "zookeeper/config/protocol.h"
-#include "zookeeper/hosting/server_admission.h"
+#include "zookeeper/hosting/first_start.h"
 #include "zookeeper/hosting/service.h"
 
 namespace quorate::server {
@@ -60,7 +62,8 @@ struct Node::Parts {
   std::unique_ptr<node::Roster> roster;
   std::vector<std::unique_ptr<HostedService>> services;  ///< the protocol's own first
   const ZookeeperService* zookeeper = nullptr;           ///< one of them, if there is one
-  std::unique_ptr<ServerAdmission> admission;            ///< null: only operators add members
+  std::unique_ptr<node::Admission> admission;            ///< null: only operators add members
+  std::unique_ptr<node::MemberLookup> lookup;            ///< null: the members are fixed
   std::unique_ptr<group::Host> host;
   std::size_t services_ready = 0;
   bool is_ready = false;
@@ -83,6 +86,7 @@ Node::~Node() { close(); }
 void Node::close() {
   parts_->conditions.reset();
   parts_->admission.reset();
+  parts_->lookup.reset();
   for (const auto& service : parts_->services) {
     service->close_front_end();
   }
@@ -291,25 +295,40 @@ Status Node::open_services(std::span<const ExtraService> extra) {
   for (const auto& service : parts_->services) {
     QUORATE_TRY(service->open_groups());
   }
-  if (members != nullptr && !options_.zookeeper_config.empty()) {
-    open_admission(members->first_store());
+  const Status is_member = members == nullptr || is_member_of_a_group() ? Status() : members->learn_members();
+  const bool has_list = !options_.zookeeper_config.empty();
+  if (members != nullptr) {
+    parts_->lookup = std::make_unique<node::MemberLookup>(surroundings(), identity_.cluster, parts_->roster->members(),
+                                                          *parts_->host, *parts_->peers,
+                                                          has_list ? admission_config_of(options_).read_list : nullptr);
   }
-  return members == nullptr || is_member_of_a_group() ? Status() : members->learn_members();
+  if (members == nullptr || !has_list) {
+    return is_member;
+  }
+  open_admission();
+  if (!is_member) {
+    on_removed("its data say so");
+  }
+  return {};
 }
 
-void Node::open_admission(service::KvService& members) {
-  env_posix::EventLoop& loop = *parts_->home.loop;
-  parts_->admission = std::make_unique<ServerAdmission>(
-      options_, identity_.self, members, parts_->host->replica(parts_->services.front()->groups().front()),
-      [this](NodeId member) { return parts_->services.front()->published_members().contains(member); }, *parts_->peers,
-      loop, loop, log_);
+void Node::open_admission() {
+  node::AdmissionConfig config = admission_config_of(options_);
+  config.begin_again = [this] {
+    if (asks_before_founding(options_) && is_unused(options_.data_dir)) {
+      log_.info("this server has no data, and another one refuses it: it asks again who it is");
+      sequel_ = Sequel::begin_again;
+    }
+  };
+  parts_->admission = std::make_unique<node::Admission>(surroundings(), std::move(config), parts_->roster->members(),
+                                                        *parts_->host, *parts_->peers);
 }
 
-group::Standing Node::on_join_asked(std::string_view urls) {
+group::JoinAnswer Node::on_join_asked(std::string_view question) {
   if (parts_->stopping && !options_.zookeeper_config.empty()) {
-    return group::Standing::awaited;  // another server will answer
+    return {.standing = group::Standing::awaited};  // another server will answer
   }
-  return parts_->admission == nullptr ? group::Standing::unknown : parts_->admission->consider(urls);
+  return parts_->admission == nullptr ? group::JoinAnswer() : parts_->admission->consider(question);
 }
 
 template <class Visit>
@@ -404,9 +423,24 @@ std::string Node::name_of(NodeId member) const {
 
 void Node::stop() noexcept { parts_->stop_asked = true; }
 
+Node::Sequel Node::sequel() const { return parts_->stop_asked ? Sequel::exit : sequel_; }
+
+Result<bool> Node::finish(std::unique_ptr<Node> node) {
+  const Sequel sequel = node->sequel();
+  const ServeOptions options = node->options_;
+  const NodeId member = node->identity_.self;
+  EventLog& log = node->log_;
+  std::set<NodeId> old_ids = sequel == Sequel::exit ? std::set<NodeId>() : node->parts_->roster->members().all_ids();
+  node.reset();
+  if (sequel == Sequel::wait_until_added) {
+    QUORATE_TRY(wait_until_added_again(options, member, std::move(old_ids), log));
+  }
+  return sequel != Sequel::exit;
+}
+
 /// A signal handler may do almost nothing: it only sets a flag, which the loop checks.
 void Node::watch_for_stop(std::uint64_t) {
-  if (parts_->stop_asked && !parts_->stopping) {
+  if ((parts_->stop_asked || removed_ || sequel_ != Sequel::exit) && !parts_->stopping) {
     parts_->stopping = true;
     begin_to_stop();
     return;
@@ -425,9 +459,14 @@ bool Node::leads_others() const {
 }
 
 void Node::begin_to_stop() {
-  log_.info("stopping", {{"why", removed_ ? "removed from the cluster" : "signal"}});
-  parts_->home.systemd->stopping();
+  log_.info("stopping", {{"why", removed_                   ? "removed from the cluster"
+                                 : sequel() == Sequel::exit ? "signal"
+                                                            : "to begin again"}});
+  if (sequel() == Sequel::exit) {
+    parts_->home.systemd->stopping();
+  }
   parts_->admission.reset();
+  parts_->lookup.reset();
   parts_->stop_began = parts_->home.loop->now();
   for (const auto& service : parts_->services) {
     service->begin_to_stop();
@@ -471,6 +510,9 @@ void Node::on_stopped(const Error& why) {
 
 void Node::on_peer_rejected(NodeId node, std::string_view why) {
   log_.warn("peer rejected", {{"member", name_of(node)}, {"why", std::string(why)}});
+  if (parts_->admission != nullptr) {
+    parts_->admission->on_peer_rejected();
+  }
 }
 
 /// Scripts wait for these texts of etcd: docs/operating/operations.md, "Lines that scripts wait for".
@@ -489,6 +531,8 @@ void Node::on_link_news(NodeId node, peer::LinkNews news) {
   }
 }
 
+/// A server of a zoo.cfg does not end if clients may add it again, as in ZooKeeper. Nor does it end if somebody has
+/// started it after its removal.
 void Node::on_removed(std::string_view why) {
   if (!removed_) {
     removed_ = true;
@@ -499,7 +543,9 @@ void Node::on_removed(std::string_view why) {
                {"why", std::string(why)},
                {"next", "to use this machine again, remove '" + options_.data_dir +
                             "' and add it as a new member (etcdctl member add)"}});
-    stop();
+    if (asks_before_founding(options_) && (options_.zookeeper.allows_reconfig || !parts_->is_ready)) {
+      sequel_ = Sequel::wait_until_added;
+    }
   }
 }
 

@@ -34,18 +34,28 @@ class Node final : public group::HostEvents, public TraceSink {
   [[nodiscard]] Status run();
   /// Begins an orderly stop. May be called on any thread and in a signal handler.
   void stop() noexcept;
+  /// Destroys a node after run(). Returns true if the process must open another one. A removed server of a zoo.cfg
+  /// blocks here until it is added again.
+  [[nodiscard]] static Result<bool> finish(std::unique_ptr<Node> node);
 
   void on_stopped(const Error& why) override;
   void on_peer_rejected(NodeId node, std::string_view why) override;
   void on_link_news(NodeId node, peer::LinkNews news) override;
   void on_removed(std::string_view why) override;
-  group::Standing on_join_asked(std::string_view urls) override;
+  group::JoinAnswer on_join_asked(std::string_view question) override;
   void trace(const TraceEvent& event) override;
 
  private:
   struct Parts;
+  /// The next step of the process after run().
+  enum class Sequel : std::uint8_t {
+    exit,
+    begin_again,       ///< this server of a zoo.cfg has no data, and must ask the others again who it is
+    wait_until_added,  ///< this server of a zoo.cfg was removed, and may be added again
+  };
 
   Node(ServeOptions options, const consensus::Protocol& protocol, ClusterIdentity identity, EventLog& log);
+  [[nodiscard]] Sequel sequel() const;
   [[nodiscard]] bool is_only_voter() const;
   [[nodiscard]] Status open_state(std::span<const ExtraService> extra);
   [[nodiscard]] bool are_records_damaged(const Error& why) const;
@@ -58,7 +68,7 @@ class Node final : public group::HostEvents, public TraceSink {
   [[nodiscard]] Status open_host();
   [[nodiscard]] Status open_services(std::span<const ExtraService> extra);
   /// If this member has a zoo.cfg: lets the empty servers of that file join.
-  void open_admission(service::KvService& members);
+  void open_admission();
   void report_recovery();
   [[nodiscard]] Status check_absent_groups() const;
   [[nodiscard]] Status open_front_ends();
@@ -87,6 +97,7 @@ class Node final : public group::HostEvents, public TraceSink {
   EventLog& log_;
   Status ended_;
   bool removed_ = false;
+  Sequel sequel_ = Sequel::exit;
   bool read_damaged_records_ = false;  ///< records could not be read, which ended this node
   bool records_laid_aside_ = false;    ///< by this start or an earlier one
   std::unique_ptr<Parts> parts_;

@@ -27,6 +27,8 @@ std::atomic<Node*> g_node{nullptr};  // the node that signals stop
 void on_signal(int) {
   if (Node* node = g_node.load(); node != nullptr) {
     node->stop();
+  } else {
+    std::_Exit(0);  // between two nodes of one process
   }
 }
 
@@ -116,6 +118,22 @@ Error with_directory(Error error, const std::string& directory) {
   return error;
 }
 
+/// Opens a node and runs it. Returns true if the process goes on with another one.
+Result<bool> run_node(const ServeOptions& options, std::span<const ExtraService> extra, EventLog& log) {
+  Result<std::unique_ptr<Node>> node = Node::open(options, extra, log);
+  if (!node) {
+    return std::unexpected(node.error());
+  }
+  g_node = node->get();
+  std::signal(SIGTERM, on_signal);
+  std::signal(SIGINT, on_signal);
+  std::signal(SIGPIPE, SIG_IGN);
+  const Status ended = (*node)->run();
+  g_node = nullptr;
+  QUORATE_TRY(ended);
+  return Node::finish(std::move(*node));
+}
+
 }  // namespace
 
 std::string version_text() { return "quorate " QUORATE_VERSION; }
@@ -172,17 +190,11 @@ int serve_main(std::span<const std::string> arguments, std::span<const ExtraServ
   if (const Status taken = take_over_restored_folder(options, has_other_services, log); !taken) {
     return end_with(taken.error(), log);
   }
-  Result<std::unique_ptr<Node>> node = Node::open(std::move(parsed->options), extra, log);
-  if (!node) {
-    return end_with(with_directory(node.error(), directory), log);
+  Result<bool> goes_on = run_node(options, extra, log);
+  while (goes_on && *goes_on) {
+    goes_on = run_node(options, extra, log);
   }
-  g_node = node->get();
-  std::signal(SIGTERM, on_signal);
-  std::signal(SIGINT, on_signal);
-  std::signal(SIGPIPE, SIG_IGN);
-  const Status ended = (*node)->run();
-  g_node = nullptr;
-  return ended ? 0 : end_with(with_directory(ended.error(), directory), log);
+  return goes_on ? 0 : end_with(with_directory(goes_on.error(), directory), log);
 }
 
 }  // namespace quorate::server

@@ -4,6 +4,7 @@
 // Implemented by the service of that group. On the node's loop.
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,8 @@ class ClusterMembers {
   [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
   /// The URLs of the present members.
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> urls() const = 0;
+  /// The present members and all former ones, as far as this node has executed the changes.
+  [[nodiscard]] virtual std::set<NodeId> all_ids() const = 0;
   /// The name that the member has published at its start. Nothing if it has never started.
   [[nodiscard]] virtual std::optional<std::string> published_name(NodeId member) const = 0;
   /// True if the link of this node to `member` works. Always true for itself.

@@ -48,3 +48,20 @@ def start_etcd():
 @pytest.fixture
 def real_etcd(tmp_path, start_etcd):
     return start_etcd(tmp_path / "etcd", free_ports(1)[0])
+
+
+@pytest.fixture
+def start(tmp_path):
+    """Starts servers at once, and waits for all."""
+    servers = []
+
+    def run(*new):
+        servers.extend(new)
+        for server in new:
+            server.start()
+        for server in new:
+            server.wait()
+
+    yield run
+    for server in servers:
+        server.end()

@@ -27,83 +27,11 @@ from kazoo.security import ACL, Id, make_digest_acl
 import kerberos_realm
 from certificates import Authority
 from processes import BINARY, Cluster, free_ports, wait_for
+from zookeeper_servers import Ensemble, Server, ask, client
 from zookeeper_tree import Tree
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text
 
 FOR_EVERY_PROTOCOL = False
-#: Of the password "secret".
-SUPER_USER = "-Xmx1g -Dzookeeper.DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
-
-
-def ask(port, word):
-    """The answer to a four-letter word; nothing if the port is closed."""
-    try:
-        with socket.create_connection(("127.0.0.1", port), timeout=10) as link:
-            link.sendall(word.encode())
-            return b"".join(iter(lambda: link.recv(65536), b"")).decode()
-    except OSError:
-        return ""
-
-
-class Server:
-    """A server with the files of ZooKeeper: a zoo.cfg, and a dataDir with myid."""
-
-    def __init__(self, folder, port, settings, number=None, java_flags=SUPER_USER):
-        self.folder = folder
-        self.java_flags = java_flags
-        self.port = port
-        (folder / "data").mkdir(parents=True)
-        (folder / "zoo.cfg").write_text(f"tickTime=2000\ndataDir={folder}/data\nclientPort={port}\n{settings}")
-        if number is not None:
-            (folder / "data" / "myid").write_text(f"{number}\n")
-        self.process = None
-        self.flags = []
-
-    def start(self, *flags):
-        with open(self.folder / "log", "ab") as log:
-            self.process = subprocess.Popen([BINARY, "serve", f"--zookeeper-config={self.folder}/zoo.cfg", *self.flags, *flags],
-                                            stdout=log, stderr=log, env={**os.environ, "SERVER_JVMFLAGS": self.java_flags})
-
-    def log(self):
-        return (self.folder / "log").read_text()
-
-    def wait(self):
-        wait_for(lambda: "Mode: " in ask(self.port, "srvr") or self.process.poll() is not None, 60,
-                 f"the server on {self.port} serves")
-        assert self.process.poll() is None, self.log()[-2000:]
-
-    def end(self, how=signal.SIGKILL):
-        if self.process:
-            self.process.send_signal(how)
-            self.process.wait()
-
-
-@pytest.fixture
-def start(tmp_path):
-    """Starts servers at once, and waits for all."""
-    servers = []
-
-    def run(*new):
-        servers.extend(new)
-        for server in new:
-            server.start()
-        for server in new:
-            server.wait()
-
-    yield run
-    for server in servers:
-        server.end()
-
-
-@contextlib.contextmanager
-def client(*servers, **options):
-    link = KazooClient(",".join(f"127.0.0.1:{server.port}" for server in servers), **options)
-    link.start(timeout=60)
-    try:
-        yield link
-    finally:
-        link.stop()
-        link.close()
 
 
 def read_after_a_pause(writer, writers_server, servers):
@@ -311,30 +239,6 @@ def test_flags_of_the_jvm_say_when_an_unused_container_is_deleted(tmp_path, star
         wait_for(lambda: not link.exists("/c"), 30, "the container is deleted")
 
 
-class Ensemble:
-    """Servers whose files list the first of them, as many as start() says."""
-
-    def __init__(self, folder, size, settings=""):
-        self.folder = folder
-        self.ports = free_ports(3 * size)
-        self.lines = [f"server.{i + 1}=127.0.0.1:{self.ports[3 * i + 1]}:{self.ports[3 * i + 2]}\n" for i in range(size)]
-        self.servers = [Server(folder / str(i + 1), self.ports[3 * i], settings, i + 1) for i in range(size)]
-
-    def list(self, count):
-        """Writes the lines of so many servers into all files."""
-        for server in self.servers:
-            settings = (server.folder / "zoo.cfg").read_text().partition("server.1=")[0]
-            (server.folder / "zoo.cfg").write_text(settings + "".join(self.lines[:count]))
-
-    def assert_one_cluster(self, count):
-        """Everybody has the same nodes, and all vote."""
-        for server in self.servers[:count]:
-            with client(server, timeout=30) as link:
-                link.retry(link.sync, "/kept")
-                assert link.retry(link.get, "/kept")[0] == b"x"
-                wait_for(lambda: link.retry(link.get, "/zookeeper/config")[0].count(b":participant") == count, 60, f"{count} servers vote")
-
-
 @pytest.mark.parametrize("has_line", [True, False], ids=["with its line", "without lines"])
 def test_a_server_alone_grows_by_new_lines_in_zoo_cfg(tmp_path, start, has_line):
     """The new servers would be a majority of the three. They start while the first one restarts, and found no cluster of their own."""
@@ -507,7 +411,7 @@ def test_an_import_reads_the_flags_of_the_jvm_too(tmp_path, start):
     shutil.rmtree(server.folder / "data" / "quorate")
     server.start()
     assert server.process.wait(timeout=60) == 1
-    [command] = re.findall(r"`quorate (import zookeeper [^`]*)`", server.log())
+    [command] = set(re.findall(r"`quorate (import zookeeper [^`]*)`", server.log()))
     subprocess.run([BINARY, *command.split()], check=True, timeout=60, env={**os.environ, "SERVER_JVMFLAGS": server.java_flags})
     start(server)
     with client(server) as link:
@@ -838,7 +742,7 @@ def test_clients_change_the_servers(tmp_path, start):
             fourth.wait()
             wait_for(lambda: new.encode() in anybody.get("/zookeeper/config")[0], 60, "the fourth server votes")
             assert lines[0].encode() not in change(leaving="1")
-            wait_for(lambda: servers[0].process.poll() is not None, 60, "the first server stops")
+            wait_for(lambda: "waits until it is added again" in servers[0].log(), 60, "the first server stops serving")
             anybody.retry(anybody.create, "/changed")
 
             def leaders():
@@ -851,7 +755,7 @@ def test_clients_change_the_servers(tmp_path, start):
 
 
 def test_a_client_replaces_a_server_that_keeps_its_address(tmp_path, start):
-    """The second server leaves and joins in one call. It stops, and comes back without data as a new member."""
+    """The second server leaves and joins in one call. It sets its data aside, and comes back as a new member."""
     ensemble = Ensemble(tmp_path, 3, "reconfigEnabled=true\n")
     ensemble.list(3)
     start(*ensemble.servers)
@@ -863,9 +767,7 @@ def test_a_client_replaces_a_server_that_keeps_its_address(tmp_path, start):
             with contextlib.suppress(NewConfigNoQuorumError, ConnectionLoss):
                 return root.reconfig(joining=f"{ensemble.lines[1].strip()};{second.port}", leaving="2", new_members=None)
         wait_for(replace, 60, "the servers accept the change")
-    wait_for(lambda: second.process.poll() is not None, 60, "the second server stops")
-    shutil.rmtree(second.folder / "data" / "quorate")
-    start(second)
+    wait_for(lambda: list((second.folder / "data").glob("quorate.removed-*")), 60, "the second server sets its data aside")
     ensemble.assert_one_cluster(3)
 
 

@@ -10,7 +10,7 @@ import pytest
 
 from processes import free_ports, wait_for
 from real_zookeeper import ZookeeperServer, running
-from test_zookeeper_config import Server, ask, client
+from zookeeper_servers import Server, ask, client
 
 FOR_EVERY_PROTOCOL = False
 DOCUMENT = pathlib.Path(__file__).parents[2] / "docs" / "zookeeper" / "README.md"

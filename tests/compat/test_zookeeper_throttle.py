@@ -7,7 +7,7 @@ import pytest
 
 from processes import free_ports
 from real_zookeeper import ZookeeperServer, running
-from test_zookeeper_config import Server, ask
+from zookeeper_servers import Server, ask
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text
 
 FOR_EVERY_PROTOCOL = False

@@ -70,6 +70,21 @@ def works_on(load, what):
     wait_for(lambda: load.acknowledged_puts() > before + 20, 60, f"writes go on: {what}")
 
 
+def test_a_member_that_was_away_finds_a_leader_that_is_new(cluster):
+    """It refuses the link of the unknown leader, until it has asked the others for their members."""
+    away = cluster.nodes[0]
+    away.kill()
+    new = cluster.add_node()
+    cluster.nodes.remove(new)
+    wait_for(lambda: "added" in etcdctl(cluster, "member", "add", new.name, f"--peer-urls={new.peer_url}", ok=None), 60, "the addition")
+    cluster.nodes.append(new)
+    new.start()
+    wait_for(new.ready, 60, f"{new.name} ready")
+    wait_for(lambda: etcdctl(cluster, "move-leader", id_of(cluster, new), ok=None), 60, "the new member leads")
+    away.start()
+    wait_for(away.ready, 60, f"{away.name} ready")
+
+
 def test_one_to_three_to_five_to_three_under_load(tmp_path):
     """No acknowledged write is lost during the changes, also when the leader is removed (M-08)."""
     with Cluster(tmp_path / "cluster", size=1) as cluster:

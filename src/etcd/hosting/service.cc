@@ -4,7 +4,6 @@
 #include <tuple>
 #include <utility>
 
-#include "consensus/contract/membership_codec.h"
 #include "env/posix/entropy.h"
 #include "etcd/api/version.h"
 #include "etcd/gateway/gateway.h"
@@ -160,27 +159,15 @@ void EtcdService::on_published() {
 }
 
 Status EtcdService::learn_members() {
-  std::vector<consensus::MemberUrls> member_urls;
   const ClusterIdentity& identity = node_.identity;
-  Status known;
-  for (const auto& [node, text] : groups_.front()->store->member_urls()) {
-    consensus::MemberUrls member = consensus::member_urls_from_text(node, text.view());
-    const bool was_removed = member.urls.empty();
-    if (node == identity.self && was_removed) {
-      known = fail(ErrorCode::foreign, "the member has been permanently removed from the cluster: member " +
-                                           hex_id(identity.self.value()) + " was removed from cluster " +
-                                           hex_id(identity.cluster.value()) +
-                                           " and cannot come back under this id; remove '" + node_.options.data_dir +
-                                           "' and add the node as a new member (etcdctl member add)");
-      continue;
-    }
-    if (was_removed && !text.empty()) {  // the host keeps its address while another group needs it
-      member_urls.push_back({node, std::string(text.view().substr(1))});
-    }
-    member_urls.push_back(std::move(member));
+  if (service::tell_members(*groups_.front()->store, identity.self, node_.host)) {
+    return {};
   }
-  node_.host.learn_member_urls(member_urls);
-  return known;
+  return fail(ErrorCode::foreign, "the member has been permanently removed from the cluster: member " +
+                                      hex_id(identity.self.value()) + " was removed from cluster " +
+                                      hex_id(identity.cluster.value()) +
+                                      " and cannot come back under this id; remove '" + node_.options.data_dir +
+                                      "' and add the node as a new member (etcdctl member add)");
 }
 
 Status EtcdService::open_front_end() {

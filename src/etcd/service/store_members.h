@@ -4,11 +4,13 @@
 // Owned by `server` or `sim`, on the node's loop. The service outlives it.
 
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "codec/proto_fields.h"
+#include "consensus/contract/membership_codec.h"
 #include "etcd/service/kv_service.h"
 #include "service/cluster_members.h"
 
@@ -23,6 +25,26 @@ namespace quorate::service {
     }
   }
   return {};
+}
+
+/// Gives the host the present and former members that `store` has. False if `self` is a former one.
+[[nodiscard]] inline bool tell_members(const kv::Store& store, NodeId self, group::Host& host) {
+  std::vector<consensus::MemberUrls> member_urls;
+  bool is_member = true;
+  for (const auto& [node, text] : store.member_urls()) {
+    consensus::MemberUrls member = consensus::member_urls_from_text(node, text.view());
+    const bool was_removed = member.urls.empty();
+    if (node == self && was_removed) {
+      is_member = false;
+      continue;
+    }
+    if (was_removed && !text.empty()) {  // the host keeps its address while another group needs it
+      member_urls.push_back({node, std::string(text.view().substr(1))});
+    }
+    member_urls.push_back(std::move(member));
+  }
+  host.learn_member_urls(member_urls);
+  return is_member;
 }
 
 class StoreMembers final : public ClusterMembers {
@@ -40,6 +62,13 @@ class StoreMembers final : public ClusterMembers {
     std::vector<consensus::MemberUrls> urls = service_.member_urls();
     std::erase_if(urls, [members = status().membership](const auto& one) { return !members.contains(one.node); });
     return urls;
+  }
+  [[nodiscard]] std::set<NodeId> all_ids() const override {
+    std::set<NodeId> ids;
+    for (const auto& [node, urls] : service_.store().member_urls()) {
+      ids.insert(node);
+    }
+    return ids;
   }
   [[nodiscard]] std::optional<std::string> published_name(NodeId member) const override {
     const auto& published = service_.store().members();

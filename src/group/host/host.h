@@ -137,8 +137,8 @@ class HostEvents {
   virtual void on_link_news(NodeId /*node*/, peer::LinkNews /*news*/) {}
   /// This node is no longer a member of the cluster. It may run until it is stopped, but the members ignore it.
   virtual void on_removed(std::string_view why) = 0;
-  /// A node with these peer URLs has no data, and asks to be added to the cluster.
-  virtual Standing on_join_asked(std::string_view /*urls*/) { return Standing::unknown; }
+  /// A node without data asks to be added with these peer URLs, or asks for the URLs that belong to this name.
+  virtual JoinAnswer on_join_asked(std::string_view /*urls_or_name*/) { return {}; }
 };
 
 class Host {
@@ -170,6 +170,10 @@ class Host {
   virtual void learn_member_urls(std::span<const consensus::MemberUrls> member_urls) = 0;
   /// The URLs of the members and of other nodes that were linked, ordered by node.
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
+  /// After start(): the link to this member connects to other URLs than the cluster has for it, until these change.
+  virtual void try_address(const consensus::MemberUrls& member) = 0;
+  /// True if this node has ever accepted a link of `member`. It then refuses every other directory with that id.
+  [[nodiscard]] virtual bool has_met(NodeId member) const = 0;
   /// Joins the cluster: listens, connects, starts the cores.
   [[nodiscard]] virtual Status start() = 0;
 

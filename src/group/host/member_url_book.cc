@@ -37,6 +37,8 @@ namespace {
 constexpr char kSizesFollow = 's';
 /// The same for the standing. Only nodes that know this byte ask to be added.
 constexpr char kStandingFollows = 'j';
+/// The same for the listed URLs. Only nodes that know this byte ask with a name.
+constexpr char kUrlsFollow = 'u';
 
 }  // namespace
 
@@ -46,6 +48,10 @@ Buffer encode_members_answer(const MembersAnswer& answer) {
   if (answer.standing != Standing::unknown) {
     writer.u8(kStandingFollows);
     writer.u8(std::to_underlying(answer.standing));
+  }
+  if (!answer.listed_urls.empty()) {
+    writer.u8(kUrlsFollow);
+    writer.sized_bytes(answer.listed_urls);
   }
   if (!answer.quorum_sizes.are_majorities()) {
     writer.u8(kSizesFollow);
@@ -68,6 +74,11 @@ std::optional<MembersAnswer> decode_members_answer(ByteView bytes, codec::Unknow
     const std::uint8_t told = reader.u8();
     standing = told <= std::to_underlying(Standing::not_listed) ? Standing(told) : Standing::unknown;
   }
+  std::string listed_urls;
+  if (bytes.substr(reader.offset()).starts_with(kUrlsFollow)) {
+    (void)reader.u8();
+    listed_urls = reader.sized_bytes();
+  }
   quorum::PhaseSizes sizes;
   if (bytes.substr(reader.offset()).starts_with(kSizesFollow)) {
     (void)reader.u8();
@@ -79,7 +90,7 @@ std::optional<MembersAnswer> decode_members_answer(ByteView bytes, codec::Unknow
   if (!configuration) {
     return std::nullopt;
   }
-  return MembersAnswer{cluster, std::move(*configuration), sizes, standing};
+  return MembersAnswer{cluster, std::move(*configuration), sizes, standing, std::move(listed_urls)};
 }
 
 }  // namespace quorate::group

@@ -41,12 +41,19 @@ enum class Standing : std::uint8_t {
   not_listed = 4,  ///< the asked node's configuration lacks it
 };
 
+/// A node's part of the answer to a server without data.
+struct JoinAnswer {
+  Standing standing = Standing::unknown;
+  std::string listed_urls{};  ///< only if the server has asked with its name: its URLs in this node's configuration
+};
+
 /// The answer to a node that asks for the members of this cluster.
 struct MembersAnswer {
   ClusterId cluster;
   consensus::Configuration configuration;
   quorum::PhaseSizes quorum_sizes{};
   Standing standing = Standing::unknown;
+  std::string listed_urls{};  ///< as in JoinAnswer
 };
 [[nodiscard]] Buffer encode_members_answer(const MembersAnswer& answer);
 [[nodiscard]] std::optional<MembersAnswer> decode_members_answer(ByteView bytes,

@@ -102,10 +102,12 @@ void HostRuntime::on_removed(std::string_view why) {
 }
 
 Buffer HostRuntime::describe_members(std::string_view joining) {
+  JoinAnswer own = joining.empty() ? JoinAnswer() : events_.on_join_asked(joining);
   MembersAnswer answer{.cluster = config_.mesh.cluster,
                        .configuration = {.membership = {}, .member_urls = book_.all()},
                        .quorum_sizes = config_.mesh.quorum_sizes,
-                       .standing = joining.empty() ? Standing::unknown : events_.on_join_asked(joining)};
+                       .standing = own.standing,
+                       .listed_urls = std::move(own.listed_urls)};
   if (!groups_.empty()) {
     answer.configuration.membership = groups_.begin()->second.runtime->core().status().membership;
   }

@@ -52,6 +52,8 @@ class HostRuntime final : public Host,
     return groups_.at(group).replica->put_stages();
   }
   [[nodiscard]] std::vector<peer::LinkStatus> links() const override;
+  void try_address(const consensus::MemberUrls& member) override { mesh_->set_peer({member.node, address_of(member)}); }
+  [[nodiscard]] bool has_met(NodeId member) const override { return met_->find(member) != nullptr; }
   [[nodiscard]] const storage::LogStats& log_stats() const override { return log_->stats(); }
   [[nodiscard]] const Histogram& flush_times() const override { return engine_.flush_times(); }
   [[nodiscard]] const storage::Recovery& recovery() const override { return recovery_; }

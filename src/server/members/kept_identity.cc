@@ -55,16 +55,11 @@ bool names_only_itself(const ServeOptions& options) {
   return std::ranges::all_of(options.initial_cluster, [&](const auto& one) { return one.name == options.name; });
 }
 
-/// A server alone has no line server.N, and no address. It may get one when others join
-/// (zookeeper/hosting/server_admission.h).
-bool has_grown(const ServeOptions& options, const ClusterIdentity& kept) {
-  return !options.zookeeper_config.empty() && kept.members.size() == 1;
-}
-
-/// Two clusters whose directories were exchanged would go on with each other's data.
+/// Two clusters whose directories were exchanged would go on with each other's data. A server of a zoo.cfg is its
+/// number, which is stored beside its data: all hosts may get other names.
 Status check_common_members(const ServeOptions& options, const ClusterIdentity& kept) {
   const bool has_common = std::ranges::any_of(kept.members, [](const auto& member) { return !member.name.empty(); });
-  if (has_common || names_only_itself(options) || has_grown(options, kept)) {
+  if (has_common || names_only_itself(options) || !options.zookeeper_config.empty()) {
     return {};
   }
   std::string members;
@@ -103,7 +98,7 @@ Status check_kept_identity(const ServeOptions& options, const ClusterIdentity& k
   QUORATE_TRY(check_owner(options, kept));
   QUORATE_TRY(check_weights(options, kept));
   if (!options.zookeeper_config.empty()) {
-    return {};  // ServerAdmission compares zoo.cfg with the present members
+    return {};  // node::Admission compares zoo.cfg with the present members
   }
   if (const std::string text = differences(options, kept); !text.empty()) {
     log.warn("--initial-cluster is ignored, since this member has data",

@@ -12,19 +12,15 @@ namespace {
 constexpr std::uint8_t kChangeLayout = 1;
 constexpr std::uint64_t kChangeCallerField = 1;
 
-bool has_urls(MemberChange::Kind kind) {
-  using Kind = MemberChange::Kind;
-  return kind == Kind::add || kind == Kind::add_learner || kind == Kind::update;
-}
-
 bool is_sound(const MemberChange& change) {
   using Kind = MemberChange::Kind;
   const bool is_set = change.kind == Kind::set || change.kind == Kind::follow;
-  const bool may_lack_node = is_set || change.kind == Kind::add || change.kind == Kind::add_learner;
+  const bool may_lack_node = is_set || change.adds_member();
+  const bool has_urls = change.adds_member() || change.kind == Kind::update;
   const bool is_printable = std::ranges::all_of(change.urls, [](char c) { return c > 0x20 && c < 0x7F; });
-  return change.kind >= Kind::add && change.kind <= Kind::follow && (may_lack_node || !change.node.is_none()) &&
-         has_urls(change.kind) == !change.urls.empty() && change.urls.size() <= consensus::kMaxMemberUrlsBytes &&
-         is_printable && is_set == !change.voters.empty();
+  return change.kind >= Kind::add && change.kind <= Kind::replace && (may_lack_node || !change.node.is_none()) &&
+         has_urls == !change.urls.empty() && change.urls.size() <= consensus::kMaxMemberUrlsBytes && is_printable &&
+         is_set == !change.voters.empty();
 }
 
 }  // namespace
@@ -39,6 +35,9 @@ Buffer encode_member_change(const MemberChange& change) {
   consensus::write_nodes(writer, change.voters);
   if (change.kind == MemberChange::Kind::follow) {
     consensus::write_nodes(writer, change.learners);
+  }
+  if (change.kind == MemberChange::Kind::replace) {
+    writer.varint(change.replaced.value());
   }
   if (!change.caller.empty()) {
     codec::write_added_field(writer, kChangeCallerField, change.caller);
@@ -57,6 +56,9 @@ std::optional<MemberChange> decode_member_change(ByteView bytes, codec::UnknownF
   if (layout != kChangeLayout || !consensus::read_nodes(reader, change.voters) ||
       (change.kind == MemberChange::Kind::follow && !consensus::read_nodes(reader, change.learners))) {
     return std::nullopt;
+  }
+  if (change.kind == MemberChange::Kind::replace) {
+    change.replaced = NodeId(reader.varint());
   }
   codec::AddedFields added;
   change.caller = std::string(added.find(reader, kChangeCallerField).value_or(ByteView()));

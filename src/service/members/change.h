@@ -2,8 +2,8 @@
 // A requested membership change, as front ends and services pass it on.
 //
 // Layout: layout (1 byte, 1), kind (1 byte), varints `node` and `max_learners`, varint length and `urls`, varint count
-// and varint ids of the voters, ascending, for `follow` the same of the learners, and the fields that later versions
-// added (codec/added_fields.h): 1 is `caller`. Pure.
+// and varint ids of the voters, ascending, for `follow` the same of the learners, for `replace` varint `replaced`, and
+// the fields that later versions added (codec/added_fields.h): 1 is `caller`. Pure.
 
 #include <cstdint>
 #include <optional>
@@ -27,6 +27,9 @@ struct MemberChange {
     /// The group gets the members of another group of the cluster, `voters` and `learners`, as far as that is safe now.
     /// The answer is `ok` also if nothing can change yet: ask again until the memberships are equal.
     follow = 7,
+    /// `replaced` has lost its data and leaves. In the same step `node` at `urls` is added in its place, with or
+    /// without a vote as before.
+    replace = 8,
   };
 
   Kind kind = Kind::add;
@@ -37,6 +40,11 @@ struct MemberChange {
   std::vector<NodeId> learners;    ///< only for `follow`, ascending
   /// The client that asks, for ServiceState::check_caller(). Empty: a node, or a client whose node has checked it.
   std::string caller{};
+  NodeId replaced{};  ///< only for `replace`
+
+  [[nodiscard]] bool adds_member() const {
+    return kind == Kind::add || kind == Kind::add_learner || kind == Kind::replace;
+  }
 
   friend bool operator==(const MemberChange&, const MemberChange&) = default;
 };

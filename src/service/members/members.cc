@@ -27,8 +27,7 @@ Outcome decode_outcome(ByteView bytes) {
 }  // namespace
 
 Ticket Members::ask(MemberChange change, Instant deadline, AnswerTo to) {
-  const bool is_addition = change.kind == MemberChange::Kind::add || change.kind == MemberChange::Kind::add_learner;
-  while (is_addition && change.node.is_none()) {
+  while (change.adds_member() && change.node.is_none()) {
     // The inputs are unique, and the ids are spread over all numbers. So the id of a former member is not used again.
     Hasher hasher;
     hasher.add(change.urls);
@@ -117,9 +116,14 @@ void Members::settle_forwarded() {
   }
 }
 
+/// A new member that catches up is not in its membership either.
+bool Members::has_left(const consensus::Membership& members) const {
+  return !members.contains(parts_.self) && parts_.catch_up.is_done();
+}
+
 /// The changes that wait here have succeeded, but this node is no longer a member.
 void Members::settle_confirming() {
-  if (committed_->contains(parts_.self)) {
+  if (!has_left(*committed_)) {
     return;
   }
   for (const Ticket number : parts_.requests.all()) {
@@ -341,7 +345,7 @@ void Members::succeed(Request& request) {
     parts_.finish(request, {.body = encode_outcome(Outcome::ok)});
     return;
   }
-  if (!parts_.replica->status().membership.contains(parts_.self)) {
+  if (has_left(parts_.replica->status().membership)) {
     on_confirmed(request);  // this node removed itself, so no read round can succeed any more
     return;
   }
@@ -374,10 +378,10 @@ void Members::answer_done() {
   });
 }
 
-/// A group may never follow, because a member does not host it. After a while it is enough that it has a quorum of
+/// A group may never follow, because a voter does not host it. After a while it is enough that it has a quorum of
 /// present members.
 bool Members::have_groups_followed(Instant since) const {
-  if (!parts_.config.strict_reconfiguration || QUORATE_INJECTED_BUG(removal_answered_before_groups_follow)) {
+  if (!parts_.config.strict_reconfiguration || QUORATE_INJECTED_BUG(members_change_for_one_group)) {
     return true;
   }
   const consensus::Membership members = parts_.replica->status().membership;
@@ -386,7 +390,8 @@ bool Members::have_groups_followed(Instant since) const {
     return members.contains(node) && (node == parts_.self || parts_.replica->linked_since(node));
   };
   return std::ranges::all_of(following(), [&](const FollowingGroup& group) {
-    return is_in_step(group.status, members) || (is_late && has_quorum(group, counts));
+    const bool lacks_voter = !std::ranges::includes(group.status.membership.voters, members.voters);
+    return is_in_step(group.status, members) || (is_late && lacks_voter && has_quorum(group, counts));
   });
 }
 

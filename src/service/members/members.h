@@ -76,6 +76,7 @@ class Members {
   void settle_forwarded();
   /// This node was removed, so no barrier read can succeed any more: answers the changes that wait for one.
   void settle_confirming();
+  [[nodiscard]] bool has_left(const consensus::Membership& members) const;
   /// Answers the changes that the other groups have followed.
   void answer_done();
   [[nodiscard]] bool have_groups_followed(Instant since) const;

@@ -145,6 +145,22 @@ Outcome plan_addition(const MemberChange& change, const MemberView& view, Member
                         : fits;
 }
 
+/// The cluster does not grow, and the lost member did not count before. So the checks of an addition do not apply.
+Outcome plan_replacement(const MemberChange& change, const MemberView& view, Membership& target) {
+  if (view.membership.contains(change.node)) {
+    return Outcome::ok;  // a repeated request
+  }
+  if (!view.membership.contains(change.replaced)) {
+    return Outcome::member_not_found;
+  }
+  if (view.is_linked(change.replaced) || is_taken(change.urls, change.replaced, view)) {
+    return Outcome::peer_url_exists;
+  }
+  std::erase(target.learners, change.replaced);
+  insert(target.learners, change.node);
+  return std::erase(target.voters, change.replaced) > 0 ? check_removal(change.replaced, view) : Outcome::ok;
+}
+
 Outcome plan_promotion(const MemberChange& change, const MemberView& view, Membership& target) {
   if (!std::ranges::binary_search(view.membership.learners, change.node)) {
     return view.membership.contains(change.node) ? Outcome::not_a_learner : Outcome::member_not_found;
@@ -199,7 +215,7 @@ std::vector<NodeId> others(const Membership& membership, const std::vector<NodeI
 
 /// With weights: a new member that has caught up takes the place and the weight of a voter that has left. Until then
 /// that one keeps its vote, even if it is gone: the operator has chosen which servers can decide.
-Outcome plan_replacements(const MemberChange& change, const MemberView& view, Membership& target) {
+Outcome plan_following_with_weights(const MemberChange& change, const MemberView& view, Membership& target) {
   const Membership& now = view.membership;
   target = now;
   std::erase_if(target.weights, [&now](const auto& one) { return !has(now.voters, one.node); });
@@ -238,7 +254,7 @@ Outcome plan_replacements(const MemberChange& change, const MemberView& view, Me
 /// its successor may never come.
 Outcome plan_following(const MemberChange& change, const MemberView& view, Membership& target) {
   if (!view.membership.weights.empty()) {
-    return plan_replacements(change, view, target);
+    return plan_following_with_weights(change, view, target);
   }
   target = {.voters = {}, .outgoing_voters = {}, .learners = change.learners};
   for (const NodeId node : change.voters) {
@@ -265,6 +281,7 @@ Outcome plan_target(const MemberChange& change, const MemberView& view, Membersh
   switch (change.kind) {
     case Kind::add:
     case Kind::add_learner: return plan_addition(change, view, target);
+    case Kind::replace: return plan_replacement(change, view, target);
     case Kind::promote: return plan_promotion(change, view, target);
     case Kind::set: return plan_set(change, view, target);
     case Kind::follow: return plan_following(change, view, target);
@@ -339,6 +356,7 @@ bool follows(const Membership& group, const std::vector<NodeId>& voters, const s
 bool has_happened(const MemberChange& change, const Membership& committed) {
   switch (change.kind) {
     case Kind::add:
+    case Kind::replace:
     case Kind::add_learner: return committed.contains(change.node);
     case Kind::remove: return !committed.contains(change.node);
     case Kind::promote: return committed.is_voter(change.node);
@@ -380,7 +398,7 @@ MemberPlan plan_member_change(const MemberChange& change, const MemberView& view
     MemberUrls& member = member_urls[change.node];
     member.node = change.node;
     member.urls = change.urls;
-    member.will_vote |= change.kind == Kind::add;
+    member.will_vote |= change.kind == Kind::add || has(present_and_future_voters(view), change.replaced);
   }
   for (auto& [node, member] : member_urls) {
     // Also in the change that gives it its vote: nodes learn the URLs before the change is in force, and clients may

@@ -96,6 +96,22 @@ TEST_F(MemberPlanTest, AVoterWhoseWeightIsNeededLeavesOnlyWithASuccessor) {
   EXPECT_EQ(refusal(of(Kind::remove, 2)), Outcome::ok);
 }
 
+TEST_F(MemberPlanTest, ANewMemberTakesThePlaceOfALostOneInOneStep) {
+  const auto replace = [](std::uint64_t lost, const char* urls) {
+    return MemberChange{.kind = Kind::replace, .node = NodeId(5), .urls = urls, .replaced = NodeId(lost)};
+  };
+  EXPECT_EQ(decode_member_change(encode_member_change(replace(2, "http://b:1")).view()), replace(2, "http://b:1"));
+  EXPECT_EQ(refusal(replace(2, "http://b:1")), Outcome::peer_url_exists) << "it is not lost";
+  cut_off_ = {NodeId(2), NodeId(9)};
+  just_linked_ = {NodeId(3)};
+  EXPECT_EQ(refusal(replace(2, "http://c:1")), Outcome::peer_url_exists);
+  const MemberPlan next = plan(replace(2, "http://b:1"));
+  EXPECT_EQ(next.refusal, Outcome::ok);
+  EXPECT_EQ(next.target.voters, (std::vector{NodeId(1), NodeId(3)}));
+  EXPECT_EQ(next.member_urls[3], (consensus::MemberUrls{NodeId(5), "http://b:1", true}));
+  EXPECT_EQ(plan(replace(9, "http://e:1")).member_urls[3], (consensus::MemberUrls{NodeId(5), "http://e:1", false}));
+}
+
 TEST_F(MemberPlanTest, AVoterIsAddedAsALearnerThatWillVote) {
   const MemberPlan next = plan(add(5, "http://e:1"));
   EXPECT_EQ(next.refusal, Outcome::ok);

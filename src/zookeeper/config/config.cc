@@ -102,6 +102,7 @@ class ZookeeperConfig {
       if (!text) {
         return std::unexpected(text.error());
       }
+      options_.zookeeper.dynamic_file = *path;
       settings_.merge(parse_properties(*text));
       settings_.erase("version");
     }
@@ -202,11 +203,6 @@ class ZookeeperConfig {
     if (self == servers->end()) {
       return fail(ErrorCode::invalid, "myid is " + std::to_string(id) + ", but there is no line server." +
                                           std::to_string(id) + "=HOST:2888:3888");
-    }
-    if (servers->size() > 1 && std::ranges::any_of(self->peer_urls, &Url::is_wildcard)) {
-      return fail(ErrorCode::invalid, "server." + std::to_string(id) +
-                                          " needs this machine's name or address, the same as in the files of the "
-                                          "other members; quorumListenOnAllIPs=true listens on all addresses");
     }
     if (std::ranges::none_of(*servers, &ZookeeperServer::votes)) {
       return fail(ErrorCode::invalid, "all servers are observers; at least one must have a vote");

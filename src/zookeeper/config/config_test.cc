@@ -441,7 +441,6 @@ TEST_F(ZookeeperConfigTest, MistakesAreNamed) {
   expect(kEnsemble, "there is no line server.4=HOST:2888:3888");
   write("myid", "1");
   expect("clientPort=2181\nserver.1=zoo1:2888\n", "server.1=zoo1:2888: must be like");
-  expect("clientPort=2181\nserver.1=0.0.0.0:2888:3888\nserver.2=b:2888:3888\n", "server.1 needs this machine's name");
   expect("clientPort=2181\nserver.1=a:2888:3888:observer\n", "at least one must have a vote");
   expect(std::string(kEnsemble) + "peerType=watcher\n", "peerType=watcher: must be participant or observer");
   expect(std::string(kEnsemble) + "group.1=1:2\n", "server.3 is in no group");

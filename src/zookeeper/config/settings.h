@@ -61,6 +61,7 @@ struct ZookeeperSettings {
   std::string data_dir;           ///< where ZooKeeper has its data; ours is below it
   std::string log_dir;            ///< the same of its transaction logs; empty: there, too
   std::uint64_t own_id = 0;       ///< `myid`
+  std::string dynamic_file;       ///< `dynamicConfigFile`; empty: there is none
   std::string init_limit;         ///< shown by `conf`, like the next two
   std::string sync_limit;
   std::uint16_t election_port = 0;

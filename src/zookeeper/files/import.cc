@@ -38,6 +38,12 @@ void forget_config(znode::Tree& tree) {
 }  // namespace
 
 Result<ImportedMember> import_zookeeper(const ServeOptions& member, zookeeper_data::ServerState& state) {
+  if (member.initial_cluster.size() > 1 && std::ranges::any_of(member.advertise_peer_urls, &Url::is_wildcard)) {
+    return fail(ErrorCode::invalid, "the line " + member.name +
+                                        " does not say how the other servers reach this one, and "
+                                        "an import cannot ask them. Import with a copy of zoo.cfg in which that line "
+                                        "is as in their files; then start the server with the unchanged file");
+  }
   QUORATE_TRY(state.check_sessions());
   forget_config(state.tree);
   state.add_missing_sessions();

@@ -2,204 +2,101 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <memory>
-#include <set>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "env/posix/loop.h"
 #include "env/posix/tcp_transport.h"
-#include "group/host/member_url_book.h"
-#include "net/peer/connection.h"
-#include "net/peer/handshake.h"
-#include "net/peer/inquiry.h"
+#include "node/first_start.h"
 #include "server/config/quorum_choice.h"
+#include "server/hosted_service.h"
 #include "server/listen/tls_setup.h"
 #include "server/members/join.h"
 #include "server/members/told_members.h"
+#include "zookeeper/config/config.h"
 
 namespace quorate::server {
 namespace {
 
-using group::Standing;
-
-constexpr Duration kQuestionPatience = std::chrono::seconds(2);
-constexpr Duration kPause = std::chrono::milliseconds(300);
-/// A server with data may just be restarting.
-constexpr Duration kFoundingPatience = std::chrono::seconds(10);
-
-/// Tells other servers that this one has no data either.
-class EmptyServer final : public env::AcceptEvents, private peer::ConnectionOwner {
- public:
-  explicit EmptyServer(const ClusterIdentity& founded) {
-    group::MembersAnswer answer{.cluster = founded.cluster,
-                                .configuration = {.membership = first_membership(founded), .member_urls = {}},
-                                .quorum_sizes = founded.quorum_sizes,
-                                .standing = Standing::no_data};
-    for (const MemberIdentity& member : founded.members) {
-      answer.configuration.member_urls.push_back({member.id, join_urls(member.peer_urls)});
-    }
-    answer_ = group::encode_members_answer(answer);
+node::ServerList server_list_of(const ServeOptions& options) {
+  node::ServerList servers;
+  for (const InitialMember& line : options.initial_cluster) {
+    servers.push_back({line.name, join(line.peer_urls), line.votes});
   }
+  return servers;
+}
 
-  /// Not inside an event of a connection.
-  void drop_connections() { connections_.clear(); }
-
- private:
-  env::StreamEvents& on_accepted(std::unique_ptr<env::Stream> stream, std::string_view /*remote*/) override {
-    connections_.push_back(std::make_unique<peer::Connection>(static_cast<peer::ConnectionOwner&>(*this)));
-    connections_.back()->accept(std::move(stream));
-    return *connections_.back();
+/// `removed` and `old_ids`: see node::FirstStart.
+Result<node::Beginning> ask_other_servers(const ServeOptions& options, NodeId removed, std::set<NodeId> old_ids,
+                                          EventLog& log) {
+  Result<std::unique_ptr<env_posix::EventLoop>> made = env_posix::EventLoop::make();
+  if (!made) {
+    return std::unexpected(made.error());
   }
-  void on_connected(peer::Connection& /*connection*/) override {}
-  void on_heard(peer::Connection& /*connection*/, std::size_t /*bytes*/) override {}
-  void on_frame(peer::Connection& connection, peer::Frame& frame) override {
-    if (frame.type == peer::FrameType::question && !peer::joining_urls(frame.body.view()).empty()) {
-      connection.send(peer::FrameType::members, Incarnation(1), std::string(answer_.view()));
+  env_posix::EventLoop& loop = **made;
+  env_posix::TcpTransport transport(loop);
+  const Result<std::unique_ptr<tls::TlsTransport>> tls = add_tls_to_join(options, loop, transport);
+  if (!tls) {
+    return std::unexpected(tls.error());
+  }
+  node::ServerList servers = server_list_of(options);
+  for (node::ListedServer& server : read_server_list(options)) {  // reconfig may have added some since the start
+    if (node::find_by_name(servers, server.name) == nullptr) {
+      servers.push_back(std::move(server));
     }
   }
-  void on_lost(peer::Connection& /*connection*/, const peer::Loss& /*loss*/) override {}
-
-  Buffer answer_;
-  std::vector<std::unique_ptr<peer::Connection>> connections_;
-};
-
-class FirstStart {
- public:
-  FirstStart(const ServeOptions& options, const consensus::Protocol& protocol, ClusterIdentity founded,
-             std::unique_ptr<env_posix::EventLoop> loop, EventLog& log)
-      : options_(options),
-        protocol_(protocol),
-        founded_(std::move(founded)),
-        log_(log),
-        loop_(std::move(loop)),
-        transport_(*loop_),
-        empty_(founded_) {
-    for (const InitialMember& initial : options.initial_cluster) {
-      if (initial.name != options.name) {
-        addresses_.push_back(initial.peer_urls[0].transport_address());
-      }
+  node::Beginning beginning;
+  node::FirstStart first_start({removed, std::chrono::milliseconds(options.election_ms), loop, loop, notices_to(log)},
+                               options.name, std::move(servers), std::move(old_ids), **tls, [&](node::Beginning found) {
+                                 beginning = std::move(found);
+                                 loop.stop();
+                               });
+  for (const Url& url : options.listen_peer_urls) {
+    const bool has_certificate =
+        !url.is_secure() || options.peer_tls.has_certificate();  // an automatic one comes later
+    if (has_certificate && removed.is_none()) {
+      QUORATE_TRY((*tls)->listen(url.transport_address(), first_start));
     }
   }
+  if (removed.is_none()) {
+    log.info("this server has no data: it asks the other servers of zoo.cfg for theirs");
+  }
+  loop.run();
+  return beginning;
+}
 
-  Result<ClusterIdentity> run(const std::optional<ClusterIdentity>& joined) {
-    Result<std::unique_ptr<tls::TlsTransport>> tls = add_tls_to_join(options_, *loop_, transport_);
-    if (!tls) {
-      return std::unexpected(tls.error());
-    }
-    tls_ = std::move(*tls);
-    for (const Url& url : options_.listen_peer_urls) {
-      if (!url.is_secure() || options_.peer_tls.has_certificate()) {  // there is no automatic certificate yet
-        QUORATE_TRY(tls_->listen(url.transport_address(), empty_));
-      }
-    }
-    log_.info("this server has no data: it asks the other servers of zoo.cfg for theirs");
-    const Instant begin = loop_->now();
-    while (true) {
-      std::optional<Result<ClusterIdentity>> found = ask();
-      if (found) {
-        return *std::move(found);
-      }
-      const bool is_late = loop_->now() - begin >= kFoundingPatience;
-      if (!has_data_ && (empty_servers_.size() == addresses_.size() || is_late)) {
-        log_.info("no other server of zoo.cfg has data", {{"no answer from", silent_.empty() ? "none" : silent_}});
-        return joined ? *joined : founded_;
-      }
-      (void)loop_->arm(loop_->now() + kPause, Callback<>::to<&FirstStart::end_pause>(this));
-      loop_->run();
-      empty_.drop_connections();
+/// The same options, but this server has the URLs under which the others list it.
+Result<ServeOptions> with_own_urls(ServeOptions options, const std::string& urls) {
+  const Result<std::vector<Url>> parsed = parse_urls("zookeeper-config", urls);
+  QUORATE_TRY(parsed);
+  for (InitialMember& line : options.initial_cluster) {
+    if (line.name == options.name) {
+      line.peer_urls = options.advertise_peer_urls = *parsed;
     }
   }
+  return options;
+}
 
- private:
-  void end_pause(std::uint64_t) { loop_->stop(); }
-
-  /// Nothing: ask again.
-  std::optional<Result<ClusterIdentity>> ask() {
-    peer::Inquiry inquiry(*loop_, *loop_, *tls_, [this] { loop_->stop(); });
-    inquiry.join_as(own_peer_urls(options_));
-    inquiry.ask(addresses_, kQuestionPatience);
-    loop_->run();
-    silent_.clear();
-    std::optional<ToldMembers> waits_for;
-    std::optional<ToldMembers> lists_this;
-    for (const peer::Inquiry::Outcome& outcome : inquiry.outcomes()) {
-      Result<ToldMembers> told = read_told_members(outcome, options_);
-      if (!told) {
-        silent_ += (silent_.empty() ? "" : ", ") + host_and_port(outcome.address) + " " + told.error().text;
-      } else if (told->standing == Standing::no_data) {
-        empty_servers_.insert(outcome.address);
-      } else if (told->standing == Standing::member) {
-        return join(*told);
-      } else if (told->standing == Standing::unknown && !told->identity.self.is_none()) {
-        lists_this = std::move(*told);
-      } else if (!waits_for || told->standing > waits_for->standing) {
-        waits_for = std::move(*told);
-      }
-    }
-    if (lists_this && (!waits_for || waits_for->standing == Standing::unknown)) {
-      return join(*lists_this);
-    }
-    if (!waits_for) {
-      return std::nullopt;
-    }
-    has_data_ = true;
-    if (waits_for->standing == Standing::unknown) {
-      return std::unexpected(add_first(*waits_for));
-    }
-    report(*waits_for);
-    return std::nullopt;
+Status set_aside(const std::string& directory, const std::string& suffix) {
+  std::error_code error;
+  std::filesystem::rename(directory, directory + suffix, error);
+  if (error) {
+    return fail(ErrorCode::io, "this server was removed and added again, so it must begin without data. '" + directory +
+                                   "' cannot be renamed: " + error.message() + "; empty it, and start again");
   }
-
-  Result<ClusterIdentity> join(const ToldMembers& told) {
-    const ClusterIdentity& theirs = told.identity;
-    QUORATE_TRY(check_sizes_kept(options_, protocol_, theirs.quorum_sizes,
-                                 "the servers at " + told.by + " belong to cluster " + hex_id(theirs.cluster.value())));
-    // A late server of a new cluster knows the first members, as the others do.
-    return theirs.cluster == founded_.cluster && theirs.self == founded_.self ? founded_ : theirs;
-  }
-
-  /// That server does not run from a zoo.cfg, or its program is older than this question.
-  [[nodiscard]] Error add_first(const ToldMembers& told) const {
-    return {ErrorCode::foreign,
-            "the server at " + told.by +
-                " belongs to a cluster with data, which lacks this one. Nothing was changed. Add "
-                "it there, then start this server again: quorate member --endpoints=HOST:PORT add " +
-                options_.name + " " + own_peer_urls(options_)};
-  }
-
-  void report(const ToldMembers& told) {
-    const bool is_listed = told.standing != Standing::not_listed;
-    std::string line;
-    for (const std::string& one : options_.zookeeper.server_lines) {
-      line = one.starts_with(options_.name + "=") ? one : line;
-    }
-    std::string next = is_listed ? "nothing, if most servers of that cluster run: it adds this one within seconds"
-                                 : "add the line " + line + " to the zoo.cfg of that server; it need not restart";
-    if (next != reported_) {
-      log_.warn("waiting to join the cluster of the other servers, which has data",
-                {{"server", told.by}, {"next", next}});
-      reported_ = std::move(next);
-    }
-  }
-
-  const ServeOptions& options_;
-  const consensus::Protocol& protocol_;
-  const ClusterIdentity founded_;  ///< the cluster with exactly the servers of zoo.cfg
-  EventLog& log_;
-  std::unique_ptr<env_posix::EventLoop> loop_;
-  env_posix::TcpTransport transport_;
-  std::unique_ptr<tls::TlsTransport> tls_;
-  EmptyServer empty_;                    ///< ends before the transports, into which its connections write
-  std::vector<std::string> addresses_;   ///< of the other servers
-  std::set<std::string> empty_servers_;  ///< those that have said that they have no data
-  bool has_data_ = false;                ///< another server has
-  std::string silent_;
-  std::string reported_;
-};
+  return {};
+}
 
 }  // namespace
+
+node::ServerList read_server_list(const ServeOptions& options) {
+  ServeOptions now;
+  const Result<std::string> java_flags = read_java_flags(options.zookeeper_config);
+  const bool is_readable = java_flags && apply_zookeeper_config(options.zookeeper_config, *java_flags, now);
+  return server_list_of(is_readable ? now : options);
+}
 
 bool asks_before_founding(const ServeOptions& options) {
   return !options.zookeeper_config.empty() && options.initial_cluster_state == "new" && !options.force_new_cluster &&
@@ -208,15 +105,53 @@ bool asks_before_founding(const ServeOptions& options) {
 
 Result<ClusterIdentity> join_or_found(const ServeOptions& options, const consensus::Protocol& protocol,
                                       const std::optional<ClusterIdentity>& joined, EventLog& log) {
-  Result<ClusterIdentity> founded = found_cluster(options, protocol);
-  if (!founded) {
-    return founded;
+  QUORATE_TRY(found_cluster(options, protocol));  // mistakes in the file are reported at once
+  const Result<node::Beginning> beginning = ask_other_servers(options, NodeId(), {}, log);
+  QUORATE_TRY(beginning);
+  const Result<ServeOptions> listed = with_own_urls(options, beginning->own_urls);
+  QUORATE_TRY(listed);
+  const Result<ClusterIdentity> founded = found_cluster(*listed, protocol);
+  QUORATE_TRY(founded);
+  if (!beginning->told) {
+    return joined ? *joined : *founded;
   }
-  Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
-  if (!loop) {
-    return std::unexpected(loop.error());
+  const Result<ToldMembers> told = read_told_members(*beginning->told, *listed);
+  QUORATE_TRY(told);
+  const ClusterIdentity& theirs = told->identity;
+  if (theirs.self.is_none()) {  // that server does not run from a zoo.cfg, or its program is older than the question
+    return fail(ErrorCode::foreign,
+                "the server at " + told->by +
+                    " belongs to a cluster with data, which lacks this one. Nothing was changed. Add "
+                    "it there, then start this server again: quorate member --endpoints=HOST:PORT add " +
+                    options.name + " " + beginning->own_urls);
   }
-  return FirstStart(options, protocol, std::move(*founded), std::move(*loop), log).run(joined);
+  QUORATE_TRY(check_sizes_kept(options, protocol, theirs.quorum_sizes,
+                               "the servers at " + told->by + " belong to cluster " + hex_id(theirs.cluster.value())));
+  // A late server of a new cluster knows the first members, as the others do.
+  return theirs.cluster == founded->cluster && theirs.self == founded->self ? *founded : theirs;
+}
+
+Status wait_until_added_again(const ServeOptions& options, NodeId removed, std::set<NodeId> old_ids, EventLog& log) {
+  log.warn("this server was removed from the cluster: it serves no clients, and waits until it is added again",
+           {{"member", hex_id(removed.value())},
+            {"next", "stop it; or add it with reconfig; or, while the others have its line, stop it, delete '" +
+                         options.data_dir + (options.wal_dir.empty() ? "" : "' and '" + options.wal_dir) +
+                         "', and start it again"}});
+  QUORATE_TRY(ask_other_servers(options, removed, std::move(old_ids), log));
+  const std::string suffix = ".removed-" + hex_id(removed.value());
+  QUORATE_TRY(set_aside(options.data_dir, suffix));
+  QUORATE_TRY(options.wal_dir.empty() ? Status() : set_aside(options.wal_dir, suffix));
+  log.info("this server was added again, and joins as a new member",
+           {{"former data", options.data_dir + suffix}, {"next", "that folder is not needed any more: delete it"}});
+  return {};
+}
+
+node::AdmissionConfig admission_config_of(const ServeOptions& options) {
+  return {.own_urls = own_peer_urls(options),
+          .read_list = [&options] { return read_server_list(options); },
+          .list_decides_addresses = !options.zookeeper.allows_reconfig,
+          .member_command = "quorate member --endpoints=" + join(options.listen_client_urls),
+          .begin_again = {}};
 }
 
 }  // namespace quorate::server

@@ -1,6 +1,7 @@
 #include "zookeeper/hosting/service.h"
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
 #include <string>
 #include <utility>
@@ -20,7 +21,9 @@
 #include "zookeeper/config/protocol.h"
 #include "zookeeper/config/servers.h"
 #include "zookeeper/hosting/audit.h"
+#include "zookeeper/hosting/dynamic_file.h"
 #include "zookeeper/hosting/facts.h"
+#include "zookeeper/hosting/first_start.h"
 #include "zookeeper/hosting/kerberos_thread.h"
 #include "zookeeper/hosting/metrics.h"
 
@@ -68,6 +71,23 @@ service::ZnodeConfig znode_config_of(const NodeContext& node, const service::Ser
   return config;
 }
 
+/// The N of the name server.N that the member has published. Before its first start, that of the line with its address.
+std::optional<std::uint64_t> find_server_id(const NodeContext& node, NodeId member, const std::string& address) {
+  constexpr std::string_view kPrefix = "server.";
+  std::string name =
+      member == node.identity.self ? node.options.name : node.roster.members().published_name(member).value_or("");
+  if (name.empty()) {
+    const node::ServerList servers = read_server_list(node.options);
+    const node::ListedServer* const listed = node::find_by_url(servers, address);
+    name = listed == nullptr ? "" : listed->name;
+  }
+  std::uint64_t id = 0;
+  const bool has_number =
+      name.starts_with(kPrefix) &&
+      std::from_chars(name.data() + kPrefix.size(), name.data() + name.size(), id).ec == std::errc();
+  return has_number ? std::optional(id) : std::nullopt;
+}
+
 }  // namespace
 
 struct ZookeeperService::FrontEnd {
@@ -90,6 +110,7 @@ struct ZookeeperService::FrontEnd {
   NoCalls no_calls;
   std::unique_ptr<zookeeper::AdminServer> admin;  ///< null, like its port: there is none
   std::unique_ptr<ClientPort> admin_port;
+  std::unique_ptr<DynamicFile> dynamic_file;  ///< null: there is none, or clients cannot change the servers
 };
 
 ZookeeperService::ZookeeperService(const NodeContext& node) : node_(node) {}
@@ -111,12 +132,16 @@ Status ZookeeperService::open_groups() {
   for (const std::string& line : node_.options.zookeeper.server_lines) {
     const std::size_t equals = line.find('=');
     if (const auto server = parse_zookeeper_server(line.substr(0, equals), line.substr(equals + 1))) {
-      config.server_ids[server->peer_urls.front().address()] = server->id;
       if (server->clients) {
         config.client_addresses[server->peer_urls.front().address()] = server->clients->address();
       }
       config.announces_client_address |= server->id == node_.options.zookeeper.own_id && server->clients;
     }
+  }
+  if (!node_.options.zookeeper_config.empty()) {
+    config.find_server_id = [this](NodeId member, const std::string& address) {
+      return find_server_id(node_, member, address);
+    };
   }
   if (node_.options.zookeeper.allows_reconfig) {
     config.members = &node_.roster.members();
@@ -188,6 +213,9 @@ Status ZookeeperService::open_front_end() {
     }
   };
   front_end_ = std::make_unique<FrontEnd>(*tree_, node_, group_, recovery_, std::move(config));
+  if (settings.allows_reconfig && !settings.dynamic_file.empty() && !node_.options.force_new_cluster) {
+    front_end_->dynamic_file = std::make_unique<DynamicFile>(settings, *tree_, *node_.home.loop, node_.log);
+  }
   const std::optional<Url>& plain = node_.options.zookeeper_listen;
   const std::optional<Url>& secure = node_.options.zookeeper_secure_listen;
   const bool is_one_port = plain && secure && plain->address() == secure->address();

@@ -92,9 +92,11 @@ std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
   for (const consensus::MemberUrls& member : parts_.replica->member_urls()) {
     if (status.membership.contains(member.node)) {
       const std::string address = member_address(member.urls);
-      const auto id = config_.server_ids.find(address);
+      if (std::ranges::count(wanted, address, &EnsembleMember::address) != 0) {
+        return std::nullopt;  // a lost member leaves in a moment, and its successor is there already
+      }
       wanted.push_back({address, status.membership.is_voter(member.node),
-                        id == config_.server_ids.end() ? std::nullopt : std::optional(id->second)});
+                        config_.find_server_id ? config_.find_server_id(member.node, address) : std::nullopt});
       if (const auto* const weight = quorum::find_weight(status.membership.weights, member.node)) {
         wanted.back().group = weight->group;
         wanted.back().weight = weight->weight;

@@ -102,6 +102,7 @@ TEST_F(ServiceRules, ReconfigNeedsThePermissionToWriteTheConfigurationNode) {
     void abandon(Ticket) override {}
     Ticket confirm(Instant, AnswerTo) override { return 1; }
     [[nodiscard]] consensus::CoreStatus status() const override { return node->own; }
+    [[nodiscard]] std::set<NodeId> all_ids() const override { return {}; }
     [[nodiscard]] std::optional<std::string> published_name(NodeId) const override { return {}; }
     [[nodiscard]] bool is_linked(NodeId) const override { return true; }
     [[nodiscard]] std::vector<consensus::MemberUrls> urls() const override { return node->member_urls(); }

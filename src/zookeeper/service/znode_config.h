@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 
 #include "base/keyed_hash.h"
@@ -31,8 +32,9 @@ struct ZnodeConfig : ServiceConfig {
   /// False: the address is only there if other servers have theirs there. Clients such as Curator use no servers but
   /// those in the node, as soon as it has an address.
   bool announces_client_address = true;
-  /// ZooKeeper's numbers of the servers in that node, by their address for members. Others get free ones.
-  std::map<std::string, std::uint64_t, std::less<>> server_ids{};
+  /// ZooKeeper's number of a member with this address, for that node. Null, or no number: it keeps its number, or gets
+  /// a free one.
+  std::function<std::optional<std::uint64_t>(NodeId member, const std::string& address)> find_server_id{};
   /// Where these servers serve clients, as far as their lines say it. So the node has it before such a server runs.
   std::map<std::string, std::string, std::less<>> client_addresses{};
   /// ZooKeeper's standaloneEnabled=false: a cluster of one also has that node, so `reconfig` can add and remove up to

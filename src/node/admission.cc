@@ -1,0 +1,285 @@
+#include "node/admission.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/injected_bug.h"
+#include "net/peer/handshake.h"
+
+namespace quorate::node {
+namespace {
+
+using consensus::MemberUrls;
+using group::Standing;
+using service::MemberChange;
+
+// Times, in election timeouts.
+constexpr int kTimeToChange = 5;
+constexpr int kTimeToConnect = 3;  // a member that runs connects again in this time
+constexpr int kTimeBetweenTicks = 5;
+
+}  // namespace
+
+Admission::Admission(Surroundings around, AdmissionConfig config, service::ClusterMembers& members, group::Host& host,
+                     env::Transport& transport)
+    : around_(std::move(around)),
+      config_(std::move(config)),
+      members_(members),
+      host_(host),
+      transport_(transport),
+      compare_at_(after(kTimeBetweenTicks)) {
+  tick_timer_ = around_.loop.arm(after(1), Callback<>::to<&Admission::on_tick>(this));
+}
+
+Admission::~Admission() {
+  around_.loop.cancel(tick_timer_);
+  around_.loop.cancel(rejection_timer_);
+  if (changing_ != 0) {
+    members_.abandon(changing_);
+  }
+}
+
+Instant Admission::after(int election_timeouts) const {
+  return around_.clock.now() + election_timeouts * around_.election_timeout;
+}
+
+// ---- empty servers ------------------------------------------------------------------------------------------
+
+group::JoinAnswer Admission::consider(std::string_view question) {
+  if (is_name(question)) {
+    return {.listed_urls = urls_of(config_.read_list(), question)};
+  }
+  return {.standing = standing_of(question)};
+}
+
+Standing Admission::standing_of(std::string_view urls) {
+  const consensus::CoreStatus status = members_.status();
+  if (status.last.is_none() && status.leader.is_none() && !status.membership.all_nodes().empty()) {
+    return Standing::no_data;
+  }
+  const std::vector<MemberUrls> members = members_.urls();
+  const auto known = std::ranges::find_if(members, [urls](const auto& one) { return has_common_url(one.urls, urls); });
+  const bool has_not_started = known != members.end() && !members_.published_name(known->node);
+  const ServerList list = config_.read_list();
+  const ListedServer* const server = find_by_url(list, urls);
+  // This node would refuse a new directory of a member that it has met. The leader may not have met that member.
+  if (has_not_started &&
+      (server == nullptr || !host_.has_met(known->node) || QUORATE_INJECTED_BUG(lost_member_gets_its_old_id))) {
+    return Standing::member;
+  }
+  if (server == nullptr) {
+    return Standing::not_listed;
+  }
+  compare_at_ = after(kTimeBetweenTicks);
+  if (changing_ != 0 || corrects_own_address()) {
+    return Standing::awaited;
+  }
+  const ListedServer* const owner = known == members.end() ? nullptr : entry_of(*known, list);
+  if (owner != nullptr && owner != server) {  // that member has moved away from this address
+    if (config_.list_decides_addresses) {
+      correct_address(known->node, *owner);
+    }
+    return Standing::awaited;
+  }
+  if (status.role != consensus::Role::leader && !has_not_started) {
+    return Standing::awaited;
+  }
+  const ListedServer asker{server->name, std::string(urls), server->votes};
+  if (const NodeId lost = known != members.end() ? known->node : predecessor_of(*server, list); !lost.is_none()) {
+    consider_replacing(lost, asker);
+  } else {
+    change({.kind = asker.votes ? MemberChange::Kind::add : MemberChange::Kind::add_learner, .urls = asker.urls},
+           asker.name + " joins the cluster");
+  }
+  return Standing::awaited;
+}
+
+/// A member that has never started has no name. If no entry has its address, it will never start.
+NodeId Admission::predecessor_of(const ListedServer& server, const ServerList& list) const {
+  NodeId nameless;
+  for (const MemberUrls& member : members_.urls()) {
+    const std::optional<std::string> name = members_.published_name(member.node);
+    if (name == server.name) {
+      return member.node;
+    }
+    if (!name && config_.list_decides_addresses && find_by_url(list, member.urls) == nullptr &&
+        !members_.is_linked(member.node)) {
+      nameless = member.node;
+    }
+  }
+  return nameless;
+}
+
+const ListedServer* Admission::entry_of(const MemberUrls& member, const ServerList& list) const {
+  const ListedServer* const named = find_by_name(list, members_.published_name(member.node).value_or(""));
+  return named != nullptr ? named : find_by_url(list, member.urls);
+}
+
+/// Anybody can send a question with these URLs. Only the answer at the listed address shows that the data are lost.
+void Admission::consider_replacing(NodeId member, const ListedServer& server) {
+  if (members_.is_linked(member)) {
+    replaceable_at_.erase(member);
+    return;
+  }
+  const Instant replaceable = replaceable_at_.emplace(member, after(kTimeToConnect)).first->second;
+  const std::string listed = urls_of(config_.read_list(), server.name);
+  if (asks_ || around_.clock.now() < replaceable || listed.empty()) {
+    return;
+  }
+  asks_ = true;
+  inquiry_ = std::make_unique<peer::Inquiry>(around_.loop, around_.clock, transport_,
+                                             [this, member, server] { on_told(member, server); });
+  inquiry_->join_as(config_.own_urls);
+  inquiry_->ask({group::address_of({member, listed})}, kTimeToConnect * around_.election_timeout);
+}
+
+void Admission::on_told(NodeId member, const ListedServer& server) {
+  asks_ = false;
+  const Result<Buffer>& bytes = inquiry_->outcomes().front().answer;
+  const std::optional<group::MembersAnswer> answer = bytes ? group::decode_members_answer(bytes->view()) : std::nullopt;
+  if (answer && answer->standing == Standing::no_data && changing_ == 0 && !members_.is_linked(member)) {
+    change({.kind = MemberChange::Kind::replace, .urls = server.urls, .replaced = member},
+           server.name + " has lost its data, and is replaced by a new member");
+  }
+}
+
+void Admission::change(MemberChange wanted, std::string what) {
+  changed_ = std::move(what);
+  changing_ =
+      members_.change(std::move(wanted), after(kTimeToChange), service::AnswerTo::to<&Admission::on_changed>(this));
+}
+
+/// The empty server asks again after a failure. Members that have just started count only after some seconds.
+void Admission::on_changed(std::uint64_t, const service::Answer& answer) {
+  changing_ = 0;
+  if (answer.outcome == service::Outcome::ok) {
+    std::erase_if(replaceable_at_,
+                  [now = members_.status().membership](const auto& one) { return !now.contains(one.first); });
+    around_.notify({.message = "members changed, as zoo.cfg says", .fields = {{"change", changed_}}});
+  } else if (std::exchange(refused_, changed_) != changed_) {
+    around_.notify({.is_warning = true,
+                    .message = "the members cannot change yet, as zoo.cfg says",
+                    .fields = {{"change", changed_},
+                               {"next",
+                                "it is tried again, and needs a majority of each service; if a server is gone "
+                                "for good, remove it first: " +
+                                    config_.member_command + " remove NAME"}}});
+  }
+}
+
+// ---- addresses ----------------------------------------------------------------------------------------------
+
+void Admission::on_tick(std::uint64_t) {
+  tick_timer_ = around_.loop.arm(after(kTimeBetweenTicks), Callback<>::to<&Admission::on_tick>(this));
+  try_listed_addresses();
+  if (!has_compared_ && !members_.status().leader.is_none() && changing_ == 0) {
+    has_compared_ = compare();
+  }
+}
+
+/// The cluster may have the newer address of a member, or the list. A link that is down tries both in turn.
+void Admission::try_listed_addresses() {
+  std::vector<MemberUrls> absent = members_.urls();
+  std::erase_if(absent, [this](const MemberUrls& member) { return members_.is_linked(member.node); });
+  const ServerList list = absent.empty() ? ServerList() : config_.read_list();
+  for (const MemberUrls& member : absent) {
+    const ListedServer* const server = entry_of(member, list);
+    if (at_listed_address_.erase(member.node) > 0) {
+      host_.try_address(member);
+    } else if (server != nullptr && !has_common_url(server->urls, member.urls)) {
+      at_listed_address_.insert(member.node);
+      host_.try_address({member.node, server->urls});
+    }
+  }
+}
+
+/// A server alone needs no address. It gets the one of its new entry before others join.
+bool Admission::corrects_own_address() {
+  const std::vector<MemberUrls> members = members_.urls();
+  if (members.size() != 1 || members.front().node != around_.self || is_wildcard(config_.own_urls) ||
+      has_common_url(members.front().urls, config_.own_urls)) {
+    return false;
+  }
+  change({.kind = MemberChange::Kind::update, .node = around_.self, .urls = config_.own_urls},
+         "this server has the address in zoo.cfg now");
+  return true;
+}
+
+/// A server's own entry says where it listens. Only the entries in the others' lists say how to reach it.
+bool Admission::corrects_other_address(const ServerList& list) {
+  const std::vector<MemberUrls> members = members_.urls();
+  bool must_wait = false;
+  for (const MemberUrls& member : members) {
+    const ListedServer* const server = entry_of(member, list);
+    if (member.node == around_.self || server == nullptr || has_common_url(server->urls, member.urls)) {
+      continue;
+    }
+    // Servers may exchange their addresses. Then one of them gives its own up first.
+    const bool is_taken =
+        std::ranges::any_of(members, [server](const auto& one) { return has_common_url(one.urls, server->urls); });
+    const ListedServer next{server->name, is_taken ? "http://" + server->name + ".invalid:1" : server->urls};
+    if (next.urls != member.urls) {
+      correct_address(member.node, next);
+      return true;
+    }
+    must_wait = true;
+  }
+  return must_wait;
+}
+
+void Admission::correct_address(NodeId member, const ListedServer& server) {
+  change({.kind = MemberChange::Kind::update, .node = member, .urls = server.urls},
+         server.name + " has the address " + server.urls + " now");
+}
+
+bool Admission::compare() {
+  const ServerList list = config_.read_list();
+  if (corrects_own_address() || (config_.list_decides_addresses && corrects_other_address(list)) ||
+      around_.clock.now() < compare_at_) {
+    return false;
+  }
+  std::set<std::string> present;
+  for (const MemberUrls& member : members_.urls()) {
+    if (const ListedServer* const server = entry_of(member, list)) {
+      present.insert(server->name);
+      continue;
+    }
+    around_.notify({.is_warning = true,
+                    .message = "a server of the cluster is not in zoo.cfg, and remains a member",
+                    .fields = {{"server", member.urls},
+                               {"next", "add its line, or remove it: " + config_.member_command + " remove " +
+                                            peer::hex(member.node.value())}}});
+  }
+  std::string missing;
+  for (const ListedServer& server : list) {
+    missing += present.contains(server.name) ? "" : (missing.empty() ? "" : ", ") + server.name;
+  }
+  if (!missing.empty()) {
+    around_.notify(
+        {.is_warning = true,
+         .message = "servers of zoo.cfg are not in the cluster yet",
+         .fields = {
+             {"servers", missing},
+             {"next", "start each of them with the same lines server.N, its myid and an empty dataDir: it joins"}}});
+  }
+  return true;
+}
+
+// ---- a wrong beginning --------------------------------------------------------------------------------------
+
+/// A server that found nobody at its first start has founded a cluster. The others may have data, or another name for
+/// it.
+void Admission::on_peer_rejected() {
+  if (rejection_timer_ == 0 && members_.status().last.is_none()) {
+    rejection_timer_ = around_.loop.arm(after(kTimeToConnect), Callback<>::to<&Admission::on_rejected_for_long>(this));
+  }
+}
+
+void Admission::on_rejected_for_long(std::uint64_t) {
+  rejection_timer_ = 0;
+  if (members_.status().last.is_none()) {
+    config_.begin_again();
+  }
+}
+
+}  // namespace quorate::node

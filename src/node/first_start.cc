@@ -1,0 +1,210 @@
+#include "node/first_start.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "net/peer/handshake.h"
+
+namespace quorate::node {
+namespace {
+
+using group::Standing;
+
+// Times, in election timeouts.
+constexpr int kTimeToAnswer = 2;
+constexpr int kTimeToFound = 10;  // a server with data may just be restarting
+constexpr int kTimeToJoin = 20;   // after this time something is wrong
+constexpr int kRoundsPerElectionTimeout = 4;
+
+std::optional<group::MembersAnswer> answer_in(const peer::Inquiry::Outcome& outcome) {
+  return outcome.answer ? group::decode_members_answer(outcome.answer->view()) : std::nullopt;
+}
+
+}  // namespace
+
+FirstStart::FirstStart(Surroundings around, std::string name, ServerList servers, std::set<NodeId> old_ids,
+                       env::Transport& transport, std::function<void(Beginning)> ended)
+    : around_(std::move(around)),
+      name_(std::move(name)),
+      servers_(std::move(servers)),
+      old_ids_(std::move(old_ids)),
+      transport_(transport),
+      ended_(std::move(ended)),
+      began_(around_.clock.now()),
+      own_urls_(urls_of(servers_, name_)) {
+  for (const ListedServer& server : servers_) {
+    if (server.name != name_) {
+      addresses_.push_back(group::address_of({NodeId(), server.urls}));
+    }
+  }
+  timer_ = around_.loop.arm(began_, Callback<>::to<&FirstStart::begin_round>(this));
+}
+
+FirstStart::~FirstStart() { around_.loop.cancel(timer_); }
+
+// ---- asking -------------------------------------------------------------------------------------------------
+
+void FirstStart::begin_round(std::uint64_t) {
+  old_connections_ = std::exchange(connections_, {});
+  ask(name_, Callback<>::to<&FirstStart::on_urls_told>(this));
+}
+
+/// `answered` runs from a timer, because it replaces the inquiry.
+void FirstStart::ask(const std::string& question, Callback<> answered) {
+  timer_ = 0;
+  inquiry_ = std::make_unique<peer::Inquiry>(around_.loop, around_.clock, transport_, [this, answered] {
+    timer_ = around_.loop.arm(around_.clock.now(), answered);
+  });
+  inquiry_->join_as(question);
+  inquiry_->ask(addresses_, kTimeToAnswer * around_.election_timeout);
+}
+
+/// While an operator edits the files, they differ. Then this server's own entry wins if another file has it too.
+void FirstStart::on_urls_told(std::uint64_t) {
+  const std::string own = urls_of(servers_, name_);
+  std::set<std::string> listed;
+  for (const peer::Inquiry::Outcome& outcome : inquiry_->outcomes()) {
+    const std::optional<group::MembersAnswer> answer = answer_in(outcome);
+    knows_own_urls_ = knows_own_urls_ || answer.has_value();
+    if (answer && !answer->listed_urls.empty()) {
+      listed.insert(has_common_url(answer->listed_urls, own) ? own : answer->listed_urls);
+    }
+  }
+  if (!listed.empty()) {
+    own_urls_ = listed.contains(own) ? own : *listed.begin();
+  }
+  ask(around_.self.is_none() ? own_urls_ : "", Callback<>::to<&FirstStart::on_members_told>(this));
+}
+
+void FirstStart::on_members_told(std::uint64_t) {
+  timer_ = 0;
+  const std::vector<Told> answers = read_answers();
+  if (std::optional<Beginning> beginning = around_.self.is_none() ? decide(answers) : decide_as_removed(answers)) {
+    ended_(*std::move(beginning));
+    return;
+  }
+  timer_ = around_.loop.arm(around_.clock.now() + around_.election_timeout / kRoundsPerElectionTimeout,
+                            Callback<>::to<&FirstStart::begin_round>(this));
+}
+
+std::vector<FirstStart::Told> FirstStart::read_answers() {
+  std::vector<Told> answers;
+  silent_.clear();
+  for (const peer::Inquiry::Outcome& outcome : inquiry_->outcomes()) {
+    const std::optional<group::MembersAnswer> answer = answer_in(outcome);
+    if (!answer) {
+      silent_ += (silent_.empty() ? "" : ", ") + outcome.address + " " +
+                 (outcome.answer ? "gives an answer that this version cannot read" : outcome.answer.error().text);
+      continue;
+    }
+    Told& told = answers.emplace_back(Told{.outcome = &outcome, .standing = answer->standing});
+    for (const consensus::MemberUrls& member : answer->configuration.member_urls) {
+      if (!answer->configuration.membership.contains(member.node)) {
+        continue;
+      }
+      if (has_common_url(member.urls, own_urls_)) {
+        told.member = member.node;
+      } else {
+        told.other_members.push_back(group::address_of(member));
+      }
+    }
+  }
+  return answers;
+}
+
+// ---- deciding -----------------------------------------------------------------------------------------------
+
+std::optional<Beginning> FirstStart::decide(const std::vector<Told>& answers) {
+  if (!answers.empty() && !knows_own_urls_) {
+    return std::nullopt;  // that server has started between the two questions
+  }
+  const bool is_late = around_.clock.now() - began_ >= kTimeToFound * around_.election_timeout;
+  const Told* clearest = nullptr;
+  for (const Told& told : answers) {
+    if (told.standing == Standing::no_data) {
+      empty_servers_.insert(told.outcome->address);
+    } else if (told.standing == Standing::member && is_unused(told, answers, is_late)) {
+      return Beginning{own_urls_, *told.outcome};
+    } else if (clearest == nullptr ||
+               std::pair(told.standing, told.member) > std::pair(clearest->standing, clearest->member)) {
+      clearest = &told;
+    }
+  }
+  if (clearest != nullptr && clearest->standing == Standing::unknown) {
+    return Beginning{own_urls_, *clearest->outcome};
+  }
+  if (clearest != nullptr) {
+    has_data_ = true;
+    report(*clearest);
+  }
+  if (has_data_ || (empty_servers_.size() < addresses_.size() && !is_late)) {
+    return std::nullopt;
+  }
+  around_.notify({.message = "no other server of zoo.cfg has data",
+                  .fields = {{"no answer from", silent_.empty() ? "none" : silent_}}});
+  return Beginning{own_urls_, std::nullopt};
+}
+
+std::optional<Beginning> FirstStart::decide_as_removed(const std::vector<Told>& answers) const {
+  const auto added = std::ranges::find_if(answers, [this](const Told& told) {
+    return !told.member.is_none() && told.member != around_.self && !old_ids_.contains(told.member);
+  });
+  return added == answers.end() ? std::nullopt : std::optional(Beginning{own_urls_, *added->outcome});
+}
+
+/// An earlier disk of this server may have been that member. Each server that has met it would refuse this disk for
+/// ever.
+bool FirstStart::is_unused(const Told& offer, const std::vector<Told>& answers, bool is_late) const {
+  const auto has_met_it = [&](const Told& other) {
+    return other.standing == Standing::awaited && other.member == offer.member;
+  };
+  const auto has_answered = [&](const std::string& address) {
+    return std::ranges::any_of(answers, [&](const Told& other) { return other.outcome->address == address; });
+  };
+  return std::ranges::none_of(answers, has_met_it) &&
+         (is_late || answers.size() == addresses_.size() || std::ranges::all_of(offer.other_members, has_answered));
+}
+
+void FirstStart::report(const Told& told) {
+  const std::string own = urls_of(servers_, name_);
+  std::string next = "nothing, if most servers of that cluster run: it adds this one within seconds";
+  if (told.standing == Standing::not_listed) {
+    next = "add the line of " + name_ + " (" + own + ") to the zoo.cfg of that server; it need not restart";
+  } else if (own_urls_ != own && !is_wildcard(own)) {
+    next = "the others have " + name_ + " at " + own_urls_ + ", and this server listens at " + own +
+           "; unless both lead here, correct the line of " + name_ + " in their zoo.cfg";
+  } else if (around_.clock.now() - began_ >= kTimeToJoin * around_.election_timeout) {
+    next = "the others must reach this server at " + own_urls_ +
+           ", and need a majority without it; `quorate doctor` there says what is missing "
+           "(docs/operating/operations.md, \"When "
+           "a service has lost its majority\")";
+  }
+  if (next != reported_) {
+    around_.notify({.is_warning = true,
+                    .message = "waiting to join the cluster of the other servers, which has data",
+                    .fields = {{"server", told.outcome->address}, {"next", next}}});
+    reported_ = std::move(next);
+  }
+}
+
+// ---- answering ----------------------------------------------------------------------------------------------
+
+env::StreamEvents& FirstStart::on_accepted(std::unique_ptr<env::Stream> stream, std::string_view /*remote*/) {
+  connections_.push_back(std::make_unique<peer::Connection>(static_cast<peer::ConnectionOwner&>(*this)));
+  connections_.back()->accept(std::move(stream));
+  return *connections_.back();
+}
+
+void FirstStart::on_frame(peer::Connection& connection, peer::Frame& frame) {
+  const std::string_view question = peer::joining_urls(frame.body.view());
+  if (frame.type != peer::FrameType::question || question.empty()) {
+    return;
+  }
+  const group::MembersAnswer answer{.cluster = ClusterId(1),  // there is none yet, but the format needs one
+                                    .configuration = {},
+                                    .standing = Standing::no_data,
+                                    .listed_urls = urls_of(servers_, question)};
+  connection.send(peer::FrameType::members, Incarnation(1), std::string(group::encode_members_answer(answer).view()));
+}
+
+}  // namespace quorate::node

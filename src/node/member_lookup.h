@@ -1,0 +1,47 @@
+#pragma once
+// Finds members that were added while this node was away. It refuses the links of nodes that it does not know, and it
+// learns of new ones only from the leader. So if a new one leads, or must be elected, this node would wait for ever.
+//
+// While it has no leader, it asks the nodes that it knows for their members. The answers only add links. Votes and
+// members still come from the log alone.
+// Owned by `server` or `sim`, on the node's loop.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+
+#include "env/transport.h"
+#include "group/host/host.h"
+#include "net/peer/inquiry.h"
+#include "node/server_list.h"
+#include "node/surroundings.h"
+#include "service/cluster_members.h"
+
+namespace quorate::node {
+
+class MemberLookup {
+ public:
+  /// `read_list`: more servers to ask; may be null. `transport` leads to members. All must outlive this object.
+  MemberLookup(Surroundings around, ClusterId cluster, const service::ClusterMembers& members, group::Host& host,
+               env::Transport& transport, std::function<ServerList()> read_list);
+  ~MemberLookup() { around_.loop.cancel(timer_); }
+  MemberLookup(const MemberLookup&) = delete;
+  MemberLookup& operator=(const MemberLookup&) = delete;
+
+ private:
+  void look(std::uint64_t);
+  void ask();
+  void on_told();
+
+  const Surroundings around_;
+  const ClusterId cluster_;
+  const service::ClusterMembers& members_;
+  group::Host& host_;
+  env::Transport& transport_;
+  const std::function<ServerList()> read_list_;
+  bool had_leader_ = true;  ///< at the last look
+  std::unique_ptr<peer::Inquiry> inquiry_;
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace quorate::node

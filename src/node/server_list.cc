@@ -1,0 +1,51 @@
+#include "node/server_list.h"
+
+#include <algorithm>
+
+namespace quorate::node {
+namespace {
+
+constexpr std::string_view kAfterScheme = "://";
+
+/// "host:port" of each URL.
+std::vector<std::string_view> places_in(std::string_view urls) {
+  std::vector<std::string_view> places;
+  while (!urls.empty()) {
+    const std::string_view url = urls.substr(0, urls.find(','));
+    urls.remove_prefix(std::min(urls.size(), url.size() + 1));
+    const std::size_t scheme = url.find(kAfterScheme);
+    places.push_back(scheme == std::string_view::npos ? url : url.substr(scheme + kAfterScheme.size()));
+  }
+  return places;
+}
+
+}  // namespace
+
+bool has_common_url(std::string_view one, std::string_view other) {
+  const std::vector<std::string_view> places = places_in(one);
+  return std::ranges::find_first_of(places, places_in(other)) != places.end();
+}
+
+bool is_wildcard(std::string_view urls) {
+  const std::vector<std::string_view> places = places_in(urls);
+  return !places.empty() && (places.front().starts_with("0.0.0.0:") || places.front().starts_with("[::]:"));
+}
+
+bool is_name(std::string_view question) { return !question.contains(kAfterScheme); }
+
+const ListedServer* find_by_name(const ServerList& servers, std::string_view name) {
+  const auto found = std::ranges::find(servers, name, &ListedServer::name);
+  return found == servers.end() ? nullptr : &*found;
+}
+
+const ListedServer* find_by_url(const ServerList& servers, std::string_view urls) {
+  const auto found = std::ranges::find_if(servers, [urls](const auto& one) { return has_common_url(one.urls, urls); });
+  return found == servers.end() ? nullptr : &*found;
+}
+
+std::string urls_of(const ServerList& servers, std::string_view name) {
+  const ListedServer* const server = find_by_name(servers, name);
+  return server == nullptr ? std::string() : server->urls;
+}
+
+}  // namespace quorate::node

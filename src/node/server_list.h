@@ -1,0 +1,34 @@
+#pragma once
+// The servers that an operator has listed in a file, such as the lines server.N of a zoo.cfg.
+//
+// A server is its name. Files may give it different addresses: its own file often has 0.0.0.0, and others may be old.
+// Pure functions.
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::node {
+
+struct ListedServer {
+  std::string name;
+  std::string urls;   ///< for other members, separated by commas
+  bool votes = true;  ///< false: an observer
+};
+
+using ServerList = std::vector<ListedServer>;
+
+/// True if two lists of URLs have a host and port in common. Schemes do not count, since a cluster may change to TLS.
+[[nodiscard]] bool has_common_url(std::string_view one, std::string_view other);
+/// True if the first URL means all addresses of a machine. Nobody can connect to it.
+[[nodiscard]] bool is_wildcard(std::string_view urls);
+/// A server without data asks with its name, to learn its URLs, or with its URLs, to be added.
+[[nodiscard]] bool is_name(std::string_view question);
+
+/// Null if there is none.
+[[nodiscard]] const ListedServer* find_by_name(const ServerList& servers, std::string_view name);
+[[nodiscard]] const ListedServer* find_by_url(const ServerList& servers, std::string_view urls);
+/// The URLs of the server `name`; empty if it is not listed.
+[[nodiscard]] std::string urls_of(const ServerList& servers, std::string_view name);
+
+}  // namespace quorate::node

@@ -1,0 +1,115 @@
+#include "zookeeper/hosting/dynamic_file.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <cstdio>
+#include <cstring>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include <unistd.h>
+
+#include "zookeeper/config/java_properties.h"
+#include "zookeeper/config/keys.h"
+#include "zookeeper/config/servers.h"
+#include "zookeeper/tree/path.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr Duration kDynamicFileInterval = std::chrono::milliseconds(200);
+
+/// `value` of a line server.N, with this role after each of its addresses.
+std::string with_role(std::string_view value, bool votes) {
+  const std::string_view clients = value.substr(std::min(value.find(';'), value.size()));
+  std::string_view addresses = value.substr(0, value.size() - clients.size());
+  std::string text;
+  while (!addresses.empty()) {
+    std::string_view address = addresses.substr(0, addresses.find('|'));
+    addresses.remove_prefix(std::min(addresses.size(), address.size() + 1));
+    const bool has_role = address.back() > '9';
+    address = has_role ? address.substr(0, address.rfind(':')) : address;
+    text += (text.empty() ? "" : "|") + std::string(address) + (votes ? ":participant" : ":observer");
+  }
+  return text + std::string(clients);
+}
+
+}  // namespace
+
+std::string with_servers(std::string_view file, const service::Ensemble& before, const service::Ensemble& now,
+                         std::uint64_t own_id) {
+  const auto key_of = [](const service::EnsembleServer& server) { return "server." + std::to_string(server.id); };
+  const Properties lines = parse_properties(file);
+  Properties after = lines;
+  for (const service::EnsembleServer& server : before.servers) {
+    if (server.id != own_id) {
+      after.erase(key_of(server));
+    }
+  }
+  for (const service::EnsembleServer& server : now.servers) {
+    const std::string key = key_of(server);
+    std::string value = server.address + service::election_address(server).substr(server.address.rfind(':')) +
+                        (server.clients.empty() ? "" : ";" + server.clients);
+    if (const auto line = lines.find(key); line != lines.end()) {
+      const Result<ZookeeperServer> known = parse_zookeeper_server(key, line->second);
+      const auto earlier = std::ranges::find(before.servers, server.id, &service::EnsembleServer::id);
+      const bool has_moved =
+          server.id != own_id && earlier != before.servers.end() && earlier->address != server.address;
+      if (known && (!has_moved || known->peer_urls.front().address() == server.address)) {
+        value = line->second;
+      }
+    }
+    after[key] = with_role(value, server.is_voter);
+  }
+  if (after == lines) {
+    return std::string(file);
+  }
+  std::string text;
+  for (const auto& [key, value] : after) {
+    text += key + "=" + value + "\n";
+  }
+  return text;
+}
+
+DynamicFile::DynamicFile(const ZookeeperSettings& settings, const service::ZnodeService& tree,
+                         env_posix::EventLoop& loop, EventLog& log)
+    : settings_(settings), tree_(tree), loop_(loop), log_(log) {
+  compare(0);
+}
+
+/// A server that catches up has old lists on its way. These must not reach the file.
+void DynamicFile::compare(std::uint64_t) {
+  timer_ = loop_.arm(loop_.now() + kDynamicFileInterval, Callback<>::to<&DynamicFile::compare>(this));
+  const std::optional<service::ZnodeNodeReport> config = tree_.report_node(znode::kConfigPath, "", 0);
+  if (!config || config->data == written_ || !tree_.stats().is_serving) {
+    return;
+  }
+  const service::Ensemble before = service::Ensemble::parse(std::exchange(written_, config->data));
+  const service::Ensemble now = service::Ensemble::parse(written_);
+  if (const Status done = now.servers.empty() ? Status() : write(before, now); !done) {
+    log_.warn("the dynamic file cannot get the present servers",
+              {{"error", done.error().text},
+               {"next", "let this server write to its folder; until then edit it after each reconfig"}});
+  }
+}
+
+Status DynamicFile::write(const service::Ensemble& before, const service::Ensemble& now) const {
+  const std::string& path = settings_.dynamic_file;
+  const Result<std::string> present = read_zookeeper_file(path);
+  QUORATE_TRY(present);
+  const std::string text = with_servers(*present, before, now, settings_.own_id);
+  if (text == *present) {
+    return {};
+  }
+  const std::string next = path + ".tmp";
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(next.c_str(), "we"), &std::fclose);
+  if (file == nullptr || std::fputs(text.c_str(), file.get()) < 0 || std::fflush(file.get()) != 0 ||
+      ::fsync(::fileno(file.get())) != 0 || std::rename(next.c_str(), path.c_str()) != 0) {
+    return fail(ErrorCode::io, "'" + next + "': " + std::strerror(errno));
+  }
+  return {};
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,47 @@
+#pragma once
+// Writes each change of /zookeeper/config into ZooKeeper's `dynamicConfigFile`. The next start reads the servers there,
+// and so do the probes of operators for Kubernetes.
+//
+// The file is replaced as a whole and keeps its name, so zoo.cfg stays as it is.
+// Owned by the service, on the node's loop. It writes there too, but only after a change of the servers.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "env/posix/loop.h"
+#include "server/logging/event_log.h"
+#include "zookeeper/config/settings.h"
+#include "zookeeper/service/ensemble.h"
+#include "zookeeper/service/znode_service.h"
+
+namespace quorate::server {
+
+/// The content of `file` after the servers have changed from `before` to `now`. Other lines stay, because an operator
+/// may have written them. A line keeps what an ensemble cannot say: more addresses, and a port for TLS. The own line
+/// always keeps its address: the server listens there, and cannot start without the line.
+[[nodiscard]] std::string with_servers(std::string_view file, const service::Ensemble& before,
+                                       const service::Ensemble& now, std::uint64_t own_id);
+
+class DynamicFile {
+ public:
+  /// All must outlive this object.
+  DynamicFile(const ZookeeperSettings& settings, const service::ZnodeService& tree, env_posix::EventLoop& loop,
+              EventLog& log);
+  ~DynamicFile() { loop_.cancel(timer_); }
+  DynamicFile(const DynamicFile&) = delete;
+  DynamicFile& operator=(const DynamicFile&) = delete;
+
+ private:
+  void compare(std::uint64_t);
+  [[nodiscard]] Status write(const service::Ensemble& before, const service::Ensemble& now) const;
+
+  const ZookeeperSettings& settings_;
+  const service::ZnodeService& tree_;
+  env_posix::EventLoop& loop_;
+  EventLog& log_;
+  std::string written_;  ///< the data of /zookeeper/config at the last comparison
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace quorate::server
