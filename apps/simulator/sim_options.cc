@@ -8,6 +8,7 @@
 
 #include "server/command_line/command_line.h"
 #include "simulated_protocols.h"
+#include "testing/runs/ensemble/ensemble_run.h"
 #include "testing/runs/znode_run.h"
 
 namespace quorate {
@@ -27,9 +28,11 @@ void add_options(CLI::App& app, SimOptions& options) {
       ->check(above_zero());
   app.add_option("--protocol", options.protocol, "the consensus protocol: " + protocols::names(simulated_protocols()))
       ->type_name("NAME");
-  app.add_option("--service", options.service, "the clients' service: etcd, or znode for ZooKeeper's tree")
+  app.add_option(
+         "--service", options.service,
+         "the clients' service: etcd, znode for ZooKeeper's tree, or both with an operator who replaces servers")
       ->capture_default_str()
-      ->check(CLI::IsMember({"etcd", "znode"}));
+      ->check(CLI::IsMember({"etcd", "znode", "both"}));
   app.add_option("--inject-bug", options.injected_bug, "activate an injected bug (only in the build `injected-bugs`)")
       ->envname("QUORATE_INJECTED_BUG");
   app.add_flag("--list", options.list, "list the named scenarios");
@@ -70,8 +73,12 @@ std::string objection_to(const SimOptions& options) {
     return "--protocol " + options.protocol + ": unknown protocol; there are " +
            protocols::names(simulated_protocols());
   }
-  if (options.service == "znode" && !options.protocol.empty() && !find_simulated(options.protocol)->keeps_log()) {
-    return "--service znode needs a protocol with a log; " + options.protocol + " has none";
+  if (options.service != "etcd" && !options.protocol.empty() && !find_simulated(options.protocol)->keeps_log()) {
+    return "--service " + options.service + " needs a protocol with a log; " + options.protocol + " has none";
+  }
+  if (options.service == "both" && (options.shrinks || !overrides.faults.empty() || overrides.nodes > 5U)) {
+    return "--service both begins with at most 5 nodes, and has neither --shrink nor --faults; --scenario prints its "
+           "run";
   }
   if (overrides.nodes && (*overrides.nodes < 3 || *overrides.nodes > 9)) {
     return "--nodes " + std::to_string(*overrides.nodes) + ": must be 3 to 9";
@@ -126,13 +133,18 @@ std::optional<SimOptions> parse_sim_options(std::span<const std::string> argumen
   if (!options.protocol.empty()) {
     options.overrides.protocol = find_simulated(options.protocol);
   }
-  options.overrides.has_znodes = options.service == "znode";
+  options.overrides.services = options.service == "both"    ? sim::Services::both
+                               : options.service == "znode" ? sim::Services::znode
+                                                            : sim::Services::etcd;
+  options.shrink_cpu_seconds = options.service == "both" ? 0 : options.shrink_cpu_seconds;
   return options;
 }
 
 sim::RunSettings settings_of(std::uint64_t seed, const RunOverrides& overrides) {
-  sim::RunSettings settings = overrides.has_znodes ? sim::znode_settings(seed, overrides.protocol->cores)
-                                                   : sim::default_settings(seed, overrides.protocol->cores);
+  const auto first_settings = overrides.services == sim::Services::both    ? &sim::ensemble_settings
+                              : overrides.services == sim::Services::znode ? &sim::znode_settings
+                                                                           : &sim::default_settings;
+  sim::RunSettings settings = first_settings(seed, overrides.protocol->cores);
   settings.variant = overrides.variant;
   if (overrides.nodes && *overrides.nodes != settings.nodes.node_count) {
     settings.nodes.node_count = *overrides.nodes;
@@ -154,12 +166,14 @@ sim::RunSettings settings_of(std::uint64_t seed, const RunOverrides& overrides) 
 }
 
 std::string repeat_command(const sim::RunSettings& settings, const std::string& injected_bug) {
-  const sim::RunSettings whole = settings_of(settings.seed, {.has_znodes = settings.has_znodes});
+  const sim::RunSettings whole = settings_of(settings.seed, {.services = settings.services});
   std::string command = "quorate sim --seed " + std::to_string(settings.seed);
   if (const std::string_view name = settings.nodes.factory.protocol; name != whole.nodes.factory.protocol) {
     command += " --protocol " + std::string(name);
   }
-  command += settings.has_znodes ? " --service znode" : "";
+  command += settings.services == sim::Services::both    ? " --service both"
+             : settings.services == sim::Services::znode ? " --service znode"
+                                                         : "";
   const auto add = [&](const char* flag, auto value, auto otherwise) {
     command += value == otherwise ? "" : std::string(" ") + flag + " " + std::to_string(value);
   };

@@ -15,7 +15,7 @@ namespace quorate {
 /// Settings that replace those of the seed. Missing ones stay as the seed has them.
 struct RunOverrides {
   const consensus::Protocol* protocol = &protocols::default_protocol();
-  bool has_znodes = false;
+  sim::Services services = sim::Services::etcd;
   std::uint64_t variant = 0;
   std::optional<std::uint32_t> nodes;
   std::optional<std::uint32_t> groups;

@@ -10,6 +10,7 @@
 #include "etcd/sim/check_leases.h"
 #include "etcd/sim/watcher.h"
 #include "testing/runs/cell_run.h"
+#include "testing/runs/ensemble/ensemble_run.h"
 #include "testing/runs/run_frame.h"
 #include "testing/runs/znode_run.h"
 #include "testing/sim/restored_node.h"
@@ -382,7 +383,10 @@ RunSettings default_settings(std::uint64_t seed, consensus::CoreFactory factory)
 }
 
 RunResult run(const RunSettings& settings) {
-  if (settings.has_znodes) {
+  if (settings.services == Services::both) {
+    return run_ensemble(settings);
+  }
+  if (settings.services == Services::znode) {
     ZnodeFigures figures;
     return run_znodes(settings, figures);
   }

@@ -29,6 +29,13 @@ struct Beginning {
   Instant at;       ///< when the lost cluster ended
 };
 
+/// The services whose clients a run has.
+enum class Services : std::uint8_t {
+  etcd,
+  znode,  ///< ZooKeeper's tree: znode_run.h
+  both,   ///< with an operator who changes the servers: ensemble/ensemble_run.h
+};
+
 struct RunSettings {
   std::uint64_t seed = 1;
   /// Gives other delays and operations, with the settings and faults of the same seed.
@@ -36,7 +43,7 @@ struct RunSettings {
   NodeSettings nodes;
   WorkloadSettings workload;
   std::uint32_t watchers = 3;
-  bool has_znodes = false;  ///< clients of ZooKeeper in place of etcd's: znode_run.h
+  Services services = Services::etcd;
   Duration safety_phase = std::chrono::milliseconds(2000);
   /// Time limit after healing: every node must take a write, and all replicas must become equal.
   Duration liveness_bound = std::chrono::seconds(4);

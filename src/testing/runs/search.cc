@@ -58,7 +58,8 @@ std::string Search::report() const {
 }
 
 std::vector<std::string> Search::not_clean(std::span<const std::string_view> trace_points, bool keeps_log,
-                                           bool restores_backups) const {
+                                           Services services) const {
+  const bool restores_backups = services == Services::etcd;
   std::vector<std::string> missing;
   const auto require = [&](std::uint64_t total, double least, std::string_view what) {
     if (per_run(total) < least) {
@@ -66,11 +67,20 @@ std::vector<std::string> Search::not_clean(std::span<const std::string_view> tra
                         one_decimal(least) + " are needed");
     }
   };
-  require(acknowledged_, 500, "acknowledged operations");
-  require(leader_changes_, keeps_log ? 2 : 0, "leader changes");
+  const bool has_both = services == Services::both;
+  require(acknowledged_, has_both ? 200 : 500, "acknowledged operations");
+  require(leader_changes_, keeps_log && !has_both ? 2 : 0, "leader changes");
   require(crashes_, 3, "crashes");
   require(power_losses_, 1, "power losses");
-  if (runs_ < kRunsForCoverage) {
+  if (has_both) {
+    const auto count_of = [this](std::string_view point) {
+      const auto found = trace_points_.find(point);
+      return found == trace_points_.end() ? 0 : found->second;
+    };
+    require(count_of("sim.operator_step"), 4, "steps of the operator");
+    require(count_of("sim.intruder_locked_out"), 1, "intruders that were locked out");
+  }
+  if (runs_ < kRunsForCoverage || has_both) {
     return missing;
   }
   for (std::size_t i = 0; i < kFaultCount; ++i) {

@@ -23,9 +23,10 @@ class Search {
   /// Why the search is not clean; empty if it is. It needs on average 500 operations, 2 leader changes, 3 crashes and 1
   /// power loss per run. From 2,000 runs on, every fault and every one of `trace_points` must have occurred. A protocol
   /// without a log needs no leader changes and no changes of members. Only clusters that serve etcd's clients are
-  /// restored from backups, and only they have groups that a member can leave.
+  /// restored from backups, and only they have groups that a member can leave. Runs with both services have fewer
+  /// kinds of faults, and need only the averages.
   [[nodiscard]] std::vector<std::string> not_clean(std::span<const std::string_view> trace_points, bool keeps_log,
-                                                   bool restores_backups = true) const;
+                                                   Services services = Services::etcd) const;
 
  private:
   [[nodiscard]] double per_run(std::uint64_t total) const;

@@ -149,7 +149,7 @@ void mix_flags(service::ZnodeConfig& config, Random& random) {
 
 RunSettings znode_settings(std::uint64_t seed, consensus::CoreFactory factory) {
   RunSettings settings = default_settings(seed, factory);
-  settings.has_znodes = true;
+  settings.services = Services::znode;
   settings.nodes.group_count = 1;
   settings.watchers = 0;
   settings.safety_phase = kSafetyPhase;

@@ -198,12 +198,11 @@ Status Node::begin_process(NodeDirectory& directory, ReplicaObserver& observer) 
   directory.incarnation = directory.incarnation.next();
   directory.disk->set_owner(owner());
   process_ = std::make_unique<Process>(*this, owner(), directory, observer);
-  group::HostConfig config;
+  group::HostConfig config = host_config_of(settings_);
   config.mesh.cluster = ClusterId(1);
   config.mesh.self = id();
   last_instance_ = {directory.incarnation, directory.birth, process_->env.next()};
   config.mesh.instance = last_instance_;
-  config.mesh.consensus = settings_.factory.protocol;
   config.mesh.listen_addresses = {Network::address_of(index_)};
   for (std::uint32_t peer = 1; peer <= settings_.node_count; ++peer) {
     if (peer != index_) {
@@ -211,19 +210,7 @@ Status Node::begin_process(NodeDirectory& directory, ReplicaObserver& observer) 
     }
   }
   config.mesh.version = own_settings_.version;
-  config.mesh.heartbeat_interval = settings_.core.heartbeat_interval;
-  config.mesh.silence_limit = settings_.core.election_timeout;
-  config.log = settings_.log;
-  config.engine_write_interval = settings_.engine_write_interval;
-  config.engine_flush_interval = settings_.engine_flush_interval;
-  config.log_tail_entries = settings_.log_tail_entries;
-  config.log_catch_up_entries = settings_.log_catch_up_entries;
-  config.away_after = settings_.away_after;
-  config.max_uncommitted_bytes = settings_.max_uncommitted_bytes;
-  config.execution_slice_work = settings_.execution_slice_work * index_;  // other slices on each node
-  config.snapshots = settings_.snapshots;
-  config.snapshot_bytes_per_second = settings_.snapshot_bytes_per_second;
-  config.scrub_interval = settings_.scrub_interval;
+  config.execution_slice_work *= index_;  // other slices on each node
   config.records_laid_aside = directory.records_laid_aside;
   const group::Environment environment{process_->env,        process_->env,     process_->env, *directory.disk,
                                        *process_->transport, process_->records, traces_};

@@ -9,7 +9,7 @@
 #include "consensus/contract/core.h"
 #include "etcd/service/kv_config.h"
 #include "etcd/store/store.h"
-#include "group/snapshot/limits.h"
+#include "group/host/host.h"
 #include "service/replicated_service.h"
 #include "wal/log.h"
 
@@ -46,5 +46,25 @@ struct NodeSettings {
   std::uint64_t snapshot_bytes_per_second = 0;
   Duration scrub_interval{};  ///< 0: never
 };
+
+/// The part of a host's configuration that is the same on all nodes.
+[[nodiscard]] inline group::HostConfig host_config_of(const NodeSettings& settings) {
+  group::HostConfig config;
+  config.mesh.consensus = settings.factory.protocol;
+  config.mesh.heartbeat_interval = settings.core.heartbeat_interval;
+  config.mesh.silence_limit = settings.core.election_timeout;
+  config.log = settings.log;
+  config.engine_write_interval = settings.engine_write_interval;
+  config.engine_flush_interval = settings.engine_flush_interval;
+  config.log_tail_entries = settings.log_tail_entries;
+  config.log_catch_up_entries = settings.log_catch_up_entries;
+  config.away_after = settings.away_after;
+  config.max_uncommitted_bytes = settings.max_uncommitted_bytes;
+  config.execution_slice_work = settings.execution_slice_work;
+  config.snapshots = settings.snapshots;
+  config.snapshot_bytes_per_second = settings.snapshot_bytes_per_second;
+  config.scrub_interval = settings.scrub_interval;
+  return config;
+}
 
 }  // namespace quorate::sim

@@ -2,17 +2,19 @@
 // Publishes a node through consensus at every start, as `server` does (src/server/health/readiness.h).
 // Owned by the node's incarnation.
 
+#include <utility>
+
 #include "etcd/service/kv_service.h"
 
 namespace quorate::sim {
 
 class Publisher {
  public:
-  Publisher(service::KvService& service, env::Loop& loop, const env::Clock& clock)
-      : service_(service), loop_(loop), clock_(clock) {}
+  Publisher(service::KvService& service, env::Loop& loop, const env::Clock& clock, Buffer member = {})
+      : service_(service), loop_(loop), clock_(clock), member_(std::move(member)) {}
 
   void publish(std::uint64_t = 0) {
-    service_.publish_member(Buffer(), Instant::max(), service::AnswerTo::to<&Publisher::on_published>(this));
+    service_.publish_member(member_, Instant::max(), service::AnswerTo::to<&Publisher::on_published>(this));
   }
 
  private:
@@ -27,6 +29,7 @@ class Publisher {
   service::KvService& service_;
   env::Loop& loop_;
   const env::Clock& clock_;
+  const Buffer member_;
 };
 
 }  // namespace quorate::sim

@@ -1,0 +1,187 @@
+#include "testing/runs/ensemble/ensemble.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "base/assert.h"
+
+namespace quorate::sim {
+
+Ensemble::Ensemble(const RunSettings& settings, Random random, RunResult& result)
+    : settings_(settings),
+      random_(random),
+      result_(result),
+      network_(queue_, random_.split("network")),
+      shared_{.settings = settings.nodes,
+              .queue = queue_,
+              .network = network_,
+              .traces = *this,
+              .servers = servers,
+              .own_entry_is_wildcard = random_.chance(1, 3),
+              .tell = [this](const std::string& what) { tell(what); },
+              .fail = [this](const std::string& violation) { fail(violation); },
+              .on_process_ended = [this](std::uint32_t index) { intruders_.on_process_ended(index); }},
+      paused_until_(kMachines + 1),
+      intruders_({.queue = queue_,
+                  .node_count = kMachines,
+                  .service_of =
+                      [this](std::uint32_t index) {
+                        return machine(index).is_member() && paused_until_[index] <= now() ? &machine(index).store()
+                                                                                           : nullptr;
+                      },
+                  .fail = [this](const std::string& violation) { fail(violation); }},
+                 random_.split("intruders")) {
+  for (std::uint32_t index = 1; index <= kMachines; ++index) {
+    machines_.push_back(std::make_unique<Machine>(index, shared_, random_.split("machine")));
+  }
+}
+
+// ---- time ---------------------------------------------------------------------------------------------------
+
+bool Ensemble::run_until(Duration time, const std::function<bool()>& done) {
+  const Instant until = now() + time;
+  while (result_.violation.empty() && !done()) {
+    if (queue_.empty() || queue_.next_at() > until) {
+      queue_.advance_to(until);
+      return false;
+    }
+    carry_out(queue_.pop());
+  }
+  return result_.violation.empty();
+}
+
+void Ensemble::carry_out(const Event& event) {
+  if (const std::uint32_t index = event.owner.node; index != 0 && index <= kMachines) {
+    if (event.owner.incarnation != kAnyIncarnation && !machine(index).runs(event.owner.incarnation)) {
+      return;
+    }
+    if (paused_until_[index] > now()) {
+      queue_.schedule(paused_until_[index], event.owner, event.action);
+      return;
+    }
+  }
+  hasher_.add(static_cast<std::uint64_t>(event.at.time_since_epoch().count()));
+  hasher_.add(event.owner.node);
+  event.action();
+}
+
+void Ensemble::sum_up() {
+  result_.trace_points["sim.intruder_locked_out"] += intruders_.locked_out();
+  result_.trace_points["sim.intruder_refused"] += intruders_.refusals();
+  result_.events = queue_.happened();
+  result_.trace_hash = hasher_.value();
+}
+
+// ---- machines -----------------------------------------------------------------------------------------------
+
+std::vector<Machine*> Ensemble::machines(const std::function<bool(const Machine&)>& is) const {
+  std::vector<Machine*> found;
+  for (const auto& machine : machines_) {
+    if (!machine->name().empty() && is(*machine)) {
+      found.push_back(machine.get());
+    }
+  }
+  return found;
+}
+
+Machine* Ensemble::any(const std::function<bool(const Machine&)>& is) {
+  const std::vector<Machine*> found = machines(is);
+  return found.empty() ? nullptr : found[random_.between(0, found.size() - 1)];
+}
+
+/// A machine that was used before may come again, with its old address.
+Machine& Ensemble::unused_machine() {
+  while (true) {
+    if (Machine& one = *machines_[random_.between(0, kMachines - 1)]; one.name().empty()) {
+      return one;
+    }
+  }
+}
+
+std::string Ensemble::describe() const {
+  std::string text;
+  for (const Machine* machine : machines([](const Machine&) { return true; })) {
+    text += "\n  " + machine->describe();
+  }
+  return text;
+}
+
+void Ensemble::tell(const std::string& what) const {
+  if (settings_.scenario != nullptr) {
+    settings_.scenario->print(std::to_string(now().time_since_epoch() / std::chrono::milliseconds(1)) + " ms  " + what);
+  }
+}
+
+void Ensemble::fail(const std::string& violation) {
+  if (result_.violation.empty()) {
+    result_.checker = violation.substr(0, violation.find(':'));
+    result_.violation = violation;
+  }
+}
+
+// ---- faults -------------------------------------------------------------------------------------------------
+
+Duration Ensemble::draw_time(Duration most) {
+  return Duration(static_cast<std::int64_t>(random_.between(0, static_cast<std::uint64_t>(most.count()))));
+}
+
+void Ensemble::begin_faults(Duration time) {
+  faults_end_ = now() + time;
+  intruders_.start(time);
+  inject_fault(0);
+}
+
+void Ensemble::inject_fault(std::uint64_t) {
+  static constexpr std::array kFaults = {
+      Fault::crash,       Fault::crash,        Fault::crash,     Fault::power_loss,
+      Fault::power_loss,  Fault::pause,        Fault::partition, Fault::one_way_partition,
+      Fault::reset_links, Fault::lossy_network};
+  if (now() >= faults_end_) {
+    intruders_.stop();
+    return;
+  }
+  schedule(draw_time(6 * election_timeout()), Callback<>::to<&Ensemble::inject_fault>(this));
+  Machine* const victim = any(&Machine::is_started);
+  if (victim == nullptr) {
+    return;
+  }
+  const std::uint32_t index = victim->index();
+  const std::uint32_t other = any(&Machine::is_started)->index();
+  const Fault fault = kFaults[random_.between(0, kFaults.size() - 1)];
+  const Duration lasts = draw_time((random_.chance(1, 10) ? 15 : 2) * election_timeout());
+  ++result_.faults[std::to_underlying(fault)];
+  tell(std::string(fault_name(fault)) + " of " + victim->name() + " for " +
+       std::to_string(lasts / std::chrono::milliseconds(1)) + " ms");
+  switch (fault) {
+    case Fault::crash:
+    case Fault::power_loss:
+      ++(fault == Fault::crash ? result_.crashes : result_.power_losses);
+      fault == Fault::crash ? victim->crash() : victim->lose_power();
+      schedule(lasts, Callback<>::to<&Ensemble::restart>(this, index));
+      return;
+    case Fault::pause: paused_until_[index] = now() + lasts; return;
+    case Fault::reset_links: network_.reset_streams(index, other); return;
+    case Fault::one_way_partition: network_.block(index, other); break;
+    case Fault::lossy_network: network_.behaviour.loss_per_mille = 30; break;
+    default:
+      for (std::uint32_t peer = 1; peer <= kMachines; ++peer) {
+        network_.block(index, peer);
+        network_.block(peer, index);
+      }
+  }
+  schedule(lasts, Callback<>::to<&Ensemble::heal_network>(this));
+}
+
+void Ensemble::restart(std::uint64_t index) {
+  if (Machine& one = machine(static_cast<std::uint32_t>(index)); !one.is_started() && !one.name().empty()) {
+    one.start();
+  }
+}
+
+void Ensemble::heal_network(std::uint64_t) {
+  network_.heal_all();
+  network_.behaviour.loss_per_mille = 0;
+}
+
+}  // namespace quorate::sim

@@ -1,0 +1,151 @@
+#include "testing/runs/ensemble/ensemble_run.h"
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "testing/runs/ensemble/operator.h"
+#include "testing/sim/requests.h"
+#include "zookeeper/sim/requests.h"
+#include "zookeeper/tree/command.h"
+#include "zookeeper/tree/jute.h"
+
+namespace quorate::sim {
+namespace {
+
+constexpr int kElectionTimeoutsWithFaults = 50;
+constexpr Duration kWriteInterval = std::chrono::milliseconds(15);
+
+Buffer tool_request(znode::Operation operation, const std::string& body) {
+  return encode(znode::ToolCommand{std::to_underlying(operation), body});
+}
+
+class EnsembleRun {
+ public:
+  explicit EnsembleRun(const RunSettings& settings)
+      : settings_(settings),
+        random_(Random(settings.seed).split("variant " + std::to_string(settings.variant))),
+        ensemble_(settings, random_.split("ensemble"), result_),
+        operator_(ensemble_, random_.split("operator")) {}
+
+  RunResult carry_out() {
+    operator_.found(settings_.nodes.node_count);
+    end_ = ensemble_.now() + settings_.safety_phase;
+    write(0);
+    ensemble_.begin_faults(settings_.safety_phase);
+    while (!ensemble_.has_failed() && ensemble_.now() < end_) {
+      operator_.work();
+      ++result_.trace_points["sim.operator_step"];
+    }
+    for (Machine* machine : ensemble_.machines([](const Machine&) { return true; })) {
+      check_store(*machine);
+      check_tree(*machine);
+    }
+    result_.acknowledged = keys_.size() + znodes_.size();
+    result_.unknown = writes_ - result_.acknowledged;
+    ensemble_.sum_up();
+    return result_;
+  }
+
+ private:
+  // ---- clients: each write has a name of its own
+  void write(std::uint64_t) {
+    if (ensemble_.now() >= end_) {
+      return;
+    }
+    ensemble_.schedule(kWriteInterval, Callback<>::to<&EnsembleRun::write>(this));
+    Machine* const at = ensemble_.any(&Machine::is_member);
+    if (at == nullptr) {
+      return;
+    }
+    const std::string name = std::to_string(++writes_);
+    if (random_.chance(1, 2)) {
+      at->store().put(put_request("w/" + name, name), service::Client::node(Instant::max()),
+                      service::AnswerTo::to<&EnsembleRun::on_put>(this, writes_));
+    } else {
+      at->tree().execute(tool_request(znode::Operation::create, create_body("/" + name, kPersistent)), Instant::max(),
+                         service::AnswerTo::to<&EnsembleRun::on_created>(this, writes_));
+    }
+  }
+  void on_put(std::uint64_t number, const service::Answer& answer) {
+    if (answer.outcome == service::Outcome::ok) {
+      keys_.insert(std::to_string(number));
+    }
+  }
+  void on_created(std::uint64_t number, const service::Answer& answer) {
+    if (answer.outcome == service::Outcome::ok && codec::JuteReader(answer.body.view()).int32() == 0) {
+      znodes_.insert(std::to_string(number));
+    }
+  }
+
+  // ---- the end
+  /// The body of the first successful answer.
+  Buffer read(Machine& machine, const std::string& what, const std::function<void(service::AnswerTo)>& send) {
+    std::optional<service::Answer> answer;
+    operator_.retry("read " + what + " at " + machine.name(), [&] {
+      answer = machine.is_member() ? operator_.call(machine, send) : std::nullopt;
+      return answer && answer->outcome == service::Outcome::ok;
+    });
+    return ensemble_.has_failed() ? Buffer() : answer->body;
+  }
+
+  void check_store(Machine& machine) {
+    std::set<std::string> missing = keys_;
+    const Buffer body = read(machine, "the store", [&](service::AnswerTo to) {
+      machine.store().range(range_request("w/", "w0", 0, false), service::Client::node(Instant::max()), to);
+    });
+    for (const KeyValue& found : read_range_answer(body.view()).kvs) {
+      missing.erase(found.value);
+    }
+    report(machine, "store", missing);
+  }
+
+  void check_tree(Machine& machine) {
+    std::set<std::string> missing = znodes_;
+    const Buffer body = read(machine, "the tree", [&](service::AnswerTo to) {
+      machine.tree().read(tool_request(znode::Operation::get_children, path_body("/", false)), Instant::max(), to);
+    });
+    codec::JuteReader reader(body.view());
+    const bool is_found = reader.int32() == 0;
+    for (std::int32_t left = reader.int32(); is_found && left > 0 && reader.ok(); --left) {
+      missing.erase(std::string(reader.string()));
+    }
+    report(machine, "tree", missing);
+  }
+
+  void report(const Machine& machine, const std::string& service, const std::set<std::string>& missing) {
+    if (!missing.empty()) {
+      ensemble_.fail("a lost write: the " + service + " of " + machine.name() + " lacks " +
+                     std::to_string(missing.size()) + " acknowledged writes, such as " + *missing.begin() +
+                     ensemble_.describe());
+    }
+  }
+
+  const RunSettings& settings_;
+  Random random_;
+  RunResult result_;
+  std::set<std::string> keys_;    ///< acknowledged
+  std::set<std::string> znodes_;  ///< acknowledged
+  std::uint64_t writes_ = 0;
+  Instant end_;  ///< of writes and faults
+  Ensemble ensemble_;
+  Operator operator_;
+};
+
+}  // namespace
+
+RunSettings ensemble_settings(std::uint64_t seed, consensus::CoreFactory factory) {
+  RunSettings settings = default_settings(seed, std::move(factory));
+  settings.services = Services::both;
+  settings.nodes.core.quorum_sizes = {};
+  settings.nodes.weights.clear();
+  settings.nodes.store = {};
+  settings.nodes.service.request_timeout = 7 * settings.nodes.core.election_timeout;
+  settings.safety_phase = kElectionTimeoutsWithFaults * settings.nodes.core.election_timeout;
+  return settings;
+}
+
+RunResult run_ensemble(const RunSettings& settings) { return EnsembleRun(settings).carry_out(); }
+
+}  // namespace quorate::sim

@@ -1,0 +1,16 @@
+#pragma once
+// A run with both services on each server: etcd's store, which decides about the members, and ZooKeeper's tree.
+//
+// An operator changes the servers as fast as their signs allow (operator.h), while faults happen and clients write to
+// both services. Each step of the operator must end. At the end every server must have every acknowledged write.
+
+#include <cstdint>
+
+#include "testing/runs/run.h"
+
+namespace quorate::sim {
+
+[[nodiscard]] RunSettings ensemble_settings(std::uint64_t seed, consensus::CoreFactory factory);
+[[nodiscard]] RunResult run_ensemble(const RunSettings& settings);
+
+}  // namespace quorate::sim

@@ -1,0 +1,112 @@
+#pragma once
+// One simulated machine that may run a server with both services: etcd's store and ZooKeeper's tree, each in a group.
+//
+// Unlike sim::Node it has no fixed identity. A server with an empty disk asks the others who it is, and a removed one
+// waits until it is added again. All that is decided by the same objects as in the real server (src/node).
+// Owned by the ensemble.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/trace.h"
+#include "etcd/service/kv_service.h"
+#include "node/first_start.h"
+#include "node/server_list.h"
+#include "testing/sim/network.h"
+#include "testing/sim/node_directory.h"
+#include "testing/sim/node_env.h"
+#include "testing/sim/node_settings.h"
+#include "zookeeper/service/znode_service.h"
+
+namespace quorate::sim {
+
+class Machine {
+ public:
+  /// The objects that all machines share. They outlive the machines.
+  struct Shared {
+    const NodeSettings& settings;
+    EventQueue& queue;
+    Network& network;
+    TraceSink& traces;
+    const node::ServerList& servers;  ///< the operator's file
+    bool own_entry_is_wildcard;       ///< each server's file has 0.0.0.0 in place of its own address
+    std::function<void(const std::string& what)> tell;
+    std::function<void(const std::string& violation)> fail;
+    std::function<void(std::uint32_t index)> on_process_ended;
+  };
+
+  Machine(std::uint32_t index, const Shared& shared, Random random);
+  ~Machine();
+  Machine(const Machine&) = delete;
+  Machine& operator=(const Machine&) = delete;
+
+  /// Gives a stopped machine an empty disk, for the server `name`. Without a name the machine is unused.
+  void install(std::string name);
+  /// The same with the disk of another stopped machine, which is unused then.
+  void take_disk_of(Machine& other);
+  void start();
+  void crash();
+  void lose_power();
+
+  [[nodiscard]] std::uint32_t index() const { return index_; }
+  [[nodiscard]] std::string urls() const { return "http://" + Network::address_of(index_); }
+  /// Of the server; empty: the machine is unused.
+  [[nodiscard]] const std::string& name() const { return name_; }
+  /// True if a process runs, even if it only asks the others.
+  [[nodiscard]] bool is_started() const { return process_ != nullptr; }
+  /// True if the process has its groups. Only then may the services be used.
+  [[nodiscard]] bool is_member() const;
+  [[nodiscard]] bool waits_to_be_added() const { return is_started() && !removed_.is_none(); }
+  /// None before the first start on this disk has ended.
+  [[nodiscard]] NodeId member() const { return identity_ ? identity_->self : NodeId(); }
+  [[nodiscard]] bool runs(std::uint32_t incarnation) const { return is_started() && incarnations_ == incarnation; }
+  /// Changes when the process ends. Its requests then get no answer.
+  [[nodiscard]] std::uint32_t incarnation() const { return incarnations_; }
+  [[nodiscard]] service::KvService& store() const;
+  [[nodiscard]] service::ZnodeService& tree() const;
+  /// The state of both groups in one line, for a violation.
+  [[nodiscard]] std::string describe() const;
+
+ private:
+  struct Process;
+  /// The content of the identity file.
+  struct Identity {
+    ClusterId cluster;
+    NodeId self;
+    std::vector<consensus::MemberUrls> members;
+    bool founded = false;
+  };
+
+  void begin_process();
+  void end_process();
+  [[nodiscard]] node::ServerList read_list() const;
+  [[nodiscard]] bool has_written_log();
+  void ask_others();
+  void on_begun(const node::Beginning& beginning);
+  [[nodiscard]] Identity identity_after(const node::Beginning& beginning) const;
+  [[nodiscard]] Status open_node();
+  /// Ends the process in a later event, and goes on with what `removed_` and the disk say.
+  void begin_again();
+  /// `opens_node` 0: the disk and `removed_` decide whether the new process asks the others first.
+  void on_begin_again(std::uint64_t opens_node);
+  void on_added_again(std::uint64_t);
+
+  const std::uint32_t index_;
+  const Shared& shared_;
+  Random random_;
+  ClockBehaviour clock_;
+  std::string name_;
+  std::unique_ptr<NodeDirectory> directory_;
+  std::optional<Identity> identity_;  ///< a part of the disk
+  NodeId removed_;                    ///< the member that this process was, until it learnt of its removal
+  std::set<NodeId> old_ids_;          ///< the members that it knew then
+  std::uint32_t incarnations_ = 0;    ///< every end counts as well
+  std::unique_ptr<Process> process_;
+};
+
+}  // namespace quorate::sim

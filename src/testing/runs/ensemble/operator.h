@@ -1,0 +1,58 @@
+#pragma once
+// An operator's script for the servers of a zoo.cfg. It wipes disks, replaces, moves, adds and removes servers.
+//
+// It knows only what a real script sees: the answers to its commands, and whether a server says that it serves. It
+// begins the next step at the first such sign. It never wipes a disk of fewer than three servers.
+// Its functions let virtual time pass until they are done. A step that does not end is a violation.
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "service/answer.h"
+#include "service/members/change.h"
+#include "testing/runs/ensemble/ensemble.h"
+
+namespace quorate::sim {
+
+class Operator {
+ public:
+  Operator(Ensemble& ensemble, Random random) : ensemble_(ensemble), random_(random) {}
+
+  /// Starts so many servers, one after the other, and waits until all serve.
+  void found(std::uint32_t servers);
+  /// One random step.
+  void work();
+
+  /// Sends a request to a server, and waits for its answer. Nothing if the process ends first.
+  std::optional<service::Answer> call(Machine& at, const std::function<void(service::AnswerTo)>& send);
+  /// Repeats `attempt` until it succeeds. `what`: for the violation if it never does.
+  void retry(const std::string& what, const std::function<bool()>& attempt);
+
+ private:
+  void replace_disk(Machine& machine);
+  void replace_host(Machine& machine);
+  void move_disk(Machine& machine);
+  void add_server();
+  void exchange_server(Machine& machine);
+  void remove_server(Machine& machine);
+  void remove_and_add_again(Machine& machine);
+
+  Machine& list_new_server();
+  void set_address(const Machine& machine);
+  void remove_member(Machine& machine);
+  /// Through any server.
+  [[nodiscard]] std::optional<service::Outcome> change_members(const service::MemberChange& change);
+  /// `by_etcd`: the sign is a linearizable read, as in `etcdctl endpoint health`. Otherwise it is the mode in `srvr`.
+  void wait_until_serving(Machine& machine, bool by_etcd = false);
+  void on_answer(std::uint64_t number, const service::Answer& answer);
+
+  Ensemble& ensemble_;
+  Random random_;
+  std::uint32_t servers_named_ = 0;
+  std::uint64_t calls_ = 0;
+  std::optional<service::Answer> answer_;  ///< to the last call
+};
+
+}  // namespace quorate::sim
