@@ -18,13 +18,16 @@ constexpr int kTimeToChange = 5;
 constexpr int kTimeToConnect = 3;  // a member that runs connects again in this time
 constexpr int kTimeBetweenTicks = 5;
 
+bool is_empty(const consensus::CoreStatus& group) { return group.last.is_none() && group.leader.is_none(); }
+
 }  // namespace
 
-Admission::Admission(Surroundings around, AdmissionConfig config, service::ClusterMembers& members, group::Host& host,
+Admission::Admission(Surroundings around, AdmissionConfig config, const Roster& roster, group::Host& host,
                      env::Transport& transport)
     : around_(std::move(around)),
       config_(std::move(config)),
-      members_(members),
+      roster_(roster),
+      members_(roster.members()),
       host_(host),
       transport_(transport),
       compare_at_(after(kTimeBetweenTicks)) {
@@ -54,7 +57,8 @@ group::JoinAnswer Admission::consider(std::string_view question) {
 
 Standing Admission::standing_of(std::string_view urls) {
   const consensus::CoreStatus status = members_.status();
-  if (status.last.is_none() && status.leader.is_none() && !status.membership.all_nodes().empty()) {
+  if (is_empty(status) && std::ranges::all_of(roster_.following(), is_empty, &service::FollowingGroup::status) &&
+      !status.membership.all_nodes().empty()) {
     return Standing::no_data;
   }
   const std::vector<MemberUrls> members = members_.urls();

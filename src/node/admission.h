@@ -24,6 +24,7 @@
 #include "env/transport.h"
 #include "group/host/host.h"
 #include "net/peer/inquiry.h"
+#include "node/roster.h"
 #include "node/server_list.h"
 #include "node/surroundings.h"
 #include "service/cluster_members.h"
@@ -43,7 +44,7 @@ struct AdmissionConfig {
 class Admission {
  public:
   /// `transport` leads to members. All references must outlive this object.
-  Admission(Surroundings around, AdmissionConfig config, service::ClusterMembers& members, group::Host& host,
+  Admission(Surroundings around, AdmissionConfig config, const Roster& roster, group::Host& host,
             env::Transport& transport);
   ~Admission();
   Admission(const Admission&) = delete;
@@ -78,6 +79,7 @@ class Admission {
 
   const Surroundings around_;
   const AdmissionConfig config_;
+  const Roster& roster_;
   service::ClusterMembers& members_;
   group::Host& host_;
   env::Transport& transport_;

@@ -320,7 +320,7 @@ void Node::open_admission() {
       sequel_ = Sequel::begin_again;
     }
   };
-  parts_->admission = std::make_unique<node::Admission>(surroundings(), std::move(config), parts_->roster->members(),
+  parts_->admission = std::make_unique<node::Admission>(surroundings(), std::move(config), *parts_->roster,
                                                         *parts_->host, *parts_->peers);
 }
 

@@ -334,7 +334,7 @@ Status Machine::open_node() {
                                         node::AdmissionConfig{.own_urls = read_list().back().urls,
                                                               .read_list = [this] { return read_list(); },
                                                               .begin_again = [this] { begin_again(); }},
-                                        process.roster->members(), *process.host, *process.transport);
+                                        *process.roster, *process.host, *process.transport);
   process.lookup =
       std::make_unique<node::MemberLookup>(process.surroundings(self), identity_->cluster, process.roster->members(),
                                            *process.host, *process.transport, [this] { return read_list(); });

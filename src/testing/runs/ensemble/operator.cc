@@ -11,6 +11,8 @@ namespace {
 using service::MemberChange;
 
 constexpr std::size_t kMostServers = 5;
+/// Meanwhile the last hellos of the old disk arrive. A server that gets one later would refuse the new disk.
+constexpr Duration kTimeToChangeDisk = std::chrono::milliseconds(5);
 constexpr int kElectionTimeoutsForAStep = 300;  // longer than all faults of a run
 
 }  // namespace
@@ -57,6 +59,7 @@ void Operator::replace_disk(Machine& machine) {
   ensemble_.tell("the operator replaces the disk of " + machine.name());
   machine.crash();
   machine.install(machine.name());
+  ensemble_.run_for(kTimeToChangeDisk);
   machine.start();
   if (random_.chance(1, 4) &&
       ensemble_.run_until(10 * ensemble_.election_timeout(), [&] { return machine.is_member(); })) {
