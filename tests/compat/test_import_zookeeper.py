@@ -204,7 +204,7 @@ def test_zoo_cfg_names_the_source_and_the_member(tmp_path):
         client.create("/kept", b"here")
     serve = [BINARY, "serve", f"--zookeeper-config={server.config}"]
     refused = subprocess.run(serve, capture_output=True, text=True, timeout=60)
-    [command] = re.findall(r"`quorate (import zookeeper [^`]*)`", refused.stderr)
+    [command] = set(re.findall(r"`quorate (import zookeeper [^`]*)`", refused.stderr))  # in the log, and as the last line
     run_import(*command.split()[2:])
     server.command = serve
     with running(server), connected(server.port) as client:
