@@ -108,6 +108,7 @@ std::vector<FirstStart::Told> FirstStart::read_answers() {
         told.other_members.push_back(group::address_of(member));
       }
     }
+    met_[outcome.address] = told.standing == Standing::awaited ? told.member : NodeId();
   }
   return answers;
 }
@@ -155,13 +156,11 @@ std::optional<Beginning> FirstStart::decide_as_removed(const std::vector<Told>& 
 /// An earlier disk of this server may have been that member. Each server that has met it would refuse this disk for
 /// ever.
 bool FirstStart::is_unused(const Told& offer, const std::vector<Told>& answers, bool is_late) const {
-  const auto has_met_it = [&](const Told& other) {
-    return other.standing == Standing::awaited && other.member == offer.member;
-  };
+  const auto has_met_it = [&](const auto& server) { return !server.second.is_none() && server.second == offer.member; };
   const auto has_answered = [&](const std::string& address) {
     return std::ranges::any_of(answers, [&](const Told& other) { return other.outcome->address == address; });
   };
-  return std::ranges::none_of(answers, has_met_it) &&
+  return std::ranges::none_of(met_, has_met_it) &&
          (is_late || answers.size() == addresses_.size() || std::ranges::all_of(offer.other_members, has_answered));
 }
 

@@ -14,6 +14,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -87,6 +88,8 @@ class FirstStart final : public env::AcceptEvents, private peer::ConnectionOwner
   std::set<std::string> empty_servers_;  ///< those that have said that they have no data
   bool has_data_ = false;                ///< another server has
   std::string silent_;                   ///< the servers without an answer in the last round, and why
+  /// For each server's address: the member that it has met at this server's URLs, according to its last answer.
+  std::map<std::string, NodeId> met_;
   std::string reported_;
   std::unique_ptr<peer::Inquiry> inquiry_;
   env::TimerId timer_ = 0;
