@@ -256,7 +256,7 @@ void Disk::lose_unsynced(Content& file) {
   // One of four outcomes for the whole queue, so that the extremes are likely: nothing, half of the sectors, almost
   // all, everything.
   static constexpr std::uint64_t kKeepPerCent[] = {0, 50, 95, 100};
-  const std::uint64_t keep = kKeepPerCent[random_.between(0, 3)];
+  std::uint64_t keep = kKeepPerCent[random_.between(0, 3)];
   for (const Write& write : file.unsynced) {
     std::uint64_t kept = 0;
     std::uint64_t lost = 0;
@@ -271,6 +271,7 @@ void Disk::lose_unsynced(Content& file) {
         ++kept;
       } else {
         ++lost;
+        keep = behaviour.writes_in_order ? 0 : keep;
       }
       at = end;
     }

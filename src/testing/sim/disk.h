@@ -39,6 +39,7 @@ struct DiskBehaviour {
   Duration latency_max = std::chrono::microseconds(300);
   std::uint64_t fail_writes_per_million = 0;  ///< EIO on write_durably
   std::uint64_t capacity_bytes = UINT64_MAX;  ///< ENOSPC beyond
+  bool writes_in_order = false;               ///< a power loss keeps no sector that was written after a lost one
 };
 
 class Disk : public env::FileSystem {

@@ -167,6 +167,8 @@ void Machine::lose_power() {
   ++incarnations_;
   process_.reset();
   shared_.on_process_ended(index_);
+  // Otherwise the log may get an uncertain end. Together with a replaced disk that is more than a group tolerates.
+  directory_->disk->behaviour.writes_in_order = true;
   directory_->disk->on_power_loss();
   shared_.network.on_power_loss(index_);
   directory_->records->crash(random_.between(0, directory_->records->unflushed()));
