@@ -259,11 +259,12 @@ NodeContext Node::context() {
           }};
 }
 
-/// Another group than etcd's may need the vote of a removed member until the new members have caught up.
+/// Another group than etcd's may need the vote of a removed member until the new members have caught up. A
+/// removal that is not committed there may be in this member's log alone.
 bool Node::is_member_of_a_group() const {
   bool is_member = false;
   for_each_group([&](GroupId, const consensus::CoreStatus& status) {
-    is_member = is_member || status.membership.contains(identity_.self);
+    is_member = is_member || status.membership.contains(identity_.self) || status.is_changing_members;
   });
   return is_member;
 }

@@ -85,10 +85,10 @@ void HostRuntime::on_configuration_changed(GroupId group, const consensus::Confi
     if (change.membership.contains(node) || is_member_anywhere(node)) {
       continue;
     }
-    if (node == config_.mesh.self) {
-      on_removed("the cluster committed its removal");
-    } else {
+    if (node != config_.mesh.self) {
       part_with_former_member(node);
+    } else if (std::ranges::none_of(committed_, [node](const auto& one) { return one.second.contains(node); })) {
+      on_removed("the cluster committed its removal");  // until then another group's removal may be in this log alone
     }
   }
   for (const NodeId node : std::exchange(former_members_, {})) {

@@ -95,8 +95,11 @@ struct Machine::Process final : group::HostEvents {
   /// As the server does at its start, and after a snapshot.
   void learn_members() {
     const NodeId self = machine.member();
-    if (!service::tell_members(*store, self, *host) && !host->status(kStoreGroup).membership.contains(self) &&
-        !host->status(kTreeGroup).membership.contains(self)) {
+    const auto is_needed_by = [&](GroupId group) {
+      const consensus::CoreStatus status = host->status(group);
+      return status.membership.contains(self) || status.is_changing_members;
+    };
+    if (!service::tell_members(*store, self, *host) && !is_needed_by(kStoreGroup) && !is_needed_by(kTreeGroup)) {
       on_removed("its data say so");
     }
   }
