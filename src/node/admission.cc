@@ -16,6 +16,7 @@ using service::MemberChange;
 // Times, in election timeouts.
 constexpr int kTimeToChange = 5;
 constexpr int kTimeToConnect = 3;  // a member that runs connects again in this time
+constexpr int kTimeToTakeId = 15;  // longer than an empty server waits with a new id
 constexpr int kTimeBetweenTicks = 5;
 
 bool is_empty(const consensus::CoreStatus& group) { return group.last.is_none() && group.leader.is_none(); }
@@ -69,6 +70,9 @@ Standing Admission::standing_of(std::string_view urls) {
   // This node would refuse a new directory of a member that it has met. The leader may not have met that member.
   if (has_not_started &&
       (server == nullptr || !host_.has_met(known->node) || QUORATE_INJECTED_BUG(lost_member_gets_its_old_id))) {
+    if (server != nullptr && status.role == consensus::Role::leader && !status.membership.is_voter(known->node)) {
+      consider_replacing(known->node, {server->name, std::string(urls), server->votes}, kTimeToTakeId);
+    }
     return Standing::member;
   }
   if (server == nullptr) {
@@ -90,7 +94,7 @@ Standing Admission::standing_of(std::string_view urls) {
   }
   const ListedServer asker{server->name, std::string(urls), server->votes};
   if (const NodeId lost = known != members.end() ? known->node : predecessor_of(*server, list); !lost.is_none()) {
-    consider_replacing(lost, asker);
+    consider_replacing(lost, asker, kTimeToConnect);
   } else {
     change({.kind = asker.votes ? MemberChange::Kind::add : MemberChange::Kind::add_learner, .urls = asker.urls},
            asker.name + " joins the cluster");
@@ -120,12 +124,13 @@ const ListedServer* Admission::entry_of(const MemberUrls& member, const ServerLi
 }
 
 /// Anybody can send a question with these URLs. Only the answer at the listed address shows that the data are lost.
-void Admission::consider_replacing(NodeId member, const ListedServer& server) {
+void Admission::consider_replacing(NodeId member, const ListedServer& server, int patience) {
   if (members_.is_linked(member)) {
-    replaceable_at_.erase(member);
+    asked_since_.erase(member);
     return;
   }
-  const Instant replaceable = replaceable_at_.emplace(member, after(kTimeToConnect)).first->second;
+  const Instant replaceable =
+      asked_since_.emplace(member, around_.clock.now()).first->second + patience * around_.election_timeout;
   const std::string listed = urls_of(config_.read_list(), server.name);
   if (asks_ || around_.clock.now() < replaceable || listed.empty()) {
     return;
@@ -143,7 +148,9 @@ void Admission::on_told(NodeId member, const ListedServer& server) {
   const std::optional<group::MembersAnswer> answer = bytes ? group::decode_members_answer(bytes->view()) : std::nullopt;
   if (answer && answer->standing == Standing::no_data && changing_ == 0 && !members_.is_linked(member)) {
     change({.kind = MemberChange::Kind::replace, .urls = server.urls, .replaced = member},
-           server.name + " has lost its data, and is replaced by a new member");
+           server.name +
+               (host_.has_met(member) || members_.published_name(member) ? " has lost its data" : " has not started") +
+               ", and is replaced by a new member");
   }
 }
 
@@ -157,7 +164,7 @@ void Admission::change(MemberChange wanted, std::string what) {
 void Admission::on_changed(std::uint64_t, const service::Answer& answer) {
   changing_ = 0;
   if (answer.outcome == service::Outcome::ok) {
-    std::erase_if(replaceable_at_,
+    std::erase_if(asked_since_,
                   [now = members_.status().membership](const auto& one) { return !now.contains(one.first); });
     around_.notify({.message = "members changed, as zoo.cfg says", .fields = {{"change", changed_}}});
   } else if (std::exchange(refused_, changed_) != changed_) {

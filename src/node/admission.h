@@ -5,6 +5,9 @@
 // The leader adds a new server, with a vote unless it is an observer. A server that has lost its data has lost its
 // votes too: one change removes its member and adds a new one. That is safe, because a majority decides about it.
 //
+// An empty server does not take an id that an earlier disk may have used. So a learner whose server only keeps asking
+// is replaced too.
+//
 // Invariants:
 //   1. Only a server at an address of this server's list is added.
 //   2. A member is replaced only if it has no link, and the server at the listed address says that it has no data.
@@ -61,7 +64,8 @@ class Admission {
   [[nodiscard]] NodeId predecessor_of(const ListedServer& server, const ServerList& list) const;
   /// The entry of a member: by its name if it has published one, otherwise by its URLs.
   [[nodiscard]] const ListedServer* entry_of(const consensus::MemberUrls& member, const ServerList& list) const;
-  void consider_replacing(NodeId member, const ListedServer& server);
+  /// `patience`: in election timeouts, from the first question in the place of `member`.
+  void consider_replacing(NodeId member, const ListedServer& server, int patience);
   void on_told(NodeId member, const ListedServer& server);
   /// True if this server is alone and its change has begun.
   bool corrects_own_address();
@@ -83,8 +87,8 @@ class Admission {
   service::ClusterMembers& members_;
   group::Host& host_;
   env::Transport& transport_;
-  std::map<NodeId, Instant> replaceable_at_;  ///< members without a link, in whose place an empty server has asked
-  std::set<NodeId> at_listed_address_;        ///< their links use the address of the list, and not the member's own
+  std::map<NodeId, Instant> asked_since_;  ///< members without a link, in whose place an empty server has asked
+  std::set<NodeId> at_listed_address_;     ///< their links use the address of the list, and not the member's own
   Instant compare_at_;
   bool has_compared_ = false;
   service::Ticket changing_ = 0;

@@ -11,6 +11,7 @@ namespace {
 using group::Standing;
 
 // Times, in election timeouts.
+constexpr int kTimeForHello = 1;  // the last hello of an earlier disk may still be on its way
 constexpr int kTimeToAnswer = 2;
 constexpr int kTimeToFound = 10;  // a server with data may just be restarting
 constexpr int kTimeToJoin = 20;   // after this time something is wrong
@@ -45,6 +46,7 @@ FirstStart::~FirstStart() { around_.loop.cancel(timer_); }
 // ---- asking -------------------------------------------------------------------------------------------------
 
 void FirstStart::begin_round(std::uint64_t) {
+  round_began_ = around_.clock.now();
   old_connections_ = std::exchange(connections_, {});
   ask(name_, Callback<>::to<&FirstStart::on_urls_told>(this));
 }
@@ -97,13 +99,16 @@ std::vector<FirstStart::Told> FirstStart::read_answers() {
                  (outcome.answer ? "gives an answer that this version cannot read" : outcome.answer.error().text);
       continue;
     }
-    Told& told = answers.emplace_back(Told{.outcome = &outcome, .standing = answer->standing});
+    const consensus::Membership& members = answer->configuration.membership;
+    Told& told =
+        answers.emplace_back(Told{.outcome = &outcome, .standing = answer->standing, .voters = members.voters.size()});
     for (const consensus::MemberUrls& member : answer->configuration.member_urls) {
-      if (!answer->configuration.membership.contains(member.node)) {
+      if (!members.contains(member.node)) {
         continue;
       }
       if (has_common_url(member.urls, own_urls_)) {
         told.member = member.node;
+        told.is_founder = members.is_voter(member.node) && !member.will_vote;
       } else {
         told.other_members.push_back(group::address_of(member));
       }
@@ -116,15 +121,15 @@ std::vector<FirstStart::Told> FirstStart::read_answers() {
 // ---- deciding -----------------------------------------------------------------------------------------------
 
 std::optional<Beginning> FirstStart::decide(const std::vector<Told>& answers) {
+  note_old_ids(answers);
   if (!answers.empty() && !knows_own_urls_) {
     return std::nullopt;  // that server has started between the two questions
   }
-  const bool is_late = around_.clock.now() - began_ >= kTimeToFound * around_.election_timeout;
   const Told* clearest = nullptr;
   for (const Told& told : answers) {
     if (told.standing == Standing::no_data) {
       empty_servers_.insert(told.outcome->address);
-    } else if (told.standing == Standing::member && is_unused(told, answers, is_late)) {
+    } else if (told.standing == Standing::member && is_unused(told, answers)) {
       return Beginning{own_urls_, *told.outcome};
     } else if (clearest == nullptr ||
                std::pair(told.standing, told.member) > std::pair(clearest->standing, clearest->member)) {
@@ -138,7 +143,7 @@ std::optional<Beginning> FirstStart::decide(const std::vector<Told>& answers) {
     has_data_ = true;
     report(*clearest);
   }
-  if (has_data_ || (empty_servers_.size() < addresses_.size() && !is_late)) {
+  if (has_data_ || (empty_servers_.size() < addresses_.size() && !has_asked_for(kTimeToFound))) {
     return std::nullopt;
   }
   around_.notify({.message = "no other server of zoo.cfg has data",
@@ -153,15 +158,40 @@ std::optional<Beginning> FirstStart::decide_as_removed(const std::vector<Told>& 
   return added == answers.end() ? std::nullopt : std::optional(Beginning{own_urls_, *added->outcome});
 }
 
-/// An earlier disk of this server may have been that member. Each server that has met it would refuse this disk for
-/// ever.
-bool FirstStart::is_unused(const Told& offer, const std::vector<Told>& answers, bool is_late) const {
+/// A single server may be behind, and learn of an old member later.
+void FirstStart::note_old_ids(const std::vector<Told>& answers) {
+  if (knows_old_ids_) {
+    return;
+  }
+  std::size_t with_data = 0;
+  std::size_t voters = 0;
+  for (const Told& told : answers) {
+    old_ids_.insert(told.member);
+    with_data += told.standing == Standing::no_data ? 0 : 1;
+    voters = std::max(voters, told.voters);
+  }
+  knows_old_ids_ = voters > 0 && 2 * with_data > voters;
+}
+
+/// No earlier disk can have used a new id. For an old id, each member must say that it has not met it. A founder is the
+/// exception: the cluster may need its vote to make a new id.
+bool FirstStart::is_unused(const Told& offer, const std::vector<Told>& answers) const {
   const auto has_met_it = [&](const auto& server) { return !server.second.is_none() && server.second == offer.member; };
   const auto has_answered = [&](const std::string& address) {
     return std::ranges::any_of(answers, [&](const Told& other) { return other.outcome->address == address; });
   };
-  return std::ranges::none_of(met_, has_met_it) &&
-         (is_late || answers.size() == addresses_.size() || std::ranges::all_of(offer.other_members, has_answered));
+  if (std::ranges::any_of(met_, has_met_it)) {
+    return false;
+  }
+  const bool is_new = knows_old_ids_ && !old_ids_.contains(offer.member);
+  if (answers.size() == addresses_.size() || std::ranges::all_of(offer.other_members, has_answered)) {
+    return is_new || round_began_ - began_ >= kTimeForHello * around_.election_timeout;
+  }
+  return (is_new || offer.is_founder) && has_asked_for(kTimeToFound);
+}
+
+bool FirstStart::has_asked_for(int election_timeouts) const {
+  return around_.clock.now() - began_ >= election_timeouts * around_.election_timeout;
 }
 
 void FirstStart::report(const Told& told) {
@@ -172,7 +202,11 @@ void FirstStart::report(const Told& told) {
   } else if (own_urls_ != own && !is_wildcard(own)) {
     next = "the others have " + name_ + " at " + own_urls_ + ", and this server listens at " + own +
            "; unless both lead here, correct the line of " + name_ + " in their zoo.cfg";
-  } else if (around_.clock.now() - began_ >= kTimeToJoin * around_.election_timeout) {
+  } else if (has_asked_for(kTimeToJoin) && told.standing == Standing::member && !silent_.empty()) {
+    next = "start the servers that do not answer (" + silent_ +
+           "): they may know an earlier disk of this one; if one is gone for good, run `quorate member remove NAME` "
+           "on a server with data, delete its line, and start this server again";
+  } else if (has_asked_for(kTimeToJoin)) {
     next = "the others must reach this server at " + own_urls_ +
            ", and need a majority without it; `quorate doctor` there says what is missing "
            "(docs/operating/operations.md, \"When "

@@ -9,6 +9,9 @@
 // Each round first asks for the URLs under which the others list this server. All founders need the same ones.
 // While it asks, this server answers the same questions of the others. Otherwise all would wait for each other.
 //
+// A server that has met an earlier disk under some id refuses this disk under that id for ever. So the offered id must
+// be unused (is_unused()). If that cannot be known, this server waits, and the leader makes a new id.
+//
 // A server whose member was removed asks too, but not to be added: it waits until somebody has added it again.
 // Owned by `server` or `sim`, on a loop.
 
@@ -53,7 +56,9 @@ class FirstStart final : public env::AcceptEvents, private peer::ConnectionOwner
   struct Told {
     const peer::Inquiry::Outcome* outcome = nullptr;
     group::Standing standing = group::Standing::unknown;
-    NodeId member;                             ///< at this server's URLs
+    NodeId member;            ///< at this server's URLs
+    bool is_founder = false;  ///< `member` has a vote, and did not get it as a learner
+    std::size_t voters = 0;
     std::vector<std::string> other_members{};  ///< their addresses
   };
 
@@ -65,7 +70,9 @@ class FirstStart final : public env::AcceptEvents, private peer::ConnectionOwner
   /// Nothing: ask again.
   [[nodiscard]] std::optional<Beginning> decide(const std::vector<Told>& answers);
   [[nodiscard]] std::optional<Beginning> decide_as_removed(const std::vector<Told>& answers) const;
-  [[nodiscard]] bool is_unused(const Told& offer, const std::vector<Told>& answers, bool is_late) const;
+  void note_old_ids(const std::vector<Told>& answers);
+  [[nodiscard]] bool is_unused(const Told& offer, const std::vector<Told>& answers) const;
+  [[nodiscard]] bool has_asked_for(int election_timeouts) const;
   void report(const Told& told);
 
   // The questions of other servers.
@@ -78,10 +85,12 @@ class FirstStart final : public env::AcceptEvents, private peer::ConnectionOwner
   const Surroundings around_;
   const std::string name_;
   const ServerList servers_;
-  const std::set<NodeId> old_ids_;
+  std::set<NodeId> old_ids_;    ///< members that may be older than this object
+  bool knows_old_ids_ = false;  ///< a majority has answered in one round, so all other ids are newer
   env::Transport& transport_;
   const std::function<void(Beginning)> ended_;
   const Instant began_;
+  Instant round_began_;
   std::vector<std::string> addresses_;  ///< of the other servers
   std::string own_urls_;
   bool knows_own_urls_ = false;          ///< another server has answered the question for them

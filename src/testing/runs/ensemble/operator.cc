@@ -11,9 +11,13 @@ namespace {
 using service::MemberChange;
 
 constexpr std::size_t kMostServers = 5;
-/// Meanwhile the last hellos of the old disk arrive. A server that gets one later would refuse the new disk.
-constexpr Duration kTimeToChangeDisk = std::chrono::milliseconds(5);
 constexpr int kElectionTimeoutsForAStep = 300;  // longer than all faults of a run
+
+bool has_unknown_result(std::optional<service::Outcome> outcome) {
+  return !outcome || outcome == service::Outcome::timed_out || outcome == service::Outcome::timed_out_leader_lost ||
+         outcome == service::Outcome::timed_out_connection || outcome == service::Outcome::leader_changed ||
+         outcome == service::Outcome::stopped;
+}
 
 }  // namespace
 
@@ -59,7 +63,6 @@ void Operator::replace_disk(Machine& machine) {
   ensemble_.tell("the operator replaces the disk of " + machine.name());
   machine.crash();
   machine.install(machine.name());
-  ensemble_.run_for(kTimeToChangeDisk);
   machine.start();
   if (random_.chance(1, 4) &&
       ensemble_.run_until(10 * ensemble_.election_timeout(), [&] { return machine.is_member(); })) {
@@ -131,10 +134,12 @@ void Operator::remove_and_add_again(Machine& machine) {
     ensemble_.fail("a removal: " + machine.name() + " was removed, and has come back although nobody has added it");
   }
   ensemble_.tell("the operator adds " + machine.name() + " again");
+  bool may_be_added = false;  // by an earlier try; otherwise "the URL exists" is only a refusal
   retry("add " + machine.name(), [&] {
     const std::optional<service::Outcome> outcome =
         change_members({.kind = MemberChange::Kind::add, .urls = machine.urls()});
-    return outcome == service::Outcome::ok || outcome == service::Outcome::peer_url_exists;
+    may_be_added = may_be_added || has_unknown_result(outcome);
+    return outcome == service::Outcome::ok || (may_be_added && outcome == service::Outcome::peer_url_exists);
   });
   retry("see " + machine.name() + " as a new member", [&] { return machine.member() != former; });
   wait_until_serving(machine);
