@@ -7,6 +7,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/text.h"
 #include "register/client/client.h"
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
@@ -22,19 +23,13 @@ struct RegisterOptions {
   std::string value;
 };
 
-std::vector<std::string> split(std::string_view endpoints) {
-  std::vector<std::string> all;
-  while (!endpoints.empty()) {
-    const std::size_t comma = endpoints.find(',');
-    all.emplace_back(endpoints.substr(0, comma));
-    endpoints = comma == std::string_view::npos ? std::string_view() : endpoints.substr(comma + 1);
-  }
-  return all;
+client::RegisterClient client_for(const RegisterOptions& options) {
+  const std::vector<std::string_view> endpoints = split_items(options.endpoints);
+  return client::RegisterClient({endpoints.begin(), endpoints.end()});
 }
 
 int propose(const RegisterOptions& options) {
-  const Result<client::Decision> decision =
-      client::RegisterClient(split(options.endpoints)).propose(options.key, options.value);
+  const Result<client::Decision> decision = client_for(options).propose(options.key, options.value);
   if (!decision) {
     return complain(kRegisterCommand, decision.error().text);
   }
@@ -47,7 +42,7 @@ int propose(const RegisterOptions& options) {
 }
 
 int learn(const RegisterOptions& options) {
-  const Result<std::optional<std::string>> value = client::RegisterClient(split(options.endpoints)).learn(options.key);
+  const Result<std::optional<std::string>> value = client_for(options).learn(options.key);
   if (!value) {
     return complain(kRegisterCommand, value.error().text);
   }

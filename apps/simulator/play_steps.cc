@@ -5,7 +5,8 @@
 #include <map>
 #include <utility>
 
-#include "server/command_line/json.h"
+#include "base/text.h"
+#include "codec/json.h"
 #include "simulated_protocols.h"
 #include "testing/play/playground.h"
 #include "testing/scenarios/catalogue.h"
@@ -27,12 +28,6 @@ std::vector<std::string_view> parts_of(std::string_view text, char separator) {
     begin = end + 1;
   }
   return parts;
-}
-
-std::optional<std::uint64_t> parse_whole(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(value) : std::nullopt;
 }
 
 bool is_plain(char c) {
@@ -67,23 +62,23 @@ std::string_view kind_name(scenarios::Happening::Kind kind) {
 
 std::string to_json(const scenarios::Happening& one) {
   json::Object object;
-  object.add("kind", json::text(kind_name(one.kind)));
+  object.text("kind", kind_name(one.kind));
   if (!one.node.is_none()) {
-    object.add("node", digits(one.node.value()));
+    object.number("node", one.node.value());
   }
   if (!one.other.is_none()) {
-    object.add("other", digits(one.other.value()));
+    object.number("other", one.other.value());
   }
   if (one.kind == scenarios::Happening::Kind::role) {
-    object.add("role", json::text(consensus::name_of(one.role)));
+    object.text("role", consensus::name_of(one.role));
   }
-  return object.add("text", json::text(one.text)).done();
+  return object.text("text", one.text).done();
 }
 
 /// The content of a node's memory or disk.
 std::string to_json(const scenarios::Disk& disk, const consensus::Protocol& protocol) {
   json::Object object;
-  object.add("state", json::text(protocol.state_words(disk.state.view())));
+  object.text("state", protocol.state_words(disk.state.view()));
   if (!protocol.keeps_log()) {
     std::vector<std::string> cells;
     for (const auto& [name, blob] : disk.cells) {
@@ -95,7 +90,7 @@ std::string to_json(const scenarios::Disk& disk, const consensus::Protocol& prot
   for (std::size_t i = 0; i < kShownEntries && entry != disk.log.begin(); ++i) {
     --entry;
   }
-  std::string log;  // one text and no list of texts: most of the time for a step is spent here
+  std::string log;  // appended to one string, because building the log takes most of a step's time
   for (; entry != disk.log.end(); ++entry) {
     const std::string words = scenarios::words(entry->second);
     log += log.empty() ? "[" : ",[";
@@ -106,7 +101,7 @@ std::string to_json(const scenarios::Disk& disk, const consensus::Protocol& prot
     log += json::text(std::string_view(words).substr(words.find(' ') + 1));
     log += "]";
   }
-  return object.add("base", digits(disk.discarded.index.value())).add("log", "[" + log + "]").done();
+  return object.number("base", disk.discarded.index.value()).add("log", "[" + log + "]").done();
 }
 
 std::string links_json(const play::Playground::Links& links) {
@@ -126,14 +121,10 @@ class StepWriter {
     const play::Step& step = playground_.last_step();
     const scenarios::Cluster& cluster = playground_.cluster();
     json::Object object;
-    object.add("step", digits(number_of_step)).add("at", milliseconds_of(step.at)).add("cause", json::text(step.cause));
-    std::vector<std::string> happenings;
-    for (const scenarios::Happening& one : step.happenings) {
-      happenings.push_back(to_json(one));
-    }
-    object.add("happenings", json::list(happenings));
+    object.number("step", number_of_step).add("at", milliseconds_of(step.at)).text("cause", step.cause);
+    object.add("happenings", json::list(step.happenings, [](const auto& one) { return to_json(one); }));
     if (!step.comment.empty()) {
-      object.add("comment", json::text(step.comment));
+      object.text("comment", step.comment);
     }
     add_if_new(object, "free", json::boolean(playground_.is_free()));
     add_if_new(object, "cut", links_json(cluster.cut_links));
@@ -164,17 +155,17 @@ class StepWriter {
     const scenarios::Cluster& cluster = playground_.cluster();
     const std::string name = digits(node.value());
     json::Object object;
-    object.add("up", json::boolean(cluster.is_alive(node))).add("hangs", json::boolean(playground_.hangs(node)));
+    object.flag("up", cluster.is_alive(node)).flag("hangs", playground_.hangs(node));
     if (playground_.is_removed(node)) {
-      object.add("removed", json::boolean(true));
+      object.flag("removed", true);
     }
     if (cluster.is_alive(node)) {
       const consensus::CoreStatus status = cluster.core(node).status();
-      object.add("role", json::text(consensus::name_of(status.role)))
-          .add("term", json::text(scenarios::words(status.term)))
-          .add("leader", digits(status.leader.value()))
-          .add("commit", digits(status.commit.value()))
-          .add("voter", json::boolean(status.membership.is_voter(node)));
+      object.text("role", consensus::name_of(status.role))
+          .text("term", scenarios::words(status.term))
+          .number("leader", status.leader.value())
+          .number("commit", status.commit.value())
+          .flag("voter", status.membership.is_voter(node));
       if (const auto timer = playground_.election_timer(node); playground_.is_free() && timer.due > Duration()) {
         object.add("timer", "[" + milliseconds_of(timer.set) + "," + milliseconds_of(timer.due) + "]");
       }
@@ -214,9 +205,9 @@ class StepWriter {
 
 bool parse_begin(std::string_view begin, PlayLink& link) {
   const std::vector<std::string_view> parts = parts_of(begin, '-');
-  if (const std::optional<std::uint64_t> seed = parse_whole(parts[0])) {
+  if (const std::optional<std::uint64_t> seed = parse_number(parts[0])) {
     link.seed = *seed;
-    link.nodes = parts.size() == 2 ? parse_whole(parts[1]).value_or(0) : link.nodes;
+    link.nodes = parts.size() == 2 ? parse_number(parts[1]).value_or(0) : link.nodes;
     return parts.size() <= 2 && link.nodes >= 1 && link.nodes <= play::Playground::kMaxNodes;
   }
   for (const EmbeddedText& scenario : scenarios::find_scenarios(begin, link.protocol->name())) {
@@ -249,8 +240,8 @@ std::string list_all() {
       }
     }
     protocols.push_back(json::Object()
-                            .add("name", json::text(protocol->name()))
-                            .add("log", json::boolean(protocol->keeps_log()))
+                            .text("name", protocol->name())
+                            .flag("log", protocol->keeps_log())
                             .add("scenarios", json::list(found))
                             .done());
   }
@@ -271,7 +262,7 @@ std::optional<PlayLink> parse_play_link(std::string_view text) {
   }
   for (const std::string_view action : parts_of(parts[2], ',')) {
     const std::size_t colon = action.find(':');
-    const std::optional<std::uint64_t> step = parse_whole(action.substr(0, colon));
+    const std::optional<std::uint64_t> step = parse_number(action.substr(0, colon));
     if (colon == std::string_view::npos || !step || (!link.actions.empty() && *step <= link.actions.back().step) ||
         link.actions.size() == kMaxPlayActions) {
       return std::nullopt;

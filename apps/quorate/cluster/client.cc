@@ -5,6 +5,7 @@
 #include <future>
 #include <optional>
 
+#include "base/text.h"
 #include "net/client/rpc_client.h"
 
 namespace quorate {
@@ -67,18 +68,6 @@ std::string endpoint_of_url(const std::string& url) {
   return (url.starts_with("unix") ? url.substr(0, scheme + 1) : "") + url.substr(scheme + 3);
 }
 
-std::vector<std::string> split_list(std::string_view list) {
-  std::vector<std::string> words;
-  while (!list.empty()) {
-    const std::size_t comma = list.find(',');
-    if (comma != 0) {
-      words.emplace_back(list.substr(0, comma));
-    }
-    list = comma == std::string_view::npos ? std::string_view() : list.substr(comma + 1);
-  }
-  return words;
-}
-
 const MembershipView* best_view(const std::vector<NodeAnswer>& answers) {
   const auto rank = [](const MembershipView& view) {
     const auto linked = std::ranges::count(view.members, false, &MemberLine::unreachable);
@@ -95,13 +84,15 @@ const MembershipView* best_view(const std::vector<NodeAnswer>& answers) {
 }
 
 ClusterClient::ClusterClient(std::string_view endpoints, client::Security security, int timeout_ms)
-    : endpoints_(split_list(endpoints)), security_(std::move(security)), timeout_ms_(timeout_ms) {
-  const auto is_secure = [](const std::string& endpoint) { return endpoint.starts_with("https://"); };
-  security_.insecure_transport = security_.insecure_transport && std::ranges::none_of(endpoints_, is_secure);
-  std::ranges::transform(endpoints_, endpoints_.begin(), endpoint_of_url);
+    : security_(std::move(security)), timeout_ms_(timeout_ms) {
+  for (const std::string_view endpoint : split_items(endpoints)) {
+    security_.insecure_transport = security_.insecure_transport && !endpoint.starts_with("https://");
+    endpoints_.push_back(endpoint_of_url(std::string(endpoint)));
+  }
 }
 
-std::vector<NodeAnswer> ClusterClient::ask_all(const std::string& request) {
+std::vector<NodeAnswer> ClusterClient::ask_all(const v1::DescribeRequest& wanted) {
+  const std::string request = wanted.SerializeAsString();
   const auto began = std::chrono::steady_clock::now();
   std::vector<NodeAnswer> answers = ask_at_once(endpoints_, security_, timeout_ms_, request);
   std::vector<NodeAnswer> more = ask_at_once(unasked_endpoints(answers), security_, timeout_ms_, request);
@@ -145,7 +136,7 @@ Result<MembershipView> ClusterClient::look() {
   return result;
 }
 
-Result<std::string> ClusterClient::change(std::string_view path, std::string_view message) {
+Result<std::string> ClusterClient::change(std::string_view path, const google::protobuf::Message& request) {
   Result<std::string> answer = fail(ErrorCode::io, "no endpoint given");
   for (const std::string& endpoint : endpoints_) {
     const Result<client::Endpoint> where = client::Endpoint::parse(endpoint, security_);
@@ -156,11 +147,11 @@ Result<std::string> ClusterClient::change(std::string_view path, std::string_vie
       continue;
     }
     std::string last;
-    const Status done =
-        client::RpcClient(std::move(*socket), *where).call(path, message, [&last](std::string_view one) {
-          last = one;
-          return Status();
-        });
+    const Status done = client::RpcClient(std::move(*socket), *where)
+                            .call(path, request.SerializeAsString(), [&last](std::string_view one) {
+                              last = one;
+                              return Status();
+                            });
     return done ? Result<std::string>(std::move(last)) : std::unexpected(done.error());
   }
   return answer;

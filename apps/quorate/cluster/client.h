@@ -27,13 +27,12 @@ class ClusterClient {
   [[nodiscard]] const client::Security& security() const { return security_; }
   [[nodiscard]] int timeout_ms() const { return timeout_ms_; }  ///< for each node
   /// The answers of all nodes at the endpoints, and of the other members that they name.
-  /// `request`: a DescribeRequest (membership_view.h).
-  [[nodiscard]] std::vector<NodeAnswer> ask_all(const std::string& request = {});
+  [[nodiscard]] std::vector<NodeAnswer> ask_all(const v1::DescribeRequest& wanted = {});
   /// The leader's answer, or else that of the node that knows most. An error if no node answered.
   [[nodiscard]] Result<MembershipView> look();
   /// Asks one node for a change: the leader, if look() has found it. Tries another node only if that one could not be
   /// reached, because a request that was sent may have been carried out.
-  [[nodiscard]] Result<std::string> change(std::string_view path, std::string_view message);
+  [[nodiscard]] Result<std::string> change(std::string_view path, const google::protobuf::Message& request);
 
  private:
   std::vector<std::string> endpoints_;
@@ -46,8 +45,5 @@ class ClusterClient {
 
 /// "host:port", or "unix:PATH".
 [[nodiscard]] std::string endpoint_of_url(const std::string& url);
-
-/// "a,b" as a list, without empty words.
-[[nodiscard]] std::vector<std::string> split_list(std::string_view list);
 
 }  // namespace quorate

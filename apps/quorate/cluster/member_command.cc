@@ -12,10 +12,12 @@
 #include <CLI/CLI.hpp>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "cluster/client.h"
 #include "cluster/membership_view.h"
+#include "codec/json.h"
+#include "etcd/rpc.pb.h"
 #include "server/command_line/command_line.h"
-#include "server/command_line/json.h"
 #include "server/command_line/output.h"
 #include "server/config/options.h"
 
@@ -48,11 +50,7 @@ struct MemberOptions {
 };
 
 std::string hex_list(const std::vector<std::uint64_t>& ids) {
-  std::vector<std::string> texts;
-  for (const std::uint64_t id : ids) {
-    texts.push_back(hex_text(id));
-  }
-  return json::texts(texts);
+  return json::list(ids, [](std::uint64_t id) { return json::text(hex(id)); });
 }
 
 /// Prints the JSON of every command. `changed`: the member that the command changed, 0 for none.
@@ -60,14 +58,14 @@ void print_json(const MembershipView& view, std::uint64_t changed = 0) {
   const std::size_t voters = view.voters.size();
   json::Object answer;
   if (changed != 0) {
-    answer.add("changed", json::text(hex_text(changed)));
+    answer.text("changed", hex(changed));
   }
-  answer.add("leader", json::text(view.leader == 0 ? "" : hex_text(view.leader)))
+  answer.text("leader", view.leader == 0 ? "" : hex(view.leader))
       .add("members", members_as_json(view))
       .add("voters", hex_list(view.voters))
       .add("leaving_voters", hex_list(view.outgoing_voters))
-      .add("phase_1_quorum", std::to_string(view.quorum_sizes.phase_1_of(voters)))
-      .add("phase_2_quorum", std::to_string(view.quorum_sizes.phase_2_of(voters)));
+      .number("phase_1_quorum", view.quorum_sizes.phase_1_of(voters))
+      .number("phase_2_quorum", view.quorum_sizes.phase_2_of(voters));
   std::puts(answer.done().c_str());
 }
 
@@ -95,8 +93,11 @@ int add(ClusterClient& cluster, const MemberOptions& options) {
     return complain(kMemberCommand,
                     "there is a member " + options.name + " already; choose another name, or remove that member first");
   }
-  const Result<std::string> answer = before ? cluster.change(kAddLearner, encode_add_learner_request(options.peer_urls))
-                                            : std::unexpected(before.error());
+  v1::AddLearnerRequest request;
+  for (const std::string_view url : split_items(options.peer_urls)) {
+    request.add_peer_urls(std::string(url));
+  }
+  const Result<std::string> answer = before ? cluster.change(kAddLearner, request) : std::unexpected(before.error());
   if (!answer) {
     return complain(kMemberCommand, answer.error().text);
   }
@@ -104,7 +105,7 @@ int add(ClusterClient& cluster, const MemberOptions& options) {
   if (!view) {
     return complain(kMemberCommand, "added, but the members are not known now: " + view.error().text);
   }
-  const std::string url = split_list(options.peer_urls).front();
+  const std::string& url = request.peer_urls(0);
   std::uint64_t id = 0;
   std::string all;
   for (const MemberLine& member : view->members) {
@@ -124,7 +125,7 @@ int add(ClusterClient& cluster, const MemberOptions& options) {
       "    --initial-cluster=%s \\\n    --initial-advertise-peer-urls=%s --listen-peer-urls=%s \\\n"
       "    --listen-client-urls=... --advertise-client-urls=...\n"
       "When it is up to date, let it vote: quorate member promote %s\n",
-      options.name.c_str(), hex_text(id).c_str(), options.name.c_str(), all.c_str(), options.peer_urls.c_str(),
+      options.name.c_str(), hex(id).c_str(), options.name.c_str(), all.c_str(), options.peer_urls.c_str(),
       options.peer_urls.c_str(), options.name.c_str());
   return 0;
 }
@@ -133,15 +134,20 @@ int add(ClusterClient& cluster, const MemberOptions& options) {
 int change_one(ClusterClient& cluster, const MemberOptions& options, const char* path, const char* done) {
   const Result<MembershipView> before = cluster.look();
   const Result<const MemberLine*> member = before ? before->find(options.member) : std::unexpected(before.error());
-  const Result<std::string> answer = member
-                                         ? cluster.change(path, encode_member_request((*member)->id, options.peer_urls))
-                                         : std::unexpected(member.error());
-  if (!answer) {
-    return complain(kMemberCommand, answer.error().text);
+  if (!member) {
+    return complain(kMemberCommand, member.error().text);
   }
   const std::uint64_t id = (*member)->id;
+  etcdserverpb::MemberUpdateRequest request;  // without URLs it is also the request to remove or promote
+  request.set_id(id);
+  for (const std::string_view url : split_items(options.peer_urls)) {
+    request.add_peerurls(std::string(url));
+  }
+  if (const Result<std::string> answer = cluster.change(path, request); !answer) {
+    return complain(kMemberCommand, answer.error().text);
+  }
   if (!options.is_json()) {
-    std::printf("%s %s (%s)\n", done, before->label(id).c_str(), hex_text(id).c_str());
+    std::printf("%s %s (%s)\n", done, before->label(id).c_str(), hex(id).c_str());
     return 0;
   }
   const Result<MembershipView> view = cluster.look();
@@ -155,7 +161,7 @@ int change_one(ClusterClient& cluster, const MemberOptions& options, const char*
 /// The ids of the requested voters, in rising order.
 Result<std::vector<std::uint64_t>> resolve(const MembershipView& view, const std::string& names) {
   std::vector<std::uint64_t> ids;
-  for (const std::string& name : split_list(names)) {
+  for (const std::string_view name : split_items(names)) {
     const Result<const MemberLine*> member = view.find(name);
     if (!member) {
       return std::unexpected(member.error());
@@ -206,7 +212,7 @@ std::string print_plan(std::FILE* out, const MembershipView& view, const std::ve
   for (const MemberLine& member : view.members) {
     const bool votes_then = std::ranges::find(voters, member.id) != voters.end();
     if (view.votes(member.id) && !votes_then) {
-      std::fprintf(out, "removed for good: %s (%s)\n", member.name.c_str(), hex_text(member.id).c_str());
+      std::fprintf(out, "removed for good: %s (%s)\n", member.name.c_str(), hex(member.id).c_str());
       leaving += (leaving.empty() ? "" : ", ") + view.label(member.id);
     }
   }
@@ -277,7 +283,9 @@ int set(ClusterClient& cluster, const MemberOptions& options) {
       say("waiting: " + behind);
     } else {
       say("asking the leader to exchange the voters");
-      if (const auto answer = cluster.change(kSet, encode_set_request(*voters)); !answer) {
+      v1::SetRequest request;
+      request.mutable_voters()->Add(voters->begin(), voters->end());
+      if (const auto answer = cluster.change(kSet, request); !answer) {
         // The request can be repeated safely: the same voters are the same change.
         last_error = answer.error().text;
         say("not yet: " + last_error);
@@ -330,7 +338,7 @@ int member_command(std::span<const std::string> arguments) {
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }
-  for (const std::string& url : split_list(options.peer_urls)) {
+  for (const std::string_view url : split_items(options.peer_urls)) {
     if (const Result<server::Url> parsed = server::parse_url("peer-urls", url); !parsed) {
       complain(kMemberCommand, "PEER-URL " + parsed.error().text.substr(std::string_view("--peer-urls=").size()));
       return 2;

@@ -3,7 +3,6 @@
 // proto/quorate/membership.proto has the messages. Pure.
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,6 +12,7 @@
 #include "base/result.h"
 #include "consensus/quorum/phase_sizes.h"
 #include "node/health/report.h"
+#include "quorate/membership.pb.h"
 
 namespace quorate {
 
@@ -24,38 +24,6 @@ struct MemberLine {
   std::uint64_t match = 0;
   bool joining = false;      ///< becomes a voter when it has caught up
   bool unreachable = false;  ///< for the node that answered
-};
-
-/// An event that a node remembers; see quorate.v1.Event.
-struct EventView {
-  std::int64_t time_ms = 0;
-  std::string kind;
-  std::string text;
-  std::uint64_t times = 1;
-  std::uint64_t leader = 0;
-  std::uint64_t term = 0;
-};
-
-/// The measurements of a node within ten seconds, in microseconds; see quorate.v1.Sample.
-struct SampleView {
-  std::int64_t time_ms = 0;
-  std::uint64_t mean_sync = 0;
-  std::uint64_t longest_sync = 0;
-  std::uint64_t committed = 0;
-  std::vector<std::pair<std::uint64_t, std::uint64_t>> round_trips;  ///< by member
-};
-
-/// The messages that a node has sent while somebody watched; see quorate.v1.SentMessages.
-struct SentView {
-  struct Message {
-    std::uint64_t number = 0;
-    std::uint64_t to = 0;
-    std::int64_t time_ms = 0;
-    std::string text;
-  };
-  std::uint64_t count = 0;
-  std::int64_t now_ms = 0;
-  std::vector<Message> messages;
 };
 
 /// How a member votes for ZooKeeper's tree; see quorate.v1.TreeMember.
@@ -86,9 +54,9 @@ struct NodeView {
   std::int64_t leader_since_ms = 0;
   std::string leader_cause;
   std::uint64_t leases = 0;  ///< this and the following only if the request asks for them
-  std::vector<EventView> events;
-  std::vector<SampleView> samples;
-  SentView sent;
+  std::vector<v1::Event> events;
+  std::vector<v1::Sample> samples;
+  v1::SentMessages sent;
   std::vector<TreeMember> tree;              ///< empty: the voters of the cluster decide there too
   std::optional<health::NodeReport> health;  ///< none: an older version
 };
@@ -115,17 +83,8 @@ struct MembershipView {
 };
 
 /// Parses a DescribeResponse. None if it is invalid.
-[[nodiscard]] std::optional<MembershipView> read_membership_view(std::string_view message);
-/// A DescribeRequest for the history after this Unix time.
-[[nodiscard]] std::string encode_history_request(std::int64_t since_ms);
-/// A DescribeRequest for messages. `seen`: for each member the number of the last one that is known.
-[[nodiscard]] std::string encode_messages_request(const std::map<std::uint64_t, std::uint64_t>& seen);
-[[nodiscard]] std::string encode_set_request(const std::vector<std::uint64_t>& voters);
-[[nodiscard]] std::string encode_add_learner_request(std::string_view peer_urls);
-/// A MemberRemoveRequest or MemberPromoteRequest of etcdserverpb; with `peer_urls` a MemberUpdateRequest.
-[[nodiscard]] std::string encode_member_request(std::uint64_t id, std::string_view peer_urls = {});
+[[nodiscard]] std::optional<MembershipView> read_membership_view(const std::string& message);
 
-[[nodiscard]] std::string hex_text(std::uint64_t id);
 /// "leader", "voter", "learner", ...
 [[nodiscard]] std::string role_of(const MembershipView& view, const MemberLine& member);
 /// "weight 2 in group 1", "voter" or "observer" of ZooKeeper's tree; empty if NodeView::tree does not have it.

@@ -3,8 +3,9 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "base/text.h"
+#include "codec/json.h"
 #include "page/cluster_json.h"
-#include "server/command_line/json.h"
 
 namespace quorate {
 namespace {
@@ -123,30 +124,30 @@ std::string status_as_json(const ClusterStatus& status) {
   for (const MemberStatus& row : status.members) {
     const MemberLine& member = *row.member;
     json::Object out;
-    out.add("id", json::text(hex_text(member.id)))
-        .add("name", json::text(member.name))
-        .add("state", json::text(row.state))
+    out.text("id", hex(member.id))
+        .text("name", member.name)
+        .text("state", row.state)
         .add("client_urls", json::texts(member.client_urls));
     if (status.view->told_by_leader && !member.unreachable) {
-      out.add("entries_behind", std::to_string(status.view->commit - std::min(member.match, status.view->commit)));
+      out.number("entries_behind", status.view->commit - std::min(member.match, status.view->commit));
     }
     if (row.answer != nullptr) {
       const NodeView& node = row.answer->view->node;
-      out.add("endpoint", json::text(row.answer->endpoint))
-          .add("version", json::text(node.version))
-          .add("revision", std::to_string(node.revision))
-          .add("database_bytes", std::to_string(node.database_bytes))
-          .add("quota_bytes", std::to_string(node.quota_bytes))
-          .add("disk_free_bytes", std::to_string(node.disk_free_bytes))
-          .add("disk_bytes", std::to_string(node.disk_bytes));
+      out.text("endpoint", row.answer->endpoint)
+          .text("version", node.version)
+          .number("revision", node.revision)
+          .number("database_bytes", node.database_bytes)
+          .number("quota_bytes", node.quota_bytes)
+          .number("disk_free_bytes", node.disk_free_bytes)
+          .number("disk_bytes", node.disk_bytes);
     }
     members.push_back(out.done());
   }
   const bool has_leader = status.view != nullptr && status.view->leader != 0;
   return json::Object()
-      .add("well", json::boolean(status.problems.empty()))
-      .add("cluster_version", std::to_string(status.view == nullptr ? 0 : status.view->node.cluster_version))
-      .add("leader", json::text(has_leader ? status.view->label(status.view->leader) : ""))
+      .flag("well", status.problems.empty())
+      .number("cluster_version", status.view == nullptr ? 0 : status.view->node.cluster_version)
+      .text("leader", has_leader ? status.view->label(status.view->leader) : "")
       .add("members", json::list(members))
       .add("services", status.survey ? services_as_json(*status.survey) : "[]")
       .add("problems", json::texts(status.problems))

@@ -12,8 +12,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "codec/proto_fields.h"
 #include "env/posix/files.h"
+#include "etcd/rpc.pb.h"
 #include "net/client/rpc_client.h"
 
 namespace quorate {
@@ -24,7 +24,6 @@ constexpr int kConnectTimeoutMs = 5000;
 constexpr int kSilenceTimeoutMs = 600'000;
 constexpr off_t kWrittenBackAtOnce = 4 << 20;
 constexpr int kNiceness = 10;
-constexpr std::uint32_t kBlobField = 3;  // of SnapshotResponse
 
 std::unexpected<Error> refused(const std::string& what) {
   return fail(errno == ENOSPC || errno == EDQUOT ? ErrorCode::no_space : ErrorCode::io,
@@ -53,15 +52,11 @@ class FileWriter {
 
   [[nodiscard]] bool is_open() const { return file_.is_open(); }
   Status take(std::string_view message) {
-    codec::FieldReader fields(message);
-    std::string_view blob;
-    while (fields.next()) {
-      blob = fields.is_bytes(kBlobField) ? fields.bytes() : blob;
-    }
-    if (!fields.ok()) {
+    etcdserverpb::SnapshotResponse response;
+    if (!response.ParseFromArray(message.data(), static_cast<int>(message.size()))) {
       return fail(ErrorCode::invalid, "the node sent an unreadable answer");
     }
-    while (!blob.empty()) {
+    for (std::string_view blob = response.blob(); !blob.empty();) {
       const ssize_t written = ::write(file_.get(), blob.data(), blob.size());
       if (written < 0) {
         return refused("write '" + path_ + "'");

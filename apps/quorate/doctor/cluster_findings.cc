@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "base/text.h"
 #include "cluster/health.h"
 #include "cluster/metrics_text.h"
 #include "net/client/tcp_connect.h"
@@ -165,8 +166,7 @@ void Examination::look_at_tree() {
     if (voter.weight != 0 && view_.find(voter.id) == nullptr) {
       findings_.push_back({.urgency = Urgency::soon,
                            .kind = "removed_member_votes",
-                           .headline = "member " + hex_text(voter.id) +
-                                       " was removed, and still votes for ZooKeeper's " +
+                           .headline = "member " + hex(voter.id) + " was removed, and still votes for ZooKeeper's " +
                                        "tree: " + tree_role_of(view_, voter.id),
                            .means = "the tree may need it, so it runs on",
                            .advice = "let it run, and add a member that takes over its weight: `quorate member add`, "
@@ -286,7 +286,7 @@ void Examination::look_at_log(const MemberLine& member) {
 void Examination::look_at_network(const MemberLine& member) {
   const double timeout = metric(member, "quorate_election_timeout_seconds").value_or(0);
   for (const MemberLine& peer : view_.members) {
-    const std::string id = hex_text(peer.id);
+    const std::string id = hex(peer.id);
     const std::string trips = "etcd_network_peer_round_trip_time_seconds";
     const double count = metric(member, trips + "_count{To=\"" + id + "\"}").value_or(0);
     const double average = metric(member, trips + "_sum{To=\"" + id + "\"}").value_or(0) / std::max(count, 1.0);

@@ -8,11 +8,11 @@
 
 #include <CLI/CLI.hpp>
 
+#include "codec/json.h"
 #include "dev/print.h"
 #include "doctor/diagnosis.h"
 #include "doctor/directory_findings.h"
 #include "server/command_line/command_line.h"
-#include "server/command_line/json.h"
 #include "server/command_line/output.h"
 
 namespace quorate {
@@ -49,10 +49,10 @@ Diagnosis examine_stopped(const DoctorOptions& options) {
 void print_diagnosis(const Diagnosis& diagnosis, bool is_json) {
   if (is_json) {
     std::puts(json::Object()
-                  .add("healthy", json::boolean(diagnosis.findings.empty() && diagnosis.not_seen.empty()))
+                  .flag("healthy", diagnosis.findings.empty() && diagnosis.not_seen.empty())
                   .add("findings", findings_as_json(diagnosis.findings))
                   .add("not_seen", json::texts(diagnosis.not_seen))
-                  .add("looked_at", json::text(diagnosis.looked_at))
+                  .text("looked_at", diagnosis.looked_at)
                   .add("not_looked_at", json::texts(diagnosis.not_looked_at))
                   .done()
                   .c_str());

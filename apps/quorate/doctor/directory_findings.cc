@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "cluster/membership_view.h"
 #include "node/health/rules.h"
 #include "node/health/trends.h"
@@ -170,7 +171,7 @@ std::string describe_directories(const std::vector<StoppedDirectory>& directorie
   for (const StoppedDirectory& directory : directories) {
     if (directory.identity) {
       const env_posix::DataIdentity& who = directory.identity->who;
-      rows.push_back({directory.path, hex_text(who.member.value()), hex_text(who.seen_cluster().value()), who.protocol,
+      rows.push_back({directory.path, hex(who.member.value()), hex(who.seen_cluster().value()), who.protocol,
                       directory.log ? entry_text(directory.last_entry) : "not readable"});
     }
   }

@@ -1,6 +1,6 @@
 #include "doctor/finding.h"
 
-#include "server/command_line/json.h"
+#include "codec/json.h"
 
 namespace quorate {
 namespace {
@@ -31,12 +31,12 @@ std::string findings_as_json(const std::vector<Finding>& findings) {
   std::vector<std::string> all;
   for (const Finding& finding : findings) {
     all.push_back(json::Object()
-                      .add("urgency", json::text(text_of_urgency(finding.urgency)))
-                      .add("kind", json::text(finding.kind))
-                      .add("service", json::text(finding.service))
-                      .add("headline", json::text(finding.headline))
-                      .add("means", json::text(finding.means))
-                      .add("do", json::text(finding.advice))
+                      .text("urgency", text_of_urgency(finding.urgency))
+                      .text("kind", finding.kind)
+                      .text("service", finding.service)
+                      .text("headline", finding.headline)
+                      .text("means", finding.means)
+                      .text("do", finding.advice)
                       .done());
   }
   return json::list(all);

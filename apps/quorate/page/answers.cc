@@ -2,18 +2,18 @@
 
 #include <algorithm>
 #include <charconv>
-#include <cstdlib>
-#include <map>
 #include <utility>
 #include <vector>
 
+#include "base/text.h"
+#include "codec/json.h"
 #include "doctor/diagnosis.h"
+#include "etcd/rpc.pb.h"
 #include "net/client/rpc_client.h"
 #include "page/cluster_json.h"
 #include "page/key_change.h"
 #include "page/key_history.h"
 #include "page/member_answers.h"
-#include "server/command_line/json.h"
 
 namespace quorate {
 namespace {
@@ -31,11 +31,15 @@ std::string reason_of(const Error& error) {
   return text.substr(0, text.find(';'));
 }
 
+std::int64_t number_in(const ui::Question& question, std::string_view name) {
+  return parse_number<std::int64_t>(question.parameter(name)).value_or(0);
+}
+
 ui::Answer failure(const Error& error) {
   const std::string why = reason_of(error);
   const bool needs_login = why == "etcdserver: user name is empty" || why == "etcdserver: invalid auth token" ||
                            why == "etcdserver: revision of auth store is old";
-  return {.status = needs_login ? 401 : 503, .json = json::Object().add("error", json::text(why)).done()};
+  return {.status = needs_login ? 401 : 503, .json = json::Object().text("error", why).done()};
 }
 
 /// If no member answers, the reason of the first. It may be that the user has no right to ask.
@@ -50,10 +54,10 @@ ui::Answer log_in(const std::string& endpoint, client::Security security, const 
   const Result<std::string> answer =
       client::call_node(endpoint, "/etcdserverpb.Auth/Authenticate", login.request(), kOnceTimeoutMs, security);
   if (!answer) {
-    return {.status = 403, .json = json::Object().add("error", json::text(reason_of(answer.error()))).done()};
+    return {.status = 403, .json = json::Object().text("error", reason_of(answer.error())).done()};
   }
   login.take(*answer);
-  return {.json = json::Object().add("token", json::text(login.token())).done()};
+  return {.json = json::Object().text("token", login.token()).done()};
 }
 
 ui::Answer find_problems(ClusterClient& cluster) {
@@ -83,15 +87,16 @@ client::Security PageAnswers::security_for(const ui::Question& question) const {
 ui::Answer PageAnswers::describe_page() const {
   const ui::Answer member = ask_page_of_member(first_endpoint(), source_.security, kAskTimeoutMs, {.name = "page"});
   return {.json = json::Object()
-                      .add("writes", json::boolean(source_.may_write))
-                      .add("znodes", json::boolean(member.json.contains(R"("znodes":true)")))
+                      .flag("writes", source_.may_write)
+                      .flag("znodes", member.json.contains(R"("znodes":true)"))
                       .done()};
 }
 
 /// The messages that each member has sent. `after`: for each member the number of the last one, as "ID:NUMBER,...".
 ui::Answer PageAnswers::collect_messages(const ui::Question& question) const {
-  std::map<std::uint64_t, std::uint64_t> seen;
-  for (const std::string& pair : split_list(question.parameter("after"))) {
+  v1::DescribeRequest request;
+  auto& seen = *request.mutable_seen_messages()->mutable_numbers();
+  for (const std::string_view pair : split_items(question.parameter("after"))) {
     const char* const end = pair.data() + pair.size();
     std::uint64_t member = 0;
     const char* const colon = std::from_chars(pair.data(), end, member, 16).ptr;
@@ -100,31 +105,28 @@ ui::Answer PageAnswers::collect_messages(const ui::Question& question) const {
     }
   }
   ClusterClient cluster(source_.endpoints, security_for(question), kAskTimeoutMs);
-  return from_members(cluster.ask_all(encode_messages_request(seen)), messages_as_json);
+  return from_members(cluster.ask_all(request), messages_as_json);
 }
 
 /// "put" and "delete" with `key`, `revision` and `value`, the bytes in hexadecimal; "lead" with `member`.
 ui::Answer PageAnswers::change(const ui::Question& question) const {
   const client::Security security = security_for(question);
   if (question.name == "lead") {
-    std::uint64_t member = 0;
-    const std::string_view id = question.parameter("member");
-    std::from_chars(id.data(), id.data() + id.size(), member, 16);
+    etcdserverpb::MoveLeaderRequest request;
+    request.set_targetid(parse_number(question.parameter("member"), 16).value_or(0));
     ClusterClient cluster(source_.endpoints, security, kAskTimeoutMs);
     if (const Result<MembershipView> view = cluster.look(); !view) {  // the leader is asked
       return failure(view.error());
     }
-    const Result<std::string> moved =
-        cluster.change("/etcdserverpb.Maintenance/MoveLeader", encode_member_request(member));
+    const Result<std::string> moved = cluster.change("/etcdserverpb.Maintenance/MoveLeader", request);
     return moved ? ui::Answer{.json = "{}"} : failure(moved.error());
   }
   if (question.name != "put" && question.name != "delete") {
     return kNoSuchQuestion;
   }
-  KeyChange wanted{.key = bytes_of_hex(question.parameter("key")),
-                   .revision = std::atoll(std::string(question.parameter("revision")).c_str())};
+  KeyChange wanted{.key = bytes_from_hex(question.parameter("key")), .revision = number_in(question, "revision")};
   if (question.name == "put") {
-    wanted.value = bytes_of_hex(question.parameter("value"));
+    wanted.value = bytes_from_hex(question.parameter("value"));
   }
   const ClusterClient cluster(source_.endpoints, security);
   const Result<bool> changed = change_key(first_endpoint(), cluster.security(), kOnceTimeoutMs, wanted);
@@ -154,8 +156,9 @@ ui::Answer PageAnswers::answer(const ui::Question& question) const {
     return from_members(cluster.ask_all(), cluster_as_json);
   }
   if (question.name == "history") {
-    const std::int64_t since = std::atoll(std::string(question.parameter("since")).c_str());
-    return from_members(cluster.ask_all(encode_history_request(since <= 0 ? 1 : since)), history_as_json);
+    v1::DescribeRequest request;
+    request.set_history_since_ms(std::max<std::int64_t>(number_in(question, "since"), 1));
+    return from_members(cluster.ask_all(request), history_as_json);
   }
   if (question.name == "findings") {
     return find_problems(cluster);
@@ -168,10 +171,9 @@ ui::Answer PageAnswers::answer(const ui::Question& question) const {
     const Result<std::string> found =
         question.name == "keys"
             ? reader.list({.prefix = std::string(question.parameter("prefix")),
-                           .after = bytes_of_hex(question.parameter("after")),
-                           .revision = std::atoll(std::string(question.parameter("revision")).c_str())})
-            : reader.history(bytes_of_hex(question.parameter("key")),
-                             std::atoll(std::string(question.parameter("revision")).c_str()));
+                           .after = bytes_from_hex(question.parameter("after")),
+                           .revision = number_in(question, "revision")})
+            : reader.history(bytes_from_hex(question.parameter("key")), number_in(question, "revision"));
     return found ? ui::Answer{.json = *found} : failure(found.error());
   }
   return kNoSuchQuestion;

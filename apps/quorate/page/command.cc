@@ -1,5 +1,6 @@
 #include "page/command.h"
 
+#include <algorithm>
 #include <csignal>
 #include <cstdio>
 #include <memory>
@@ -7,6 +8,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/text.h"
 #include "env/posix/address.h"
 #include "env/posix/entropy.h"
 #include "env/posix/loop.h"
@@ -41,15 +43,10 @@ class Elsewhere final : public rpc::HttpHandler {
 
 /// The address contains it, so that other users of this machine cannot use the operator's rights.
 std::string random_key() {
-  constexpr std::string_view kDigits = "0123456789abcdef";
   env_posix::SystemEntropy entropy;
-  std::string key;
-  for (int i = 0; i < 4; ++i) {
-    for (std::uint64_t bits = entropy.next(), digit = 0; digit < 16; ++digit, bits >>= 4U) {
-      key += kDigits[bits & 15U];
-    }
-  }
-  return key;
+  std::string key(32, '\0');
+  std::ranges::generate(key, [&entropy] { return static_cast<char>(entropy.next()); });
+  return bytes_to_hex(key);
 }
 
 int serve_ui(const std::string& endpoints, const client::Security& security, const std::string& address,

@@ -42,7 +42,4 @@ class KeyReader {
   const int timeout_ms_;
 };
 
-/// Stops at the first character that is no hexadecimal digit.
-[[nodiscard]] std::string bytes_of_hex(std::string_view text);
-
 }  // namespace quorate

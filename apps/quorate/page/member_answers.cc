@@ -3,9 +3,10 @@
 #include <string_view>
 #include <vector>
 
+#include "base/text.h"
 #include "cluster/http_get.h"
 #include "cluster/membership_view.h"
-#include "server/command_line/json.h"
+#include "codec/json.h"
 
 namespace quorate {
 namespace {
@@ -14,7 +15,7 @@ constexpr std::size_t kMostDataBytes = 16384;  // the rest is left out
 
 std::string percent_encoded(std::string_view text) {
   std::string encoded;
-  for (const std::string digits = json::hex(text); const char digit : digits) {
+  for (const std::string digits = bytes_to_hex(text); const char digit : digits) {
     encoded += encoded.size() % 3 == 0 ? "%" : "";
     encoded += digit;
   }
@@ -32,19 +33,18 @@ ui::Answer describe_znode(const server::MemberView& member, const ui::Question& 
     return {.status = 503, .json = R"({"error":"this member is busy"})"};
   }
   const znode::Stat& stat = node->stat;
-  return {.json = json::Object()
-                      .add("error", json::text(name_of(node->error)))
-                      .add("data", json::text(json::hex(std::string_view(node->data).substr(0, kMostDataBytes))))
-                      .add("bytes", std::to_string(node->data.size()))
-                      .add("version", std::to_string(stat.version))
-                      .add("created", std::to_string(stat.created_ms))
-                      .add("modified", std::to_string(stat.modified_ms))
-                      .add("owner", json::text(stat.ephemeral_owner == 0
-                                                   ? ""
-                                                   : hex_text(static_cast<std::uint64_t>(stat.ephemeral_owner))))
-                      .add("child_count", std::to_string(stat.child_count))
-                      .add("children", json::texts(node->children))
-                      .done()};
+  return {.json =
+              json::Object()
+                  .text("error", name_of(node->error))
+                  .text("data", bytes_to_hex(std::string_view(node->data).substr(0, kMostDataBytes)))
+                  .number("bytes", node->data.size())
+                  .number("version", stat.version)
+                  .number("created", stat.created_ms)
+                  .number("modified", stat.modified_ms)
+                  .text("owner", stat.ephemeral_owner == 0 ? "" : hex(static_cast<std::uint64_t>(stat.ephemeral_owner)))
+                  .number("child_count", stat.child_count)
+                  .add("children", json::texts(node->children))
+                  .done()};
 }
 
 }  // namespace
@@ -54,10 +54,8 @@ std::optional<ui::Answer> answer_of_member(const server::MemberView& member, con
     return std::nullopt;
   }
   if (question.name == "page") {
-    return ui::Answer{.json = json::Object()
-                                  .add("writes", json::boolean(member.may_write))
-                                  .add("znodes", json::boolean(member.read_znode != nullptr))
-                                  .done()};
+    return ui::Answer{
+        .json = json::Object().flag("writes", member.may_write).flag("znodes", member.read_znode != nullptr).done()};
   }
   if (question.name == "znode") {
     return member.read_znode != nullptr
@@ -86,7 +84,7 @@ ui::Answer ask_page_of_member(const std::string& endpoint, const client::Securit
     return {.json = answer->body};
   }
   if (answer && answer->status == 403) {
-    return {.status = 403, .json = json::Object().add("error", json::text(answer->body)).done()};
+    return {.status = 403, .json = json::Object().text("error", answer->body).done()};
   }
   return {.status = 503, .json = R"({"error":"this member shows no page"})"};
 }

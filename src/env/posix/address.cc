@@ -1,10 +1,11 @@
 #include "env/posix/address.h"
 
-#include <charconv>
 #include <cstring>
 
 #include <arpa/inet.h>
 #include <netdb.h>
+
+#include "base/text.h"
 
 namespace quorate::env_posix {
 namespace {
@@ -33,13 +34,11 @@ Result<HostPort> parse_host_port(std::string_view address) {
   } else if (host.find(':') != std::string_view::npos) {
     return bad_address(address, "write an IPv6 address in brackets");
   }
-  const std::string_view digits = address.substr(colon + 1);
-  std::uint16_t port = 0;
-  const auto parsed = std::from_chars(digits.data(), digits.data() + digits.size(), port);
-  if (digits.empty() || parsed.ec != std::errc() || parsed.ptr != digits.data() + digits.size()) {
+  const std::optional<std::uint16_t> port = parse_number<std::uint16_t>(address.substr(colon + 1));
+  if (!port) {
     return bad_address(address, "the port is a number from 0 to 65535");
   }
-  return HostPort{std::string(host), port};
+  return HostPort{std::string(host), *port};
 }
 
 std::string host_of(std::string_view address) {

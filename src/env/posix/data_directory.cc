@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "base/version.h"
 #include "env/posix/entropy.h"
 #include "env/posix/system_error.h"
@@ -25,12 +26,6 @@ constexpr std::string_view kMagic = "quorate-data";
 constexpr std::size_t kLargestIdentity = 1U << 20;
 constexpr std::uint64_t kVersionWithSizes = 3;  // without quorum sizes, version 2 was written
 constexpr std::uint64_t kVersionWithBirth = 4;
-
-std::string hex(std::uint64_t value) {
-  std::array<char, 16> digits{};
-  const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), value, 16).ptr;
-  return {digits.data(), end};
-}
 
 std::unexpected<Error> refused(const std::string& what, int number) {
   return std::unexpected(system_error(what, number));
@@ -115,12 +110,7 @@ std::optional<std::string_view> take_line(std::string_view& text, std::string_vi
 
 std::optional<std::uint64_t> take_number(std::string_view& text, std::string_view name, int base) {
   const std::optional<std::string_view> line = take_line(text, name);
-  std::uint64_t value = 0;
-  if (!line.has_value()) {
-    return std::nullopt;
-  }
-  const auto [end, error] = std::from_chars(line->data(), line->data() + line->size(), value, base);
-  return error == std::errc() && end == line->data() + line->size() ? std::optional(value) : std::nullopt;
+  return line ? parse_number(*line, base) : std::nullopt;
 }
 
 /// Reads the line that version 3 added. False if damaged.

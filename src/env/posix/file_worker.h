@@ -1,11 +1,11 @@
 #pragma once
-// A thread that runs blocking jobs one after the other, so that the loop never waits for a disk.
+// A thread that runs blocking jobs one after the other, so that the loop never waits for them.
 //
 // Invariants:
 // 1. Jobs run in the order of their calls.
 // 2. The destructor drops waiting jobs and waits for the running one.
 // 3. The thread receives no signals.
-// Owned by PosixFiles; add() is called on any thread.
+// Any thread may call add().
 
 #include <condition_variable>
 #include <deque>

@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "env/rocksdb/job_thread.h"
+#include "env/posix/file_worker.h"
 #include "env/rocksdb/options.h"
 
 namespace quorate::engine_rocksdb {
@@ -170,10 +170,10 @@ class RocksDbStore final : public env::RecordStore {
     }
     db_.reset(db);
     watcher_->look(db);
-    reader_ = std::make_unique<JobThread>("engine-read");
-    scanner_ = std::make_unique<JobThread>("engine-scan");
-    flusher_ = std::make_unique<JobThread>("engine-flush");
-    verifier_ = std::make_unique<JobThread>("engine-verify");
+    reader_ = std::make_unique<env_posix::FileWorker>("engine-read");
+    scanner_ = std::make_unique<env_posix::FileWorker>("engine-scan");
+    flusher_ = std::make_unique<env_posix::FileWorker>("engine-flush");
+    verifier_ = std::make_unique<env_posix::FileWorker>("engine-verify");
     return {};
   }
 
@@ -214,10 +214,10 @@ class RocksDbStore final : public env::RecordStore {
   std::unique_ptr<rocksdb::DB> db_;
   std::map<std::string, Fetch, std::less<>> fetches_;
   std::uint64_t unflushed_bytes_ = 0;
-  std::unique_ptr<JobThread> reader_;
-  std::unique_ptr<JobThread> scanner_;
-  std::unique_ptr<JobThread> flusher_;
-  std::unique_ptr<JobThread> verifier_;
+  std::unique_ptr<env_posix::FileWorker> reader_;
+  std::unique_ptr<env_posix::FileWorker> scanner_;
+  std::unique_ptr<env_posix::FileWorker> flusher_;
+  std::unique_ptr<env_posix::FileWorker> verifier_;
   std::atomic<bool> is_closing_ = false;  ///< the verifier stops at the next file
 };
 
@@ -399,7 +399,7 @@ void RocksDbStore::flush(Callback<Status> done) {
 void RocksDbStore::drain(Callback<> done) {
   const std::array threads = {reader_.get(), scanner_.get(), flusher_.get()};
   const auto left = std::make_shared<std::size_t>(threads.size());  // used on the loop only
-  for (JobThread* thread : threads) {
+  for (env_posix::FileWorker* thread : threads) {
     thread->add([this, done, left, alive = alive_] {
       hooks_.post([done, left, alive] {
         if (*alive && --*left == 0) {

@@ -3,9 +3,9 @@
 // quorate.v1.Membership is Quorate's own API: proto/quorate/membership.proto.
 
 #include <algorithm>
-#include <charconv>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "etcd/api/api.h"
 #include "etcd/api/generated.h"
 #include "etcd/rpc.pb.h"
@@ -36,10 +36,7 @@ RpcStatus check_url(std::string_view url) {
       address.find_first_of("/?#, ") != std::string_view::npos) {
     return kBadUrls;
   }
-  std::uint16_t port = 0;
-  const std::string_view digits = address.substr(colon + 1);
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
-  return error == std::errc() && end == digits.data() + digits.size() ? RpcStatus{} : kBadUrls;
+  return parse_number<std::uint16_t>(address.substr(colon + 1)) ? RpcStatus{} : kBadUrls;
 }
 
 template <class Urls>
@@ -105,10 +102,8 @@ RpcStatus read_change(MethodId method, const Buffer& message, std::uint32_t max_
 }
 
 void add_urls(pb::Member& member, std::string_view urls) {
-  while (!urls.empty()) {
-    const std::size_t comma = urls.find(',');
-    member.add_peerurls(std::string(urls.substr(0, comma)));
-    urls = comma == std::string_view::npos ? std::string_view() : urls.substr(comma + 1);
+  for (const std::string_view url : split(urls, ',')) {
+    member.add_peerurls(std::string(url));
   }
 }
 

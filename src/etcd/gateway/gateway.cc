@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.h"
 #include "etcd/gateway/gateway_call.h"
 #include "etcd/gateway/http_status.h"
 #include "etcd/gateway/routes.h"
 #include "net/rpc/grpc_message.h"
-#include "net/rpc/http_lists.h"
 #include "net/rpc/websocket/websocket.h"
 
 namespace quorate::gateway {
@@ -25,10 +25,10 @@ std::shared_ptr<rpc::WebSocket> accept_with_token(rpc::HttpRequest& request,
                                                   const std::shared_ptr<rpc::HttpResponder>& responder) {
   constexpr std::string_view kBearer = "Bearer";
   constexpr std::string_view kCookie = "token=";
-  const std::vector<std::string_view> protocols = rpc::items_of(request.header("sec-websocket-protocol"), ',');
+  const std::vector<std::string_view> protocols = split_items(request.header("sec-websocket-protocol"), ',');
   const bool has_bearer = !protocols.empty() && protocols[0] == kBearer;
   std::string token(has_bearer && protocols.size() > 1 ? protocols[1] : "");
-  for (const std::string_view cookie : rpc::items_of(request.header("cookie"), ';')) {
+  for (const std::string_view cookie : split_items(request.header("cookie"), ';')) {
     if (cookie.starts_with(kCookie)) {
       token = cookie.substr(kCookie.size());
       break;

@@ -4,7 +4,7 @@
 #include <string>
 #include <string_view>
 
-#include "etcd/gateway/translate.h"
+#include "codec/json.h"
 #include "net/rpc/server.h"
 
 namespace quorate::gateway {
@@ -33,7 +33,7 @@ namespace quorate::gateway {
 }
 
 [[nodiscard]] inline std::string error_json(rpc::Code code, std::string_view text) {
-  return "{\"code\":" + std::to_string(static_cast<int>(code)) + ",\"message\":" + json_string(text) + "}";
+  return json::Object().number("code", static_cast<int>(code)).text("message", text).done();
 }
 
 [[nodiscard]] inline rpc::HttpResponse error_page(rpc::Code code, std::string_view text) {

@@ -48,20 +48,4 @@ std::optional<std::string> json_from_message(const google::protobuf::Descriptor&
   return status.ok() ? std::optional(std::move(json)) : std::nullopt;
 }
 
-std::string json_string(std::string_view text) {
-  constexpr std::string_view kHex = "0123456789abcdef";
-  std::string result = "\"";
-  for (const char c : text) {
-    const auto byte = static_cast<unsigned char>(c);
-    if (c == '"' || c == '\\') {
-      result.append(1, '\\').append(1, c);
-    } else if (byte < 0x20) {
-      result.append("\\u00").append(1, kHex[byte >> 4U]).append(1, kHex[byte & 15U]);
-    } else {
-      result.push_back(c);
-    }
-  }
-  return result + "\"";
-}
-
 }  // namespace quorate::gateway

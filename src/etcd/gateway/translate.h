@@ -22,7 +22,4 @@ namespace quorate::gateway {
 /// None if the bytes cannot be decoded as this type.
 [[nodiscard]] std::optional<std::string> json_from_message(const google::protobuf::Descriptor& type, ByteView message);
 
-/// A JSON string with its quotes.
-[[nodiscard]] std::string json_string(std::string_view text);
-
 }  // namespace quorate::gateway

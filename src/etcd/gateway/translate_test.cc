@@ -61,7 +61,6 @@ TEST(Translate, WritesAsEtcdDoes) {
       json_from_message(*pb::RangeResponse::descriptor(), response.SerializeAsString()),
       R"({"header":{"cluster_id":"14841639068965178418","revision":"5"},"kvs":[{"key":"YTwi","create_revision":"-2"}]})");
   EXPECT_EQ(json_from_message(*pb::RangeResponse::descriptor(), ""), "{}");
-  EXPECT_EQ(json_string("a\"b\\c\n"), R"("a\"b\\c\u000a")");
 }
 
 TEST(Translate, MakesTheSameTextOfAMessageInParts) {

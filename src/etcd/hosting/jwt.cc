@@ -15,7 +15,7 @@
 #include <yaml-cpp/yaml.h>
 
 #include "codec/base64.h"
-#include "codec/json_text.h"
+#include "codec/json.h"
 #include "codec/sha256.h"
 #include "server/config/flag_values.h"
 
@@ -289,9 +289,9 @@ Result<std::string> Jwt::sign(std::string_view user, std::uint64_t revision) {
   }
   const std::int64_t expires =
       clock_.wall().unix_ms / 1000 + std::chrono::duration_cast<std::chrono::seconds>(time_to_live_).count();
-  const std::string text = to_base64url(R"({"alg":)" + codec::json_text(name_) + R"(,"typ":"JWT"})") + "." +
+  const std::string text = to_base64url(R"({"alg":)" + json::text(name_) + R"(,"typ":"JWT"})") + "." +
                            to_base64url(R"({"exp":)" + std::to_string(expires) + R"(,"revision":)" +
-                                        std::to_string(revision) + R"(,"username":)" + codec::json_text(user) + "}");
+                                        std::to_string(revision) + R"(,"username":)" + json::text(user) + "}");
   return text + "." + to_base64url(signature_of(text));
 }
 

@@ -2,16 +2,10 @@
 
 #include <charconv>
 
+#include "base/text.h"
+
 namespace quorate::sim {
 namespace {
-
-std::optional<int> hex_digit(char c) {
-  if (c >= '0' && c <= '9') {
-    return c - '0';
-  }
-  const char lower = static_cast<char>(c | 0x20);
-  return lower >= 'a' && lower <= 'f' ? std::optional(lower - 'a' + 10) : std::nullopt;
-}
 
 std::optional<std::string> unescape(std::string_view raw) {
   std::string bytes;
@@ -20,12 +14,11 @@ std::optional<std::string> unescape(std::string_view raw) {
       bytes += raw[i];
       continue;
     }
-    const auto high = i + 2 < raw.size() ? hex_digit(raw[i + 1]) : std::nullopt;
-    const auto low = high ? hex_digit(raw[i + 2]) : std::nullopt;
-    if (!low) {
+    const std::string byte = bytes_from_hex(raw.substr(i + 1, 2));
+    if (byte.empty()) {
       return std::nullopt;
     }
-    bytes += static_cast<char>(*high * 16 + *low);
+    bytes += byte;
     i += 2;
   }
   return bytes;

@@ -76,7 +76,6 @@ void Watcher::watch_from(std::int64_t revision) {
 
 void Watcher::revive() {
   if (!active_) {
-    ++resumed_;
     watch_from(next_);
   }
 }

@@ -36,8 +36,6 @@ class Watcher : public service::WatchSink {
   void on_compacted(service::WatcherId watcher, std::int64_t compact_revision) override;
   void on_progress(service::WatcherId watcher, std::int64_t revision) override;
 
-  [[nodiscard]] std::uint64_t resumed() const { return resumed_; }
-
  private:
   void watch_from(std::int64_t revision);
   void file_record(bool alive);
@@ -58,7 +56,6 @@ class Watcher : public service::WatchSink {
   service::WatcherId watch_ = 0;
   WatchRecord record_;
   std::int64_t next_ = 1;  ///< the revision to resume from
-  std::uint64_t resumed_ = 0;
 };
 
 }  // namespace quorate::sim

@@ -8,7 +8,7 @@
 #include <zlib.h>
 
 #include "base/assert.h"
-#include "net/rpc/http_lists.h"
+#include "base/text.h"
 
 namespace quorate::rpc {
 namespace {
@@ -20,8 +20,8 @@ constexpr std::size_t kStepOutputBytes = 16U << 10;
 
 /// "gzip" or "gzip;q=0.5", but not "gzip;q=0".
 bool accepts_gzip(const HttpRequest& request) {
-  return std::ranges::any_of(items_of(request.header("accept-encoding"), ','), [](std::string_view coding) {
-    const std::vector<std::string_view> parts = items_of(coding, ';');
+  return std::ranges::any_of(split_items(request.header("accept-encoding"), ','), [](std::string_view coding) {
+    const std::vector<std::string_view> parts = split_items(coding, ';');
     return !parts.empty() && is_same_word(parts[0], "gzip") &&
            (parts.size() == 1 || parts[1].find_first_of("123456789") != std::string_view::npos);
   });

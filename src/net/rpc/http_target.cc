@@ -2,22 +2,16 @@
 
 #include <algorithm>
 
+#include "base/text.h"
+
 namespace quorate::http {
 namespace {
-
-int digit_of(char c) {
-  if (c >= '0' && c <= '9') {
-    return c - '0';
-  }
-  const char lower = static_cast<char>(c | 0x20);
-  return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
-}
 
 std::string percent_decode(std::string_view text, bool plus_is_space) {
   std::string result;
   for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '%' && i + 2 < text.size() && digit_of(text[i + 1]) >= 0 && digit_of(text[i + 2]) >= 0) {
-      result.push_back(static_cast<char>(digit_of(text[i + 1]) * 16 + digit_of(text[i + 2])));
+    if (const std::string byte = text[i] == '%' ? bytes_from_hex(text.substr(i + 1, 2)) : ""; !byte.empty()) {
+      result += byte;
       i += 2;
     } else {
       result.push_back(text[i] == '+' && plus_is_space ? ' ' : text[i]);

@@ -10,6 +10,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
+#include "base/text.h"
 #include "env/posix/address.h"
 
 namespace quorate::tls {
@@ -88,14 +89,6 @@ bool is_host_named(const std::string& remote_host, const std::vector<std::string
          });
 }
 
-std::string list_of_names(const std::vector<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names) {
-    text += (text.empty() ? "" : ", ") + name;
-  }
-  return text;
-}
-
 }  // namespace
 
 std::string subject_of(const X509& certificate) {
@@ -149,7 +142,7 @@ Status check_allowed(X509& certificate, const Settings& settings) {
                         });
   return has_host ? Status()
                   : fail(ErrorCode::invalid, "the certificate of `" + name + "` has none of the allowed host names " +
-                                                 list_of_names(settings.allowed_hostnames));
+                                                 join(settings.allowed_hostnames, ", "));
 }
 
 Status check_address(X509& certificate, const std::string& remote_host, const Settings& settings) {
@@ -160,7 +153,7 @@ Status check_address(X509& certificate, const std::string& remote_host, const Se
     return {};
   }
   return fail(ErrorCode::invalid, "the client's address " + remote_host + " is not in its certificate" +
-                                      (names.hosts.empty() ? "" : ", which names " + list_of_names(names.hosts)));
+                                      (names.hosts.empty() ? "" : ", which names " + join(names.hosts, ", ")));
 }
 
 Result<std::vector<RevocationList>> read_revocation_lists(const std::string& path) {

@@ -1,12 +1,12 @@
 #include "node/health/survey.h"
 
 #include <algorithm>
-#include <charconv>
 #include <tuple>
 #include <utility>
 
 #include "base/assert.h"
 #include "base/name_list.h"
+#include "base/text.h"
 #include "consensus/quorum/weights.h"
 
 namespace quorate::health {
@@ -174,8 +174,7 @@ std::string Survey::name_of(NodeId member) const {
   if (const PeerReport* peer = peer_of(member)) {
     return peer->name;
   }
-  char digits[16];
-  return {digits, std::to_chars(digits, digits + sizeof digits, member.value(), 16).ptr};
+  return hex(member.value());
 }
 
 std::string Survey::names_of(const std::vector<NodeId>& members) const {

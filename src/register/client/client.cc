@@ -2,9 +2,8 @@
 
 #include <utility>
 
-#include "codec/proto_fields.h"
-#include "codec/writer.h"
 #include "net/client/rpc_client.h"
+#include "quorate/register.pb.h"
 
 namespace quorate::client {
 namespace {
@@ -12,46 +11,27 @@ namespace {
 constexpr std::string_view kPropose = "/quorate.v1.Register/Propose";
 constexpr std::string_view kLearn = "/quorate.v1.Register/Learn";
 
-std::string encode(std::string_view key, std::string_view value) {
-  codec::Writer writer;
-  for (const auto& [number, bytes] : {std::pair(1U, key), std::pair(2U, value)}) {
-    if (!bytes.empty()) {
-      writer.varint(number << 3 | 2U);
-      writer.sized_bytes(bytes);
-    }
-  }
-  return writer.take();
-}
-
 }  // namespace
 
 Result<Decision> RegisterClient::propose(std::string_view key, std::string_view value) {
-  const Result<std::string> answer = ask(kPropose, encode(key, value));
-  if (!answer) {
-    return std::unexpected(answer.error());
-  }
-  Decision decision;
-  codec::FieldReader reader(*answer);
-  while (reader.next()) {
-    decision.value = reader.is_bytes(1) ? std::string(reader.bytes()) : std::move(decision.value);
-    decision.is_yours = reader.is_varint(2) ? reader.boolean() : decision.is_yours;
-  }
-  return decision;
+  v1::ProposeRequest request;
+  request.set_key(std::string(key));
+  request.set_value(std::string(value));
+  const Result<std::string> answer = ask(kPropose, request.SerializeAsString());
+  QUORATE_TRY(answer);
+  v1::ProposeResponse response;
+  response.ParseFromString(*answer);
+  return Decision{.value = response.value(), .is_yours = response.is_yours()};
 }
 
 Result<std::optional<std::string>> RegisterClient::learn(std::string_view key) {
-  const Result<std::string> answer = ask(kLearn, encode(key, {}));
-  if (!answer) {
-    return std::unexpected(answer.error());
-  }
-  std::string value;
-  bool is_decided = false;
-  codec::FieldReader reader(*answer);
-  while (reader.next()) {
-    is_decided = reader.is_varint(1) ? reader.boolean() : is_decided;
-    value = reader.is_bytes(2) ? std::string(reader.bytes()) : std::move(value);
-  }
-  return is_decided ? std::optional(std::move(value)) : std::nullopt;
+  v1::LearnRequest request;
+  request.set_key(std::string(key));
+  const Result<std::string> answer = ask(kLearn, request.SerializeAsString());
+  QUORATE_TRY(answer);
+  v1::LearnResponse response;
+  response.ParseFromString(*answer);
+  return response.is_decided() ? std::optional(response.value()) : std::nullopt;
 }
 
 Result<std::string> RegisterClient::ask(std::string_view path, std::string_view message) {

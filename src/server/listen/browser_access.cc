@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "net/rpc/http_lists.h"
+#include "base/text.h"
 #include "net/rpc/http_target.h"
 #include "net/rpc/websocket/websocket.h"
 
@@ -35,8 +35,8 @@ bool allows(const std::vector<std::string>& list, std::string_view item) {
 bool is_from_own_origin(const rpc::HttpRequest& request) {
   const std::string_view origin = request.header("origin");
   const std::size_t scheme_end = origin.find("://");
-  return origin.empty() || (scheme_end != std::string_view::npos &&
-                            rpc::is_same_word(origin.substr(scheme_end + 3), request.header("host")));
+  return origin.empty() ||
+         (scheme_end != std::string_view::npos && is_same_word(origin.substr(scheme_end + 3), request.header("host")));
 }
 
 std::string in_quotes(std::string_view text) {

@@ -8,30 +8,13 @@
 #include <spdlog/spdlog.h>
 #include <unistd.h>
 
+#include "codec/json.h"
+
 namespace quorate::server {
 namespace {
 
 constexpr auto kRepeatInterval = std::chrono::minutes(1);
 constexpr std::size_t kRememberedLines = 1024;
-
-std::string json_string(std::string_view text) {
-  std::string quoted = "\"";
-  for (const char c : text) {
-    switch (c) {
-      case '"': quoted += "\\\""; break;
-      case '\\': quoted += "\\\\"; break;
-      case '\n': quoted += "\\n"; break;
-      case '\t': quoted += "\\t"; break;
-      default:
-        if (static_cast<unsigned char>(c) < 0x20) {
-          quoted += fmt::format("\\u{:04x}", static_cast<int>(c));
-        } else {
-          quoted += c;
-        }
-    }
-  }
-  return quoted + "\"";
-}
 
 bool needs_quotes(std::string_view text) {
   return text.empty() || text.find_first_of(" \"=\n\t") != std::string_view::npos;
@@ -120,9 +103,9 @@ void EventLog::write_line(Level level, std::string_view message, std::span<const
   }
   const auto add = [&text, is_for_people](std::string_view name, std::string_view value) {
     if (is_for_people) {
-      text += fmt::format(" {}={}", name, needs_quotes(value) ? json_string(value) : value);
+      text += fmt::format(" {}={}", name, needs_quotes(value) ? json::text(value) : value);
     } else {
-      text += "," + json_string(name) + ":" + json_string(value);
+      text += "," + json::text(name) + ":" + json::text(value);
     }
   };
   for (const Field& field : fields) {
@@ -146,7 +129,7 @@ void EventLog::write_line(Level level, std::string_view message, std::span<const
   const std::string time = fmt::format("{:%Y-%m-%dT%H:%M:%S}.{:06}Z", fmt::gmtime(seconds), micros);
   if (lines_->format == LogFormat::json) {
     lines_->logger->log(spdlog_level(level), R"({{"level":"{}","ts":"{}","caller":"{}","msg":{}{}}})",
-                        level_name(level), time, caller_of(where), json_string(message), text);
+                        level_name(level), time, caller_of(where), json::text(message), text);
   } else {
     lines_->logger->log(spdlog_level(level), "{}\t{}\t{}\t{}{}", time, level_name(level), caller_of(where), message,
                         text.empty() ? "" : "\t{" + text.substr(1) + "}");

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/injected_bug.h"
+#include "base/text.h"
 #include "consensus/contract/membership_codec.h"
 #include "consensus/quorum/quorum.h"
 
@@ -36,22 +37,12 @@ std::size_t count_steady(const std::vector<NodeId>& voters, const MemberView& vi
 
 /// True if one of `urls` belongs to another member.
 bool is_taken(std::string_view urls, NodeId node, const MemberView& view) {
-  const auto each = [](std::string_view list, const auto& visit) {
-    while (!list.empty()) {
-      const std::size_t comma = list.find(',');
-      visit(list.substr(0, comma));
-      list = comma == std::string_view::npos ? std::string_view() : list.substr(comma + 1);
-    }
-  };
-  bool taken = false;
-  for (const MemberUrls& member : view.member_urls) {
-    if (member.node == node || !view.membership.contains(member.node)) {
-      continue;
-    }
-    each(member.urls,
-         [&](std::string_view known) { each(urls, [&](std::string_view wanted) { taken |= known == wanted; }); });
-  }
-  return taken;
+  const std::vector<std::string_view> wanted = split(urls, ',');
+  return std::ranges::any_of(view.member_urls, [&](const MemberUrls& member) {
+    const std::vector<std::string_view> known = split(member.urls, ',');
+    return member.node != node && view.membership.contains(member.node) &&
+           std::ranges::find_first_of(known, wanted) != known.end();
+  });
 }
 
 /// The voters, and the learners that will be promoted automatically.

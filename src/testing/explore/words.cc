@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "base/text.h"
 #include "consensus/contract/membership_codec.h"
 
 namespace quorate::explore {
@@ -13,11 +14,7 @@ using consensus::Membership;
 namespace {
 
 std::string list(const std::vector<NodeId>& nodes) {
-  std::string text;
-  for (const NodeId node : nodes) {
-    text += (text.empty() ? "" : " ") + words(node);
-  }
-  return "{" + text + "}";
+  return "{" + join(nodes, " ", [](NodeId node) { return words(node); }) + "}";
 }
 
 std::string content(const Entry& entry) {

@@ -1,11 +1,11 @@
 #include "testing/play/playground.h"
 
 #include <algorithm>
-#include <charconv>
 #include <sstream>
 #include <utility>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "testing/scenarios/words.h"
 
 namespace quorate::play {
@@ -41,11 +41,7 @@ std::vector<std::string> words_of(const std::string& text) {
   return words;
 }
 
-std::uint64_t number_of(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc() && end == text.data() + text.size() ? value : 0;
-}
+std::uint64_t number_of(std::string_view text) { return parse_number(text).value_or(0); }
 
 NodeId node_of(std::string_view text) { return NodeId(text.starts_with('n') ? number_of(text.substr(1)) : 0); }
 

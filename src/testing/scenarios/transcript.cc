@@ -1,9 +1,9 @@
 #include "testing/scenarios/transcript.h"
 
 #include <algorithm>
-#include <charconv>
 #include <sstream>
 
+#include "base/text.h"
 #include "base/version.h"
 #include "codec/added_fields.h"
 #include "consensus/contract/membership_codec.h"
@@ -17,11 +17,7 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-std::uint64_t to_number(const std::string& text) {
-  std::uint64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc() && end == text.data() + text.size() ? value : 0;
-}
+std::uint64_t to_number(const std::string& text) { return parse_number(text).value_or(0); }
 
 NodeId to_node(const std::string& text) { return NodeId(text.starts_with('n') ? to_number(text.substr(1)) : 0); }
 

@@ -6,15 +6,12 @@
 #include <cstdio>
 #include <string>
 
+#include "base/text.h"
 #include "base/time.h"
 
 namespace quorate::zookeeper {
 
-[[nodiscard]] inline std::string in_hex(std::uint64_t value) {
-  char text[19];
-  std::snprintf(text, sizeof text, "0x%llx", static_cast<unsigned long long>(value));
-  return text;
-}
+[[nodiscard]] inline std::string in_hex(std::uint64_t value) { return "0x" + hex(value); }
 
 [[nodiscard]] inline std::string in_hex(std::int64_t value) { return in_hex(static_cast<std::uint64_t>(value)); }
 

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <utility>
 
+#include "base/text.h"
 #include "zookeeper/files/format/log_file.h"
 #include "zookeeper/files/format/snapshot.h"
 #include "zookeeper/files/snapshot_file.h"
@@ -32,11 +33,7 @@ struct Unusable {
   bool is_covered = false;  ///< by an older snapshot and the log
 };
 
-std::string shown_zxid(std::int64_t zxid) {
-  char digits[16];
-  const auto end = std::to_chars(std::begin(digits), std::end(digits), static_cast<std::uint64_t>(zxid), 16).ptr;
-  return "0x" + std::string(std::begin(digits), end);
-}
+std::string shown_zxid(std::int64_t zxid) { return "0x" + hex(static_cast<std::uint64_t>(zxid)); }
 
 /// The files `prefix`.N, in the order of N.
 std::vector<DataFile> files_of(const std::string& folder, std::string_view prefix) {

@@ -8,6 +8,8 @@
 #include <set>
 #include <utility>
 
+#include "base/text.h"
+
 namespace quorate::service {
 namespace {
 
@@ -17,13 +19,6 @@ constexpr std::string_view kWeight = "weight.";
 constexpr std::string_view kVersion = "version=";
 constexpr std::string_view kVoter = "participant";
 constexpr int kHexadecimal = 16;
-
-template <class Number>
-std::optional<Number> number_in(std::string_view text, int base = 10) {
-  Number number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
-}
 
 /// Takes what is before the last `separator` from `text`, and returns what is behind it.
 std::string_view take_last(std::string_view& text, char separator) {
@@ -35,7 +30,7 @@ std::string_view take_last(std::string_view& text, char separator) {
 
 std::string next_port(std::string_view address) {
   constexpr std::uint32_t kHighestPort = 65'535;
-  const std::uint32_t port = number_in<std::uint32_t>(take_last(address, ':')).value_or(0);
+  const std::uint32_t port = parse_number<std::uint32_t>(take_last(address, ':')).value_or(0);
   return std::to_string(port < kHighestPort ? port + 1 : port - 1);
 }
 
@@ -49,7 +44,7 @@ std::optional<EnsembleServer> server_in(std::string_view line) {
     return std::nullopt;
   }
   const std::optional<std::uint64_t> id =
-      number_in<std::uint64_t>(line.substr(kServer.size(), equals - kServer.size()));
+      parse_number<std::uint64_t>(line.substr(kServer.size(), equals - kServer.size()));
   std::string_view rest = line.substr(equals + 1);
   const std::string_view clients = rest.contains(';') ? take_last(rest, ';') : std::string_view();
   const bool is_voter = take_last(rest, ':') == kVoter;
@@ -69,13 +64,13 @@ struct Weights {
   void read(std::string_view line) {
     std::string_view key = line.substr(0, line.find('='));
     std::string_view value = line.substr(std::min(line.size(), key.size() + 1));
-    const std::optional<std::uint64_t> number = number_in<std::uint64_t>(take_last(key, '.'));
+    const std::optional<std::uint64_t> number = parse_number<std::uint64_t>(take_last(key, '.'));
     if (number && line.starts_with(kWeight)) {
-      weights[*number] = number_in<std::uint32_t>(value).value_or(0);
+      weights[*number] = parse_number<std::uint32_t>(value).value_or(0);
     }
     while (number && line.starts_with(kGroup) && !value.empty()) {
       const std::string_view id = value.substr(value.rfind(':') + 1);
-      if (const std::optional<std::uint64_t> server = number_in<std::uint64_t>(id)) {
+      if (const std::optional<std::uint64_t> server = parse_number<std::uint64_t>(id)) {
         groups[*server] = *number;
       }
       value.remove_suffix(std::min(value.size(), id.size() + 1));
@@ -88,11 +83,9 @@ struct Weights {
 Ensemble Ensemble::parse(ByteView text) {
   Ensemble ensemble;
   Weights known;
-  while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), line.size() + 1));
+  for (const std::string_view line : split(text, '\n')) {
     if (line.starts_with(kVersion)) {
-      ensemble.version = number_in<std::int64_t>(line.substr(kVersion.size()), kHexadecimal).value_or(0);
+      ensemble.version = parse_number<std::int64_t>(line.substr(kVersion.size()), kHexadecimal).value_or(0);
     } else if (std::optional<EnsembleServer> server = server_in(line)) {
       ensemble.servers.push_back(*std::move(server));
     } else {

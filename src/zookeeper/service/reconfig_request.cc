@@ -1,9 +1,9 @@
 #include "zookeeper/service/reconfig_request.h"
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
+#include "base/text.h"
 #include "consensus/contract/membership_codec.h"
 #include "zookeeper/tree/jute.h"
 
@@ -16,19 +16,11 @@ void for_each_part(std::string_view text, std::string_view separators, const Vis
   while (!text.empty()) {
     std::string_view part = text.substr(0, text.find_first_of(separators));
     text.remove_prefix(std::min(text.size(), part.size() + 1));
-    part.remove_prefix(std::min(part.find_first_not_of(" \r\t"), part.size()));
-    part = part.substr(0, part.find_last_not_of(" \r\t") + 1);
+    part = trim(part, " \r\t");
     if (!part.empty()) {
       visit(part);
     }
   }
-}
-
-template <class Number>
-std::optional<Number> whole_number(std::string_view text) {
-  Number number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
 }
 
 /// Takes a port from the end of "host:port:port".
@@ -37,7 +29,7 @@ std::optional<std::uint16_t> take_port(std::string_view& text) {
   if (colon == std::string_view::npos) {
     return std::nullopt;
   }
-  const std::optional<std::uint16_t> port = whole_number<std::uint16_t>(text.substr(colon + 1));
+  const std::optional<std::uint16_t> port = parse_number<std::uint16_t>(text.substr(colon + 1));
   text = text.substr(0, colon);
   return port;
 }
@@ -51,7 +43,7 @@ std::optional<EnsembleServer> parse_server(std::string_view line) {
       semicolon < equals) {
     return std::nullopt;
   }
-  const auto id = whole_number<std::uint64_t>(line.substr(kName.size(), equals - kName.size()));
+  const auto id = parse_number<std::uint64_t>(line.substr(kName.size(), equals - kName.size()));
   std::string clients(line.substr(semicolon + 1));
   clients.insert(0, clients.contains(':') ? "" : "0.0.0.0:");
   std::string_view host_of_clients = clients;
@@ -84,7 +76,7 @@ const PresentMember* find_member(std::span<const PresentMember> members, std::st
 bool is_leaving(const ReconfigRequest& request, std::uint64_t id) {
   bool is_named = false;
   for_each_part(request.leaving, ",",
-                [&](std::string_view part) { is_named |= whole_number<std::uint64_t>(part) == id; });
+                [&](std::string_view part) { is_named |= parse_number<std::uint64_t>(part) == id; });
   return is_named;
 }
 
@@ -114,7 +106,7 @@ std::optional<std::vector<EnsembleServer>> wanted_servers(const ReconfigRequest&
   std::vector<EnsembleServer> servers = request.all.empty() ? present.servers : std::vector<EnsembleServer>();
   bool is_well_formed = true;
   for_each_part(request.all.empty() ? request.leaving : "", ",", [&](std::string_view part) {
-    const std::optional<std::uint64_t> id = whole_number<std::uint64_t>(part);
+    const std::optional<std::uint64_t> id = parse_number<std::uint64_t>(part);
     is_well_formed &= id.has_value();
     std::erase_if(servers, [&](const EnsembleServer& server) { return server.id == id; });
   });

@@ -1,10 +1,10 @@
 #include "zookeeper/takeover/ensemble_link.h"
 
-#include <algorithm>
 #include <array>
 #include <charconv>
 #include <utility>
 
+#include "base/text.h"
 #include "zookeeper/tree/access.h"
 #include "zookeeper/tree/command.h"
 #include "zookeeper/tree/jute.h"
@@ -222,9 +222,7 @@ Result<std::size_t> connections_of(const std::string& server) {
 
 std::vector<std::string> quorum_addresses(std::string_view config) {
   std::vector<std::string> addresses;
-  while (!config.empty()) {
-    const std::string_view line = config.substr(0, config.find('\n'));
-    config.remove_prefix(std::min(config.size(), line.size() + 1));
+  for (const std::string_view line : split(config, '\n')) {
     const std::size_t equals = line.find('=');
     if (!line.starts_with("server.") || equals == std::string_view::npos) {
       continue;

@@ -1,24 +1,20 @@
 #include "zookeeper/tree/ip_address.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <system_error>
 #include <vector>
 
+#include "base/text.h"
+
 namespace quorate::znode {
 namespace {
 
 std::optional<unsigned> number(ByteView text, int base, std::size_t max_digits, unsigned max) {
-  unsigned value = 0;
-  const char* const end = text.data() + text.size();
-  if (text.empty() || text.size() > max_digits) {
-    return std::nullopt;
-  }
-  const std::from_chars_result result = std::from_chars(text.data(), end, value, base);
-  return result.ec == std::errc() && result.ptr == end && value <= max ? std::optional(value) : std::nullopt;
+  const std::optional<unsigned> value = parse_number<unsigned>(text, base);
+  return text.size() <= max_digits && value <= max ? value : std::nullopt;
 }
 
 bool append_v4(ByteView text, std::vector<std::uint8_t>& bytes) {

@@ -20,6 +20,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/text.h"
 #include "base/version.h"
 #include "codec/added_fields.h"
 #include "consensus/contract/membership_codec.h"
@@ -628,24 +629,6 @@ std::vector<Format> all_formats() {
 
 std::string file_of(Version version) { return "version_" + std::to_string(version) + ".txt"; }
 
-std::string to_hex(const std::string& bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string hex;
-  for (const char byte : bytes) {
-    hex += kDigits[static_cast<unsigned char>(byte) >> 4];
-    hex += kDigits[static_cast<unsigned char>(byte) & 15];
-  }
-  return hex;
-}
-
-std::string from_hex(const std::string& hex) {
-  std::string bytes;
-  for (std::size_t i = 0; i + 1 < hex.size(); i += 2) {
-    bytes += static_cast<char>(std::stoi(hex.substr(i, 2), nullptr, 16));
-  }
-  return bytes;
-}
-
 /// Name and hexadecimal bytes of each line.
 std::vector<std::pair<std::string, std::string>> lines_of(Version version) {
   std::vector<std::pair<std::string, std::string>> lines;
@@ -662,7 +645,8 @@ TEST(Formats, WhatEveryVersionWroteIsReadAndWrittenAgain) {
     for (const auto& [name, hex] : lines_of(version)) {
       const auto format = std::ranges::find(formats, name, &Format::name);
       ASSERT_NE(format, formats.end()) << file_of(version) << ": " << name << " is no format any more";
-      EXPECT_EQ(to_hex(format->again(Buffer::adopt(from_hex(hex)))), hex) << file_of(version) << ": " << name;
+      EXPECT_EQ(bytes_to_hex(format->again(Buffer::adopt(bytes_from_hex(hex)))), hex)
+          << file_of(version) << ": " << name;
     }
   }
 }
@@ -670,14 +654,14 @@ TEST(Formats, WhatEveryVersionWroteIsReadAndWrittenAgain) {
 TEST(Formats, WhatIsWrittenTodayIsInAFile) {
   std::string missing;
   for (const Format& format : all_formats()) {
-    EXPECT_EQ(to_hex(format.again(Buffer::copy_of(format.written))), to_hex(format.written)) << format.name;
+    EXPECT_EQ(bytes_to_hex(format.again(Buffer::copy_of(format.written))), bytes_to_hex(format.written)) << format.name;
     bool is_known = false;
     for (Version version = 1; version <= kVersionOfToday; ++version) {
       const auto lines = lines_of(version);
-      is_known |= std::ranges::count(lines, std::pair(format.name, to_hex(format.written))) > 0;
+      is_known |= std::ranges::count(lines, std::pair(format.name, bytes_to_hex(format.written))) > 0;
     }
     if (!is_known) {
-      missing += format.name + " " + to_hex(format.written) + "\n";
+      missing += format.name + " " + bytes_to_hex(format.written) + "\n";
     }
   }
   const char* const rewrite = std::getenv("QUORATE_REWRITE");

@@ -1,8 +1,6 @@
 #include "etcd/api/recipes/contender.h"
 
-#include <array>
-#include <charconv>
-
+#include "base/text.h"
 #include "etcd/api/recipes/recipe_service.h"
 #include "etcd/api/status.h"
 
@@ -14,9 +12,7 @@ namespace pb = etcdserverpb;
 constexpr std::int64_t kLeaseSeconds = 60;  // as in etcd; nobody renews it
 
 std::string contender_key(const std::string& name, std::int64_t lease) {
-  std::array<char, 16> digits{};
-  const auto end = std::to_chars(digits.begin(), digits.end(), static_cast<std::uint64_t>(lease), 16).ptr;
-  return name + "/" + std::string(digits.begin(), end);
+  return name + "/" + hex(static_cast<std::uint64_t>(lease));
 }
 
 }  // namespace

@@ -28,7 +28,6 @@ inline constexpr std::uint16_t kFreelistPage = 0x10;
 inline constexpr std::uint32_t kMagic = 0xED0CDAED;
 inline constexpr std::uint32_t kVersion = 2;
 inline constexpr std::uint32_t kBucketElement = 0x01;  ///< a leaf element whose value is a bucket
-inline constexpr std::size_t kBucketBytes = 16;        ///< root page 8 (0: the page follows inline), sequence 8
 
 /// Pages 0 and 1 are the meta pages, 2 is the freelist.
 inline constexpr PageId kFreelist = 2;

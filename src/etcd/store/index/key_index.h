@@ -81,7 +81,6 @@ class KeyIndex {
   static constexpr unsigned kMaxHeight = 16;
   struct Path {
     std::array<Step, kMaxHeight> steps;
-    unsigned height = 0;
   };
 
   static void fetch_words(const Node* node);

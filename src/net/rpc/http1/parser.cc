@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.h"
+
 namespace quorate::rpc {
 namespace {
 
@@ -21,26 +23,6 @@ bool is_field_value(std::string_view text) {
     const auto byte = static_cast<unsigned char>(c);
     return byte == '\t' || (byte >= 0x20 && byte != 0x7F);
   });
-}
-
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) {
-    text.remove_prefix(1);
-  }
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) {
-    text.remove_suffix(1);
-  }
-  return text;
-}
-
-std::string lower(std::string_view text) {
-  std::string result(text);
-  for (char& c : result) {
-    if (c >= 'A' && c <= 'Z') {
-      c = static_cast<char>(c - 'A' + 'a');
-    }
-  }
-  return result;
 }
 
 /// Accepts only digits, and not so many that the number overflows.
@@ -176,11 +158,11 @@ bool Http1Parser::parse_header(std::string_view line) {
   if (colon == std::string_view::npos || !is_token(line.substr(0, colon))) {
     return false;
   }
-  const std::string_view value = trimmed(line.substr(colon + 1));
+  const std::string_view value = trim(line.substr(colon + 1));
   if (!is_field_value(value)) {
     return false;
   }
-  request_.headers.emplace_back(lower(line.substr(0, colon)), value);
+  request_.headers.emplace_back(lower_case(line.substr(0, colon)), value);
   return true;
 }
 
@@ -195,7 +177,7 @@ bool Http1Parser::apply_headers() {
       }
       has_length = true;
     } else if (name == "transfer-encoding") {
-      if (lower(value) != "chunked" || is_http_1_0_) {
+      if (lower_case(value) != "chunked" || is_http_1_0_) {
         status_ = 501;
         return false;
       }
@@ -209,14 +191,14 @@ bool Http1Parser::apply_headers() {
       }
       has_host = true;
     } else if (name == "connection") {
-      const std::string options = lower(value);
+      const std::string options = lower_case(value);
       if (options.find("close") != std::string::npos) {
         keeps_alive_ = false;
       } else if (options.find("keep-alive") != std::string::npos) {
         keeps_alive_ = true;
       }
     } else if (name == "expect") {
-      expects_continue_ = lower(value) == "100-continue";
+      expects_continue_ = lower_case(value) == "100-continue";
     }
   }
   if ((!has_host && !is_http_1_0_) || (has_length && chunks_.has_value())) {

@@ -1,8 +1,8 @@
 #include "net/rpc/http1/session.h"
 
-#include <array>
-#include <charconv>
 #include <utility>
+
+#include "base/text.h"
 
 namespace quorate::rpc {
 namespace {
@@ -211,10 +211,8 @@ void Http1Session::write_response(const HttpResponse& response) {
 
 void Http1Session::write_piece(std::string_view piece) {
   if (!piece.empty() && !is_head_request_) {
-    std::array<char, 2 * sizeof(std::size_t)> digits{};
-    const auto end = std::to_chars(digits.begin(), digits.end(), piece.size(), 16).ptr;
     if (has_chunks_) {
-      out_.append(digits.begin(), end).append("\r\n");
+      out_.append(hex(piece.size())).append("\r\n");
     }
     out_.append(piece).append(has_chunks_ ? "\r\n" : "");
   }

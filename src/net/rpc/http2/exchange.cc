@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.h"
 #include "net/rpc/http2/session.h"
 
 namespace quorate::rpc {
@@ -15,13 +16,6 @@ nghttp2_nv copied_field(const std::string& name, const std::string& value) {
     return const_cast<std::uint8_t*>(reinterpret_cast<const std::uint8_t*>(text.data()));
   };
   return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
-}
-
-std::string in_lower_case(std::string text) {
-  for (char& c : text) {
-    c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  }
-  return text;
 }
 
 }  // namespace
@@ -87,7 +81,7 @@ void Http2Session::begin_page(ServerCall& call, const HttpResponse& head) {
   std::vector<std::pair<std::string, std::string>> fields = {{":status", std::to_string(head.status)},
                                                              {"content-type", head.content_type}};
   for (const auto& [name, value] : head.headers) {
-    fields.emplace_back(in_lower_case(name), value);
+    fields.emplace_back(lower_case(name), value);
   }
   std::vector<nghttp2_nv> headers;
   for (const auto& [name, value] : fields) {

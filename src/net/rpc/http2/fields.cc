@@ -1,9 +1,10 @@
 #include "net/rpc/http2/fields.h"
 
 #include <algorithm>
-#include <charconv>
 
 #include <nghttp2/nghttp2.h>
+
+#include "base/text.h"
 
 namespace quorate::rpc {
 namespace {
@@ -69,13 +70,7 @@ bool FieldCheck::is_valid_request(const HttpRequest& request) const {
 
 bool has_announced_length(const HttpRequest& request) {
   return std::ranges::all_of(request.headers, [&request](const auto& field) {
-    if (field.first != "content-length") {
-      return true;
-    }
-    const char* const end = field.second.data() + field.second.size();
-    std::size_t length = 0;
-    const auto [rest, error] = std::from_chars(field.second.data(), end, length);
-    return error == std::errc() && rest == end && length == request.body.size();
+    return field.first != "content-length" || parse_number<std::size_t>(field.second) == request.body.size();
   });
 }
 

@@ -7,7 +7,7 @@
 #include <openssl/evp.h>
 #include <openssl/sha.h>
 
-#include "net/rpc/http_lists.h"
+#include "base/text.h"
 
 namespace quorate::rpc {
 namespace {
@@ -15,7 +15,8 @@ namespace {
 constexpr std::size_t kMaxUnparsedBytes = 64U << 10;
 
 bool lists_word(std::string_view list, std::string_view word) {
-  return std::ranges::any_of(items_of(list, ','), [word](std::string_view item) { return is_same_word(item, word); });
+  return std::ranges::any_of(split_items(list, ','),
+                             [word](std::string_view item) { return is_same_word(item, word); });
 }
 
 /// Sec-WebSocket-Accept: RFC 6455, 4.2.2.

@@ -1,7 +1,8 @@
 #include "testing/sim/faults/schedule.h"
 
 #include <algorithm>
-#include <charconv>
+
+#include "base/text.h"
 
 namespace quorate::sim {
 namespace {
@@ -50,12 +51,6 @@ std::string_view take_until(std::string_view& text, char separator) {
   const std::string_view taken = text.substr(0, end);
   text.remove_prefix(std::min(end + 1, text.size()));
   return taken;
-}
-
-std::optional<std::uint64_t> parse_number(std::string_view text) {
-  std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
 }
 
 /// Milliseconds with up to six decimals.
@@ -152,11 +147,7 @@ std::string to_text(const FaultEvent& event) {
 }
 
 std::string to_text(const FaultSchedule& schedule) {
-  std::string text;
-  for (const FaultEvent& event : schedule) {
-    text += (text.empty() ? "" : ",") + to_text(event);
-  }
-  return text.empty() ? "none" : text;
+  return schedule.empty() ? "none" : join(schedule, ",", [](const FaultEvent& event) { return to_text(event); });
 }
 
 std::optional<FaultSchedule> parse_faults(std::string_view text) {

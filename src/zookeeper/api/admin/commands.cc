@@ -7,7 +7,8 @@
 #include <map>
 #include <vector>
 
-#include "zookeeper/api/admin/json.h"
+#include "base/text.h"
+#include "codec/json.h"
 #include "zookeeper/api/figures.h"
 #include "zookeeper/api/four_letter_words.h"
 
@@ -19,15 +20,13 @@ std::string json_value(std::string_view value) {
   double number = 0;
   const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
   const bool is_number = error == std::errc() && end == value.data() + value.size() && !value.contains('n');
-  return is_number ? std::string(value) : json_text(value);
+  return is_number ? std::string(value) : json::text(value);
 }
 
 /// Calls `visit` with both parts of each line.
 template <class Visit>
 void for_each_pair(std::string_view lines, char separator, const Visit& visit) {
-  while (!lines.empty()) {
-    const std::string_view line = lines.substr(0, lines.find('\n'));
-    lines.remove_prefix(std::min(lines.size(), line.size() + 1));
+  for (const std::string_view line : split(lines, '\n')) {
     if (const std::size_t at = line.find(separator); at != std::string_view::npos) {
       visit(line.substr(0, at), line.substr(at + 1));
     }
@@ -46,31 +45,31 @@ std::string in_snake_case(std::string_view name) {
   return snake;
 }
 
-void configuration(JsonItems& out, const ServerReport& server) {
+void configuration(json::Object& out, const ServerReport& server) {
   for_each_pair(server.facts.settings(), '=', [&](std::string_view key, std::string_view value) {
     if (!key.starts_with("server.") && !key.ends_with("Size") && key != "version") {
-      out.raw(in_snake_case(key), json_value(value));
+      out.add(in_snake_case(key), json_value(value));
     }
   });
 }
 
-void environment(JsonItems& out, const ServerReport& server) {
+void environment(json::Object& out, const ServerReport& server) {
   out.text("zookeeper.version", server.version);
   for_each_pair(server.facts.environment(), '=',
                 [&](std::string_view key, std::string_view value) { out.text(key, value); });
 }
 
-void monitor(JsonItems& out, const ServerReport& server) {
+void monitor(json::Object& out, const ServerReport& server) {
   constexpr std::string_view kPrefix = "zk_";
   for_each_pair(answer_word("mntr", server), '\t', [&](std::string_view key, std::string_view value) {
-    out.raw(key.substr(kPrefix.size()), json_value(value));
+    out.add(key.substr(kPrefix.size()), json_value(value));
   });
 }
 
 std::string connection_list(const ServerReport& server, bool is_brief) {
-  JsonItems list;
+  std::vector<std::string> list;
   for (const ConnectionReport& connection : server.connections) {
-    JsonItems one;
+    json::Object one;
     one.text("remote_socket_address", connection.remote)
         .number("interest_ops", (connection.is_read ? 1 : 0) + (connection.has_unsent ? 4 : 0))
         .number("outstanding_requests", connection.pending)
@@ -90,17 +89,17 @@ std::string connection_list(const ServerReport& server, bool is_brief) {
           .number("avg_latency", static_cast<std::int64_t>(latencies.average_ms()))
           .number("max_latency", latencies.max_ms);
     }
-    list.item(one.object());
+    list.push_back(one.done());
   }
-  return list.list();
+  return json::list(list);
 }
 
 /// Connections with TLS are in the same list as the others.
-void connections(JsonItems& out, const ServerReport& server) {
-  out.raw("connections", connection_list(server, false)).raw("secure_connections", "[]");
+void connections(json::Object& out, const ServerReport& server) {
+  out.add("connections", connection_list(server, false)).add("secure_connections", "[]");
 }
 
-void dirs(JsonItems& out, const ServerReport& server) {
+void dirs(json::Object& out, const ServerReport& server) {
   const DirectorySizes sizes = server.facts.directory_sizes();
   out.number("datadir_size", sizes.data_bytes).number("logdir_size", sizes.log_bytes);
 }
@@ -120,18 +119,14 @@ std::vector<service::ZnodePathReport> list_all(const ServerReport& server,
 
 /// A JSON object: each key with the list of its values.
 std::string groups(const std::map<std::string, std::vector<std::string>>& values) {
-  JsonItems all;
+  json::Object all;
   for (const auto& [key, items] : values) {
-    JsonItems list;
-    for (const std::string& item : items) {
-      list.item(item);
-    }
-    all.raw(key, list.list());
+    all.add(key, json::list(items));
   }
-  return all.object();
+  return all.done();
 }
 
-void dump(JsonItems& out, const ServerReport& server) {
+void dump(json::Object& out, const ServerReport& server) {
   std::map<std::string, std::vector<std::string>> expiring;
   std::map<std::string, std::vector<std::string>> owned;
   for (const service::ZnodeSessionReport& session : server.service.report_sessions()) {
@@ -140,57 +135,57 @@ void dump(JsonItems& out, const ServerReport& server) {
     }
   }
   for (const service::ZnodePathReport& node : list_all(server, &service::ZnodeService::list_ephemerals)) {
-    owned[std::to_string(node.session)].push_back(json_text(node.path));
+    owned[std::to_string(node.session)].push_back(json::text(node.path));
   }
-  out.raw("expiry_time_to_session_ids", groups(expiring)).raw("session_id_to_ephemeral_paths", groups(owned));
+  out.add("expiry_time_to_session_ids", groups(expiring)).add("session_id_to_ephemeral_paths", groups(owned));
 }
 
-void leader(JsonItems& out, const ServerReport& server) {
+void leader(json::Object& out, const ServerReport& server) {
   const AdminFacts facts = server.facts.admin();
   out.flag("is_leader", server.tree.is_leader).number("leader_id", facts.leader_id).text("leader_ip", facts.leader_ip);
 }
 
-void observers(JsonItems& out, const ServerReport& server) {
-  JsonItems list;
+void observers(json::Object& out, const ServerReport& server) {
+  std::vector<std::string> list;
   for (const AdminFacts::Observer& one : server.facts.admin().observers) {
-    list.item(JsonItems()
-                  .text("remote_socket_address", one.address)
-                  .number("sid", one.id)
-                  .number("established", one.connected_ms)
-                  .number("queued_packets", one.missing_entries)
-                  .object());
+    list.push_back(json::Object()
+                       .text("remote_socket_address", one.address)
+                       .number("sid", one.id)
+                       .number("established", one.connected_ms)
+                       .number("queued_packets", one.missing_entries)
+                       .done());
   }
-  out.number("synced_observers", server.facts.ensemble().synced_observers).raw("observers", list.list());
+  out.number("synced_observers", server.facts.ensemble().synced_observers).add("observers", json::list(list));
 }
 
-void system_properties(JsonItems& out, const ServerReport& server) {
+void system_properties(json::Object& out, const ServerReport& server) {
   for_each_pair(server.facts.system_properties(), '=',
                 [&](std::string_view key, std::string_view value) { out.text(key, value); });
 }
 
 std::string sizes_of(const service::SizeRange& range) {
-  return JsonItems()
+  return json::Object()
       .number("last_buffer_size", range.last)
       .number("min_buffer_size", range.min)
       .number("max_buffer_size", range.max)
-      .object();
+      .done();
 }
 
-void server_stats(JsonItems& out, const ServerReport& server) {
+void server_stats(json::Object& out, const ServerReport& server) {
   const ServerTraffic& traffic = server.traffic;
   const DirectorySizes sizes = server.facts.directory_sizes();
   const std::string_view state = mode_of(server, server.facts.ensemble());
-  JsonItems stats;
+  json::Object stats;
   stats.number("packets_sent", traffic.sent)
       .number("packets_received", traffic.received)
       .number("fsync_threshold_exceed_count", 0)
-      .raw("client_response_stats", sizes_of(traffic.answer_bytes))
+      .add("client_response_stats", sizes_of(traffic.answer_bytes))
       .flag("provider_null", false)
       .number("uptime", in_ms(server.uptime))
       .text("server_state", state)
       .number("outstanding_requests", server.tree.pending)
       .number("min_latency", traffic.latencies.min_ms)
-      .raw("avg_latency", as_decimal(traffic.latencies.average_ms()))
+      .add("avg_latency", as_decimal(traffic.latencies.average_ms()))
       .number("max_latency", traffic.latencies.max_ms)
       .number("data_dir_size", sizes.data_bytes)
       .number("log_dir_size", sizes.log_bytes)
@@ -201,52 +196,52 @@ void server_stats(JsonItems& out, const ServerReport& server) {
       .number("non_mtlslocal_conn_count", traffic.plain_local_connections);
   out.text("version", server.version)
       .flag("read_only", server.tree.is_read_only)
-      .raw("server_stats", stats.object())
-      .raw("client_response", sizes_of(traffic.answer_bytes));
+      .add("server_stats", stats.done())
+      .add("client_response", sizes_of(traffic.answer_bytes));
   if (state == "leader") {
-    out.raw("proposal_stats", sizes_of(server.tree.proposals));
+    out.add("proposal_stats", sizes_of(server.tree.proposals));
   }
   out.number("node_count", server.tree.nodes);
 }
 
-void stats(JsonItems& out, const ServerReport& server) {
+void stats(json::Object& out, const ServerReport& server) {
   server_stats(out, server);
-  out.raw("connections", connection_list(server, true)).raw("secure_connections", "[]");
+  out.add("connections", connection_list(server, true)).add("secure_connections", "[]");
 }
 
-void voting_view(JsonItems& out, const ServerReport& server) {
-  JsonItems all;
+void voting_view(json::Object& out, const ServerReport& server) {
+  json::Object all;
   for (const AdminFacts::Server& one : server.facts.admin().servers) {
     if (!one.votes) {
       continue;
     }
-    all.raw(std::to_string(one.id), JsonItems()
-                                        .raw("server_addresses", JsonItems().item(json_text(one.address)).list())
-                                        .raw("election_addresses", JsonItems().item(json_text(one.election)).list())
+    all.add(std::to_string(one.id), json::Object()
+                                        .add("server_addresses", json::list({json::text(one.address)}))
+                                        .add("election_addresses", json::list({json::text(one.election)}))
                                         .text("client_address", one.clients)
                                         .text("learner_type", "participant")
-                                        .object());
+                                        .done());
   }
-  out.raw("current_config", all.object());
+  out.add("current_config", all.done());
 }
 
-void watches(JsonItems& out, const ServerReport& server) {
+void watches(json::Object& out, const ServerReport& server) {
   std::map<std::string, std::vector<std::string>> paths;
   for (const service::ZnodePathReport& watch : list_all(server, &service::ZnodeService::list_watches)) {
-    paths[std::to_string(watch.session)].push_back(json_text(watch.path));
+    paths[std::to_string(watch.session)].push_back(json::text(watch.path));
   }
-  out.raw("session_id_to_watched_paths", groups(paths));
+  out.add("session_id_to_watched_paths", groups(paths));
 }
 
-void watches_by_path(JsonItems& out, const ServerReport& server) {
+void watches_by_path(json::Object& out, const ServerReport& server) {
   std::map<std::string, std::vector<std::string>> sessions;
   for (const service::ZnodePathReport& watch : list_all(server, &service::ZnodeService::list_watches)) {
     sessions[watch.path].push_back(std::to_string(watch.session));
   }
-  out.raw("path_to_session_ids", groups(sessions));
+  out.add("path_to_session_ids", groups(sessions));
 }
 
-void watch_summary(JsonItems& out, const ServerReport& server) {
+void watch_summary(json::Object& out, const ServerReport& server) {
   std::map<std::int64_t, int> sessions;
   std::map<std::string_view, int> paths;
   const std::vector<service::ZnodePathReport> all = list_all(server, &service::ZnodeService::list_watches);
@@ -262,34 +257,34 @@ void watch_summary(JsonItems& out, const ServerReport& server) {
 std::string address_set(std::string_view address) {
   const std::size_t colon = address.rfind(':');
   if (colon == std::string_view::npos) {
-    return JsonItems().flag("empty", true).object();
+    return json::Object().flag("empty", true).done();
   }
-  const std::string one = json_text(address);
-  const std::string list = JsonItems().item(one).list();
+  const std::string one = json::text(address);
+  const std::string list = json::list({one});
   const std::string port(address.substr(colon + 1));
-  return JsonItems()
+  return json::Object()
       .flag("empty", false)
-      .raw("all_addresses", list)
-      .raw("wildcard_addresses", JsonItems().item(json_text("0.0.0.0:" + port)).list())
-      .raw("all_ports", JsonItems().item(port).list())
-      .raw("all_host_strings", JsonItems().item(json_text(address.substr(0, colon))).list())
-      .raw("reachable_address", one)
-      .raw("all_reachable_addresses", list)
-      .raw("all_reachable_addresses_or_all", list)
-      .raw("reachable_or_one", one)
-      .raw("one", one)
-      .object();
+      .add("all_addresses", list)
+      .add("wildcard_addresses", json::list({json::text("0.0.0.0:" + port)}))
+      .add("all_ports", json::list({port}))
+      .add("all_host_strings", json::list({json::text(address.substr(0, colon))}))
+      .add("reachable_address", one)
+      .add("all_reachable_addresses", list)
+      .add("all_reachable_addresses_or_all", list)
+      .add("reachable_or_one", one)
+      .add("one", one)
+      .done();
 }
 
-void zabstate(JsonItems& out, const ServerReport& server) {
+void zabstate(json::Object& out, const ServerReport& server) {
   const AdminFacts facts = server.facts.admin();
   const auto self = std::ranges::find(facts.servers, facts.own_id, &AdminFacts::Server::id);
   const AdminFacts::Server known = self == facts.servers.end() ? AdminFacts::Server() : *self;
   const auto zxid = static_cast<std::uint64_t>(server.tree.zxid);
   out.number("myid", facts.own_id)
       .flag("is_leader", server.tree.is_leader)
-      .raw("quorum_address", address_set(known.address))
-      .raw("election_address", address_set(known.election))
+      .add("quorum_address", address_set(known.address))
+      .add("election_address", address_set(known.election))
       .text("client_address", known.clients)
       .flag("voting", facts.votes)
       .text("last_zxid", in_hex(server.tree.zxid))
@@ -298,12 +293,12 @@ void zabstate(JsonItems& out, const ServerReport& server) {
       .text("zabstate", server.tree.has_leader ? "broadcast" : "election");
 }
 
-void nothing(JsonItems& /*out*/, const ServerReport& /*server*/) {}
+void nothing(json::Object& /*out*/, const ServerReport& /*server*/) {}
 
 struct Command {
   std::string_view name;
   std::string_view other_names;  ///< separated by spaces
-  void (*answer)(JsonItems& out, const ServerReport& server);
+  void (*answer)(json::Object& out, const ServerReport& server);
   bool needs_leader = true;
 };
 
@@ -315,16 +310,16 @@ constexpr Command kCommands[] = {
     {"dump", "", dump},
     {"environment", "env envi", environment, false},
     {"get_trace_mask", "gtmk",
-     [](JsonItems& out, const ServerReport& server) { out.number("tracemask", server.trace_mask); }, false},
+     [](json::Object& out, const ServerReport& server) { out.number("tracemask", server.trace_mask); }, false},
     {"hash", "", nothing},  // this one and those that change something or send a file: see AdminServer
     {"initial_configuration", "icfg",
-     [](JsonItems& out, const ServerReport& server) {
+     [](json::Object& out, const ServerReport& server) {
        out.text("initial_configuration", server.facts.admin().server_lines);
      }},
     {"is_read_only", "isro",
-     [](JsonItems& out, const ServerReport& server) { out.flag("read_only", server.tree.is_read_only); }},
+     [](json::Object& out, const ServerReport& server) { out.flag("read_only", server.tree.is_read_only); }},
     {"last_snapshot", "lsnp",
-     [](JsonItems& out, const ServerReport& server) {
+     [](json::Object& out, const ServerReport& server) {
        const service::SavedState& saved = server.tree.saved;
        out.text("zxid", in_hex(saved.zxid).substr(2)).number("timestamp", saved.unix_s);
      }},
@@ -372,14 +367,14 @@ std::string answer_admin_command(std::string_view command, const ServerReport& s
   if (known.needs_leader && !server.tree.is_serving && !server.tree.is_read_only) {
     return refuse_admin_command(command, "This ZooKeeper instance is not currently serving requests");
   }
-  JsonItems out;
-  out.text("command", command).raw("error", "null");
+  json::Object out;
+  out.text("command", command).add("error", "null");
   known.answer(out, server);
-  return out.object() + "\n";
+  return out.done() + "\n";
 }
 
 std::string refuse_admin_command(std::string_view command, std::string_view error) {
-  return JsonItems().text("command", command).text("error", error).object() + "\n";
+  return json::Object().text("command", command).text("error", error).done() + "\n";
 }
 
 }  // namespace quorate::zookeeper

@@ -5,8 +5,8 @@
 #include <expected>
 #include <string_view>
 
+#include "codec/json.h"
 #include "zookeeper/api/admin/commands.h"
-#include "zookeeper/api/admin/json.h"
 #include "zookeeper/api/logins/credentials.h"
 
 namespace quorate::zookeeper {
@@ -149,12 +149,12 @@ rpc::HttpResponse AdminServer::shed_connections(const rpc::HttpRequest& request)
     return refuse(400, percentage.error());
   }
   const std::size_t closed = front_end_.shed_connections(static_cast<std::size_t>(*percentage));
-  return json_response(JsonItems()
+  return json_response(json::Object()
                            .text("command", kCommand)
-                           .raw("error", "null")
+                           .add("error", "null")
                            .number("connections_shed", closed)
                            .number("percentage_requested", *percentage)
-                           .object() +
+                           .done() +
                        "\n");
 }
 

@@ -3,8 +3,8 @@
 #include <string>
 #include <utility>
 
+#include "codec/json.h"
 #include "zookeeper/api/admin/commands.h"
-#include "zookeeper/api/admin/json.h"
 #include "zookeeper/api/figures.h"
 
 namespace quorate::zookeeper {
@@ -63,13 +63,13 @@ void SnapshotDownload::on_page(std::uint64_t number, Result<env::RecordPage> pag
 }
 
 void SnapshotDownload::send_digest() {
-  const std::string digest = JsonItems()
+  const std::string digest = json::Object()
                                  .number("zxid", file_->zxid())
                                  .number("digest_version", zookeeper_data::kDigestVersion)
                                  .number("digest", file_->digest())
-                                 .object();
+                                 .done();
   const std::string answer =
-      JsonItems().text("command", "hash").raw("error", "null").raw("digests", JsonItems().item(digest).list()).object();
+      json::Object().text("command", "hash").add("error", "null").add("digests", json::list({digest})).done();
   forget()->respond({.content_type = "application/json", .body = answer + "\n"});
 }
 

@@ -1,12 +1,13 @@
 #include "zookeeper/api/logins/credentials.h"
 
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <string>
 
 #include <openssl/evp.h>
 #include <openssl/sha.h>
+
+#include "base/text.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -42,13 +43,8 @@ std::optional<znode::Identity> identity_of(std::string_view scheme, ByteView cre
 }
 
 bool is_multiple_of_key(ByteView credentials, ByteView key) {
-  const auto number_in = [](ByteView text) -> std::optional<std::int64_t> {
-    std::int32_t number = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
-  };
-  const std::optional<std::int64_t> multiple = number_in(credentials);
-  const std::optional<std::int64_t> divisor = number_in(key);
+  const std::optional<std::int64_t> multiple = parse_number<std::int32_t>(credentials);
+  const std::optional<std::int64_t> divisor = parse_number<std::int32_t>(key);
   return multiple && divisor && (*divisor == 0 || *multiple % *divisor == 0);
 }
 

@@ -9,6 +9,7 @@
 #include <openssl/rand.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -17,16 +18,6 @@ constexpr std::string_view kRealm = "zk-sasl-md5";  // ZooKeeper's clients expec
 constexpr std::string_view kFirstUse = "00000001";  // of a nonce: `nc` in the RFC
 constexpr std::size_t kMaxResponseBytes = 4096;     // of the RFC
 constexpr std::size_t kNonceBytes = 24;
-
-std::string hex(std::string_view bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string text;
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    text += {kDigits[byte >> 4U], kDigits[byte & 0xFU]};
-  }
-  return text;
-}
 
 std::string md5(std::string_view text) {
   std::array<unsigned char, EVP_MAX_MD_SIZE> sum{};
@@ -99,8 +90,9 @@ std::string proof(std::string_view secret, std::string_view nonce, const Fields&
   const std::string_view acts_as = field(fields, "authzid");
   const std::string key =
       md5(secret) + ":" + std::string(nonce) + ":" + client_nonce + (acts_as.empty() ? "" : ":" + std::string(acts_as));
-  return hex(md5(hex(md5(key)) + ":" + std::string(nonce) + ":" + std::string(kFirstUse) + ":" + client_nonce +
-                 ":auth:" + hex(md5(std::string(who) + ":" + std::string(field(fields, "digest-uri"))))));
+  return bytes_to_hex(
+      md5(bytes_to_hex(md5(key)) + ":" + std::string(nonce) + ":" + std::string(kFirstUse) + ":" + client_nonce +
+          ":auth:" + bytes_to_hex(md5(std::string(who) + ":" + std::string(field(fields, "digest-uri"))))));
 }
 
 bool is_equal(std::string_view one, std::string_view other) {
@@ -113,7 +105,7 @@ DigestMd5::DigestMd5() {
   std::string random(kNonceBytes, '\0');
   const int made = RAND_bytes(reinterpret_cast<unsigned char*>(random.data()), kNonceBytes);
   QUORATE_ASSERT(made == 1, "the system has random numbers", made);
-  nonce_ = hex(random);
+  nonce_ = bytes_to_hex(random);
 }
 
 std::optional<std::string> DigestMd5::answer(ByteView token, const SaslUsers& users) {

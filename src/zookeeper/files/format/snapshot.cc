@@ -1,9 +1,8 @@
 #include "zookeeper/files/format/snapshot.h"
 
-#include <algorithm>
-#include <charconv>
 #include <utility>
 
+#include "base/text.h"
 #include "zookeeper/files/format/checksums.h"
 #include "zookeeper/tree/jute.h"
 
@@ -301,10 +300,6 @@ Status write_snapshot_file(const SnapshotContent& content, const std::function<S
   return status ? write(out.take()) : status;
 }
 
-std::string snapshot_name(std::int64_t zxid) {
-  char digits[16];
-  const auto end = std::to_chars(std::begin(digits), std::end(digits), static_cast<std::uint64_t>(zxid), 16).ptr;
-  return "snapshot." + std::string(std::begin(digits), end);
-}
+std::string snapshot_name(std::int64_t zxid) { return "snapshot." + hex(static_cast<std::uint64_t>(zxid)); }
 
 }  // namespace quorate::zookeeper_data

@@ -1,0 +1,50 @@
+#pragma once
+// Splits, joins and compares ASCII text, and converts numbers. Pure functions; none depends on the locale.
+
+#include <charconv>
+#include <concepts>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate {
+
+/// The parts point into `text`. An empty text has none, and a separator at the end begins none.
+[[nodiscard]] std::vector<std::string_view> split(std::string_view text, char separator);
+/// The same parts without the spaces and tabs around them. Empty ones are left out.
+[[nodiscard]] std::vector<std::string_view> split_items(std::string_view list, char separator = ',');
+[[nodiscard]] std::string_view trim(std::string_view text, std::string_view spaces = " \t");
+[[nodiscard]] std::string lower_case(std::string_view text);
+/// Capital and small letters are the same.
+[[nodiscard]] bool is_same_word(std::string_view one, std::string_view other);
+
+/// `text_of` turns an item into text.
+template <class Items, class TextOf = std::identity>
+[[nodiscard]] std::string join(const Items& items, std::string_view separator, TextOf text_of = {}) {
+  std::string text;
+  for (std::string_view before; const auto& item : items) {
+    text.append(before).append(std::invoke(text_of, item));
+    before = separator;
+  }
+  return text;
+}
+
+/// Nothing unless the whole text is a number that fits into the type.
+template <std::integral Number = std::uint64_t>
+[[nodiscard]] std::optional<Number> parse_number(std::string_view text, int base = 10) {
+  Number number = 0;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number, base);
+  return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
+}
+
+/// Hexadecimal in small letters, without "0x" and leading zeros: as etcd writes ids.
+[[nodiscard]] std::string hex(std::uint64_t number);
+/// Two hexadecimal digits for each byte.
+[[nodiscard]] std::string bytes_to_hex(std::string_view bytes);
+/// Stops at the first pair that is not two hexadecimal digits.
+[[nodiscard]] std::string bytes_from_hex(std::string_view digits);
+
+}  // namespace quorate

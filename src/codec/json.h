@@ -1,0 +1,59 @@
+#pragma once
+// Writes JSON. Every function returns a complete JSON value. Pure.
+
+#include <concepts>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/text.h"
+
+namespace quorate::json {
+
+/// A string with its quotation marks. Bytes above 0x7F stay as they are.
+[[nodiscard]] inline std::string text(std::string_view value) {
+  std::string quoted = "\"";
+  for (const char c : value) {
+    if (c == '"' || c == '\\' || c == '\n' || c == '\t') {
+      quoted += {'\\', c == '\n' ? 'n' : c == '\t' ? 't' : c};
+    } else if (static_cast<unsigned char>(c) < 0x20) {
+      quoted += "\\u00" + bytes_to_hex({&c, 1});
+    } else {
+      quoted += c;
+    }
+  }
+  return quoted + '"';
+}
+
+[[nodiscard]] inline std::string boolean(bool value) { return value ? "true" : "false"; }
+
+/// `values` must be JSON.
+[[nodiscard]] inline std::string list(const std::vector<std::string>& values) { return "[" + join(values, ",") + "]"; }
+
+/// `as_json` turns an item into JSON.
+template <class Items, class AsJson>
+[[nodiscard]] std::string list(const Items& items, AsJson as_json) {
+  return "[" + join(items, ",", as_json) + "]";
+}
+
+[[nodiscard]] inline std::string texts(const std::vector<std::string>& values) { return list(values, text); }
+
+/// Its fields stay in the order of the calls.
+class Object {
+ public:
+  /// `value` must be JSON.
+  Object& add(std::string_view name, std::string_view value) {
+    fields_.append(fields_.empty() ? "" : ",").append(json::text(name)).append(":").append(value);
+    return *this;
+  }
+  Object& text(std::string_view name, std::string_view value) { return add(name, json::text(value)); }
+  Object& flag(std::string_view name, bool value) { return add(name, boolean(value)); }
+  Object& number(std::string_view name, std::integral auto value) { return add(name, std::to_string(value)); }
+
+  [[nodiscard]] std::string done() const { return "{" + fields_ + "}"; }
+
+ private:
+  std::string fields_;
+};
+
+}  // namespace quorate::json
