@@ -98,7 +98,6 @@ struct EventLoop::State {
   std::vector<SourceId> flushes, flushes_now;      // sources that requested on_iteration_end()
   std::vector<std::function<void()>> behind_writes, behind_writes_now;
   std::vector<std::function<void()>> posted_now;
-  LoopStats stats;
 };
 
 Result<std::unique_ptr<EventLoop>> EventLoop::make() {
@@ -134,7 +133,6 @@ void EventLoop::run() {
 
 void EventLoop::run_once(Duration longest) {
   State& state = *state_;
-  ++state.stats.iterations;
   state.wait(longest);
   const Instant began = now();
   state.dispatch();
@@ -181,7 +179,6 @@ void EventLoop::State::dispatch() {
     const epoll_event& event = events[static_cast<std::size_t>(i)];
     Source* source = event.data.u64 == kWakeSource ? nullptr : find(event.data.u64);
     if (source != nullptr) {  // otherwise an earlier event of this loop iteration detached it
-      ++stats.events;
       source->on_ready(Readiness{.readable = (event.events & EPOLLIN) != 0,
                                  .writable = (event.events & EPOLLOUT) != 0,
                                  .hung_up = (event.events & (EPOLLHUP | EPOLLERR | EPOLLRDHUP)) != 0});
@@ -204,7 +201,6 @@ void EventLoop::State::run_posted() {
     return;
   }
   mailbox->take(posted_now);
-  stats.posted += posted_now.size();
   for (std::function<void()>& work : posted_now) {
     work();
   }
@@ -215,7 +211,6 @@ void EventLoop::State::fire_timers(Instant now) {
   // Timers that are armed by the fired ones wait for the next loop iteration, even if they are already due.
   const std::uint64_t mark = timers.mark();
   while (const Callback<> fired = timers.take_due(now, mark)) {
-    ++stats.timers_fired;
     fired();
   }
 }
@@ -310,9 +305,6 @@ Source* EventLoop::find(SourceId source) const { return state_->find(source); }
 void EventLoop::request_ready(SourceId source) { state_->requested.push_back(source); }
 void EventLoop::request_flush(SourceId source) { state_->flushes.push_back(source); }
 
-const LoopStats& EventLoop::stats() const {
-  state_->stats.wakeups = state_->mailbox->wakeups();
-  return state_->stats;
-}
+std::uint64_t EventLoop::wakeups() const { return state_->mailbox->wakeups(); }
 
 }  // namespace quorate::env_posix

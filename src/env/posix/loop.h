@@ -47,15 +47,6 @@ class Source {
   virtual void on_iteration_end() {}
 };
 
-/// Counters since the loop was created, for metrics and tests.
-struct LoopStats {
-  std::uint64_t iterations = 0;
-  std::uint64_t events = 0;
-  std::uint64_t timers_fired = 0;
-  std::uint64_t posted = 0;
-  std::uint64_t wakeups = 0;  ///< posts that had to wake the loop
-};
-
 class EventLoop final : public env::Loop, public env::Clock, public Poster {
  public:
   /// Fails only if the system has no free descriptors.
@@ -101,7 +92,8 @@ class EventLoop final : public env::Loop, public env::Clock, public Poster {
   /// in the next iteration at the latest.
   void request_flush(SourceId source);
 
-  [[nodiscard]] const LoopStats& stats() const;
+  /// How often post() had to wake the loop.
+  [[nodiscard]] std::uint64_t wakeups() const;
 
  private:
   struct State;

@@ -191,7 +191,7 @@ TEST_F(LoopTest, PostingToALoopThatIsAwakeDoesNotWakeIt) {
   };
   loop->post([this] { recorder.note(1); });
   run_until(3);
-  EXPECT_EQ(loop->stats().wakeups, 0U);
+  EXPECT_EQ(loop->wakeups(), 0U);
 }
 
 TEST_F(LoopTest, StopFromAnotherThreadEndsALoopWithNothingToDo) {

@@ -54,10 +54,6 @@ Buffer RecordKeys::make(RecordKind kind, ByteView rest) const {
   return Buffer::concat(parts);
 }
 
-Buffer RecordKeys::behind(RecordKind kind) const {
-  return make(static_cast<RecordKind>(static_cast<std::uint8_t>(kind) + 1), {});
-}
-
 Buffer RecordKeys::lease(std::int64_t id) const {
   char raw[8];
   put_big_endian(raw, static_cast<std::uint64_t>(id));

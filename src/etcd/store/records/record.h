@@ -66,9 +66,8 @@ class RecordKeys {
   /// `name`: of the user or role.
   [[nodiscard]] Buffer auth(auth::ChangedRecord::Kind kind, ByteView name) const;
   [[nodiscard]] RevisionKey revision(Revision at) const;
-  /// The first key of a kind, and the first key after all records of that kind in this group's generation.
+  /// The first key of a kind in this group's generation.
   [[nodiscard]] Buffer first(RecordKind kind) const { return make(kind, {}); }
-  [[nodiscard]] Buffer behind(RecordKind kind) const;
 
  private:
   [[nodiscard]] Buffer make(RecordKind kind, ByteView rest) const;
