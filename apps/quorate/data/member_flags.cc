@@ -40,7 +40,7 @@ void add_member_flags(CLI::App& command, server::ServeOptions& member) {
             throw CLI::ValidationError(set.error().text);
           }
         },
-        std::string(flag.meaning) + " (default: " + std::string(flag.default_text) + ")");
+        flag.meaning + (flag.default_text.empty() ? "" : " (default: " + flag.default_text + ")"));
   }
 }
 

@@ -9,6 +9,7 @@
 
 #include <unistd.h>
 
+#include "base/text.h"
 #include "server/command_line/output.h"
 #include "server/config/flag_table.h"
 
@@ -129,6 +130,30 @@ std::shared_ptr<client::Login> make_login(const std::string& user, const std::st
                                          colon == std::string::npos ? ask_for_password(name) : user.substr(colon + 1));
 }
 
+/// CLI11 shows its own types in the help, such as "INT:INT in [1 - 3600]=5". This writes "N", and the default in words.
+void simplify_help(CLI::App& command) {
+  for (CLI::Option* option : command.get_options()) {
+    std::string value = option->get_type_name();
+    if (const std::size_t list = value.find('{'); list != std::string::npos) {
+      value = join(split(std::string_view(value).substr(list + 1, value.find('}') - list - 1), ','), "|");
+    } else if (!value.starts_with('[')) {  // "[HOST:PORT]" is our own text
+      value = value.substr(0, value.find(':'));
+    }
+    value = value == "INT" || value == "UINT" || value == "FLOAT" ? "N" : value;
+    if (option->get_option_text().empty()) {
+      option->option_text(value.empty() || !option->nonpositional() ? " " : value);
+    }
+    std::string text = option->get_description();
+    text += option->get_required() && !option->get_positional() ? " (required)" : "";
+    text += option->get_default_str().empty() ? "" : " (default: " + option->get_default_str() + ")";
+    text += option->get_envname().empty() ? "" : " [$" + option->get_envname() + "]";
+    option->description(text);
+  }
+  for (CLI::App* subcommand : command.get_subcommands([](const CLI::App*) { return true; })) {
+    simplify_help(*subcommand);
+  }
+}
+
 }  // namespace
 
 CLI::Validator whole_number() {
@@ -196,6 +221,7 @@ std::optional<int> parse_command_line(CLI::App& app, std::span<const std::string
     app.parse(reversed);
     return std::nullopt;
   } catch (const CLI::Success& help) {
+    simplify_help(app);
     return app.exit(help);
   } catch (const CLI::ParseError& error) {
     const CLI::App* command = &app;
