@@ -19,8 +19,8 @@ ID = re.compile(r"\b[A-Z]-\d\d\b")
 TESTS = re.compile(r"^src/.*(_test\.(cc|h)|_for_test\.h|/testdata/.*|_conformance\.h)$|^src/(\w+/sim|testing/runs)/|^tests/(?!model/scenarios/catalogue)")
 HEADER = """# Scenarios: failures that real systems had, and where they are tested
 
-Written by `tools/scenarios.py` from `tests/model/scenarios/catalogue.txt` and the tests. A test has the ID in its name or in a
-comment.
+Written by `tools/scenarios.py` from `tests/model/scenarios/catalogue.txt` and the tests. Each scenario has an ID, such as R-01.
+A test that covers it has this ID in its name or in a comment.
 
 """
 

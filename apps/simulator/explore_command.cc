@@ -63,7 +63,7 @@ int run(const consensus::Protocol& protocol, explore::Bounds bounds, const std::
 bool choose_injected_bug(const std::string& injected_bug) {
 #ifdef QUORATE_INJECTED_BUGS
   if (!injected_bug.empty()) {
-    activate_injected_bug(injected_bug);  // else QUORATE_INJECTED_BUG of the environment applies
+    activate_injected_bug(injected_bug);  // without the flag, the variable QUORATE_INJECTED_BUG applies
   }
   return true;
 #else
@@ -79,7 +79,7 @@ struct Choices {
   std::uint64_t max_states = 0;
   std::size_t crashing = 0;
   bool unreduced = false;
-  std::array<std::optional<unsigned>, 6> budget{};  ///< as in budgets_of
+  std::array<std::optional<unsigned>, 6> budget{};  ///< in the order of budgets_of()
 };
 
 /// The member of the budget for each flag.

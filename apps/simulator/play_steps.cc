@@ -218,7 +218,7 @@ bool parse_begin(std::string_view begin, PlayLink& link) {
   return link.scenario.has_value();
 }
 
-/// The number behind "NAME=" in the query.
+/// The number after "NAME=" in the query.
 std::uint64_t number_in(std::string_view query, std::string_view name, std::uint64_t otherwise) {
   const std::size_t at = query.find(name);
   if (at == std::string_view::npos) {

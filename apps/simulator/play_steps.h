@@ -22,7 +22,7 @@ struct PlayLink {
   const consensus::Protocol* protocol = nullptr;
   std::uint64_t seed = 1;
   std::uint64_t nodes = 5;
-  std::optional<EmbeddedText> scenario;  ///< in place of seed and nodes
+  std::optional<EmbeddedText> scenario;  ///< if set, `seed` and `nodes` are not used
   struct Action {
     std::uint64_t step = 0;
     std::string words;

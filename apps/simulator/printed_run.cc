@@ -76,7 +76,8 @@ bool print_run(sim::RunSettings settings, const consensus::Protocol& protocol, b
   sim::FaultSchedule faults;
   settings.on_fault = [&faults](const sim::FaultEvent& fault) { faults.push_back(fault); };
   const sim::RunResult result = sim::run(settings);
-  if (tells && settings.services != sim::Services::both) {  // that run has printed its faults
+  // A run with both services has printed its faults already.
+  if (tells && settings.services != sim::Services::both) {
     print(summary_of(faults, result, protocol.keeps_log()));
   }
   print(result_line(settings, result));

@@ -69,9 +69,9 @@ std::optional<std::string> tell_simulated_run(std::string_view run) {
   if (error != 0) {
     return std::nullopt;
   }
-  writing = env_posix::Descriptor(-1);  // only the child writes, so its end is the end of the text
+  writing = env_posix::Descriptor(-1);  // now only the child has the pipe open, so the text ends when it exits
   std::string text = read_told(reading.get());
-  ::kill(child, SIGKILL);  // it has ended, or is cut off
+  ::kill(child, SIGKILL);  // the child has exited already, or its output is cut off
   ::waitpid(child, nullptr, 0);
   return text;
 }

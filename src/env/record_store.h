@@ -5,7 +5,7 @@
 //                with every batch up to the last completed flush.
 //             3. reads see every batch written before them.
 // The keys of state machines begin with (group, generation), big-endian; the owner of the storage chooses them.
-// Single-threaded: the engine runs its own threads behind the adapter and calls back on the loop.
+// Single-threaded: the engine runs its own threads inside the adapter and calls back on the loop.
 
 #include <cstdint>
 #include <memory>

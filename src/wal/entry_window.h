@@ -21,14 +21,14 @@ namespace quorate::storage {
 
 struct EntrySlot {
   Term term;
-  std::uint64_t serial = 0;    ///< of the frame that wrote it; 0: a hole
-  std::uint32_t offset = 0;    ///< of the payload in its segment, once the frame has its place there
-  std::uint32_t size = 0;      ///< of the payload
-  std::uint32_t checksum = 0;  ///< of the payload
+  std::uint64_t serial = 0;    ///< the serial of the frame that wrote the entry; 0: a hole
+  std::uint32_t offset = 0;    ///< the payload's offset in its segment; set when the frame is placed there
+  std::uint32_t size = 0;      ///< the payload's size
+  std::uint32_t checksum = 0;  ///< the payload's checksum
   std::uint8_t kind = 0;
   bool in_memory = true;
   bool damaged = false;  ///< the payload does not match its checksum; it is never kept in memory
-  Buffer payload;        ///< only while it is in memory
+  Buffer payload;        ///< set only while the payload is in memory
 };
 
 class EntryWindow {

@@ -23,7 +23,8 @@ class Liveness {
   };
   struct Segment {
     std::uint64_t sequence = 0;
-    std::uint64_t first_serial = 0;  ///< its frames are those from this serial up to the next segment's first
+    /// The segment has the frames from this serial up to the next segment's first.
+    std::uint64_t first_serial = 0;
     Counts live;
   };
 

@@ -42,10 +42,12 @@ struct LogOp {
     set_state = 1,      ///< blob
     put = 2,            ///< entry
     truncate_from = 3,  ///< id.index
-    discard_below = 4,  ///< id: the log starts behind it; blob: caller's bytes (membership); no generation: it stays
-    reset_to = 5,       ///< id, generation; blob: caller's bytes (membership)
-    set_cell = 6,       ///< key, blob
-    restore_base = 7,   ///< as reset_to, but keeps the entries; only the log writes it, when it moves old records
+    /// id: the log starts after it; blob: caller's bytes (membership); no generation: it stays.
+    discard_below = 4,
+    reset_to = 5,  ///< id, generation; blob: caller's bytes (membership)
+    set_cell = 6,  ///< key, blob
+    /// Like reset_to, but keeps the entries; only the log writes it, when it moves old records.
+    restore_base = 7,
     // 8 is the place of later versions' operations
     remove_group = 9,  ///< everything of the group; alone in its frame. generation: see RecoveredGroup::is_removed
   };
@@ -65,11 +67,12 @@ struct RecoveredGroup {
   Generation generation;          ///< none: the log was never reset
   std::vector<LogEntry> entries;  ///< rising indexes; see LogOptions::recovered_kind for their payloads
   std::vector<std::pair<Buffer, Buffer>> cells;
-  std::vector<LogIndex> unreadable;  ///< of `entries` whose payload is damaged, and empty here
+  /// The indexes of the `entries` whose payload is damaged, and so is empty here.
+  std::vector<LogIndex> unreadable;
   /// Lost frames may have belonged to the group. Then `entries` is empty, and `discarded` may be out of date.
   bool log_lost = false;
-  bool state_lost = false;  ///< in the same way: a later state and cells may be lost
-  EntryId lost_end;         ///< with log_lost: the latest entry that is known to have existed
+  bool state_lost = false;  ///< a later state and later cells may be lost
+  EntryId lost_end;         ///< if log_lost is set: the latest entry that is known to have existed
   /// The group was removed with a `generation`: records of earlier ones may be left. Everything else is empty. A group
   /// that was removed without a generation is not in the log any more.
   bool is_removed = false;
@@ -96,7 +99,7 @@ struct LogOptions {
   std::uint32_t spare_segments = 1;            ///< prepared in advance
   std::uint32_t kept_segments = 4;             ///< most spares that are kept for later segments; others are deleted
   std::uint64_t kept_bytes = 256ULL << 20;     ///< the same in bytes; but one spare more than prepared may always stay
-  std::uint64_t max_batch_bytes = 8ULL << 20;  ///< of one write; further frames wait for the next
+  std::uint64_t max_batch_bytes = 8ULL << 20;  ///< limits one write; further frames wait for the next
   std::uint64_t cache_bytes = 64ULL << 20;     ///< payloads kept in memory; older ones are read from the segments
   /// Recovery returns all payloads of this kind, and others only as far as the cache holds them, because the log may be
   /// larger than memory. If none, it returns all payloads.

@@ -25,7 +25,7 @@ class LogBatch {
     GroupId group;
     WriteSeq write_seq;
     std::uint64_t serial = 0;
-    std::size_t head_at = 0;   ///< in bytes_
+    std::size_t head_at = 0;   ///< an offset in bytes_
     std::uint64_t offset = 0;  ///< from the batch's first byte
     std::uint32_t size = 0;
     std::uint32_t meta_size = 0;
@@ -34,7 +34,7 @@ class LogBatch {
     GroupId group;
     LogIndex index;
     std::uint64_t serial = 0;
-    std::uint64_t offset = 0;  ///< of the payload, from the batch's first byte
+    std::uint64_t offset = 0;  ///< the payload's offset from the batch's first byte
   };
 
   /// Adds a group's frame. Returns the checksums of its puts' payloads, valid until the next call.

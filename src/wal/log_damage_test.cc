@@ -50,7 +50,7 @@ TEST_F(LogDamageTest, ALostFrameBeforeAResetIsNoLoss) {
   EXPECT_FALSE(is_lost());
 }
 
-/// The log had moved an old entry behind a new one, and recovery begins between the entry's two copies.
+/// The log had moved an old entry after a new one, and recovery begins between the entry's two copies.
 TEST_F(LogDamageTest, AnOldEntryFarBelowTheOthersIsLostOnlyIfItIsNeeded) {
   constexpr std::uint64_t kFar = 50'000'000;
   apply({put(kFar)});

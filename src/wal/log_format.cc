@@ -13,7 +13,7 @@ namespace {
 
 constexpr ByteView kMagic = "quorlog\n";
 constexpr std::uint8_t kUncertainTail = 1;
-constexpr std::size_t kChecksumAt = 12;  // in a header copy
+constexpr std::size_t kChecksumAt = 12;  // an offset in each copy of the header
 constexpr char kAddedOperation = 8;      // the operations of later versions are its fields
 
 std::string encode_copy(const SegmentHeader& header) {

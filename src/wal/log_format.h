@@ -67,7 +67,7 @@ inline constexpr std::uint64_t kMostFrameBytes = 1ULL << 30;
 struct FrameHead {
   std::uint32_t checksum = 0;     ///< over identity, offset, the three fields below and the description
   std::uint32_t batch_start = 0;  ///< everything before this offset was durable when the frame was written
-  std::uint32_t size = 0;         ///< of head, description and payloads
+  std::uint32_t size = 0;         ///< head, description and payloads together
   std::uint32_t meta_size = 0;
 };
 

@@ -108,7 +108,8 @@ class LogTable {
     Record state;
     Record base;  ///< the caller's bytes of the last discard or reset
     EntryId base_id;
-    std::uint64_t reset_serial = 0;  ///< of the last frame that emptied the log, if that is still in effect; else 0
+    /// The serial of the last frame that emptied the log, if that is still in effect; else 0.
+    std::uint64_t reset_serial = 0;
     Generation generation;
     bool is_removed = false;  ///< nothing but `generation` is left, in `base`
     EntryWindow entries;

@@ -27,10 +27,10 @@ namespace quorate::storage {
 
 /// One open file of the log.
 struct SegmentFile {
-  std::uint32_t number = 0;  ///< in the file name
+  std::uint32_t number = 0;  ///< the number in the file's name
   std::unique_ptr<env::File> file;
   std::uint64_t size = 0;                   ///< prepared bytes
-  SegmentHeader header;                     ///< of a live segment or the next one
+  SegmentHeader header;                     ///< set for a live segment and for the next one
   std::uint64_t end = kSegmentHeaderBytes;  ///< where the next batch begins
   std::uint32_t reads = 0;                  ///< running reads: the file must stay open
 };

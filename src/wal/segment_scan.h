@@ -29,7 +29,7 @@ struct ScanEnd {
   std::uint64_t offset = kSegmentHeaderBytes;      ///< after the last complete frame
   std::uint64_t last_batch = kSegmentHeaderBytes;  ///< start of the batch that contains the last complete frame
   std::uint64_t torn_bytes = 0;                    ///< known length of the torn or uncertain batch
-  codec::UnknownField unknown;                     ///< of a foreign frame that a later version wrote
+  codec::UnknownField unknown;                     ///< set if the scan ends at a frame that a later version wrote
 };
 
 /// Facts about this segment that are known from other segments.

@@ -143,7 +143,7 @@ void WriteAheadLog::schedule(bool gives_way) {
 }
 
 /// Messages that are sent in the same loop iteration leave before the disk write starts, because the followers' disks
-/// take longer to reach (thesis 10.2.1). So this function defers itself once, behind other deferred work.
+/// take longer to reach (thesis 10.2.1). So this function defers itself once, after other deferred work.
 void WriteAheadLog::on_iteration_end(std::uint64_t gives_way) {
   if (gives_way != 0) {
     loop_.defer(Callback<>::to<&WriteAheadLog::on_iteration_end>(this, 0));

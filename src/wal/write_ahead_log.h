@@ -58,7 +58,7 @@ class WriteAheadLog final : public Log {
   struct Fetch {
     GroupId group;
     FetchPlan plan;
-    Callback<Status> done;  ///< not set: a fetch of the log itself
+    Callback<Status> done;  ///< not set if the log fetches for itself
   };
 
   /// Progress of verify().
@@ -117,7 +117,8 @@ class WriteAheadLog final : public Log {
   std::deque<LogBatch> queue_;         ///< waiting; the last one takes new frames
   std::unique_ptr<LogBatch> writing_;  ///< being written
   std::vector<LogBatch> unused_;       ///< written batches, whose memory is reused
-  SegmentFiles segments_;              ///< after `writing_`: a file's destructor waits for the write that reads from it
+  /// Must be declared after `writing_`: a file's destructor waits for the write that reads from it.
+  SegmentFiles segments_;
   bool scheduled_ = false;
   std::optional<Error> failure_;  ///< set: nothing is written or confirmed after it
   bool waiting_ = false;          ///< the queue waits for the next segment
@@ -137,7 +138,7 @@ class WriteAheadLog final : public Log {
   std::optional<Verification> verification_;
 
   // Moving old records.
-  std::uint64_t move_budget_ = 0;           ///< so many bytes may still be moved into the active segment
+  std::uint64_t move_budget_ = 0;           ///< the bytes that may still be moved into the active segment
   std::uint64_t moved_ = 0;                 ///< bytes since the last write ended
   std::uint64_t emptied_ = 0;               ///< the segment whose records are moved
   std::pair<GroupId, LogIndex> move_from_;  ///< everything of that segment below this was moved

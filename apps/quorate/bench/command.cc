@@ -36,7 +36,7 @@ struct BenchOptions {
   std::uint64_t warm_up = 500;
   std::size_t value_bytes = 256;
   bool stages = false;
-  std::string consensus;  ///< of the nodes that it starts; empty: the default
+  std::string consensus;  ///< the protocol of the nodes that the command starts; empty: the default
 };
 
 /// Three nodes in a temporary directory, which is removed when they end.

@@ -115,7 +115,8 @@ void judge_endpoint(const MembershipView& view, const std::vector<NodeAnswer>& a
     if (std::ranges::none_of(view.members, is_known)) {
       findings.push_back({.urgency = Urgency::later,
                           .kind = "wrong_endpoint",
-                          .headline = answer.view.error().text,  // or another address of a member
+                          // The endpoint may also be another address of a member.
+                          .headline = answer.view.error().text,
                           .means = "clients with this address cannot use it",
                           .advice = "correct --endpoints"});
     }

@@ -23,7 +23,7 @@ struct MemberLine {
   std::vector<std::string> client_urls;
   std::uint64_t match = 0;
   bool joining = false;      ///< becomes a voter when it has caught up
-  bool unreachable = false;  ///< for the node that answered
+  bool unreachable = false;  ///< the node that answered has no connection to this member
 };
 
 /// How a member votes for ZooKeeper's tree; see quorate.v1.TreeMember.
@@ -53,7 +53,7 @@ struct NodeView {
   std::uint64_t watchers = 0;
   std::int64_t leader_since_ms = 0;
   std::string leader_cause;
-  std::uint64_t leases = 0;  ///< this and the following only if the request asks for them
+  std::uint64_t leases = 0;  ///< this field and the next three are set only if the request asks for them
   std::vector<v1::Event> events;
   std::vector<v1::Sample> samples;
   v1::SentMessages sent;

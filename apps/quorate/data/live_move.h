@@ -10,7 +10,7 @@
 namespace quorate {
 
 struct LiveMove {
-  std::vector<std::string> servers;  ///< of the old ensemble, "HOST:PORT" for clients
+  std::vector<std::string> servers;  ///< the client addresses of the old ensemble, as "HOST:PORT"
   std::string listen;                ///< where this member passes clients on; empty: nowhere
   bool takes_over = false;
 };

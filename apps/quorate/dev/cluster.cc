@@ -211,7 +211,8 @@ std::string Cluster::last_words(const NodePlan& node) const {
   if (const auto begins = log_begins_.find(node.name); begins != log_begins_.end()) {
     file.seekg(static_cast<std::streamoff>(begins->second));
   }
-  constexpr std::string_view kSaidAtTheEnd = "quorate: ";  // by `quorate serve`, for a person
+  // `quorate serve` begins its last message to a person like this.
+  constexpr std::string_view kSaidAtTheEnd = "quorate: ";
   std::string line;
   std::string last;
   std::string error;

@@ -18,8 +18,8 @@ namespace quorate::dev {
 
 struct NodeState {
   pid_t pid = 0;         ///< 0: not running
-  bool listens = false;  ///< its HTTP port takes connections
-  bool answers = false;  ///< its HTTP port answers
+  bool listens = false;  ///< the node's HTTP port takes connections
+  bool answers = false;  ///< the node's HTTP port answers
   bool ready = false;    ///< a linearizable read works through it
   bool is_leader = false;
 };

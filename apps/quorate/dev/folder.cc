@@ -23,7 +23,7 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kMark = "quorate-dev 1\n";
 constexpr std::string_view kIdentityBegins = "quorate-data ";
-constexpr std::size_t kNamesShown = 3;  // of other files, in an error
+constexpr std::size_t kNamesShown = 3;  // an error names at most this many foreign files
 
 std::string read_text(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
@@ -218,7 +218,7 @@ Result<DevFolder> DevFolder::make_and_lock(const std::string& path) {
     return folder;
   }
   std::vector<std::string> names = names_in(folder.path_);
-  std::erase(names, "lost+found");  // in the root of a file system
+  std::erase(names, "lost+found");  // the root of a file system always has this folder
   if (!names.empty()) {
     return not_ours(folder.path_, names);
   }

@@ -74,7 +74,7 @@ class DevFolder {
 
   std::string path_;  ///< absolute
   std::vector<NodePlan> nodes_;
-  env_posix::Descriptor lock_;  ///< on the folder itself, so that no lock file is left
+  env_posix::Descriptor lock_;  ///< locks the folder itself, so that no lock file is left
 };
 
 }  // namespace quorate::dev

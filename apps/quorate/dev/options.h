@@ -13,7 +13,7 @@ namespace quorate::dev {
 struct DevOptions {
   std::string command;  ///< empty: in the foreground
   std::string directory = kDefaultDirectory;
-  std::vector<std::string> node_names;  ///< for start and stop
+  std::vector<std::string> node_names;  ///< the arguments of `start` and `stop`
   std::vector<std::string> node_flags;  ///< flags of `quorate serve` for a new cluster
   bool yes = false;
 };

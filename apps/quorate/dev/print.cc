@@ -58,7 +58,7 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
   std::string trees;  // the addresses for ZooKeeper's clients
   pid_t leader = 0;
   std::string leader_name = "n1";
-  std::string page;  // of a node that survives the suggested kill
+  std::string page;  // the page of a node that survives the suggested kill
   for (const NodePlan& node : cluster.nodes()) {
     endpoints += (endpoints.empty() ? "" : ",") + endpoint_of(node);
     if (node.zookeeper_port != 0) {

@@ -144,7 +144,7 @@ Result<bool> stop_process(const std::string& name, const std::string& pid_file, 
     if (signal != 0 && ::kill(pid, signal) != 0 && errno != ESRCH) {
       return std::unexpected(env_posix::system_error("stop " + name + " (pid " + std::to_string(pid) + ")", errno));
     }
-    ::waitpid(pid, nullptr, WNOHANG);  // if it is a child of ours
+    ::waitpid(pid, nullptr, WNOHANG);  // reaps the process if it is our child
     signal = std::chrono::steady_clock::now() > patience ? SIGKILL : 0;
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   }

@@ -11,7 +11,7 @@
 namespace quorate::dev {
 
 struct ProcessPlan {
-  std::string name;                    ///< for errors
+  std::string name;                    ///< errors use this name
   std::vector<std::string> arguments;  ///< the first one is the path of the program
   std::string log_file;                ///< gets what the process prints
   std::string pid_file;

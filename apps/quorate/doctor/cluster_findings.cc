@@ -15,11 +15,11 @@
 namespace quorate {
 namespace {
 
-constexpr double kFullShare = 0.8;         // of a quota or a limit
-constexpr double kFewestDescriptors = 64;  // that a member should have left
+constexpr double kFullShare = 0.8;         // a quota or a limit counts as nearly full from this share on
+constexpr double kFewestDescriptors = 64;  // a member should have this many file descriptors left
 constexpr double kManyLeaderChanges = 10;  // since the member has started
 constexpr double kSecondsPerChange = 600;  // if leaders last longer on average, that is no problem
-constexpr double kFewestRoundTrips = 10;   // for an average
+constexpr double kFewestRoundTrips = 10;   // an average of fewer round trips is not judged
 constexpr double kTripsPerElection = 10;   // etcd's rule: the election timeout is ten round trips
 constexpr auto kCertificateEnds = std::chrono::days(30);
 

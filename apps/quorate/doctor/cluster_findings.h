@@ -16,9 +16,10 @@ namespace quorate {
 
 /// Answers of one member to further questions, beside its own description.
 struct MemberProbe {
-  std::string metrics;                                       ///< the text of /metrics; empty: not known
-  std::string peer_url_error;                                ///< why its peer URL cannot be reached from here
-  std::optional<std::chrono::seconds> certificate_validity;  ///< of its client port; none: plaintext
+  std::string metrics;         ///< the text of /metrics; empty: not known
+  std::string peer_url_error;  ///< why its peer URL cannot be reached from here
+  /// The certificate of the member's client port is valid for this long; none: plaintext.
+  std::optional<std::chrono::seconds> certificate_validity;
 };
 
 struct ClusterFacts {

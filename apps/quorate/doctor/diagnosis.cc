@@ -34,7 +34,7 @@ MemberProbe probe_member(const std::string& endpoint, const MemberLine& member, 
     if (!peers) {
       continue;
     }
-    peers->security = nullptr;  // it only looks whether somebody listens
+    peers->security = nullptr;  // the probe only checks that a process listens
     if (const Result<client::Socket> socket = client::connect_to(*peers, kPeerTimeoutMs); !socket) {
       probe.peer_url_error = socket.error().text.substr(0, socket.error().text.find(';'));
     }
@@ -62,7 +62,7 @@ Diagnosis examine_running(ClusterClient& cluster, std::chrono::seconds link_pati
   }
   for (const NodeAnswer& answer : answers) {
     if (const std::string& text = answer.view.error().text; text.contains(" refused: ")) {
-      return {.not_seen = {text}};  // it runs, and says what the command lacks
+      return {.not_seen = {text}};  // the node runs, and its error says what the command lacks
     }
   }
   std::string why = "no member answers";

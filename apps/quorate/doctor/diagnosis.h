@@ -14,9 +14,9 @@ namespace quorate {
 struct Diagnosis {
   std::string summary;  ///< a table, or empty
   std::vector<Finding> findings;
-  std::vector<std::string> not_seen;  ///< what was asked for, and failed
+  std::vector<std::string> not_seen;  ///< the requests that failed
   std::string looked_at;
-  std::vector<std::string> not_looked_at;  ///< what cannot be seen from here, though nothing failed
+  std::vector<std::string> not_looked_at;  ///< the things that cannot be checked from here
 };
 
 /// Blocking. `link_patience`: how long members that answer may need to connect to each other.

@@ -18,7 +18,7 @@ struct PageSource {
   /// token have these rights.
   client::Security security;
   bool certificate_counts = false;
-  bool may_write = false;  ///< for "page", which a member's page answers by itself
+  bool may_write = false;  ///< the page may offer changes; a member's own page decides this itself
 };
 
 class PageAnswers {

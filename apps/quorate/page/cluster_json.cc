@@ -91,7 +91,8 @@ std::string cluster_as_json(const std::vector<NodeAnswer>& answers) {
     const NodeAnswer* answer = answer_of(answers, member.id);
     members.push_back(member_as_json(view, member, answer));
   }
-  const NodeAnswer* leader = answer_of(answers, view.leader);  // it knows best since when and why
+  // The leader knows best since when it leads, and why.
+  const NodeAnswer* leader = answer_of(answers, view.leader);
   const NodeView& told = leader == nullptr ? view.node : leader->view->node;
   const auto asked = std::ranges::find_if(answers, [](const NodeAnswer& answer) { return answer.view.has_value(); });
   return json::Object()

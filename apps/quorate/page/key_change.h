@@ -15,7 +15,7 @@ namespace quorate {
 struct KeyChange {
   std::string key;
   std::optional<std::string> value;  ///< none: the key is deleted
-  std::int64_t revision = 0;         ///< of the version that the user has seen; 0: there was no such key
+  std::int64_t revision = 0;         ///< the revision of the version that the user has seen; 0: there was no such key
 };
 
 /// A key keeps its lease. Returns false, and changes nothing, if somebody else has changed the key since that version.

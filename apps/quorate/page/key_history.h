@@ -24,7 +24,7 @@ class KeyReader {
  public:
   static constexpr int kPageKeys = 100;
   static constexpr int kMostVersions = 50;
-  static constexpr std::size_t kMostValueBytes = 16384;  ///< of each version; the rest is left out
+  static constexpr std::size_t kMostValueBytes = 16384;  ///< a longer value is cut off
 
   KeyReader(std::string endpoint, client::Security security, int timeout_ms)
       : endpoint_(std::move(endpoint)), security_(std::move(security)), timeout_ms_(timeout_ms) {}

@@ -1,7 +1,7 @@
 #pragma once
 // Answers for the page of a member that concern only this member, as JSON:
 //   "page": {"writes", "znodes"}, what the page can do;
-//   "znode" with `path` and `after`, for the children behind that name: {"error": "", "no_node" or "no_auth", "data":
+//   "znode" with `path` and `after`, for the children after that name: {"error": "", "no_node" or "no_auth", "data":
 //     hexadecimal, "bytes", "version", "created", "modified": Unix times in ms, "owner": a session in hexadecimal,
 //     "child_count", "children": names}.
 

@@ -32,7 +32,7 @@ def add_module(name, done):
     exported = ", ".join(found[1] for found in EXPORT.findall(text))
     inside = EXPORT.sub(r"\1 \2", IMPORT.sub("", text))
     taken = "".join(f'const {{ {names.replace(" as ", ": ")} }} = modules["{needed}"];\n' for names, needed in imports)
-    del done[name]  # its place is behind what it needs
+    del done[name]  # it must come after the modules that it needs
     done[name] = f'modules["{name}"] = (() => {{\n{taken}{inside}return {{ {exported} }};\n}})();\n'
 
 

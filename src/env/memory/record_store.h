@@ -79,7 +79,7 @@ class MemoryRecordStore final : public env::RecordStore {
   };
 
   struct Drain {
-    std::uint64_t last_token = 0;  ///< of the calls that it waits for
+    std::uint64_t last_token = 0;  ///< the token of the last call that it waits for
     Callback<> done;
   };
 

@@ -29,13 +29,13 @@ inline constexpr std::uint32_t kDataDirectoryVersion = 4;
 
 /// The member that the directory belongs to.
 struct DataIdentity {
-  ClusterId cluster;  ///< as computed from the flags: see seen_cluster()
+  ClusterId cluster;  ///< the id that was computed from the flags; see seen_cluster()
   NodeId member;
   std::string protocol;  ///< "raft", ...: lower-case letters and digits
   /// Identifies the backup that the cluster was restored from; 0: it was not restored. An existing directory has its
   /// own value, and this one is ignored.
   std::uint64_t restored = 0;
-  quorum::PhaseSizes quorum_sizes{};  ///< of the cluster; they never change
+  quorum::PhaseSizes quorum_sizes{};  ///< the cluster's quorum sizes, which never change
   friend bool operator==(const DataIdentity&, const DataIdentity&) = default;
 
   /// The id that clients see and links check. It differs from `cluster` if the cluster was restored from a backup.
@@ -117,7 +117,7 @@ class DataDirectory {
   DataOrigin origin_;
   Incarnation incarnation_;
   std::uint64_t birth_ = 0;
-  std::string later_lines_;  ///< of the identity file, from a later version
+  std::string later_lines_;  ///< the lines that a later version has added to the identity file
   std::uint32_t open_to_others_ = 0;
   bool is_new_ = false;
 };

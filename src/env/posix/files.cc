@@ -18,7 +18,7 @@
 namespace quorate::env_posix {
 namespace {
 
-/// The disk gets this many bytes of zeros at once. A write of the log waits behind them.
+/// The disk gets this many bytes of zeros at once. A write of the log waits for them.
 constexpr std::size_t kZeroChunk = 256U << 10;
 /// Zeros are synced in steps, so that the log's syncs do not wait for a whole segment of them.
 constexpr std::uint64_t kZeroStep = 4U << 20;

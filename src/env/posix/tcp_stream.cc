@@ -229,7 +229,7 @@ void TcpStream::receive() {
       }
       taken += size;
       if (paused_ || (size < space.size() && !hung_up_)) {
-        return;  // if it reads: nothing is left, and the next byte causes a new event
+        return;  // a stream that reads has nothing left, and the next byte causes a new event
       }
       if (taken >= kReceiveBudget) {
         loop.request_ready(id);

@@ -85,7 +85,7 @@ class TcpStream final : public env::Stream, private Source {
   env::StreamEvents* events_ = nullptr;
   SourceId id_ = 0;
   Duration connect_limit_{};
-  env::TimerId limit_timer_ = 0;  ///< of the present step of opening
+  env::TimerId limit_timer_ = 0;  ///< limits the time of the present step of opening
   int descriptor_ = -1;
   State state_ = State::connecting;
   bool flush_requested_ = false;

@@ -301,7 +301,7 @@ Result<std::optional<Buffer>> RocksDbStore::get_blocking(ByteView key) {
   return std::unexpected(engine_error("read", status));
 }
 
-/// Runs on a thread of its own, so that lookups do not wait behind a long scan.
+/// Runs on a thread of its own, so that lookups do not wait for a long scan.
 void RocksDbStore::read_page_async(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
                                    Callback<Result<env::RecordPage>> done) {
   scanner_->add([this, cursor = std::move(cursor), max_bytes, done, alive = alive_] {

@@ -8,7 +8,7 @@
 namespace quorate::client {
 namespace {
 
-constexpr std::size_t kPrefixBytes = 5;  // of a gRPC message: a compression flag and the length
+constexpr std::size_t kPrefixBytes = 5;  // a gRPC message begins with a compression flag and its length
 constexpr std::uint32_t kStreamWindowBytes = 1U << 20;
 constexpr std::int32_t kConnectionWindowBytes = 4 << 20;
 

@@ -55,9 +55,9 @@ class RpcClient {
   std::string_view scheme_;
   std::shared_ptr<Login> login_;
   nghttp2_session* session_ = nullptr;
-  std::string body_;                       ///< of the request, framed
-  std::size_t sent_ = 0;                   ///< of body_
-  const OnMessage* on_message_ = nullptr;  ///< of the current call
+  std::string body_;                       ///< the framed request
+  std::size_t sent_ = 0;                   ///< the bytes of body_ that were sent
+  const OnMessage* on_message_ = nullptr;  ///< the callback of the current call
   std::string received_;                   ///< bytes of the answer that are not a complete message yet
   Status taken_;                           ///< the result of on_message
   std::string status_;                     ///< grpc-status of the answer

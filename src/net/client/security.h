@@ -9,7 +9,7 @@
 #include "base/result.h"
 #include "net/client/login.h"
 
-using SSL = struct ssl_st;  // of OpenSSL
+using SSL = struct ssl_st;  // OpenSSL's type
 
 namespace quorate::client {
 

@@ -19,7 +19,7 @@ namespace quorate::client {
 struct Endpoint {
   std::string host = "127.0.0.1";  ///< "localhost" for a unix socket
   std::uint16_t port = 0;
-  std::string socket_path;                   ///< of a unix socket; empty: TCP
+  std::string socket_path;                   ///< the path of a unix socket; empty: TCP
   std::shared_ptr<const Security> security;  ///< null: plaintext
   std::shared_ptr<Login> login;              ///< null: no user
 

@@ -7,7 +7,7 @@
 namespace quorate::kerberos {
 namespace {
 
-constexpr std::size_t kMaxNameBytes = 1000;   // it goes with each write
+constexpr std::size_t kMaxNameBytes = 1000;   // each write carries the name
 constexpr std::size_t kMaxReasonBytes = 300;  // clients choose parts of it
 constexpr char kNoLayer = 1;                  // a bit for each security layer; this one stands for none
 
@@ -182,7 +182,7 @@ Result<std::optional<std::string>> Login::offer_layers() {
   return output.text();
 }
 
-/// The client's answer has the same form. Behind it is the name with which the client wants to act. ZooKeeper ignores
+/// The client's answer has the same form. After it comes the name with which the client wants to act. ZooKeeper ignores
 /// it, too: a client is always the principal of its ticket.
 Status Login::take_choice(ByteView token) {
   const Gssapi& api = *key_->api_;

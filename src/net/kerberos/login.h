@@ -38,7 +38,7 @@ class ServiceKey {
  private:
   friend class Login;
   const std::unique_ptr<const Gssapi> api_;
-  std::string default_realm_;  ///< of krb5.conf; empty: it names none
+  std::string default_realm_;  ///< the default realm in krb5.conf; empty: there is none
   gss_cred_id_struct* credential_ = nullptr;
 };
 
@@ -71,7 +71,7 @@ class Login {
   [[nodiscard]] Status read_names();
 
   const std::shared_ptr<const ServiceKey> key_;
-  Stage stage_ = Stage::ticket;  ///< what comes next
+  Stage stage_ = Stage::ticket;  ///< the next step of the login
   gss_ctx_id_struct* context_ = nullptr;
   std::string client_;
   std::string own_realm_;

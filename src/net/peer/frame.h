@@ -24,16 +24,16 @@ inline constexpr std::size_t kFrameHeaderBytes = 32;
 enum class FrameType : std::uint8_t {
   hello = 1,             ///< identifies the sender: the first frame of either side
   refusal = 2,           ///< instead of a hello: why the other side is refused
-  heartbeat = 3,         ///< from the side that connected
+  heartbeat = 3,         ///< sent by the side that connected
   heartbeat_answer = 4,  ///< sent at once by the side that accepted
-  message = 5,           ///< for a channel and a group
+  message = 5,           ///< names a channel and a group
   question = 6,          ///< instead of a hello, from a node that wants to join: asks for the members
   members = 7,           ///< the answer to it, and the last frame of its connection
 };
 
 struct Frame {
   FrameType type = FrameType::message;
-  std::uint8_t channel = 0;  ///< of a message; else 0
+  std::uint8_t channel = 0;  ///< 0 unless the frame is a message
   GroupId group;
   Incarnation sender;  ///< the incarnation of the process that sent it
   Buffer body;

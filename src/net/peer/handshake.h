@@ -26,7 +26,7 @@ namespace quorate::peer {
 
 inline constexpr std::uint16_t kProtocolVersion = 1;        ///< the version of this code
 inline constexpr std::uint16_t kOldestProtocolVersion = 1;  ///< the oldest version that it understands
-inline constexpr std::size_t kMaxHandshakeBytes = 512;      ///< of the body of a hello or a refusal
+inline constexpr std::size_t kMaxHandshakeBytes = 512;      ///< the largest body of a hello or a refusal
 inline constexpr std::size_t kMaxConsensusName = 64;
 
 struct Hello {
@@ -35,7 +35,7 @@ struct Hello {
   ClusterId cluster;
   NodeId from;
   NodeId to;
-  ProcessInstance instance;   ///< of `from`
+  ProcessInstance instance;   ///< the sender's process
   std::uint64_t attempt = 0;  ///< rises with each connection that one instance of `from` makes to `to`
   /// The consensus protocol of the sender's groups. Empty if the sender's version is older than this field, and knows
   /// one protocol only.

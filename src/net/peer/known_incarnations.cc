@@ -14,7 +14,8 @@ namespace {
 
 constexpr std::string_view kFileMagic = "quorlife";
 constexpr std::uint32_t kVersion = 1;
-constexpr std::uint32_t kVersionWithAddedFields = 2;  // before the checksum; only later programs write it
+// Has added fields before the checksum; only later programs write it.
+constexpr std::uint32_t kVersionWithAddedFields = 2;
 constexpr std::size_t kCopyBytes = std::size_t{16} << 10;
 constexpr std::size_t kHeadBytes = 24;
 constexpr std::size_t kNodeBytes = 32;

@@ -69,9 +69,9 @@ class KnownIncarnations {
   Kept kept_;
   Callback<NodeId> noted_;
   Callback<const Error&> failed_;
-  std::vector<NodeId> waiting_;   ///< for the next write
-  std::vector<NodeId> in_write_;  ///< for the running write
-  std::string written_;           ///< its bytes
+  std::vector<NodeId> waiting_;   ///< the nodes that wait for the next write
+  std::vector<NodeId> in_write_;  ///< the nodes that wait for the running write
+  std::string written_;           ///< the bytes of the running write
   ByteView written_view_;
 };
 

@@ -129,11 +129,11 @@ class Link final : public ConnectionOwner {
   LinkStatus status_;
   State state_ = State::waiting;
   std::unique_ptr<Connection> connection_;
-  FrameBatch batch_;  ///< of this loop iteration
+  FrameBatch batch_;  ///< the frames of this loop iteration
   bool flush_requested_ = false;
 
   ProcessInstance peer_instance_;   ///< the newest instance of the peer that did a handshake
-  Version peer_version_ = 0;        ///< as which that instance runs
+  Version peer_version_ = 0;        ///< the version that the peer's process runs as
   std::uint64_t peer_attempt_ = 0;  ///< the newest connection of that instance
   bool accepted_ = false;           ///< the peer made this connection
   std::uint64_t attempt_ = 0;       ///< counts the connections of both sides
@@ -147,7 +147,7 @@ class Link final : public ConnectionOwner {
   Instant last_heard_;
   Instant next_heartbeat_;
   std::uint64_t echo_ = 0;  ///< the peer's time stamp that the next heartbeat returns; 0: none
-  Instant echo_since_;      ///< when it arrived
+  Instant echo_since_;      ///< when the heartbeat arrived
 };
 
 }  // namespace quorate::peer

@@ -121,7 +121,7 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
   void on_timer(std::uint64_t token);
 
   [[nodiscard]] Link* find(NodeId node) const {
-    for (const std::unique_ptr<Link>& link : links_) {  // only a few
+    for (const std::unique_ptr<Link>& link : links_) {  // there are only a few links
       if (link->peer().node == node) {
         return link.get();
       }
@@ -202,7 +202,7 @@ std::optional<Refusal> NodeMesh::judge(const Hello& hello) {
   if (std::optional<Refusal> refusal = judge_hello(hello, self, link != nullptr)) {
     return refusal;
   }
-  if (link == nullptr) {  // only with an injected bug
+  if (link == nullptr) {  // happens only with an injected bug
     return Refusal{RefusalCode::unknown_node, "unknown node"};
   }
   if (std::optional<Refusal> refusal = link->judge_again(hello)) {

@@ -51,10 +51,10 @@ struct MeshConfig {
   ClusterId cluster;
   NodeId self;
   ProcessInstance instance;
-  std::string consensus;  ///< as Hello::consensus
+  std::string consensus;  ///< see Hello::consensus
   quorum::PhaseSizes quorum_sizes{};
-  Version version = kNewestVersion;           ///< as which this node runs
-  Version cluster_version = 0;                ///< at the start; see set_cluster_version()
+  Version version = kNewestVersion;           ///< the version that this node runs as
+  Version cluster_version = 0;                ///< the cluster's version at the start; see set_cluster_version()
   std::vector<std::string> listen_addresses;  ///< "host:port"
   std::vector<Peer> peers;                    ///< without self
   std::vector<NodeId> removed;                ///< former members, which can never be members again
@@ -74,9 +74,9 @@ struct LinkStatus {
   NodeId node;
   bool up = false;
   ProcessInstance instance;  ///< the peer's last accepted instance
-  Version version = 0;       ///< as which that instance runs
+  Version version = 0;       ///< the version that the peer's process runs as
   std::string last_error;    ///< "refused", "timed out", "does not resolve", "wrong cluster ..."
-  Duration round_trip{};     ///< of the last heartbeat
+  Duration round_trip{};     ///< the round trip of the last heartbeat
   Histogram round_trips{kRoundTripBounds};
   /// The peer's wall clock minus ours, with an error of up to half a round trip; none: not known.
   std::optional<Duration> clock_offset;

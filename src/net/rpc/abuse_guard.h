@@ -54,7 +54,8 @@ class AbuseGuard {
 
  private:
   static constexpr Duration kPatience = std::chrono::milliseconds(100);
-  static constexpr double kCallsAtATime = 256;  ///< of a busy client, all with short time-outs
+  /// A busy client has this many open calls, all with short time-outs.
+  static constexpr double kCallsAtATime = 256;
   static constexpr Duration kIdlePingTime = std::chrono::hours(2);
   static constexpr int kMaxStrikes = 2;
 

@@ -64,7 +64,7 @@ class SniffingConnection final : public Connection {
       http2_->shut_down();
       return;
     }
-    output_.on_connection_ended("NO_ERROR");  // as HTTP/2 calls it
+    output_.on_connection_ended("NO_ERROR");  // HTTP/2's name for a normal end
     if (http1_ != nullptr) {
       http1_->shut_down();
     } else {

@@ -52,7 +52,7 @@ class MessageReader {
   std::uint32_t length_ = 0;
   std::string partial_;
   std::unique_ptr<Unpacker> unpacker_;
-  std::size_t packed_bytes_ = 0;  ///< that the unpacker has consumed
+  std::size_t packed_bytes_ = 0;  ///< the bytes that the unpacker has consumed
 };
 
 /// The five bytes before a message of `size` bytes.

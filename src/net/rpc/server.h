@@ -125,7 +125,7 @@ struct HttpRequest {
   std::string target;                                        ///< path and query as sent
   std::vector<std::pair<std::string, std::string>> headers;  ///< names in lower case
   std::string body;
-  bool is_encrypted = false;  ///< it came over TLS
+  bool is_encrypted = false;  ///< the request came over TLS
 
   /// The first header with that name, which is in lower case. Empty if there is none.
   [[nodiscard]] std::string_view header(std::string_view name) const {
@@ -188,8 +188,9 @@ struct ServerLimits {
   std::uint32_t max_concurrent_streams = 65'536;
   /// Calls of a connection that are served at a time, without those that may last. The next ones wait.
   std::uint32_t max_served_calls = 256;
-  std::size_t max_waiting_bytes = 256U << 20;           ///< of their requests
-  std::size_t max_kept_header_bytes = 64U << 20;        ///< of all open calls of a connection, as RFC 9113 counts them
+  std::size_t max_waiting_bytes = 256U << 20;  ///< limits the requests of the waiting calls
+  /// Limits the headers of all open calls of a connection, as RFC 9113 counts them.
+  std::size_t max_kept_header_bytes = 64U << 20;
   std::size_t max_message_bytes = 1'572'864 + 524'288;  ///< etcd: max-request-bytes + 512 KiB
   std::size_t max_http_body_bytes = 3U << 20;           ///< room for a message as JSON, with its bytes in base64
   std::size_t max_header_bytes = 16U << 10;
@@ -207,7 +208,7 @@ struct ServerLimits {
   Duration stall_timeout = std::chrono::seconds(60);
   Duration keepalive_interval = std::chrono::hours(2);  ///< the server sends a PING after this time without data
   Duration keepalive_timeout = std::chrono::seconds(20);
-  std::size_t max_partial_bytes = 32U << 20;  ///< of incomplete messages, per connection
+  std::size_t max_partial_bytes = 32U << 20;  ///< limits the incomplete messages of a connection
   std::uint32_t stream_window_bytes = 1U << 20;
   std::uint32_t connection_window_bytes = 16U << 20;
 };

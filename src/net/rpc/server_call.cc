@@ -13,7 +13,7 @@ namespace {
 constexpr std::size_t kPooledCalls = 1024;
 constexpr std::size_t kPooledHeaderBytes = 2048;  // a pooled call keeps the memory of its headers
 constexpr std::size_t kPooledPieces = 16;
-constexpr std::size_t kMaxTextBytes = 2048;  // when encoded, it must fit into a header block that clients accept
+constexpr std::size_t kMaxTextBytes = 2048;  // the encoded text must fit into a header block that clients accept
 
 std::vector<std::unique_ptr<ServerCall>>& pool_of_this_thread() {
   thread_local std::vector<std::unique_ptr<ServerCall>> pool;

@@ -75,7 +75,7 @@ class ServerCall final : public Call {
   const Method* method_ = nullptr;
   Instant deadline_ = Instant::max();
   Instant began_;
-  Instant waits_since_;  ///< for the rest of a message, or for a unary call's message
+  Instant waits_since_;  ///< the call waits for the rest of a message, or for a unary call's message
   Instant progressed_;   ///< when bytes of the answer were last sent or queued
 
   // ---- request
@@ -84,29 +84,30 @@ class ServerCall final : public Call {
     std::uint16_t name_begin, name_size, value_begin, value_size;
   };
   std::vector<Entry> entries_;
-  std::string path_;                     ///< only if the path has no method
-  std::string http_method_;              ///< if it is not POST
-  std::shared_ptr<Http2Exchange> http_;  ///< if the request is no gRPC call
+  std::string path_;                     ///< set only if no gRPC method has this path
+  std::string http_method_;              ///< set only if the method is not POST
+  std::shared_ptr<Http2Exchange> http_;  ///< set if the request is no gRPC call
   std::string encoding_;                 ///< grpc-encoding, if not identity
-  std::size_t header_bytes_ = 0;         ///< with 32 bytes for each field, because small ones need memory too
+  std::size_t header_bytes_ = 0;         ///< includes 32 bytes for each field, because small ones need memory too
   FieldCheck fields_;
   MessageReader reader_;
   bool is_post_ = false;
   bool is_grpc_ = false;
   bool has_bad_timeout_ = false;
-  bool has_message_ = false;        ///< the handler has the first complete message
-  bool is_dispatched_ = false;      ///< the handler knows the call
-  bool is_half_closed_ = false;     ///< the client sends no more
-  bool is_paused_ = false;          ///< the handler accepts no messages now
-  bool must_read_first_ = false;    ///< the client must read answers before the handler gets more of its messages
-  bool waits_for_place_ = false;    ///< the call begins later; see Http2Session::may_begin()
-  bool waits_to_unpack_ = false;    ///< see Http2Session::may_unpack()
-  bool is_resumed_ = false;         ///< the next flush delivers the held messages
-  bool is_counted_ = false;         ///< in Http2Session::served_calls_
-  std::string held_;                ///< bytes that the handler gets later; they reduce the client's window
-  std::size_t lent_bytes_ = 0;      ///< of held_: they reduce only the window of the stream
-  std::size_t kept_bytes_ = 0;      ///< of the request, if the call may last; of a stream's large compressed messages
-  std::size_t unpacked_bytes_ = 0;  ///< of a compressed request, if the call ends by itself
+  bool has_message_ = false;      ///< the handler has the first complete message
+  bool is_dispatched_ = false;    ///< the handler knows the call
+  bool is_half_closed_ = false;   ///< the client sends no more
+  bool is_paused_ = false;        ///< the handler accepts no messages now
+  bool must_read_first_ = false;  ///< the client must read answers before the handler gets more of its messages
+  bool waits_for_place_ = false;  ///< the call begins later; see Http2Session::may_begin()
+  bool waits_to_unpack_ = false;  ///< see Http2Session::may_unpack()
+  bool is_resumed_ = false;       ///< the next flush delivers the held messages
+  bool is_counted_ = false;       ///< Http2Session::served_calls_ includes this call
+  std::string held_;              ///< bytes that the handler gets later; they reduce the client's window
+  std::size_t lent_bytes_ = 0;    ///< the part of held_ that reduces only the stream's window
+  /// The size of the request of a call that may last, or of a stream's large compressed messages.
+  std::size_t kept_bytes_ = 0;
+  std::size_t unpacked_bytes_ = 0;  ///< the unpacked size of a compressed request, if the call ends by itself
 
   // ---- response
   std::vector<Piece> queue_;
@@ -114,7 +115,7 @@ class ServerCall final : public Call {
   std::size_t head_offset_ = 0;  ///< bytes of the first queued piece (with its prefix) that are written already
   std::size_t queued_bytes_ = 0;
   std::size_t missing_bytes_ = 0;  ///< missing bytes of the message that begin_message() began
-  bool has_place_ = false;         ///< its order among the connection's answers is chosen
+  bool has_place_ = false;         ///< the answer has its position among the connection's answers
   bool goes_first_ = false;
   bool is_submitted_ = false;
   bool is_deferred_ = false;

@@ -100,7 +100,7 @@ class ChainSearch {
 
   [[nodiscard]] int check_issuer(X509& issuer, bool is_root) const {
     constexpr int kAuthority = 1;
-    constexpr int kRootOfVersion1 = 3;  // it has no extensions
+    constexpr int kRootOfVersion1 = 3;  // a certificate of version 1 has no extensions
     if (const int kind = X509_check_ca(&issuer); kind != kAuthority && !(is_root && kind == kRootOfVersion1)) {
       return X509_V_ERR_INVALID_CA;
     }
@@ -161,7 +161,7 @@ class ChainSearch {
   const bool common_name_is_host_;
   const bool is_of_client_;
   int min_bits_ = 0;
-  std::vector<X509*> path_;  ///< from the other side's own certificate upwards
+  std::vector<X509*> path_;  ///< begins with the other side's own certificate
   int tries_left_ = kMaxIssuersTried;
   int verdict_;              ///< why no chain was found so far
   bool has_signer_ = false;  ///< the verdict is about an issuer whose signature fits, so it says the most

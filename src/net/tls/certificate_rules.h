@@ -19,7 +19,7 @@ namespace quorate::tls {
 /// True if a name or an address of the certificate matches `host`. See also Settings::common_name_is_host.
 [[nodiscard]] bool is_valid_for(X509& certificate, const std::string& host, bool common_name_is_host);
 
-/// Checks the lists of allowed names. The text of an error names what the certificate has.
+/// Checks the lists of allowed names. The error lists the names in the certificate.
 [[nodiscard]] Status check_allowed(X509& certificate, const Settings& settings);
 
 /// Checks that a client comes from an address or a name in its certificate, if there is any. May wait for DNS.

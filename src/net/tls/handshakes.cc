@@ -22,7 +22,7 @@ void Handshakes::run(const std::shared_ptr<Handshake>& handshake, std::string by
   handshake->is_running_ = true;
   if (!worker_) {
     worker_.emplace("tls handshakes");
-    worker_->add([] { std::ignore = ::nice(kWorkerNiceness); });  // on Linux: of this thread only
+    worker_->add([] { std::ignore = ::nice(kWorkerNiceness); });  // on Linux this affects only the calling thread
   }
   worker_->add([this, handshake, bytes = std::move(bytes)] {
     const Session::Progress progress = step(*handshake, bytes);

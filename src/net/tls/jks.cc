@@ -13,7 +13,7 @@ namespace quorate::tls {
 namespace {
 
 constexpr std::string_view kMagic = "\xFE\xED\xFE\xED";
-constexpr std::string_view kSalt = "Mighty Aphrodite";  // of the sum at the end
+constexpr std::string_view kSalt = "Mighty Aphrodite";  // the salt of the checksum at the file's end
 constexpr std::size_t kSumBytes = SHA_DIGEST_LENGTH;
 
 std::string sha1(std::string_view text) {
@@ -114,7 +114,7 @@ Result<KeyStore> read_jks(std::string_view bytes, std::string_view password) {
   for (std::uint32_t left = in.number(); left > 0 && in.ok(); --left) {
     const bool is_key = in.number() == kKeyEntry;
     (void)in.text();
-    (void)in.take(8);  // when it was added
+    (void)in.take(8);  // the time when the entry was added
     const std::string_view wrapped = is_key ? in.take(in.number()) : std::string_view();
     const bool is_wanted = is_key && store.key == nullptr;
     if (is_wanted) {

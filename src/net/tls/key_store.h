@@ -11,8 +11,8 @@ namespace quorate::tls {
 
 struct KeyStore {
   PrivateKey key;                        ///< null in a store that only has authorities
-  Certificate certificate;               ///< that of the key
-  std::vector<Certificate> others;       ///< which lead from that one to an authority
+  Certificate certificate;               ///< the key's own certificate
+  std::vector<Certificate> others;       ///< the chain from that certificate to an authority
   std::vector<Certificate> authorities;  ///< trusted; in a PKCS12 file only if it has no key
 };
 

@@ -15,7 +15,7 @@
 namespace quorate::tls {
 namespace {
 
-constexpr std::size_t kRecordOverhead = 64;  // at most: header, nonce, tag and content type
+constexpr std::size_t kRecordOverhead = 64;  // the most that header, nonce, tag and content type take
 constexpr std::size_t kMostInputBytes = 1U << 30;
 
 bool is_address(const std::string& host) {

@@ -49,7 +49,7 @@ class Session {
   [[nodiscard]] Buffer encrypt(std::span<const Buffer> chunks);
   /// Gives bytes of the other side to the next calls of read(). They must stay valid until it returns 0.
   void add_input(ByteView bytes) { input_ = bytes; }
-  /// Reads content into `to`. 0: there is no more, or the connection has ended.
+  /// Decrypts into `to`, and returns the number of bytes. 0: the input is used up, or the connection has ended.
   [[nodiscard]] std::size_t read(std::span<char> to);
   [[nodiscard]] bool has_ended() const { return has_ended_; }
   /// Bytes for the other side, which also reading can cause.

@@ -11,16 +11,17 @@ struct Settings {
   /// PEM: the server's certificate, then the intermediate ones. Or PKCS12 or JKS, which also have the key.
   std::string cert_file;
   std::string key_file;
-  std::string key_password;  ///< of the key, or of the store; empty: none
+  std::string key_password;  ///< opens the key or its store; empty: no password
   /// Shown when this node connects to others. Empty: the same as above.
   std::string client_cert_file;
   std::string client_key_file;
   /// PEM, PKCS12 or JKS. Clients must then show a certificate from one of these authorities.
   std::string trusted_ca_file;
-  std::string trusted_ca_password;  ///< of a store
+  std::string trusted_ca_password;  ///< opens the authorities' file if that is a store
   std::string crl_file;             ///< PEM or DER; certificates with these serial numbers are refused
   bool client_cert_auth = false;
-  bool accepts_no_certificate = false;  ///< with client_cert_auth: a client without one is welcome, a wrong one is not
+  /// With client_cert_auth, a client may have no certificate; a wrong one is still refused.
+  bool accepts_no_certificate = false;
   /// If one of the lists is not empty, the other side's certificate must have one of the names.
   std::vector<std::string> allowed_cns;
   std::vector<std::string> allowed_hostnames;
@@ -30,7 +31,7 @@ struct Settings {
   bool common_name_is_host = false;
   /// Stream::peer_common_name() is the whole subject of the certificate, as RFC 2253 writes it: "CN=name,O=company".
   bool names_whole_subject = false;
-  bool verify_server = true;               ///< when this node connects to others
+  bool verify_server = true;               ///< applies when this node connects to others
   bool verify_server_name = true;          ///< false: any certificate of the authorities will do
   std::vector<std::string> cipher_suites;  ///< for TLS 1.2, with their IANA names
   std::string min_version = "TLS1.2";

@@ -8,9 +8,9 @@ namespace quorate::tls {
 namespace {
 
 constexpr char kHandshakeRecord = 0x16;  // the first byte of TLS; no request in plaintext begins with it
-// A client may send a whole request behind the last bytes of its handshake, while this side still works on them.
-constexpr std::size_t kMostEarlyBytes = 4U << 20;        // of one client
-constexpr std::size_t kMostEarlyBytesOfAll = 64U << 20;  // of all clients of a port
+// A client may send a whole request after the last bytes of its handshake, while this side still works on them.
+constexpr std::size_t kMostEarlyBytes = 4U << 20;        // the limit for one client
+constexpr std::size_t kMostEarlyBytesOfAll = 64U << 20;  // the limit for all clients of a port
 
 }  // namespace
 
@@ -77,7 +77,7 @@ void TlsStream::await_answer() {
 }
 
 void TlsStream::on_step(Session::Progress progress, std::string output) {
-  if (!output.empty()) {  // else the other side has not finished its message, and gets no more time
+  if (!output.empty()) {  // without output the other side has not finished its message, and gets no more time
     await_answer();
     send_below(std::move(output));
   }
@@ -88,7 +88,7 @@ void TlsStream::on_step(Session::Progress progress, std::string output) {
       session_ = handshake_->take_session();
       handshake_.reset();
       if (become_open(State::open)) {
-        receive(take_received());  // also content that came with the last bytes of the handshake
+        receive(take_received());  // content may have come with the last bytes of the handshake
       }
   }
 }

@@ -31,7 +31,7 @@ struct StreamContext {
   const env::Clock& clock;
   Handshakes& handshakes;
   env_posix::ReceiveBlocks& blocks;
-  std::size_t& early_bytes;  ///< that wait for the end of a handshake
+  std::size_t& early_bytes;  ///< the bytes that wait for the end of a handshake
 };
 
 class TlsStream;
@@ -96,7 +96,7 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   void end(env::CloseReason reason, std::string why);
 
   const StreamContext context_;
-  AcceptingOwner* accepting_ = nullptr;  ///< until an accepted stream is open
+  AcceptingOwner* accepting_ = nullptr;  ///< set until an accepted stream is open
   env::StreamEvents* events_ = nullptr;
   std::string remote_;
   State state_;

@@ -19,7 +19,7 @@ class ArrivalTable {
 
   struct Arrival {
     std::uint32_t packet = 0;
-    std::uint32_t row = 0;  ///< of the step
+    std::uint32_t row = 0;  ///< the step's row in the table
   };
   /// The messages that change the replica or get an answer. Valid until the next call.
   [[nodiscard]] std::span<const Arrival> of(std::uint32_t replica, std::uint32_t mail);

@@ -38,7 +38,7 @@ struct Bounds {
   /// of n1 has that change.
   bool begins_with_change = false;
   Budget budget;
-  std::size_t campaigners = kMaxNodes;  ///< only the first so many nodes have election timeouts
+  std::size_t campaigners = kMaxNodes;  ///< only this many nodes, the first ones, have election timeouts
   std::size_t crashing = 0;             ///< the only node that may crash, 1 is the first; 0: any may
   std::size_t entries_per_message = 16;
   /// Memberships that a leader may be asked for.

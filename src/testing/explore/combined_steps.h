@@ -51,7 +51,7 @@ class CombinedSteps {
   std::uint8_t node_ = 0;
   std::vector<Quiet> quiet_;  ///< of this node; the first is that of the world itself
   std::size_t at_ = 0;
-  std::vector<Action> actions_;  ///< of quiet_[at_]
+  std::vector<Action> actions_;  ///< the actions of quiet_[at_]
   std::size_t action_ = 0;       ///< the next one
   World end_;
   std::string violation_;

@@ -20,7 +20,7 @@ struct History {
   /// The first decision at an index, on any node.
   struct Decided {
     consensus::Entry entry;
-    Term term;  ///< of the replica that decided it first
+    Term term;  ///< the term of the replica that decided it first
   };
   struct OpenRead {
     NodeId node;

@@ -36,7 +36,8 @@ class MailTable {
  private:
   struct Set {
     std::vector<std::uint32_t> packets;
-    std::uint64_t marks = 0;  ///< one bit or more a packet; shows quickly that a set is no part of another
+    /// Each packet sets one bit or more; shows quickly that a set is no subset of another.
+    std::uint64_t marks = 0;
   };
 
   StepTable& steps_;

@@ -43,7 +43,7 @@ struct Replica {
   std::uint8_t timers = 0;  ///< one bit per armed TimerKind
   LogIndex commit;
   std::map<std::string, std::string> decided;  ///< cells that this incarnation knows as decided
-  std::uint64_t hash = 0;                      ///< of all of the above
+  std::uint64_t hash = 0;                      ///< the hash of all fields above
   consensus::Role role = consensus::Role::follower;
   /// A measure of progress: most steps increase it.
   std::uint32_t rank = 0;

@@ -25,7 +25,7 @@ enum class InputKind : std::uint8_t {
   deliver,       ///< argument: the packet's number
   confirm,       ///< the oldest unsynced write is durable
   hang,          ///< from now on the disk syncs nothing
-  crash,         ///< with a restart; argument: how many unsynced writes the disk kept
+  crash,         ///< the node restarts at once; argument: how many unsynced writes the disk kept
   propose,       ///< argument: the number of the command
   read,          ///< argument: the read's request id
   reconfigure,   ///< argument: the number of the target

@@ -13,7 +13,7 @@ namespace quorate::explore {
 
 struct Scenario {
   std::vector<std::string> lines;
-  std::string violation;  ///< of the last step, with the names of the scenario
+  std::string violation;  ///< the violation in the last step, with the names of the scenario
 };
 
 /// `path`: the number of the chosen combined step (combined_steps.h) in each world on the way.

@@ -24,7 +24,7 @@ namespace quorate::explore {
 
 struct Progress {
   std::uint64_t states = 0;    ///< distinct worlds found
-  std::uint64_t frontier = 0;  ///< of those, not yet expanded
+  std::uint64_t frontier = 0;  ///< the states that are not expanded yet
   std::uint64_t depth = 0;     ///< events of the longest history so far
   bool shortens = false;       ///< a violation is known, and the search looks for a shortest history
 };
@@ -36,8 +36,8 @@ struct Result {
   std::uint64_t replicas = 0;     ///< distinct states of a single node
   bool exhausted = false;
   std::string violation;              ///< empty: none
-  std::vector<std::string> scenario;  ///< of the violation
-  std::uint64_t events = 0;           ///< in the scenario
+  std::vector<std::string> scenario;  ///< the steps that lead to the violation
+  std::uint64_t events = 0;           ///< the number of events in the scenario
   bool is_shortest = false;           ///< no shorter history within the bounds has a violation
 };
 

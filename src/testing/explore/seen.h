@@ -25,7 +25,7 @@ class Seen {
   struct Origin {
     std::uint32_t parent = 0;
     std::uint16_t step = 0;    ///< number of the combined step in the parent world
-    std::uint16_t events = 0;  ///< from the beginning
+    std::uint16_t events = 0;  ///< the number of events since the beginning
   };
   struct Options {
     std::size_t nodes = 0;

@@ -35,7 +35,7 @@ class StepTable {
   struct Origin {
     std::uint32_t replica = NumberMap::kNone;
     StepInput input;
-    std::uint32_t place = 0;  ///< of a packet: its place among the step's packets
+    std::uint32_t place = 0;  ///< a packet's position among the step's packets
   };
 
   [[nodiscard]] const Model& model() const { return model_; }

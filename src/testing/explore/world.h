@@ -46,9 +46,9 @@ struct Tables {
 
 /// One thing that happens at one node.
 struct Action {
-  std::uint8_t node = 0;  ///< its index
+  std::uint8_t node = 0;  ///< the node's index
   StepInput input;
-  std::uint32_t row = NumberMap::kNone;  ///< of the step, if it is known
+  std::uint32_t row = NumberMap::kNone;  ///< the step's row in the table, if it is known
 };
 
 /// The world in which every node is alive and nothing was sent yet.

@@ -21,15 +21,15 @@ namespace {
 constexpr Duration kScenarioStep = milliseconds(4);
 constexpr Duration kLeastTravel = milliseconds(3);
 constexpr Duration kMostTravel = milliseconds(5);
-constexpr Duration kBetweenMessages = std::chrono::microseconds(100);  // at least, on one link
+constexpr Duration kBetweenMessages = std::chrono::microseconds(100);  // the shortest gap on one link
 constexpr int kSlowFactor = 10;
 constexpr Duration kLeastSync = milliseconds(1);
 constexpr Duration kMostSync = milliseconds(3);
-constexpr Duration kBetweenChanges = milliseconds(5);  // of the members
+constexpr Duration kBetweenChanges = milliseconds(5);  // the gap between two changes of the members
 constexpr Duration kSnapshotTime = milliseconds(15);
-constexpr Duration kSilenceLimit = milliseconds(1000);  // as peer::MeshConfig has it
+constexpr Duration kSilenceLimit = milliseconds(1000);  // the same as in peer::MeshConfig
 constexpr std::uint64_t kIdsOfOneCluster = 1'000'000;
-/// Ids of forwarded writes begin here, behind those of the cluster's messages.
+/// Ids of forwarded writes begin here, after those of the cluster's messages.
 constexpr std::uint64_t kForwardIds = std::uint64_t{1} << 40;
 
 std::vector<std::string> words_of(const std::string& text) {
@@ -368,7 +368,7 @@ void Playground::start(NodeId node) {
   own_cluster().start(node);
   for (const NodeId other : own_cluster().node_ids()) {
     if (other != node) {
-      lose_messages(node, other);  // its earlier connections are gone
+      lose_messages(node, other);  // the node's earlier connections are gone
       connect(node, other);
     }
   }

@@ -29,7 +29,7 @@ namespace quorate::play {
 
 /// The result of a step.
 struct Step {
-  std::string cause;  ///< in the language of testing/scenarios/transcript.h or as a person's action: "fire n1 election"
+  std::string cause;    ///< a command of testing/scenarios/transcript.h, or a person's action: "fire n1 election"
   std::string comment;  ///< the scenario's text before this step
   Duration at{};        ///< virtual time
   std::vector<scenarios::Happening> happenings;
@@ -105,7 +105,8 @@ class Playground : private scenarios::Law {
   struct MemberChange {
     NodeId leader;
     NodeId node;
-    std::optional<consensus::Membership> target;  ///< to ask the leader for; none: the removal is committed
+    /// The membership to ask the leader for; none: the removal is committed.
+    std::optional<consensus::Membership> target;
   };
 
   std::string check(const scenarios::Cluster& cluster, NodeId node, const consensus::Effect& effect) override;

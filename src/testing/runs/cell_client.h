@@ -59,7 +59,7 @@ class CellClient {
   std::map<GroupId, CellField>& fields_;
   std::uint32_t groups_;
   std::optional<CellOperation> current_;
-  GroupId group_;               ///< of the current operation
+  GroupId group_;               ///< the group of the current operation
   std::uint64_t sequence_ = 0;  ///< number of the current operation; answers with another number are late
   bool stopping_ = false;
   CellOperation::Outcome last_outcome_ = CellOperation::Outcome::unknown;

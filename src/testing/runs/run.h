@@ -47,7 +47,7 @@ struct RunSettings {
   Duration safety_phase = std::chrono::milliseconds(2000);
   /// Time limit after healing: every node must take a write, and all replicas must become equal.
   Duration liveness_bound = std::chrono::seconds(4);
-  std::optional<FaultSchedule> faults;         ///< in place of those that the seed draws
+  std::optional<FaultSchedule> faults;         ///< if set, replaces the faults that the seed draws
   std::shared_ptr<const Beginning> beginning;  ///< null: an empty cluster
   const Scenario* scenario = nullptr;          ///< prints what happens; not owned
   /// Called for every fault that has happened. Another run with these `faults` has the same faults.
@@ -66,9 +66,10 @@ struct RoleChange {
 };
 
 struct RunResult {
-  std::string violation;         ///< empty: clean. Otherwise what was broken, with the id of the invariant or checker
-  std::string checker;           ///< that found the violation: an ID such as "I-03", or the name of a history checker
-  std::uint64_t trace_hash = 0;  ///< of all events, and of the replicas and stores at the end
+  std::string violation;  ///< empty: clean. Otherwise what was broken, with the id of the invariant or checker
+  /// Names what found the violation: an invariant's ID such as "I-03", or a history checker.
+  std::string checker;
+  std::uint64_t trace_hash = 0;  ///< the hash of all events, and of the replicas and stores at the end
   std::uint64_t events = 0;
   std::uint64_t acknowledged = 0;
   std::uint64_t unknown = 0;
@@ -79,7 +80,7 @@ struct RunResult {
   bool was_restored = false;  ///< the cluster was lost at the end, and restored from its backup
   FaultCounts faults{};
   std::map<std::string_view, std::uint64_t> trace_points;  ///< trace events by name
-  std::set<RoleChange> role_changes;                       ///< of any replica
+  std::set<RoleChange> role_changes;                       ///< the changes that any replica made
   std::set<std::string_view> invariants;                   ///< IDs of those that checked every step
 };
 

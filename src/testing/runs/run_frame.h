@@ -86,7 +86,7 @@ class RunFrame : public ReplicaObserver, public TraceSink, public Faults::Listen
   std::vector<std::unique_ptr<Invariant>> invariants_;
   Cluster cluster_;
   Faults faults_;
-  Hasher states_;  ///< of the stores at the end, if the run compares them
+  Hasher states_;  ///< the hash of the stores at the end, if the run compares them
 
  private:
   void look(std::uint64_t);

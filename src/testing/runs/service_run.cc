@@ -210,7 +210,8 @@ class ServiceRun final : public RunFrame {
   const ServiceWorkload& workload_;
   std::vector<Client> clients_;
   std::vector<ServiceOperation> done_;
-  std::map<GroupId, std::map<LogIndex, Buffer>> commands_;  ///< as some replica executed them
+  /// The command that the first replica executed at each index.
+  std::map<GroupId, std::map<LogIndex, Buffer>> commands_;
 };
 
 }  // namespace

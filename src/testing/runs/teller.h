@@ -63,7 +63,7 @@ class Teller {
   std::uint32_t groups_;
   scenarios::Lanes lanes_;
   std::string when_;
-  std::map<ReplicaName, std::deque<consensus::Persist>> writes_;  ///< not durable yet
+  std::map<ReplicaName, std::deque<consensus::Persist>> writes_;  ///< the writes that are not durable yet
   std::map<ReplicaName, Kept> kept_;
 };
 

@@ -88,7 +88,7 @@ class Telling {
   const Lanes::Print& print_;
   Transcript transcript_;
   std::optional<Lanes> lanes_;
-  std::map<NodeId, std::string> disks_;  ///< as last shown
+  std::map<NodeId, std::string> disks_;  ///< the text that was last shown for each disk
 };
 
 }  // namespace

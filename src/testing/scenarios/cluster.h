@@ -125,7 +125,7 @@ class Cluster {
   bool shows_timers = false;
   Law* law = nullptr;                  ///< checked for every effect
   std::deque<SnapshotTask> snapshots;  ///< requested by leaders
-  bool carries_snapshots = false;      ///< if settle() also sends snapshots
+  bool carries_snapshots = false;      ///< true if settle() also sends snapshots
 
   /// Everything since the last call.
   [[nodiscard]] std::vector<Happening> take_happenings() { return std::exchange(happenings_, {}); }

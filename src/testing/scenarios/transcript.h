@@ -10,7 +10,7 @@
 // - preload n1 term 2 [vote n2] log 1:x 2:y: before start: n1's disk: the protocol's small state in its own words, then
 //   term:payload from index 1; the payload members=n1,n2 makes a configuration entry
 // - start [n1..], restart n1 [uncertain], crash n1 [keep K]
-// - damage n1 keep P [forgets]: n1 is down; its disk loses the entries behind P, and its term and vote
+// - damage n1 keep P [forgets]: n1 is down; its disk loses the entries after P, and its term and vote
 // - fire n1 election|heartbeat|notice|retry, up n1 n2, down n1 n2 (n1 learns that the link to n2 works, or not)
 // - in protocols without a log: propose n1 k=x, read n1 k, damage n1 cell k, damage n1 all
 // - propose n1 x y, propose-for n2 n1 x (a client of n2 waits), read n1 r, transfer n1 n2

@@ -27,8 +27,8 @@ inline constexpr std::uint64_t kSectorBytes = 512;  ///< written as a whole or n
 struct DiskCounters {
   std::uint64_t syncs = 0;
   std::uint64_t bytes_written = 0;
-  std::uint64_t sectors_lost = 0;  ///< of unsynced writes, in power losses
-  std::uint64_t sectors_kept = 0;  ///< of unsynced writes, in power losses
+  std::uint64_t sectors_lost = 0;  ///< unsynced sectors that power losses dropped
+  std::uint64_t sectors_kept = 0;  ///< unsynced sectors that power losses kept
   std::uint64_t torn_writes = 0;   ///< writes of which some sectors were kept and some lost
   std::uint64_t names_lost = 0;
 };
@@ -104,7 +104,7 @@ class Disk : public env::FileSystem {
   struct NameChange {
     std::string remove;             ///< empty: none
     std::string add;                ///< empty: none
-    std::shared_ptr<Content> file;  ///< of `add`
+    std::shared_ptr<Content> file;  ///< set only for `add`
   };
   using Names = std::map<std::string, std::shared_ptr<Content>, std::less<>>;
 
@@ -135,7 +135,7 @@ class Disk : public env::FileSystem {
   /// An unfinished asynchronous call.
   struct Pending {
     std::shared_ptr<Content> file;
-    std::string path;  ///< for prepare_async
+    std::string path;  ///< set only for prepare_async
     std::uint64_t offset = 0;
     std::uint64_t size = 0;
     enum class Kind : std::uint8_t { write, read, prepare } kind = Kind::write;

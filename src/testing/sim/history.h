@@ -41,14 +41,14 @@ struct Operation {
   OperationKind kind = OperationKind::put;
   OperationOutcome outcome = OperationOutcome::unknown;
   Instant invoked{};
-  Instant returned{};  ///< of operations with outcome ok or refused
+  Instant returned{};  ///< set if the outcome is ok or refused
   std::string key;
   std::string end;    ///< ranges and deletes
   std::string value;  ///< unique among all writes of a run
   std::string other;  ///< second key of a compare_and_put
   std::int64_t argument =
       0;  ///< expected mod_revision, asked revision, lease id; 1: a delete that asks for the previous values
-  std::int64_t revision = 0;  ///< of the answer's header
+  std::int64_t revision = 0;  ///< the revision in the answer's header
   AnswerFields answer;
 };
 
@@ -85,7 +85,7 @@ struct WatchRecord {
   std::vector<std::pair<std::size_t, std::int64_t>> progress;  ///< (events received before, promised revision)
   bool compacted = false;                                      ///< ended by a compaction, which is legal
   std::int64_t compact_revision = 0;
-  bool alive_at_end = false;  ///< then the watcher must have received everything
+  bool alive_at_end = false;  ///< if true, the watcher must have received everything
 };
 
 /// A revision that a member showed to a watching client.

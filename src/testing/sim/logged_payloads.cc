@@ -71,7 +71,8 @@ std::map<LogIndex, LoggedPayload> logged_payloads(Disk& disk, GroupId group) {
   for (const auto& [sequence, segment] : segments) {
     Collector collector(segment.path, group, found);
     const storage::ScanEnd end = storage::scan_segment(segment.bytes, {segment.log_id, sequence}, {}, collector);
-    const bool has_frames = end.offset > storage::kSegmentHeaderBytes;  // else it is only the next segment
+    // A segment without frames is only prepared as the next one.
+    const bool has_frames = end.offset > storage::kSegmentHeaderBytes;
     for (auto& [index, payload] : found) {
       payload.is_in_last_batch =
           has_frames ? payload.path == segment.path && payload.offset >= end.last_batch : payload.is_in_last_batch;

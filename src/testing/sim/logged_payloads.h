@@ -15,8 +15,8 @@
 namespace quorate::sim {
 
 struct LoggedPayload {
-  Term term;         ///< of the entry
-  std::string path;  ///< of the file
+  Term term;         ///< the entry's term
+  std::string path;  ///< the segment's file
   std::uint64_t offset = 0;
   std::uint32_t size = 0;
   consensus::EntryKind kind = consensus::EntryKind::noop;

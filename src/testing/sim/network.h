@@ -25,7 +25,7 @@ struct NetworkCounters {
   std::uint64_t lost = 0;
   std::uint64_t duplicated = 0;
   std::uint64_t reordered = 0;
-  std::uint64_t blocked = 0;   ///< by a partition
+  std::uint64_t blocked = 0;   ///< stopped by a partition
   std::uint64_t replayed = 0;  ///< an old chunk of the same direction was delivered again much later
   std::uint64_t corrupted = 0;
   std::uint64_t resets = 0;
@@ -76,8 +76,8 @@ class Network {
   struct Side {
     Owner owner;
     env::StreamEvents* events = nullptr;  ///< null: not accepted yet, closed or dead
-    bool closed = false;                  ///< by its user, or because the incarnation ended
-    Instant last_arrival{};               ///< of the data to this side; keeps the order
+    bool closed = false;                  ///< its user has closed it, or the incarnation has ended
+    Instant last_arrival{};               ///< when the last data arrives at this side; later data arrives after it
   };
   struct Link {
     Side sides[2];

@@ -112,7 +112,7 @@ class Node {
   [[nodiscard]] Instant now() const;
 
   ClockBehaviour clock;
-  storage::MemoryStoreBehaviour engine;  ///< for incarnations that start from now on
+  storage::MemoryStoreBehaviour engine;  ///< applies to incarnations that start from now on
 
  private:
   struct Process;
@@ -136,7 +136,7 @@ class Node {
   std::unique_ptr<NodeDirectory> impostor_;  ///< null: the current incarnation, if any, uses the node's own directory
   std::uint32_t incarnations_ = 0;           ///< including impostors; every end counts as well
   peer::ProcessInstance last_instance_;
-  NodeSettings own_settings_;  ///< of the last started incarnation
+  NodeSettings own_settings_;  ///< the settings of the last started incarnation
   std::unique_ptr<Process> process_;
 };
 

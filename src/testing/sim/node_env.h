@@ -20,7 +20,7 @@ namespace quorate::sim {
 
 /// How a node's clocks differ from the simulator's time.
 struct ClockBehaviour {
-  std::int64_t drift_per_million = 0;  ///< of the monotonic clock's rate
+  std::int64_t drift_per_million = 0;  ///< the error in the monotonic clock's rate
   std::int64_t wall_offset_ms = 0;     ///< may jump at any time
 };
 

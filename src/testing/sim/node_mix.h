@@ -29,8 +29,8 @@ class NodeMix {
   const NodeSettings& settings_;
   Random random_;
   const Version old_version_;
-  std::vector<Version> versions_;  ///< of each node's last incarnation, by node
-  std::uint32_t last_node_ = 0;    ///< it will be the last to get the new version; 0: all nodes have it for good
+  std::vector<Version> versions_;  ///< the version of each node's last incarnation
+  std::uint32_t last_node_ = 0;    ///< this node is the last to get the new version; 0: all nodes have it for good
 };
 
 }  // namespace quorate::sim

@@ -26,7 +26,7 @@ struct MixSettings {
 struct NodeSettings {
   std::uint32_t node_count = 3;
   std::uint32_t group_count = 3;
-  std::vector<quorum::VoterWeight> weights;  ///< of all nodes; empty: majorities decide
+  std::vector<quorum::VoterWeight> weights;  ///< the weights of all nodes; empty: majorities decide
   Version version = kNewestVersion;
   MixSettings mix;
   consensus::CoreFactory factory;
@@ -41,7 +41,7 @@ struct NodeSettings {
   std::uint64_t log_catch_up_entries = 1'000'000;
   Duration away_after{};
   std::size_t max_uncommitted_bytes = 64U << 20;
-  std::uint64_t execution_slice_work = 2048;  ///< as HostConfig's
+  std::uint64_t execution_slice_work = 2048;  ///< see HostConfig
   group::SnapshotLimits snapshots;
   std::uint64_t snapshot_bytes_per_second = 0;
   Duration scrub_interval{};  ///< 0: never

@@ -64,7 +64,7 @@ class ZnodeTestClient final : public service::ZnodeClient {
 
  private:
   enum class Asked : std::uint8_t {
-    own_node,  ///< the results of the writes before a reconnection
+    own_node,  ///< reads the client's own node, to learn which writes succeeded before it reconnected
     create_own,
     set_own,
     get_own,

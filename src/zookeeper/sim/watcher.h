@@ -30,7 +30,7 @@ namespace quorate::sim {
 
 class ZnodeWatcher {
  public:
-  /// A random request on the nodes: a read, or also a watch or a change. on_answer() must get its answer.
+  /// Returns a random read. Unless `only_reads`, it may also be a watch or a write. on_answer() must get its answer.
   [[nodiscard]] std::pair<znode::Operation, std::string> next_request(Random& random, bool only_reads);
 
   // These return an empty text, or what was wrong.

@@ -57,7 +57,7 @@ class Http1Parser {
   std::string head_;
   bool has_head_ = false;
   std::size_t body_left_ = 0;
-  std::optional<ChunkedBody> chunks_;  ///< if the body comes in chunks
+  std::optional<ChunkedBody> chunks_;  ///< set if the body comes in chunks
   int status_ = 0;
   bool keeps_alive_ = true;
   bool is_http_1_0_ = false;

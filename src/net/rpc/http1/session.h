@@ -54,9 +54,9 @@ class Http1Session {
   HttpHandler& handler_;
   Output& output_;
   Http1Parser parser_;
-  std::shared_ptr<Responder> responder_;  ///< for the request that the handler has
+  std::shared_ptr<Responder> responder_;  ///< answers the request that the handler has
   std::string waiting_;                   ///< bytes after that request
-  std::shared_ptr<WebSocket> socket_;     ///< after an upgrade
+  std::shared_ptr<WebSocket> socket_;     ///< set after an upgrade
   std::string out_;
   bool is_head_request_ = false;
   bool keeps_alive_ = true;
@@ -65,7 +65,8 @@ class Http1Session {
   bool is_calling_ = false;    ///< true inside receive(), where a flush follows anyway
   bool is_closing_ = false;
   bool is_draining_ = false;
-  Instant waits_since_;  ///< for the rest of a request, for the next one, or for the client to read
+  /// The session waits for the rest of a request, for the next one, or for the client to read.
+  Instant waits_since_;
   std::size_t unsent_ = 0;
 };
 

@@ -64,7 +64,7 @@ void Http2Session::resume_producers() {
     auto& waiting = !await_room_.empty() && has_room() ? await_room_ : await_output_;
     const auto first = waiting.begin();
     ServerCall& call = *call_of(first->second);
-    if (unsent_bytes_of(call) > kResumeBelowBytes) {  // it has sent more, or the connection is full now
+    if (unsent_bytes_of(call) > kResumeBelowBytes) {  // the call has sent more, or the connection is full now
       waiting.erase(first);
       await_connection(call);
       continue;
@@ -134,7 +134,7 @@ void Http2Session::deliver_held() {
     resumed_.erase(resumed_.begin());
     call.is_resumed_ = false;
     if (call.holds_messages()) {
-      continue;  // it was paused again
+      continue;  // the call was paused again
     }
     call.waits_since_ = now_;
     take_data(call, std::exchange(call.held_, {}));

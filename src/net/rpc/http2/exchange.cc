@@ -45,7 +45,7 @@ void Http2Session::begin_exchange(ServerCall& call) {
 void Http2Session::take_body(ServerCall& call, ByteView bytes) {
   std::string& body = call.http_->request.body;
   if (call.is_finished_) {
-    return;  // it was refused
+    return;  // the request was refused
   }
   if (body.size() + bytes.size() > limits_.max_http_body_bytes ||
       held_bytes_ + bytes.size() > limits_.max_partial_bytes) {

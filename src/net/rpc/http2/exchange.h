@@ -32,7 +32,7 @@ class Http2Exchange final : public HttpResponder {
   /// The stream has ended.
   void forget();
 
-  HttpRequest request;  ///< until the handler gets it
+  HttpRequest request;  ///< kept here until the handler gets it
 
  private:
   Http2Session& session_;

@@ -158,24 +158,26 @@ class Http2Session {
   AbuseGuard guard_;
   Instant now_;
   std::vector<std::unique_ptr<ServerCall>> calls_;
-  std::size_t queued_total_ = 0;      ///< bytes of answers that wait in the calls
-  std::size_t held_bytes_ = 0;        ///< bytes of incomplete messages and of ServerCall::kept_bytes_, of all calls
-  std::size_t lent_bytes_ = 0;        ///< ServerCall::lent_bytes_ of all calls
-  std::size_t header_bytes_ = 0;      ///< ServerCall::header_bytes_ of all calls
-  std::size_t served_calls_ = 0;      ///< calls that began and that end by themselves
-  std::size_t unpacked_bytes_ = 0;    ///< ServerCall::unpacked_bytes_ of all calls
-  std::ptrdiff_t unpack_budget_ = 0;  ///< for MessageReader::unpack(); each flush renews it
+  std::size_t queued_total_ = 0;    ///< bytes of answers that wait in the calls
+  std::size_t held_bytes_ = 0;      ///< bytes of incomplete messages and of ServerCall::kept_bytes_, of all calls
+  std::size_t lent_bytes_ = 0;      ///< ServerCall::lent_bytes_ of all calls
+  std::size_t header_bytes_ = 0;    ///< ServerCall::header_bytes_ of all calls
+  std::size_t served_calls_ = 0;    ///< calls that began and that end by themselves
+  std::size_t unpacked_bytes_ = 0;  ///< ServerCall::unpacked_bytes_ of all calls
+  /// The work that MessageReader::unpack() may still do; each flush renews it.
+  std::ptrdiff_t unpack_budget_ = 0;
   // Stream ids, in the order in which the calls came
-  std::set<std::int32_t> compressed_;  ///< their messages are unpacked later
+  std::set<std::int32_t> compressed_;  ///< streams whose messages are unpacked later
   std::set<std::int32_t> resumed_;     ///< the next flush delivers their messages
-  std::set<std::int32_t> waiting_;     ///< they begin later
+  std::set<std::int32_t> waiting_;     ///< streams whose calls begin later
   // Streams whose producers wait, by ServerCall::congestion_. A call whose own queue is long is in neither: send_data()
   // adds it when the queue is short. So nobody searches for the calls that may continue.
-  std::map<std::uint64_t, std::int32_t> await_output_;  ///< until the socket has taken most bytes
-  std::map<std::uint64_t, std::int32_t> await_room_;    ///< also until has_room()
+  /// Streams that wait until the socket has taken most bytes.
+  std::map<std::uint64_t, std::int32_t> await_output_;
+  std::map<std::uint64_t, std::int32_t> await_room_;  ///< streams that also wait until has_room()
   std::uint64_t last_congestion_ = 0;
   Instant checked_;              ///< when check_timeouts() was last called, or a stall was noticed
-  std::string_view end_reason_;  ///< of calm_down()
+  std::string_view end_reason_;  ///< the reason that calm_down() was given
   bool is_broken_ = false;       ///< nghttp2 gave up: nothing can be sent any more
   bool is_closing_ = false;      ///< closes when the queued bytes are written
   bool is_draining_ = false;     ///< GOAWAY was sent; the client closes the connection when its last call has ended

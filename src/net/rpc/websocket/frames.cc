@@ -8,7 +8,7 @@ namespace {
 
 constexpr std::size_t kFixedHeadBytes = 2;
 constexpr std::size_t kMaskBytes = 4;
-constexpr std::size_t kMaxShortLength = 125;  // also the most that a control frame has
+constexpr std::size_t kMaxShortLength = 125;  // also the longest payload of a control frame
 constexpr std::size_t kLengthIn2Bytes = 126;
 constexpr std::size_t kLengthIn8Bytes = 127;
 

@@ -40,9 +40,9 @@ class FrameReader {
   [[nodiscard]] bool is_control() const { return opcode() >= Opcode::close; }
 
   std::size_t max_message_bytes_;
-  std::string head_;  ///< of the current frame; it ends with the mask
+  std::string head_;  ///< the head of the current frame, which ends with the mask
   std::uint64_t length_ = 0;
-  std::uint64_t taken_ = 0;  ///< of the frame's length
+  std::uint64_t taken_ = 0;  ///< the bytes of the frame's payload that were read
   std::string message_;
   std::string control_;  ///< a control frame may come between the frames of a message
   bool is_in_message_ = false;

@@ -67,9 +67,10 @@ class DiskFaults {
   struct Patient {
     bool is_ill = false;
     std::optional<ErrorCode> refused_with;  ///< since this incarnation began
-    bool is_corrupted = false;              ///< until the next start
-    bool was_damaged = false;               ///< in this run
-    bool is_in_repair = false;              ///< as last seen; a node that is down may have been repaired before
+    bool is_corrupted = false;              ///< true until the node's next start
+    bool was_damaged = false;               ///< true if the disk was ever damaged in this run
+    /// The last known state; a node that is down may have been repaired since it was seen.
+    bool is_in_repair = false;
   };
 
   /// True if `are` is true for every running node.

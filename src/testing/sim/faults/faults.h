@@ -36,7 +36,8 @@ class Faults {
     /// The fault has happened. The event has everything that a schedule needs to repeat it.
     virtual void on_fault_event(const FaultEvent& event) = 0;
     virtual void on_backup(Result<Backup> backup) = 0;
-    [[nodiscard]] virtual std::uint32_t current_leader() const = 0;  ///< of some group, 0 if there is none
+    /// The leader of some group; 0: there is none.
+    [[nodiscard]] virtual std::uint32_t current_leader() const = 0;
   };
 
   /// Draws the faults from `random`, unless there is a schedule.
@@ -107,7 +108,7 @@ class Faults {
   Random random_;
   Listener& listener_;
   std::optional<FaultSchedule> schedule_;
-  std::vector<Fault> enabled_;  ///< if there is no schedule
+  std::vector<Fault> enabled_;  ///< the faults to draw from if there is no schedule
   FaultEvent event_;            ///< the current one
   bool has_struck_ = false;     ///< the current event had an effect
   std::size_t next_detail_ = 0;

@@ -8,7 +8,8 @@
 namespace quorate::sim {
 namespace {
 
-constexpr Duration kRestartDelay = std::chrono::milliseconds(50);  ///< for a node that stopped itself
+/// A node that stopped itself starts again after this time.
+constexpr Duration kRestartDelay = std::chrono::milliseconds(50);
 
 }  // namespace
 

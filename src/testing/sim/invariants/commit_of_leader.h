@@ -44,8 +44,9 @@ class CommitOfLeader : public Invariant {
   }
 
  private:
-  std::map<ReplicaName, Term> leads_;                      ///< in which term; none: it does not lead
-  std::map<GroupId, std::map<Term, LogIndex>> committed_;  ///< by the leaders of each term
+  std::map<ReplicaName, Term> leads_;  ///< the term in which each replica leads; none: it does not lead
+  /// The index that the leader of each term has committed.
+  std::map<GroupId, std::map<Term, LogIndex>> committed_;
 };
 
 }  // namespace quorate::sim

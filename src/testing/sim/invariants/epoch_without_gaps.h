@@ -19,7 +19,7 @@ class EpochWithoutGaps : public Invariant {
     if (persist == nullptr) {
       return {};
     }
-    EntryId last;  // of this write
+    EntryId last;  // the last entry of this write so far
     for (const consensus::PersistOp& op : persist->ops) {
       const auto* put = std::get_if<consensus::Put>(&op);
       if (put == nullptr) {

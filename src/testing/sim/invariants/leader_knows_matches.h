@@ -56,7 +56,7 @@ class LeaderKnowsMatches : public Invariant {
   }
 
   const Ledger& ledger_;
-  std::map<ReplicaName, Term> terms_;  ///< of live replicas, when they were last looked at
+  std::map<ReplicaName, Term> terms_;  ///< the last known term of each live replica
 };
 
 }  // namespace quorate::sim

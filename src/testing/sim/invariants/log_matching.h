@@ -21,7 +21,7 @@ class LogMatching : public Invariant {
     if (persist == nullptr) {
       return {};
     }
-    EntryId last;  // of this write
+    EntryId last;  // the last entry of this write so far
     for (const consensus::PersistOp& op : persist->ops) {
       const auto* put = std::get_if<consensus::Put>(&op);
       if (put == nullptr) {
@@ -45,7 +45,7 @@ class LogMatching : public Invariant {
  private:
   using Key = std::tuple<GroupId, LogIndex, Term>;
   const Ledger& ledger_;
-  std::map<Key, Term> previous_;  ///< of each entry that anybody ever wrote: the term of the one before it
+  std::map<Key, Term> previous_;  ///< for each entry that was ever written, the term of the entry before it
 };
 
 }  // namespace quorate::sim

@@ -47,7 +47,7 @@ class OneValuePerIndex : public Invariant {
 
  private:
   const Ledger& ledger_;
-  std::map<ReplicaName, LogIndex> committed_;  ///< in this incarnation
+  std::map<ReplicaName, LogIndex> committed_;  ///< each replica's commit index in its present incarnation
   std::map<std::pair<GroupId, LogIndex>, std::pair<std::uint64_t, Term>> decided_;
 };
 

@@ -77,8 +77,8 @@ class PromiseKept : public Invariant {
     Ballot ballot;
   };
   struct Promises {
-    std::map<std::string, Ballot> told;  ///< for each cell, the highest promise that has left
-    WriteSeq durable;                    ///< in this incarnation
+    std::map<std::string, Ballot> told;  ///< for each cell, the highest promise that was sent
+    WriteSeq durable;                    ///< the last durable write of this incarnation
     std::deque<Held> held;
   };
   static void release(Promises& promises) {

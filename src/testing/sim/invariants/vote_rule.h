@@ -85,7 +85,7 @@ class VoteRule : public Invariant {
   };
   struct Given {
     std::map<Term, NodeId> told;
-    WriteSeq durable;  ///< in this incarnation
+    WriteSeq durable;  ///< the last durable write of this incarnation
     std::deque<Held> held;
     std::set<std::pair<Term, NodeId>> compared;  ///< terms and candidates
   };
