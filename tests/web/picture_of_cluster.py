@@ -46,7 +46,7 @@ def work(cluster, is_over):
     clients = itertools.cycle([Client(node.endpoint) for node in cluster.nodes])
     client = next(clients)
     number = 0
-    while not is_over.wait(0.02 if number // 500 % 3 else 0.005):
+    while not is_over.wait(0.25 if number // 100 % 3 else 0.15):  # so few that their messages can be told apart
         number += 1
         try:
             client.put(f"orders/{number % 400}".encode(), b"x" * 200, timeout=1)
