@@ -1,7 +1,6 @@
 #pragma once
 // The flags of `quorate serve`: all flags of etcd 3.7, some that older tools still use, and a few of Quorate's own.
-// Each row says what the flag does here. docs/reference/configuration.md is generated from this table
-// (flag_table_test.cc).
+// Each row says what the flag does here. `./dev fix references` writes docs/reference/flags.md from them.
 
 #include <functional>
 #include <span>

@@ -1,0 +1,102 @@
+#!/usr/bin/python3
+"""Writes the references in docs/reference from the program: its help texts, and /metrics of a running cluster."""
+
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
+
+from processes import BINARY, ROOT, Cluster, free_ports  # noqa: E402
+
+FOLDER = ROOT / "docs/reference"
+GENERATED = "<!-- Written from the program by `./dev fix references`. -->"
+OPTION = re.compile(r"^  -.*\n(?: {10,}.*\n)*", re.M)  # with the lines that continue it
+#: The title of each part of the metrics, and how their names begin. The last part has all others.
+METRIC_PARTS = {"Quorate's own": ("quorate_",), "With etcd's names": ("etcd_", "grpc_"),
+                "The process": ("process_", "go_", "os_", "promhttp_"), "With ZooKeeper's names": ("",)}
+
+
+def output_of(*words):
+    return subprocess.run([BINARY, *words], check=True, capture_output=True, text=True).stdout
+
+
+def page(title, *parts):
+    return "\n\n".join([f"# {title}", GENERATED, *parts]) + "\n"
+
+
+def block(text):
+    return "```text\n" + re.sub(r" +$", "", text.strip("\n"), flags=re.M) + "\n```"
+
+
+def table(titles, rows):
+    cells = [[cell.replace("|", "\\|") for cell in row] for row in rows]
+    return "\n".join("| " + " | ".join(row) + " |" for row in [titles, ["---"] * len(titles), *cells])
+
+
+def helps_of(command):
+    """The command with its help, and then each of its subcommands."""
+    text = output_of(*command, "--help")
+    yield command, text
+    for name in re.findall(r"^  ([a-z-]+) ", text.partition("\nSubcommands:\n")[2], re.M):
+        yield from helps_of([*command, name])
+
+
+def commands():
+    overview = output_of("--help")
+    connection = [option for option in OPTION.findall(output_of("status", "--help")) if re.search(r"\$ETCDCTL_(?!ENDPOINTS)", option)]
+    parts = [block(overview), "## Connection flags", "Commands that connect to a cluster take these flags of `etcdctl`, or its variables.",
+             block("".join(connection))]
+    for name in re.findall(r"^  quorate ([a-z-]+)", overview, re.M):
+        for command, text in helps_of([name]) if name != "version" else []:
+            text = text.replace(connection[0], "  the connection flags\n")
+            text = OPTION.sub(lambda option: "" if option[0] in connection or "-h,--help" in option[0] else option[0], text)
+            parts += ["#" * (len(command) + 1) + " quorate " + " ".join(command), block(re.sub(r"\nOptions:\n(?!  )", "", text))]
+    return page("Commands", *parts)
+
+
+def flags():
+    acting, no_effect, refused = re.split(r"^\n[A-Z].*:\n\n", output_of("serve", "--help-all"), flags=re.M)
+
+    def rows(text):
+        found = re.findall(r"^(--\S+)(?: \((.*)\))?\n +(.*)", text, re.M)
+        return [[f"`{name}`", default and f"`{default}`", meaning] for name, default, meaning in found]
+
+    return page("Flags of `quorate serve`",
+                "Each flag is also a variable and a key of the YAML file: see [configuration.md](configuration.md).",
+                "## Flags that act", table(["flag", "default", "what it does"], rows(acting)),
+                "## Accepted without effect",
+                "They only tune etcd. A value that is not the default is named in one warning when the node starts.",
+                table(["flag", "default", "here"], rows(no_effect)),
+                "## Refused", "Ignoring them would cost security or data. With a value that is not the default the node does not start.",
+                table(["flag", "default", "why, and what to do"], rows(refused)))
+
+
+def metrics():
+    with tempfile.TemporaryDirectory() as folder:
+        with Cluster(pathlib.Path(folder) / "c", extra_flags=["--metrics=extensive", "--enable-distributed-tracing"]) as cluster:
+            for node, port in zip(cluster.nodes, free_ports(len(cluster.nodes))):
+                node.extra_flags = [f"--zookeeper-listen=127.0.0.1:{port}"]
+            cluster.start().wait_linked()
+            text = "".join(node.get("/metrics")[1] for node in cluster.nodes)
+        with Cluster(pathlib.Path(folder) / "r", size=1, consensus="paxos") as register:
+            text = register.start().nodes[0].get("/metrics")[1] + text
+    meanings = dict(re.findall(r"^# HELP (\S+) (.*)", text, re.M))
+    left = dict(sorted(re.findall(r"^# TYPE (\S+) (\S+)", text, re.M)))
+    parts = []
+    for title, prefixes in METRIC_PARTS.items():
+        names = [name for name in left if name.startswith(prefixes)]
+        parts += [f"## {title}", table(["metric", "type", "meaning"], [[f"`{name}`", left.pop(name), meanings[name]] for name in names])]
+    return page("Metrics", "`/metrics` of a healthy member has these; some need ZooKeeper's API, the register, `--metrics=extensive` or traces.\n"
+                "A few measure something else than in [etcd](../operating/operations.md#metrics-and-alerts) or in\n"
+                "[ZooKeeper](../zookeeper/README.md#metrics).", *parts)
+
+
+REFERENCES = {"commands.md": commands, "flags.md": flags, "metrics.md": metrics}
+
+if __name__ == "__main__":
+    for file_name, make in REFERENCES.items():
+        (FOLDER / file_name).write_text(make())
+        print("wrote", (FOLDER / file_name).relative_to(ROOT))
