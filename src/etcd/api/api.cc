@@ -5,13 +5,13 @@
 #include <charconv>
 
 #include "base/assert.h"
-#include "etcd/api/auth_service.h"
-#include "etcd/api/health_service.h"
-#include "etcd/api/keep_alive_stream.h"
-#include "etcd/api/large_answers.h"
 #include "etcd/api/recipes/recipe_service.h"
-#include "etcd/api/snapshot_service.h"
-#include "etcd/api/watch_stream.h"
+#include "etcd/api/services/auth_service.h"
+#include "etcd/api/services/health_service.h"
+#include "etcd/api/services/keep_alive_stream.h"
+#include "etcd/api/services/large_answers.h"
+#include "etcd/api/services/snapshot_service.h"
+#include "etcd/api/services/watch_stream.h"
 #include "etcd/store/validate.h"
 
 namespace quorate::etcd {

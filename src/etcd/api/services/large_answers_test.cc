@@ -1,6 +1,6 @@
 // Range responses that are made while they are sent: one message for the client, one piece at a time for the server.
 
-#include "etcd/api/large_answers.h"
+#include "etcd/api/services/large_answers.h"
 
 #include "etcd/api/api_fixture_for_test.h"
 

@@ -1,4 +1,4 @@
-#include "etcd/api/snapshot_service.h"
+#include "etcd/api/services/snapshot_service.h"
 
 #include <algorithm>
 #include <array>

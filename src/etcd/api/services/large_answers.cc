@@ -1,4 +1,4 @@
-#include "etcd/api/large_answers.h"
+#include "etcd/api/services/large_answers.h"
 
 #include <algorithm>
 #include <array>

@@ -1,6 +1,6 @@
 // Watch streams against etcd's rules: ids, refusals, events, fragments, progress, endings.
 
-#include "etcd/api/watch_stream.h"
+#include "etcd/api/services/watch_stream.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "etcd/api/auth_service.h"
+#include "etcd/api/services/auth_service.h"
 
 #include <algorithm>
 #include <array>

@@ -1,7 +1,7 @@
 // Maintenance.Snapshot: a whole file in pieces, as fast as the client reads. A snapshot that ends early frees
 // everything.
 
-#include "etcd/api/snapshot_service.h"
+#include "etcd/api/services/snapshot_service.h"
 
 #include <deque>
 #include <map>

@@ -1,4 +1,4 @@
-#include "etcd/api/keep_alive_stream.h"
+#include "etcd/api/services/keep_alive_stream.h"
 
 #include <array>
 

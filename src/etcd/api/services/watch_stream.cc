@@ -1,4 +1,4 @@
-#include "etcd/api/watch_stream.h"
+#include "etcd/api/services/watch_stream.h"
 
 #include <algorithm>
 #include <array>

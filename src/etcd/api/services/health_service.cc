@@ -1,4 +1,4 @@
-#include "etcd/api/health_service.h"
+#include "etcd/api/services/health_service.h"
 
 #include <algorithm>
 #include <utility>
