@@ -1,6 +1,6 @@
 #include "etcd/api/admission.h"
 
-#include "etcd/api/api.h"
+#include "etcd/api/services/handlers.h"
 #include "etcd/api/token_user.h"
 
 namespace quorate::etcd {
@@ -18,42 +18,59 @@ std::string_view token_of(const rpc::Call& call) {
   return token;
 }
 
-/// These calls are checked on the newest state, so their token must be valid in that state. Calls with keys need no
-/// read round for that: they carry the revision of their token's state, and are refused if it is old.
-bool needs_newest_token(MethodId method) {
-  using enum MethodId;
-  const bool is_about_users = method >= auth_enable && method <= role_revoke_permission;
-  return is_about_users || is_member_change(method) || method == move_leader || method == compact || method == alarm ||
-         method == lease_grant || method == lease_revoke || method == lease_time_to_live || method == lease_leases;
+template <Admission::Wait Waited>
+void on_state(Request& request, const service::Answer& answer) {
+  // The service knows what a member may answer that has not caught up.
+  const bool lags =
+      answer.outcome == service::Outcome::waits_for_leader || answer.outcome == service::Outcome::catching_up;
+  if (answer.outcome == service::Outcome::ok || (Waited == Admission::Wait::catch_up && lags)) {
+    request.took = {};
+    admit(request, Waited);
+  } else {
+    request.fail(answer);
+  }
 }
 
-/// These calls tell why a member does not serve, so they never wait for it.
-bool is_diagnosis(MethodId method) {
-  return method == MethodId::membership_describe || method == MethodId::health_check ||
-         method == MethodId::health_watch || method == MethodId::health_list;
+void call_handler(Request& request, const service::Answer& /*verdict*/) { method_of(request.call).handler(request); }
+
+/// Calls the handler in the step in which the Authorizer allows the client to see `subject`.
+void authorize(Request& request, service::Authorizer::Subject subject) {
+  service::Authorizer& authorizer = *request.group.authorizer;
+  if (authorizer.must_wait(subject)) {
+    request.ask(call_handler,
+                [&](Request& kept, service::AnswerTo to) { return authorizer.admit(subject, kept.client, to); });
+    return;
+  }
+  const service::Answer verdict = authorizer.check(subject, request.client);
+  verdict.outcome == service::Outcome::ok ? call_handler(request, verdict) : request.fail(verdict);
 }
 
 }  // namespace
 
 /// A token decides; otherwise the client's certificate, but not that of a gateway, which many clients use
 /// (CVE-2018-16886).
-Admission Api::identify(const rpc::Call& call, Group& group, MethodId method) {
+Admission identify(const ApiContext& api, const rpc::Call& call, Group& group) {
+  const Rights rights = method_of(call).rights;
   Admission out{.client = call.deadline()};
+  if (rights == Rights::login) {
+    out.wait = Admission::Wait::newest;
+    return out;
+  }
   const std::string_view token = token_of(call);
-  const bool has_certificate =
-      config_.has_certificate_users && !call.peer_common_name().empty() && call.metadata("grpcgateway-accept").empty();
-  if ((token.empty() && !has_certificate) || method == MethodId::authenticate) {
+  const bool has_certificate = api.config.has_certificate_users && !call.peer_common_name().empty() &&
+                               call.metadata("grpcgateway-accept").empty();
+  if (token.empty() && !has_certificate) {
     return out;
   }
   const auth::AuthState& state = group.service->store().auth();
   if (!token.empty()) {
-    out.client = client_of_token(token, *group.service, config_.signed_tokens, clock_.now(), call.deadline());
+    out.client = client_of_token(token, *group.service, api.config.signed_tokens, api.clock.now(), call.deadline());
     const bool is_known = out.client.kind != auth::Caller::Kind::anonymous;
     const bool is_ahead = service::index_of_token(token).value_or(0) > group.service->store().executed().value();
-    if (config_.signed_tokens == nullptr && (is_known ? needs_newest_token(method) : is_ahead)) {
+    if (api.config.signed_tokens == nullptr && (is_known ? rights == Rights::newest : is_ahead)) {
       out.wait = Admission::Wait::newest;
     }
-  } else if (state.is_enabled() || method == MethodId::watch || needs_newest_token(method)) {
+  } else if (state.is_enabled() || rights == Rights::watch || rights == Rights::newest) {
     // These calls may go on when authentication is turned on. For others, the copy of the name is not worth its time.
     out.client = {call.deadline(), Buffer::copy_of(call.peer_common_name()), state.revision()};
   }
@@ -61,33 +78,47 @@ Admission Api::identify(const rpc::Call& call, Group& group, MethodId method) {
     out.refusal = status_of(auth::Refusal::invalid_token);
   }
   if (out.wait == Admission::Wait::none && group.service->catch_up_state() != service::Outcome::ok &&
-      !is_diagnosis(method)) {
+      rights != Rights::diagnosis) {
     out.wait = Admission::Wait::catch_up;
   }
   return out;
 }
 
-service::Ticket Group::wait_for(Admission::Wait wait, Instant deadline, service::AnswerTo to) {
-  return wait == Admission::Wait::newest ? service->barrier_read(deadline, to) : service->await_catch_up(deadline, to);
+service::Ticket wait_for_state(Group& group, Admission::Wait wait, Instant deadline, service::AnswerTo to) {
+  return wait == Admission::Wait::newest ? group.service->barrier_read(deadline, to)
+                                         : group.service->await_catch_up(deadline, to);
 }
 
-StreamAdmission::StreamAdmission(Api& api, rpc::Call& call, Group& group) : call_(call), group_(group) {
-  const Admission::Wait wait = api.identify(call, group, Methods::id_of(call.method())).wait;
-  if (wait != Admission::Wait::none) {
-    call.pause_messages();
-    ticket_ = group.wait_for(wait, call.deadline(), service::AnswerTo::to<&StreamAdmission::on_newest>(this));
+void admit(Request& request, Admission::Wait waited) {
+  using Subject = service::Authorizer::Subject;
+  using Wait = Admission::Wait;
+  Admission admission = identify(request.api, request.call, request.group);
+  if (const Wait wait = admission.wait; wait > waited) {
+    Requests& requests = request.api.requests;
+    const Then then = wait == Wait::newest ? &on_state<Wait::newest> : &on_state<Wait::catch_up>;
+    requests.wait(std::move(request), Requests::Purpose::admission, then, [wait](Request& kept, service::AnswerTo to) {
+      return wait_for_state(kept.group, wait, kept.call.deadline(), to);
+    });
+    return;
   }
-}
-
-StreamAdmission::~StreamAdmission() {
-  if (ticket_ != 0) {
-    group_.service->abandon(ticket_);
+  if (admission.refusal.code != rpc::Code::ok) {
+    request.finish(admission.refusal);
+    return;
   }
-}
-
-void StreamAdmission::on_newest(std::uint64_t, const service::Answer&) {
-  ticket_ = 0;
-  call_.resume_messages();
+  request.client = std::move(admission.client);
+  switch (const Method& method = method_of(request.call); method.rights) {
+    case Rights::status: authorize(request, Subject::status); break;
+    case Rights::members:
+      authorize(request,
+                is_linearizable_member_list(request.message.view()) ? Subject::newest_members : Subject::members);
+      break;
+    case Rights::maintenance: authorize(request, Subject::maintenance); break;
+    case Rights::service:
+    case Rights::newest:
+    case Rights::watch:
+    case Rights::diagnosis:
+    case Rights::login: method.handler(request); break;
+  }
 }
 
 }  // namespace quorate::etcd

@@ -1,17 +1,12 @@
 #pragma once
-// Finds out which user makes a call. The service and its Authorizer decide what this user may do.
+// Finds out which user makes a call, and does what the Rights of its method ask for before the handler runs. The
+// service and its Authorizer decide what this user may do.
 //
 // While authentication is off, a call without credentials costs a few branches.
 
-#include "etcd/api/methods.h"
-#include "etcd/api/status.h"
-#include "etcd/service/client.h"
-#include "service/answer.h"
+#include "etcd/api/request.h"
 
 namespace quorate::etcd {
-
-class Api;
-struct Group;
 
 struct Admission {
   enum class Wait : std::uint8_t {
@@ -26,20 +21,12 @@ struct Admission {
   Wait wait = Wait::none;
 };
 
-/// Delays the messages of a new stream while this node may not know its token yet. Owned by the stream.
-class StreamAdmission {
- public:
-  StreamAdmission(Api& api, rpc::Call& call, Group& group);
-  ~StreamAdmission();
-  StreamAdmission(const StreamAdmission&) = delete;
-  StreamAdmission& operator=(const StreamAdmission&) = delete;
+[[nodiscard]] Admission identify(const ApiContext& api, const rpc::Call& call, Group& group);
+[[nodiscard]] service::Ticket wait_for_state(Group& group, Admission::Wait wait, Instant deadline,
+                                             service::AnswerTo to);
 
- private:
-  void on_newest(std::uint64_t, const service::Answer& answer);
-
-  rpc::Call& call_;
-  Group& group_;
-  service::Ticket ticket_ = 0;  ///< of the read round that it waits for
-};
+/// Identifies the client, and calls the handler or refuses the request. If that needs a newer state than after
+/// `waited`, it waits first.
+void admit(Request& request, Admission::Wait waited = Admission::Wait::none);
 
 }  // namespace quorate::etcd

@@ -1,7 +1,9 @@
 #pragma once
-// The methods of etcd's API, one row for each: path, kind, and the method id.
+// The table of etcd's methods (methods.cc). Each row has the path, the rights and the handler of one method.
 //
-// Invariant: a method that is not in the table does not exist for clients.
+// Invariants:
+//   1. A method that is not in the table does not exist for clients.
+//   2. No other code asks which method a call has: it asks for a column of the row.
 
 #include <array>
 #include <cstdint>
@@ -15,63 +17,48 @@
 
 namespace quorate::etcd {
 
-enum class MethodId : std::uint32_t {
-  range,
-  range_stream,
-  put,
-  delete_range,
-  txn,
-  compact,
+struct Request;
+
+/// Names the part that checks the rights of a call, and the state that it uses. admission.cc acts on it.
+enum class Rights : std::uint8_t {
+  /// The service checks the request when it executes it. It refuses a request whose auth revision is old.
+  service,
+  /// The service or the Authorizer checks on the newest state. So the token must be valid in that state too.
+  newest,
+  /// The service checks each watcher, and checks it again whenever rights change.
   watch,
-  lease_grant,
-  lease_revoke,
-  lease_keep_alive,
-  lease_time_to_live,
-  lease_leases,
-  member_list,
-  member_add,
-  member_remove,
-  member_update,
-  member_promote,
-  membership_describe,
-  membership_add_learner,
-  membership_set,
-  alarm,
+  /// These answer from this member's own state. The Authorizer checks the Subject of that name before the handler runs.
   status,
-  defragment,
-  hash,
-  hash_kv,
-  snapshot,
-  move_leader,
-  auth_enable,
-  auth_disable,
-  auth_status,
-  authenticate,
-  user_add,
-  user_get,
-  user_list,
-  user_delete,
-  user_change_password,
-  user_grant_role,
-  user_revoke_role,
-  role_add,
-  role_get,
-  role_list,
-  role_delete,
-  role_grant_permission,
-  role_revoke_permission,
-  downgrade,
-  health_check,
-  health_watch,
-  health_list,
-  lock,
-  unlock,
-  campaign,
-  proclaim,
-  leader,
-  observe,
-  resign,
+  members,
+  maintenance,
+  /// The call tells why a member does not serve, so it does not wait until the member has caught up. A handler that
+  /// shows data asks the Authorizer itself.
+  diagnosis,
+  /// Token and certificate are ignored. The handler checks the password, after a read round.
+  login,
 };
+
+enum class CallKind : std::uint8_t { unary, server_stream, bidi_stream };
+enum class OnLearner : std::uint8_t { refused, served, if_serializable };
+/// The histogram of CallTimes that counts the method.
+enum class Timing : std::uint8_t { none, range, txn, hash, hash_kv, backup };
+
+struct MethodTraits {
+  CallKind kind = CallKind::unary;
+  bool may_last = false;  ///< see rpc::Method
+  OnLearner on_learner = OnLearner::refused;
+  bool is_about_cluster = false;  ///< the users of the first group decide, whichever group the client names
+  Timing timing = Timing::none;
+};
+
+struct Method {
+  std::string_view path;
+  Rights rights;
+  void (*handler)(Request&);  ///< ends the call, or gives it to an owner (rpc::Call::owner)
+  MethodTraits traits = {};
+};
+
+[[nodiscard]] const Method& method_of(const rpc::Call& call);
 
 /// Number of calls and results of a method, for metrics. `handled` is indexed by gRPC code.
 struct MethodStats {
@@ -95,8 +82,7 @@ class Methods {
   [[nodiscard]] const rpc::Method* find(std::string_view path) const;
   [[nodiscard]] bool serves(std::string_view service) const;
 
-  [[nodiscard]] static MethodId id_of(const rpc::Method& method);
-  [[nodiscard]] MethodStats& stats_of(const rpc::Method& method) { return stats_[method.id]; }
+  [[nodiscard]] MethodStats& stats_of(const rpc::Call& call) { return stats_[call.method().id]; }
   [[nodiscard]] std::span<const MethodStats> stats() const { return stats_; }
 
  private:

@@ -80,6 +80,16 @@ class Handler {
   virtual void on_writable(Call& /*call*/) {}
 };
 
+/// The object that serves one call at present. A Handler may keep it in Call::owner, and pass the call's events on.
+class CallOwner {
+ public:
+  virtual ~CallOwner() = default;
+  virtual void on_message(Call& /*call*/, Buffer /*message*/) {}
+  virtual void on_half_close(Call& /*call*/) {}
+  virtual void on_call_gone(Call& call) = 0;
+  virtual void on_writable(Call& /*call*/) {}
+};
+
 /// Handler::on_writable is called when a call's unsent bytes have fallen to this.
 inline constexpr std::size_t kResumeBelowBytes = 64U << 10;
 /// Above this, a client that streams messages must read answers before its next messages are taken.
@@ -116,8 +126,7 @@ class Call {
   /// Ends the call, which must not be used afterwards. For unary success: send(), then finish(ok).
   virtual void finish(Code code, std::string_view text = {}) = 0;
 
-  /// Free for the handler's use, for example a request slot or a stream object.
-  void* user = nullptr;
+  CallOwner* owner = nullptr;  ///< set and used only by the Handler
 };
 
 struct HttpRequest {

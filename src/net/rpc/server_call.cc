@@ -46,7 +46,7 @@ void ServerCall::give_back(std::unique_ptr<ServerCall> call) {
 }
 
 void ServerCall::clear() {
-  user = nullptr;
+  owner = nullptr;
   session_ = nullptr;
   method_ = nullptr;
   deadline_ = Instant::max();

@@ -127,30 +127,26 @@ void Api::on_message(rpc::Call& call, Buffer message) {
   }
   const std::uint64_t token = ++last_token_;
   const Instant deadline = std::min(call.deadline(), clock_.now() + kPatience);
-  call.user = reinterpret_cast<void*>(token);
+  Waiting& waiting = waiting_[token];
+  waiting.call = &call;
+  call.owner = &waiting;
   if (call.method().id == kPropose) {
     const Buffer wish = fields.value.empty() ? Buffer() : message.slice_of(fields.value);
-    waiting_[token] = {&call, wish};
+    waiting.wish = wish;
     keys_.propose(message.slice_of(fields.key), wish, deadline,
                   service::RegisterAnswerTo::to<&Api::on_proposed>(this, token));
   } else {
-    waiting_[token] = {&call, {}};
     keys_.learn(message.slice_of(fields.key), deadline, service::RegisterAnswerTo::to<&Api::on_learnt>(this, token));
   }
 }
 
-void Api::on_call_gone(rpc::Call& call) { waiting_.erase(reinterpret_cast<std::uint64_t>(call.user)); }
-
-/// The returned call is null if its client is gone.
-Api::Waiting Api::take(std::uint64_t token) {
-  const auto found = waiting_.find(token);
-  if (found == waiting_.end()) {
-    return {};
+void Api::on_call_gone(rpc::Call& call) {
+  if (call.owner != nullptr) {
+    call.owner->on_call_gone(call);
   }
-  Waiting waiting = std::move(found->second);
-  waiting_.erase(found);
-  return waiting;
 }
+
+Api::Waiting Api::take(std::uint64_t token) { return std::move(waiting_.extract(token).mapped()); }
 
 void Api::on_proposed(std::uint64_t token, const service::RegisterAnswer& answer) {
   const Waiting waiting = take(token);

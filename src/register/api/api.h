@@ -45,8 +45,10 @@ class Api final : public rpc::Handler, public rpc::HttpHandler {
 
  private:
   /// A call that waits for the service.
-  struct Waiting {
-    rpc::Call* call = nullptr;
+  struct Waiting final : rpc::CallOwner {
+    void on_call_gone(rpc::Call& /*call*/) override { call = nullptr; }
+
+    rpc::Call* call = nullptr;  ///< null: its client is gone
     Buffer wish;  ///< the proposed value
   };
 

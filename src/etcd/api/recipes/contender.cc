@@ -23,11 +23,11 @@ Contender::Contender(RecipeService& service, rpc::Call& call, const v3lockpb::Lo
 Contender::Contender(RecipeService& service, rpc::Call& call, const v3electionpb::CampaignRequest& request)
     : Recipe(service, call), is_lock_(false), name_(request.name()), value_(request.value()), lease_(request.lease()) {}
 
-Contender::~Contender() { service_.loop().cancel(deadline_timer_); }
+Contender::~Contender() { service_.api().loop.cancel(deadline_timer_); }
 
 void Contender::begin() {
   if (deadline_ != Instant::max()) {
-    deadline_timer_ = service_.loop().arm(deadline_, Callback<>::to<&Contender::on_deadline>(this));
+    deadline_timer_ = service_.api().loop.arm(deadline_, Callback<>::to<&Contender::on_deadline>(this));
   }
   if (lease_ != 0) {
     enter();
@@ -113,7 +113,7 @@ void Contender::on_deleted_before() {
   ask("/etcdserverpb.KV/Range", request);
 }
 
-void Contender::on_message(ByteView message) {
+void Contender::on_answer(ByteView message) {
   switch (stage_) {
     case Stage::granting: {
       lease_ = read<pb::LeaseGrantResponse>(message).id();

@@ -25,7 +25,7 @@ class Contender final : public Recipe {
   void on_drain() override;
 
  protected:
-  void on_message(ByteView message) override;
+  void on_answer(ByteView message) override;
   void on_failure(rpc::Code code, const std::string& text) override;
 
  private:

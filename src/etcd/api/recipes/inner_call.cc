@@ -3,8 +3,6 @@
 #include <utility>
 #include <vector>
 
-#include "etcd/api/api.h"
-
 namespace quorate::etcd {
 namespace {
 
@@ -24,19 +22,19 @@ Caller::Caller(const rpc::Call& call) : common_name(call.peer_common_name()) {
   }
 }
 
-InnerCall::InnerCall(Api& api, const Caller& caller, std::string_view path, Buffer request, Instant deadline,
-                     Callback<> told)
-    : api_(api), caller_(caller), method_(*api.find(path)), deadline_(deadline), told_(told) {
-  api_.on_call(*this);
+InnerCall::InnerCall(const ApiContext& api, rpc::Handler& server, const Caller& caller, std::string_view path,
+                     Buffer request, Instant deadline, Callback<> ready)
+    : api_(api), server_(server), caller_(caller), method_(*server.find(path)), deadline_(deadline), ready_(ready) {
+  server_.on_call(*this);
   if (!is_finished_) {
-    api_.on_message(*this, std::move(request));
+    server_.on_message(*this, std::move(request));
   }
 }
 
 InnerCall::~InnerCall() {
-  api_.loop_.cancel(timer_);
+  api_.loop.cancel(timer_);
   if (!is_finished_) {
-    api_.on_call_gone(*this);
+    server_.on_call_gone(*this);
   }
 }
 
@@ -52,7 +50,7 @@ std::string_view InnerCall::metadata(std::string_view key) const {
 void InnerCall::send(std::span<const Buffer> parts) {
   messages_.emplace_back(parts.begin(), parts.end());
   waiting_bytes_ += size_of(messages_.back());
-  tell_later();
+  notify_later();
 }
 
 void InnerCall::finish(rpc::Code code, std::string_view text) {
@@ -63,19 +61,19 @@ void InnerCall::finish(rpc::Code code, std::string_view text) {
   is_finished_ = true;
   code_ = code;
   text_ = text;
-  tell_later();
+  notify_later();
 }
 
-void InnerCall::tell_later() {
+void InnerCall::notify_later() {
   if (timer_ == 0) {
-    timer_ = api_.loop_.arm(api_.clock_.now(), Callback<>::to<&InnerCall::on_next_iteration>(this));
+    timer_ = api_.loop.arm(api_.clock.now(), Callback<>::to<&InnerCall::on_next_iteration>(this));
   }
 }
 
 void InnerCall::on_next_iteration(std::uint64_t) {
   timer_ = 0;
-  const Callback<> told = told_;
-  told();  // the owner may destroy this object
+  const Callback<> ready = ready_;
+  ready();  // the recipe may destroy this object
 }
 
 std::optional<Buffer> InnerCall::next_message() {
@@ -91,10 +89,10 @@ std::optional<Buffer> InnerCall::next_message() {
   const bool was_full = waiting_bytes_ > rpc::kResumeBelowBytes;
   waiting_bytes_ -= message.size();
   if (!messages_.empty() || is_finished_) {
-    tell_later();
+    notify_later();
   }
   if (was_full && waiting_bytes_ <= rpc::kResumeBelowBytes && !is_finished_) {
-    api_.on_writable(*this);
+    server_.on_writable(*this);
   }
   return message;
 }

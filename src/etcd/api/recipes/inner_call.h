@@ -3,7 +3,7 @@
 // the same requests as clients do, with the client's rights.
 //
 // Invariants:
-//   1. The owner hears of answers in a later loop iteration, never inside a call of the Api.
+//   1. The recipe gets answers in a later loop iteration, never inside a call of the Api.
 //   2. Destroying the object cancels the call.
 // Owned by a recipe, on the loop.
 
@@ -18,12 +18,10 @@
 
 #include "base/bytes.h"
 #include "base/callback.h"
-#include "env/loop.h"
+#include "etcd/api/context.h"
 #include "net/rpc/server.h"
 
 namespace quorate::etcd {
-
-class Api;
 
 /// The data of the client's call that the inner calls need. Copied, because they may outlive that call.
 struct Caller {
@@ -37,9 +35,10 @@ struct Caller {
 
 class InnerCall final : public rpc::Call {
  public:
-  /// `told` is called when a message or the end of the call waits, and again when the owner has taken a message and
+  /// `ready` is called when a message or the end of the call waits, and again when the recipe has taken a message and
   /// more waits.
-  InnerCall(Api& api, const Caller& caller, std::string_view path, Buffer request, Instant deadline, Callback<> told);
+  InnerCall(const ApiContext& api, rpc::Handler& server, const Caller& caller, std::string_view path, Buffer request,
+            Instant deadline, Callback<> ready);
   ~InnerCall() override;
   InnerCall(const InnerCall&) = delete;
   InnerCall& operator=(const InnerCall&) = delete;
@@ -64,14 +63,15 @@ class InnerCall final : public rpc::Call {
   void finish(rpc::Code code, std::string_view text) override;
 
  private:
-  void tell_later();
+  void notify_later();
   void on_next_iteration(std::uint64_t);
 
-  Api& api_;
+  const ApiContext& api_;
+  rpc::Handler& server_;
   const Caller& caller_;
   const rpc::Method& method_;
   const Instant deadline_;
-  const Callback<> told_;
+  const Callback<> ready_;
   env::TimerId timer_ = 0;
   std::deque<std::vector<Buffer>> messages_;  ///< in parts: thousands of calls can share an event
   std::size_t waiting_bytes_ = 0;

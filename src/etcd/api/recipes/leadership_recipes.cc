@@ -17,7 +17,7 @@ void Unlock::begin() {
   ask("/etcdserverpb.KV/DeleteRange", request);
 }
 
-void Unlock::on_message(ByteView message) {
+void Unlock::on_answer(ByteView message) {
   v3lockpb::UnlockResponse response;
   *response.mutable_header() = read<pb::DeleteRangeResponse>(message).header();
   finish(response);
@@ -34,7 +34,7 @@ void Proclaim::begin() {
   ask("/etcdserverpb.KV/Txn", txn);
 }
 
-void Proclaim::on_message(ByteView message) {
+void Proclaim::on_answer(ByteView message) {
   const auto answer = read<pb::TxnResponse>(message);
   if (!answer.succeeded()) {
     fail(rpc::Code::unknown, "election: not leader");
@@ -51,7 +51,7 @@ void Resign::begin() {
   ask("/etcdserverpb.KV/Txn", txn);
 }
 
-void Resign::on_message(ByteView message) {
+void Resign::on_answer(ByteView message) {
   election::ResignResponse response;
   *response.mutable_header() = read<pb::TxnResponse>(message).header();
   finish(response);
@@ -59,7 +59,7 @@ void Resign::on_message(ByteView message) {
 
 void Leader::begin() { ask("/etcdserverpb.KV/Range", first_created(prefix_)); }
 
-void Leader::on_message(ByteView message) {
+void Leader::on_answer(ByteView message) {
   const auto found = read<pb::RangeResponse>(message);
   if (found.kvs().empty()) {
     fail(rpc::Code::unknown, "election: no leader");
@@ -78,7 +78,7 @@ void Observer::begin() {
   ask("/etcdserverpb.KV/Range", first_created(prefix_));
 }
 
-void Observer::on_message(ByteView message) {
+void Observer::on_answer(ByteView message) {
   if (stage_ != Stage::looking) {
     const auto seen = read<pb::WatchResponse>(message);
     if (seen.canceled()) {

@@ -8,6 +8,7 @@
 
 #include "etcd/api/recipes/recipe.h"
 #include "etcd/election.pb.h"
+#include "etcd/lock.pb.h"
 
 namespace quorate::etcd {
 
@@ -22,11 +23,12 @@ class OneStep : public Recipe {
 
 class Unlock final : public OneStep {
  public:
-  Unlock(RecipeService& service, rpc::Call& call, std::string key) : OneStep(service, call), key_(std::move(key)) {}
+  Unlock(RecipeService& service, rpc::Call& call, const v3lockpb::UnlockRequest& request)
+      : OneStep(service, call), key_(request.key()) {}
   void begin() override;
 
  protected:
-  void on_message(ByteView message) override;
+  void on_answer(ByteView message) override;
 
  private:
   const std::string key_;
@@ -40,7 +42,7 @@ class Proclaim final : public OneStep {
   void begin() override;
 
  protected:
-  void on_message(ByteView message) override;
+  void on_answer(ByteView message) override;
 
  private:
   const v3electionpb::ProclaimRequest request_;
@@ -48,12 +50,12 @@ class Proclaim final : public OneStep {
 
 class Resign final : public OneStep {
  public:
-  Resign(RecipeService& service, rpc::Call& call, v3electionpb::LeaderKey leader)
-      : OneStep(service, call), leader_(std::move(leader)) {}
+  Resign(RecipeService& service, rpc::Call& call, const v3electionpb::ResignRequest& request)
+      : OneStep(service, call), leader_(request.leader()) {}
   void begin() override;
 
  protected:
-  void on_message(ByteView message) override;
+  void on_answer(ByteView message) override;
 
  private:
   const v3electionpb::LeaderKey leader_;
@@ -61,12 +63,12 @@ class Resign final : public OneStep {
 
 class Leader final : public OneStep {
  public:
-  Leader(RecipeService& service, rpc::Call& call, const std::string& name)
-      : OneStep(service, call), prefix_(name + "/") {}
+  Leader(RecipeService& service, rpc::Call& call, const v3electionpb::LeaderRequest& request)
+      : OneStep(service, call), prefix_(request.name() + "/") {}
   void begin() override;
 
  protected:
-  void on_message(ByteView message) override;
+  void on_answer(ByteView message) override;
 
  private:
   const std::string prefix_;
@@ -75,13 +77,13 @@ class Leader final : public OneStep {
 /// Sends the leader, each new value of it, and each new leader.
 class Observer final : public Recipe {
  public:
-  Observer(RecipeService& service, rpc::Call& call, const std::string& name)
-      : Recipe(service, call), prefix_(name + "/") {}
+  Observer(RecipeService& service, rpc::Call& call, const v3electionpb::LeaderRequest& request)
+      : Recipe(service, call), prefix_(request.name() + "/") {}
   void begin() override;
   void on_drain() override;
 
  protected:
-  void on_message(ByteView message) override;
+  void on_answer(ByteView message) override;
   void on_failure(rpc::Code code, const std::string& text) override;
 
  private:

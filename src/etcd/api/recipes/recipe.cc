@@ -47,12 +47,23 @@ pb::TxnRequest if_created_at(const std::string& key, std::int64_t create_revisio
 }
 
 Recipe::Recipe(RecipeService& service, rpc::Call& call)
-    : service_(service), deadline_(call.deadline()), call_(&call), caller_(call) {}
+    : service_(service), deadline_(call.deadline()), call_(&call), caller_(call) {
+  call.owner = this;
+}
+
+void Recipe::on_call_gone(rpc::Call&) {
+  call_ = nullptr;
+  if (on_client_gone()) {
+    on_inner(0);  // an answer may have waited for the client
+  } else {
+    service_.end(*this, {});
+  }
+}
 
 void Recipe::ask(std::string_view path, const google::protobuf::Message& request) {
   inner_.reset();
   inner_ =
-      std::make_unique<InnerCall>(service_.api(), caller_, path, encode(request),
+      std::make_unique<InnerCall>(service_.api(), service_.server(), caller_, path, encode(request),
                                   has_deadline_ ? deadline_ : Instant::max(), Callback<>::to<&Recipe::on_inner>(this));
 }
 
@@ -67,7 +78,7 @@ void Recipe::on_inner(std::uint64_t) {
     return;  // on_writable() continues
   }
   if (const std::optional<Buffer> message = inner_->next_message(); message.has_value()) {
-    on_message(message->view());
+    on_answer(message->view());
   } else if (inner_->is_finished() && inner_->code() != rpc::Code::ok) {
     const rpc::Code code = inner_->code();
     const std::string text = inner_->text();
@@ -76,8 +87,7 @@ void Recipe::on_inner(std::uint64_t) {
 }
 
 void Recipe::send(const google::protobuf::Message& response) {
-  const Buffer message = encode(response);
-  service_.answer(*call_, message);
+  service_.api().responder.send(*call_, encode(response));
 }
 
 void Recipe::finish(const google::protobuf::Message& response) {

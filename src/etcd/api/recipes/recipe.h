@@ -11,19 +11,18 @@
 #include <string_view>
 
 #include "base/assert.h"
-#include "etcd/api/api.h"
 #include "etcd/api/generated.h"
 #include "etcd/api/recipes/inner_call.h"
+#include "etcd/api/status.h"
 #include "etcd/rpc.pb.h"
 
 namespace quorate::etcd {
 
 class RecipeService;
 
-class Recipe {
+class Recipe : public rpc::CallOwner {
  public:
   Recipe(RecipeService& service, rpc::Call& call);
-  virtual ~Recipe() = default;
   Recipe(const Recipe&) = delete;
   Recipe& operator=(const Recipe&) = delete;
 
@@ -32,18 +31,18 @@ class Recipe {
   [[nodiscard]] virtual bool on_client_gone() { return false; }
   /// The node stops, and a waiting call should end now.
   virtual void on_drain() {}
-  void on_writable() { on_inner(0); }
+  void on_call_gone(rpc::Call& call) override;
+  void on_writable(rpc::Call& /*call*/) override { on_inner(0); }
 
   [[nodiscard]] rpc::Call* call() const { return call_; }
-  void forget_call() { call_ = nullptr; }
 
-  std::size_t place = 0;  ///< its index in the list of the RecipeService, which sets it
+  std::size_t place = 0;  ///< see CallList
 
  protected:
-  /// Sends a request to this server. Each call of on_message() or on_failure() may ask the next one, or end the recipe.
+  /// Sends a request to this server. Each call of on_answer() or on_failure() may ask the next one, or end the recipe.
   void ask(std::string_view path, const google::protobuf::Message& request);
   void watch(const etcdserverpb::WatchCreateRequest& request);
-  virtual void on_message(ByteView message) = 0;
+  virtual void on_answer(ByteView message) = 0;
   virtual void on_failure(rpc::Code code, const std::string& text) = 0;
 
   void send(const google::protobuf::Message& response);

@@ -1,7 +1,8 @@
 #include "etcd/api/services/auth_service.h"
 
-#include <algorithm>
 #include <array>
+#include <memory>
+#include <optional>
 #include <utility>
 
 #include "codec/base64.h"
@@ -65,97 +66,105 @@ std::optional<AuthRequest> read_role(Operation operation, ByteView bytes) {
                        [](const Message& message, AuthRequest& to) { to.fields.name = message.role(); });
 }
 
-}  // namespace
-
-std::optional<AuthRequest> read_auth_request(MethodId method, ByteView message) {
-  switch (method) {
-    case MethodId::auth_enable: return read_empty<pb::AuthEnableRequest>(Operation::enable, message);
-    case MethodId::auth_disable: return read_empty<pb::AuthDisableRequest>(Operation::disable, message);
-    case MethodId::auth_status: return read_empty<pb::AuthStatusRequest>(Operation::status, message);
-    case MethodId::user_list: return read_empty<pb::AuthUserListRequest>(Operation::user_list, message);
-    case MethodId::role_list: return read_empty<pb::AuthRoleListRequest>(Operation::role_list, message);
-    case MethodId::user_get: return read_named<pb::AuthUserGetRequest>(Operation::user_get, message);
-    case MethodId::user_delete: return read_named<pb::AuthUserDeleteRequest>(Operation::user_delete, message);
-    case MethodId::role_add: return read_named<pb::AuthRoleAddRequest>(Operation::role_add, message);
-    case MethodId::role_get: return read_role<pb::AuthRoleGetRequest>(Operation::role_get, message);
-    case MethodId::role_delete: return read_role<pb::AuthRoleDeleteRequest>(Operation::role_delete, message);
-    case MethodId::authenticate:
-      return read<pb::AuthenticateRequest>(Operation::authenticate, message, [](auto& from, AuthRequest& to) {
+/// Nothing if malformed.
+std::optional<AuthRequest> read_auth_request(Operation operation, ByteView message) {
+  switch (operation) {
+    case Operation::enable: return read_empty<pb::AuthEnableRequest>(operation, message);
+    case Operation::disable: return read_empty<pb::AuthDisableRequest>(operation, message);
+    case Operation::status: return read_empty<pb::AuthStatusRequest>(operation, message);
+    case Operation::user_list: return read_empty<pb::AuthUserListRequest>(operation, message);
+    case Operation::role_list: return read_empty<pb::AuthRoleListRequest>(operation, message);
+    case Operation::user_get: return read_named<pb::AuthUserGetRequest>(operation, message);
+    case Operation::user_delete: return read_named<pb::AuthUserDeleteRequest>(operation, message);
+    case Operation::role_add: return read_named<pb::AuthRoleAddRequest>(operation, message);
+    case Operation::role_get: return read_role<pb::AuthRoleGetRequest>(operation, message);
+    case Operation::role_delete: return read_role<pb::AuthRoleDeleteRequest>(operation, message);
+    case Operation::authenticate:
+      return read<pb::AuthenticateRequest>(operation, message, [](auto& from, AuthRequest& to) {
         to.fields.name = from.name();
         to.password = from.password();
       });
-    case MethodId::user_add:
-      return read<pb::AuthUserAddRequest>(Operation::user_add, message, [](auto& from, AuthRequest& to) {
+    case Operation::user_add:
+      return read<pb::AuthUserAddRequest>(operation, message, [](auto& from, AuthRequest& to) {
         to.fields.name = from.name();
         to.fields.no_password = from.options().no_password();
         to.password = from.password();
       });
-    case MethodId::user_change_password:
-      return read<pb::AuthUserChangePasswordRequest>(
-          Operation::user_change_password, message, [](auto& from, AuthRequest& to) {
-            to.fields.name = from.name();
-            // A client may send a hash that it made itself. If the hash is malformed, no password matches it.
-            to.fields.password = from.password().empty() ? codec::from_base64(from.hashedpassword()).value_or("") : "";
-            to.password = from.password();
-          });
-    case MethodId::user_grant_role:
-      return read<pb::AuthUserGrantRoleRequest>(Operation::user_grant_role, message, [](auto& from, AuthRequest& to) {
+    case Operation::user_change_password:
+      return read<pb::AuthUserChangePasswordRequest>(operation, message, [](auto& from, AuthRequest& to) {
+        to.fields.name = from.name();
+        // A client may send a hash that it made itself. If the hash is malformed, no password matches it.
+        to.fields.password = from.password().empty() ? codec::from_base64(from.hashedpassword()).value_or("") : "";
+        to.password = from.password();
+      });
+    case Operation::user_grant_role:
+      return read<pb::AuthUserGrantRoleRequest>(operation, message, [](auto& from, AuthRequest& to) {
         to.fields.name = from.user();
         to.fields.role = from.role();
       });
-    case MethodId::user_revoke_role:
-      return read<pb::AuthUserRevokeRoleRequest>(Operation::user_revoke_role, message, [](auto& from, AuthRequest& to) {
+    case Operation::user_revoke_role:
+      return read<pb::AuthUserRevokeRoleRequest>(operation, message, [](auto& from, AuthRequest& to) {
         to.fields.name = from.name();
         to.fields.role = from.role();
       });
-    case MethodId::role_grant_permission:
-      return read<pb::AuthRoleGrantPermissionRequest>(
-          Operation::role_grant_permission, message, [](auto& from, AuthRequest& to) {
-            to.fields.name = from.name();
-            to.fields.has_permission = from.has_perm();
-            to.fields.permission = {from.perm().permtype(), from.perm().key(), from.perm().range_end()};
-          });
-    case MethodId::role_revoke_permission:
-      return read<pb::AuthRoleRevokePermissionRequest>(
-          Operation::role_revoke_permission, message, [](auto& from, AuthRequest& to) {
-            to.fields.name = from.role();
-            to.fields.has_permission = true;
-            to.fields.permission = {auth::Permission::read, from.key(), from.range_end()};
-          });
-    default: return std::nullopt;
+    case Operation::role_grant_permission:
+      return read<pb::AuthRoleGrantPermissionRequest>(operation, message, [](auto& from, AuthRequest& to) {
+        to.fields.name = from.name();
+        to.fields.has_permission = from.has_perm();
+        to.fields.permission = {from.perm().permtype(), from.perm().key(), from.perm().range_end()};
+      });
+    case Operation::role_revoke_permission:
+      return read<pb::AuthRoleRevokePermissionRequest>(operation, message, [](auto& from, AuthRequest& to) {
+        to.fields.name = from.role();
+        to.fields.has_permission = true;
+        to.fields.permission = {auth::Permission::read, from.key(), from.range_end()};
+      });
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+void AuthService::serve(Operation operation, Request& request) {
+  std::optional<AuthRequest> decoded = read_auth_request(operation, request.message.view());
+  if (operation != Operation::authenticate && operation != Operation::user_add &&
+      operation != Operation::user_change_password) {
+    request.ask(reply_with_body, [&](Request& kept, service::AnswerTo to) {
+      return decoded ? kept.group.service->auth(operation, decoded->fields, kept.client, to)
+                     : kept.group.service->auth(Operation(), {}, kept.client, to);  // answered as malformed
+    });
+  } else if (!decoded) {
+    request.finish(kMalformed);
+  } else {
+    request.call.owner = this;
+    begin_with_password(waiting_.add(std::make_unique<Waiting>(Waiting{.number = ++last_number_,
+                                                                       .call = &request.call,
+                                                                       .group = &request.group,
+                                                                       .client = request.client,
+                                                                       .request = std::move(*decoded)})));
   }
 }
 
-// ---- calls with a password --------------------------------------------------------------------------------------
-
-void AuthService::begin(rpc::Call& call, Group& group, MethodId method, const service::Client& client,
-                        ByteView message) {
-  std::optional<AuthRequest> request = read_auth_request(method, message);
-  if (!request) {
-    api_.finish(call, kMalformed);
-    return;
-  }
-  waiting_.push_back(std::make_unique<Waiting>(Waiting{
-      .number = ++last_number_, .call = &call, .group = &group, .client = client, .request = std::move(*request)}));
-  Waiting& waiting = *waiting_.back();
-  const auth::AuthState& state = group.service->store().auth();
-  if (method == MethodId::authenticate) {
+void AuthService::begin_with_password(Waiting& waiting) {
+  const Operation operation = waiting.request.operation;
+  const auth::AuthState& state = waiting.group->service->store().auth();
+  if (operation == Operation::authenticate) {
     state.is_enabled() ? check_password(waiting) : finish(waiting, status_of(Refusal::not_enabled));
     return;
   }
   // Others are refused before they cost the time of a hash.
-  if (const Refusal refusal = state.check_root(client.caller()); refusal != Refusal::none) {
+  if (const Refusal refusal = state.check_root(waiting.client.caller()); refusal != Refusal::none) {
     finish(waiting, status_of(refusal));
     return;
   }
   const bool has_password =
-      method == MethodId::user_add ? !waiting.request.fields.no_password : !waiting.request.password.empty();
+      operation == Operation::user_add ? !waiting.request.fields.no_password : !waiting.request.password.empty();
   if (!has_password) {
     ask(waiting);
   } else if (waiting.request.password.size() > kMaxPasswordBytes) {
     finish(waiting, status_of(Refusal::password_too_long));
-  } else if (!api_.config_.passwords->hash(std::exchange(waiting.request.password, {}),
-                                           Callback<std::string>::to<&AuthService::on_hashed>(this, waiting.number))) {
+  } else if (!api_.config.passwords->hash(std::exchange(waiting.request.password, {}),
+                                          Callback<std::string>::to<&AuthService::on_hashed>(this, waiting.number))) {
     finish(waiting, kTooManyRequests);
   }
 }
@@ -171,8 +180,8 @@ void AuthService::check_password(Waiting& waiting) {
   const auth::AuthState& state = waiting.group->service->store().auth();
   const auth::User* user = state.find_user(waiting.request.fields.name);
   waiting.checked_revision = state.revision();
-  if (!api_.config_.passwords->check(waiting.request.password, user == nullptr ? std::string() : user->password,
-                                     Callback<bool>::to<&AuthService::on_checked>(this, waiting.number))) {
+  if (!api_.config.passwords->check(waiting.request.password, user == nullptr ? std::string() : user->password,
+                                    Callback<bool>::to<&AuthService::on_checked>(this, waiting.number))) {
     finish(waiting, kTooManyRequests);
   }
 }
@@ -198,7 +207,7 @@ void AuthService::on_checked(std::uint64_t number, bool fits) {
 
 void AuthService::give_token(Waiting& waiting) {
   const service::KvService& service = *waiting.group->service;
-  if (SignedTokens* tokens = api_.config_.signed_tokens; tokens != nullptr) {
+  if (SignedTokens* tokens = api_.config.signed_tokens; tokens != nullptr) {
     const Result<std::string> token = tokens->sign(waiting.request.fields.name, waiting.checked_revision);
     if (!token) {
       finish(waiting, {rpc::Code::unknown, token.error().text});
@@ -207,7 +216,7 @@ void AuthService::give_token(Waiting& waiting) {
     answer(waiting, service.store().revision(), service.status().term, auth::token_reply(*token));
     return;
   }
-  waiting.request.fields.token = new_token(*api_.config_.entropy);
+  waiting.request.fields.token = new_token(*api_.config.entropy);
   waiting.client = service::Client::node(waiting.call->deadline());
   waiting.client.auth_revision = waiting.checked_revision;
   ask(waiting);
@@ -230,43 +239,35 @@ void AuthService::on_answer(std::uint64_t number, const service::Answer& answer_
              answer_of_service.failure == kv::failure_of(Refusal::old_revision)) {
     check_password(*waiting);
   } else {
-    finish(*waiting, api_.status_for(*waiting->call, answer_of_service));
+    finish(*waiting, api_.responder.status_for(*waiting->call, answer_of_service));
   }
 }
 
 void AuthService::answer(Waiting& waiting, std::int64_t revision, Term term, Buffer body) {
   const std::array<Buffer, 2> parts = {waiting.group->headers.header(revision, term), std::move(body)};
-  api_.answer(*waiting.call, parts);
+  api_.responder.send(*waiting.call, parts);
   finish(waiting, {});
 }
 
 void AuthService::finish(Waiting& waiting, RpcStatus status) {
   rpc::Call& call = *waiting.call;
   wipe(waiting.request.password);
-  std::erase_if(waiting_, [&](const auto& each) { return each.get() == &waiting; });
-  api_.finish(call, status);
+  waiting_.remove(waiting);
+  api_.responder.finish(call, status);
 }
 
-AuthService::Waiting* AuthService::find(std::uint64_t number) {
-  const auto found = std::ranges::find_if(waiting_, [&](const auto& each) { return each->number == number; });
-  return found == waiting_.end() ? nullptr : found->get();
-}
-
-void AuthService::forget(const rpc::Call& call) {
-  const auto found = std::ranges::find_if(waiting_, [&](const auto& each) { return each->call == &call; });
-  if (found == waiting_.end()) {
-    return;
+void AuthService::on_call_gone(rpc::Call& call) {
+  Waiting& waiting = *waiting_.find(&Waiting::call, &call);
+  if (waiting.ticket != 0) {
+    waiting.group->service->abandon(waiting.ticket);
   }
-  if ((*found)->ticket != 0) {
-    (*found)->group->service->abandon((*found)->ticket);
-  }
-  wipe((*found)->request.password);
-  waiting_.erase(found);
+  wipe(waiting.request.password);
+  waiting_.remove(waiting);
 }
 
 void AuthService::shut_down() {
   while (!waiting_.empty()) {
-    finish(*waiting_.back(), kStopped);
+    finish(waiting_.back(), kStopped);
   }
 }
 

@@ -12,12 +12,10 @@
 // Owned by the Api, on the loop.
 
 #include <cstdint>
-#include <memory>
-#include <optional>
 #include <string>
-#include <vector>
 
-#include "etcd/api/api.h"
+#include "etcd/api/call_list.h"
+#include "etcd/api/request.h"
 #include "etcd/auth/auth_state.h"
 
 namespace quorate::etcd {
@@ -28,21 +26,18 @@ struct AuthRequest {
   auth::Request fields;
   std::string password;
 };
-/// Nothing if malformed.
-[[nodiscard]] std::optional<AuthRequest> read_auth_request(MethodId method, ByteView message);
 
-class AuthService {
+class AuthService final : public rpc::CallOwner {
  public:
-  explicit AuthService(Api& api) : api_(api) {}
+  explicit AuthService(ApiContext& api) : api_(api) {}
   AuthService(const AuthService&) = delete;
   AuthService& operator=(const AuthService&) = delete;
 
-  /// Authenticate, UserAdd or UserChangePassword. For Authenticate the state must be the newest.
-  void begin(rpc::Call& call, Group& group, MethodId method, const service::Client& client, ByteView message);
-  /// The client went away.
-  void forget(const rpc::Call& call);
+  /// For `authenticate` the state must be the newest.
+  void serve(auth::Operation operation, Request& request);
+  void on_call_gone(rpc::Call& call) override;
   void shut_down();
-  [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
+  [[nodiscard]] std::size_t count() const { return waiting_.size(); }
 
  private:
   struct Waiting {
@@ -53,9 +48,11 @@ class AuthService {
     AuthRequest request;
     std::uint64_t checked_revision = 0;  ///< the auth revision at which the password was checked
     service::Ticket ticket = 0;
+    std::size_t place = 0;
   };
 
-  [[nodiscard]] Waiting* find(std::uint64_t number);
+  [[nodiscard]] Waiting* find(std::uint64_t number) { return waiting_.find(&Waiting::number, number); }
+  void begin_with_password(Waiting& waiting);
   void check_password(Waiting& waiting);
   void on_checked(std::uint64_t number, bool fits);
   void give_token(Waiting& waiting);
@@ -65,8 +62,8 @@ class AuthService {
   void answer(Waiting& waiting, std::int64_t revision, Term term, Buffer body);
   void finish(Waiting& waiting, RpcStatus status);
 
-  Api& api_;
-  std::vector<std::unique_ptr<Waiting>> waiting_;
+  ApiContext& api_;
+  CallList<Waiting> waiting_;
   std::uint64_t last_number_ = 0;
 };
 

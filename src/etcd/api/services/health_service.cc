@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "codec/proto_fields.h"
-#include "etcd/api/api.h"
 
 namespace quorate::etcd {
 namespace {
@@ -28,46 +27,42 @@ bool read_service(ByteView request, ByteView& service) {
 
 void HealthService::send(rpc::Call& call, int serving_status) {
   const char bytes[] = {0x08, static_cast<char>(serving_status)};  // HealthCheckResponse.status
-  const Buffer message = Buffer::copy_of(ByteView(bytes, sizeof bytes));
-  api_.answer(call, {&message, 1});
+  responder_.send(call, Buffer::copy_of(ByteView(bytes, sizeof bytes)));
 }
 
-void HealthService::check(rpc::Call& call, ByteView request) {
+void HealthService::check(Request& request) {
   ByteView service;
-  if (!read_service(request, service)) {
-    api_.finish(call, kMalformed);
+  if (!read_service(request.message.view(), service)) {
+    request.finish(kMalformed);
   } else if (!service.empty()) {
-    api_.finish(call, kUnknownService);
+    request.finish(kUnknownService);
   } else {
-    send(call, serving_ ? serving : not_serving);
-    api_.finish(call, {});
+    send(request.call, serving_ ? serving : not_serving);
+    request.finish({});
   }
 }
 
-void HealthService::list(rpc::Call& call) {
+void HealthService::list(Request& request) {
   // HealthListResponse.statuses, a map with one entry: the key "" and a HealthCheckResponse
   const char bytes[] = {0x0A, 6, 0x0A, 0, 0x12, 2, 0x08, static_cast<char>(serving_ ? serving : not_serving)};
-  const Buffer message = Buffer::copy_of(ByteView(bytes, sizeof bytes));
-  api_.answer(call, {&message, 1});
-  api_.finish(call, {});
+  request.reply_without_header(Buffer::copy_of(ByteView(bytes, sizeof bytes)));
 }
 
-void HealthService::watch(rpc::Call& call, ByteView request) {
+void HealthService::watch(Request& request) {
   ByteView service;
-  if (!read_service(request, service)) {
-    api_.finish(call, kMalformed);
+  if (!read_service(request.message.view(), service)) {
+    request.finish(kMalformed);
     return;
   }
-  if (std::find(watchers_.begin(), watchers_.end(), &call) != watchers_.end()) {
+  if (std::find(watchers_.begin(), watchers_.end(), &request.call) != watchers_.end()) {
     return;
   }
-  send(call, !service.empty() ? service_unknown : serving_ ? serving : not_serving);
+  send(request.call, !service.empty() ? service_unknown : serving_ ? serving : not_serving);
   if (service.empty()) {
-    watchers_.push_back(&call);
+    request.call.owner = this;
+    watchers_.push_back(&request.call);
   }
 }
-
-void HealthService::forget(rpc::Call& call) { std::erase(watchers_, &call); }
 
 void HealthService::set_serving(bool is_serving) {
   if (serving_ == is_serving) {
@@ -81,7 +76,7 @@ void HealthService::set_serving(bool is_serving) {
 
 void HealthService::shut_down() {
   for (rpc::Call* call : std::exchange(watchers_, {})) {
-    api_.finish(*call, kStopped);
+    responder_.finish(*call, kStopped);
   }
 }
 

@@ -3,26 +3,22 @@
 //
 // Owned by the Api, on the loop. Source: gRPC's health checking protocol.
 
-#include <string_view>
 #include <vector>
 
-#include "base/bytes.h"
-#include "net/rpc/server.h"
+#include "etcd/api/request.h"
 
 namespace quorate::etcd {
 
-class Api;
-
-class HealthService {
+class HealthService final : public rpc::CallOwner {
  public:
-  explicit HealthService(Api& api) : api_(api) {}
+  explicit HealthService(Responder& responder) : responder_(responder) {}
 
-  void check(rpc::Call& call, ByteView request);
+  void check(Request& request);
   /// Sends the status of all services: there is one.
-  void list(rpc::Call& call);
+  void list(Request& request);
   /// Sends the current status, and later each change.
-  void watch(rpc::Call& call, ByteView request);
-  void forget(rpc::Call& call);
+  void watch(Request& request);
+  void on_call_gone(rpc::Call& call) override { std::erase(watchers_, &call); }
   void set_serving(bool serving);
   /// Ends the watches.
   void shut_down();
@@ -30,7 +26,7 @@ class HealthService {
  private:
   void send(rpc::Call& call, int serving_status);
 
-  Api& api_;
+  Responder& responder_;
   bool serving_ = true;
   std::vector<rpc::Call*> watchers_;
 };

@@ -6,9 +6,6 @@
 
 namespace quorate::etcd {
 
-KeepAliveStream::KeepAliveStream(Api& api, rpc::Call& call, Group& group)
-    : api_(api), call_(call), group_(group), needs_leader_(Api::requires_leader(call)), admission_(api, call, group) {}
-
 KeepAliveStream::~KeepAliveStream() {
   for (const Waiting& waiting : waiting_) {
     if (!waiting.answer.has_value()) {
@@ -17,24 +14,26 @@ KeepAliveStream::~KeepAliveStream() {
   }
 }
 
-void KeepAliveStream::on_message(Buffer message) {
-  const Admission admission = api_.identify(call_, group_, MethodId::lease_keep_alive);
+void KeepAliveStream::on_message(rpc::Call&, Buffer message) {
+  const Admission admission = identify(api_, call_, group_);
   if (admission.refusal.code != rpc::Code::ok) {
-    api_.finish_stream(*this, admission.refusal);
+    finish(admission.refusal);
     return;
   }
   const std::uint64_t number = first_number_ + waiting_.size();
   waiting_.emplace_back();
   waiting_.back().ticket = group_.service->lease_keep_alive(
       std::move(message), admission.client, service::AnswerTo::to<&KeepAliveStream::on_answer>(this, number));
-  if (waiting_.size() >= api_.config_.max_waiting_keep_alives) {
+  if (waiting_.size() >= api_.config.max_waiting_keep_alives) {
     call_.pause_messages();
   }
 }
 
-bool KeepAliveStream::on_half_close() {
+void KeepAliveStream::on_half_close(rpc::Call&) {
   is_half_closed_ = true;
-  return waiting_.empty();
+  if (waiting_.empty()) {
+    finish({});
+  }
 }
 
 void KeepAliveStream::on_answer(std::uint64_t number, const service::Answer& answer) {
@@ -46,17 +45,17 @@ void KeepAliveStream::on_answer(std::uint64_t number, const service::Answer& ans
     waiting_.pop_front();
     ++first_number_;
     if (next.outcome != service::Outcome::ok) {
-      api_.finish_stream(*this, api_.status_for(call_, next));
+      finish(api_.responder.status_for(call_, next));
       return;
     }
     const std::array<Buffer, 2> parts = {group_.headers.header(next.revision, next.term), next.body};
-    api_.answer(call_, parts);
+    api_.responder.send(call_, parts);
   }
-  if (waiting_.size() <= api_.config_.max_waiting_keep_alives / 2) {
+  if (waiting_.size() <= api_.config.max_waiting_keep_alives / 2) {
     call_.resume_messages();
   }
-  if (waiting_.empty() && (is_half_closed_ || api_.is_draining_)) {
-    api_.finish_stream(*this, is_half_closed_ ? RpcStatus{} : kStopped);
+  if (waiting_.empty() && (is_half_closed_ || streams_.is_draining())) {
+    finish(is_half_closed_ ? RpcStatus{} : kStopped);
   }
 }
 

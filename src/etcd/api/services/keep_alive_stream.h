@@ -12,30 +12,21 @@
 #include <deque>
 #include <optional>
 
-#include "etcd/api/api.h"
+#include "etcd/api/bidi_stream.h"
 
 namespace quorate::etcd {
 
-class KeepAliveStream {
+class KeepAliveStream final : public BidiStream {
  public:
-  KeepAliveStream(Api& api, rpc::Call& call, Group& group);
-  ~KeepAliveStream();
-  KeepAliveStream(const KeepAliveStream&) = delete;
-  KeepAliveStream& operator=(const KeepAliveStream&) = delete;
+  using BidiStream::BidiStream;
+  ~KeepAliveStream() override;
+  static void open(BidiStreams& streams, Request& request) {
+    streams.add(std::make_unique<KeepAliveStream>(streams, request));
+  }
 
-  /// The stream may end in this call.
-  void on_message(Buffer message);
-  /// Returns true if all requests are answered, so that the stream may end now.
-  [[nodiscard]] bool on_half_close();
-
-  /// True if no request waits for an answer.
-  [[nodiscard]] bool is_idle() const { return waiting_.empty(); }
-
-  [[nodiscard]] rpc::Call& call() { return call_; }
-  [[nodiscard]] Group& group() { return group_; }
-  [[nodiscard]] bool needs_leader() const { return needs_leader_; }
-
-  std::size_t place = 0;  ///< its index in the Api's list, which sets it
+  void on_message(rpc::Call& call, Buffer message) override;
+  void on_half_close(rpc::Call& call) override;
+  [[nodiscard]] bool is_idle() const override { return waiting_.empty(); }
 
  private:
   struct Waiting {
@@ -45,14 +36,9 @@ class KeepAliveStream {
 
   void on_answer(std::uint64_t number, const service::Answer& answer);
 
-  Api& api_;
-  rpc::Call& call_;
-  Group& group_;
-  bool needs_leader_;
   std::deque<Waiting> waiting_;
   std::uint64_t first_number_ = 0;  ///< of waiting_.front()
   bool is_half_closed_ = false;
-  StreamAdmission admission_;
 };
 
 }  // namespace quorate::etcd

@@ -1,11 +1,13 @@
 #include "etcd/api/services/large_answers.h"
 
-#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <utility>
 
 #include "codec/writer.h"
+#include "etcd/store/range_walk.h"
+#include "etcd/store/validate.h"
+#include "etcd/wire/request.h"
 
 namespace quorate::etcd {
 namespace {
@@ -24,58 +26,69 @@ constexpr RpcStatus kAnswerStalled = {rpc::Code::deadline_exceeded,
 
 }  // namespace
 
+RpcStatus check_range_stream(ByteView request) {
+  codec::RangeRequest range;
+  if (kv::validate_range(request) != kv::Failure::none || !codec::read_request(request, range)) {
+    return {};  // the service refuses it as it does for Range
+  }
+  const bool is_in_order =
+      range.sort_order == codec::RangeRequest::none ||
+      (range.sort_order == codec::RangeRequest::ascend && range.sort_target == codec::RangeRequest::by_key);
+  if (!is_in_order) {
+    return {rpc::Code::unimplemented, "RangeStream does not support custom sort orders"};
+  }
+  return kv::has_filters(range) ? RpcStatus{rpc::Code::unimplemented, "RangeStream does not support revision filters"}
+                                : RpcStatus{};
+}
+
 LargeAnswers::~LargeAnswers() {
-  for (const auto& answer : answers_) {
-    api_.loop_.cancel(answer->stall_timer);
+  while (!answers_.empty()) {
+    erase(answers_.back());
   }
 }
 
-void LargeAnswers::begin(rpc::Call& call, const Buffer& header, std::shared_ptr<state::LongReply> reply) {
+void LargeAnswers::reply(Request& request, const service::Answer& answer) {
+  rpc::Call& call = request.call;
   const bool is_stream = call.method().server_streams;
-  const std::uint64_t size = header.size() + reply->size_bytes();
-  if (!is_stream && size > kMaxAnswerBytes) {
-    api_.finish(call, kAnswerTooLarge);
+  if (answer.long_reply == nullptr && !is_stream) {
+    reply_with_body(request, answer);
+    return;
+  }
+  const Buffer header = request.group.headers.header(answer.revision, answer.term);
+  if (answer.long_reply == nullptr) {
+    send_part(call, header, answer.body);
+    request.finish({});
     return;
   }
   if (!is_stream) {
-    ++api_.methods_.stats_of(call.method()).sent;
-    call.begin_message(size);
+    const std::uint64_t size = header.size() + answer.long_reply->size_bytes();
+    if (size > kMaxAnswerBytes) {
+      request.finish(kAnswerTooLarge);
+      return;
+    }
+    api_.responder.begin_message(call, size);
     call.add_part(header);
   }
-  answers_.push_back(std::make_unique<Answer>(Answer{
-      .number = ++last_number_, .call = &call, .reply = std::move(reply), .header = is_stream ? header : Buffer()}));
-  go_on(*answers_.back());
+  call.owner = this;
+  resume(answers_.add(std::make_unique<Answer>(Answer{
+      .number = ++last_number_, .call = &call, .reply = answer.long_reply, .header = is_stream ? header : Buffer()})));
 }
 
-void LargeAnswers::forget(const rpc::Call& call) {
-  if (Answer* answer = find(call); answer != nullptr) {
-    erase(*answer);
-  }
-}
+void LargeAnswers::on_call_gone(rpc::Call& call) { erase(*answers_.find(&Answer::call, &call)); }
 
 void LargeAnswers::shut_down() {
   while (!answers_.empty()) {
-    finish(*answers_.back(), kStopped);
+    finish(answers_.back(), kStopped);
   }
 }
 
-LargeAnswers::Answer* LargeAnswers::find(std::uint64_t number) {
-  const auto found = std::ranges::find_if(answers_, [&](const auto& each) { return each->number == number; });
-  return found == answers_.end() ? nullptr : found->get();
-}
-
-LargeAnswers::Answer* LargeAnswers::find(const rpc::Call& call) {
-  const auto found = std::ranges::find_if(answers_, [&](const auto& each) { return each->call == &call; });
-  return found == answers_.end() ? nullptr : found->get();
-}
-
-void LargeAnswers::go_on(Answer& answer) {
+void LargeAnswers::resume(Answer& answer) {
   const std::uint64_t number = answer.number;
   while (answer.made_bytes < answer.reply->size_bytes()) {
     if (answer.call->unsent_bytes() > kMaxUnsentBytes) {
       if (answer.stall_timer == 0) {
         answer.stall_timer =
-            api_.loop_.arm(api_.clock_.now() + kPatience, Callback<>::to<&LargeAnswers::on_stalled>(this, number));
+            api_.loop.arm(api_.clock.now() + kStallTimeout, Callback<>::to<&LargeAnswers::on_stalled>(this, number));
       }
       return;
     }
@@ -107,24 +120,23 @@ void LargeAnswers::send_part(rpc::Call& call, const Buffer& header, const Buffer
   front.u8(kRangeResponseTag);
   front.varint(header.size() + fields.size());
   const std::array<Buffer, 3> parts = {front.take_buffer(), header, fields};
-  api_.answer(call, parts);
+  api_.responder.send(call, parts);
 }
 
 void LargeAnswers::on_read(std::uint64_t number) {
-  if (Answer* answer = find(number); answer != nullptr) {
-    go_on(*answer);
+  if (Answer* answer = answers_.find(&Answer::number, number); answer != nullptr) {
+    resume(*answer);
   }
 }
 
-void LargeAnswers::on_writable(const rpc::Call& call) {
-  if (Answer* answer = find(call); answer != nullptr) {
-    api_.loop_.cancel(std::exchange(answer->stall_timer, 0));
-    go_on(*answer);
-  }
+void LargeAnswers::on_writable(rpc::Call& call) {
+  Answer& answer = *answers_.find(&Answer::call, &call);
+  api_.loop.cancel(std::exchange(answer.stall_timer, 0));
+  resume(answer);
 }
 
 void LargeAnswers::on_stalled(std::uint64_t number) {
-  if (Answer* answer = find(number); answer != nullptr) {
+  if (Answer* answer = answers_.find(&Answer::number, number); answer != nullptr) {
     answer->stall_timer = 0;
     finish(*answer, kAnswerStalled);
   }
@@ -133,14 +145,12 @@ void LargeAnswers::on_stalled(std::uint64_t number) {
 void LargeAnswers::finish(Answer& answer, RpcStatus status) {
   rpc::Call& call = *answer.call;
   erase(answer);
-  api_.took_ = api_.time_since_begin(call);
-  api_.finish(call, status);
-  api_.took_ = {};
+  api_.responder.finish(call, status, api_.responder.age_of(call));
 }
 
 void LargeAnswers::erase(Answer& answer) {
-  api_.loop_.cancel(answer.stall_timer);
-  std::erase_if(answers_, [&](const auto& each) { return each.get() == &answer; });
+  api_.loop.cancel(answer.stall_timer);
+  answers_.remove(answer);
 }
 
 }  // namespace quorate::etcd

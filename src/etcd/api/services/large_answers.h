@@ -5,35 +5,37 @@
 // Invariants:
 //   1. Two pieces of a response are in memory, and the bytes that wait for flow control.
 //   2. One piece is made at a time, and other work runs between two pieces.
-//   3. If a client reads nothing for kPatience, its call fails, because its revision prevents compaction from removing
+//   3. If a client reads nothing for kStallTimeout, its call fails, because its revision prevents compaction from
+//   removing
 //      records.
 // Owned by the Api, on the loop.
 
 #include <cstdint>
 #include <memory>
-#include <vector>
 
-#include "etcd/api/api.h"
+#include "etcd/api/call_list.h"
+#include "etcd/api/request.h"
 #include "group/machine/long_reply.h"
 
 namespace quorate::etcd {
 
-class LargeAnswers {
+/// The reason why RangeStream refuses a request that Range accepts, or `ok`.
+[[nodiscard]] RpcStatus check_range_stream(ByteView request);
+
+class LargeAnswers final : public rpc::CallOwner {
  public:
   static constexpr std::size_t kMaxUnsentBytes = 256U << 10;
-  static constexpr Duration kPatience = std::chrono::minutes(1);
+  static constexpr Duration kStallTimeout = std::chrono::minutes(1);
 
-  explicit LargeAnswers(Api& api) : api_(api) {}
-  ~LargeAnswers();
+  explicit LargeAnswers(ApiContext& api) : api_(api) {}
+  ~LargeAnswers() override;
   LargeAnswers(const LargeAnswers&) = delete;
   LargeAnswers& operator=(const LargeAnswers&) = delete;
 
-  void begin(rpc::Call& call, const Buffer& header, std::shared_ptr<state::LongReply> reply);
-  /// Sends a RangeStreamResponse: the response's header, or nothing in all messages but the last, and other fields.
-  void send_part(rpc::Call& call, const Buffer& header, const Buffer& fields);
-  /// The client went away.
-  void forget(const rpc::Call& call);
-  void on_writable(const rpc::Call& call);
+  /// Replies to Range, RangeStream or Txn. A small answer is sent at once.
+  void reply(Request& request, const service::Answer& answer);
+  void on_call_gone(rpc::Call& call) override;
+  void on_writable(rpc::Call& call) override;
   void shut_down();
 
  private:
@@ -44,19 +46,20 @@ class LargeAnswers {
     Buffer header;  ///< only for RangeStream
     std::uint64_t made_bytes = 0;
     env::TimerId stall_timer = 0;  ///< armed while the client does not read
+    std::size_t place = 0;
   };
 
-  [[nodiscard]] Answer* find(std::uint64_t number);
-  [[nodiscard]] Answer* find(const rpc::Call& call);
+  /// Sends a RangeStreamResponse. `header` is empty in all messages but the last.
+  void send_part(rpc::Call& call, const Buffer& header, const Buffer& fields);
   void on_read(std::uint64_t number);
   void on_stalled(std::uint64_t number);
-  void go_on(Answer& answer);
+  void resume(Answer& answer);
   void send(Answer& answer, Buffer piece);
   void finish(Answer& answer, RpcStatus status);
   void erase(Answer& answer);
 
-  Api& api_;
-  std::vector<std::unique_ptr<Answer>> answers_;
+  ApiContext& api_;
+  CallList<Answer> answers_;
   std::uint64_t last_number_ = 0;
 };
 

@@ -103,7 +103,7 @@ TEST_F(LargeAnswersTest, a_client_that_reads_nothing_is_waited_for_and_then_give
   ask();
   answer_with_walk();
   EXPECT_LT(walk->given, 1'000'000U) << "one piece waits in memory, not the whole response";
-  time.pass(LargeAnswers::kPatience);
+  time.pass(LargeAnswers::kStallTimeout);
   run();
   EXPECT_EQ(walk.use_count(), 1);
 }

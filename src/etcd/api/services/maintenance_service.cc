@@ -1,18 +1,13 @@
-// Requests that this node answers from its own state: its status, and the older hash of the whole store. They are rare,
-// so they use generated protobuf.
+// The unary methods of etcd's Maintenance service that are more than a request to the service.
 
-#include <array>
 #include <charconv>
 #include <iterator>
 
 #include "base/assert.h"
-#include "etcd/api/api.h"
 #include "etcd/api/generated.h"
+#include "etcd/api/services/handlers.h"
 #include "etcd/api/version.h"
 #include "etcd/rpc.pb.h"
-#include "etcd/store/range_walk.h"
-#include "etcd/store/validate.h"
-#include "etcd/wire/request.h"
 
 namespace quorate::etcd {
 namespace {
@@ -58,70 +53,66 @@ std::string alarm_text(const kv::Alarm& alarm) {
          " alarm:" + pb::AlarmType_Name(static_cast<pb::AlarmType>(alarm.type));
 }
 
-}  // namespace
-
-NodeId transferee_of(ByteView request) {
-  google::protobuf::Arena arena;
-  auto& message = make<pb::MoveLeaderRequest>(arena);
-  const bool is_parsed = parse(message, request);
-  return is_parsed ? NodeId(message.targetid()) : NodeId();
-}
-
-RpcStatus check_range_stream(ByteView request) {
-  codec::RangeRequest range;
-  if (kv::validate_range(request) != kv::Failure::none || !codec::read_request(request, range)) {
-    return {};  // the service refuses it as it does for Range
-  }
-  const bool is_in_order =
-      range.sort_order == codec::RangeRequest::none ||
-      (range.sort_order == codec::RangeRequest::ascend && range.sort_target == codec::RangeRequest::by_key);
-  if (!is_in_order) {
-    return {rpc::Code::unimplemented, "RangeStream does not support custom sort orders"};
-  }
-  return kv::has_filters(range) ? RpcStatus{rpc::Code::unimplemented, "RangeStream does not support revision filters"}
-                                : RpcStatus{};
-}
-
-Buffer hash_of(const Buffer& hash_kv_body) {
+/// Makes a HashResponse from a HashKVResponse.
+void reply_with_hash(Request& request, const service::Answer& answer) {
   google::protobuf::Arena arena;
   auto& whole = make<pb::HashKVResponse>(arena);
-  const bool is_parsed = parse(whole, hash_kv_body.view());
+  const bool is_parsed = parse(whole, answer.body.view());
   QUORATE_ASSERT(is_parsed, "the service answers with a HashKVResponse");
-  auto& answer = make<pb::HashResponse>(arena);
-  answer.set_hash(whole.hash());
-  return encode(answer);
+  auto& response = make<pb::HashResponse>(arena);
+  response.set_hash(whole.hash());
+  request.reply(answer.revision, answer.term, encode(response));
+}
+
+void reply_empty(Request& request, const service::Answer&) { request.reply_without_header({}); }
+
+}  // namespace
+
+void handle::defragment(Request& request) { request.reply_without_header({}); }
+
+void handle::hash(Request& request) {
+  // An empty HashKVRequest means the current revision.
+  request.ask(reply_with_hash,
+              [](Request& kept, service::AnswerTo to) { return kept.group.service->hash_kv({}, kept.client, to); });
+}
+
+void handle::move_leader(Request& request) {
+  google::protobuf::Arena arena;
+  auto& message = make<pb::MoveLeaderRequest>(arena);
+  const NodeId transferee = parse(message, request.message.view()) ? NodeId(message.targetid()) : NodeId();
+  request.ask(reply_empty, [&](Request& kept, service::AnswerTo to) {
+    return kept.group.authorizer->move_leader(transferee, kept.client, to);
+  });
 }
 
 /// The members never run as an older etcd, so there is only something to check and nothing to cancel.
-void Api::answer_downgrade(rpc::Call& call, Group& group, ByteView message) {
+void handle::downgrade(Request& request) {
   google::protobuf::Arena arena;
-  auto& request = make<pb::DowngradeRequest>(arena);
-  if (!parse(request, message)) {
-    finish(call, kMalformed);
+  auto& message = make<pb::DowngradeRequest>(arena);
+  if (!parse(message, request.message.view())) {
+    request.finish(kMalformed);
     return;
   }
   std::uint32_t own_major = 0;
   std::uint32_t own_minor = 0;
   const bool is_read = read_version(kClusterVersion, own_major, own_minor);
   QUORATE_ASSERT(is_read, "the cluster's version has the form X.Y.Z", kClusterVersion);
-  if (request.action() != pb::DowngradeRequest::CANCEL) {
+  if (message.action() != pb::DowngradeRequest::CANCEL) {
     std::uint32_t major = 0;
     std::uint32_t minor = 0;
-    const bool has_format = read_version(request.version(), major, minor);
-    finish(call, !has_format                                    ? kBadVersionFormat
-                 : major != own_major || minor + 1 != own_minor ? kBadVersion
-                                                                : kNoDowngrade);
+    const bool has_format = read_version(message.version(), major, minor);
+    request.finish(!has_format                                    ? kBadVersionFormat
+                   : major != own_major || minor + 1 != own_minor ? kBadVersion
+                                                                  : kNoDowngrade);
     return;
   }
   auto& response = make<pb::DowngradeResponse>(arena);
   response.set_version(std::to_string(own_major) + "." + std::to_string(own_minor));
-  const std::array<Buffer, 2> parts = {
-      group.headers.header(group.service->store().revision(), group.service->status().term), encode(response)};
-  answer(call, parts);
-  finish(call, {});
+  request.reply(request.group.service->store().revision(), request.group.service->status().term, encode(response));
 }
 
-void Api::answer_status(rpc::Call& call, Group& group) {
+void handle::status(Request& request) {
+  const Group& group = request.group;
   const consensus::CoreStatus core = group.service->status();
   const kv::Store& store = group.service->store();
   google::protobuf::Arena arena;
@@ -142,11 +133,9 @@ void Api::answer_status(rpc::Call& call, Group& group) {
     status.add_errors(alarm_text(alarm));
   }
   status.set_storageversion(std::string(kStorageVersion));
-  status.set_dbsizequota(config_.quota_bytes);
+  status.set_dbsizequota(request.api.config.quota_bytes);
   status.mutable_downgradeinfo();
-  const std::array<Buffer, 2> parts = {group.headers.header(store.revision(), core.term), encode(status)};
-  answer(call, parts);
-  finish(call, {});
+  request.reply(store.revision(), core.term, encode(status));
 }
 
 }  // namespace quorate::etcd

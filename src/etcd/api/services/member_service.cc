@@ -1,4 +1,4 @@
-// Requests about the members: ids, URLs, and changes of the membership. They are rare, so they use generated protobuf.
+// Requests about the members: ids, URLs, and changes of the membership.
 //
 // quorate.v1.Membership is Quorate's own API: proto/quorate/membership.proto.
 
@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "etcd/api/api.h"
 #include "etcd/api/generated.h"
+#include "etcd/api/services/handlers.h"
 #include "etcd/rpc.pb.h"
 #include "etcd/service/watch_hub.h"
 #include "node/history/node_history.h"
@@ -48,57 +49,6 @@ RpcStatus take_urls(const Urls& urls, std::string& out) {
     out += (out.empty() ? "" : ",") + url;
   }
   return out.empty() ? kBadUrls : RpcStatus{};
-}
-
-RpcStatus read_change(MethodId method, const Buffer& message, std::uint32_t max_learners, MemberChange& change) {
-  google::protobuf::Arena arena;
-  if (method == MethodId::member_add) {
-    auto& request = make<pb::MemberAddRequest>(arena);
-    if (!parse(request, message.view())) {
-      return kMalformed;
-    }
-    change.kind = request.islearner() ? MemberChange::Kind::add_learner : MemberChange::Kind::add;
-    change.max_learners = max_learners;
-    return take_urls(request.peerurls(), change.urls);
-  }
-  if (method == MethodId::membership_add_learner) {
-    auto& request = make<quorate::v1::AddLearnerRequest>(arena);
-    if (!parse(request, message.view())) {
-      return kMalformed;
-    }
-    change.kind = MemberChange::Kind::add_learner;
-    return take_urls(request.peer_urls(), change.urls);
-  }
-  if (method == MethodId::member_update) {
-    auto& request = make<pb::MemberUpdateRequest>(arena);
-    if (!parse(request, message.view())) {
-      return kMalformed;
-    }
-    change.kind = MemberChange::Kind::update;
-    change.node = NodeId(request.id());
-    return take_urls(request.peerurls(), change.urls);
-  }
-  if (method == MethodId::membership_set) {
-    auto& request = make<quorate::v1::SetRequest>(arena);
-    if (!parse(request, message.view()) || request.voters_size() == 0) {
-      return kMalformed;
-    }
-    change.kind = MemberChange::Kind::set;
-    for (const std::uint64_t voter : request.voters()) {
-      change.voters.emplace_back(voter);
-    }
-    std::ranges::sort(change.voters);
-    const auto repeated = std::ranges::unique(change.voters);
-    change.voters.erase(repeated.begin(), repeated.end());
-    return {};
-  }
-  auto& request = make<pb::MemberRemoveRequest>(arena);  // MemberPromoteRequest has the same single field
-  if (!parse(request, message.view())) {
-    return kMalformed;
-  }
-  change.kind = method == MethodId::member_remove ? MemberChange::Kind::remove : MemberChange::Kind::promote;
-  change.node = NodeId(request.id());
-  return change.node.is_none() ? status_of(kv::Failure::member_not_found) : RpcStatus{};
 }
 
 void add_urls(pb::Member& member, std::string_view urls) {
@@ -148,24 +98,24 @@ std::uint64_t microseconds(Duration time) {
 void describe_history(const history::NodeHistory& history, std::int64_t since_ms, quorate::v1::Node& out) {
   for (const history::Event& event : history.events()) {
     if (event.unix_ms > since_ms) {
-      quorate::v1::Event& told = *out.add_events();
-      told.set_time_ms(event.unix_ms);
-      told.set_kind(std::string(history::name_of(event.kind)));
-      told.set_text(event.text);
-      told.set_times(event.times);
-      told.set_leader(event.leader.value());
-      told.set_term(event.term.value());
+      quorate::v1::Event& listed = *out.add_events();
+      listed.set_time_ms(event.unix_ms);
+      listed.set_kind(std::string(history::name_of(event.kind)));
+      listed.set_text(event.text);
+      listed.set_times(event.times);
+      listed.set_leader(event.leader.value());
+      listed.set_term(event.term.value());
     }
   }
   for (const history::Sample& sample : history.samples()) {
     if (sample.unix_ms > since_ms) {
-      quorate::v1::Sample& told = *out.add_samples();
-      told.set_time_ms(sample.unix_ms);
-      told.set_mean_sync(microseconds(sample.mean_sync));
-      told.set_longest_sync(microseconds(sample.longest_sync));
-      told.set_committed(sample.committed);
+      quorate::v1::Sample& listed = *out.add_samples();
+      listed.set_time_ms(sample.unix_ms);
+      listed.set_mean_sync(microseconds(sample.mean_sync));
+      listed.set_longest_sync(microseconds(sample.longest_sync));
+      listed.set_committed(sample.committed);
       for (const history::RoundTrip& trip : sample.round_trips) {
-        quorate::v1::RoundTrip& one = *told.add_round_trips();
+        quorate::v1::RoundTrip& one = *listed.add_round_trips();
         one.set_member(trip.node.value());
         one.set_time(microseconds(trip.time));
       }
@@ -252,13 +202,107 @@ void describe_node(const ApiConfig& config, service::KvService& service, const q
   }
 }
 
+// ---- changes
+
+/// `read(message, change)` fills in the change, or returns why the request is invalid.
+template <class Message, class Read>
+void change_members(Request& request, Then then, Read read) {
+  google::protobuf::Arena arena;
+  auto& message = make<Message>(arena);
+  MemberChange change;
+  const RpcStatus refusal = request.api.groups.size() > 1            ? kManyGroups
+                            : parse(message, request.message.view()) ? read(message, change)
+                                                                     : kMalformed;
+  if (refusal.code != rpc::Code::ok) {
+    request.finish(refusal);
+    return;
+  }
+  request.ask(then, [&](Request& kept, service::AnswerTo to) {
+    return kept.group.authorizer->change_members(std::move(change), kept.client, to);
+  });
+}
+
+/// A client that has lost its rights since the change is told of the success, but not of the members.
+template <class Response>
+void list_members_if_allowed(const Request& request, Response& response) {
+  if (request.group.authorizer->check(service::Authorizer::Subject::members, request.client).outcome ==
+      service::Outcome::ok) {
+    list_members(*request.group.service, response);
+  }
+}
+
+/// The answer's bytes are the id of the new member.
+void reply_added(Request& request, const service::Answer& done) {
+  google::protobuf::Arena arena;
+  auto& response = make<pb::MemberAddResponse>(arena);
+  const std::uint64_t id = service::read_member_answer(done.body.view()).value();
+  response.mutable_member()->set_id(id);
+  list_members_if_allowed(request, response);
+  for (const pb::Member& member : response.members()) {
+    if (member.id() == id) {
+      *response.mutable_member() = member;
+    }
+  }
+  request.reply(0, done.term, encode(response));
+}
+
+/// MemberRemove, MemberUpdate, MemberPromote and Set have the same response.
+void reply_changed(Request& request, const service::Answer& done) {
+  google::protobuf::Arena arena;
+  auto& response = make<pb::MemberRemoveResponse>(arena);
+  list_members_if_allowed(request, response);
+  request.reply(0, done.term, encode(response));
+}
+
+/// MemberPromoteRequest has the same single field as MemberRemoveRequest.
+void change_one_member(Request& request, MemberChange::Kind kind) {
+  change_members<pb::MemberRemoveRequest>(request, reply_changed, [kind](const auto& message, MemberChange& change) {
+    change.kind = kind;
+    change.node = NodeId(message.id());
+    return change.node.is_none() ? status_of(kv::Failure::member_not_found) : RpcStatus{};
+  });
+}
+
 }  // namespace
 
-bool is_member_change(MethodId method) {
-  return method == MethodId::member_add || method == MethodId::member_remove || method == MethodId::member_update ||
-         method == MethodId::member_promote || method == MethodId::membership_add_learner ||
-         method == MethodId::membership_set;
+void handle::member_add(Request& request) {
+  change_members<pb::MemberAddRequest>(request, reply_added, [&](const auto& message, MemberChange& change) {
+    change.kind = message.islearner() ? MemberChange::Kind::add_learner : MemberChange::Kind::add;
+    change.max_learners = request.api.config.max_learners;
+    return take_urls(message.peerurls(), change.urls);
+  });
 }
+
+void handle::add_learner(Request& request) {
+  change_members<quorate::v1::AddLearnerRequest>(request, reply_added, [](const auto& message, MemberChange& change) {
+    change.kind = MemberChange::Kind::add_learner;
+    return take_urls(message.peer_urls(), change.urls);
+  });
+}
+
+void handle::member_update(Request& request) {
+  change_members<pb::MemberUpdateRequest>(request, reply_changed, [](const auto& message, MemberChange& change) {
+    change.kind = MemberChange::Kind::update;
+    change.node = NodeId(message.id());
+    return take_urls(message.peerurls(), change.urls);
+  });
+}
+
+void handle::set_voters(Request& request) {
+  change_members<quorate::v1::SetRequest>(request, reply_changed, [](const auto& message, MemberChange& change) {
+    change.kind = MemberChange::Kind::set;
+    for (const std::uint64_t voter : message.voters()) {
+      change.voters.emplace_back(voter);
+    }
+    std::ranges::sort(change.voters);
+    const auto repeated = std::ranges::unique(change.voters);
+    change.voters.erase(repeated.begin(), repeated.end());
+    return change.voters.empty() ? kMalformed : RpcStatus{};
+  });
+}
+
+void handle::member_remove(Request& request) { change_one_member(request, MemberChange::Kind::remove); }
+void handle::member_promote(Request& request) { change_one_member(request, MemberChange::Kind::promote); }
 
 bool is_linearizable_member_list(ByteView request) {
   google::protobuf::Arena arena;
@@ -275,81 +319,34 @@ Buffer encode_published_member(std::string_view name, std::span<const std::strin
   return encode(member);
 }
 
-void Api::answer_members(rpc::Call& call, Group& group) {
+void handle::member_list(Request& request) {
   google::protobuf::Arena arena;
   auto& list = make<pb::MemberListResponse>(arena);
-  list_members(*group.service, list);
-  const std::array<Buffer, 2> parts = {group.headers.header(0, group.service->status().term), encode(list)};
-  answer(call, parts);
-  finish(call, {});
+  list_members(*request.group.service, list);
+  request.reply(0, request.group.service->status().term, encode(list));
 }
 
-void Api::on_member_change(rpc::Call& call, Group& group, MethodId method, const service::Client& client,
-                           Buffer message) {
-  MemberChange change;
-  const RpcStatus refusal =
-      groups_.size() > 1 ? kManyGroups : read_change(method, message, config_.max_learners, change);
-  if (refusal.code != rpc::Code::ok) {
-    finish(call, refusal);
-    return;
-  }
-  Request& request = begin_request(call, group, method, client);
-  request.ticket = group.authorizer->change_members(std::move(change), client,
-                                                    service::AnswerTo::to<&Api::on_answer>(this, request.slot));
-}
-
-/// The answer's bytes are the id of the changed member. A client that has lost its rights since the change is told of
-/// the success, but not of the members.
-void Api::answer_member_change(rpc::Call& call, Group& group, MethodId method, const service::Client& client,
-                               const service::Answer& done) {
-  const bool may_see =
-      group.authorizer->check(service::Authorizer::Subject::members, client).outcome == service::Outcome::ok;
+void handle::describe(Request& request) {
+  const Group& group = request.group;
+  const ApiConfig& config = request.api.config;
   google::protobuf::Arena arena;
-  Buffer body;
-  if (method == MethodId::member_add || method == MethodId::membership_add_learner) {
-    auto& response = make<pb::MemberAddResponse>(arena);
-    const std::uint64_t id = service::read_member_answer(done.body.view()).value();
-    response.mutable_member()->set_id(id);
-    if (may_see) {
-      list_members(*group.service, response);
-    }
-    for (const pb::Member& member : response.members()) {
-      if (member.id() == id) {
-        *response.mutable_member() = member;
-      }
-    }
-    body = encode(response);
-  } else if (may_see) {  // MemberRemove, MemberUpdate, MemberPromote and Set have the same answer
-    auto& response = make<pb::MemberRemoveResponse>(arena);
-    list_members(*group.service, response);
-    body = encode(response);
-  }
-  const std::array<Buffer, 2> parts = {group.headers.header(0, done.term), body};
-  answer(call, parts);
-  finish(call, {});
-}
-
-void Api::answer_membership(rpc::Call& call, Group& group, const service::Client& client, ByteView message) {
-  google::protobuf::Arena arena;
-  auto& request = make<quorate::v1::DescribeRequest>(arena);
-  if (!parse(request, message)) {
-    finish(call, kMalformed);
+  auto& message = make<quorate::v1::DescribeRequest>(arena);
+  if (!parse(message, request.message.view())) {
+    request.finish(kMalformed);
     return;
   }
   auto& response = make<quorate::v1::DescribeResponse>(arena);
   const consensus::CoreStatus status = group.service->status();
-  const service::Answer verdict = group.authorizer->check(service::Authorizer::Subject::members, client);
+  const service::Answer verdict = group.authorizer->check(service::Authorizer::Subject::members, request.client);
   if (verdict.outcome == service::Outcome::failed) {
-    finish(call, status_for(call, verdict));
+    request.fail(verdict);
     return;
   }
   // A founder without a state knows only its flags, and shows which of the others are missing.
-  const bool is_founding = verdict.outcome == service::Outcome::waits_for_leader && config_.is_founder;
+  const bool is_founding = verdict.outcome == service::Outcome::waits_for_leader && config.is_founder;
   if (verdict.outcome != service::Outcome::ok && !is_founding) {
-    describe_unready_node(config_, *response.mutable_node());
-    const Buffer body = encode(response);
-    answer(call, {&body, 1});
-    finish(call, {});
+    describe_unready_node(config, *response.mutable_node());
+    request.reply_without_header(encode(response));
     return;
   }
   const std::vector<consensus::MemberProgress> progress = group.service->progress();
@@ -371,15 +368,13 @@ void Api::answer_membership(rpc::Call& call, Group& group, const service::Client
     *out.mutable_peer_urls() = member.peerurls();
     *out.mutable_client_urls() = member.clienturls();
     const auto known = std::ranges::find(progress, NodeId(member.id()), &consensus::MemberProgress::node);
-    const bool is_self = NodeId(member.id()) == config_.self;
+    const bool is_self = NodeId(member.id()) == config.self;
     out.set_joining(!member.islearner() && !status.membership.is_voter(NodeId(member.id())));
     out.set_match(known != progress.end() ? known->match.value() : is_self ? status.last.value() : 0);
     out.set_unreachable(!group.service->is_linked(NodeId(member.id())));
   }
-  describe_node(config_, *group.service, request, *response.mutable_node());
-  const Buffer body = encode(response);
-  answer(call, {&body, 1});
-  finish(call, {});
+  describe_node(config, *group.service, message, *response.mutable_node());
+  request.reply_without_header(encode(response));
 }
 
 }  // namespace quorate::etcd

@@ -1,6 +1,5 @@
 #include "etcd/api/services/snapshot_service.h"
 
-#include <algorithm>
 #include <array>
 #include <string>
 #include <utility>
@@ -26,27 +25,31 @@ constexpr RpcStatus kStalled = {rpc::Code::deadline_exceeded,
 }  // namespace
 
 SnapshotService::~SnapshotService() {
-  for (const auto& stream : streams_) {
-    api_.loop_.cancel(stream->stall_timer);
+  for (std::size_t i = 0; i < streams_.size(); ++i) {
+    api_.loop.cancel(streams_[i].stall_timer);
   }
 }
 
-void SnapshotService::begin(rpc::Call& call, Group& group, const service::Client& client) {
+void SnapshotService::begin(Request& request) {
+  Group& group = request.group;
   static_assert(kMaxStreams == 4, "the text says so");
   // A client without the right must not take one of the few places.
-  if (const service::Answer verdict = group.authorizer->check(service::Authorizer::Subject::maintenance, client);
+  if (const service::Answer verdict =
+          group.authorizer->check(service::Authorizer::Subject::maintenance, request.client);
       verdict.outcome == service::Outcome::failed &&
       !group.authorizer->must_wait(service::Authorizer::Subject::maintenance)) {
-    api_.finish(call, api_.status_for(call, verdict));
+    request.fail(verdict);
     return;
   }
   if (streams_.size() >= kMaxStreams) {
-    api_.finish(call, kTooManySnapshots);
+    request.finish(kTooManySnapshots);
     return;
   }
-  streams_.push_back(std::make_unique<Stream>(Stream{.number = ++last_number_, .call = &call, .group = &group}));
-  streams_.back()->ticket = group.authorizer->back_up(
-      client, Callback<group::PinnedRecords>::to<&SnapshotService::on_pinned>(this, last_number_),
+  request.call.owner = this;
+  Stream& stream =
+      streams_.add(std::make_unique<Stream>(Stream{.number = ++last_number_, .call = &request.call, .group = &group}));
+  stream.ticket = group.authorizer->back_up(
+      request.client, Callback<group::PinnedRecords>::to<&SnapshotService::on_pinned>(this, last_number_),
       service::AnswerTo::to<&SnapshotService::on_refused>(this, last_number_));
 }
 
@@ -54,36 +57,20 @@ void SnapshotService::on_refused(std::uint64_t number, const service::Answer& an
   finish(*find(number), status_of(answer.outcome, answer.failure.as<kv::Failure>()));
 }
 
-void SnapshotService::forget(const rpc::Call& call) {
-  if (Stream* stream = find(call); stream != nullptr) {
-    erase(*stream);
-  }
-}
-
 void SnapshotService::shut_down() {
   while (!streams_.empty()) {
-    finish(*streams_.back(), kStopped);
+    finish(streams_.back(), kStopped);
   }
-}
-
-SnapshotService::Stream* SnapshotService::find(std::uint64_t number) {
-  const auto found = std::ranges::find_if(streams_, [&](const auto& each) { return each->number == number; });
-  return found == streams_.end() ? nullptr : found->get();
-}
-
-SnapshotService::Stream* SnapshotService::find(const rpc::Call& call) {
-  const auto found = std::ranges::find_if(streams_, [&](const auto& each) { return each->call == &call; });
-  return found == streams_.end() ? nullptr : found->get();
 }
 
 void SnapshotService::on_pinned(std::uint64_t number, group::PinnedRecords records) {
   Stream* stream = find(number);
   stream->store = records.store;
   stream->file = std::make_shared<backup::FileCursor>(std::move(records.first), std::move(records.second));
-  go_on(*stream);
+  resume(*stream);
 }
 
-void SnapshotService::go_on(Stream& stream) {
+void SnapshotService::resume(Stream& stream) {
   if (stream.is_reading || stream.file == nullptr || stream.call->unsent_bytes() > kMaxUnsentBytes) {
     return;
   }
@@ -112,9 +99,9 @@ void SnapshotService::on_page(std::uint64_t number, Result<env::RecordPage> page
   }
   if (stream->call->unsent_bytes() > kMaxUnsentBytes && stream->stall_timer == 0) {
     stream->stall_timer =
-        api_.loop_.arm(api_.clock_.now() + kPatience, Callback<>::to<&SnapshotService::on_stalled>(this, number));
+        api_.loop.arm(api_.clock.now() + kStallTimeout, Callback<>::to<&SnapshotService::on_stalled>(this, number));
   }
-  go_on(*stream);
+  resume(*stream);
 }
 
 void SnapshotService::send(Stream& stream, env::RecordPage page) {
@@ -139,18 +126,15 @@ void SnapshotService::send(Stream& stream, env::RecordPage page) {
     head.u8(kBlobTag);
     head.varint(sizes.value);
     const std::array<Buffer, 3> parts = {head.take_buffer(), bytes.slice(offset, sizes.value), tail};
-    api_.answer(*stream.call, parts);
+    api_.responder.send(*stream.call, parts);
     offset += sizes.value;
   }
 }
 
-void SnapshotService::on_writable(const rpc::Call& call) {
-  Stream* stream = find(call);
-  if (stream == nullptr) {
-    return;
-  }
-  api_.loop_.cancel(std::exchange(stream->stall_timer, 0));
-  go_on(*stream);
+void SnapshotService::on_writable(rpc::Call& call) {
+  Stream& stream = *streams_.find(&Stream::call, &call);
+  api_.loop.cancel(std::exchange(stream.stall_timer, 0));
+  resume(stream);
 }
 
 void SnapshotService::on_stalled(std::uint64_t number) {
@@ -163,13 +147,13 @@ void SnapshotService::on_stalled(std::uint64_t number) {
 void SnapshotService::finish(Stream& stream, RpcStatus status) {
   rpc::Call& call = *stream.call;
   erase(stream);
-  api_.finish(call, status);
+  api_.responder.finish(call, status);
 }
 
 void SnapshotService::erase(Stream& stream) {
-  api_.loop_.cancel(stream.stall_timer);
+  api_.loop.cancel(stream.stall_timer);
   stream.group->authorizer->abandon(stream.ticket);
-  std::erase_if(streams_, [&](const auto& each) { return each.get() == &stream; });
+  streams_.remove(stream);
 }
 
 }  // namespace quorate::etcd

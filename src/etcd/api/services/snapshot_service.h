@@ -5,38 +5,37 @@
 //   1. The snapshot is the state at one moment and contains everything that was answered before the call. Exception: a
 //      restarted member without a leader (etcd/service/authorizer.h) sends the state that it has.
 //   2. One page of the file is in memory, and the bytes that wait for flow control. Nothing is written to a disk.
-//   3. If a client reads nothing for kPatience, its call fails, because its view prevents the engine from freeing
+//   3. If a client reads nothing for kStallTimeout, its call fails, because its view prevents the engine from freeing
 //      space.
 //   4. At most kMaxStreams snapshots at a time.
 // Owned by the Api, on the loop; the file's bytes are made on the engine's thread.
 
 #include <cstdint>
 #include <memory>
-#include <vector>
 
-#include "etcd/api/api.h"
+#include "etcd/api/call_list.h"
+#include "etcd/api/request.h"
 #include "etcd/files/backup/file_cursor.h"
 
 namespace quorate::etcd {
 
-class SnapshotService {
+class SnapshotService final : public rpc::CallOwner {
  public:
   static constexpr std::size_t kMaxStreams = 4;
   static constexpr std::size_t kPageBytes = 128U << 10;
   static constexpr std::size_t kMaxUnsentBytes = 256U << 10;
-  static constexpr Duration kPatience = std::chrono::minutes(10);
+  static constexpr Duration kStallTimeout = std::chrono::minutes(10);
 
-  explicit SnapshotService(Api& api) : api_(api) {}
-  ~SnapshotService();
+  explicit SnapshotService(ApiContext& api) : api_(api) {}
+  ~SnapshotService() override;
   SnapshotService(const SnapshotService&) = delete;
   SnapshotService& operator=(const SnapshotService&) = delete;
 
-  void begin(rpc::Call& call, Group& group, const service::Client& client);
-  /// The client went away.
-  void forget(const rpc::Call& call);
-  void on_writable(const rpc::Call& call);
+  void begin(Request& request);
+  void on_call_gone(rpc::Call& call) override { erase(*streams_.find(&Stream::call, &call)); }
+  void on_writable(rpc::Call& call) override;
   void shut_down();
-  [[nodiscard]] std::size_t stream_count() const { return streams_.size(); }
+  [[nodiscard]] std::size_t count() const { return streams_.size(); }
 
  private:
   struct Stream {
@@ -49,21 +48,21 @@ class SnapshotService {
     std::uint64_t sent_bytes = 0;
     bool is_reading = false;       ///< the store is reading pages of the file
     env::TimerId stall_timer = 0;  ///< armed while the client does not read
+    std::size_t place = 0;
   };
 
-  [[nodiscard]] Stream* find(std::uint64_t number);
-  [[nodiscard]] Stream* find(const rpc::Call& call);
+  [[nodiscard]] Stream* find(std::uint64_t number) { return streams_.find(&Stream::number, number); }
   void on_refused(std::uint64_t number, const service::Answer& answer);
   void on_pinned(std::uint64_t number, group::PinnedRecords records);
   void on_page(std::uint64_t number, Result<env::RecordPage> page);
   void on_stalled(std::uint64_t number);
-  void go_on(Stream& stream);
+  void resume(Stream& stream);
   void send(Stream& stream, env::RecordPage page);
   void finish(Stream& stream, RpcStatus status);
   void erase(Stream& stream);
 
-  Api& api_;
-  std::vector<std::unique_ptr<Stream>> streams_;
+  ApiContext& api_;
+  CallList<Stream> streams_;
   std::uint64_t last_number_ = 0;
 };
 

@@ -166,7 +166,7 @@ TEST_F(SnapshotServiceTest, EndsTheCallOfAClientThatReadsNothingForTenMinutes) {
   pin();
   wire->client.reads_data = false;
   read_all();
-  time.pass(SnapshotService::kPatience);
+  time.pass(SnapshotService::kStallTimeout);
   run();
   EXPECT_TRUE(store.reads.empty());
   wire->client.reads_data = true;

@@ -57,8 +57,13 @@ void add_filter(service::WatchSpec& spec, std::uint64_t value) {
 
 }  // namespace
 
-WatchStream::WatchStream(Api& api, rpc::Call& call, Group& group)
-    : api_(api), call_(call), group_(group), needs_leader_(Api::requires_leader(call)), admission_(api, call, group) {}
+void WatchStream::open(BidiStreams& streams, Request& request) {
+  if (const service::Outcome state = request.group.service->catch_up_state(); state != service::Outcome::ok) {
+    request.finish(status_of(state, kv::Failure::none));
+  } else {
+    streams.add(std::make_unique<WatchStream>(streams, request));
+  }
+}
 
 WatchStream::~WatchStream() {
   for (const service::WatcherId id : hub_ids_) {
@@ -68,7 +73,13 @@ WatchStream::~WatchStream() {
 
 // ---- requests
 
-bool WatchStream::on_message(ByteView message) {
+void WatchStream::on_message(rpc::Call&, Buffer message) {
+  if (!serve(message.view())) {
+    finish(kMalformed);
+  }
+}
+
+bool WatchStream::serve(ByteView message) {
   enum : std::uint32_t { none, create_request, cancel_request, progress_request };
   codec::FieldReader fields(message);
   std::uint32_t kind = none;
@@ -146,7 +157,7 @@ bool WatchStream::parse_create(ByteView message, CreateRequest& out) {
 }
 
 void WatchStream::create(CreateRequest& request) {
-  Admission admission = api_.identify(call_, group_, MethodId::watch);
+  Admission admission = identify(api_, call_, group_);
   request.spec.client = std::move(admission.client);
   const RpcStatus denied = admission.refusal.code != rpc::Code::ok
                                ? admission.refusal
@@ -166,7 +177,7 @@ void WatchStream::create(CreateRequest& request) {
     refusal = kCompacted;
   } else if (request.watch_id != 0 && by_id_.contains(request.watch_id)) {
     refusal = kDuplicateId;
-  } else if (hub_ids_.size() >= api_.config_.max_watchers_per_stream) {
+  } else if (hub_ids_.size() >= api_.config.max_watchers_per_stream) {
     refusal = kTooManyWatchers;
   }
   if (!refusal.empty()) {
@@ -227,7 +238,7 @@ void WatchStream::request_progress() {
 
 bool WatchStream::can_take() const { return call_.unsent_bytes() <= kMaxUnsentBytes; }
 
-void WatchStream::on_writable() { group_.service->watches().on_sink_ready(*this); }
+void WatchStream::on_writable(rpc::Call&) { group_.service->watches().on_sink_ready(*this); }
 
 void WatchStream::on_events(service::WatcherId watcher, std::int64_t header_revision,
                             std::span<const service::WatchEvent> events) {
@@ -267,6 +278,14 @@ void WatchStream::on_progress(service::WatcherId watcher, std::int64_t revision)
 
 // ---- responses
 
+const Buffer& WatchStream::events_header(std::int64_t revision) {
+  if (revision != group_.events_revision) {
+    group_.events_header = group_.headers.header(revision, group_.service->status().term);
+    group_.events_revision = revision;
+  }
+  return group_.events_header;
+}
+
 void WatchStream::send_control(const Control& control) {
   const Buffer header = group_.headers.header(control.header_revision, group_.service->status().term);
   Pieces& pieces = group_.headers.pieces();
@@ -281,14 +300,14 @@ void WatchStream::send_control(const Control& control) {
     to = put_bytes(to, control.reason);
   }
   const Buffer message = pieces.commit(to);
-  api_.answer(call_, {&message, 1});
+  api_.responder.send(call_, message);
 }
 
 void WatchStream::send_events(const Watcher& watcher, std::int64_t header_revision,
                               std::span<const service::WatchEvent> events, bool is_fragment) {
-  // Smaller events are copied behind the header instead of being sent as a part of their own
+  // Smaller events are copied after the header instead of being sent as a part of their own
   constexpr std::size_t kJoinBelow = 256;
-  const Buffer header = group_.watch_header(header_revision);
+  const Buffer header = events_header(header_revision);
   Pieces& pieces = group_.headers.pieces();
   std::size_t copied = header.size() + 3 * kFieldBytes;
   for (const service::WatchEvent& event : events) {
@@ -313,18 +332,18 @@ void WatchStream::send_events(const Watcher& watcher, std::int64_t header_revisi
   }
   if (parts.empty()) {
     const Buffer message = pieces.commit(to);
-    api_.answer(call_, {&message, 1});
+    api_.responder.send(call_, message);
     return;
   }
   parts.push_back(pieces.commit(to));
-  api_.answer(call_, parts);
+  api_.responder.send(call_, parts);
   parts.clear();
 }
 
 void WatchStream::send_fragments(const Watcher& watcher, std::int64_t header_revision,
                                  std::span<const service::WatchEvent> events) {
-  const std::size_t limit = api_.config_.max_request_bytes + kMessageOverhead;
-  const std::size_t overhead = group_.watch_header(header_revision).size() + 2 * kFieldBytes;
+  const std::size_t limit = api_.config.max_request_bytes + kMessageOverhead;
+  const std::size_t overhead = events_header(header_revision).size() + 2 * kFieldBytes;
   while (!events.empty()) {
     std::size_t size = overhead;
     std::size_t count = 0;

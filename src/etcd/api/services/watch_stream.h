@@ -13,27 +13,20 @@
 #include <unordered_map>
 #include <vector>
 
-#include "etcd/api/api.h"
+#include "etcd/api/bidi_stream.h"
 #include "etcd/service/watch_hub.h"
 
 namespace quorate::etcd {
 
-class WatchStream : public service::WatchSink {
+class WatchStream final : public BidiStream, public service::WatchSink {
  public:
-  WatchStream(Api& api, rpc::Call& call, Group& group);
+  using BidiStream::BidiStream;
   ~WatchStream() override;
-  WatchStream(const WatchStream&) = delete;
-  WatchStream& operator=(const WatchStream&) = delete;
+  static void open(BidiStreams& streams, Request& request);
 
-  /// False if the message is not a WatchRequest; the caller ends the stream.
-  [[nodiscard]] bool on_message(ByteView message);
-  void on_writable();
-
-  [[nodiscard]] rpc::Call& call() { return call_; }
-  [[nodiscard]] Group& group() { return group_; }
-  [[nodiscard]] bool needs_leader() const { return needs_leader_; }
-
-  std::size_t place = 0;  ///< its index in the Api's list, which sets it
+  // rpc::CallOwner. After a half close the stream continues, because its client may only want to receive.
+  void on_message(rpc::Call& call, Buffer message) override;
+  void on_writable(rpc::Call& call) override;
 
   // service::WatchSink
   [[nodiscard]] bool can_take() const override;
@@ -66,6 +59,8 @@ class WatchStream : public service::WatchSink {
     std::string_view reason = {};
   };
 
+  /// False if the message is not a WatchRequest.
+  [[nodiscard]] bool serve(ByteView message);
   [[nodiscard]] static bool parse_create(ByteView message, CreateRequest& out);
   void create(CreateRequest& request);
   void cancel(std::int64_t id);
@@ -76,17 +71,14 @@ class WatchStream : public service::WatchSink {
                    bool is_fragment);
   void send_fragments(const Watcher& watcher, std::int64_t header_revision,
                       std::span<const service::WatchEvent> events);
+  /// The term is looked up only once for each revision.
+  [[nodiscard]] const Buffer& events_header(std::int64_t revision);
   [[nodiscard]] std::int64_t revision() const { return group_.service->store().revision(); }
 
-  Api& api_;
-  rpc::Call& call_;
-  Group& group_;
-  bool needs_leader_;
   std::int64_t next_id_ = 0;
   std::map<std::int64_t, service::WatcherId> by_id_;
   std::unordered_map<service::WatcherId, Watcher> by_hub_id_;
   std::vector<service::WatcherId> hub_ids_;
-  StreamAdmission admission_;
   std::vector<Buffer> parts_;  ///< parts of the message being sent; kept only for its memory
 };
 

@@ -1,0 +1,82 @@
+#include "etcd/api/bidi_stream.h"
+
+#include <utility>
+
+namespace quorate::etcd {
+
+/// An election is short, so requests wait for its end. Streams wait for three election timeouts, as in etcd.
+bool has_lost_leader(const ApiContext& api, const rpc::Call& call, const Group& group) {
+  return group.service->time_without_leader() >= (call.method().client_streams ? 3 : 1) * api.config.election_timeout;
+}
+
+BidiStream::BidiStream(BidiStreams& streams, const Request& request)
+    : streams_(streams),
+      api_(request.api),
+      call_(request.call),
+      group_(request.group),
+      needs_leader_(requires_leader(call_)) {
+  call_.owner = this;
+  if (const Admission::Wait wait = identify(api_, call_, group_).wait; wait != Admission::Wait::none) {
+    call_.pause_messages();
+    ticket_ = wait_for_state(group_, wait, call_.deadline(), service::AnswerTo::to<&BidiStream::on_state>(this));
+  }
+}
+
+BidiStream::~BidiStream() {
+  if (ticket_ != 0) {
+    group_.service->abandon(ticket_);
+  }
+}
+
+void BidiStream::on_state(std::uint64_t, const service::Answer&) {
+  ticket_ = 0;
+  call_.resume_messages();
+}
+
+void BidiStream::finish(RpcStatus status) {
+  const std::unique_ptr<BidiStream> self = streams_.remove(*this);
+  api_.responder.finish(call_, status);
+}
+
+void BidiStream::on_call_gone(rpc::Call&) { streams_.remove(*this); }
+
+void BidiStreams::add(std::unique_ptr<BidiStream> stream) {
+  if (streams_.add(std::move(stream)).needs_leader()) {
+    arm_leader_timer();
+  }
+}
+
+void BidiStreams::drain() {
+  is_draining_ = true;
+  for (std::size_t i = streams_.size(); i > 0; --i) {
+    if (streams_[i - 1].is_idle()) {
+      streams_[i - 1].finish(kStopped);
+    }
+  }
+}
+
+void BidiStreams::shut_down() {
+  while (!streams_.empty()) {
+    streams_.back().finish(kStopped);
+  }
+}
+
+void BidiStreams::arm_leader_timer() {
+  if (leader_timer_ == 0) {
+    leader_timer_ = api_.loop.arm(api_.clock.now() + api_.config.election_timeout,
+                                  Callback<>::to<&BidiStreams::check_leaders>(this));
+  }
+}
+
+void BidiStreams::check_leaders(std::uint64_t) {
+  leader_timer_ = 0;
+  for (std::size_t i = streams_.size(); i > 0; --i) {
+    if (BidiStream& stream = streams_[i - 1]; stream.is_without_leader()) {
+      stream.finish(kNoLeader);
+    } else if (stream.needs_leader()) {
+      arm_leader_timer();
+    }
+  }
+}
+
+}  // namespace quorate::etcd

@@ -1,0 +1,77 @@
+#pragma once
+// The base of calls in which both sides stream messages, and the list of the open calls of one method.
+//
+// Invariants:
+//   1. The messages of a new stream wait while this node may not know its token yet.
+//   2. If the client requires a leader, the stream ends when the group has had none for some time.
+// Owned by the Api, on the loop.
+
+#include <memory>
+
+#include "etcd/api/admission.h"
+#include "etcd/api/call_list.h"
+
+namespace quorate::etcd {
+
+[[nodiscard]] inline bool requires_leader(const rpc::Call& call) { return call.metadata("hasleader") == "true"; }
+/// True if the group has been without a leader for too long for a call that requires one.
+[[nodiscard]] bool has_lost_leader(const ApiContext& api, const rpc::Call& call, const Group& group);
+
+class BidiStreams;
+
+class BidiStream : public rpc::CallOwner {
+ public:
+  BidiStream(BidiStreams& streams, const Request& request);
+  ~BidiStream() override;
+  BidiStream(const BidiStream&) = delete;
+  BidiStream& operator=(const BidiStream&) = delete;
+
+  /// True if no message of the client waits for an answer.
+  [[nodiscard]] virtual bool is_idle() const { return true; }
+  [[nodiscard]] bool needs_leader() const { return needs_leader_; }
+  [[nodiscard]] bool is_without_leader() const { return needs_leader_ && has_lost_leader(api_, call_, group_); }
+  /// These destroy the stream.
+  void finish(RpcStatus status);
+  void on_call_gone(rpc::Call& call) override;
+
+  std::size_t place = 0;  ///< see CallList
+
+ protected:
+  BidiStreams& streams_;
+  ApiContext& api_;
+  rpc::Call& call_;
+  Group& group_;
+
+ private:
+  void on_state(std::uint64_t, const service::Answer& answer);
+
+  const bool needs_leader_;
+  service::Ticket ticket_ = 0;  ///< of the wait for a newer state
+};
+
+class BidiStreams {
+ public:
+  explicit BidiStreams(ApiContext& api) : api_(api) {}
+  ~BidiStreams() { api_.loop.cancel(leader_timer_); }
+  BidiStreams(const BidiStreams&) = delete;
+  BidiStreams& operator=(const BidiStreams&) = delete;
+
+  void add(std::unique_ptr<BidiStream> stream);
+  std::unique_ptr<BidiStream> remove(const BidiStream& stream) { return streams_.remove(stream); }
+  /// Ends the idle streams. The others end themselves when they become idle.
+  void drain();
+  [[nodiscard]] bool is_draining() const { return is_draining_; }
+  void shut_down();
+  [[nodiscard]] std::size_t count() const { return streams_.size(); }
+
+ private:
+  void arm_leader_timer();
+  void check_leaders(std::uint64_t);
+
+  ApiContext& api_;
+  CallList<BidiStream> streams_;
+  env::TimerId leader_timer_ = 0;  ///< armed while a stream requires a leader
+  bool is_draining_ = false;
+};
+
+}  // namespace quorate::etcd

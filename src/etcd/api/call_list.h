@@ -1,0 +1,48 @@
+#pragma once
+// The objects that serve the open calls of one service. Adding and removing take constant time; the order changes.
+//
+// `Item` has a field `place`, in which the list keeps the item's index. Items do not move in memory.
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "base/assert.h"
+
+namespace quorate::etcd {
+
+template <class Item>
+class CallList {
+ public:
+  Item& add(std::unique_ptr<Item> item) {
+    item->place = items_.size();
+    return *items_.emplace_back(std::move(item));
+  }
+  /// The last item takes its place. So a loop that removes items runs backwards.
+  std::unique_ptr<Item> remove(const Item& item) {
+    const std::size_t place = item.place;
+    QUORATE_ASSERT(place < items_.size() && items_[place].get() == &item, "a call ends once", place);
+    std::swap(items_[place], items_.back());
+    items_[place]->place = place;
+    std::unique_ptr<Item> removed = std::move(items_.back());
+    items_.pop_back();
+    return removed;
+  }
+  /// The item whose `field` has this value, or null.
+  template <class Field, class Value>
+  [[nodiscard]] Item* find(Field field, const Value& value) const {
+    const auto found = std::ranges::find_if(items_, [&](const auto& item) { return (*item).*field == value; });
+    return found == items_.end() ? nullptr : found->get();
+  }
+
+  [[nodiscard]] std::size_t size() const { return items_.size(); }
+  [[nodiscard]] bool empty() const { return items_.empty(); }
+  [[nodiscard]] Item& operator[](std::size_t place) const { return *items_[place]; }
+  [[nodiscard]] Item& back() const { return *items_.back(); }
+
+ private:
+  std::vector<std::unique_ptr<Item>> items_;
+};
+
+}  // namespace quorate::etcd

@@ -1,0 +1,86 @@
+#pragma once
+// The settings of the API, and the parts that all its handlers share.
+//
+// Owned by the Api, on the loop.
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "env/clock.h"
+#include "env/entropy.h"
+#include "env/loop.h"
+#include "etcd/api/call_times.h"
+#include "etcd/api/headers.h"
+#include "etcd/service/authorizer.h"
+
+namespace quorate::history {
+class NodeHistory;
+class SentMessages;
+}  // namespace quorate::history
+
+namespace quorate::etcd {
+
+class Passwords;     // etcd/api/credentials.h
+class SignedTokens;  // etcd/api/credentials.h
+class Requests;
+class Responder;
+struct Services;
+
+/// Facts about the node that no group knows, for quorate.v1.Membership/Describe.
+struct NodeReport {
+  std::string version;
+  std::string not_ready;  ///< the reason why it does not serve clients yet
+  std::uint64_t disk_free_bytes = 0;
+  std::uint64_t disk_bytes = 0;  ///< 0: not known
+  std::vector<std::string> warnings;
+  consensus::Membership tree;  ///< of ZooKeeper's tree; empty: there is none
+  std::string health;          ///< encoded
+};
+
+struct ApiConfig {
+  ClusterId cluster;
+  NodeId self;
+  bool is_founder = true;  ///< false if this node joined an existing cluster
+  std::size_t max_request_bytes = 1'572'864;
+  std::int64_t quota_bytes = 2LL << 30;  ///< as shown by Status
+  Duration election_timeout = std::chrono::milliseconds(1000);
+  std::uint32_t max_learners = 1;  ///< the limit of MemberAdd
+  std::size_t max_watchers_per_stream = 65'536;
+  std::size_t max_waiting_keep_alives = 4096;  ///< per stream
+  std::function<NodeReport()> report_node;     ///< may be empty
+  const history::NodeHistory* history = nullptr;
+  history::SentMessages* sent_messages = nullptr;  ///< null: nobody can watch them
+  Passwords* passwords = nullptr;                  ///< users with passwords need this and `entropy`
+  env::Entropy* entropy = nullptr;
+  SignedTokens* signed_tokens = nullptr;  ///< --auth-token=jwt; null: simple tokens
+  bool has_certificate_users = false;     ///< --client-cert-auth: the common name of a certificate is a user
+  Duration slow_call = Duration::max();   ///< unary calls that take longer are reported to `on_slow_call`
+  std::function<void(const SlowCall&)> on_slow_call;
+  std::function<void(const rpc::Call&, rpc::Code)> on_call_end;  ///< may be empty
+};
+
+/// One key-value group that the API serves.
+struct Group {
+  GroupId id;
+  service::KvService* service = nullptr;
+  std::unique_ptr<service::Authorizer> authorizer;
+  Headers headers;
+  std::int64_t events_revision = -1;  ///< the revision of events_header
+  Buffer events_header;               ///< of watch responses
+};
+
+struct ApiContext {
+  const ApiConfig& config;
+  const env::Clock& clock;
+  env::Loop& loop;
+  const std::deque<Group>& groups;
+  Responder& responder;
+  Requests& requests;
+  Services* services = nullptr;  ///< for the table of methods
+};
+
+}  // namespace quorate::etcd

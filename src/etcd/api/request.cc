@@ -1,0 +1,68 @@
+#include "etcd/api/request.h"
+
+#include <array>
+
+#include "base/assert.h"
+
+namespace quorate::etcd {
+
+void Request::reply(std::int64_t revision, Term term, Buffer body) {
+  const std::array<Buffer, 2> parts = {group.headers.header(revision, term), std::move(body)};
+  api.responder.send(call, parts);
+  finish({});
+}
+
+void Request::reply_without_header(const Buffer& body) {
+  api.responder.send(call, body);
+  finish({});
+}
+
+Requests::Slot& Requests::occupy(Request&& request, Purpose purpose, Then then) {
+  if (free_.empty()) {
+    free_.push_back(slots_.emplace_back(std::make_unique<Slot>()).get());
+  }
+  Slot& slot = *free_.back();
+  free_.pop_back();
+  request.call.owner = &slot;
+  slot.request.emplace(std::move(request));
+  slot.purpose = purpose;
+  slot.then = then;
+  return slot;
+}
+
+Request Requests::Slot::release() {
+  QUORATE_ASSERT(request.has_value(), "a request is answered once", ticket);
+  Request released = std::move(*request);
+  request.reset();
+  released.call.owner = nullptr;
+  released.api.requests.free_.push_back(this);
+  return released;
+}
+
+void Requests::Slot::on_answer(std::uint64_t, const service::Answer& answer) {
+  Request answered = release();
+  answered.took = answer.took;
+  if (purpose == Purpose::answer) {
+    Responder& responder = answered.api.responder;
+    responder.count_answer(answered.call, answer);
+    responder.report_if_slow(answered.call, {.took = answer.took,
+                                             .request = answered.message.view(),
+                                             .answer_bytes = answer.body.size(),
+                                             .is_read = answer.is_read});
+    if (answer.outcome != service::Outcome::ok) {
+      answered.fail(answer);
+      return;
+    }
+  }
+  then(answered, answer);
+}
+
+void Requests::Slot::on_call_gone(rpc::Call& call) {
+  const Request gone = release();
+  gone.group.authorizer->abandon(ticket);
+  const ByteView message = purpose == Purpose::answer ? gone.message.view() : ByteView();
+  gone.api.responder.report_if_slow(
+      call, {.took = gone.api.responder.age_of(call), .request = message, .is_abandoned = true});
+}
+
+}  // namespace quorate::etcd

@@ -1,0 +1,69 @@
+#include "etcd/api/responder.h"
+
+namespace quorate::etcd {
+
+void Responder::send(rpc::Call& call, std::span<const Buffer> parts) {
+  ++methods_.stats_of(call).sent;
+  call.send(parts);
+}
+
+void Responder::begin_message(rpc::Call& call, std::size_t size) {
+  ++methods_.stats_of(call).sent;
+  call.begin_message(size);
+}
+
+void Responder::finish(rpc::Call& call, RpcStatus status, Duration took) {
+  count_end(call, status.code, call.method().server_streams ? age_of(call) : took);
+  call.owner = nullptr;
+  call.finish(status.code, status.text);
+}
+
+RpcStatus Responder::status_for(const rpc::Call& call, const service::Answer& answer) const {
+  const bool has_timed_out = answer.outcome == service::Outcome::timed_out ||
+                             answer.outcome == service::Outcome::timed_out_leader_lost ||
+                             answer.outcome == service::Outcome::timed_out_connection ||
+                             answer.outcome == service::Outcome::timed_out_transfer;
+  if (has_timed_out && call.deadline() != Instant::max() && clock_.now() >= call.deadline()) {
+    return kDeadlinePassed;  // the client's own deadline, not the server's
+  }
+  return status_of(answer.outcome, answer.failure.as<kv::Failure>());
+}
+
+void Responder::count_answer(const rpc::Call& call, const service::Answer& answer) {
+  const Timing timing = method_of(call).traits.timing;
+  const bool is_ok = answer.outcome == service::Outcome::ok;
+  (timing == Timing::txn && answer.is_read ? times_.read_txns : methods_.stats_of(call).requests)
+      .add(is_ok, answer.took);
+  switch (timing) {
+    case Timing::range: times_.ranges.add(is_ok, answer.took); break;
+    case Timing::hash: times_.hashes.add(answer.took); break;
+    case Timing::hash_kv: times_.hashes_at_revision.add(answer.took); break;
+    default: break;
+  }
+}
+
+void Responder::count_end(const rpc::Call& call, rpc::Code code, Duration took) {
+  MethodStats& stats = methods_.stats_of(call);
+  ++stats.handled[static_cast<std::size_t>(code)];
+  stats.times.add(took);
+  if (method_of(call).traits.timing == Timing::backup && code == rpc::Code::ok) {
+    times_.backups.add(took);
+  }
+  if (config_.on_call_end) {
+    config_.on_call_end(call, code);
+  }
+}
+
+void Responder::report_if_slow(const rpc::Call& call, SlowCall report) const {
+  if (report.took > config_.slow_call && config_.on_slow_call) {
+    report.method = call.method().path;
+    report.remote = call.remote();
+    config_.on_slow_call(report);
+  }
+}
+
+Duration Responder::age_of(const rpc::Call& call) const {
+  return call.began() == Instant() ? Duration() : clock_.now() - call.began();
+}
+
+}  // namespace quorate::etcd

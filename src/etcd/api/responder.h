@@ -1,0 +1,41 @@
+#pragma once
+// Sends messages to clients and ends their calls. It counts both for the metrics, so no other code sends.
+//
+// Owned by the Api, on the loop.
+
+#include <span>
+
+#include "etcd/api/context.h"
+#include "etcd/api/methods.h"
+#include "etcd/api/status.h"
+
+namespace quorate::etcd {
+
+class Responder {
+ public:
+  Responder(const ApiConfig& config, const env::Clock& clock, Methods& methods)
+      : config_(config), clock_(clock), methods_(methods) {}
+
+  void send(rpc::Call& call, std::span<const Buffer> parts);
+  void send(rpc::Call& call, const Buffer& message) { send(call, {&message, 1}); }
+  /// See rpc::Call::begin_message().
+  void begin_message(rpc::Call& call, std::size_t size);
+  /// `took`: the time of a unary call. Streams count with their age.
+  void finish(rpc::Call& call, RpcStatus status, Duration took = {});
+  /// The status for an answer that is not `ok`.
+  [[nodiscard]] RpcStatus status_for(const rpc::Call& call, const service::Answer& answer) const;
+
+  void count_answer(const rpc::Call& call, const service::Answer& answer);
+  void count_end(const rpc::Call& call, rpc::Code code, Duration took);
+  void report_if_slow(const rpc::Call& call, SlowCall report) const;
+  [[nodiscard]] Duration age_of(const rpc::Call& call) const;
+  [[nodiscard]] const CallTimes& times() const { return times_; }
+
+ private:
+  const ApiConfig& config_;
+  const env::Clock& clock_;
+  Methods& methods_;
+  CallTimes times_;
+};
+
+}  // namespace quorate::etcd

@@ -1,0 +1,31 @@
+#pragma once
+// The handlers that have no state. They are rare, so they use generated protobuf.
+
+#include "etcd/api/request.h"
+
+namespace quorate::etcd {
+
+/// MemberListRequest.linearizable; false if the bytes cannot be decoded.
+[[nodiscard]] bool is_linearizable_member_list(ByteView request);
+
+namespace handle {
+
+// member_service.cc
+void member_list(Request& request);
+void member_add(Request& request);
+void member_remove(Request& request);
+void member_update(Request& request);
+void member_promote(Request& request);
+void add_learner(Request& request);
+void set_voters(Request& request);
+void describe(Request& request);
+
+// maintenance_service.cc
+void status(Request& request);
+void defragment(Request& request);
+void hash(Request& request);
+void move_leader(Request& request);
+void downgrade(Request& request);
+
+}  // namespace handle
+}  // namespace quorate::etcd

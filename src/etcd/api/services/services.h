@@ -1,0 +1,34 @@
+#pragma once
+// The parts of the API that keep calls open. The table of methods finds their handlers here.
+//
+// Owned by the Api, on the loop.
+
+#include "etcd/api/bidi_stream.h"
+#include "etcd/api/recipes/recipe_service.h"
+#include "etcd/api/services/auth_service.h"
+#include "etcd/api/services/health_service.h"
+#include "etcd/api/services/large_answers.h"
+#include "etcd/api/services/snapshot_service.h"
+
+namespace quorate::etcd {
+
+struct Services {
+  Services(ApiContext& api, rpc::Handler& server)
+      : watches(api),
+        keep_alives(api),
+        auth(api),
+        health(api.responder),
+        snapshots(api),
+        large_answers(api),
+        recipes(api, server) {}
+
+  BidiStreams watches;
+  BidiStreams keep_alives;
+  AuthService auth;
+  HealthService health;
+  SnapshotService snapshots;
+  LargeAnswers large_answers;
+  RecipeService recipes;  ///< destroyed first, because its calls use all others
+};
+
+}  // namespace quorate::etcd
