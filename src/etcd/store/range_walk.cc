@@ -121,7 +121,7 @@ state::Execution RangeWalker::sort_runs(state::Work& work, Callback<> ready) {
       }
       for (const Buffer& record : batch_.records) {
         items_[values_.size()].number = static_cast<std::int64_t>(values_.size());
-        values_.push_back(record.slice_of(value_of_record(record)));
+        values_.push_back(record.slice_of(view_of(record).kv.value));
       }
       batch_ = {};
     }

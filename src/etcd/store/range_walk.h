@@ -39,7 +39,6 @@ class RangeWalk : public state::LongReply {
 /// True if the limit applies in key order.
 [[nodiscard]] bool is_in_key_order(const codec::RangeRequest& request);
 [[nodiscard]] std::int64_t sort_number(std::int32_t target, const VersionInfo& info);
-[[nodiscard]] ByteView value_of_record(const Buffer& record);
 
 class RangeWalker final : public RangeWalk, public std::enable_shared_from_this<RangeWalker> {
  public:

@@ -119,14 +119,13 @@ bool KeyEntry::is_kept(const Version& version, std::int64_t revision) const {
   return gone < version_count() && version.revision() >= version_at(gone).revision();
 }
 
-void KeyEntry::drop_oldest(std::size_t count, std::vector<Version>& removed) {
+void KeyEntry::drop_oldest(std::size_t count) {
   QUORATE_ASSERT(count < version_count(), "an entry keeps at least one version", count, version_count());
   if (count == 0) {
     return;
   }
   History& history = *history_;
   const auto end = history.older.begin() + static_cast<std::ptrdiff_t>(count);
-  removed.insert(removed.end(), history.older.begin(), end);
   history.older.erase(history.older.begin(), end);
   history.dropped += count;
   std::erase_if(history.closed, [&history](const Generation& g) { return g.end <= history.dropped; });

@@ -73,8 +73,8 @@ class KeyEntry {
   [[nodiscard]] std::size_t obsolete_at(std::int64_t revision) const;
   /// True if a compaction at `revision` keeps this version, which must be one of the entry's.
   [[nodiscard]] bool is_kept(const Version& version, std::int64_t revision) const;
-  /// Removes the `count` oldest versions (not all of them) and appends them to `removed`.
-  void drop_oldest(std::size_t count, std::vector<Version>& removed);
+  /// Removes the `count` oldest versions (not all of them).
+  void drop_oldest(std::size_t count);
   /// The i-th oldest version.
   [[nodiscard]] const Version& version_at(std::size_t i) const;
   /// The same, with create_revision and version. It must not be a tombstone.

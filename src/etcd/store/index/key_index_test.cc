@@ -165,14 +165,13 @@ TEST(KeyEntry, keeps_what_a_read_at_the_compacted_revision_sees_and_a_deletion_e
   EXPECT_TRUE(entry.is_kept(version(6, true), 6));
   EXPECT_FALSE(entry.is_kept(version(4), 6));
   EXPECT_FALSE(entry.is_kept(version(6, true), 7));
-  std::vector<Version> removed;
-  entry.drop_oldest(1, removed);
-  ASSERT_EQ(removed.size(), 1U);
+  entry.drop_oldest(1);
+  ASSERT_EQ(entry.version_count(), 2U);
   VersionInfo info;
   ASSERT_TRUE(entry.find_at(5, info));
   EXPECT_EQ(info.version, 2);
   EXPECT_EQ(info.create_revision, 2);
-  entry.drop_oldest(1, removed);
+  entry.drop_oldest(1);
   EXPECT_EQ(entry.version_count(), 1U);
   entry.put(version(8), 8, 1);
   EXPECT_FALSE(entry.find_at(7, info));

@@ -91,6 +91,12 @@ RevisionKey RecordKeys::revision(Revision at) const {
   return key;
 }
 
+RecordView view_of(const Buffer& record) {
+  const Result<RecordView> view = read_record(record.view());
+  QUORATE_ASSERT(view.has_value(), "a record of the engine is readable", record.size());
+  return *view;
+}
+
 Revision revision_of(ByteView record_key) {
   QUORATE_ASSERT(record_key.size() == kRevisionKeyBytes, "a revision's key has its one length", record_key.size());
   return {static_cast<std::int64_t>(get_big_endian<std::uint64_t>(record_key.substr(kSpaceBytes + 1))),

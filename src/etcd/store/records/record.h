@@ -107,6 +107,12 @@ struct RecordView {
   codec::KeyValue kv;  ///< the same, decoded
 };
 [[nodiscard]] Result<RecordView> read_record(ByteView value);
+/// The same for a record that recovery or a command has checked.
+[[nodiscard]] RecordView view_of(const Buffer& record);
+/// The encoded KeyValue of a record; empty if `record` is.
+[[nodiscard]] inline ByteView pair_of(const Buffer& record) {
+  return record.empty() ? ByteView() : record.view().substr(1);
+}
 [[nodiscard]] Revision revision_of(ByteView record_key);
 
 /// A revision's key as etcd stores and hashes it: main, '_', sub, both numbers big-endian, and 't' for a tombstone.

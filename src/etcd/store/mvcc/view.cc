@@ -1,8 +1,9 @@
+#include "etcd/store/mvcc/view.h"
+
 #include <algorithm>
-#include <utility>
 
 #include "base/assert.h"
-#include "etcd/store/store_impl.h"
+#include "etcd/store/range_walk.h"
 
 namespace quorate::kv {
 
@@ -34,25 +35,25 @@ std::int64_t sort_number(std::int32_t target, const VersionInfo& info) {
   }
 }
 
-ByteView value_of_record(const Buffer& record) {
-  const Result<RecordView> view = read_record(record.view());
-  QUORATE_ASSERT(view.has_value(), "a record of the engine is readable", record.size());
-  return view->kv.value;
+bool View::read_value(const Version& at, Buffer& value) {
+  const env::Lookup::State state = reader_.read(at.revision(), value);
+  QUORATE_ASSERT(state != env::Lookup::State::absent, "the engine holds every revision of the index", at.main, at.sub);
+  return state == env::Lookup::State::value;
 }
 
 /// The number of keys of the range that exist at the revision. Nothing if more than `most` keys would have to be
 /// checked.
-std::optional<std::int64_t> StoreImpl::count_at(const KeyRange& range, std::int64_t revision, std::size_t most) const {
+std::optional<std::int64_t> View::count_at(const KeyRange& range, std::int64_t revision, std::size_t most) const {
   if (!range.open && range.to <= range.from) {
     return 0;
   }
-  if (revision == index_revision()) {
-    const std::uint64_t end = range.open ? index_.live_count() : index_.rank(range.to);
-    return static_cast<std::int64_t>(end - index_.rank(range.from));
+  if (revision == mvcc_.newest_revision()) {
+    const std::uint64_t end = range.open ? mvcc_.index().live_count() : mvcc_.index().rank(range.to);
+    return static_cast<std::int64_t>(end - mvcc_.index().rank(range.from));
   }
   VersionInfo info;
   std::int64_t count = 0;
-  KeyIndex::Cursor at = index_.lower_bound(range.from);
+  KeyIndex::Cursor at = mvcc_.index().lower_bound(range.from);
   for (; at.valid() && range.contains(at.entry().key()); at.next(), --most) {
     if (most == 0) {
       return std::nullopt;
@@ -62,10 +63,10 @@ std::optional<std::int64_t> StoreImpl::count_at(const KeyRange& range, std::int6
   return count;
 }
 
-void StoreImpl::gather(const KeyRange& range, std::int64_t revision, std::size_t limit, std::vector<Found>& out) const {
+void View::gather(const KeyRange& range, std::int64_t revision, std::size_t limit, std::vector<Found>& out) const {
   VersionInfo info;
-  const bool newest = revision == index_revision();
-  KeyIndex::Cursor at = index_.lower_bound(range.from);
+  const bool newest = revision == mvcc_.newest_revision();
+  KeyIndex::Cursor at = mvcc_.index().lower_bound(range.from);
   while (out.size() < limit) {
     if (newest) {
       at.skip_dead();
@@ -81,10 +82,10 @@ void StoreImpl::gather(const KeyRange& range, std::int64_t revision, std::size_t
 }
 
 /// The last `limit` live keys of the range, descending, found by their rank.
-void StoreImpl::gather_last(const KeyRange& range, std::size_t limit, std::vector<Found>& out) const {
-  const std::uint64_t end = range.open ? index_.live_count() : index_.rank(range.to);
-  const std::uint64_t begin = std::max(index_.rank(range.from), end > limit ? end - limit : 0);
-  KeyIndex::Cursor at = index_.select_live(begin);
+void View::gather_last(const KeyRange& range, std::size_t limit, std::vector<Found>& out) const {
+  const std::uint64_t end = range.open ? mvcc_.index().live_count() : mvcc_.index().rank(range.to);
+  const std::uint64_t begin = std::max(mvcc_.index().rank(range.from), end > limit ? end - limit : 0);
+  KeyIndex::Cursor at = mvcc_.index().select_live(begin);
   for (std::uint64_t i = begin; i < end; ++i) {
     at.skip_dead();
     out.push_back({&at.entry(), at.entry().latest_info(), {}});
@@ -93,34 +94,23 @@ void StoreImpl::gather_last(const KeyRange& range, std::size_t limit, std::vecto
   std::ranges::reverse(out);
 }
 
-void StoreImpl::read_found(const RangeRequest& request, std::vector<Found>& found) {
-  if (request.keys_only) {
-    return;
-  }
-  for (Found& one : found) {
-    if (one.record.empty()) {
-      (void)read_value(one.info.at, one.record);
-    }
-  }
-}
-
-void StoreImpl::sort_by_value(Selection& selection, bool descend) {
+void View::sort_by_value(Selection& selection, bool descend) {
   for (Found& one : selection.found) {
     (void)read_value(one.info.at, one.record);
   }
-  if (!reader().complete()) {
+  if (!reader_.complete()) {
     return;
   }
   std::ranges::stable_sort(selection.found, [descend](const Found& a, const Found& b) {
-    const ByteView left = value_of_record(a.record);
-    const ByteView right = value_of_record(b.record);
+    const ByteView left = view_of(a.record).kv.value;
+    const ByteView right = view_of(b.record).kv.value;
     return descend ? right < left : left < right;
   });
 }
 
 /// A single key needs no order and no limit, so this common read uses one look-up.
-void StoreImpl::select_one(const RangeRequest& request, std::int64_t revision, Selection& out) const {
-  KeyEntry* entry = index_.find(request.key);
+void View::select_one(const RangeRequest& request, std::int64_t revision, Selection& out) const {
+  KeyEntry* entry = mvcc_.index().find(request.key);
   VersionInfo info;
   if (entry == nullptr || !entry->find_at(revision, info)) {
     return;
@@ -131,7 +121,7 @@ void StoreImpl::select_one(const RangeRequest& request, std::int64_t revision, S
   }
 }
 
-bool StoreImpl::is_within(const Bound& bound, const std::vector<Found>& found) {
+bool is_within(const Bound& bound, const std::vector<Found>& found) {
   std::size_t bytes = 0;
   for (const Found& one : found) {
     bytes += one.info.at.size_bytes;
@@ -139,10 +129,10 @@ bool StoreImpl::is_within(const Bound& bound, const std::vector<Found>& found) {
   return bytes <= bound.bytes;
 }
 
-void StoreImpl::select(const RangeRequest& request, const Bound& bound, Selection& out) {
-  const std::int64_t now = visible_revision();
+void View::select(const RangeRequest& request, const Bound& bound, Selection& out) {
+  const std::int64_t now = this->revision();
   const std::int64_t revision = request.revision <= 0 ? now : request.revision;
-  if (revision > now || revision < compact_revision_) {
+  if (revision > now || revision < mvcc_.compact_revision()) {
     out.failure = revision > now ? Failure::future_revision : Failure::compacted;
     return;
   }
@@ -163,8 +153,8 @@ void StoreImpl::select(const RangeRequest& request, const Bound& bound, Selectio
   const bool plain = is_in_key_order(request) && !has_filters(request);
   const std::size_t limit = request.limit > 0 ? static_cast<std::size_t>(request.limit) : out.found.max_size();
   const bool descend = request.sort_order == RangeRequest::descend;
-  const bool is_last =
-      request.sort_target == RangeRequest::by_key && descend && !has_filters(request) && revision == index_revision();
+  const bool is_last = request.sort_target == RangeRequest::by_key && descend && !has_filters(request) &&
+                       revision == mvcc_.newest_revision();
   const std::size_t all = static_cast<std::size_t>(out.count);
   if ((plain || is_last ? std::min(all, limit) : all) > bound.keys) {
     out.is_large = true;
@@ -199,10 +189,16 @@ void StoreImpl::select(const RangeRequest& request, const Bound& bound, Selectio
   out.is_large = !request.keys_only && !is_within(bound, out.found);
 }
 
-template <class Use>
-void StoreImpl::with_fields(const RangeRequest& request, const Selection& selection, Use use) {
-  std::vector<ByteView>& kvs = views_;
-  kvs.clear();
+std::optional<codec::RangeFields> View::read_pairs(const RangeRequest& request, Selection& selection) {
+  for (Found& one : selection.found) {
+    if (!request.keys_only && one.record.empty()) {
+      (void)read_value(one.info.at, one.record);
+    }
+  }
+  if (!reader_.complete()) {
+    return std::nullopt;
+  }
+  pairs_.clear();
   if (request.keys_only) {
     // Answers from the index alone. As in etcd 3.7, the lease is not filled in.
     std::size_t total = 0;
@@ -215,93 +211,19 @@ void StoreImpl::with_fields(const RangeRequest& request, const Selection& select
     for (const Found& one : selection.found) {
       total += codec::key_value_size(pair(one));
     }
-    scratch_.resize(total);
-    char* to = scratch_.data();
+    key_pairs_.resize(total);
+    char* to = key_pairs_.data();
     for (const Found& one : selection.found) {
       char* const end = codec::write_key_value(to, pair(one));
-      kvs.emplace_back(to, static_cast<std::size_t>(end - to));
+      pairs_.emplace_back(to, static_cast<std::size_t>(end - to));
       to = end;
     }
   } else {
     for (const Found& one : selection.found) {
-      kvs.push_back(one.record.view().substr(1));
+      pairs_.push_back(pair_of(one.record));
     }
   }
-  use(codec::RangeFields{.kvs = kvs, .more = selection.more, .count = selection.count});
-}
-
-state::Execution StoreImpl::range(ByteView bytes, Reply& reply, Callback<> ready) {
-  reply = Reply{.revision = revision_};
-  RangeRequest request;
-  if (!codec::read_request(bytes, request)) {
-    reply.failure = Failure::malformed;
-    return state::Execution::done;
-  }
-  reader_.begin();
-  Selection selection;
-  select(request, {limits_.max_read_keys, limits_.max_read_bytes}, selection);
-  reply.failure = selection.failure;
-  if (selection.failure == Failure::none && !selection.is_large) {
-    read_found(request, selection.found);
-    if (reader_.complete()) {
-      with_fields(request, selection,
-                  [&reply](const codec::RangeFields& fields) { reply.body = codec::encode_reply(fields); });
-    }
-  }
-  const state::Execution execution = reader_.finish(ready);
-  stats_.ranges += execution == state::Execution::done ? 1 : 0;
-  return selection.is_large && execution == state::Execution::done ? state::Execution::paused : execution;
-}
-
-std::shared_ptr<RangeWalk> StoreImpl::walk(Buffer bytes) {
-  RangeRequest request;
-  const bool is_read = codec::read_request(bytes.view(), request);
-  QUORATE_ASSERT(is_read, "range() has read this request", bytes.size());
-  auto walk = std::make_shared<RangeWalker>(
-      RangeWalker::Source{.index = index_, .recent = recent_, .records = records_, .keys = keys_}, std::move(bytes),
-      request.revision <= 0 ? revision_ : request.revision);
-  walks_.push_back(walk);
-  return walk;
-}
-
-/// True if a response in progress still reads a revision that the compaction would remove.
-bool StoreImpl::is_compaction_held() {
-  std::erase_if(walks_, [](const auto& walk) { return walk.expired(); });
-  return std::ranges::any_of(walks_, [this](const auto& each) {
-    const std::shared_ptr<RangeWalker> walk = each.lock();
-    return !walk->is_lost() && walk->revision() < compact_revision_;
-  });
-}
-
-void StoreImpl::lose_walks() {
-  for (const std::weak_ptr<RangeWalker>& each : std::exchange(walks_, {})) {
-    if (const std::shared_ptr<RangeWalker> walk = each.lock()) {
-      walk->lose();
-    }
-  }
-}
-
-state::Execution StoreImpl::apply_range(const RangeRequest& request, Task& task, codec::TxnReplyWriter& reply) {
-  if (!task.wants_reply) {
-    return state::Execution::done;
-  }
-  Selection selection;
-  select(request, task.bound, selection);
-  if (selection.is_large || (!request.keys_only && !is_within(task.bound, selection.found))) {
-    return state::Execution::paused;
-  }
-  const bool reads_all = has_filters(request) || !is_in_key_order(request);
-  const std::size_t keys = reads_all ? static_cast<std::size_t>(selection.count) : selection.found.size();
-  task.bound.keys -= std::min(task.bound.keys, keys);
-  for (const Found& one : selection.found) {
-    task.bound.bytes -= std::min<std::size_t>(task.bound.bytes, one.info.at.size_bytes);
-  }
-  read_found(request, selection.found);
-  if (!reader().complete()) {
-    return state::Execution::pending;
-  }
-  with_fields(request, selection, [&](const codec::RangeFields& fields) { reply.add(fields, visible_revision()); });
-  return state::Execution::done;
+  return codec::RangeFields{.kvs = pairs_, .more = selection.more, .count = selection.count};
 }
 
 }  // namespace quorate::kv

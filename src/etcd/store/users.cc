@@ -1,9 +1,8 @@
-// Users and roles as a part of the store, and the rights that each command needs. They are etcd's.
+#include "etcd/store/users.h"
 
-#include <algorithm>
+#include <optional>
 #include <string>
-
-#include "etcd/store/store_impl.h"
+#include <vector>
 
 namespace quorate::kv {
 
@@ -12,7 +11,7 @@ using auth::Caller;
 
 // ---- the Auth service's commands --------------------------------------------------------------------------------
 
-void StoreImpl::run_auth(Task& task) {
+void Users::execute(Task& task) {
   const ByteView bytes = task.command.request;
   const std::optional<auth::Request> request = bytes.empty() ? std::nullopt : auth::read_request(bytes.substr(1));
   if (!request) {
@@ -26,10 +25,9 @@ void StoreImpl::run_auth(Task& task) {
   }
   std::vector<auth::ChangedRecord> changed;
   task.reply.failure = failure_of(auth_.execute(operation, *request, changed));
-  using Op = env::RecordBatch::Op;
   for (const auth::ChangedRecord& record : changed) {
-    add_side_op(task.id.index, {record.value ? Op::Kind::put : Op::Kind::erase, keys_.auth(record.kind, record.name),
-                                record.value.value_or(Buffer())});
+    const Buffer key = journal_.keys().auth(record.kind, record.name);
+    record.value ? journal_.put(task.id.index, key, *record.value) : journal_.erase(task.id.index, key);
   }
   if (!changed.empty()) {
     const bool ends_tokens =
@@ -39,7 +37,7 @@ void StoreImpl::run_auth(Task& task) {
 }
 
 /// The log index in the token makes it unique. It also tells other nodes how far they must have executed to know it.
-void StoreImpl::give_token(Task& task, const auth::Request& request) {
+void Users::give_token(Task& task, const auth::Request& request) {
   const auth::Refusal refusal = auth_.check_operation(task.command.caller, auth::Operation::authenticate, request);
   task.reply.failure = failure_of(refusal);
   if (refusal == auth::Refusal::none) {
@@ -51,17 +49,14 @@ void StoreImpl::give_token(Task& task, const auth::Request& request) {
 
 // ---- rights -----------------------------------------------------------------------------------------------------
 
-/// Sets the failure of a command that its caller may not execute.
-bool StoreImpl::is_allowed(Task& task) const {
+Failure Users::check(const Task& task) const {
   const bool is_expiry = task.kind() == CommandKind::lease_revoke && !expired_in(task.command.header).is_none();
-  if (!is_expiry) {
-    task.reply.failure = may_execute(task.command.caller, task.kind(), task.command.request);
-  }
-  return task.reply.failure == Failure::none;
+  return !auth_.is_enabled() || is_expiry ? Failure::none
+                                          : may_execute(task.command.caller, task.kind(), task.command.request);
 }
 
 /// A request that cannot be read passes: its execution says what is wrong.
-Failure StoreImpl::may_execute(const Caller& caller, CommandKind kind, ByteView request) const {
+Failure Users::may_execute(const Caller& caller, CommandKind kind, ByteView request) const {
   switch (kind) {
     case CommandKind::put: {
       codec::PutRequest put;
@@ -98,7 +93,7 @@ Failure StoreImpl::may_execute(const Caller& caller, CommandKind kind, ByteView 
   return Failure::none;
 }
 
-Failure StoreImpl::may_use_lease(const Caller& caller, std::int64_t lease, Access access) const {
+Failure Users::may_use_lease(const Caller& caller, std::int64_t lease, Access access) const {
   if (auth_.check_root(caller) == auth::Refusal::none) {
     return Failure::none;
   }
@@ -112,7 +107,7 @@ Failure StoreImpl::may_use_lease(const Caller& caller, std::int64_t lease, Acces
 }
 
 /// A user who cannot revoke a lease must not attach a key to it either.
-Failure StoreImpl::may_put(const Caller& caller, const codec::PutRequest& request) const {
+Failure Users::may_put(const Caller& caller, const codec::PutRequest& request) const {
   auth::Refusal refusal = auth_.check_range(caller, request.key, {}, Access::write);
   if (refusal == auth::Refusal::none && request.lease != 0) {
     if (const Failure failure = may_use_lease(caller, request.lease, Access::write); failure != Failure::none) {
@@ -125,7 +120,7 @@ Failure StoreImpl::may_put(const Caller& caller, const codec::PutRequest& reques
   return failure_of(refusal);
 }
 
-Failure StoreImpl::may_delete(const Caller& caller, const codec::DeleteRangeRequest& request) const {
+Failure Users::may_delete(const Caller& caller, const codec::DeleteRangeRequest& request) const {
   auth::Refusal refusal = auth_.check_range(caller, request.key, request.range_end, Access::write);
   if (refusal == auth::Refusal::none && request.prev_kv) {
     refusal = auth_.check_range(caller, request.key, request.range_end, Access::read);
@@ -134,7 +129,7 @@ Failure StoreImpl::may_delete(const Caller& caller, const codec::DeleteRangeRequ
 }
 
 /// Checks the rights for both branches, as etcd does.
-Failure StoreImpl::may_run(const Caller& caller, const codec::TxnRequest& txn) const {
+Failure Users::may_run(const Caller& caller, const codec::TxnRequest& txn) const {
   codec::CompareRequest compare;
   for (codec::TxnFields compares = txn.compares(); compares.next(compare);) {
     if (const auth::Refusal refusal = auth_.check_range(caller, compare.key, compare.range_end, Access::read);
@@ -153,7 +148,7 @@ Failure StoreImpl::may_run(const Caller& caller, const codec::TxnRequest& txn) c
   return Failure::none;
 }
 
-Failure StoreImpl::may_run(const Caller& caller, const codec::RequestOp& op) const {
+Failure Users::may_run(const Caller& caller, const codec::RequestOp& op) const {
   switch (op.kind) {
     case codec::RequestOp::Kind::range:
       return failure_of(auth_.check_range(caller, op.range.key, op.range.range_end, Access::read));

@@ -1,5 +1,7 @@
+#include <algorithm>
+
 #include "base/assert.h"
-#include "etcd/store/store_impl.h"
+#include "etcd/store/mvcc/reads.h"
 
 namespace quorate::kv {
 namespace {
@@ -12,7 +14,7 @@ constexpr std::int64_t kRevisionsAhead = 256;
 }  // namespace
 
 /// `value` is the whole record; the event shares its bytes.
-Event StoreImpl::make_event(const RecordView& view, Revision at, const Buffer& value) const {
+Event Reads::make_event(const RecordView& view, Revision at, const Buffer& value) const {
   Event event{.type = view.tombstone ? Event::Type::erase : Event::Type::put,
               .key = value.slice_of(view.kv.key),
               .value = value.slice_of(view.kv.value),
@@ -22,8 +24,8 @@ Event StoreImpl::make_event(const RecordView& view, Revision at, const Buffer& v
               .version = view.kv.version,
               .lease = view.kv.lease};
   // prev_kv is the pair that a read at the previous revision sees. There is none if that revision is compacted.
-  if (at.main - 1 >= compact_revision_ && (view.tombstone || view.kv.version > 1)) {
-    const KeyEntry* entry = index_.find(view.kv.key);
+  if (at.main - 1 >= mvcc_.compact_revision() && (view.tombstone || view.kv.version > 1)) {
+    const KeyEntry* entry = mvcc_.index().find(view.kv.key);
     if (const Version* before = entry == nullptr ? nullptr : entry->before(at);
         before != nullptr && !before->tombstone) {
       event.previous_revision = before->main;
@@ -33,19 +35,19 @@ Event StoreImpl::make_event(const RecordView& view, Revision at, const Buffer& v
   return event;
 }
 
-HistoryPage StoreImpl::history(Revision from, ByteView key, ByteView end, std::size_t max_events, Callback<> ready) {
-  QUORATE_ASSERT(from.main >= compact_revision_, "history begins after the compacted revision", from.main,
-                 compact_revision_);
+HistoryPage Reads::history(Revision from, ByteView key, ByteView end, std::size_t max_events, Callback<> ready) {
+  QUORATE_ASSERT(from.main >= mvcc_.compact_revision(), "history begins after the compacted revision", from.main,
+                 mvcc_.compact_revision());
   HistoryPage page;
   page.next_revision = std::max<std::int64_t>(from.main, 2);  // the first write has revision 2
-  if (page.next_revision == revision_without_records_) {
+  if (page.next_revision == mvcc_.revision_without_records()) {
     ++page.next_revision;
   }
   page.next_sub = from.sub;
   const KeyRange range = key_range(key, end);
-  const std::int64_t last = std::min(revision_, page.next_revision + kRevisionsAPage - 1);
+  const std::int64_t last = std::min(mvcc_.revision(), page.next_revision + kRevisionsAPage - 1);
   std::int64_t records = 0;
-  reader_.begin();
+  reader().begin();
   for (std::int64_t main = page.next_revision;
        main <= last && page.events.size() < max_events && records < kRecordsAPage; ++main) {
     const std::size_t complete_events = page.events.size();
@@ -55,7 +57,7 @@ HistoryPage StoreImpl::history(Revision from, ByteView key, ByteView end, std::s
     bool waits = false;
     for (; !whole && sub - first < kRecordsAPage; ++sub) {
       Buffer value;
-      const env::Lookup::State state = reader_.read({main, sub}, value);
+      const env::Lookup::State state = reader().read({main, sub}, value);
       if (state == env::Lookup::State::pending) {
         waits = true;
         break;
@@ -63,16 +65,16 @@ HistoryPage StoreImpl::history(Revision from, ByteView key, ByteView end, std::s
       if (state == env::Lookup::State::absent) {
         // A record may be missing only at the compacted revision, and only if a later change of the same revision
         // replaced it.
-        QUORATE_ASSERT(main == compact_revision_ && sub < INT32_MAX, "a revision ends with a last change", main, sub);
+        QUORATE_ASSERT(main == mvcc_.compact_revision() && sub < INT32_MAX, "a revision ends with a last change", main,
+                       sub);
         continue;
       }
-      const Result<RecordView> view = read_record(value.view());
-      QUORATE_ASSERT(view.has_value(), "a record of the engine is readable", main, sub);
-      whole = view->last;
-      const KeyEntry* entry = range.contains(view->kv.key) ? index_.find(view->kv.key) : nullptr;
+      const RecordView view = view_of(value);
+      whole = view.last;
+      const KeyEntry* entry = range.contains(view.kv.key) ? mvcc_.index().find(view.kv.key) : nullptr;
       if (entry != nullptr &&
-          entry->is_kept({.main = main, .sub = static_cast<std::uint32_t>(sub)}, compact_revision_)) {
-        page.events.push_back(make_event(*view, {main, sub}, value));
+          entry->is_kept({.main = main, .sub = static_cast<std::uint32_t>(sub)}, mvcc_.compact_revision())) {
+        page.events.push_back(make_event(view, {main, sub}, value));
       }
     }
     records += sub - first;
@@ -95,41 +97,42 @@ HistoryPage StoreImpl::history(Revision from, ByteView key, ByteView end, std::s
     page.next_sub = 0;
   }
   // If there are events to return, the caller asks for the rest anyway and needs no callback.
-  (void)reader_.finish(page.pending ? ready : Callback<>());
+  (void)reader().finish(page.pending ? ready : Callback<>());
   return page;
 }
 
 /// Requests the records for the next page, while the record at (main, sub) must be fetched anyway.
-void StoreImpl::fetch_history(std::int64_t main, std::int64_t sub, std::int64_t last) {
+void Reads::fetch_history(std::int64_t main, std::int64_t sub, std::int64_t last) {
   constexpr std::int64_t kManyChanges = 16;  // changes of one revision; if it has so many, it probably has more
   Buffer ignored;
   if (sub >= kManyChanges) {
     for (std::int64_t ahead = sub + 1; ahead <= sub + kRevisionsAhead; ++ahead) {
-      (void)reader_.read({main, ahead}, ignored);
+      (void)reader().read({main, ahead}, ignored);
     }
     return;
   }
   for (std::int64_t ahead = main + 1; ahead <= std::min(last, main + kRevisionsAhead); ++ahead) {
-    (void)reader_.read({ahead, 0}, ignored);
+    (void)reader().read({ahead, 0}, ignored);
   }
 }
 
-env::Lookup StoreImpl::record_at(std::int64_t main, std::int64_t sub, Event& out, Callback<> ready) {
-  reader_.begin();
+env::Lookup Reads::record_at(std::int64_t main, std::int64_t sub, Event& out, Callback<> ready) {
+  reader().begin();
   env::Lookup result;
-  result.state = main > revision_ || main < 2 ? env::Lookup::State::absent : reader_.read({main, sub}, result.value);
+  result.state =
+      main > mvcc_.revision() || main < 2 ? env::Lookup::State::absent : reader().read({main, sub}, result.value);
   if (result.state == env::Lookup::State::value) {
-    const Result<RecordView> view = read_record(result.value.view());
-    QUORATE_ASSERT(view.has_value(), "a record of the engine is readable", main, sub);
-    const KeyEntry* entry = index_.find(view->kv.key);
-    if (entry != nullptr && entry->is_kept({.main = main, .sub = static_cast<std::uint32_t>(sub)}, compact_revision_)) {
-      out = make_event(*view, {main, sub}, result.value);
+    const RecordView view = view_of(result.value);
+    const KeyEntry* entry = mvcc_.index().find(view.kv.key);
+    if (entry != nullptr &&
+        entry->is_kept({.main = main, .sub = static_cast<std::uint32_t>(sub)}, mvcc_.compact_revision())) {
+      out = make_event(view, {main, sub}, result.value);
       result.value = result.value.slice(1, result.value.size() - 1);
     } else {
       result = {};
     }
   }
-  (void)reader_.finish(ready);
+  (void)reader().finish(ready);
   return result;
 }
 

@@ -1,0 +1,100 @@
+#include "etcd/store/mvcc/compactor.h"
+
+#include <algorithm>
+
+#include "base/injected_bug.h"
+
+namespace quorate::kv {
+namespace {
+
+constexpr std::size_t kMostRemembered = 1U << 20;  ///< versions, which take 24 MiB
+
+}  // namespace
+
+state::Execution Compactor::compact(Task& task) {
+  codec::CompactionRequest request;
+  if (!codec::read_request(task.command.request, request)) {
+    return task.fail(Failure::malformed);
+  }
+  if (request.revision <= mvcc_.compact_revision() || request.revision > mvcc_.revision()) {
+    return task.fail(request.revision <= mvcc_.compact_revision() ? Failure::compacted : Failure::future_revision);
+  }
+  last_ = {.before = mvcc_.compact_revision(), .is_known = true, .removed = {}};
+  command_index_ = task.id.index;
+  is_active_ = true;
+  mvcc_.compact(task.id.index, request.revision);
+  return state::Execution::done;
+}
+
+/// The last compaction may not have removed everything, so the index is searched once.
+void Compactor::restart() {
+  is_active_ = mvcc_.compact_revision() > 0;
+  command_index_ = LogIndex();
+  pass_key_.clear();
+  last_ = LastCompaction{};
+}
+
+/// Call before the `count` oldest versions of a key are removed.
+void Compactor::remember_removed(const KeyEntry& entry, std::size_t count) {
+  if (!last_.is_known) {
+    return;
+  }
+  for (std::size_t i = entry.obsolete_at(last_.before); i < count; ++i) {
+    last_.removed.push_back(entry.version_at(i));
+  }
+  if (last_.removed.size() > kMostRemembered) {
+    last_ = LastCompaction{};
+  }
+}
+
+/// Returns the number of removed records. The entry may be destroyed afterwards.
+std::size_t Compactor::compact_entry(KeyEntry& entry, std::size_t max_records) {
+  std::size_t obsolete = entry.obsolete_at(mvcc_.compact_revision());
+  if (QUORATE_INJECTED_BUG(compaction_drops_live) && entry.is_live() &&
+      entry.latest().main < mvcc_.compact_revision() && entry.latest().main % 4 == 0) {
+    obsolete = entry.version_count();
+    mvcc_.leases().attach(entry, 0);
+  }
+  if (obsolete == 0) {
+    return 0;
+  }
+  const std::size_t count = std::min(obsolete, max_records);
+  remember_removed(entry, count);
+  mvcc_.remove_oldest(entry, count, command_index_);
+  return count;
+}
+
+void Compactor::step(std::size_t max_records) {
+  if (pass_key_.empty()) {
+    pass_revision_ = mvcc_.compact_revision();
+  }
+  // Looking at a key costs much less than removing a record, but it is not free.
+  std::size_t keys_left = 8 * max_records;
+  std::size_t records_left = max_records;
+  KeyIndex::Cursor at = mvcc_.index().lower_bound(pass_key_);
+  while (at.valid() && keys_left > 0 && records_left > 0) {
+    --keys_left;
+    KeyEntry& entry = at.entry();
+    const std::size_t obsolete = entry.obsolete_at(mvcc_.compact_revision());
+    if (obsolete == 0 && !QUORATE_INJECTED_BUG(compaction_drops_live)) {
+      at.next();
+      continue;
+    }
+    pass_key_.assign(entry.key());
+    records_left -= compact_entry(entry, records_left);
+    at = mvcc_.index().lower_bound(pass_key_);
+    if (at.valid() && at.entry().key() == ByteView(pass_key_) &&
+        at.entry().obsolete_at(mvcc_.compact_revision()) == 0) {
+      at.next();
+    }
+  }
+  if (at.valid()) {
+    pass_key_.assign(at.entry().key());
+    return;
+  }
+  pass_key_.clear();
+  // Another Compact was executed meanwhile: start again from the first key
+  is_active_ = pass_revision_ < mvcc_.compact_revision();
+}
+
+}  // namespace quorate::kv

@@ -1,0 +1,46 @@
+#pragma once
+// The Compact command. It takes effect at once; the old versions are then removed in slices, by passes over the index.
+//
+// Owned by the store, on the loop.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "etcd/store/mvcc/mvcc.h"
+#include "etcd/store/task.h"
+
+namespace quorate::kv {
+
+/// The versions that the last Compact command removed, for a HashKV at exactly its revision. Not kept over a restart.
+struct LastCompaction {
+  std::int64_t before = -1;      ///< the compacted revision before that command
+  bool is_known = false;         ///< false: after a restart or a snapshot, or if it removed too many
+  std::vector<Version> removed;  ///< versions that existed before that command
+};
+
+class Compactor {
+ public:
+  explicit Compactor(Mvcc& mvcc) : mvcc_(mvcc) {}
+
+  [[nodiscard]] state::Execution compact(Task& task);
+  /// Call it when the keys were replaced.
+  void restart();
+  [[nodiscard]] bool is_active() const { return is_active_; }
+  /// Removes at most `max_records` records.
+  void step(std::size_t max_records);
+  [[nodiscard]] const LastCompaction& last() const { return last_; }
+
+ private:
+  std::size_t compact_entry(KeyEntry& entry, std::size_t max_records);
+  void remember_removed(const KeyEntry& entry, std::size_t count);
+
+  Mvcc& mvcc_;
+  bool is_active_ = false;
+  LogIndex command_index_;           ///< of the last Compact command
+  std::int64_t pass_revision_ = -1;  ///< the compacted revision when the current pass began
+  std::string pass_key_;             ///< where the pass continues
+  LastCompaction last_;
+};
+
+}  // namespace quorate::kv

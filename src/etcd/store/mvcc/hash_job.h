@@ -1,0 +1,70 @@
+#pragma once
+// HashKV reads every record, so it runs in slices: the first in hash(), the others in step(). Versions that
+// a compaction at the hashed revision would remove are left out if they are not above the compacted revision. So the
+// hash does not depend on the progress of the removal. (etcd's quirk: they count if nothing else would be left.)
+//
+// At exactly the compacted revision, etcd still gives the answer from before that compaction. The removed records do
+// not exist any more, but their checksums are kept, and checksums can be combined without the bytes. After a restart
+// etcd answers as for any other revision, and so does this store.
+// Owned by the store, on the loop.
+
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "etcd/store/mvcc/compactor.h"
+#include "etcd/store/records/record_reader.h"
+
+namespace quorate::kv {
+
+class HashJob {
+ public:
+  HashJob(const Mvcc& mvcc, RecordReader& reader, const LastCompaction& last_compaction)
+      : mvcc_(mvcc), reader_(reader), last_compaction_(last_compaction) {}
+
+  /// See Store::hash_kv().
+  [[nodiscard]] state::Execution hash(std::int64_t revision, Reply& reply, Callback<> ready);
+  void step();
+  [[nodiscard]] bool is_active() const { return job_.is_active; }
+  /// Call it when the keys were replaced. The waiting callers must then ask again.
+  void cancel() { job_ = Progress{}; }
+  [[nodiscard]] std::vector<Callback<>> take_waiting() { return std::exchange(waiting_, {}); }
+
+ private:
+  /// A HashKV in progress, or the last finished one, whose result never changes. It first searches the index for the
+  /// versions up to `compacted`, then hashes them, and then all later revisions.
+  struct Progress {
+    std::int64_t upto = -1;
+    std::int64_t compacted = -2;        ///< versions that a compaction at this revision removes are left out
+    std::int64_t store_compacted = -2;  ///< the store's compacted revision when the job began
+    bool is_active = false;
+    std::uint32_t hash = 0;
+    std::string next_key;  ///< where the search continues
+    /// The versions that the search found. The flag is true if a compaction at `upto` would keep the version.
+    std::vector<std::pair<Revision, bool>> old;
+    std::vector<std::pair<Version, bool>> known;  ///< replaces `old` for a hash at exactly the compacted revision
+    bool keeps_any = false;
+    bool has_old = false;      ///< the search has ended
+    std::size_t next_old = 0;  ///< index in `old` or `known`
+    Revision next;             ///< the next of the later revisions
+    Revision asked_ahead;      ///< the last revision from which a page was read ahead
+    bool is_fetching = false;
+  };
+
+  void run_slice();
+  [[nodiscard]] bool find_old();
+  [[nodiscard]] bool find_known();
+  void fold_checksums();
+  void read_records();
+  void prefetch();
+  void on_fetched(std::uint64_t) { job_.is_fetching = false; }
+
+  const Mvcc& mvcc_;
+  RecordReader& reader_;
+  const LastCompaction& last_compaction_;
+  Progress job_;
+  std::vector<Callback<>> waiting_;
+};
+
+}  // namespace quorate::kv

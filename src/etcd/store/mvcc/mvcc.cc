@@ -1,0 +1,190 @@
+#include "etcd/store/mvcc/mvcc.h"
+
+#include <algorithm>
+
+#include "base/injected_bug.h"
+#include "codec/crc32c.h"
+
+namespace quorate::kv {
+
+void Mvcc::adopt(Image& image) {
+  index_.swap(image.index);
+  std::swap(leases_, image.leases);
+  revision_ = image.meta.revision;
+  compact_revision_ = image.meta.compact_revision;
+  revision_without_records_ = image.has_compacted_revision ? -1 : compact_revision_;
+  size_bytes_ = image.size_bytes;
+  changes_ = 0;
+  events_.clear();
+  leases_before_.clear();
+  last_record_ = {};
+}
+
+std::vector<Buffer> Mvcc::lease_keys(std::int64_t id) const {
+  std::vector<ByteView> keys;
+  for (const KeyEntry* entry : leases_.keys(id)) {
+    if (entry->latest().main <= revision_) {
+      keys.push_back(entry->key());
+    }
+  }
+  for (const auto& [entry, lease] : leases_before_) {
+    if (lease == id) {
+      keys.push_back(entry->key());
+    }
+  }
+  std::ranges::sort(keys);
+  std::vector<Buffer> result;
+  for (const ByteView key : keys) {
+    result.push_back(Buffer::copy_of(key));
+  }
+  return result;
+}
+
+void Mvcc::hash_into(Hasher& hasher) const {
+  hasher.add(static_cast<std::uint64_t>(revision_));
+  hasher.add(static_cast<std::uint64_t>(compact_revision_));
+  for (KeyIndex::Cursor at = index_.first(); at.valid(); at.next()) {
+    const KeyEntry& entry = at.entry();
+    const std::size_t count = entry.version_count();
+    const std::size_t gone = entry.obsolete_at(compact_revision_);
+    if (gone == count) {
+      continue;
+    }
+    hasher.add(entry.key());
+    hasher.add(static_cast<std::uint64_t>(entry.create_revision()));
+    hasher.add(static_cast<std::uint64_t>(entry.version()));
+    hasher.add(static_cast<std::uint64_t>(entry.lease()));
+    for (std::size_t i = gone; i < count; ++i) {
+      const Version& version = entry.version_at(i);
+      hasher.add(static_cast<std::uint64_t>(version.main));
+      hasher.add(static_cast<std::uint64_t>(version.sub) << 33 | static_cast<std::uint64_t>(version.tombstone) << 32 |
+                 version.checksum);
+    }
+  }
+  for (const LeaseInfo& lease : leases_.all()) {
+    hasher.add(static_cast<std::uint64_t>(lease.id));
+    hasher.add(static_cast<std::uint64_t>(lease.granted_ttl));
+    for (const KeyEntry* entry : leases_.keys(lease.id)) {
+      hasher.add(entry->key());
+    }
+  }
+}
+
+// ---- changes
+
+Version Mvcc::make_version(const NewRecord& record, bool tombstone) const {
+  return {.main = revision_ + 1,
+          .sub = static_cast<std::uint32_t>(changes_),
+          .size_bytes = static_cast<std::uint32_t>(record.size_bytes()),
+          .checksum = codec::crc32c(record.key_value()),
+          .tombstone = tombstone};
+}
+
+void Mvcc::put(ByteView key, ByteView value, std::int64_t lease) {
+  ++stats_.puts;
+  stats_.put_bytes += key.size() + value.size();
+  KeyEntry& entry = index_.insert_live(key);
+  const std::int64_t main = revision_ + 1;
+  const codec::KeyValue kv{.key = key,
+                           .create_revision = entry.is_live() ? entry.create_revision() : main,
+                           .mod_revision = main,
+                           .version = entry.version() + 1,
+                           .value = value,
+                           .lease = lease};
+  const std::int64_t written_sub = QUORATE_INJECTED_BUG(wrong_sub_revision) && changes_ == 1 ? 0 : changes_;
+  NewRecord record = NewRecord::make(journal_.keys().revision({main, written_sub}), kv, false);
+  Event event{.type = Event::Type::put,
+              .create_revision = kv.create_revision,
+              .mod_revision = main,
+              .sub_revision = changes_,
+              .version = kv.version,
+              .lease = lease};
+  if (entry.is_live()) {
+    event.previous_revision = entry.latest().main;
+    event.previous_sub = entry.latest().sub;
+  }
+  const Version version = make_version(record, false);
+  note_lease(entry);
+  entry.put(version, kv.create_revision, kv.version);
+  leases_.attach(entry, lease);
+  add_change(std::move(record), version, std::move(event));
+}
+
+void Mvcc::erase(KeyEntry& entry) {
+  const std::int64_t main = revision_ + 1;
+  NewRecord record = NewRecord::make(journal_.keys().revision({main, changes_}), {.key = entry.key()}, true);
+  Event event{.type = Event::Type::erase,
+              .mod_revision = main,
+              .sub_revision = changes_,
+              .previous_revision = entry.latest().main,
+              .previous_sub = entry.latest().sub};
+  const Version version = make_version(record, true);
+  note_lease(entry);
+  leases_.attach(entry, 0);
+  entry.erase(version);
+  index_.set_live(entry.key(), false);
+  add_change(std::move(record), version, std::move(event));
+}
+
+void Mvcc::add_change(NewRecord record, const Version& at, Event event) {
+  Buffer block = record.buffer();
+  event.key = block.slice_of(record.user_key());
+  event.value = block.slice_of(record.user_value());
+  size_bytes_ += record.size_bytes();
+  if (events_.size() >= max_events_) {
+    observer_.on_first_events(revision_ + 1, events_);
+    events_.clear();
+  }
+  events_.push_back(std::move(event));
+  journal_.add_revision(at.revision(), std::move(block));
+  last_record_ = std::move(record);
+  ++changes_;
+}
+
+/// Keeps the old lease for readers that ask for a lease's keys before the command is finished.
+void Mvcc::note_lease(const KeyEntry& entry) {
+  if (entry.lease() != 0 && entry.latest().main <= revision_) {
+    leases_before_.emplace_back(&entry, entry.lease());
+  }
+}
+
+void Mvcc::commit(LogIndex index) {
+  if (changes_ == 0) {
+    return;
+  }
+  last_record_.mark_last();
+  ++revision_;
+  changes_ = 0;
+  leases_before_.clear();
+  journal_.add_state({index, revision_, compact_revision_});
+  if (QUORATE_INJECTED_BUG(delete_without_tombstone_event)) {
+    std::erase_if(events_, [](const Event& event) { return event.type == Event::Type::erase; });
+  }
+  observer_.on_events(revision_, events_);
+  events_.clear();
+}
+
+// ---- compaction
+
+void Mvcc::compact(LogIndex index, std::int64_t revision) {
+  compact_revision_ = revision;
+  journal_.add_state({index, revision_, compact_revision_});
+  observer_.on_compacted(compact_revision_);
+}
+
+/// Records are erased oldest first, so that a crash leaves a history without gaps.
+void Mvcc::remove_oldest(KeyEntry& entry, std::size_t count, LogIndex index) {
+  stats_.compacted_records += count;
+  for (std::size_t i = 0; i < count; ++i) {
+    const RevisionKey key = journal_.keys().revision(entry.version_at(i).revision());
+    journal_.erase(index, Buffer::copy_of({key.data(), key.size()}));
+    size_bytes_ -= entry.version_at(i).size_bytes;
+  }
+  if (count == entry.version_count()) {
+    index_.remove(entry.key());
+  } else {
+    entry.drop_oldest(count);
+  }
+}
+
+}  // namespace quorate::kv

@@ -1,0 +1,83 @@
+#pragma once
+// All versions of all keys since the last compaction, and the leases that keys are attached to.
+//
+// Invariants:
+//   1. The changes of the command in progress have the revision revision() + 1. Only that command reads them, until
+//      commit().
+//   2. Each change has a version in the index, a record in the journal, and an event for the observer.
+// Owned by the store, on the loop.
+
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "etcd/store/image.h"
+#include "etcd/store/index/key_index.h"
+#include "etcd/store/lease_table.h"
+#include "etcd/store/records/journal.h"
+#include "etcd/store/store.h"
+
+namespace quorate::kv {
+
+class Mvcc {
+ public:
+  Mvcc(Journal& journal, StoreObserver& observer, StoreStats& stats, std::size_t max_events)
+      : journal_(journal), observer_(observer), stats_(stats), max_events_(max_events) {}
+  /// Takes the keys and leases of `image`, which gets the old ones. The changes in progress are dropped.
+  void adopt(Image& image);
+
+  [[nodiscard]] const KeyIndex& index() const { return index_; }
+  [[nodiscard]] const LeaseTable& leases() const { return leases_; }
+  [[nodiscard]] LeaseTable& leases() { return leases_; }
+  [[nodiscard]] KeyEntry* find_live(ByteView key) const {
+    KeyEntry* entry = index_.find(key);
+    return entry != nullptr && entry->is_live() ? entry : nullptr;
+  }
+  /// The keys as they were before the command in progress.
+  [[nodiscard]] std::vector<Buffer> lease_keys(std::int64_t id) const;
+
+  [[nodiscard]] std::int64_t revision() const { return revision_; }
+  [[nodiscard]] bool has_changes() const { return changes_ > 0; }
+  /// The revision of the index, with the changes in progress.
+  [[nodiscard]] std::int64_t newest_revision() const { return has_changes() ? revision_ + 1 : revision_; }
+  [[nodiscard]] std::int64_t compact_revision() const { return compact_revision_; }
+  /// The compacted revision of a restored cluster whose revision was raised. No command made it, so it has no records.
+  [[nodiscard]] std::int64_t revision_without_records() const { return revision_without_records_; }
+  [[nodiscard]] std::uint64_t size_bytes() const { return size_bytes_; }
+  void hash_into(Hasher& hasher) const;
+
+  void put(ByteView key, ByteView value, std::int64_t lease);
+  void erase(KeyEntry& entry);
+  /// Ends the command at `index`. If it changed keys, their revision becomes visible.
+  void commit(LogIndex index);
+
+  /// Reads below `revision` are refused from now on. The Compactor removes the old versions.
+  void compact(LogIndex index, std::int64_t revision);
+  /// Removes the oldest versions of a key, and destroys the entry if none is left. `index`: of the Compact command.
+  void remove_oldest(KeyEntry& entry, std::size_t count, LogIndex index);
+
+ private:
+  [[nodiscard]] Version make_version(const NewRecord& record, bool tombstone) const;
+  void note_lease(const KeyEntry& entry);
+  void add_change(NewRecord record, const Version& at, Event event);
+
+  Journal& journal_;
+  StoreObserver& observer_;
+  StoreStats& stats_;
+  const std::size_t max_events_;
+
+  KeyIndex index_;
+  LeaseTable leases_;
+  std::int64_t revision_ = 1;
+  std::int64_t compact_revision_ = -1;
+  std::int64_t revision_without_records_ = -1;
+  std::uint64_t size_bytes_ = 0;
+
+  // ---- the changes in progress
+  std::int64_t changes_ = 0;  ///< their number is the next sub-revision
+  NewRecord last_record_;
+  std::vector<Event> events_;
+  std::vector<std::pair<const KeyEntry*, std::int64_t>> leases_before_;  ///< of the changed keys
+};
+
+}  // namespace quorate::kv

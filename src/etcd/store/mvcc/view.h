@@ -1,0 +1,77 @@
+#pragma once
+// The keys and values as one kind of reader sees them: selects, sorts and encodes the pairs of a Range.
+//
+// The store has one view for reads and one for the command in progress. Each has its own RecordReader, so reads cannot
+// evict the records that the command waits for. Owned by the store, on the loop.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "etcd/store/key_range.h"
+#include "etcd/store/mvcc/mvcc.h"
+#include "etcd/store/records/record_reader.h"
+#include "etcd/wire/request.h"
+
+namespace quorate::kv {
+
+/// Limits of one step; by default none.
+struct Bound {
+  std::size_t keys = SIZE_MAX;
+  std::size_t bytes = SIZE_MAX;
+};
+
+/// A key that a Range found, with its record after it was read.
+struct Found {
+  KeyEntry* entry = nullptr;
+  VersionInfo info;
+  Buffer record;
+};
+
+struct Selection {
+  Failure failure = Failure::none;
+  bool is_large = false;  ///< above the Bound: the other fields have no meaning
+  std::vector<Found> found;
+  bool more = false;
+  std::int64_t count = 0;
+};
+
+/// True if the records of these keys are not too large.
+[[nodiscard]] bool is_within(const Bound& bound, const std::vector<Found>& found);
+
+class View {
+ public:
+  enum class Sees : std::uint8_t { committed, changes_in_progress };
+  View(const Mvcc& mvcc, RecordReader reader, Sees sees) : mvcc_(mvcc), reader_(std::move(reader)), sees_(sees) {}
+
+  [[nodiscard]] std::int64_t revision() const {
+    return sees_ == Sees::committed ? mvcc_.revision() : mvcc_.newest_revision();
+  }
+  /// The caller begins and finishes an attempt around the functions below.
+  [[nodiscard]] RecordReader& reader() { return reader_; }
+  /// Reads a record that must exist. False if it is being fetched.
+  bool read_value(const Version& at, Buffer& value);
+
+  void select(const codec::RangeRequest& request, const Bound& bound, Selection& out);
+  /// Reads the records of the selection and encodes its pairs. Nothing if a record is being fetched. The result is
+  /// valid until the next call.
+  [[nodiscard]] std::optional<codec::RangeFields> read_pairs(const codec::RangeRequest& request, Selection& selection);
+
+ private:
+  void select_one(const codec::RangeRequest& request, std::int64_t revision, Selection& out) const;
+  [[nodiscard]] std::optional<std::int64_t> count_at(const KeyRange& range, std::int64_t revision,
+                                                     std::size_t most) const;
+  void gather(const KeyRange& range, std::int64_t revision, std::size_t limit, std::vector<Found>& out) const;
+  void gather_last(const KeyRange& range, std::size_t limit, std::vector<Found>& out) const;
+  void sort_by_value(Selection& selection, bool descend);
+
+  const Mvcc& mvcc_;
+  RecordReader reader_;
+  const Sees sees_;
+  std::string key_pairs_;        ///< the encoded pairs of a keys_only reply
+  std::vector<ByteView> pairs_;  ///< kept for its memory
+};
+
+}  // namespace quorate::kv

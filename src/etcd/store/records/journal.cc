@@ -1,0 +1,47 @@
+#include "etcd/store/records/journal.h"
+
+#include <algorithm>
+
+namespace quorate::kv {
+
+void Journal::restart(state::RecordSpace space, const Meta& state) {
+  keys_ = RecordKeys(space);
+  recent_.restart(state.revision + 1);
+  states_.clear();
+  ops_.clear();
+  collected_ = state.applied;
+  collected_state_ = state;
+}
+
+/// The records of a large revision are written in several batches. The last batch has the applied index that covers all
+/// of them. Until then, records above the revision of the meta record are ignored.
+LogIndex Journal::collect(LogIndex applied, env::RecordBatch& batch) {
+  constexpr std::size_t kBatchCost = 2U << 20;  // the engine needs some milliseconds for such a batch
+  recent_.trim();
+  const bool has_ops = !ops_.empty() && ops_.front().index <= applied;
+  if (applied <= collected_ && !has_ops) {
+    return collected_;
+  }
+  const auto put = [&batch](const Buffer& block) {
+    batch.put(block.slice(0, kRevisionKeyBytes), block.slice(kRevisionKeyBytes, block.size() - kRevisionKeyBytes));
+  };
+  std::size_t room = kBatchCost;
+  LogIndex reached = applied;
+  while (!states_.empty() && states_.front().applied <= applied) {
+    if (!recent_.collect(states_.front().revision, room, put)) {
+      reached = states_.front().applied.previous();
+      break;
+    }
+    collected_state_ = states_.front();
+    states_.pop_front();
+  }
+  collected_ = std::max(collected_, reached);
+  while (!ops_.empty() && ops_.front().index <= collected_) {
+    batch.ops.push_back(std::move(ops_.front().op));
+    ops_.pop_front();
+  }
+  batch.put(keys_.meta(), encode_meta({collected_, collected_state_.revision, collected_state_.compact_revision}));
+  return collected_;
+}
+
+}  // namespace quorate::kv

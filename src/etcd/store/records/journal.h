@@ -1,0 +1,57 @@
+#pragma once
+// The changes of executed commands that the engine does not have yet, in the order of the log.
+//
+// Invariants:
+//   1. A change goes to the engine only when its entry is durable.
+//   2. Each batch ends with the meta record. All other records are complete up to its applied index.
+// Owned by the store.
+
+#include <cstdint>
+#include <utility>
+
+#include "env/record_store.h"
+#include "etcd/store/records/recent_records.h"
+#include "etcd/store/records/record.h"
+#include "etcd/store/ring.h"
+
+namespace quorate::kv {
+
+class Journal {
+ public:
+  Journal(GroupId group, std::size_t recent_bytes)
+      : keys_({group, state::kFirstGeneration}), recent_(2, recent_bytes) {}
+  /// Becomes empty. The engine has this state in `space`.
+  void restart(state::RecordSpace space, const Meta& state);
+
+  [[nodiscard]] const RecordKeys& keys() const { return keys_; }
+  [[nodiscard]] const RecentRecords& recent() const { return recent_; }
+  [[nodiscard]] bool is_collected(LogIndex executed) const { return executed == collected_ && states_.empty(); }
+
+  void add_revision(Revision at, Buffer block) { recent_.append(at, std::move(block)); }
+  /// Call it after each command that changed the revision or the compacted revision.
+  void add_state(const Meta& state) { states_.push_back(state); }
+  /// Other changes of records, made by the entry at `index`.
+  void put(LogIndex index, Buffer key, Buffer value) {
+    ops_.push_back({index, {Op::Kind::put, std::move(key), std::move(value)}});
+  }
+  void erase(LogIndex index, Buffer key) { ops_.push_back({index, {Op::Kind::erase, std::move(key), {}}}); }
+
+  /// See StateMachine::collect(). Entries up to `applied` are executed and durable.
+  [[nodiscard]] LogIndex collect(LogIndex applied, env::RecordBatch& batch);
+
+ private:
+  using Op = env::RecordBatch::Op;
+  struct IndexedOp {
+    LogIndex index;
+    Op op;
+  };
+
+  RecordKeys keys_;
+  RecentRecords recent_;
+  Ring<Meta> states_;
+  Ring<IndexedOp> ops_;
+  LogIndex collected_;
+  Meta collected_state_;
+};
+
+}  // namespace quorate::kv
