@@ -27,9 +27,17 @@ class FieldWriter {
     message_ += value;
     return *this;
   }
+  /// As proto3 writes scalars: zero and empty values are left out. A negative number takes ten bytes.
+  template <class Number>
+  FieldWriter& number_if_set(std::uint32_t field, Number value) {
+    const auto bits = static_cast<std::uint64_t>(value);
+    return bits == 0 ? *this : number(field, bits);
+  }
+  FieldWriter& bytes_if_set(std::uint32_t field, ByteView value) { return value.empty() ? *this : bytes(field, value); }
 
   /// Returns the message and leaves the writer empty.
   [[nodiscard]] std::string take() { return std::exchange(message_, {}); }
+  [[nodiscard]] Buffer take_buffer() { return Buffer::adopt(take()); }
 
  private:
   std::string message_;

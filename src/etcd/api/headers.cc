@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/assert.h"
+#include "codec/field_writer.h"
 #include "codec/varint.h"
 
 namespace quorate::etcd {
@@ -13,23 +14,7 @@ constexpr char kRevisionTag = 0x18;  // ResponseHeader.revision, varint
 constexpr char kTermTag = 0x20;      // ResponseHeader.raft_term, varint
 constexpr std::size_t kMaxHeaderBytes = 2 + 4 * (1 + codec::kMaxVarintBytes);
 
-void append_id(std::string& out, char tag, std::uint64_t id) {
-  if (id != 0) {
-    out.push_back(tag);
-    codec::append_varint(out, id);
-  }
-}
-
 }  // namespace
-
-char* put_varint(char* to, std::uint64_t value) {
-  while (value >= 0x80) {
-    *to++ = static_cast<char>(static_cast<unsigned char>(value | 0x80));
-    value >>= 7;
-  }
-  *to++ = static_cast<char>(value);
-  return to;
-}
 
 char* Pieces::room(std::size_t size) {
   if (block_ == nullptr || size_ - used_ < size) {
@@ -48,10 +33,8 @@ Buffer Pieces::commit(const char* end) {
   return Buffer::share(block_, ByteView(begin, size));
 }
 
-Headers::Headers(ClusterId cluster, NodeId member) {
-  append_id(identity_, 0x08, cluster.value());
-  append_id(identity_, 0x10, member.value());
-}
+Headers::Headers(ClusterId cluster, NodeId member)
+    : identity_(codec::FieldWriter().number_if_set(1, cluster.value()).number_if_set(2, member.value()).take()) {}
 
 const Buffer& Headers::header(std::int64_t revision, Term term) {
   if (is_set_ && revision == revision_ && term == term_) {
@@ -61,11 +44,11 @@ const Buffer& Headers::header(std::int64_t revision, Term term) {
   char* to = std::copy(identity_.begin(), identity_.end(), begin + 2);
   if (revision != 0) {
     *to++ = kRevisionTag;
-    to = put_varint(to, static_cast<std::uint64_t>(revision));
+    to = codec::store_varint(to, static_cast<std::uint64_t>(revision));
   }
   if (!term.is_none()) {
     *to++ = kTermTag;
-    to = put_varint(to, term.value());
+    to = codec::store_varint(to, term.value());
   }
   begin[0] = kHeaderTag;
   begin[1] = static_cast<char>(to - begin - 2);  // at most 44 bytes, so the length is one byte

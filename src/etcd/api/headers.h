@@ -48,7 +48,4 @@ class Headers {
   Buffer header_;
 };
 
-/// Writes a varint and returns the position after it.
-char* put_varint(char* to, std::uint64_t value);
-
 }  // namespace quorate::etcd

@@ -2,40 +2,18 @@
 
 #include <algorithm>
 
+#include "codec/field_writer.h"
 #include "codec/proto_fields.h"
-#include "codec/writer.h"
 
 namespace quorate::auth {
 namespace {
 
-constexpr std::uint32_t kBytesType = 2;
-
-void write_bytes(codec::Writer& out, std::uint32_t field, ByteView bytes) {
-  if (!bytes.empty()) {
-    out.varint(field << 3 | kBytesType);
-    out.sized_bytes(bytes);
-  }
-}
-
-/// Written also if it is empty.
-void write_message(codec::Writer& out, std::uint32_t field, const codec::Writer& message) {
-  out.varint(field << 3 | kBytesType);
-  out.sized_bytes(message.view());
-}
-
-void write_value(codec::Writer& out, std::uint32_t field, std::uint64_t value) {
-  if (value != 0) {
-    out.varint(field << 3);
-    out.varint(value);
-  }
-}
-
-codec::Writer permission_fields(const Permission& permission) {
-  codec::Writer out;
-  write_value(out, 1, static_cast<std::uint64_t>(permission.type));
-  write_bytes(out, 2, permission.key);
-  write_bytes(out, 3, permission.range_end);
-  return out;
+std::string permission_fields(const Permission& permission) {
+  return codec::FieldWriter()
+      .number_if_set(1, permission.type)
+      .bytes_if_set(2, permission.key)
+      .bytes_if_set(3, permission.range_end)
+      .take();
 }
 
 bool read_permission(ByteView bytes, Permission& out) {
@@ -57,23 +35,20 @@ bool read_permission(ByteView bytes, Permission& out) {
 bool User::has_role(ByteView role) const { return std::ranges::find(roles, role) != roles.end(); }
 
 Buffer encode_user(ByteView name, const User& user) {
-  codec::Writer options;
-  write_value(options, 1, user.no_password ? 1 : 0);
-  codec::Writer out;
-  write_bytes(out, 1, name);
-  write_bytes(out, 2, user.password);
+  codec::FieldWriter out;
+  out.bytes_if_set(1, name);
+  out.bytes_if_set(2, user.password);
   for (const std::string& role : user.roles) {
-    write_bytes(out, 3, role);
+    out.bytes_if_set(3, role);
   }
-  write_message(out, 4, options);
-  return out.take_buffer();
+  return out.bytes(4, codec::FieldWriter().number_if_set(1, user.no_password).take()).take_buffer();
 }
 
 Buffer encode_role(ByteView name, const Role& role) {
-  codec::Writer out;
-  write_bytes(out, 1, name);
+  codec::FieldWriter out;
+  out.bytes_if_set(1, name);
   for (const Permission& permission : role.permissions) {
-    write_message(out, 2, permission_fields(permission));
+    out.bytes(2, permission_fields(permission));
   }
   return out.take_buffer();
 }
@@ -112,15 +87,15 @@ std::optional<Role> read_role(ByteView value) {
 }
 
 Buffer encode_request(const Request& request) {
-  codec::Writer out;
-  write_bytes(out, 1, request.name);
-  write_bytes(out, 2, request.role);
-  write_value(out, 3, request.no_password ? 1 : 0);
-  write_bytes(out, 4, request.password);
+  codec::FieldWriter out;
+  out.bytes_if_set(1, request.name);
+  out.bytes_if_set(2, request.role);
+  out.number_if_set(3, request.no_password);
+  out.bytes_if_set(4, request.password);
   if (request.has_permission) {
-    write_message(out, 5, permission_fields(request.permission));
+    out.bytes(5, permission_fields(request.permission));
   }
-  write_bytes(out, 6, request.token);
+  out.bytes_if_set(6, request.token);
   return out.take_buffer();
 }
 
@@ -149,32 +124,25 @@ std::optional<Request> read_request(ByteView bytes) {
 }
 
 Buffer status_reply(bool is_enabled, std::uint64_t revision) {
-  codec::Writer out;
-  write_value(out, 2, is_enabled ? 1 : 0);
-  write_value(out, 3, revision);
-  return out.take_buffer();
+  return codec::FieldWriter().number_if_set(2, is_enabled).number_if_set(3, revision).take_buffer();
 }
 
 Buffer names_reply(const std::vector<std::string>& names) {
-  codec::Writer out;
+  codec::FieldWriter out;
   for (const std::string& name : names) {
-    write_bytes(out, 2, name);
+    out.bytes_if_set(2, name);
   }
   return out.take_buffer();
 }
 
 Buffer permissions_reply(const std::vector<Permission>& permissions) {
-  codec::Writer out;
+  codec::FieldWriter out;
   for (const Permission& permission : permissions) {
-    write_message(out, 2, permission_fields(permission));
+    out.bytes(2, permission_fields(permission));
   }
   return out.take_buffer();
 }
 
-Buffer token_reply(ByteView token) {
-  codec::Writer out;
-  write_bytes(out, 2, token);
-  return out.take_buffer();
-}
+Buffer token_reply(ByteView token) { return codec::FieldWriter().bytes_if_set(2, token).take_buffer(); }
 
 }  // namespace quorate::auth

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "codec/field_writer.h"
 #include "codec/proto_fields.h"
-#include "codec/writer.h"
 #include "etcd/wire/request.h"
 
 namespace quorate::service {
@@ -19,14 +19,7 @@ constexpr Duration kAskAgain = std::chrono::milliseconds(100);
 constexpr Duration kSecondLook = std::chrono::seconds(1);
 
 /// etcdserverpb.HashKVRequest.
-Buffer hash_request(std::int64_t revision) {
-  codec::Writer writer;
-  if (revision != 0) {
-    writer.u8(0x08);
-    writer.varint(static_cast<std::uint64_t>(revision));
-  }
-  return writer.take_buffer();
-}
+Buffer hash_request(std::int64_t revision) { return codec::FieldWriter().number_if_set(1, revision).take_buffer(); }
 
 }  // namespace
 

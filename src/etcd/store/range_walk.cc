@@ -184,10 +184,7 @@ const KeyEntry& RangeWalker::shown(std::size_t i) const {
 std::size_t RangeWalker::pair_size(std::size_t i) const {
   const KeyEntry& entry = shown(i);
   const VersionInfo info = info_of(entry);
-  return request_.keys_only ? codec::key_value_size({.key = entry.key(),
-                                                     .create_revision = info.create_revision,
-                                                     .mod_revision = info.at.main,
-                                                     .version = info.version})
+  return request_.keys_only ? codec::key_value_size(key_only(entry, info))
                             : info.at.size_bytes - kRevisionKeyBytes - kFlagBytes;
 }
 
@@ -276,12 +273,8 @@ state::Execution RangeWalker::read(Buffer& piece, Callback<> ready) {
     codec::append_varint(out, size);
     if (request_.keys_only) {
       const KeyEntry& entry = shown(sent_);
-      const VersionInfo info = info_of(entry);
       out.resize(out.size() + size);
-      codec::write_key_value(out.data() + out.size() - size, {.key = entry.key(),
-                                                              .create_revision = info.create_revision,
-                                                              .mod_revision = info.at.main,
-                                                              .version = info.version});
+      codec::write_key_value(out.data() + out.size() - size, key_only(entry, info_of(entry)));
     } else {
       const ByteView pair = batch_.records[sent_ - batch_.begin].view().substr(kFlagBytes);
       QUORATE_ASSERT(pair.size() == size, "the index knows the size of each record", sent_, pair.size(), size);

@@ -38,6 +38,13 @@ class RangeWalk : public state::LongReply {
 [[nodiscard]] bool passes_filters(const codec::RangeRequest& request, const VersionInfo& info);
 /// True if the limit applies in key order.
 [[nodiscard]] bool is_in_key_order(const codec::RangeRequest& request);
+/// The pair in a keys_only response, from the index alone. As in etcd 3.7, the lease is not filled in.
+[[nodiscard]] inline codec::KeyValue key_only(const KeyEntry& entry, const VersionInfo& info) {
+  return {.key = entry.key(),
+          .create_revision = info.create_revision,
+          .mod_revision = info.at.main,
+          .version = info.version};
+}
 [[nodiscard]] std::int64_t sort_number(std::int32_t target, const VersionInfo& info);
 
 class RangeWalker final : public RangeWalk, public std::enable_shared_from_this<RangeWalker> {

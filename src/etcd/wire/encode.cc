@@ -1,84 +1,64 @@
 // The encoders of request.h, by proto3's rules: zero fields are left out, fields are in rising order.
-#include "codec/writer.h"
+#include "codec/field_writer.h"
 #include "etcd/wire/request.h"
 
 namespace quorate::codec {
-namespace {
-
-class MessageWriter {
- public:
-  MessageWriter& bytes(std::uint32_t number, ByteView value) {
-    if (!value.empty()) {
-      out_.varint(number << 3 | 2U);
-      out_.sized_bytes(value);
-    }
-    return *this;
-  }
-  /// Negative numbers take ten bytes, as protobuf writes int32 and int64.
-  MessageWriter& number(std::uint32_t number, std::int64_t value) {
-    if (value != 0) {
-      out_.varint(number << 3);
-      out_.varint(static_cast<std::uint64_t>(value));
-    }
-    return *this;
-  }
-  [[nodiscard]] Buffer take() { return out_.take_buffer(); }
-
- private:
-  Writer out_;
-};
-
-}  // namespace
 
 Buffer encode_request(const RangeRequest& request) {
-  return MessageWriter()
-      .bytes(1, request.key)
-      .bytes(2, request.range_end)
-      .number(3, request.limit)
-      .number(4, request.revision)
-      .number(5, request.sort_order)
-      .number(6, request.sort_target)
-      .number(7, request.serializable ? 1 : 0)
-      .number(8, request.keys_only ? 1 : 0)
-      .number(9, request.count_only ? 1 : 0)
-      .number(10, request.min_mod_revision)
-      .number(11, request.max_mod_revision)
-      .number(12, request.min_create_revision)
-      .number(13, request.max_create_revision)
-      .take();
+  return FieldWriter()
+      .bytes_if_set(1, request.key)
+      .bytes_if_set(2, request.range_end)
+      .number_if_set(3, request.limit)
+      .number_if_set(4, request.revision)
+      .number_if_set(5, request.sort_order)
+      .number_if_set(6, request.sort_target)
+      .number_if_set(7, request.serializable)
+      .number_if_set(8, request.keys_only)
+      .number_if_set(9, request.count_only)
+      .number_if_set(10, request.min_mod_revision)
+      .number_if_set(11, request.max_mod_revision)
+      .number_if_set(12, request.min_create_revision)
+      .number_if_set(13, request.max_create_revision)
+      .take_buffer();
 }
 
 Buffer encode_request(const PutRequest& request) {
-  return MessageWriter()
-      .bytes(1, request.key)
-      .bytes(2, request.value)
-      .number(3, request.lease)
-      .number(4, request.prev_kv ? 1 : 0)
-      .number(5, request.ignore_value ? 1 : 0)
-      .number(6, request.ignore_lease ? 1 : 0)
-      .take();
+  return FieldWriter()
+      .bytes_if_set(1, request.key)
+      .bytes_if_set(2, request.value)
+      .number_if_set(3, request.lease)
+      .number_if_set(4, request.prev_kv)
+      .number_if_set(5, request.ignore_value)
+      .number_if_set(6, request.ignore_lease)
+      .take_buffer();
 }
 
 Buffer encode_request(const DeleteRangeRequest& request) {
-  return MessageWriter().bytes(1, request.key).bytes(2, request.range_end).number(3, request.prev_kv ? 1 : 0).take();
+  return FieldWriter()
+      .bytes_if_set(1, request.key)
+      .bytes_if_set(2, request.range_end)
+      .number_if_set(3, request.prev_kv)
+      .take_buffer();
 }
 
 Buffer encode_request(const CompactionRequest& request) {
-  return MessageWriter().number(1, request.revision).number(2, request.physical ? 1 : 0).take();
+  return FieldWriter().number_if_set(1, request.revision).number_if_set(2, request.physical).take_buffer();
 }
 
 Buffer encode_request(const LeaseGrantRequest& request) {
-  return MessageWriter().number(1, request.ttl).number(2, request.id).take();
+  return FieldWriter().number_if_set(1, request.ttl).number_if_set(2, request.id).take_buffer();
 }
 
-Buffer encode_request(const LeaseRevokeRequest& request) { return MessageWriter().number(1, request.id).take(); }
+Buffer encode_request(const LeaseRevokeRequest& request) {
+  return FieldWriter().number_if_set(1, request.id).take_buffer();
+}
 
 Buffer encode_request(const AlarmRequest& request) {
-  return MessageWriter()
-      .number(1, request.action)
-      .number(2, static_cast<std::int64_t>(request.member))
-      .number(3, request.alarm)
-      .take();
+  return FieldWriter()
+      .number_if_set(1, request.action)
+      .number_if_set(2, request.member)
+      .number_if_set(3, request.alarm)
+      .take_buffer();
 }
 
 }  // namespace quorate::codec

@@ -13,26 +13,17 @@ constexpr std::size_t number_size(std::int64_t value) { return value == 0 ? 0 : 
 constexpr std::size_t message_size(std::size_t size) { return 1 + varint_size(size) + size; }
 constexpr std::size_t bytes_size(std::size_t size) { return size == 0 ? 0 : message_size(size); }
 
-char* put_varint(char* to, std::uint64_t value) {
-  while (value >= 0x80) {
-    *to++ = static_cast<char>(static_cast<unsigned char>(value | 0x80));
-    value >>= 7;
-  }
-  *to++ = static_cast<char>(value);
-  return to;
-}
-
 char* put_number(char* to, std::uint32_t field, std::int64_t value) {
   if (value == 0) {
     return to;
   }
   *to++ = static_cast<char>(field << 3);
-  return put_varint(to, u64(value));
+  return store_varint(to, u64(value));
 }
 
 char* put_head(char* to, std::uint32_t field, std::size_t size) {
   *to++ = static_cast<char>(field << 3 | 2U);
-  return put_varint(to, size);
+  return store_varint(to, size);
 }
 
 /// A message field is written even if it is empty, because its presence has a meaning.

@@ -69,8 +69,6 @@ class TxnReplyWriter {
   void add_none();
 
   [[nodiscard]] Buffer finish(bool succeeded) const;
-  /// Removes the content and keeps the memory.
-  void clear() { responses_.clear(); }
 
  private:
   template <class Write>

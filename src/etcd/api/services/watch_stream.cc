@@ -33,7 +33,7 @@ constexpr std::size_t kFieldBytes = 1 + codec::kMaxVarintBytes;
 char* put_field(char* to, char tag, std::int64_t value) {
   if (value != 0) {
     *to++ = tag;
-    to = put_varint(to, static_cast<std::uint64_t>(value));
+    to = codec::store_varint(to, static_cast<std::uint64_t>(value));
   }
   return to;
 }
@@ -321,7 +321,7 @@ void WatchStream::send_events(const Watcher& watcher, std::int64_t header_revisi
   to = put_field(to, kFragmentTag, is_fragment ? 1 : 0);
   for (const service::WatchEvent& event : events) {
     *to++ = kEventTag;
-    to = put_varint(to, event.encoded.size());
+    to = codec::store_varint(to, event.encoded.size());
     if (event.encoded.size() < kJoinBelow) {
       to = put_bytes(to, event.encoded.view());
       continue;

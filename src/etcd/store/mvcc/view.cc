@@ -200,21 +200,14 @@ std::optional<codec::RangeFields> View::read_pairs(const RangeRequest& request, 
   }
   pairs_.clear();
   if (request.keys_only) {
-    // Answers from the index alone. As in etcd 3.7, the lease is not filled in.
     std::size_t total = 0;
-    const auto pair = [](const Found& one) {
-      return codec::KeyValue{.key = one.entry->key(),
-                             .create_revision = one.info.create_revision,
-                             .mod_revision = one.info.at.main,
-                             .version = one.info.version};
-    };
     for (const Found& one : selection.found) {
-      total += codec::key_value_size(pair(one));
+      total += codec::key_value_size(key_only(*one.entry, one.info));
     }
     key_pairs_.resize(total);
     char* to = key_pairs_.data();
     for (const Found& one : selection.found) {
-      char* const end = codec::write_key_value(to, pair(one));
+      char* const end = codec::write_key_value(to, key_only(*one.entry, one.info));
       pairs_.emplace_back(to, static_cast<std::size_t>(end - to));
       to = end;
     }

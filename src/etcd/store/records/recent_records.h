@@ -29,8 +29,6 @@ class RecentRecords {
   /// The record's block (key and value), or null.
   [[nodiscard]] const Buffer* find(Revision at) const;
 
-  /// Main revisions up to this one are in the engine.
-  [[nodiscard]] std::int64_t collected() const { return collected_; }
   /// Collects the records up to main revision `last`. It stops when their cost has used up `room`, so a large revision
   /// takes several calls. Calls visit(block) for each record. Returns true when all of them are collected.
   template <class Visit>

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "codec/added_fields.h"
+#include "codec/endian.h"
 #include "codec/reader.h"
 #include "codec/varint.h"
 #include "codec/writer.h"
@@ -14,22 +15,6 @@ namespace quorate::kv {
 namespace {
 
 constexpr std::uint8_t kFormatVersion = 1;
-
-template <class Integer>
-void put_big_endian(char* to, Integer value) {
-  for (std::size_t i = 0; i < sizeof(Integer); ++i) {
-    to[i] = static_cast<char>(static_cast<unsigned char>(value >> (8 * (sizeof(Integer) - 1 - i))));
-  }
-}
-
-template <class Integer>
-Integer get_big_endian(ByteView from) {
-  Integer value = 0;
-  for (std::size_t i = 0; i < sizeof(Integer); ++i) {
-    value = static_cast<Integer>(value << 8 | static_cast<unsigned char>(from[i]));
-  }
-  return value;
-}
 
 /// The end of a record's value.
 Status finish_value(codec::Reader& in, const char* what) {
@@ -56,14 +41,14 @@ Buffer RecordKeys::make(RecordKind kind, ByteView rest) const {
 
 Buffer RecordKeys::lease(std::int64_t id) const {
   char raw[8];
-  put_big_endian(raw, static_cast<std::uint64_t>(id));
+  codec::store<std::endian::big>(raw, static_cast<std::uint64_t>(id));
   return make(RecordKind::lease, {raw, sizeof raw});
 }
 
 Buffer RecordKeys::alarm(std::uint64_t member, std::int32_t type) const {
   char raw[12];
-  put_big_endian(raw, member);
-  put_big_endian(raw + 8, static_cast<std::uint32_t>(type));
+  codec::store<std::endian::big>(raw, member);
+  codec::store<std::endian::big>(raw + 8, static_cast<std::uint32_t>(type));
   return make(RecordKind::alarm, {raw, sizeof raw});
 }
 
@@ -78,7 +63,7 @@ Buffer RecordKeys::auth(auth::ChangedRecord::Kind kind, ByteView name) const {
 
 Buffer RecordKeys::of_member(RecordKind kind, NodeId member) const {
   char raw[8];
-  put_big_endian(raw, member.value());
+  codec::store<std::endian::big>(raw, member.value());
   return make(kind, {raw, sizeof raw});
 }
 
@@ -86,8 +71,8 @@ RevisionKey RecordKeys::revision(Revision at) const {
   RevisionKey key;
   std::memcpy(key.data(), space_.data(), space_.size());
   key[kSpaceBytes] = static_cast<char>(RecordKind::revision);
-  put_big_endian(key.data() + kSpaceBytes + 1, static_cast<std::uint64_t>(at.main));
-  put_big_endian(key.data() + kSpaceBytes + 9, static_cast<std::uint32_t>(at.sub));
+  codec::store<std::endian::big>(key.data() + kSpaceBytes + 1, static_cast<std::uint64_t>(at.main));
+  codec::store<std::endian::big>(key.data() + kSpaceBytes + 9, static_cast<std::uint32_t>(at.sub));
   return key;
 }
 
@@ -99,8 +84,8 @@ RecordView view_of(const Buffer& record) {
 
 Revision revision_of(ByteView record_key) {
   QUORATE_ASSERT(record_key.size() == kRevisionKeyBytes, "a revision's key has its one length", record_key.size());
-  return {static_cast<std::int64_t>(get_big_endian<std::uint64_t>(record_key.substr(kSpaceBytes + 1))),
-          static_cast<std::int64_t>(get_big_endian<std::uint32_t>(record_key.substr(kSpaceBytes + 9)))};
+  return {codec::load<std::int64_t, std::endian::big>(record_key.data() + kSpaceBytes + 1),
+          static_cast<std::int64_t>(codec::load<std::uint32_t, std::endian::big>(record_key.data() + kSpaceBytes + 9))};
 }
 
 NewRecord NewRecord::make(const RevisionKey& key, const codec::KeyValue& kv, bool tombstone) {
@@ -135,9 +120,9 @@ Result<RecordView> read_record(ByteView value) {
 }
 
 EtcdRevisionKey::EtcdRevisionKey(Revision at, bool tombstone) : size_(tombstone ? 18 : 17) {
-  put_big_endian(bytes_.data(), static_cast<std::uint64_t>(at.main));
+  codec::store<std::endian::big>(bytes_.data(), static_cast<std::uint64_t>(at.main));
   bytes_[8] = '_';
-  put_big_endian(bytes_.data() + 9, static_cast<std::uint64_t>(at.sub));
+  codec::store<std::endian::big>(bytes_.data() + 9, static_cast<std::uint64_t>(at.sub));
   bytes_[17] = 't';
 }
 
@@ -146,8 +131,8 @@ std::optional<EtcdRevisionKey::Parts> EtcdRevisionKey::parse(ByteView key) {
   if ((key.size() != 17 && !tombstone) || key[8] != '_') {
     return std::nullopt;
   }
-  const auto main = static_cast<std::int64_t>(get_big_endian<std::uint64_t>(key));
-  const auto sub = static_cast<std::int64_t>(get_big_endian<std::uint64_t>(key.substr(9)));
+  const auto main = codec::load<std::int64_t, std::endian::big>(&key.front());
+  const auto sub = codec::load<std::int64_t, std::endian::big>(key.data() + 9);
   if (main < 1 || sub < 0 || sub > std::numeric_limits<std::uint32_t>::max()) {
     return std::nullopt;
   }

@@ -66,8 +66,6 @@ class RecordKeys {
   /// `name`: of the user or role.
   [[nodiscard]] Buffer auth(auth::ChangedRecord::Kind kind, ByteView name) const;
   [[nodiscard]] RevisionKey revision(Revision at) const;
-  /// The first key of a kind in this group's generation.
-  [[nodiscard]] Buffer first(RecordKind kind) const { return make(kind, {}); }
 
  private:
   [[nodiscard]] Buffer make(RecordKind kind, ByteView rest) const;

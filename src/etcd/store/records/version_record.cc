@@ -5,6 +5,7 @@
 #include <string>
 
 #include "codec/added_fields.h"
+#include "codec/field_writer.h"
 #include "codec/proto_fields.h"
 #include "codec/reader.h"
 #include "codec/writer.h"
@@ -16,20 +17,13 @@ namespace {
 constexpr std::uint32_t kVersionOfMember = 1000;
 constexpr std::uint64_t kNextVersionMarks = 63;  // an added field of the version record
 
-void write_number(codec::Writer& out, std::uint32_t field, std::uint64_t value) {
-  out.varint(std::uint64_t{field} << 3);
-  out.varint(value);
-}
-
 }  // namespace
 
 Buffer with_version(Buffer member, quorate::Version version) {
   if (version == 0) {
     return member;
   }
-  codec::Writer field;
-  write_number(field, kVersionOfMember, version);
-  const std::string bytes = field.take();
+  const std::string bytes = codec::FieldWriter().number(kVersionOfMember, version).take();
   const std::array<ByteView, 2> parts = {member.view(), bytes};
   return Buffer::concat(parts);
 }
@@ -46,10 +40,10 @@ quorate::Version published_version(ByteView member) {
 }
 
 Buffer encode_version_raise(const VersionRaise& raise) {
-  codec::Writer out;
-  write_number(out, 1, raise.version);
+  codec::FieldWriter out;
+  out.number(1, raise.version);
   for (const NodeId member : raise.members) {
-    write_number(out, 2, member.value());
+    out.number(2, member.value());
   }
   return out.take_buffer();
 }
