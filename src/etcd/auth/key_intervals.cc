@@ -29,12 +29,12 @@ void KeyIntervals::merge() {
 }
 
 bool KeyIntervals::contains(ByteView key, ByteView range_end) const {
-  const auto behind =
+  const auto after =
       std::ranges::upper_bound(intervals_, key, {}, [](const Interval& one) { return ByteView(one.from); });
-  if (behind == intervals_.begin()) {
+  if (after == intervals_.begin()) {
     return false;
   }
-  const Interval& found = *std::prev(behind);
+  const Interval& found = *std::prev(after);
   if (found.is_open) {
     return true;
   }

@@ -9,7 +9,7 @@ namespace quorate::auth {
 /// The numbers follow those of kv::Failure, which has these values too.
 enum class Refusal : std::uint8_t {
   none = 0,
-  // of the Auth service
+  // Failures of the Auth service
   root_user_missing = 64,
   root_role_missing,  ///< user root does not have role root
   user_exists,
@@ -28,7 +28,7 @@ enum class Refusal : std::uint8_t {
   malformed,
   members_too_old,  ///< a member has not started yet, or runs a version without authentication
   password_too_long,
-  // of requests to the store
+  // Failures of requests to the store
   permission_denied,
   old_revision,  ///< users or roles have changed since the client was authenticated
   invalid_token,

@@ -83,7 +83,7 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   env::TimerId next_iteration_ = 0;  ///< armed while further messages wait for the next loop iteration
 
   bool has_begun_ = false;       ///< the handler knows the call
-  bool is_over_ = false;         ///< the handler must not hear of it any more
+  bool is_over_ = false;         ///< the handler gets no more events
   bool is_half_closed_ = false;  ///< the handler has all messages
   bool is_paused_ = false;
   bool has_head_ = false;   ///< a part of the answer was sent

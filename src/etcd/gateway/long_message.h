@@ -22,13 +22,13 @@ class LongMessage {
  public:
   explicit LongMessage(const google::protobuf::Descriptor& type) : open_({{.type = &type}}) {}
 
-  /// The text that the bytes so far make possible; it may be empty. None if they are not of this type.
+  /// Returns the next part of the JSON, which may be empty. None if the bytes are not of the message's type.
   [[nodiscard]] std::optional<std::string> add(ByteView bytes);
   /// The end of the text, when all bytes were added.
   [[nodiscard]] std::string end() const { return end_of(open_.front()); }
 
  private:
-  /// A message whose fields are coming.
+  /// A message that has begun and not ended.
   struct Open {
     const google::protobuf::Descriptor* type = nullptr;
     std::size_t left = std::numeric_limits<std::size_t>::max();  ///< its bytes that have no text yet
@@ -53,7 +53,7 @@ class LongMessage {
   void take(std::size_t size);
 
   std::vector<Open> open_;  ///< the whole message, and the large ones inside it that have begun
-  std::string bytes_;       ///< of a field that is not complete
+  std::string bytes_;       ///< the beginning of an incomplete field
 };
 
 }  // namespace quorate::gateway

@@ -10,7 +10,7 @@
 //   3. A member without any state of the cluster gives no data.
 //   4. A member without a leader shows its members and gives a backup by the rights in its own state. If the majority
 //      is lost for ever, this is what can be saved.
-// Pure. Owned by the front end, on the node's loop; the service must not answer after its end.
+// Pure. Owned by the front end, on the node's loop; the service must not answer after it is destroyed.
 
 #include <cstdint>
 #include <functional>
@@ -49,7 +49,7 @@ class Authorizer {
   Ticket move_leader(NodeId transferee, const Client& client, AnswerTo to);
   /// The answer may name keys, and comes from the leader's state.
   Ticket lease_time_to_live(Buffer request, const Client& client, AnswerTo to);
-  /// Takes the tickets of the service too.
+  /// Also accepts the tickets of the service.
   void abandon(Ticket ticket);
 
  private:

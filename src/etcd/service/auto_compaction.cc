@@ -45,10 +45,10 @@ void AutoCompaction::wait() {
   if (noted_.size() > kept_) {
     noted_.pop_front();
   }
-  timer_ = loop_.arm(clock_.now() + interval_, Callback<>::to<&AutoCompaction::look>(this));
+  timer_ = loop_.arm(clock_.now() + interval_, Callback<>::to<&AutoCompaction::check>(this));
 }
 
-void AutoCompaction::look(std::uint64_t) {
+void AutoCompaction::check(std::uint64_t) {
   timer_ = 0;
   const std::optional<std::int64_t> revision =
       service_.status().role == consensus::Role::leader ? choose() : std::nullopt;

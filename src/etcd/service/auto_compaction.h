@@ -46,7 +46,7 @@ class AutoCompaction {
  private:
   [[nodiscard]] bool is_periodic() const { return config_.period > Duration(); }
   void wait();
-  void look(std::uint64_t);
+  void check(std::uint64_t);
   [[nodiscard]] std::optional<std::int64_t> choose() const;
   void on_answer(std::uint64_t, const Answer& answer);
 
@@ -60,7 +60,7 @@ class AutoCompaction {
   std::size_t kept_;   ///< the most revisions that are noted
 
   std::deque<std::int64_t> noted_;  ///< the store's revisions, one for each check, oldest first
-  Instant last_success_;            ///< or the start of this object
+  Instant last_success_;            ///< at first, the time when this object was made
   std::int64_t compacted_ = 0;      ///< the last revision that this object compacted
   std::int64_t asked_ = 0;          ///< the revision of the compaction in progress
   Ticket ticket_ = 0;               ///< of that compaction; 0: none

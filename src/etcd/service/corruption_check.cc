@@ -11,12 +11,12 @@ namespace quorate::service {
 namespace {
 
 /// A member that has not answered by then is left out.
-constexpr Duration kHashPatience = std::chrono::minutes(2);
-/// A member without a connection is asked again for so long.
-constexpr Duration kConnectPatience = std::chrono::seconds(2);
+constexpr Duration kHashTimeout = std::chrono::minutes(2);
+/// How long a member without a connection is asked again.
+constexpr Duration kConnectTimeout = std::chrono::seconds(2);
 constexpr Duration kAskAgain = std::chrono::milliseconds(100);
 /// The time after which a difference is compared again, before the alarm is raised.
-constexpr Duration kSecondLook = std::chrono::seconds(1);
+constexpr Duration kRecheckDelay = std::chrono::seconds(1);
 
 /// etcdserverpb.HashKVRequest.
 Buffer hash_request(std::int64_t revision) { return codec::FieldWriter().number_if_set(1, revision).take_buffer(); }
@@ -67,10 +67,10 @@ void CorruptionCheck::compare_once() { begin(Why::once, 0); }
 /// Revision 0: the current one.
 void CorruptionCheck::begin(Why why, std::int64_t revision) {
   if (run_) {
-    return;  // the one in progress is as good
+    return;  // the comparison in progress is enough
   }
   run_.emplace(Run{.why = why, .waiting = 1});
-  run_->tickets.push_back(service_.hash_kv(hash_request(revision), Client::node(clock_.now() + kHashPatience),
+  run_->tickets.push_back(service_.hash_kv(hash_request(revision), Client::node(clock_.now() + kHashTimeout),
                                            AnswerTo::to<&CorruptionCheck::on_own_hash>(this)));
 }
 
@@ -116,7 +116,7 @@ void CorruptionCheck::ask(const std::vector<NodeId>& members) {
   run_->waiting = members.size();
   const Buffer request = hash_request(run_->own->revision);
   for (const NodeId member : members) {
-    run_->tickets.push_back(service_.hash_kv_of(member, request, clock_.now() + kHashPatience,
+    run_->tickets.push_back(service_.hash_kv_of(member, request, clock_.now() + kHashTimeout,
                                                 AnswerTo::to<&CorruptionCheck::on_hash>(this, member.value())));
   }
 }
@@ -135,7 +135,7 @@ void CorruptionCheck::on_hash(std::uint64_t member, const Answer& answer) {
   if (--run_->waiting > 0) {
     return;
   }
-  if (!run_->unreached.empty() && clock_.now() - run_->asked < kConnectPatience) {
+  if (!run_->unreached.empty() && clock_.now() - run_->asked < kConnectTimeout) {
     ask_timer_ = loop_.arm(clock_.now() + kAskAgain, Callback<>::to<&CorruptionCheck::ask_again>(this));
     return;
   }
@@ -191,9 +191,9 @@ void CorruptionCheck::finish() {
     if (!suspects_.empty()) {
       env::TimerId& timer = run.why == Why::periodic ? periodic_timer_ : compacted_timer_;
       loop_.cancel(timer);
-      timer = loop_.arm(clock_.now() + kSecondLook, run.why == Why::periodic
-                                                        ? Callback<>::to<&CorruptionCheck::on_periodic>(this)
-                                                        : Callback<>::to<&CorruptionCheck::on_compacted>(this));
+      timer = loop_.arm(clock_.now() + kRecheckDelay, run.why == Why::periodic
+                                                          ? Callback<>::to<&CorruptionCheck::on_periodic>(this)
+                                                          : Callback<>::to<&CorruptionCheck::on_compacted>(this));
     }
   }
   reports_(report);
@@ -202,7 +202,7 @@ void CorruptionCheck::finish() {
 void CorruptionCheck::raise_alarm(NodeId member) {
   const codec::AlarmRequest alarm{
       .action = codec::AlarmRequest::activate, .member = member.value(), .alarm = codec::AlarmRequest::corrupt};
-  service_.alarm(codec::encode_request(alarm), Client::node(clock_.now() + kHashPatience), AnswerTo());
+  service_.alarm(codec::encode_request(alarm), Client::node(clock_.now() + kHashTimeout), AnswerTo());
 }
 
 }  // namespace quorate::service

@@ -35,8 +35,8 @@ class CorruptionCheck {
   struct Report {
     std::int64_t revision = 0;
     std::size_t compared = 0;     ///< members with a hash that can be compared, this one included
-    std::size_t members = 0;      ///< all
-    std::vector<NodeId> differs;  ///< from a majority; only `kWholeCluster`: no majority is equal
+    std::size_t members = 0;      ///< all members of the group
+    std::vector<NodeId> differs;  ///< they differ from a majority; `kWholeCluster` if no majority agrees
     bool is_alarmed = false;      ///< the alarm is raised now
     /// This member's data differ from the others'.
     bool is_own_data_bad = false;

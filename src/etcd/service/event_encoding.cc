@@ -25,9 +25,9 @@ codec::KeyValue key_value(const kv::Event& event) {
           .lease = event.lease};
 }
 
-void append_key_value(std::string& out, char term, const codec::KeyValue& kv) {
+void append_key_value(std::string& out, char tag, const codec::KeyValue& kv) {
   const std::size_t size = codec::key_value_size(kv);
-  out.push_back(term);
+  out.push_back(tag);
   codec::append_varint(out, size);
   const std::size_t at = out.size();
   out.resize(at + size);

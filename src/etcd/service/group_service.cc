@@ -20,10 +20,10 @@ using kv::Failure;
 
 namespace {
 
-/// How many election timeouts a request waits until all members have published that they know it.
-constexpr int kVersionPatience = 3;
+/// A new kind of command waits so many election timeouts for the cluster's version to allow it.
+constexpr int kVersionTimeout = 3;
 
-/// Takes a command out of the one that names its caller, and returns the caller.
+/// Unwraps an as_caller command, and returns its caller.
 auth::Caller unpack(std::uint8_t& kind, ByteView& request) {
   if (kind == std::to_underlying(CommandKind::as_caller)) {
     if (const std::optional<auth::CallersRequest> inner = auth::read_callers_request(request)) {
@@ -64,7 +64,7 @@ void GroupService::attach(group::Replica& replica, kv::Store& store) {
   parts_.store = &store;
   engine_.attach(replica);
   watchers_.attach();
-  versions_.look();
+  versions_.check();
   compaction_.begin();  // an earlier incarnation may have left work
 }
 
@@ -165,7 +165,7 @@ Ticket GroupService::ask_lease(RequestKind how, Buffer request, const Client& cl
   if (!question) {
     return engine_.refuse(Outcome::failed, Failure::malformed, to);
   }
-  question->caller = client.caller();  // also in place of one that the client has sent
+  question->caller = client.caller();  // a client cannot choose the caller by sending this field
   return engine_.ask_expiry(how, encode_lease_question(*question), client.deadline, to);
 }
 
@@ -200,13 +200,12 @@ Ticket GroupService::auth(auth::Operation operation, const auth::Request& reques
   if (!auth::is_command(operation)) {
     return read(ReadKind::auth, std::move(bytes), ReadFrom::newest, client, to);
   }
-  Client patient = client;
+  Client limited = client;
   // A new cluster has no version before all members have published theirs, which takes a moment after the start.
   if (!parts_.knows_command(std::to_underlying(CommandKind::auth), bytes.view(), parts_.replica->cluster_version())) {
-    patient.deadline =
-        std::min(client.deadline, parts_.clock.now() + kVersionPatience * parts_.config.election_timeout);
+    limited.deadline = std::min(client.deadline, parts_.clock.now() + kVersionTimeout * parts_.config.election_timeout);
   }
-  return write(CommandKind::auth, std::move(bytes), Failure::none, patient, to);
+  return write(CommandKind::auth, std::move(bytes), Failure::none, limited, to);
 }
 
 Ticket GroupService::hash_kv(Buffer request, const Client& client, AnswerTo to) {
@@ -311,8 +310,8 @@ Outcome GroupService::check_write(std::uint8_t kind, ByteView request) {
   }
   const std::uint64_t cost = kv::quota_cost(command, request);
   const std::uint64_t size = parts_.store->size_bytes() + cost;
-  // Already if the next write like this one would be too much. So a client that writes one after the other finds the
-  // alarm when it hears the refusal, as in etcd. A client without the right to this write raises no alarm.
+  // The alarm is raised one write early. So a client that writes sequentially sees it when its first write is refused,
+  // as in etcd. A client without the right to this write raises no alarm.
   if (size + cost >= parts_.settings.quota_bytes &&
       parts_.store->may_execute(caller, command, request) == Failure::none) {
     raise_no_space();
@@ -434,7 +433,7 @@ void GroupService::on_replaced(std::int64_t revision) {
   on_auth_changed({});
   engine_.on_state_replaced();
   watchers_.on_replaced(revision);
-  versions_.look();
+  versions_.check();
   on_compacted(revision);
 }
 

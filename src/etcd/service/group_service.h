@@ -92,7 +92,7 @@ class GroupService final : public KvService, private ServiceState {
   void on_lease_granted(const kv::LeaseInfo& lease) override;
   void on_lease_revoked(std::int64_t lease) override;
   void on_compacted(std::int64_t revision) override;
-  void on_versions_changed() override { versions_.look(); }
+  void on_versions_changed() override { versions_.check(); }
   void on_auth_changed(ByteView logged_out) override;
   void on_token(ByteView user, ByteView token, WallTime since) override;
   void on_replaced(std::int64_t revision) override;
@@ -112,7 +112,7 @@ class GroupService final : public KvService, private ServiceState {
   [[nodiscard]] std::uint64_t decide(std::uint8_t kind, ByteView request) const override;
   [[nodiscard]] std::optional<FailureCode> check_caller(const Request& request) const override;
   [[nodiscard]] bool has_started(NodeId member) const override { return parts_.store->members().contains(member); }
-  void on_group_changed() override { versions_.look(); }
+  void on_group_changed() override { versions_.check(); }
   [[nodiscard]] std::vector<Expiring> expiring() const override;
   [[nodiscard]] std::optional<std::int64_t> id_in(ByteView question) const override;
   [[nodiscard]] Buffer describe(const Request& question, std::int64_t id,
@@ -134,7 +134,7 @@ class GroupService final : public KvService, private ServiceState {
   Watchers watchers_;
   VersionKeeper versions_;
   SimpleTokens tokens_;
-  bool is_raising_ = false;  ///< the NOSPACE alarm is on its way through the log
+  bool is_raising_ = false;  ///< the NOSPACE alarm is proposed and not executed yet
 };
 
 }  // namespace quorate::service

@@ -18,7 +18,7 @@ std::int64_t hash_revision(ByteView request) {
   return revision;
 }
 
-/// The revision to hash. For the current one (0) that is the current one of the first attempt. Otherwise each write
+/// A request for the current revision (0) keeps the revision of its first attempt. Otherwise each write
 /// would start the work again, and it would never end while clients write.
 std::int64_t revision_to_hash(const kv::Store& store, ByteView bytes, Request& request) {
   if (const std::int64_t asked = hash_revision(bytes); asked != 0) {
@@ -28,7 +28,7 @@ std::int64_t revision_to_hash(const kv::Store& store, ByteView bytes, Request& r
   if (request.revision == 0 || request.revision <= compacted) {
     request.revision = store.revision();
   }
-  // At the compacted revision, a hash by number is that from before the compaction.
+  // Naming the compacted revision would give the hash from before the compaction.
   return request.revision > compacted ? request.revision : 0;
 }
 

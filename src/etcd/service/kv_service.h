@@ -57,7 +57,7 @@ class KvService : public kv::StoreObserver {
   /// AlarmRequest: GET is a local read; the other actions are replicated.
   virtual Ticket alarm(Buffer request, const Client& client, AnswerTo to) = 0;
   virtual Ticket hash_kv(Buffer request, const Client& client, AnswerTo to) = 0;
-  /// The same on another member, for the comparison of their data. No answer but a failure if it cannot be reached.
+  /// Asks another member for its hash, to compare the data. Fails if that member cannot be reached.
   virtual Ticket hash_kv_of(NodeId member, Buffer request, Instant deadline, AnswerTo to) = 0;
   /// A request of the Auth service. Passwords are hashed already.
   virtual Ticket auth(auth::Operation operation, const auth::Request& request, const Client& client, AnswerTo to) = 0;
@@ -65,7 +65,7 @@ class KvService : public kv::StoreObserver {
   [[nodiscard]] virtual SimpleTokens& tokens() = 0;
   /// A linearizable read round without a read, for MemberList, health and readiness.
   virtual Ticket barrier_read(Instant deadline, AnswerTo to) = 0;
-  /// `ok`: this member may show its own state (catch_up.h), from now on always. Otherwise the reason why not yet:
+  /// `ok`: this member may show its own state (catch_up.h); it then stays `ok`. Otherwise the reason:
   /// `waits_for_leader` or `catching_up`. Serializable reads and lists check this by themselves.
   [[nodiscard]] virtual Outcome catch_up_state() const = 0;
   /// Answered when catch_up_state() is `ok`, or with the state at the end of the waiting time.

@@ -75,7 +75,7 @@ bool LargeReads::serve(Read& read, Request& request) {
       return true;
     }
     if (is_txn && execution == state::Execution::pending) {
-      read.is_fetching = true;  // a value that it compares
+      read.is_fetching = true;  // the transaction waits for a value that it must compare
       return false;
     }
     const Buffer bytes = request.bytes.slice_of(asked.bytes);

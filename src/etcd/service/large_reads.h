@@ -24,7 +24,7 @@ class LargeReads {
  public:
   static constexpr std::size_t kMaxWalks = 8;
   static constexpr std::uint64_t kSliceKeys = 8192;
-  /// Before the next try, while all walks are in use
+  /// The delay before the next try while all walks are in use
   static constexpr Duration kPause = std::chrono::milliseconds(10);
 
   explicit LargeReads(KvParts& parts) : parts_(parts) {}

@@ -22,7 +22,7 @@ struct LeaseQuestion {
 
 /// Nothing if malformed.
 [[nodiscard]] std::optional<LeaseQuestion> read_lease_question(ByteView bytes);
-/// The question as it goes to the leader.
+/// Encodes the request that is forwarded to the leader.
 [[nodiscard]] Buffer encode_lease_question(const LeaseQuestion& question);
 
 // The fields of the responses without their headers.

@@ -26,7 +26,7 @@ class SimpleTokens {
 
   /// `age`: since the token was given out.
   void add(ByteView user, ByteView token, Duration age, Instant now);
-  /// The user of a valid token, which now lives for its full time again.
+  /// The user of a valid token, whose time to live starts again.
   [[nodiscard]] std::optional<Buffer> use(ByteView token, Instant now);
   void end_tokens_of(ByteView user);
   void clear() { tokens_.clear(); }

@@ -12,7 +12,7 @@ constexpr GroupId kGroupWithVersion(1);
 
 }  // namespace
 
-void VersionKeeper::look() {
+void VersionKeeper::check() {
   if (parts_.is_stopped || parts_.store == nullptr) {
     return;
   }
@@ -54,16 +54,16 @@ void VersionKeeper::raise(Version version, std::vector<NodeId> members) {
 void VersionKeeper::on_raised(std::uint64_t, const Answer& answer) {
   is_raising_ = false;
   if (answer.outcome == Outcome::ok) {
-    look();  // a member may have published another version meanwhile
+    check();  // a member may have published another version meanwhile
   } else if (!parts_.is_stopped && retry_timer_ == 0) {
     retry_timer_ = parts_.loop.arm(parts_.clock.now() + parts_.config.election_timeout,
-                                   Callback<>::to<&VersionKeeper::look_again>(this));
+                                   Callback<>::to<&VersionKeeper::check_again>(this));
   }
 }
 
-void VersionKeeper::look_again(std::uint64_t) {
+void VersionKeeper::check_again(std::uint64_t) {
   retry_timer_ = 0;
-  look();
+  check();
 }
 
 void VersionKeeper::shut_down() { parts_.loop.cancel(std::exchange(retry_timer_, 0)); }

@@ -18,7 +18,7 @@ class VersionKeeper {
   VersionKeeper(KvParts& parts, RequestEngine& engine) : parts_(parts), engine_(engine) {}
 
   /// Call after anything that may let the version rise.
-  void look();
+  void check();
   void shut_down();
 
  private:
@@ -26,11 +26,11 @@ class VersionKeeper {
   [[nodiscard]] Version lowest_of(const std::vector<NodeId>& members) const;
   void raise(Version version, std::vector<NodeId> members);
   void on_raised(std::uint64_t, const Answer& answer);
-  void look_again(std::uint64_t);
+  void check_again(std::uint64_t);
 
   KvParts& parts_;
   RequestEngine& engine_;
-  bool is_raising_ = false;  ///< a command is on its way through the log
+  bool is_raising_ = false;  ///< a command is proposed and not executed yet
   env::TimerId retry_timer_ = 0;
   NextVersionMark mark_{parts_, engine_, std::to_underlying(kv::CommandKind::next_version_mark)};
 };

@@ -57,7 +57,7 @@ struct WatchSpec {
   bool no_put = false;
   bool no_delete = false;
   bool progress_notify = false;
-  /// Stays the watcher's client, also when its token expires.
+  /// The watcher keeps this user after the token expires.
   Client client{Instant::max()};
 };
 

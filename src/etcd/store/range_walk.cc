@@ -14,8 +14,8 @@ namespace {
 using codec::RangeRequest;
 
 constexpr std::size_t kRunItems = 4096;        ///< sorted in one step
-constexpr std::size_t kBatchItems = 4096;      ///< items whose records are read together,
-constexpr std::size_t kBatchBytes = 1U << 20;  ///< or fewer items, but at least one
+constexpr std::size_t kBatchItems = 4096;      ///< most records in one read
+constexpr std::size_t kBatchBytes = 1U << 20;  ///< a read ends with the record that exceeds this
 constexpr char kPairTag = 0x12;                // RangeResponse.kvs
 constexpr std::size_t kFlagBytes = 1;          // before the pair in a record's value
 

@@ -80,7 +80,7 @@ class RangeWalker final : public RangeWalk, public std::enable_shared_from_this<
     std::size_t begin = 0;
     std::size_t end = 0;
     std::vector<Buffer> records;
-    std::vector<std::pair<Revision, std::size_t>> missing;  ///< and the item's index in the batch
+    std::vector<std::pair<Revision, std::size_t>> missing;  ///< with their indexes in the batch
     bool is_fetching = false;
   };
 

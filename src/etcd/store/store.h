@@ -121,17 +121,17 @@ inline constexpr std::int64_t kMaxLeaseTtl = 9'000'000'000;
 
 /// Settings of one replica. Only min_lease_ttl can change the state, and only for entries from before version 1.
 struct StoreLimits {
-  quorate::Version version = kNewestVersion;  ///< as which this node runs
+  quorate::Version version = kNewestVersion;  ///< the version that this node runs as
   std::int64_t min_lease_ttl = 2;             ///< seconds; only for entries that a program before version 1 wrote
   std::size_t recent_bytes = 64U << 20;       ///< written records kept in memory after the engine has them
   std::size_t cache_bytes = 32U << 20;        ///< records read from the engine kept in memory
-  std::size_t max_read_keys = 4096;           ///< keys that a Range may look at in one step,
-  std::size_t max_read_bytes = 1U << 20;      ///< and bytes of records that it may read
-  std::size_t max_events = 4096;              ///< reported to the observer in one call
-  Duration slow_command = std::chrono::milliseconds(100);  ///< counted in StoreStats
+  std::size_t max_read_keys = 4096;           ///< most keys that a Range looks at in one step
+  std::size_t max_read_bytes = 1U << 20;      ///< most bytes of records that it reads in one step
+  std::size_t max_events = 4096;              ///< most events in one call of the observer
+  Duration slow_command = std::chrono::milliseconds(100);  ///< StoreStats counts slower commands
 };
 
-/// A page of history for a watcher that is behind.
+/// A page of history for a watcher that lags.
 struct HistoryPage {
   std::vector<Event> events;       ///< ascending; whole revisions, except for next_sub
   std::int64_t next_revision = 0;  ///< continue from here; > current revision when all was read
@@ -179,7 +179,7 @@ class Store : public state::StateMachine {
   [[nodiscard]] virtual const std::map<NodeId, Buffer>& members() const = 0;
   /// The least version that a program must have for this state. In the first group this is the cluster's version.
   [[nodiscard]] virtual quorate::Version cluster_version() const = 0;
-  /// The members' URLs from membership changes: consensus::member_urls_text(). A removed member keeps its URLs, behind
+  /// The members' URLs from membership changes: consensus::member_urls_text(). A removed member keeps its URLs, after
   /// a space. An empty text also means that it was removed. Members of the initial cluster may be missing.
   [[nodiscard]] virtual const std::map<NodeId, Buffer>& member_urls() const = 0;
 

@@ -26,7 +26,7 @@ void put_size(std::string& to, char tag, std::uint64_t size) {
 
 std::uint64_t with_size(std::uint64_t size) { return 1 + codec::varint_size(size) + size; }
 
-/// The beginning of a response in the list of a transaction, up to the fields behind its header. They have `size`
+/// The beginning of a response in the list of a transaction, up to the fields after its header. They have `size`
 /// bytes.
 std::string head_of(char response, std::int64_t revision, std::uint64_t size) {
   std::string header;

@@ -49,7 +49,7 @@ class TxnWalk final : public RangeWalk {
   std::size_t prepared_ = 0;  ///< ranges that are prepared
   Message response_;
 
-  std::size_t sent_ = 0;          ///< of response_.bytes
+  std::size_t sent_ = 0;          ///< how many of response_.bytes were sent
   std::size_t range_ = 0;         ///< the next range to send, or the one being sent
   std::uint64_t range_sent_ = 0;  ///< its bytes that were sent
 };

@@ -94,8 +94,8 @@ class Intervals {
     }
   }
   [[nodiscard]] bool contains(ByteView key) const {
-    const auto behind = to_.upper_bound(key);
-    return behind != to_.begin() && std::prev(behind)->second.holds(key);
+    const auto after = to_.upper_bound(key);
+    return after != to_.begin() && std::prev(after)->second.holds(key);
   }
 
  private:

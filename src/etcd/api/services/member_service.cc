@@ -69,7 +69,7 @@ std::vector<pb::Member> members_of(const service::KvService& service) {
     if (const auto own = published.find(node); own != published.end()) {
       const bool is_parsed = parse(member, own->second.view());
       QUORATE_ASSERT(is_parsed, "members publish an etcdserverpb.Member", node);
-      member.DiscardUnknownFields();  // the member's version, which is no field of etcd's
+      member.DiscardUnknownFields();  // drops the member's version, which etcd's message lacks
     }
     member.set_id(node.value());
     member.clear_peerurls();
@@ -150,7 +150,7 @@ void describe_tree(const consensus::Membership& tree, quorate::v1::Node& out) {
   }
 }
 
-/// For a member that cannot know yet who may see the cluster. /version and /readyz tell everybody as much.
+/// For a member that cannot know yet who may see the cluster. /version and /readyz show the same to everybody.
 void describe_unready_node(const ApiConfig& config, quorate::v1::Node& out) {
   const NodeReport report = config.report_node ? config.report_node() : NodeReport();
   out.set_id(config.self.value());
@@ -222,7 +222,7 @@ void change_members(Request& request, Then then, Read read) {
   });
 }
 
-/// A client that has lost its rights since the change is told of the success, but not of the members.
+/// A client that has lost its rights since the change gets a success without the list of members.
 template <class Response>
 void list_members_if_allowed(const Request& request, Response& response) {
   if (request.group.authorizer->check(service::Authorizer::Subject::members, request.client).outcome ==

@@ -78,11 +78,11 @@ bool KeyEntry::find_at(std::int64_t revision, VersionInfo& out) const {
     return false;
   }
   const auto& older = history_->older;
-  const auto behind = std::ranges::upper_bound(older, revision, {}, &Version::main);
-  if (behind == older.begin() || std::prev(behind)->tombstone) {
+  const auto after = std::ranges::upper_bound(older, revision, {}, &Version::main);
+  if (after == older.begin() || std::prev(after)->tombstone) {
     return false;
   }
-  out = info_at(static_cast<std::size_t>(behind - older.begin()) - 1);
+  out = info_at(static_cast<std::size_t>(after - older.begin()) - 1);
   return true;
 }
 
@@ -91,8 +91,8 @@ const Version* KeyEntry::before(Revision at) const {
     return nullptr;
   }
   const auto& older = history_->older;
-  const auto behind = std::ranges::lower_bound(older, at, {}, &Version::revision);
-  return behind == older.begin() ? nullptr : &*std::prev(behind);
+  const auto after = std::ranges::lower_bound(older, at, {}, &Version::revision);
+  return after == older.begin() ? nullptr : &*std::prev(after);
 }
 
 std::size_t KeyEntry::obsolete_at(std::int64_t revision) const {

@@ -26,7 +26,7 @@ class KeyIndex {
   struct Inner;
 
  public:
-  /// Points to a key of the index, or behind the last one.
+  /// Points to a key of the index, or past the last one.
   class Cursor {
    public:
     [[nodiscard]] bool valid() const { return leaf_ != nullptr; }

@@ -12,7 +12,7 @@ constexpr std::size_t kRecordsASlice = 16'384;
 constexpr std::size_t kKeysASlice = 65'536;
 constexpr std::size_t kFoldsASlice = 4096;     ///< combining two checksums takes about 0.3 us
 constexpr std::size_t kRecordsAhead = 512;     ///< old records that are requested together when one is not in memory
-constexpr std::size_t kAheadBytes = 4U << 20;  ///< of the other records, which are read in order
+constexpr std::size_t kAheadBytes = 4U << 20;  ///< size of a page of later records that is read ahead
 
 /// Hashes a record as etcd does: its revision's key, then the encoded KeyValue.
 std::uint32_t hash_record(std::uint32_t hash, Revision at, const RecordView& view) {

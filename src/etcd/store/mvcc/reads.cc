@@ -40,8 +40,7 @@ std::shared_ptr<RangeWalk> Reads::walk(Buffer bytes) {
   return walk;
 }
 
-/// This reads the newest versions, which a command in progress may be changing. Then it waits for the end of that
-/// command.
+/// A transaction reads the newest versions. So it waits while a command in progress has changed them.
 state::Execution Reads::read_txn(ByteView bytes, Reply& reply, Callback<> ready) {
   reply = Reply{.revision = mvcc_.revision()};
   if (mvcc_.has_changes()) {

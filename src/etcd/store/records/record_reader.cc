@@ -82,8 +82,8 @@ void RecordReader::read_ahead(Revision from, std::int64_t last, std::size_t max_
   QUORATE_ASSERT(!ahead_, "one page is read ahead at a time", from.main);
   ahead_ = ready;
   const RevisionKey first = keys_.revision(from);
-  const RevisionKey behind = keys_.revision({last + 1, 0});
-  records_.read_page_async(records_.scan({first.data(), first.size()}, {behind.data(), behind.size()}), max_bytes,
+  const RevisionKey after = keys_.revision({last + 1, 0});
+  records_.read_page_async(records_.scan({first.data(), first.size()}, {after.data(), after.size()}), max_bytes,
                            Callback<Result<env::RecordPage>>::to<&RecordReader::on_page>(this));
 }
 
