@@ -126,11 +126,10 @@ const ListedServer* Admission::entry_of(const MemberUrls& member, const ServerLi
 /// Anybody can send a question with these URLs. Only the answer at the listed address shows that the data are lost.
 void Admission::consider_replacing(NodeId member, const ListedServer& server, int patience) {
   if (members_.is_linked(member)) {
-    asked_since_.erase(member);
+    replaceable_at_.erase({member, patience});
     return;
   }
-  const Instant replaceable =
-      asked_since_.emplace(member, around_.clock.now()).first->second + patience * around_.election_timeout;
+  const Instant replaceable = replaceable_at_.emplace(std::pair(member, patience), after(patience)).first->second;
   const std::string listed = urls_of(config_.read_list(), server.name);
   if (asks_ || around_.clock.now() < replaceable || listed.empty()) {
     return;
@@ -164,8 +163,8 @@ void Admission::change(MemberChange wanted, std::string what) {
 void Admission::on_changed(std::uint64_t, const service::Answer& answer) {
   changing_ = 0;
   if (answer.outcome == service::Outcome::ok) {
-    std::erase_if(asked_since_,
-                  [now = members_.status().membership](const auto& one) { return !now.contains(one.first); });
+    std::erase_if(replaceable_at_,
+                  [now = members_.status().membership](const auto& one) { return !now.contains(one.first.first); });
     around_.notify({.message = "members changed, as zoo.cfg says", .fields = {{"change", changed_}}});
   } else if (std::exchange(refused_, changed_) != changed_) {
     around_.notify({.is_warning = true,

@@ -22,6 +22,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "env/transport.h"
@@ -87,8 +88,9 @@ class Admission {
   service::ClusterMembers& members_;
   group::Host& host_;
   env::Transport& transport_;
-  std::map<NodeId, Instant> asked_since_;  ///< members without a link, in whose place an empty server has asked
-  std::set<NodeId> at_listed_address_;     ///< their links use the address of the list, and not the member's own
+  /// Members without a link, in whose place an empty server has asked. Each patience has a time of its own.
+  std::map<std::pair<NodeId, int>, Instant> replaceable_at_;
+  std::set<NodeId> at_listed_address_;  ///< their links use the address of the list, and not the member's own
   Instant compare_at_;
   bool has_compared_ = false;
   service::Ticket changing_ = 0;
