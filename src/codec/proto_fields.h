@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <type_traits>
 
 #include "base/bytes.h"
 
@@ -142,6 +143,31 @@ inline bool FieldReader::read_payload() {
     case WireType::end_group: break;
   }
   return false;
+}
+
+/// Stores the current field in `out` if it has this number and the wire type of `out`.
+template <std::uint32_t kNumber, class Value>
+bool read_field(const FieldReader& field, Value& out) {
+  if (!(std::is_integral_v<Value> ? field.is_varint(kNumber) : field.is_bytes(kNumber))) {
+    return false;
+  }
+  if constexpr (std::is_integral_v<Value>) {
+    out = static_cast<Value>(field.value());
+  } else {
+    out = field.bytes();
+  }
+  return true;
+}
+
+/// Reads scalar fields: `read_fields<1, 3>(message, key, lease)`. The last occurrence of a field counts, and a missing
+/// field keeps its value. False if the message is malformed.
+template <std::uint32_t... kNumbers, class... Values>
+[[nodiscard]] bool read_fields(ByteView message, Values&... out) {
+  FieldReader field(message);
+  while (field.next()) {
+    static_cast<void>((read_field<kNumbers>(field, out) || ...));
+  }
+  return field.ok();
 }
 
 }  // namespace quorate::codec

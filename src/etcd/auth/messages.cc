@@ -17,17 +17,7 @@ std::string permission_fields(const Permission& permission) {
 }
 
 bool read_permission(ByteView bytes, Permission& out) {
-  codec::FieldReader fields(bytes);
-  while (fields.next()) {
-    if (fields.is_varint(1)) {
-      out.type = static_cast<std::int32_t>(fields.int64());
-    } else if (fields.is_bytes(2)) {
-      out.key = fields.bytes();
-    } else if (fields.is_bytes(3)) {
-      out.range_end = fields.bytes();
-    }
-  }
-  return fields.ok();
+  return codec::read_fields<1, 2, 3>(bytes, out.type, out.key, out.range_end);
 }
 
 }  // namespace
@@ -61,14 +51,8 @@ std::optional<User> read_user(ByteView value) {
       user.password = fields.bytes();
     } else if (fields.is_bytes(3)) {
       user.roles.emplace_back(fields.bytes());
-    } else if (fields.is_bytes(4)) {
-      codec::FieldReader options(fields.bytes());
-      while (options.next()) {
-        user.no_password = options.is_varint(1) ? options.boolean() : user.no_password;
-      }
-      if (!options.ok()) {
-        return std::nullopt;
-      }
+    } else if (fields.is_bytes(4) && !codec::read_fields<1>(fields.bytes(), user.no_password)) {
+      return std::nullopt;
     }
   }
   std::ranges::sort(user.roles);

@@ -10,11 +10,7 @@ namespace {
 /// HashKVRequest has one field.
 std::int64_t hash_revision(ByteView request) {
   std::int64_t revision = 0;
-  for (codec::FieldReader fields(request); fields.next();) {
-    if (fields.is_varint(1)) {
-      revision = fields.int64();
-    }
-  }
+  (void)codec::read_fields<1>(request, revision);
   return revision;
 }
 

@@ -101,23 +101,8 @@ char* write_key_value(char* to, const KeyValue& kv) {
 
 bool read_key_value(ByteView bytes, KeyValue& out) {
   out = KeyValue{};
-  FieldReader field(bytes);
-  while (field.next()) {
-    if (field.is_bytes(1)) {
-      out.key = field.bytes();
-    } else if (field.is_varint(2)) {
-      out.create_revision = field.int64();
-    } else if (field.is_varint(3)) {
-      out.mod_revision = field.int64();
-    } else if (field.is_varint(4)) {
-      out.version = field.int64();
-    } else if (field.is_bytes(5)) {
-      out.value = field.bytes();
-    } else if (field.is_varint(6)) {
-      out.lease = field.int64();
-    }
-  }
-  return field.ok();
+  return read_fields<1, 2, 3, 4, 5, 6>(bytes, out.key, out.create_revision, out.mod_revision, out.version, out.value,
+                                       out.lease);
 }
 
 Buffer encode_reply(const RangeFields& fields) {

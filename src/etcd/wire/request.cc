@@ -33,37 +33,12 @@ bool merge(ByteView bytes, RangeRequest& out) {
 }
 
 bool merge(ByteView bytes, PutRequest& out) {
-  FieldReader field(bytes);
-  while (field.next()) {
-    if (field.is_bytes(1)) {
-      out.key = field.bytes();
-    } else if (field.is_bytes(2)) {
-      out.value = field.bytes();
-    } else if (field.is_varint(3)) {
-      out.lease = field.int64();
-    } else if (field.is_varint(4)) {
-      out.prev_kv = field.boolean();
-    } else if (field.is_varint(5)) {
-      out.ignore_value = field.boolean();
-    } else if (field.is_varint(6)) {
-      out.ignore_lease = field.boolean();
-    }
-  }
-  return field.ok();
+  return read_fields<1, 2, 3, 4, 5, 6>(bytes, out.key, out.value, out.lease, out.prev_kv, out.ignore_value,
+                                       out.ignore_lease);
 }
 
 bool merge(ByteView bytes, DeleteRangeRequest& out) {
-  FieldReader field(bytes);
-  while (field.next()) {
-    if (field.is_bytes(1)) {
-      out.key = field.bytes();
-    } else if (field.is_bytes(2)) {
-      out.range_end = field.bytes();
-    } else if (field.is_varint(3)) {
-      out.prev_kv = field.boolean();
-    }
-  }
-  return field.ok();
+  return read_fields<1, 2, 3>(bytes, out.key, out.range_end, out.prev_kv);
 }
 
 bool merge(ByteView bytes, CompareRequest& out) {
@@ -213,21 +188,11 @@ bool TxnFields::next(RequestOp& out) {
 
 std::size_t TxnRequest::count(std::uint32_t wanted) const {
   std::size_t total = 0;
-  FieldReader outer(source_, offset_);
-  FieldReader inner(member_ == 0 ? source_ : ByteView());
-  while (true) {
-    while (inner.next()) {
-      total += inner.is_bytes(wanted) ? 1 : 0;
-    }
-    bool found = false;
-    while (member_ != 0 && !found && outer.next()) {
-      found = outer.is_bytes(member_);
-    }
-    if (!found) {
-      return total;
-    }
-    inner = FieldReader(outer.bytes());
+  ByteView element;
+  for (TxnFields fields(source_, member_, offset_, wanted); fields.next_bytes(element);) {
+    ++total;
   }
+  return total;
 }
 
 bool read_request(ByteView bytes, RangeRequest& out) {
@@ -252,54 +217,22 @@ bool read_request(ByteView bytes, TxnRequest& out) {
 
 bool read_request(ByteView bytes, CompactionRequest& out) {
   out = CompactionRequest{};
-  FieldReader field(bytes);
-  while (field.next()) {
-    if (field.is_varint(1)) {
-      out.revision = field.int64();
-    } else if (field.is_varint(2)) {
-      out.physical = field.boolean();
-    }
-  }
-  return field.ok();
+  return read_fields<1, 2>(bytes, out.revision, out.physical);
 }
 
 bool read_request(ByteView bytes, LeaseGrantRequest& out) {
   out = LeaseGrantRequest{};
-  FieldReader field(bytes);
-  while (field.next()) {
-    if (field.is_varint(1)) {
-      out.ttl = field.int64();
-    } else if (field.is_varint(2)) {
-      out.id = field.int64();
-    }
-  }
-  return field.ok();
+  return read_fields<1, 2>(bytes, out.ttl, out.id);
 }
 
 bool read_request(ByteView bytes, LeaseRevokeRequest& out) {
   out = LeaseRevokeRequest{};
-  FieldReader field(bytes);
-  while (field.next()) {
-    if (field.is_varint(1)) {
-      out.id = field.int64();
-    }
-  }
-  return field.ok();
+  return read_fields<1>(bytes, out.id);
 }
 
 bool read_request(ByteView bytes, AlarmRequest& out) {
   out = AlarmRequest{};
-  FieldReader field(bytes);
-  while (field.next()) {
-    if (field.is_varint(1)) {
-      out.action = field.int32();
-    } else if (field.is_varint(2)) {
-      out.member = field.value();
-    } else if (field.is_varint(3)) {
-      out.alarm = field.int32();
-    }
-  }
-  return field.ok();
+  return read_fields<1, 2, 3>(bytes, out.action, out.member, out.alarm);
 }
 
 }  // namespace quorate::codec

@@ -98,10 +98,10 @@ class TxnFields {
   TxnFields(ByteView source, std::uint32_t member, std::size_t offset, std::uint32_t wanted);
   [[nodiscard]] bool next(CompareRequest& out);
   [[nodiscard]] bool next(RequestOp& out);
-
- private:
+  /// The same without decoding.
   [[nodiscard]] bool next_bytes(ByteView& element);
 
+ private:
   FieldReader outer_;
   FieldReader inner_;
   std::uint32_t member_ = 0;

@@ -13,15 +13,7 @@ enum ServingStatus : int { serving = 1, not_serving = 2, service_unknown = 3 };
 constexpr RpcStatus kUnknownService = {rpc::Code::not_found, "unknown service"};
 
 /// HealthCheckRequest.service; false if the request cannot be decoded.
-bool read_service(ByteView request, ByteView& service) {
-  codec::FieldReader fields(request);
-  while (fields.next()) {
-    if (fields.is_bytes(1)) {
-      service = fields.bytes();
-    }
-  }
-  return fields.ok();
-}
+bool read_service(ByteView request, ByteView& service) { return codec::read_fields<1>(request, service); }
 
 }  // namespace
 

@@ -102,11 +102,7 @@ bool WatchStream::serve(ByteView message) {
     create(request);
   } else if (kind == cancel_request) {
     std::int64_t id = 0;
-    codec::FieldReader cancel_fields(body);
-    while (cancel_fields.next()) {
-      id = cancel_fields.is_varint(1) ? cancel_fields.int64() : id;
-    }
-    if (!cancel_fields.ok()) {
+    if (!codec::read_fields<1>(body, id)) {
       return false;
     }
     cancel(id);

@@ -30,12 +30,7 @@ Buffer with_version(Buffer member, quorate::Version version) {
 
 quorate::Version published_version(ByteView member) {
   quorate::Version version = 0;
-  codec::FieldReader fields(member);
-  while (fields.next()) {
-    if (fields.is_varint(kVersionOfMember)) {
-      version = static_cast<quorate::Version>(fields.value());
-    }
-  }
+  (void)codec::read_fields<kVersionOfMember>(member, version);
   return version;
 }
 
