@@ -1,11 +1,23 @@
+// The implementation of host.h. It connects the host's parts (README.md), adds and removes groups, and stops all
+// replicas when the log or the engine fails.
+//
+// Invariant: on_stopped is called at most once.
+// Destroy a host only when the loop runs none of its callbacks.
+
 #include "group/host/host.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "base/assert.h"
-#include "group/host/runtime.h"
-#include "group/snapshot/message.h"
+#include "group/host/engine_writer.h"
+#include "group/host/group_recovery.h"
+#include "group/host/group_removals.h"
+#include "group/host/hosted_groups.h"
+#include "group/host/member_links.h"
+#include "group/host/router.h"
+#include "group/repair/scrubber.h"
 
 namespace quorate::group {
 namespace {
@@ -35,38 +47,104 @@ EngineWriterConfig writer_config_of(const HostConfig& config) {
           .flush_after_log_bytes = 4 * config.log.segment_bytes};
 }
 
-}  // namespace
+class HostRuntime final : public Host, private ReplicaOwner, private storage::LogEvents {
+ public:
+  HostRuntime(HostConfig config, Environment environment, HostEvents& events, std::unique_ptr<storage::Log> log,
+              std::unique_ptr<peer::KnownIncarnations> incarnations, storage::Recovery recovery);
+  ~HostRuntime() override { log_->set_events(nullptr); }
 
-Result<std::unique_ptr<Host>> Host::open(HostConfig config, Environment environment, HostEvents& events) {
-  if (config.mesh.self.is_none() || config.mesh.instance.incarnation.is_none()) {
-    return fail(ErrorCode::invalid, "a node needs an id and an incarnation, neither of them 0");
+  Status add_group(GroupConfig config, state::StateMachine& machine, GroupEvents& events) override;
+  Status add_cells(GroupConfig config, state::CellMachine& machine, CellEvents& events) override;
+  Status remove_group(GroupId group, Callback<> removed) override;
+  Status start() override;
+  Replica& replica(GroupId group) override;
+  CellReplica& cells(GroupId group) override;
+  void learn_member_urls(std::span<const consensus::MemberUrls> member_urls) override { members_.learn(member_urls); }
+  void try_address(const consensus::MemberUrls& member) override {
+    node_.mesh->set_peer({member.node, address_of(member)});
   }
-  config.log.recovered_kind = static_cast<std::uint8_t>(consensus::EntryKind::configuration);
-  storage::Recovery recovery;
-  Result<std::unique_ptr<storage::Log>> log =
-      storage::Log::open(environment.files, environment.loop, environment.clock, environment.entropy,
-                         config.log_directory, config.log, recovery);
-  if (!log) {
-    return std::unexpected<Error>(std::move(log).error());
+
+  [[nodiscard]] std::vector<GroupId> absent_groups() const override { return recovery_.absent_groups(); }
+  [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const override { return members_.urls(); }
+  [[nodiscard]] consensus::CoreStatus status(GroupId group) const override {
+    return hosted(group).runtime->core().status();
   }
-  Result<std::unique_ptr<peer::KnownIncarnations>> met =
-      peer::KnownIncarnations::open(environment.files, config.known_incarnations_file);
-  if (!met) {
-    return std::unexpected<Error>(std::move(met).error());
+  [[nodiscard]] const PutStages& put_stages(GroupId group) const override {
+    return hosted(group).replica->put_stages();
   }
-  return std::make_unique<HostRuntime>(std::move(config), environment, events, std::move(*log), std::move(*met),
-                                       std::move(recovery));
-}
+  [[nodiscard]] std::vector<peer::LinkStatus> links() const override {
+    return node_.mesh == nullptr ? std::vector<peer::LinkStatus>{} : node_.mesh->links();
+  }
+  [[nodiscard]] bool has_met(NodeId member) const override { return router_.has_met(member); }
+  [[nodiscard]] const storage::LogStats& log_stats() const override { return log_->stats(); }
+  [[nodiscard]] const Histogram& flush_times() const override { return engine_.flush_times(); }
+  [[nodiscard]] const storage::Recovery& recovery() const override { return recovery_.found(); }
+  [[nodiscard]] bool found_damaged_records() const override {
+    return found_damaged_records_ || recovery_.found_damaged_records();
+  }
+  [[nodiscard]] std::size_t groups_in_repair() const override { return recovery_.groups_in_repair(); }
+
+ private:
+  // ReplicaOwner
+  void on_executed(ReplicaRuntime& replica) override { engine_.on_executed(replica); }
+  void on_configuration_changed(GroupId group, const consensus::ConfigurationChanged& change) override {
+    members_.on_configuration_changed(group, change);
+  }
+  bool on_snapshot_offered(GroupId group, EntryId id) override {
+    return recovery_.payload_repair().on_snapshot_offered(group, id);
+  }
+  bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot) override {
+    return recovery_.payload_repair().replace_payloads(group, snapshot);
+  }
+  void on_fatal(const Error& why) override;
+  [[nodiscard]] bool pushes_back() const override {
+    return groups_.is_stopped() || node_.records.stalled() || log_->unsynced_bytes() > config_.max_unsynced_bytes;
+  }
+  [[nodiscard]] bool is_log_full() const override {
+    const storage::LogStats& stats = log_->stats();
+    return stats.live_segments * config_.log.segment_bytes >= config_.log_catch_up_bytes ||
+           stats.live_records >= config_.log_catch_up_entries;
+  }
+  [[nodiscard]] bool is_away(NodeId node) const override { return router_.is_down_for(node, config_.away_after); }
+
+  // storage::LogEvents
+  void on_durable(GroupId group, WriteSeq write_seq) override;
+  void on_log_failed(const Error& error) override;
+
+  [[nodiscard]] const HostedGroups::Hosted& hosted(GroupId group) const;
+  /// `machine`: null for a group without a log.
+  [[nodiscard]] Result<ReplicaStart> recover(const GroupConfig& config, state::StateMachine* machine);
+  void add(GroupId group, HostedGroups::Hosted hosted);
+  void share_limits();
+  void begin_removal(std::uint64_t number);
+  void on_engine_failed(std::uint64_t, const Error& why);
+  void on_damage_found(std::uint64_t, const Scrubber::Damage& damage);
+
+  const HostConfig config_;
+  env::Transport& transport_;
+  HostEvents& events_;
+  std::unique_ptr<storage::Log> log_;
+  ReplicaLimits limits_;
+  RateLimiter rate_limiter_;
+  NodeParts node_;
+  EngineWriter engine_;
+  Scrubber scrubber_;
+  GroupRemovals removals_;
+  HostedGroups groups_;
+  MemberLinks members_;
+  Router router_;
+  GroupRecovery recovery_;
+  std::map<GroupId, Callback<>> leaving_;  ///< to be removed in the next loop iteration
+  bool found_damaged_records_ = false;     ///< they have stopped this host
+};
 
 HostRuntime::HostRuntime(HostConfig config, Environment environment, HostEvents& events,
-                         std::unique_ptr<storage::Log> log, std::unique_ptr<peer::KnownIncarnations> met,
+                         std::unique_ptr<storage::Log> log, std::unique_ptr<peer::KnownIncarnations> incarnations,
                          storage::Recovery recovery)
     : config_(std::move(config)),
-      environment_(environment),
+      transport_(environment.transport),
       events_(events),
       log_(std::move(log)),
-      met_(std::move(met)),
-      recovery_(std::move(recovery)),
       limits_(limits_of(config_)),
       rate_limiter_(config_.snapshot_bytes_per_second),
       node_{.clock = environment.clock,
@@ -82,195 +160,145 @@ HostRuntime::HostRuntime(HostConfig config, Environment environment, HostEvents&
               environment.traces, Callback<const Error&>::to<&HostRuntime::on_engine_failed>(this)),
       scrubber_(config_.scrub_interval, environment.clock, environment.loop, *log_, environment.records,
                 environment.traces, Callback<const Scrubber::Damage&>::to<&HostRuntime::on_damage_found>(this)),
-      payload_repair_({config_.mesh.heartbeat_interval, config_.mesh.silence_limit}, node_, *this),
-      removals_(node_, Callback<GroupId>::to<&HostRuntime::on_removal_ended>(this)) {
+      removals_(node_, Callback<GroupId>::to<&GroupRecovery::on_removal_ended>(&recovery_)),
+      members_(config_, node_, groups_, events),
+      router_(std::move(incarnations), node_, groups_, members_, events),
+      recovery_(config_, std::move(recovery), node_, groups_, removals_, members_, router_) {
   log_->set_events(this);
-  met_->set_events(Callback<NodeId>::to<&HostRuntime::on_incarnation_noted>(this),
-                   Callback<const Error&>::to<&HostRuntime::on_incarnations_failed>(this));
-  for (const consensus::MemberUrls& member : config_.member_urls) {
-    book_.learn(member);
-  }
-}
-
-HostRuntime::~HostRuntime() {
-  log_->set_events(nullptr);
-  environment_.loop.cancel(recovered_timer_);
 }
 
 Status HostRuntime::start() {
-  QUORATE_ASSERT(!started_, "a host starts once");
-  learn_member_urls(std::exchange(logged_member_urls_, {}));
-  for (const NodeId node : std::exchange(former_members_, {})) {
-    part_with_former_member(node);
-  }
-  for (const consensus::MemberUrls& member : book_.all()) {
-    if (member.node != config_.mesh.self) {
-      std::erase_if(config_.mesh.peers, [&](const peer::Peer& peer) { return peer.node == member.node; });
-      config_.mesh.peers.push_back({member.node, address_of(member)});
-    }
-  }
-  config_.mesh.cluster_version = node_.cluster_version;
-  Result<std::unique_ptr<peer::Mesh>> mesh =
-      peer::Mesh::start(config_.mesh, environment_.loop, environment_.clock, environment_.entropy,
-                        environment_.transport, *met_, *this, environment_.traces);
-  if (!mesh) {
-    return std::unexpected<Error>(std::move(mesh).error());
-  }
-  mesh_ = std::move(*mesh);
-  node_.mesh = mesh_.get();
-  started_at_ = environment_.clock.now();
-  started_ = true;
-  if (config_.mesh.peers.empty()) {
-    repairing_.clear();
-    payload_repair_.forget();
-  }
-  for (const auto& [group, hosted] : groups_) {
-    if (!payload_repair_.is_repairing(group)) {
-      hosted.runtime->start();
-    }
-  }
-  is_tail_open_ = recovery_.uncertain_tail;
-  is_damage_open_ = !recovery_.damage.empty();
-  check_recovered(0);
-  payload_repair_.start();
+  QUORATE_ASSERT(node_.mesh == nullptr, "a host starts once");
+  const peer::MeshConfig mesh = members_.prepare_mesh();
+  QUORATE_TRY(router_.start(mesh, transport_, recovery_.payload_repair()));
+  recovery_.start_all(/*is_alone=*/mesh.peers.empty());
   scrubber_.start();
-  for (const storage::RecoveredGroup& group : recovery_.groups) {
-    if (group.is_removed && !groups_.contains(group.group) && !removals_.contains(group.group)) {
-      removals_.resume(group.group);
-    }
-  }
+  recovery_.resume_removals();
   return {};
 }
 
+const HostedGroups::Hosted& HostRuntime::hosted(GroupId group) const {
+  const HostedGroups::Hosted* found = groups_.find(group);
+  QUORATE_ASSERT(found != nullptr, "the group was added", group);
+  return *found;
+}
+
 Replica& HostRuntime::replica(GroupId group) {
-  const Hosted* found = find(group);
-  QUORATE_ASSERT(found != nullptr && found->replica != nullptr, "the group was added, and has a log", group);
-  return *found->replica;
+  ReplicaRuntime* found = hosted(group).replica;
+  QUORATE_ASSERT(found != nullptr, "the group has a log", group);
+  return *found;
 }
 
 CellReplica& HostRuntime::cells(GroupId group) {
-  const Hosted* found = find(group);
-  QUORATE_ASSERT(found != nullptr && found->cells != nullptr, "the group was added, and has no log", group);
-  return *found->cells;
+  CellRuntime* found = hosted(group).cells;
+  QUORATE_ASSERT(found != nullptr, "the group has no log", group);
+  return *found;
 }
 
-consensus::CoreStatus HostRuntime::status(GroupId group) const {
-  const auto found = groups_.find(group);
-  QUORATE_ASSERT(found != groups_.end(), "the group was added", group);
-  return found->second.runtime->core().status();
-}
+// ---- groups that are added and removed ----------------------------------------------------------------------
 
-HostRuntime::Hosted* HostRuntime::find(GroupId group) {
-  const auto found = groups_.find(group);
-  return found == groups_.end() ? nullptr : &found->second;
-}
-
-std::vector<peer::LinkStatus> HostRuntime::links() const {
-  return mesh_ == nullptr ? std::vector<peer::LinkStatus>{} : mesh_->links();
-}
-
-bool HostRuntime::pushes_back() const {
-  return stopped_ || environment_.records.stalled() || log_->unsynced_bytes() > config_.max_unsynced_bytes;
-}
-
-bool HostRuntime::is_log_full() const {
-  const storage::LogStats& stats = log_->stats();
-  return stats.live_segments * config_.log.segment_bytes >= config_.log_catch_up_bytes ||
-         stats.live_records >= config_.log_catch_up_entries;
-}
-
-bool HostRuntime::is_away(NodeId node) const {
-  if (mesh_ == nullptr || mesh_->is_up(node)) {
-    return false;
+Result<ReplicaStart> HostRuntime::recover(const GroupConfig& config, state::StateMachine* machine) {
+  QUORATE_ASSERT(!config.group.is_none() && config.core.self == config_.mesh.self, "a group's node is this node",
+                 config.group, config.core.self, config_.mesh.self);
+  const std::string name = "group " + std::to_string(config.group.value());
+  if (leaving_.contains(config.group) || removals_.contains(config.group)) {
+    return fail(ErrorCode::busy, name + " is being removed: add it when that has ended");
   }
-  const auto lost = lost_.find(node);
-  return environment_.clock.now() - (lost == lost_.end() ? started_at_ : lost->second) >= config_.away_after;
+  if (groups_.find(config.group) != nullptr) {
+    return fail(ErrorCode::already_exists, name + " was added twice");
+  }
+  return recovery_.recover(config, machine);
 }
 
-// ---- links ----------------------------------------------------------------------------------------------
+Status HostRuntime::add_group(GroupConfig config, state::StateMachine& machine, GroupEvents& events) {
+  QUORATE_ASSERT(config.factory.keeps_log(), "cells are added by add_cells()", config.group);
+  Result<ReplicaStart> start = recover(config, &machine);
+  if (!start) {
+    return std::unexpected<Error>(std::move(start).error());
+  }
+  const LogIndex executed = start->executed;
+  auto replica = std::make_unique<ReplicaRuntime>(std::move(*start), node_, limits_, machine, events);
+  engine_.add(*replica, executed);
+  add(config.group, {.replica = replica.get(), .runtime = std::move(replica)});
+  return {};
+}
 
-void HostRuntime::on_message(NodeId from, peer::Channel channel, GroupId group, Buffer message) {
-  const Hosted* hosted = find(group);
-  if (hosted == nullptr || stopped_) {
-    environment_.traces.trace({"group.message_for_unknown_group", group.value(), from.value()});
+Status HostRuntime::add_cells(GroupConfig config, state::CellMachine& machine, CellEvents& events) {
+  QUORATE_ASSERT(!config.factory.keeps_log(), "a group with a log is added by add_group()", config.group);
+  Result<ReplicaStart> start = recover(config, nullptr);
+  if (!start) {
+    return std::unexpected<Error>(std::move(start).error());
+  }
+  auto cells = std::make_unique<CellRuntime>(std::move(*start), node_, machine, events);
+  add(config.group, {.cells = cells.get(), .runtime = std::move(cells)});
+  return {};
+}
+
+void HostRuntime::add(GroupId group, HostedGroups::Hosted hosted) {
+  groups_.add(group, std::move(hosted));
+  share_limits();
+  if (node_.mesh != nullptr) {
+    node_.loop.defer(Callback<>::to<&GroupRecovery::start_added>(&recovery_, group.value()));
+  }
+}
+
+/// The groups share the node's limits evenly.
+void HostRuntime::share_limits() {
+  const std::size_t count = std::max<std::size_t>(groups_.all().size(), 1);
+  limits_.uncommitted_share_bytes = config_.max_uncommitted_bytes / count;
+  limits_.tail_bytes = config_.log_tail_bytes / count;
+  limits_.catch_up_entries = config_.log_catch_up_entries / count;
+  limits_.catch_up_bytes = config_.log_catch_up_bytes / count;
+}
+
+/// The caller may be a function of the group's own service, so the work begins in the next loop iteration.
+Status HostRuntime::remove_group(GroupId group, Callback<> removed) {
+  const std::string name = "group " + std::to_string(group.value());
+  if (leaving_.contains(group) || removals_.contains(group)) {
+    return fail(ErrorCode::busy, name + " is being removed already");
+  }
+  if (groups_.find(group) == nullptr && std::ranges::count(absent_groups(), group) == 0) {
+    return fail(ErrorCode::not_found, "this node has no " + name);
+  }
+  leaving_.emplace(group, removed);
+  node_.loop.defer(Callback<>::to<&HostRuntime::begin_removal>(this, group.value()));
+  return {};
+}
+
+void HostRuntime::begin_removal(std::uint64_t number) {
+  const GroupId group(number);
+  const HostedGroups::Hosted* found = groups_.find(group);
+  if (found != nullptr && !groups_.is_stopped()) {
+    found->runtime->drop_requests();
+    found->runtime->stop();
+  }
+  if (groups_.is_stopped()) {
     return;
   }
-  codec::UnknownField unknown;
-  switch (channel) {
-    case peer::Channel::consensus:
-      if (decode_message(message, received_, &unknown)) {
-        hosted->runtime->on_message(from, received_.core_bytes, received_.entries);
-        received_.entries.clear();
-        return;
-      }
-      received_.entries.clear();
-      break;
-    case peer::Channel::service:
-      if (hosted->replica != nullptr) {
-        hosted->replica->events().on_service_message(from, std::move(message));
-        return;
-      }
-      break;
-    case peer::Channel::snapshot:
-      if (const auto decoded = decode_snapshot_message(message, &unknown); decoded && hosted->replica != nullptr) {
-        hosted->replica->on_snapshot_message(from, *decoded);
-        return;
-      }
-      break;
-    case peer::Channel::repairing:
-      if (const auto decoded = decode_payload_repair_message(message, &unknown)) {
-        payload_repair_.on_message(from, group, *decoded);
-        return;
-      }
-      break;
-  }
-  if (unknown.is_there()) {
-    environment_.traces.trace({"group.critical_field_unknown", from.value(), unknown.number});
-  } else {
-    environment_.traces.trace({"group.message_malformed", group.value(), from.value()});
-  }
-}
-
-void HostRuntime::on_peer_up(NodeId node, Incarnation incarnation) {
-  Incarnation& latest = peers_[node];
-  if (incarnation < latest) {
-    environment_.traces.trace({"group.peer_up_outdated", node.value(), incarnation.value()});
+  const Callback<> removed = leaving_.extract(group).mapped();
+  if (found == nullptr) {
+    removals_.begin(group, nullptr, recovery_.last_generation_of_absent(group).next(), removed);
     return;
   }
-  latest = incarnation;
-  for (const auto& [group, hosted] : groups_) {
-    hosted.runtime->on_peer_up(node, incarnation);
+  HostedGroups::Hosted hosted = groups_.take(group);
+  if (hosted.replica != nullptr) {
+    engine_.remove(*hosted.replica);
   }
-  payload_repair_.on_peer_up(node);
+  recovery_.cancel_repair(group);
+  members_.remove_group(group);
+  share_limits();
+  const Generation next = hosted.runtime->last_generation().next();
+  removals_.begin(group, std::move(hosted.runtime), next, removed);
 }
-
-void HostRuntime::on_peer_down(NodeId node, Incarnation incarnation, std::string_view /*why*/) {
-  if (incarnation < peers_[node]) {
-    environment_.traces.trace({"group.peer_down_outdated", node.value(), incarnation.value()});
-    return;
-  }
-  lost_[node] = environment_.clock.now();
-  for (const auto& [group, hosted] : groups_) {
-    hosted.runtime->on_peer_down(node, incarnation);
-  }
-}
-
-void HostRuntime::on_incarnation_noted(std::uint64_t, NodeId node) {
-  if (mesh_ != nullptr && !stopped_) {
-    mesh_->on_incarnation_noted(node);
-  }
-}
-
-void HostRuntime::on_peer_rejected(NodeId node, std::string_view why) { events_.on_peer_rejected(node, why); }
 
 // ---- log and engine ---------------------------------------------------------------------------------------
 
 void HostRuntime::on_durable(GroupId group, WriteSeq write_seq) {
-  if (stopped_) {
+  if (groups_.is_stopped()) {
     return;
   }
-  if (const Hosted* hosted = find(group)) {
-    hosted->runtime->on_durable(write_seq);
+  if (const HostedGroups::Hosted* found = groups_.find(group)) {
+    found->runtime->on_durable(write_seq);
   } else {
     removals_.on_durable(group);
   }
@@ -279,11 +307,6 @@ void HostRuntime::on_durable(GroupId group, WriteSeq write_seq) {
 void HostRuntime::on_log_failed(const Error& error) {
   on_fatal({error.code, "the write-ahead log failed, so this node stops; nothing it acknowledged is lost. " +
                             error.text + ". Check the disk, then start the node again."});
-}
-
-void HostRuntime::on_incarnations_failed(std::uint64_t, const Error& why) {
-  on_fatal({why.code, why.text + ". So this node stops; nothing it acknowledged is lost. Check the disk, then start "
-                                 "the node again."});
 }
 
 void HostRuntime::on_engine_failed(std::uint64_t, const Error& why) {
@@ -300,20 +323,40 @@ void HostRuntime::on_damage_found(std::uint64_t, const Scrubber::Damage& damage)
 }
 
 void HostRuntime::on_fatal(const Error& why) {
-  if (stopped_) {
+  if (groups_.is_stopped()) {
     return;
   }
-  stopped_ = true;
   scrubber_.stop();
-  payload_repair_.stop();
+  recovery_.payload_repair().stop();
   engine_.stop();
   removals_.stop();
-  for (const auto& [group, hosted] : groups_) {
-    hosted.runtime->stop();
-  }
-  environment_.traces.trace({"group.host_stopped"});
+  groups_.stop();
+  node_.traces.trace({"group.host_stopped"});
   const Error copy = why;
   events_.on_stopped(copy);
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Host>> Host::open(HostConfig config, Environment environment, HostEvents& events) {
+  if (config.mesh.self.is_none() || config.mesh.instance.incarnation.is_none()) {
+    return fail(ErrorCode::invalid, "a node needs an id and an incarnation, neither of them 0");
+  }
+  config.log.recovered_kind = static_cast<std::uint8_t>(consensus::EntryKind::configuration);
+  storage::Recovery recovery;
+  Result<std::unique_ptr<storage::Log>> log =
+      storage::Log::open(environment.files, environment.loop, environment.clock, environment.entropy,
+                         config.log_directory, config.log, recovery);
+  if (!log) {
+    return std::unexpected<Error>(std::move(log).error());
+  }
+  Result<std::unique_ptr<peer::KnownIncarnations>> incarnations =
+      peer::KnownIncarnations::open(environment.files, config.known_incarnations_file);
+  if (!incarnations) {
+    return std::unexpected<Error>(std::move(incarnations).error());
+  }
+  return std::make_unique<HostRuntime>(std::move(config), environment, events, std::move(*log),
+                                       std::move(*incarnations), std::move(recovery));
 }
 
 }  // namespace quorate::group

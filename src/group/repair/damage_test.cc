@@ -9,6 +9,7 @@
 #include "consensus/protocols/each_protocol_for_test.h"
 #include "group/cluster_for_test.h"
 #include "group/repair/payload_repair_message.h"
+#include "group/replica/runtime.h"
 
 namespace quorate::group {
 namespace {
@@ -496,9 +497,9 @@ TEST_P(DiscardedPayloadTest, ASlowSnapshotIsNotEndedByAnAnswerThatThePayloadIsNe
   ASSERT_NO_FATAL_FAILURE(damage_leader(2));
   ASSERT_TRUE(cluster_.start(victim_).has_value());
   ASSERT_TRUE(cluster_.run_until([this] { return cluster_.traces.counts["group.snapshot_begun"] > 0; }));
-  dynamic_cast<peer::MeshEvents&>(*cluster_.process(victim_).host)
-      .on_message(NodeId(victim_ % 3 + 1), peer::Channel::repairing, GroupId(1),
-                  encode_payload_repair_message(PayloadNeedless{}).front());
+  auto& other = dynamic_cast<ReplicaRuntime&>(cluster_.process(victim_ % 3 + 1).host->replica(GroupId(1)));
+  const Buffer needless = encode_payload_repair_message(PayloadNeedless{}).front();
+  ASSERT_TRUE(cluster_.run_until([&] { return other.send(NodeId(victim_), peer::Channel::repairing, needless); }));
   cluster_.run(2s);
   ASSERT_EQ(cluster_.traces.counts["group.payloads_replaced"], 0) << "the transfer is slow";
   ASSERT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));

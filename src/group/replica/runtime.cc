@@ -190,11 +190,11 @@ void ReplicaRuntime::reconfigure(RequestId request_id, Membership target, std::v
   schedule_iteration_end();
 }
 
-bool ReplicaRuntime::send_service_message(NodeId to, Buffer message) {
+bool ReplicaRuntime::send(NodeId to, peer::Channel channel, Buffer message) {
   if (stopped_ || node_.mesh == nullptr) {
     return false;
   }
-  return node_.mesh->send(to, peer::Channel::service, group_, {&message, 1});
+  return node_.mesh->send(to, channel, group_, {&message, 1});
 }
 
 void ReplicaRuntime::set_cluster_version(Version version) {

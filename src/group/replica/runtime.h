@@ -10,6 +10,7 @@
 
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "consensus/contract/core.h"
@@ -54,6 +55,8 @@ class ReplicaRuntime final : public CoreRuntime, public Replica, public EngineCl
   [[nodiscard]] bool must_replace_payload(const EntryId& entry, NodeId asking) const;
   /// Offers a snapshot that contains `index` to a replica that waits for payloads, unless it is being sent one.
   void offer_snapshot_for_payloads(NodeId to, LogIndex index);
+  /// Sends bytes to this group on another node. False if not sent.
+  bool send(NodeId to, peer::Channel channel, Buffer message);
   [[nodiscard]] GroupEvents& events() { return events_; }
   [[nodiscard]] const PutStages& put_stages() const { return stages_; }
 
@@ -63,7 +66,9 @@ class ReplicaRuntime final : public CoreRuntime, public Replica, public EngineCl
   void transfer_leadership(NodeId to) override;
   void reconfigure(RequestId request_id, consensus::Membership target,
                    std::vector<consensus::MemberUrls> member_urls) override;
-  bool send_service_message(NodeId to, Buffer message) override;
+  bool send_service_message(NodeId to, Buffer message) override {
+    return send(to, peer::Channel::service, std::move(message));
+  }
   void pin_records(Callback<PinnedRecords> to) override;
   [[nodiscard]] consensus::CoreStatus status() const override { return core_->status(); }
   [[nodiscard]] std::vector<consensus::MemberProgress> progress() const override { return core_->progress(); }

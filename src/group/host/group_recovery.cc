@@ -1,5 +1,4 @@
-// How a host recovers its groups: what each replica starts with, which payloads other nodes must send first, and what
-// must be recorded in the log.
+#include "group/host/group_recovery.h"
 
 #include <algorithm>
 #include <iterator>
@@ -9,9 +8,8 @@
 #include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
 #include "group/host/recovered_state.h"
-#include "group/host/runtime.h"
 #include "group/host/sole_member.h"
-#include "group/repair/log_repair.h"
+#include "group/machine/record_space.h"
 #include "group/snapshot/receiver.h"
 
 namespace quorate::group {
@@ -27,19 +25,6 @@ Generation generation_of(const storage::RecoveredGroup* recovered) {
   return QUORATE_INJECTED_BUG(keeps_old_generation) ? recovered->generation.previous() : recovered->generation;
 }
 
-/// The membership changes in the log, by index.
-std::vector<std::pair<LogIndex, consensus::Membership>> changes_in(const consensus::PersistedState& state) {
-  std::vector<std::pair<LogIndex, consensus::Membership>> changes;
-  for (const consensus::PersistedState::Slot& slot : state.log) {
-    if (slot.kind == consensus::EntryKind::configuration) {
-      if (std::optional<consensus::Configuration> read = consensus::decode_configuration(slot.payload.view())) {
-        changes.emplace_back(slot.id.index, std::move(read->membership));
-      }
-    }
-  }
-  return changes;
-}
-
 /// The membership at the index that the state machine has executed. It is committed.
 consensus::Membership executed_membership(const ReplicaStart& start) {
   const auto later =
@@ -49,6 +34,15 @@ consensus::Membership executed_membership(const ReplicaStart& start) {
 
 bool is_membership_change(const storage::LogEntry& entry) {
   return entry.kind == static_cast<std::uint8_t>(consensus::EntryKind::configuration);
+}
+
+/// Drops the payloads of commands: the core needs only their ids, and the log has the payloads.
+void forget_commands(storage::RecoveredGroup& group) {
+  for (storage::LogEntry& entry : group.entries) {
+    if (!is_membership_change(entry)) {
+      entry.payload = {};
+    }
+  }
 }
 
 /// The entries with damaged payloads that the records do not contain.
@@ -63,7 +57,7 @@ std::vector<storage::LogEntry> lacking(const storage::RecoveredGroup& group, Log
 }
 
 /// Changes `group` as the log was changed by PayloadRepair::replace_payloads().
-void begin_behind_snapshot(storage::RecoveredGroup& group, const consensus::SnapshotReceived& snapshot) {
+void begin_after_snapshot(storage::RecoveredGroup& group, const consensus::SnapshotReceived& snapshot) {
   const LogIndex last = snapshot.id.index;
   std::erase_if(group.entries, [last](const storage::LogEntry& entry) { return entry.id.index <= last; });
   std::erase_if(group.unreadable, [last](LogIndex index) { return index <= last; });
@@ -74,9 +68,21 @@ void begin_behind_snapshot(storage::RecoveredGroup& group, const consensus::Snap
 
 }  // namespace
 
+GroupRecovery::GroupRecovery(const HostConfig& config, storage::Recovery found, NodeParts& node,
+                             const HostedGroups& groups, GroupRemovals& removals, MemberLinks& members,
+                             const Router& router)
+    : config_(config),
+      found_(std::move(found)),
+      node_(node),
+      groups_(groups),
+      removals_(removals),
+      members_(members),
+      router_(router),
+      payload_repair_({config.mesh.heartbeat_interval, config.mesh.silence_limit}, node, *this) {}
+
 // ---- what a replica starts with ---------------------------------------------------------------------------
 
-Result<ReplicaStart> HostRuntime::recover_group(const GroupConfig& config, state::StateMachine* machine) {
+Result<ReplicaStart> GroupRecovery::recover(const GroupConfig& config, state::StateMachine* machine) {
   const auto recover_machine = [machine](Generation generation) {
     return machine == nullptr ? Result<LogIndex>() : machine->recover(generation);
   };
@@ -90,7 +96,7 @@ Result<ReplicaStart> HostRuntime::recover_group(const GroupConfig& config, state
   if (recovered == nullptr && !applied->is_none()) {
     recovered = &note_lost_log(config.group);
   }
-  const Generation highest = highest_generation(environment_.records, config.group, generation);
+  const Generation highest = highest_generation(node_.records, config.group, generation);
   if (recovered == nullptr) {
     return make_start(config, nullptr, {}, {*applied, generation, highest});
   }
@@ -126,28 +132,18 @@ Result<ReplicaStart> HostRuntime::recover_group(const GroupConfig& config, state
   return make_start(config, recovered, std::move(rest), records);
 }
 
-/// Drops the payloads of commands: the core needs only their ids, and the log has the payloads.
-void HostRuntime::forget_commands(storage::RecoveredGroup& group) {
-  for (storage::LogEntry& entry : group.entries) {
-    if (!is_membership_change(entry)) {
-      entry.payload = {};
-    }
-  }
-}
-
 /// `recovered`: null for a group that is new on this node; otherwise what group/repair/log_repair.h has left of it.
-Result<ReplicaStart> HostRuntime::make_start(GroupConfig config, storage::RecoveredGroup* recovered, LogRepair rest,
-                                             const Records& records) {
+Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, storage::RecoveredGroup* recovered, LogRepair rest,
+                                               const Records& records) {
   Result<consensus::PersistedState> state =
-      make_persisted_state(config.group, recovered, records.applied, recovery_.uncertain_tail);
+      make_persisted_state(config.group, recovered, records.applied, found_.uncertain_tail);
   if (!state) {
     return std::unexpected<Error>(std::move(state).error());
   }
   state->loss = rest.loss;
   if (rest.loss.kind == consensus::Loss::Kind::none) {
-    QUORATE_TRY(drop_other_generations(environment_.records, config.group, records.generation));
+    QUORATE_TRY(drop_other_generations(node_.records, config.group, records.generation));
   }
-  keep_member_urls(*state);
   if (recovered != nullptr) {
     recovered->entries = {};
   }
@@ -159,60 +155,66 @@ Result<ReplicaStart> HostRuntime::make_start(GroupConfig config, storage::Recove
       .executed = records.applied,
       .discarded = state->discarded,
       .membership = state->membership.all_nodes().empty() ? config.core.initial_membership : state->membership,
-      .changes = changes_in(*state),
+      .changes = {},
       .last_generation = records.highest,
       .repair_log = std::move(rest.ops),
       .terms_rise = config.factory.ids_identify_prefix};
-  committed_.try_emplace(config.group, executed_membership(start));  // after a repair, the replica reports changes
+  for (const consensus::PersistedState::Slot& slot : state->log) {
+    if (slot.kind != consensus::EntryKind::configuration) {
+      continue;
+    }
+    if (std::optional<consensus::Configuration> read = consensus::decode_configuration(slot.payload.view())) {
+      start.changes.emplace_back(slot.id.index, std::move(read->membership));
+      members_.note_logged(read->member_urls);
+    }
+  }
+  members_.add_group(config.group, executed_membership(start));
   config.core.incarnation = config_.mesh.instance.incarnation;
   start.core = consensus::make_core(config.factory, config.core, std::move(*state));
   return start;
 }
 
 /// The group's records in the log; null if it is new on this node. Lost frames may have had all of its records.
-storage::RecoveredGroup* HostRuntime::find_recovered(GroupId group) {
-  const auto found = std::ranges::find(recovery_.groups, group, &storage::RecoveredGroup::group);
-  if (found != recovery_.groups.end()) {
+storage::RecoveredGroup* GroupRecovery::find_recovered(GroupId group) {
+  const auto found = std::ranges::find(found_.groups, group, &storage::RecoveredGroup::group);
+  if (found != found_.groups.end()) {
     return &*found;
   }
-  return recovery_.lost_frames ? &note_lost_log(group) : nullptr;
+  return found_.lost_frames ? &note_lost_log(group) : nullptr;
 }
 
-storage::RecoveredGroup& HostRuntime::note_lost_log(GroupId group) {
-  return recovery_.groups.emplace_back(storage::RecoveredGroup{.group = group, .log_lost = true, .state_lost = true});
+storage::RecoveredGroup& GroupRecovery::note_lost_log(GroupId group) {
+  return found_.groups.emplace_back(storage::RecoveredGroup{.group = group, .log_lost = true, .state_lost = true});
 }
 
 // ---- payloads from other nodes ------------------------------------------------------------------------------
 
-bool HostRuntime::goes_on_without(GroupId group, const EntryId& entry, NodeId asking) const {
-  const auto found = groups_.find(group);
-  return found != groups_.end() && found->second.replica != nullptr &&
-         found->second.replica->goes_on_without(entry, asking);
+bool GroupRecovery::goes_on_without(GroupId group, const EntryId& entry, NodeId asking) const {
+  const ReplicaRuntime* replica = groups_.replica(group);
+  return replica != nullptr && replica->goes_on_without(entry, asking);
 }
 
-bool HostRuntime::must_replace_payload(GroupId group, const EntryId& entry, NodeId asking) const {
-  const auto found = groups_.find(group);
-  return found != groups_.end() && found->second.replica != nullptr &&
-         found->second.replica->must_replace_payload(entry, asking);
+bool GroupRecovery::must_replace_payload(GroupId group, const EntryId& entry, NodeId asking) const {
+  const ReplicaRuntime* replica = groups_.replica(group);
+  return replica != nullptr && replica->must_replace_payload(entry, asking);
 }
 
-void HostRuntime::offer_snapshot(GroupId group, LogIndex at_least, NodeId to) {
-  groups_.at(group).replica->offer_snapshot_for_payloads(to, at_least);
+void GroupRecovery::offer_snapshot(GroupId group, LogIndex at_least, NodeId to) {
+  groups_.replica(group)->offer_snapshot_for_payloads(to, at_least);
 }
 
-bool HostRuntime::receives_snapshot(GroupId group) const {
-  const auto found = groups_.find(group);
-  return found != groups_.end() && found->second.replica != nullptr &&
-         found->second.replica->receives_snapshot_since().has_value();
+bool GroupRecovery::receives_snapshot(GroupId group) const {
+  const ReplicaRuntime* replica = groups_.replica(group);
+  return replica != nullptr && replica->receives_snapshot_since().has_value();
 }
 
 /// The log ends where it ended before the damage, so the replica starts as if there had been none.
-void HostRuntime::on_repaired(GroupId group, std::span<const storage::LogEntry> entries,
-                              const std::optional<consensus::SnapshotReceived>& snapshot) {
+void GroupRecovery::on_repaired(GroupId group, std::span<const storage::LogEntry> entries,
+                                const std::optional<consensus::SnapshotReceived>& snapshot) {
   auto node = repairing_.extract(group);
   Repairing& repairing = node.mapped();
   if (snapshot) {
-    begin_behind_snapshot(repairing.whole, *snapshot);
+    begin_after_snapshot(repairing.whole, *snapshot);
     repairing.records = {snapshot->id.index, snapshot->generation, snapshot->generation};
   }
   for (const storage::LogEntry& entry : entries) {
@@ -225,61 +227,127 @@ void HostRuntime::on_repaired(GroupId group, std::span<const storage::LogEntry> 
   LogRepair rest = repair_log(repairing.whole, applied, config_.records_laid_aside);
   Result<ReplicaStart> start = make_start(repairing.config, &repairing.whole, std::move(rest), repairing.records);
   if (!start) {
-    on_fatal(start.error());
+    node_.owner.on_fatal(start.error());
     return;
   }
-  ReplicaRuntime& replica = *groups_.at(group).replica;
+  ReplicaRuntime& replica = *groups_.replica(group);
   replica.begin_with(std::move(*start));
-  learn_member_urls(std::exchange(logged_member_urls_, {}));  // they are newer than those of a snapshot
-  begin(replica);
+  members_.learn_logged();
+  router_.start_late(replica);
 }
 
-void HostRuntime::on_needless(GroupId group) {
+void GroupRecovery::on_needless(GroupId group) {
   repairing_.erase(group);
-  begin(*groups_.at(group).runtime);
+  router_.start_late(*groups_.find(group)->runtime);
 }
 
-/// This replica starts later than the others, so it must be told which nodes are linked.
-void HostRuntime::begin(CoreRuntime& replica) {
-  replica.start();
-  for (const auto& [node, incarnation] : peers_) {
-    if (mesh_->is_up(node)) {
-      replica.on_peer_up(node, incarnation);
+void GroupRecovery::cancel_repair(GroupId group) {
+  repairing_.erase(group);
+  payload_repair_.forget(group);
+}
+
+// ---- starting the replicas ------------------------------------------------------------------------------------
+
+void GroupRecovery::start_all(bool is_alone) {
+  if (is_alone) {
+    repairing_.clear();
+    payload_repair_.forget();
+  }
+  for (const auto& [group, hosted] : groups_.all()) {
+    if (!payload_repair_.is_repairing(group)) {
+      hosted.runtime->start();
     }
   }
+  is_tail_open_ = found_.uncertain_tail;
+  is_damage_open_ = !found_.damage.empty();
+  check_recovered(0);
+  payload_repair_.start();
+}
+
+void GroupRecovery::start_added(std::uint64_t number) {
+  const GroupId group(number);
+  const HostedGroups::Hosted* hosted = groups_.find(group);
+  if (hosted == nullptr || groups_.is_stopped()) {
+    return;  // removed in the same loop iteration
+  }
+  members_.learn_logged();
+  if (node_.mesh->links().empty()) {
+    cancel_repair(group);
+  }
+  if (payload_repair_.is_repairing(group)) {
+    payload_repair_.start();
+  } else {
+    router_.start_late(*hosted->runtime);
+  }
+  if (timer_ == 0) {
+    check_recovered(0);
+  }
+}
+
+// ---- groups that only the log knows ---------------------------------------------------------------------------
+
+std::vector<GroupId> GroupRecovery::unclaimed(bool is_removed) const {
+  std::vector<GroupId> groups;
+  for (const storage::RecoveredGroup& one : found_.groups) {
+    if (one.is_removed == is_removed && groups_.find(one.group) == nullptr && !removals_.contains(one.group)) {
+      groups.push_back(one.group);
+    }
+  }
+  return groups;
+}
+
+std::vector<GroupId> GroupRecovery::absent_groups() const {
+  std::vector<GroupId> absent = unclaimed(/*is_removed=*/false);
+  std::ranges::sort(absent);
+  return absent;
+}
+
+void GroupRecovery::resume_removals() {
+  for (const GroupId group : unclaimed(/*is_removed=*/true)) {
+    removals_.resume(group);
+  }
+}
+
+Generation GroupRecovery::last_generation_of_absent(GroupId group) {
+  const Generation logged = find_recovered(group)->generation;
+  return highest_generation(node_.records, group, logged.is_none() ? state::kFirstGeneration : logged);
+}
+
+void GroupRecovery::on_removal_ended(std::uint64_t, GroupId group) {
+  std::erase_if(found_.groups, [group](const storage::RecoveredGroup& one) { return one.group == group; });
+  found_.groups.push_back({.group = group, .is_removed = true});
 }
 
 // ---- what must be recorded in the log -------------------------------------------------------------------------
 
-std::size_t HostRuntime::groups_in_repair() const {
+std::size_t GroupRecovery::groups_in_repair() const {
   return static_cast<std::size_t>(
-      std::ranges::count_if(groups_, [](const auto& one) { return one.second.runtime->has_loss(); }));
+      std::ranges::count_if(groups_.all(), [](const auto& one) { return one.second.runtime->has_loss(); }));
 }
 
-void HostRuntime::check_recovered(std::uint64_t) {
-  recovered_timer_ = 0;
-  for (const auto& [group, hosted] : groups_) {
+void GroupRecovery::check_recovered(std::uint64_t) {
+  timer_ = 0;
+  for (const auto& [group, hosted] : groups_.all()) {
     hosted.runtime->tell_loss_made_good();
   }
-  if (stopped_ || (!is_tail_open_ && !is_damage_open_ && groups_in_repair() == 0)) {
+  if (groups_.is_stopped() || (!is_tail_open_ && !is_damage_open_ && groups_in_repair() == 0)) {
     return;
   }
   // An absent group can neither ask others about its end nor record its losses.
-  const auto all = [this, is_any_absent = !absent_groups().empty()](const auto& holds) {
-    return !is_any_absent && std::ranges::all_of(groups_, [&](const auto& one) { return holds(*one.second.runtime); });
-  };
-  if (is_tail_open_ && all([](const CoreRuntime& one) { return !one.core().status().uncertain_tail; })) {
+  const bool is_any_absent = !absent_groups().empty();
+  const auto is_uncertain = [](const CoreRuntime& one) { return one.core().status().uncertain_tail; };
+  if (is_tail_open_ && !is_any_absent && !groups_.any(is_uncertain)) {
     is_tail_open_ = false;
-    environment_.traces.trace({"group.tail_settled"});
-    log_->tail_settled();
+    node_.traces.trace({"group.tail_settled"});
+    node_.log.tail_settled();
   }
-  if (is_damage_open_ && all([](const CoreRuntime& one) { return one.has_noted_loss(); })) {
+  if (is_damage_open_ && !is_any_absent && !groups_.any([](const CoreRuntime& one) { return !one.has_noted_loss(); })) {
     is_damage_open_ = false;
-    environment_.traces.trace({"group.damage_noted"});
-    log_->damage_noted();
+    node_.traces.trace({"group.damage_noted"});
+    node_.log.damage_noted();
   }
-  recovered_timer_ = environment_.loop.arm(environment_.clock.now() + kRecoveredCheckInterval,
-                                           Callback<>::to<&HostRuntime::check_recovered>(this));
+  timer_ = node_.loop.arm(node_.clock.now() + kRecoveredCheckInterval,
+                          Callback<>::to<&GroupRecovery::check_recovered>(this));
 }
 
 }  // namespace quorate::group

@@ -1,0 +1,105 @@
+#pragma once
+// Brings the groups of a node from what its disk has to running replicas.
+//
+//  recover(): checks log and records -> other nodes send lost payloads, if any -> the replica starts
+//    -> all replicas have settled their uncertain ends and recorded their losses -> the log is told
+//
+// Invariant: a replica that waits for payloads does not start.
+// Owned by the host, on the node's loop.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "group/host/group_removals.h"
+#include "group/host/host.h"
+#include "group/host/hosted_groups.h"
+#include "group/host/member_links.h"
+#include "group/host/router.h"
+#include "group/repair/log_repair.h"
+#include "group/repair/payload_repair.h"
+
+namespace quorate::group {
+
+class GroupRecovery final : private PayloadRepairOwner {
+ public:
+  /// `found`: what the log has recovered.
+  GroupRecovery(const HostConfig& config, storage::Recovery found, NodeParts& node, const HostedGroups& groups,
+                GroupRemovals& removals, MemberLinks& members, const Router& router);
+  ~GroupRecovery() override { node_.loop.cancel(timer_); }
+
+  /// Checks the group's log and records, and finds out what its state machine and core start with. `machine`: null for
+  /// a group without a log, which has no records.
+  [[nodiscard]] Result<ReplicaStart> recover(const GroupConfig& config, state::StateMachine* machine);
+  /// Call it when the links exist. `is_alone`: there is no other node that could send payloads.
+  void start_all(bool is_alone);
+  /// The same for one group that was added later.
+  void start_added(std::uint64_t number);
+  void cancel_repair(GroupId group);
+
+  /// Continues the removals that the last incarnation has not finished.
+  void resume_removals();
+  /// If the group is added again, it is new, whatever the log has recovered or lost of it.
+  void on_removal_ended(std::uint64_t, GroupId group);
+  /// See Host::absent_groups().
+  [[nodiscard]] std::vector<GroupId> absent_groups() const;
+  /// The highest generation of which the engine may have records.
+  [[nodiscard]] Generation last_generation_of_absent(GroupId group);
+
+  [[nodiscard]] PayloadRepair& payload_repair() { return payload_repair_; }
+  [[nodiscard]] const storage::Recovery& found() const { return found_; }
+  /// True if damaged records are the reason why recover() failed.
+  [[nodiscard]] bool found_damaged_records() const { return found_damaged_records_; }
+  [[nodiscard]] std::size_t groups_in_repair() const;
+
+ private:
+  /// The records that the engine has of a group.
+  struct Records {
+    LogIndex applied;  ///< they contain everything up to this index
+    Generation generation;
+    Generation highest;  ///< the highest generation of which there may be records
+  };
+  /// A group whose replica starts only after other nodes have sent the payloads that its log lacks.
+  struct Repairing {
+    GroupConfig config;
+    storage::RecoveredGroup whole;  ///< the group's records in the log; payloads of configurations only
+    Records records;
+  };
+
+  // PayloadRepairOwner
+  [[nodiscard]] bool goes_on_without(GroupId group, const EntryId& entry, NodeId asking) const override;
+  [[nodiscard]] bool must_replace_payload(GroupId group, const EntryId& entry, NodeId asking) const override;
+  void offer_snapshot(GroupId group, LogIndex at_least, NodeId to) override;
+  [[nodiscard]] bool receives_snapshot(GroupId group) const override;
+  void on_repaired(GroupId group, std::span<const storage::LogEntry> entries,
+                   const std::optional<consensus::SnapshotReceived>& snapshot) override;
+  void on_needless(GroupId group) override;
+
+  [[nodiscard]] Result<ReplicaStart> make_start(GroupConfig config, storage::RecoveredGroup* recovered, LogRepair rest,
+                                                const Records& records);
+  [[nodiscard]] storage::RecoveredGroup* find_recovered(GroupId group);
+  storage::RecoveredGroup& note_lost_log(GroupId group);
+  /// The groups in the log that have neither a replica nor a running removal.
+  [[nodiscard]] std::vector<GroupId> unclaimed(bool is_removed) const;
+  /// Runs at intervals until all damage is repaired. Tells the log when every replica has settled its uncertain end,
+  /// and when every replica has recorded its losses. Reports each loss whose repair is durable.
+  void check_recovered(std::uint64_t);
+
+  const HostConfig& config_;
+  storage::Recovery found_;
+  NodeParts& node_;
+  const HostedGroups& groups_;
+  GroupRemovals& removals_;
+  MemberLinks& members_;
+  const Router& router_;
+  PayloadRepair payload_repair_;
+  std::map<GroupId, Repairing> repairing_;
+  env::TimerId timer_ = 0;
+  bool is_tail_open_ = false;    ///< the log reports an uncertain end until it is told that this is settled
+  bool is_damage_open_ = false;  ///< the log keeps damaged segments until it is told that the losses are recorded
+  bool found_damaged_records_ = false;
+};
+
+}  // namespace quorate::group

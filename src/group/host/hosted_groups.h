@@ -1,0 +1,60 @@
+#pragma once
+// The replicas of a node, by group.
+//
+// Invariant: they are ordered by group, so events always reach them in the same order.
+// Owned by the host, on the node's loop.
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <utility>
+
+#include "group/replica/cell_runtime.h"
+#include "group/replica/runtime.h"
+
+namespace quorate::group {
+
+class HostedGroups {
+ public:
+  /// `replica` is set if the group has a log, else `cells`. Both point to `runtime`.
+  struct Hosted {
+    ReplicaRuntime* replica = nullptr;
+    CellRuntime* cells = nullptr;
+    std::unique_ptr<CoreRuntime> runtime;
+  };
+
+  void add(GroupId group, Hosted hosted) { groups_.emplace(group, std::move(hosted)); }
+  /// The group must exist.
+  [[nodiscard]] Hosted take(GroupId group) { return std::move(groups_.extract(group).mapped()); }
+
+  [[nodiscard]] const Hosted* find(GroupId group) const {
+    const auto found = groups_.find(group);
+    return found == groups_.end() ? nullptr : &found->second;
+  }
+  /// Null if there is no such group, or if it has no log.
+  [[nodiscard]] ReplicaRuntime* replica(GroupId group) const {
+    const Hosted* hosted = find(group);
+    return hosted == nullptr ? nullptr : hosted->replica;
+  }
+  [[nodiscard]] const std::map<GroupId, Hosted>& all() const { return groups_; }
+  /// True if `holds(runtime)` for at least one group.
+  template <class Condition>
+  [[nodiscard]] bool any(const Condition& holds) const {
+    return std::ranges::any_of(groups_, [&holds](const auto& one) { return holds(*one.second.runtime); });
+  }
+
+  /// The node cannot go on: stops all replicas for good.
+  void stop() {
+    is_stopped_ = true;
+    for (const auto& [group, hosted] : groups_) {
+      hosted.runtime->stop();
+    }
+  }
+  [[nodiscard]] bool is_stopped() const { return is_stopped_; }
+
+ private:
+  std::map<GroupId, Hosted> groups_;
+  bool is_stopped_ = false;
+};
+
+}  // namespace quorate::group

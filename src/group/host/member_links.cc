@@ -1,0 +1,118 @@
+#include "group/host/member_links.h"
+
+#include <algorithm>
+
+namespace quorate::group {
+
+using consensus::MemberUrls;
+
+MemberLinks::MemberLinks(const HostConfig& config, NodeParts& node, const HostedGroups& groups, HostEvents& events)
+    : mesh_config_(config.mesh), node_(node), groups_(groups), events_(events) {
+  for (const MemberUrls& member : config.member_urls) {
+    book_.learn(member);
+  }
+}
+
+/// A former member of one group may still vote in another one, which may not even be added before the start.
+void MemberLinks::learn(std::span<const MemberUrls> member_urls) {
+  for (const MemberUrls& member : member_urls) {
+    if (!member.urls.empty()) {
+      set_peer(member);
+    } else if (node_.mesh == nullptr) {
+      former_members_.push_back(member.node);
+    } else {
+      remove_peer(member.node);
+    }
+  }
+}
+
+peer::MeshConfig MemberLinks::prepare_mesh() {
+  learn_logged();
+  remove_former_members();
+  for (const MemberUrls& member : book_.all()) {
+    if (member.node != mesh_config_.self) {
+      std::erase_if(mesh_config_.peers, [&](const peer::Peer& peer) { return peer.node == member.node; });
+      mesh_config_.peers.push_back({member.node, address_of(member)});
+    }
+  }
+  mesh_config_.cluster_version = node_.cluster_version;
+  return mesh_config_;
+}
+
+void MemberLinks::set_peer(const MemberUrls& member) {
+  if (book_.learn(member) && node_.mesh != nullptr && member.node != mesh_config_.self) {
+    node_.traces.trace({"group.member_urls_learnt", member.node.value()});
+    node_.mesh->set_peer({member.node, address_of(member)});
+  }
+}
+
+void MemberLinks::remove_peer(NodeId node) {
+  if (is_member_anywhere(node)) {
+    return;
+  }
+  // The former member may be the only node that can send its data to a group that has none yet.
+  if (groups_.any([](const CoreRuntime& one) { return one.core().status().membership.all_nodes().empty(); })) {
+    former_members_.push_back(node);
+    return;
+  }
+  book_.forget(node);
+  if (node_.mesh != nullptr) {
+    node_.traces.trace({"group.member_gone", node.value()});
+    node_.mesh->retire(node);
+  } else {
+    std::erase_if(mesh_config_.peers, [node](const peer::Peer& peer) { return peer.node == node; });
+    mesh_config_.removed.push_back(node);
+  }
+}
+
+void MemberLinks::remove_former_members() {
+  for (const NodeId node : std::exchange(former_members_, {})) {
+    remove_peer(node);
+  }
+}
+
+bool MemberLinks::is_member_anywhere(NodeId node) const {
+  return groups_.any([node](const CoreRuntime& one) { return one.core().status().membership.contains(node); });
+}
+
+void MemberLinks::on_configuration_changed(GroupId group, const consensus::ConfigurationChanged& change) {
+  for (const MemberUrls& member : change.member_urls) {
+    set_peer(member);
+  }
+  if (!change.committed) {
+    return;
+  }
+  const std::vector<NodeId> before = std::exchange(committed_[group], change.membership).all_nodes();
+  for (const NodeId node : before) {
+    if (change.membership.contains(node) || is_member_anywhere(node)) {
+      continue;
+    }
+    if (node != mesh_config_.self) {
+      remove_peer(node);
+    } else if (std::ranges::none_of(committed_, [node](const auto& one) { return one.second.contains(node); })) {
+      // Not earlier: this node's log may have the only copy of its removal from another group.
+      on_removed("the cluster committed its removal");
+    }
+  }
+  remove_former_members();
+}
+
+void MemberLinks::on_removed(std::string_view why) {
+  node_.traces.trace({"group.removed_from_cluster"});
+  events_.on_removed(why);
+}
+
+Buffer MemberLinks::describe(std::string_view joining) {
+  JoinAnswer own = joining.empty() ? JoinAnswer() : events_.on_join_asked(joining);
+  MembersAnswer answer{.cluster = mesh_config_.cluster,
+                       .configuration = {.membership = {}, .member_urls = book_.all()},
+                       .quorum_sizes = mesh_config_.quorum_sizes,
+                       .standing = own.standing,
+                       .listed_urls = std::move(own.listed_urls)};
+  if (!groups_.all().empty()) {
+    answer.configuration.membership = groups_.all().begin()->second.runtime->core().status().membership;
+  }
+  return encode_members_answer(answer);
+}
+
+}  // namespace quorate::group

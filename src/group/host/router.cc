@@ -1,0 +1,128 @@
+#include "group/host/router.h"
+
+#include <utility>
+
+#include "group/snapshot/message.h"
+
+namespace quorate::group {
+
+Router::Router(std::unique_ptr<peer::KnownIncarnations> known_incarnations, NodeParts& node, const HostedGroups& groups,
+               MemberLinks& members, HostEvents& events)
+    : known_incarnations_(std::move(known_incarnations)),
+      node_(node),
+      groups_(groups),
+      members_(members),
+      events_(events) {
+  known_incarnations_->set_events(Callback<NodeId>::to<&Router::on_incarnation_noted>(this),
+                                  Callback<const Error&>::to<&Router::on_incarnations_failed>(this));
+}
+
+Status Router::start(const peer::MeshConfig& config, env::Transport& transport, PayloadRepair& repair) {
+  repair_ = &repair;
+  Result<std::unique_ptr<peer::Mesh>> mesh = peer::Mesh::start(config, node_.loop, node_.clock, node_.entropy,
+                                                               transport, *known_incarnations_, *this, node_.traces);
+  if (!mesh) {
+    return std::unexpected<Error>(std::move(mesh).error());
+  }
+  mesh_ = std::move(*mesh);
+  node_.mesh = mesh_.get();
+  started_at_ = node_.clock.now();
+  return {};
+}
+
+void Router::start_late(CoreRuntime& replica) const {
+  replica.start();
+  for (const auto& [node, incarnation] : latest_) {
+    if (mesh_->is_up(node)) {
+      replica.on_peer_up(node, incarnation);
+    }
+  }
+}
+
+bool Router::is_down_for(NodeId node, Duration time) const {
+  if (mesh_ == nullptr || mesh_->is_up(node)) {
+    return false;
+  }
+  const auto lost = lost_at_.find(node);
+  return node_.clock.now() - (lost == lost_at_.end() ? started_at_ : lost->second) >= time;
+}
+
+void Router::on_message(NodeId from, peer::Channel channel, GroupId group, Buffer message) {
+  const HostedGroups::Hosted* hosted = groups_.find(group);
+  if (hosted == nullptr || groups_.is_stopped()) {
+    node_.traces.trace({"group.message_for_unknown_group", group.value(), from.value()});
+    return;
+  }
+  codec::UnknownField unknown;
+  switch (channel) {
+    case peer::Channel::consensus:
+      if (decode_message(message, received_, &unknown)) {
+        hosted->runtime->on_message(from, received_.core_bytes, received_.entries);
+        received_.entries.clear();
+        return;
+      }
+      received_.entries.clear();
+      break;
+    case peer::Channel::service:
+      if (hosted->replica != nullptr) {
+        hosted->replica->events().on_service_message(from, std::move(message));
+        return;
+      }
+      break;
+    case peer::Channel::snapshot:
+      if (const auto decoded = decode_snapshot_message(message, &unknown); decoded && hosted->replica != nullptr) {
+        hosted->replica->on_snapshot_message(from, *decoded);
+        return;
+      }
+      break;
+    case peer::Channel::repairing:
+      if (const auto decoded = decode_payload_repair_message(message, &unknown)) {
+        repair_->on_message(from, group, *decoded);
+        return;
+      }
+      break;
+  }
+  if (unknown.is_there()) {
+    node_.traces.trace({"group.critical_field_unknown", from.value(), unknown.number});
+  } else {
+    node_.traces.trace({"group.message_malformed", group.value(), from.value()});
+  }
+}
+
+void Router::on_peer_up(NodeId node, Incarnation incarnation) {
+  Incarnation& latest = latest_[node];
+  if (incarnation < latest) {
+    node_.traces.trace({"group.peer_up_outdated", node.value(), incarnation.value()});
+    return;
+  }
+  latest = incarnation;
+  for (const auto& [group, hosted] : groups_.all()) {
+    hosted.runtime->on_peer_up(node, incarnation);
+  }
+  repair_->on_peer_up(node);
+}
+
+void Router::on_peer_down(NodeId node, Incarnation incarnation, std::string_view /*why*/) {
+  if (incarnation < latest_[node]) {
+    node_.traces.trace({"group.peer_down_outdated", node.value(), incarnation.value()});
+    return;
+  }
+  lost_at_[node] = node_.clock.now();
+  for (const auto& [group, hosted] : groups_.all()) {
+    hosted.runtime->on_peer_down(node, incarnation);
+  }
+}
+
+void Router::on_incarnation_noted(std::uint64_t, NodeId node) {
+  if (mesh_ != nullptr && !groups_.is_stopped()) {
+    mesh_->on_incarnation_noted(node);
+  }
+}
+
+void Router::on_incarnations_failed(std::uint64_t, const Error& why) {
+  node_.owner.on_fatal(
+      {why.code, why.text + ". So this node stops; nothing it acknowledged is lost. Check the disk, then start "
+                            "the node again."});
+}
+
+}  // namespace quorate::group

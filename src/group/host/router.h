@@ -1,0 +1,63 @@
+#pragma once
+// Owns the links of a node, and routes their messages and events to the replicas.
+//
+// Invariants:
+// 1. A message that names an unknown group or breaks the format is dropped and traced.
+// 2. A link event of an earlier incarnation of a node never reaches a core.
+// Owned by the host, on the node's loop.
+
+#include <map>
+#include <memory>
+#include <string_view>
+
+#include "group/host/host.h"
+#include "group/host/hosted_groups.h"
+#include "group/host/member_links.h"
+#include "group/message.h"
+#include "group/node_parts.h"
+#include "group/repair/payload_repair.h"
+
+namespace quorate::group {
+
+class Router final : private peer::MeshEvents {
+ public:
+  Router(std::unique_ptr<peer::KnownIncarnations> known_incarnations, NodeParts& node, const HostedGroups& groups,
+         MemberLinks& members, HostEvents& events);
+
+  /// Listens and connects. Sets NodeParts::mesh.
+  [[nodiscard]] Status start(const peer::MeshConfig& config, env::Transport& transport, PayloadRepair& repair);
+  /// Starts a replica later than the others, and tells it which nodes are linked.
+  void start_late(CoreRuntime& replica) const;
+
+  /// See Host::has_met().
+  [[nodiscard]] bool has_met(NodeId node) const { return known_incarnations_->find(node) != nullptr; }
+  /// True if the node has had no link for at least `time`.
+  [[nodiscard]] bool is_down_for(NodeId node, Duration time) const;
+
+ private:
+  // peer::MeshEvents
+  void on_message(NodeId from, peer::Channel channel, GroupId group, Buffer message) override;
+  void on_peer_up(NodeId node, Incarnation incarnation) override;
+  void on_peer_down(NodeId node, Incarnation incarnation, std::string_view why) override;
+  void on_peer_rejected(NodeId node, std::string_view why) override { events_.on_peer_rejected(node, why); }
+  void on_link_news(NodeId node, peer::LinkNews news) override { events_.on_link_news(node, news); }
+  void on_removed(std::string_view why) override { members_.on_removed(why); }
+  [[nodiscard]] Buffer describe_members(std::string_view joining) override { return members_.describe(joining); }
+
+  void on_incarnation_noted(std::uint64_t, NodeId node);
+  void on_incarnations_failed(std::uint64_t, const Error& why);
+
+  std::unique_ptr<peer::KnownIncarnations> known_incarnations_;
+  NodeParts& node_;
+  const HostedGroups& groups_;
+  MemberLinks& members_;
+  HostEvents& events_;
+  PayloadRepair* repair_ = nullptr;       ///< set by start()
+  std::map<NodeId, Incarnation> latest_;  ///< the latest incarnation seen of each node
+  std::map<NodeId, Instant> lost_at_;     ///< when the last link to each node ended
+  Instant started_at_;
+  GroupMessage received_;  ///< its memory is used again by every message
+  std::unique_ptr<peer::Mesh> mesh_;
+};
+
+}  // namespace quorate::group
