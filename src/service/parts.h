@@ -41,7 +41,9 @@ struct Parts {
         leadership(the_self, the_config.election_timeout),
         catch_up(the_clock.now() + kCatchUpPatience * the_config.election_timeout) {}
 
-  void trace(TracePoint point, std::uint64_t a = 0, std::uint64_t b = 0) { traces.trace({name_of(point), a, b}); }
+  void trace(TracePoint point, std::uint64_t a = 0, std::uint64_t b = 0) {
+    traces.trace({consensus::trace_name<kTracePrefix>(point), a, b});
+  }
 
   /// Answers `request` at the end of the loop iteration and frees its slot.
   void finish(Request& request, Answer answer);

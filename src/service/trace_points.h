@@ -1,135 +1,72 @@
 #pragma once
 // Trace points of the request engine and the key-value service: each important decision has a name, is traced when it
 // is taken, and is counted by the simulator.
-//
-// Invariant: kTracePointNames has one name per TracePoint, in the same order.
 
-#include <array>
-#include <cstddef>
-#include <cstdint>
 #include <string_view>
+
+#include "consensus/contract/trace_names.h"
 
 namespace quorate::service {
 
+inline constexpr std::string_view kTracePrefix = "service.";
+
 /// The comments say what the numbers a and b of the event mean.
-enum class TracePoint : std::uint8_t {
-  write_waits,              ///< for a leader, a link or room; a: the leader, if known
-  write_forwarded,          ///< to leader a
-  write_dropped,            ///< without effect; a: the request id
-  write_never_appended,     ///< request a reached its deadline and will never be appended
-  write_timed_out,          ///< request a reached its deadline, and may still happen
-  forward_refused,          ///< request a, by the leader, for reason b
-  forwarded_write_void,     ///< request a: a later term than b began before it was appended
-  foreign_write_proposed,   ///< for node a; b: its request
-  foreign_write_dropped,    ///< a: the request id
-  write_refused_to_origin,  ///< to node a, for reason b
-  round_began,              ///< for a reads
-  round_dropped,            ///< of a reads
-  round_not_answered,       ///< of a reads
-  read_timed_out,           ///< request a
-  batch_sent,               ///< with a items, b bytes
-  batch_not_sent,           ///< a items that the link did not take
-  greeted,                  ///< node a, whose incarnation is not known
-  greeting_received,        ///< from node a
-  message_repeated,         ///< from node a, number b: ignored
-  expiry_begins,            ///< this node leads and has a things that expire
-  expired,                  ///< a: the id of a lease or session
-  expiry_check_late,        ///< by a ns: the process was suspended
-  question_forwarded,       ///< a renewal or a question about an expiry, to leader a
-  watcher_sink_full,        ///< watcher a
-  watcher_caught_up,        ///< watcher a
-  watcher_compacted,        ///< watcher a ends, because its next revision was compacted
-  slice_shared,             ///< watcher a shares the slice of another watcher
-  cluster_version_changed,  ///< to version a
+QUORATE_TRACE_POINTS(
+    TracePoint,
+    write_waits,              ///< for a leader, a link or room; a: the leader, if known
+    write_forwarded,          ///< to leader a
+    write_dropped,            ///< without effect; a: the request id
+    write_never_appended,     ///< request a reached its deadline and will never be appended
+    write_timed_out,          ///< request a reached its deadline, and may still happen
+    forward_refused,          ///< request a, by the leader, for reason b
+    forwarded_write_void,     ///< request a: a later term than b began before it was appended
+    foreign_write_proposed,   ///< for node a; b: its request
+    foreign_write_dropped,    ///< a: the request id
+    write_refused_to_origin,  ///< to node a, for reason b
+    round_began,              ///< for a reads
+    round_dropped,            ///< of a reads
+    round_not_answered,       ///< of a reads
+    read_timed_out,           ///< request a
+    batch_sent,               ///< with a items, b bytes
+    batch_not_sent,           ///< a items that the link did not take
+    greeted,                  ///< node a, whose incarnation is not known
+    greeting_received,        ///< from node a
+    message_repeated,         ///< from node a, number b: ignored
+    expiry_begins,            ///< this node leads and has a things that expire
+    expired,                  ///< a: the id of a lease or session
+    expiry_check_late,        ///< by a ns: the process was suspended
+    question_forwarded,       ///< a renewal or a question about an expiry, to leader a
+    watcher_sink_full,        ///< watcher a
+    watcher_caught_up,        ///< watcher a
+    watcher_compacted,        ///< watcher a ends, because its next revision was compacted
+    slice_shared,             ///< watcher a shares the slice of another watcher
+    cluster_version_changed,  ///< to version a
 
-  // The following trace points are rare. They need values out of memory, a core that drops proposals that may still
-  // have effect, a full node or queue, a misbehaving client, or a message of another incarnation.
-  read_fetches,                      ///< request a waits for records
-  watcher_fetches,                   ///< watcher a waits for records
-  write_unknown,                     ///< dropped, but may have effect; a: the request id
-  unknown_executed,                  ///< request a had effect after all
-  renewal_waits,                     ///< a: the id that is being ended, because it has expired
-  expiry_failed,                     ///< a: the id that could not be ended; it will be tried again
-  question_after_term,               ///< request a: this node does not lead any more, or leads in a later term
-  message_to_earlier_incarnation,    ///< from node a
-  message_from_earlier_incarnation,  ///< of node a
-  message_malformed,                 ///< from node a
-  item_unknown,                      ///< from node a, of kind b: a later version sent it
-  critical_field_unknown,            ///< from node a, number b: a later version sent the request
-  write_refused,                     ///< before anything was done; a: the Outcome
-  no_space_raised,                   ///< a: bytes in the store
-  pushed_back,                       ///< the replica has no room
-  abandoned,                         ///< a: the Stage
-  watchers_resynced,                 ///< a watchers: a snapshot replaced the state
-  member_change_forwarded,           ///< to leader a
-  member_change_seen,                ///< leader a was deposed and did not answer, but the requested change is committed
-  member_change_proposed,            ///< a: the request
-  member_change_refused,             ///< a: the Outcome
-  refused_before_caught_up,          ///< a: the RequestKind
-  writes_batched,                    ///< several writes of a client of the tree share a command of a bytes
-  count_of_trace_points,
-};
-
-inline constexpr TracePoint kFirstRareTracePoint = TracePoint::read_fetches;
-inline constexpr std::size_t kTracePointCount = static_cast<std::size_t>(TracePoint::count_of_trace_points);
-
-inline constexpr std::array<std::string_view, kTracePointCount> kTracePointNames = {
-    "service.write_waits",
-    "service.write_forwarded",
-    "service.write_dropped",
-    "service.write_never_appended",
-    "service.write_timed_out",
-    "service.forward_refused",
-    "service.forwarded_write_void",
-    "service.foreign_write_proposed",
-    "service.foreign_write_dropped",
-    "service.write_refused_to_origin",
-    "service.round_began",
-    "service.round_dropped",
-    "service.round_not_answered",
-    "service.read_timed_out",
-    "service.batch_sent",
-    "service.batch_not_sent",
-    "service.greeted",
-    "service.greeting_received",
-    "service.message_repeated",
-    "service.expiry_begins",
-    "service.expired",
-    "service.expiry_check_late",
-    "service.question_forwarded",
-    "service.watcher_sink_full",
-    "service.watcher_caught_up",
-    "service.watcher_compacted",
-    "service.slice_shared",
-    "service.cluster_version_changed",
-    "service.read_fetches",
-    "service.watcher_fetches",
-    "service.write_unknown",
-    "service.unknown_executed",
-    "service.renewal_waits",
-    "service.expiry_failed",
-    "service.question_after_term",
-    "service.message_to_earlier_incarnation",
-    "service.message_from_earlier_incarnation",
-    "service.message_malformed",
-    "service.item_unknown",
-    "service.critical_field_unknown",
-    "service.write_refused",
-    "service.no_space_raised",
-    "service.pushed_back",
-    "service.abandoned",
-    "service.watchers_resynced",
-    "service.member_change_forwarded",
-    "service.member_change_seen",
-    "service.member_change_proposed",
-    "service.member_change_refused",
-    "service.refused_before_caught_up",
-    "service.writes_batched",
-};
-static_assert(!kTracePointNames.back().empty(), "one name per trace point");
-
-[[nodiscard]] constexpr std::string_view name_of(TracePoint point) {
-  return kTracePointNames[static_cast<std::size_t>(point)];
-}
+    // The following trace points are rare. They need values out of memory, a core that drops proposals that may still
+    // have effect, a full node or queue, a misbehaving client, or a message of another incarnation.
+    read_fetches,                      ///< request a waits for records
+    watcher_fetches,                   ///< watcher a waits for records
+    write_unknown,                     ///< dropped, but may have effect; a: the request id
+    unknown_executed,                  ///< request a had effect after all
+    renewal_waits,                     ///< a: the id that is being ended, because it has expired
+    expiry_failed,                     ///< a: the id that could not be ended; it will be tried again
+    question_after_term,               ///< request a: this node does not lead any more, or leads in a later term
+    message_to_earlier_incarnation,    ///< from node a
+    message_from_earlier_incarnation,  ///< of node a
+    message_malformed,                 ///< from node a
+    item_unknown,                      ///< from node a, of kind b: a later version sent it
+    critical_field_unknown,            ///< from node a, number b: a later version sent the request
+    write_refused,                     ///< before anything was done; a: the Outcome
+    no_space_raised,                   ///< a: bytes in the store
+    pushed_back,                       ///< the replica has no room
+    abandoned,                         ///< a: the Stage
+    watchers_resynced,                 ///< a watchers: a snapshot replaced the state
+    member_change_forwarded,           ///< to leader a
+    member_change_seen,        ///< leader a was deposed and did not answer, but the requested change is committed
+    member_change_proposed,    ///< a: the request
+    member_change_refused,     ///< a: the Outcome
+    refused_before_caught_up,  ///< a: the RequestKind
+    writes_batched             ///< several writes of a client of the tree share a command of a bytes
+)
 
 }  // namespace quorate::service

@@ -158,8 +158,9 @@ def test_every_decision_of_a_protocol_has_a_sentence(page):
     sentences = page.tab.evaluate("import('./why.js').then((why) => why.SENTENCES)")
     assert sentences
     for protocol, known in sentences.items():
-        header = (ROOT / f"src/consensus/{protocol}/trace_points.h").read_text()
-        assert set(re.findall(rf'^    "{protocol}\.(\w+)",$', header, re.M)) == set(known)
+        folders = [protocol, "prefix_log"] if protocol in ("raft", "zab") else [protocol]
+        headers = "".join((ROOT / f"src/consensus/{one}/trace_points.h").read_text() for one in folders)
+        assert set(re.findall(r"^ +([a-z0-9_]+)[,)]? *(?:///<.*)?$", headers, re.M)) == set(known)
 
 
 def test_every_command_of_a_scenario_has_a_sentence(page):

@@ -20,6 +20,7 @@
 #include "consensus/contract/core.h"
 #include "consensus/contract/membership_codec.h"
 #include "consensus/contract/step_output.h"
+#include "consensus/contract/trace_names.h"
 #include "consensus/leadership/leader_state.h"
 #include "consensus/leadership/links.h"
 #include "consensus/leadership/membership_history.h"
@@ -59,7 +60,10 @@ class LeaderBasedCore : public Core {
 
   // ---- effects
   void emit(Effect effect) { output_.emit(std::move(effect)); }
-  void trace(Point point, std::uint64_t a = 0, std::uint64_t b = 0) { output_.trace(name_of(point), a, b); }
+  template <class AnyPoint>
+  void trace(AnyPoint point, std::uint64_t a = 0, std::uint64_t b = 0) {
+    output_.trace(trace_name<Self::kPrefix>(point), a, b);
+  }
   void drop(std::span<const Proposal> batch) {
     for (const Proposal& proposal : batch) {
       emit(Dropped{proposal.request_id, Dropped::Outcome::never});

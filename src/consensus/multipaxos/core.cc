@@ -131,7 +131,7 @@ std::unique_ptr<Core> MultiPaxosCore::clone() const { return std::make_unique<Mu
 // ---- inputs ---------------------------------------------------------------------------------------------
 
 void MultiPaxosCore::handle(const Receive& input) {
-  const std::optional<Message> message = received_message<TracePoint>(input, config_, output_, &decode);
+  const std::optional<Message> message = received_message<kTracePrefix, TracePoint>(input, config_, output_, &decode);
   if (!message || !admit(input.from, *message)) {
     return;
   }

@@ -51,6 +51,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   using Cause = RoleCause;
   using Entries = std::span<const consensus::Entry>;
   using LeaderSign = consensus::LeaderSign;
+  static constexpr const std::string_view& kPrefix = kTracePrefix;
   static constexpr TracePoint kReadWaitsForOwn = TracePoint::read_waits_for_own;
   enum class Phase : std::uint8_t { one, two };
 

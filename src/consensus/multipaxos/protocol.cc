@@ -38,6 +38,7 @@ std::uint64_t round_of(Term term) { return Ballot::of(term).round; }
 }  // namespace
 
 const consensus::Protocol& protocol() {
+  const auto& names = consensus::kTraceNames<kTracePrefix, TracePoint>;
   static const consensus::Protocol kProtocol{
       .cores = {.protocol = "multipaxos",
                 .make = &make,
@@ -46,8 +47,8 @@ const consensus::Protocol& protocol() {
                 .ids_identify_prefix = false,
                 .state_behind = &state_behind,
                 .promise_in = &promise_in},
-      .trace_points = std::span(kTracePointNames).first(static_cast<std::size_t>(kFirstRareTracePoint)),
-      .all_trace_points = kTracePointNames,
+      .trace_points = std::span(names).first(static_cast<std::size_t>(kFirstRareTracePoint)),
+      .all_trace_points = names,
       .message_words = &message_words,
       .is_deaf_to = &is_deaf_to,
       .round_of = &round_of,

@@ -100,7 +100,7 @@ void PaxosCore::handle(const TimerFired& input) {
 }
 
 void PaxosCore::handle(const Receive& input) {
-  const std::optional<Message> message = received_message<TracePoint>(input, config_, output_, &decode);
+  const std::optional<Message> message = received_message<kTracePrefix, TracePoint>(input, config_, output_, &decode);
   if (!message) {
     return;
   }
@@ -133,7 +133,7 @@ void PaxosCore::handle(const PeerUp& input) {
 // ---- effects --------------------------------------------------------------------------------------------
 
 void PaxosCore::trace(TracePoint point, std::uint64_t a, std::uint64_t b) {
-  emit(Trace{{.name = name_of(point), .a = a, .b = b}});
+  emit(Trace{{.name = consensus::trace_name<kTracePrefix>(point), .a = a, .b = b}});
 }
 
 void PaxosCore::send_to_voters(const Message& message) {

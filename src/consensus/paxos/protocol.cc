@@ -46,6 +46,7 @@ std::optional<ImpliedPromise> promise_in(ByteView bytes) {
 }  // namespace
 
 const consensus::Protocol& protocol() {
+  const auto& names = consensus::kTraceNames<kTracePrefix, TracePoint>;
   static const consensus::Protocol kProtocol{
       .cores = {.protocol = "paxos",
                 .make_cells = &make_cells,
@@ -53,8 +54,8 @@ const consensus::Protocol& protocol() {
                 .node_ids_decide = true,
                 .state_behind = &state_behind,
                 .promise_in = &promise_in},
-      .trace_points = std::span(kTracePointNames).first(static_cast<std::size_t>(kFirstRareTracePoint)),
-      .all_trace_points = kTracePointNames,
+      .trace_points = std::span(names).first(static_cast<std::size_t>(kFirstRareTracePoint)),
+      .all_trace_points = names,
       .message_words = &message_words,
       .round_of = [](Term term) { return term.value() >> 32; },
       .state_words = &state_words,

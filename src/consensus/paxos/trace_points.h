@@ -1,120 +1,66 @@
 #pragma once
 // The trace points of the protocol: each has a name, is emitted as a Trace effect, and is counted by the simulator.
-//
-// Invariant: kTracePointNames has one name per TracePoint, in the same order.
 
-#include <array>
-#include <cstddef>
-#include <cstdint>
 #include <string_view>
+
+#include "consensus/contract/trace_names.h"
 
 namespace quorate::paxos {
 
-/// The comments say what the event's numbers a and b mean. "Round" is the ballot's round.
-enum class TracePoint : std::uint8_t {
-  // proposers
-  prepare_started,     ///< a: round
-  promise_late,        ///< from a; b: round
-  value_adopted,       ///< a: own round, b: round in which it was accepted
-  own_value_proposed,  ///< a: round
-  acceptance_late,     ///< from a; b: round
-  chosen,              ///< a: round
-  refusal_heard,       ///< from a; b: round of the higher ballot
-  backed_off,          ///< a: round of the higher ballot; too many voters refused (P-04)
-  round_repeated,      ///< a: round; no answer in time
-  round_overtaken,     ///< a: round; one voter refused, and too few answered in time
-  proposal_joins,      ///< another proposal for the same cell waits here
-  proposal_too_late,   ///< the cell is decided
-  // acceptors
-  promise_given,          ///< to a; b: round
-  promise_repeated,       ///< to a; b: round
-  prepare_refused,        ///< to a; b: round
-  accepted,               ///< from a; b: round
-  accepted_replaced,      ///< from a; b: round; another value was accepted before
-  acceptance_repeated,    ///< to a; b: round
-  accept_refused,         ///< to a; b: round (P-05)
-  own_promise_overtaken,  ///< a: round; this node's acceptor has promised a higher one since
-  decision_told,          ///< to a, which sent a message about a decided cell
-  // learners
-  learnt,          ///< from a
-  decision_known,  ///< from a
-  read_of_decided,
-  read_finds_nothing,    ///< a: round
-  read_finishes,         ///< a: own round, b: round of the unfinished proposal
-  read_waits_for_round,  ///< a: round; it began before the read
+inline constexpr std::string_view kTracePrefix = "paxos.";
 
-  // The following need a malformed message, a damaged disk, overload, or requests that clients do not send.
-  malformed_message,              ///< from a, of b bytes
-  critical_field_unknown,         ///< from a, number b: a later version sent the message
-  unexpected_proposer,            ///< a; b: round; the ballot belongs to another node, or the sender has no vote
-  proposal_refused,               ///< too large, or too many cells are open
-  read_refused,                   ///< too many reads wait
-  disputed_decision,              ///< from a: another value than the one that is decided here
-  damaged_votes_not,              ///< a is the sender; b: round (P-06)
-  survey_started,                 ///< a: round
-  survey_refused,                 ///< to a; b: round
-  survey_refusal_heard,           ///< from a; b: round
-  survey_answered,                ///< to a; b: how many cells
-  survey_answered_conditionally,  ///< to a; b: how many cells
-  survey_ignored,                 ///< from a; this node has lost its state too
-  survey_page,                    ///< from a; b: how many cells
-  memory_regained,                ///< a: round
-  membership_is_fixed,
-  count_of_trace_points,
-};
+/// The comments say what the event's numbers a and b mean. "Round" is the ballot's round.
+QUORATE_TRACE_POINTS(
+    TracePoint,
+    // proposers
+    prepare_started,     ///< a: round
+    promise_late,        ///< from a; b: round
+    value_adopted,       ///< a: own round, b: round in which it was accepted
+    own_value_proposed,  ///< a: round
+    acceptance_late,     ///< from a; b: round
+    chosen,              ///< a: round
+    refusal_heard,       ///< from a; b: round of the higher ballot
+    backed_off,          ///< a: round of the higher ballot; too many voters refused (P-04)
+    round_repeated,      ///< a: round; no answer in time
+    round_overtaken,     ///< a: round; one voter refused, and too few answered in time
+    proposal_joins,      ///< another proposal for the same cell waits here
+    proposal_too_late,   ///< the cell is decided
+    // acceptors
+    promise_given,          ///< to a; b: round
+    promise_repeated,       ///< to a; b: round
+    prepare_refused,        ///< to a; b: round
+    accepted,               ///< from a; b: round
+    accepted_replaced,      ///< from a; b: round; another value was accepted before
+    acceptance_repeated,    ///< to a; b: round
+    accept_refused,         ///< to a; b: round (P-05)
+    own_promise_overtaken,  ///< a: round; this node's acceptor has promised a higher one since
+    decision_told,          ///< to a, which sent a message about a decided cell
+    // learners
+    learnt,          ///< from a
+    decision_known,  ///< from a
+    read_of_decided,
+    read_finds_nothing,    ///< a: round
+    read_finishes,         ///< a: own round, b: round of the unfinished proposal
+    read_waits_for_round,  ///< a: round; it began before the read
+
+    // The following need a malformed message, a damaged disk, overload, or requests that clients do not send.
+    malformed_message,              ///< from a, of b bytes
+    critical_field_unknown,         ///< from a, number b: a later version sent the message
+    unexpected_proposer,            ///< a; b: round; the ballot belongs to another node, or the sender has no vote
+    proposal_refused,               ///< too large, or too many cells are open
+    read_refused,                   ///< too many reads wait
+    disputed_decision,              ///< from a: another value than the one that is decided here
+    damaged_votes_not,              ///< a is the sender; b: round (P-06)
+    survey_started,                 ///< a: round
+    survey_refused,                 ///< to a; b: round
+    survey_refusal_heard,           ///< from a; b: round
+    survey_answered,                ///< to a; b: how many cells
+    survey_answered_conditionally,  ///< to a; b: how many cells
+    survey_ignored,                 ///< from a; this node has lost its state too
+    survey_page,                    ///< from a; b: how many cells
+    memory_regained,                ///< a: round
+    membership_is_fixed)
 
 inline constexpr TracePoint kFirstRareTracePoint = TracePoint::malformed_message;
-inline constexpr std::size_t kTracePointCount = static_cast<std::size_t>(TracePoint::count_of_trace_points);
-
-inline constexpr std::array<std::string_view, kTracePointCount> kTracePointNames = {
-    "paxos.prepare_started",
-    "paxos.promise_late",
-    "paxos.value_adopted",
-    "paxos.own_value_proposed",
-    "paxos.acceptance_late",
-    "paxos.chosen",
-    "paxos.refusal_heard",
-    "paxos.backed_off",
-    "paxos.round_repeated",
-    "paxos.round_overtaken",
-    "paxos.proposal_joins",
-    "paxos.proposal_too_late",
-    "paxos.promise_given",
-    "paxos.promise_repeated",
-    "paxos.prepare_refused",
-    "paxos.accepted",
-    "paxos.accepted_replaced",
-    "paxos.acceptance_repeated",
-    "paxos.accept_refused",
-    "paxos.own_promise_overtaken",
-    "paxos.decision_told",
-    "paxos.learnt",
-    "paxos.decision_known",
-    "paxos.read_of_decided",
-    "paxos.read_finds_nothing",
-    "paxos.read_finishes",
-    "paxos.read_waits_for_round",
-    "paxos.malformed_message",
-    "paxos.critical_field_unknown",
-    "paxos.unexpected_proposer",
-    "paxos.proposal_refused",
-    "paxos.read_refused",
-    "paxos.disputed_decision",
-    "paxos.damaged_votes_not",
-    "paxos.survey_started",
-    "paxos.survey_refused",
-    "paxos.survey_refusal_heard",
-    "paxos.survey_answered",
-    "paxos.survey_answered_conditionally",
-    "paxos.survey_ignored",
-    "paxos.survey_page",
-    "paxos.memory_regained",
-    "paxos.membership_is_fixed",
-};
-static_assert(!kTracePointNames.back().empty(), "one name per trace point");
-
-[[nodiscard]] constexpr std::string_view name_of(TracePoint point) {
-  return kTracePointNames[static_cast<std::size_t>(point)];
-}
 
 }  // namespace quorate::paxos

@@ -34,13 +34,14 @@
 #include "consensus/prefix_log/messages.h"
 #include "consensus/prefix_log/roles.h"
 #include "consensus/prefix_log/state.h"
+#include "consensus/prefix_log/trace_points.h"
 #include "consensus/quorum/quorum.h"
 
 namespace quorate::consensus {
 
 template <class Types>
-class PrefixLogCore : public LeaderBasedCore<typename Types::Core, typename Types::Point, Leadership> {
-  using Base = LeaderBasedCore<typename Types::Core, typename Types::Point, Leadership>;
+class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoint, Leadership> {
+  using Base = LeaderBasedCore<typename Types::Core, PrefixLogPoint, Leadership>;
 
  public:
   void step(Instant now, const Input& input) override;
@@ -52,7 +53,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, typename Type
   using Cause = RoleCause;
   using Entries = std::span<const Entry>;
   using Message = typename Types::Message;
-  using Point = typename Types::Point;
+  using Point = PrefixLogPoint;
 
   /// Continues from the recovered log.
   PrefixLogCore(const CoreConfig& config, PersistedState& state);
@@ -391,7 +392,8 @@ void PrefixLogCore<Types>::handle(const PeerUp& input) {
 
 template <class Types>
 void PrefixLogCore<Types>::handle(const Receive& input) {
-  const std::optional<Message> message = received_message<Point>(input, config_, output_, Types::kDecode);
+  const std::optional<Message> message =
+      received_message<Types::Core::kPrefix, Point>(input, config_, output_, Types::kDecode);
   if (!message) {
     return;
   }

@@ -18,7 +18,6 @@ class RaftCore;
 /// The types that Raft gives to PrefixLogCore.
 struct Types {
   using Core = RaftCore;
-  using Point = TracePoint;
   using Message = raft::Message;
   static constexpr auto* kDecode = &raft::decode;
   /// Messages whose handlers decide about the term: a request alone must not depose a live leader.
@@ -40,6 +39,7 @@ class RaftCore final : public consensus::PrefixLogCore<Types> {
  private:
   friend LeaderBasedCore;
   friend PrefixLogCore;
+  static constexpr const std::string_view& kPrefix = kTracePrefix;
   static constexpr TracePoint kReadWaitsForOwn = TracePoint::read_waits_for_own_term;
 
   [[nodiscard]] Append append_after(EntryId previous) const {

@@ -36,7 +36,7 @@ bool RaftCore::is_up_to_date(const EntryId& last) const {
 void RaftCore::on(NodeId from, const PreVoteRequest& message) {
   bool granted = false;
   if (!vouches()) {
-    trace(TracePoint::vote_refused_damaged, from.value(), message.term.value());
+    trace(Point::vote_refused_damaged, from.value(), message.term.value());
   } else if (trusts_leader()) {
     trace(TracePoint::pre_vote_refused_leader_alive, from.value());
   } else if (message.term <= hard_.term) {
@@ -54,7 +54,7 @@ void RaftCore::on(NodeId from, const PreVoteRequest& message) {
 
 void RaftCore::on(NodeId from, const PreVoteResponse& message) {
   if (role_ != Role::pre_candidate || message.requested != hard_.term.next()) {
-    trace(TracePoint::stale_vote_ignored, from.value(), message.requested.value());
+    trace(Point::stale_vote_ignored, from.value(), message.requested.value());
     return;
   }
   count_vote(from, message.granted, message.conditional);
@@ -70,9 +70,9 @@ void RaftCore::on(NodeId from, const VoteRequest& message) {
   }
   bool granted = false;
   if (message.term < hard_.term) {
-    trace(TracePoint::stale_message_ignored, from.value(), message.term.value());
+    trace(Point::stale_message_ignored, from.value(), message.term.value());
   } else if (!vouches()) {
-    trace(TracePoint::vote_refused_damaged, from.value(), message.term.value());
+    trace(Point::vote_refused_damaged, from.value(), message.term.value());
   } else if (hard_.vote == from) {
     trace(TracePoint::vote_repeated, from.value(), hard_.term.value());
     granted = true;
@@ -99,7 +99,7 @@ void RaftCore::on(NodeId from, const VoteRequest& message) {
 void RaftCore::on(NodeId from, const VoteResponse& message) {
   const bool is_stale = message.term != hard_.term && !QUORATE_INJECTED_BUG(stale_vote_counted);
   if (role_ != Role::candidate || is_stale) {
-    trace(TracePoint::stale_vote_ignored, from.value(), message.term.value());
+    trace(Point::stale_vote_ignored, from.value(), message.term.value());
     return;
   }
   count_vote(from, message.granted, message.conditional);

@@ -46,6 +46,7 @@ std::unique_ptr<consensus::Core> make_raft(const consensus::CoreConfig& config, 
 }
 
 const consensus::Protocol& protocol() {
+  const auto& names = consensus::kSharedAndOwnNames<kTracePrefix, TracePoint>;
   static const consensus::Protocol kProtocol{
       .cores = {.protocol = "raft",
                 .make = &make_raft,
@@ -55,8 +56,9 @@ const consensus::Protocol& protocol() {
                 .state_behind = &consensus::state_behind,
                 .promise_in = &promise_in,
                 .vote_of = &vote_of},
-      .trace_points = std::span(kTracePointNames).first(static_cast<std::size_t>(kFirstRareTracePoint)),
-      .all_trace_points = kTracePointNames,
+      .trace_points =
+          std::span(names).first(consensus::kCommonPrefixLogPoints + static_cast<std::size_t>(kFirstRareTracePoint)),
+      .all_trace_points = names,
       .message_words = &message_words,
       .is_deaf_to = &is_deaf_to,
       .state_words = &consensus::state_words,

@@ -23,7 +23,6 @@ class ZabCore;
 /// The parts of PrefixLogCore that ZAB brings.
 struct Types {
   using Core = ZabCore;
-  using Point = TracePoint;
   using Message = zab::Message;
   static constexpr auto* kDecode = &zab::decode;
   /// Messages whose handlers decide about the epoch: a request alone must not depose a live leader.
@@ -46,6 +45,7 @@ class ZabCore final : public consensus::PrefixLogCore<Types> {
  private:
   friend LeaderBasedCore;
   friend PrefixLogCore;
+  static constexpr const std::string_view& kPrefix = kTracePrefix;
   static constexpr TracePoint kReadWaitsForOwn = TracePoint::read_waits_for_own_epoch;
   using PrefixLogCore::on;
 

@@ -26,7 +26,7 @@ void ZabCore::become_candidate(bool by_transfer) {
 void ZabCore::on(NodeId from, const AckEpoch& message) {
   const bool is_stale = message.term != hard_.term && !QUORATE_INJECTED_BUG(stale_vote_counted);
   if (role_ != Role::candidate || is_stale) {
-    trace(TracePoint::stale_vote_ignored, from.value(), message.term.value());
+    trace(Point::stale_vote_ignored, from.value(), message.term.value());
     return;
   }
   const bool is_behind = is_newer(message.last, history_end()) && !QUORATE_INJECTED_BUG(vote_for_shorter_log);
@@ -52,9 +52,9 @@ void ZabCore::on(NodeId from, const NewEpoch& message) {
   }
   bool promised = false;
   if (message.term < hard_.term) {
-    trace(TracePoint::stale_message_ignored, from.value(), message.term.value());
+    trace(Point::stale_message_ignored, from.value(), message.term.value());
   } else if (!vouches()) {
-    trace(TracePoint::vote_refused_damaged, from.value(), message.term.value());
+    trace(Point::vote_refused_damaged, from.value(), message.term.value());
   } else if (hard_.vote == from) {
     trace(TracePoint::promise_repeated, from.value(), hard_.term.value());
     promised = true;

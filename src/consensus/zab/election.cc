@@ -47,7 +47,7 @@ void ZabCore::on(NodeId from, const Notification& message) {
   if (granted) {
     trace(TracePoint::notification_granted, from.value(), message.last.index.value());
   } else if (!vouches()) {
-    trace(TracePoint::vote_refused_damaged, from.value(), message.term.value());
+    trace(Point::vote_refused_damaged, from.value(), message.term.value());
   } else if (trusts_leader()) {
     trace(TracePoint::notification_refused_leader_alive, from.value());
   } else {
@@ -67,7 +67,7 @@ void ZabCore::on(NodeId from, const Notification& message) {
 
 void ZabCore::on(NodeId from, const NotificationResponse& message) {
   if (role_ != Role::pre_candidate || message.asked != hard_.term) {
-    trace(TracePoint::stale_vote_ignored, from.value(), message.term.value());
+    trace(Point::stale_vote_ignored, from.value(), message.term.value());
     return;
   }
   highest_epoch_ = std::max(highest_epoch_, message.term);

@@ -30,6 +30,7 @@ std::unique_ptr<consensus::Core> make_zab(const consensus::CoreConfig& config, c
 
 /// Ids decide only in phase 0, which the explorer leaves out (CoreConfig::pre_vote). So node_ids_decide is false.
 const consensus::Protocol& protocol() {
+  const auto& names = consensus::kSharedAndOwnNames<kTracePrefix, TracePoint>;
   static const consensus::Protocol kProtocol{
       .cores = {.protocol = "zab",
                 .make = &make_zab,
@@ -38,8 +39,9 @@ const consensus::Protocol& protocol() {
                 .uses_members_before_commit = true,
                 .state_behind = &consensus::state_behind,
                 .promise_in = &promise_in},
-      .trace_points = std::span(kTracePointNames).first(static_cast<std::size_t>(kFirstRareTracePoint)),
-      .all_trace_points = kTracePointNames,
+      .trace_points =
+          std::span(names).first(consensus::kCommonPrefixLogPoints + static_cast<std::size_t>(kFirstRareTracePoint)),
+      .all_trace_points = names,
       .message_words = &message_words,
       .is_deaf_to = &is_deaf_to,
       .state_words = &consensus::state_words,
