@@ -8,7 +8,7 @@
 // self().function(). The trace points have the same names in each protocol.
 // Invariants: 1. at most one read round runs; reads that arrive meanwhile share the next one.
 //             2. a follower that hears its leader helps no other candidate (thesis 4.2.3).
-// Part of a core. The definitions are in silence.h, reads_of_core.h and here.
+// Part of a core. The definitions are in election_timeout.h, leader_timeouts.h, reads_of_core.h and here.
 
 #include <algorithm>
 #include <optional>
@@ -83,7 +83,7 @@ class LeaderBasedCore : public Core {
     trace(Point::malformed_message, from.value(), entries.size());
   }
 
-  // ---- a silent leader
+  // ---- election_timeout.h
   void on_election_timer();
   /// The leader that this node follows sent a message.
   void hear_leader();
@@ -96,7 +96,7 @@ class LeaderBasedCore : public Core {
     return is_leader() || (!leader_.is_none() && leader_sign_ == LeaderSign::fresh);
   }
 
-  // ---- a silent quorum, a silent disk, transfer of leadership
+  // ---- leader_timeouts.h
   /// Called with every regular heartbeat. False if no quorum answers, so the leader has stepped down.
   [[nodiscard]] bool check_quorum();
   void watch_own_disk();
@@ -247,5 +247,6 @@ void LeaderBasedCore<Self, Point, Leadership>::hash_shared(Hasher& hasher) const
 
 }  // namespace quorate::consensus
 
+#include "consensus/leadership/election_timeout.h"
+#include "consensus/leadership/leader_timeouts.h"
 #include "consensus/leadership/reads_of_core.h"
-#include "consensus/leadership/silence.h"

@@ -1,4 +1,4 @@
-// Elections: inquiries, and every change of role. Their timers are in leadership/silence.h.
+// Elections: inquiries, and every change of role. Their timers are in leadership/election_timeout.h.
 
 #include <algorithm>
 #include <utility>

@@ -14,7 +14,7 @@
 //             5. `commit_` never falls.
 //             6. at most one Persist per step.
 // Raft paper: figure 2. Thesis: 3.10 (transfer), 4 (membership), 6.4 (reads), 10.2.1 (parallel writes). The definitions
-// are in election.h, follower.h, replication.h, reads.h, membership.h, snapshot.h, transfer.h, repair.h and here.
+// are here, and in the files that README.md lists.
 
 #include <algorithm>
 #include <optional>
@@ -106,31 +106,35 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   template <class Condition>
   [[nodiscard]] bool can_elect(const Condition& is_there) const;
 
-  // ---- follower.h
-  [[nodiscard]] bool follow(NodeId from);
+  // ---- append_entries.h
+  /// Sends as many appends as the window allows. `even_empty`: sends at least one, to learn where the follower's log
+  /// ends.
+  void replicate_to(Progress& follower, bool even_empty = false);
+  void send_append(Progress& follower);
+  [[nodiscard]] const Buffer& encoded_append(EntryId previous);
+  void on(NodeId from, const AppendAccepted& message);
+  void on(NodeId from, const AppendRejected& message);
   /// The entries after `previous`, from the leader of this term.
   void take_entries(NodeId from, EntryId previous, LogIndex leader_commit, Entries entries);
-  void on(NodeId from, const Heartbeat& message);
-  void on(NodeId from, const CommitNotice& message);
   void reject_append(NodeId from, EntryId previous);
   [[nodiscard]] bool are_plausible(EntryId previous, Entries entries) const;
   /// Writes the entries that are new. False: they contradict committed entries.
   [[nodiscard]] bool store(Entries entries);
-  void settle_tail(LogIndex leader_commit);
-  void learn_commit(LogIndex leader_commit);
   void truncate_from(LogIndex index);
   void adopt_configuration(const Entry& entry);
+
+  // ---- follower.h
+  [[nodiscard]] bool follow(NodeId from);
+  void on(NodeId from, const Heartbeat& message);
+  void on(NodeId from, const CommitNotice& message);
+  void settle_tail(LogIndex leader_commit);
+  void learn_commit(LogIndex leader_commit);
   void set_commit(LogIndex index);
 
   // ---- replication.h
   void append_own(std::span<const Proposal> batch);
   void append_noop();
   void finish_own_append();
-  /// Sends as many appends as the window allows. `even_empty`: sends at least one, to learn where the follower's log
-  /// ends.
-  void replicate_to(Progress& follower, bool even_empty = false);
-  void send_append(Progress& follower);
-  [[nodiscard]] const Buffer& encoded_append(EntryId previous);
   void advance_commit();
   /// Sends the commit indexes up to `due` in a message of their own: their delay has passed.
   void send_notices(LogIndex due);
@@ -139,8 +143,6 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void send_heartbeats(bool regular);
   /// The minimum match index, as far as this leader knows.
   [[nodiscard]] LogIndex lowest_match() const;
-  void on(NodeId from, const AppendAccepted& message);
-  void on(NodeId from, const AppendRejected& message);
   void on(NodeId from, const HeartbeatResponse& message);
 
   // ---- reads.h
@@ -453,6 +455,7 @@ void PrefixLogCore<Types>::tell_deposed_leader(NodeId from, const One& message) 
 
 }  // namespace quorate::consensus
 
+#include "consensus/prefix_log/append_entries.h"
 #include "consensus/prefix_log/election.h"
 #include "consensus/prefix_log/follower.h"
 #include "consensus/prefix_log/membership.h"

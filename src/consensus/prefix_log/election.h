@@ -1,6 +1,6 @@
 #pragma once
 // Part of core.h: every change of role, and how the votes of an election are counted. A protocol says what is asked and
-// answered. The timers of elections are in ../leadership/silence.h.
+// answered. The timers of elections are in ../leadership/election_timeout.h.
 
 #include "consensus/prefix_log/core.h"
 

@@ -1,5 +1,5 @@
 #pragma once
-// Part of core.h: the leader's log: its own entries, appends to followers, their answers, commits, heartbeats.
+// Part of core.h: the leader's log: its own entries, commits, heartbeats. append_entries.h sends the entries.
 
 #include "consensus/prefix_log/core.h"
 
@@ -50,113 +50,6 @@ void PrefixLogCore<Types>::finish_own_append() {
     lead_->own_match = log_.last_index();
     advance_commit();
   }
-}
-
-// ---- appends --------------------------------------------------------------------------------------------
-
-template <class Types>
-void PrefixLogCore<Types>::replicate_to(Progress& follower, bool even_empty) {
-  if (follower.mode() == Progress::Mode::snapshot) {
-    return;
-  }
-  const Window window{.messages = config_.window_messages, .entries = config_.window_entries};
-  bool sent = false;
-  while (follower.next() <= log_.last_index() && follower.may_send(window)) {
-    send_append(follower);
-    sent = true;
-  }
-  if (!sent && even_empty) {
-    send_append(follower);
-  } else if (follower.next() <= log_.last_index() && follower.mode() == Progress::Mode::replicate) {
-    trace(Point::window_full, follower.node().value(), follower.next().value());
-  }
-}
-
-/// Sends the append that begins at next(), with as many entries as the window allows.
-template <class Types>
-void PrefixLogCore<Types>::send_append(Progress& follower) {
-  if (follower.next() <= log_.discarded().index) {
-    // The leader discarded these entries while it probed the follower, because the follower had confirmed them earlier.
-    // The first index of the log is the lowest that can be probed.
-    follower.probe_from(log_.discarded().index.next());
-  }
-  const LogIndex previous = follower.next().previous();
-  const std::optional<Term> previous_term = log_.term_at(previous);
-  QUORATE_ASSERT(previous_term.has_value(), "the log has the entry before the next append", previous,
-                 log_.discarded().index, log_.last_index());
-  const Window window{.messages = config_.window_messages, .entries = config_.window_entries};
-  const bool may_carry = follower.may_send(window) || follower.mode() == Progress::Mode::probe;
-  const std::uint64_t room =
-      may_carry ? std::min<std::uint64_t>(follower.room(window), config_.max_entries_per_message) : 0;
-  const std::uint64_t count = std::min(room, log_.last_index().value() - previous.value());
-  const LogIndex last(previous.value() + count);
-  std::optional<Attach> attach;
-  if (count > 0) {
-    attach = Attach{.first = follower.next(), .last = last, .last_term = log_.term_at(last).value_or(Term())};
-  }
-  output_.send(follower.node(), encoded_append({previous, *previous_term}), attach);
-  follower.commit_sent = commit_;
-  follower.on_sent(last);
-}
-
-template <class Types>
-const Buffer& PrefixLogCore<Types>::encoded_append(EntryId previous) {
-  auto& known = lead_->last_append;
-  if (known.bytes.empty() || known.previous != previous || known.commit != commit_) {
-    known.previous = previous;
-    known.commit = commit_;
-    known.bytes = encode(self().append_after(previous));
-  }
-  return known.bytes;
-}
-
-template <class Types>
-void PrefixLogCore<Types>::on(NodeId from, const AppendAccepted& message) {
-  Progress* follower = lead_ ? find_follower(from) : nullptr;
-  if (follower == nullptr || message.match > log_.last_index()) {
-    trace(Point::stale_message_ignored, from.value(), message.term.value());
-    return;
-  }
-  if (QUORATE_INJECTED_BUG(early_ack_refused) && follower->match().is_none() &&
-      log_.term_at(message.match.previous()) == hard_.term) {
-    return;  // ZOOKEEPER-4685: the acknowledgement of the term's first entry must come before all others
-  }
-  if (follower->mode() == Progress::Mode::snapshot && message.match >= log_.discarded().index) {
-    follower->probe_from(std::max(follower->match(), message.match).next());  // it needs no snapshot any more
-  }
-  if (follower->mode() == Progress::Mode::probe) {
-    trace(Point::probe_to_replicate, from.value(), message.match.value());
-  } else if (message.match < follower->match()) {
-    trace(Point::late_ack_ignored, from.value(), message.match.value());
-  }
-  const bool counts_now = note_whether_it_counts(*follower, message.uncounted);
-  if (follower->on_accepted(message.match) || counts_now) {
-    advance_commit();
-  }
-  replicate_to(*follower);
-  send_notices(LogIndex());
-  try_transfer();
-}
-
-template <class Types>
-void PrefixLogCore<Types>::on(NodeId from, const AppendRejected& message) {
-  Progress* follower = lead_ ? find_follower(from) : nullptr;
-  if (follower == nullptr || !follower->is_news(message.rejected)) {
-    trace(Point::late_reject_ignored, from.value(), message.rejected.value());
-    return;
-  }
-  const LogIndex hint = std::min(message.hint.index, message.rejected.previous());
-  if (QUORATE_INJECTED_BUG(reject_counted_as_ack)) {
-    (void)follower->on_accepted(hint);
-  }
-  if (hint < log_.discarded().index) {
-    send_snapshot(*follower);
-    return;
-  }
-  const LogIndex agreed = std::max(log_.last_at_or_below(hint, message.hint.term).index, follower->match());
-  follower->probe_from(agreed.next());
-  trace(Point::reject_repairs, from.value(), follower->next().value());
-  replicate_to(*follower, true);
 }
 
 // ---- commits --------------------------------------------------------------------------------------------

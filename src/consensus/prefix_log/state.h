@@ -37,7 +37,7 @@ struct Leadership : LeaderState {
   Fifo<OwnWrite> own_writes;
   LogIndex settled_membership;  ///< the last membership whose commit was handled
 
-  /// The last Append encoded: followers with the same next index get the same bytes.
+  /// The last AppendEntries encoded: followers with the same next index get the same bytes.
   struct {
     EntryId previous;
     LogIndex commit;

@@ -27,7 +27,7 @@ struct Types {
   template <class One>
   static constexpr bool kAnswersVoters = consensus::is_one_of<One, PreVoteResponse, VoteResponse>;
   template <class One>
-  static constexpr bool kHasEntries = consensus::is_one_of<One, Append>;
+  static constexpr bool kHasEntries = consensus::is_one_of<One, AppendEntries>;
   static constexpr std::string_view kNextVersionFieldSeen = "raft.next_version_field";
 };
 
@@ -42,7 +42,7 @@ class RaftCore final : public consensus::PrefixLogCore<Types> {
   static constexpr const std::string_view& kPrefix = kTracePrefix;
   static constexpr TracePoint kReadWaitsForOwn = TracePoint::read_waits_for_own_term;
 
-  [[nodiscard]] Append append_after(EntryId previous) const {
+  [[nodiscard]] AppendEntries append_after(EntryId previous) const {
     return {.term = hard_.term, .previous = previous, .commit = commit_};
   }
   /// A new leader probes each log from its own end.

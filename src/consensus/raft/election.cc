@@ -1,5 +1,5 @@
 // Elections: what is asked and answered. How votes are counted, and every change of role, is in
-// ../prefix_log/election.h.
+// ../prefix_log/election.h. When an election begins is in ../leadership/election_timeout.h.
 
 #include "base/injected_bug.h"
 #include "consensus/raft/core.h"

@@ -26,7 +26,7 @@ TEST(raft_follower, confirms_only_what_the_append_covers) {
     state.log.push_back({.id = {LogIndex(index), Term(1)}, .kind = EntryKind::command, .payload = {}});
   }
   RaftCore core(config, std::move(state));
-  const Buffer append = encode(Append{.term = Term(3), .previous = {}, .commit = {}});
+  const Buffer append = encode(AppendEntries{.term = Term(3), .previous = {}, .commit = {}});
   const std::vector<consensus::Entry> entries = {
       {.id = {LogIndex(1), Term(1)}, .kind = EntryKind::command, .payload = {}}};
   core.step({}, consensus::Receive{.from = NodeId(2), .message = append.view(), .entries = entries});

@@ -16,7 +16,7 @@ inline std::vector<Message> one_of_each() {
           PreVoteResponse{term, Term(301), true, true},
           VoteRequest{term, id, true},
           VoteResponse{term, true, true},
-          Append{term, id, LogIndex(69999)},
+          AppendEntries{term, id, LogIndex(69999)},
           AppendAccepted{term, LogIndex(consensus::kLargestNumber)},
           AppendRejected{term, LogIndex(5), id},
           Heartbeat{term, 9, LogIndex(8), LogIndex(7), true},

@@ -23,7 +23,7 @@ constexpr auto kFields = [](auto& io, auto& m) {
   } else if constexpr (std::is_same_v<M, VoteResponse>) {
     io.flag(m.granted);
     io.flag(m.conditional);
-  } else if constexpr (std::is_same_v<M, Append>) {
+  } else if constexpr (std::is_same_v<M, AppendEntries>) {
     io.entry(m.previous);
     io.number(m.commit);
   } else {

@@ -44,14 +44,14 @@ struct VoteResponse {
   bool conditional = false;  ///< as in PreVoteResponse
 };
 
-/// AppendEntries (paper, figure 2). The attached entries follow `previous` without a gap. Without entries it is a
-/// probe.
-struct Append {
+/// Paper, figure 2; handled in ../prefix_log/append_entries.h. The attached entries follow `previous` without a gap.
+/// Without entries it is a probe.
+struct AppendEntries {
   Term term;
   EntryId previous;
   LogIndex commit;
 };
-[[nodiscard]] inline EntryId previous_of(const Append& message) { return message.previous; }
+[[nodiscard]] inline EntryId previous_of(const AppendEntries& message) { return message.previous; }
 
 using consensus::AppendAccepted;
 using consensus::AppendRejected;
@@ -63,8 +63,8 @@ using consensus::ReadResponse;
 using consensus::TimeoutNow;
 
 using Message =
-    std::variant<PreVoteRequest, PreVoteResponse, VoteRequest, VoteResponse, Append, AppendAccepted, AppendRejected,
-                 Heartbeat, HeartbeatResponse, CommitNotice, ReadRequest, ReadResponse, TimeoutNow>;
+    std::variant<PreVoteRequest, PreVoteResponse, VoteRequest, VoteResponse, AppendEntries, AppendAccepted,
+                 AppendRejected, Heartbeat, HeartbeatResponse, CommitNotice, ReadRequest, ReadResponse, TimeoutNow>;
 
 [[nodiscard]] Buffer encode(const Message& message);
 

@@ -27,7 +27,7 @@ TEST(raft_wire, reads_back_every_message) {
 
 TEST(raft_wire, the_bytes_are_these) {
   EXPECT_EQ(encode(TimeoutNow{Term(300)}).view(), std::string("\1\15\xAC\2", 4));
-  EXPECT_EQ(encode(Append{Term(2), {LogIndex(1), Term(1)}, LogIndex(1)}).view(), std::string("\1\5\2\1\1\1", 6));
+  EXPECT_EQ(encode(AppendEntries{Term(2), {LogIndex(1), Term(1)}, LogIndex(1)}).view(), std::string("\1\5\2\1\1\1", 6));
 }
 
 TEST(raft_wire, refuses_prefixes_and_trailing_bytes) {

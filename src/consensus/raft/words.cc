@@ -28,7 +28,7 @@ std::string message_words(ByteView message) {
               return "vote?" + term + ", last " + entry_words(m.last) + (m.by_transfer ? ", by transfer" : "");
             },
             [&](const VoteResponse& m) { return "vote " + answer_words(m.granted, m.conditional) + term; },
-            [&](const Append& m) {
+            [&](const AppendEntries& m) {
               return "append" + term + " after " + entry_words(m.previous) + ", commit " +
                      std::to_string(m.commit.value());
             },

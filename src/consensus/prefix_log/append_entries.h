@@ -1,0 +1,263 @@
+#pragma once
+// Part of core.h: AppendEntries (Raft paper, figure 2 and 5.3). The leader sends entries and takes the answers. A
+// follower compares, truncates and appends. ZAB's Sync and Broadcast work in the same way.
+
+#include "consensus/prefix_log/core.h"
+
+namespace quorate::consensus {
+
+// ---- the leader ----------------------------------------------------------------------------------------
+
+template <class Types>
+void PrefixLogCore<Types>::replicate_to(Progress& follower, bool even_empty) {
+  if (follower.mode() == Progress::Mode::snapshot) {
+    return;
+  }
+  const Window window{.messages = config_.window_messages, .entries = config_.window_entries};
+  bool sent = false;
+  while (follower.next() <= log_.last_index() && follower.may_send(window)) {
+    send_append(follower);
+    sent = true;
+  }
+  if (!sent && even_empty) {
+    send_append(follower);
+  } else if (follower.next() <= log_.last_index() && follower.mode() == Progress::Mode::replicate) {
+    trace(Point::window_full, follower.node().value(), follower.next().value());
+  }
+}
+
+/// Sends the append that begins at next(), with as many entries as the window allows.
+template <class Types>
+void PrefixLogCore<Types>::send_append(Progress& follower) {
+  if (follower.next() <= log_.discarded().index) {
+    // The leader discarded these entries while it probed the follower, because the follower had confirmed them earlier.
+    // The first index of the log is the lowest that can be probed.
+    follower.probe_from(log_.discarded().index.next());
+  }
+  const LogIndex previous = follower.next().previous();
+  const std::optional<Term> previous_term = log_.term_at(previous);
+  QUORATE_ASSERT(previous_term.has_value(), "the log has the entry before the next append", previous,
+                 log_.discarded().index, log_.last_index());
+  const Window window{.messages = config_.window_messages, .entries = config_.window_entries};
+  const bool may_carry = follower.may_send(window) || follower.mode() == Progress::Mode::probe;
+  const std::uint64_t room =
+      may_carry ? std::min<std::uint64_t>(follower.room(window), config_.max_entries_per_message) : 0;
+  const std::uint64_t count = std::min(room, log_.last_index().value() - previous.value());
+  const LogIndex last(previous.value() + count);
+  std::optional<Attach> attach;
+  if (count > 0) {
+    attach = Attach{.first = follower.next(), .last = last, .last_term = log_.term_at(last).value_or(Term())};
+  }
+  output_.send(follower.node(), encoded_append({previous, *previous_term}), attach);
+  follower.commit_sent = commit_;
+  follower.on_sent(last);
+}
+
+template <class Types>
+const Buffer& PrefixLogCore<Types>::encoded_append(EntryId previous) {
+  auto& known = lead_->last_append;
+  if (known.bytes.empty() || known.previous != previous || known.commit != commit_) {
+    known.previous = previous;
+    known.commit = commit_;
+    known.bytes = encode(self().append_after(previous));
+  }
+  return known.bytes;
+}
+
+template <class Types>
+void PrefixLogCore<Types>::on(NodeId from, const AppendAccepted& message) {
+  Progress* follower = lead_ ? find_follower(from) : nullptr;
+  if (follower == nullptr || message.match > log_.last_index()) {
+    trace(Point::stale_message_ignored, from.value(), message.term.value());
+    return;
+  }
+  if (QUORATE_INJECTED_BUG(early_ack_refused) && follower->match().is_none() &&
+      log_.term_at(message.match.previous()) == hard_.term) {
+    return;  // ZOOKEEPER-4685: the acknowledgement of the term's first entry must come before all others
+  }
+  if (follower->mode() == Progress::Mode::snapshot && message.match >= log_.discarded().index) {
+    follower->probe_from(std::max(follower->match(), message.match).next());  // it needs no snapshot any more
+  }
+  if (follower->mode() == Progress::Mode::probe) {
+    trace(Point::probe_to_replicate, from.value(), message.match.value());
+  } else if (message.match < follower->match()) {
+    trace(Point::late_ack_ignored, from.value(), message.match.value());
+  }
+  const bool counts_now = note_whether_it_counts(*follower, message.uncounted);
+  if (follower->on_accepted(message.match) || counts_now) {
+    advance_commit();
+  }
+  replicate_to(*follower);
+  send_notices(LogIndex());
+  try_transfer();
+}
+
+template <class Types>
+void PrefixLogCore<Types>::on(NodeId from, const AppendRejected& message) {
+  Progress* follower = lead_ ? find_follower(from) : nullptr;
+  if (follower == nullptr || !follower->is_news(message.rejected)) {
+    trace(Point::late_reject_ignored, from.value(), message.rejected.value());
+    return;
+  }
+  const LogIndex hint = std::min(message.hint.index, message.rejected.previous());
+  if (QUORATE_INJECTED_BUG(reject_counted_as_ack)) {
+    (void)follower->on_accepted(hint);
+  }
+  if (hint < log_.discarded().index) {
+    send_snapshot(*follower);
+    return;
+  }
+  const LogIndex agreed = std::max(log_.last_at_or_below(hint, message.hint.term).index, follower->match());
+  follower->probe_from(agreed.next());
+  trace(Point::reject_repairs, from.value(), follower->next().value());
+  replicate_to(*follower, true);
+}
+
+// ---- a follower ----------------------------------------------------------------------------------------
+
+/// Compares the logs at `previous`, and appends what is new (Raft paper, 5.3). In ZAB, the append with the first entry
+/// of an epoch ends the synchronisation: the history and its epoch become durable in the same write.
+template <class Types>
+void PrefixLogCore<Types>::take_entries(NodeId from, EntryId previous, LogIndex leader_commit, Entries entries) {
+  const LogIndex covered(previous.index.value() + entries.size());
+  const bool has_own_of_term = log_.last().term == hard_.term;
+  if ((QUORATE_INJECTED_BUG(gap_acknowledged) && previous.index > log_.last_index()) ||
+      (QUORATE_INJECTED_BUG(entries_before_first_commit_lost) && has_own_of_term && !has_committed_own())) {
+    send(from, AppendAccepted{.term = hard_.term, .match = covered});  // ZOOKEEPER-4925, 4785: nothing is written
+    return;
+  }
+  if (previous.index < log_.discarded().index) {
+    // Discarded entries are committed, so they equal the leader's: only later ones can be new.
+    const std::uint64_t known =
+        std::min<std::uint64_t>(entries.size(), log_.discarded().index.value() - previous.index.value());
+    entries = entries.subspan(static_cast<std::size_t>(known));
+  } else if (!log_.has(previous)) {
+    reject_append(from, previous);
+    return;
+  }
+  if (!store(entries)) {
+    return;
+  }
+  verified_ = std::max(verified_, covered);  // the log equals the leader's up to here
+  if (QUORATE_INJECTED_BUG(adopted_history_executed) && !has_own_of_term) {
+    leader_commit = covered;  // ZOOKEEPER-3911
+  }
+  learn_commit(leader_commit);
+  const bool is_early = QUORATE_INJECTED_BUG(ack_before_sync) ||
+                        (QUORATE_INJECTED_BUG(adopted_history_acked_early) && !has_own_of_term);  // ZOOKEEPER-4646
+  send(from, AppendAccepted{.term = hard_.term, .match = covered, .uncounted = !vouches()},
+       is_early ? WriteSeq() : log_write_seq_);
+}
+
+/// One rejection for each term that differs: the hint names the last index where the logs can agree (paper 5.3, end).
+template <class Types>
+void PrefixLogCore<Types>::reject_append(NodeId from, EntryId previous) {
+  if (previous.index > log_.last_index()) {
+    trace(Point::append_rejected_missing, previous.index.value(), log_.last_index().value());
+  } else {
+    trace(Point::append_rejected_conflict, previous.index.value(),
+          log_.term_at(previous.index).value_or(Term()).value());
+  }
+  send(from, AppendRejected{.term = hard_.term,
+                            .rejected = previous.index,
+                            .hint = log_.last_at_or_below(previous.index, previous.term)});
+}
+
+template <class Types>
+bool PrefixLogCore<Types>::are_plausible(EntryId previous, Entries entries) const {
+  EntryId before = previous;
+  if (before.term > hard_.term || before.index.is_none() != before.term.is_none()) {
+    return false;
+  }
+  for (const Entry& entry : entries) {
+    if (entry.id.index != before.index.next() || entry.id.term < before.term || entry.id.term > hard_.term ||
+        entry.id.term.is_none()) {
+      return false;
+    }
+    if (entry.kind == EntryKind::configuration && !decode_configuration(entry.payload.view())) {
+      return false;
+    }
+    before = entry.id;
+  }
+  return true;
+}
+
+template <class Types>
+bool PrefixLogCore<Types>::store(Entries entries) {
+  std::size_t known = 0;
+  while (known < entries.size() && (log_.has(entries[known].id) || (QUORATE_INJECTED_BUG(uncommitted_tail_kept) &&
+                                                                    entries[known].id.index <= log_.last_index()))) {
+    ++known;  // the injected bug is ZOOKEEPER-2845
+  }
+  if (known > 0) {
+    trace(Point::entries_already_there, known);
+    if (QUORATE_INJECTED_BUG(truncate_matching_entries) && known == entries.size()) {
+      truncate_from(std::max(entries.back().id.index, commit_).next());
+    }
+  }
+  entries = entries.subspan(known);
+  if (entries.empty()) {
+    return true;
+  }
+  const LogIndex first = entries.front().id.index;
+  if (first <= log_.last_index()) {
+    if (first <= verified_) {
+      trace(Point::append_conflicts_with_commit, first.value());
+      return false;
+    }
+    trace(Point::conflict_truncated, first.value(), log_.last_index().value());
+    truncate_from(first);
+  }
+  std::vector<PersistOp>& ops = output_.write();
+  ops.reserve(ops.size() + entries.size());
+  bool has_configuration = false;
+  for (const Entry& entry : entries) {
+    ops.emplace_back(Put{entry});
+    log_.append(entry.id.term);
+    has_configuration |= entry.kind == EntryKind::configuration;
+  }
+  log_write_seq_ = output_.issued();
+  if (has_configuration) {
+    for (const Entry& entry : entries) {
+      adopt_configuration(entry);
+    }
+  }
+  return true;
+}
+
+template <class Types>
+void PrefixLogCore<Types>::adopt_configuration(const Entry& entry) {
+  if (entry.kind != EntryKind::configuration) {
+    return;
+  }
+  std::optional<Configuration> configuration = decode_configuration(entry.payload.view());
+  QUORATE_ASSERT(configuration.has_value(), "checked before anything was written", entry.id.index);
+  trace(Point::membership_adopted, entry.id.index.value());
+  memberships_.add(std::move(configuration->membership), entry.id);
+  emit(ConfigurationChanged{.membership = memberships_.current(),
+                            .id = entry.id,
+                            .committed = false,
+                            .member_urls = std::move(configuration->member_urls)});
+  use_membership(RoleCause::members_changed);
+}
+
+template <class Types>
+void PrefixLogCore<Types>::truncate_from(LogIndex index) {
+  if (index > log_.last_index()) {
+    return;
+  }
+  output_.write().emplace_back(TruncateFrom{index});
+  log_write_seq_ = output_.issued();
+  log_.truncate_from(index);
+  verified_ = std::min(verified_, log_.last_index());
+  const LogIndex rolled_back = memberships_.latest().id.index;
+  if (!QUORATE_INJECTED_BUG(membership_not_rolled_back) && memberships_.truncate_from(index)) {
+    trace(Point::membership_rolled_back, rolled_back.value());
+    const MembershipHistory::Version& latest = memberships_.latest();
+    emit(ConfigurationChanged{
+        .membership = latest.membership, .id = latest.id, .committed = latest.id.index <= commit_, .member_urls = {}});
+    use_membership(RoleCause::members_changed_back);
+  }
+}
+
+}  // namespace quorate::consensus
