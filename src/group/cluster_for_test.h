@@ -173,7 +173,7 @@ inline std::unique_ptr<env::Stream> MemoryNetwork::Node::connect(std::string_vie
   return std::make_unique<MemoryStream>(network_, std::move(mine));
 }
 
-/// Stores the commands that it executes as records: index -> command, and how far it came.
+/// Stores the commands that it executes as records, by index. One more record has the last executed index.
 class JournalMachine final : public state::StateMachine {
  public:
   JournalMachine(GroupId group, env::RecordStore& records) : group_(group), records_(records) {}

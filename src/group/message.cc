@@ -16,13 +16,13 @@ constexpr std::uint8_t kLastKind = static_cast<std::uint8_t>(EntryKind::configur
 
 void append_term_runs(std::span<const LogEntry> entries, std::string& out) {
   for (std::size_t first = 0; first < entries.size();) {
-    std::size_t behind = first + 1;
-    while (behind < entries.size() && entries[behind].id.term == entries[first].id.term) {
-      ++behind;
+    std::size_t after = first + 1;
+    while (after < entries.size() && entries[after].id.term == entries[first].id.term) {
+      ++after;
     }
-    codec::append_varint(out, behind - first);
+    codec::append_varint(out, after - first);
     codec::append_varint(out, entries[first].id.term.value());
-    first = behind;
+    first = after;
   }
 }
 

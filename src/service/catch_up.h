@@ -20,7 +20,7 @@
 namespace quorate::service {
 
 /// How long requests wait after the start, in election timeouts. A starting cluster has a leader by then.
-inline constexpr int kCatchUpPatience = 5;
+inline constexpr int kCatchUpTimeouts = 5;
 
 class CatchUp {
  public:

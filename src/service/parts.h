@@ -39,7 +39,7 @@ struct Parts {
         requests(the_config.max_pending_requests, the_config.max_pending_bytes),
         answers(the_clock, the_loop, requests, stats),
         leadership(the_self, the_config.election_timeout),
-        catch_up(the_clock.now() + kCatchUpPatience * the_config.election_timeout) {}
+        catch_up(the_clock.now() + kCatchUpTimeouts * the_config.election_timeout) {}
 
   void trace(TracePoint point, std::uint64_t a = 0, std::uint64_t b = 0) {
     traces.trace({consensus::trace_name<kTracePrefix>(point), a, b});

@@ -20,7 +20,7 @@ QUORATE_TRACE_POINTS(
     write_timed_out,          ///< request a reached its deadline, and may still happen
     forward_refused,          ///< request a, by the leader, for reason b
     forwarded_write_void,     ///< request a: a later term than b began before it was appended
-    foreign_write_proposed,   ///< for node a; b: its request
+    foreign_write_proposed,   ///< a: the forwarding node; b: its request number
     foreign_write_dropped,    ///< a: the request id
     write_refused_to_origin,  ///< to node a, for reason b
     round_began,              ///< for a reads

@@ -43,7 +43,7 @@ void LeaderBasedCore<Self, Point, Leadership>::expect_leader(LeaderSign sign) {
 /// A broken link to the leader is a hint. The follower no longer refuses other candidates, and soon asks whether it
 /// would be elected. If the others still hear the leader they refuse, and nothing has changed.
 template <class Self, class Point, class Leadership>
-void LeaderBasedCore<Self, Point, Leadership>::hasten_after_peer_down(NodeId node) {
+void LeaderBasedCore<Self, Point, Leadership>::shorten_timeout_after_peer_down(NodeId node) {
   if (role_ == Role::learner && node == leader_) {
     leader_sign_ = LeaderSign::silent;
   }
@@ -58,7 +58,7 @@ void LeaderBasedCore<Self, Point, Leadership>::hasten_after_peer_down(NodeId nod
 /// A starting node has heard no leader. Once enough voters are connected a short wait is enough, because a live leader
 /// sends a message at once to a node that connects.
 template <class Self, class Point, class Leadership>
-void LeaderBasedCore<Self, Point, Leadership>::hasten_when_connected() {
+void LeaderBasedCore<Self, Point, Leadership>::shorten_timeout_when_connected() {
   const bool waits = role_ == Role::follower || role_ == Role::pre_candidate;
   if (!waits || heard_any_leader_ || !leader_.is_none() || !self().may_campaign()) {
     return;

@@ -54,7 +54,7 @@ class LeaderBasedCore : public Core {
   void handle(const SnapshotTaken& input);
   void handle(const PeerDown& input) {
     if (links_.on_down(input)) {
-      hasten_after_peer_down(input.node);
+      shorten_timeout_after_peer_down(input.node);
     }
   }
 
@@ -89,8 +89,8 @@ class LeaderBasedCore : public Core {
   void hear_leader();
   /// Waits a whole random time-out for a leader.
   void expect_leader(LeaderSign sign);
-  void hasten_after_peer_down(NodeId node);
-  void hasten_when_connected();
+  void shorten_timeout_after_peer_down(NodeId node);
+  void shorten_timeout_when_connected();
   /// True while this node must not help to replace a leader that it believes to be alive.
   [[nodiscard]] bool trusts_leader() const {
     return is_leader() || (!leader_.is_none() && leader_sign_ == LeaderSign::fresh);

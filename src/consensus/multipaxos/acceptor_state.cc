@@ -35,15 +35,15 @@ std::optional<AcceptorState> decode_acceptor_state(ByteView bytes, codec::Unknow
   }
   state.promised = Term(reader.varint());
   state.proposer = NodeId(reader.varint());
-  LogIndex behind;
+  LogIndex previous_last;
   for (std::uint64_t count = reader.varint(); count > 0 && reader.ok(); --count) {
     const LogIndex first(reader.varint());
     const LogIndex last(reader.varint());
-    if (!reader.ok() || first <= behind || last < first) {
+    if (!reader.ok() || first <= previous_last || last < first) {
       return std::nullopt;
     }
     state.votes.push_back({first, last, Term(reader.varint())});
-    behind = last;
+    previous_last = last;
   }
   return codec::skip_added_fields(reader, unknown) ? std::optional(std::move(state)) : std::nullopt;
 }

@@ -202,7 +202,7 @@ void MultiPaxosCore::handle(const PeerUp& input) {
   if (is_preparing()) {
     ask_promises(true);
   }
-  hasten_when_connected();
+  shorten_timeout_when_connected();
 }
 
 // ---- messages -------------------------------------------------------------------------------------------

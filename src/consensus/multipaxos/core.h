@@ -176,7 +176,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   void adopt_changes(LogIndex before);
   void use_membership();
   void follow_members();
-  void part_with_removed_members();
+  void forget_removed_members();
   /// The membership to which this leader changes the group; without a change, the one in force.
   [[nodiscard]] const consensus::Membership& coming_membership() const;
 

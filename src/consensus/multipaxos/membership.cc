@@ -151,7 +151,7 @@ void MultiPaxosCore::use_membership() {
   if (lead_) {
     const bool must_prepare = lead_->own_from.is_none();
     lead_->change.reset();
-    part_with_removed_members();
+    forget_removed_members();
     if (must_prepare) {
       // The slots after the change need promises of the new voters, who may have accepted other values there.
       trace(TracePoint::prepared_again, round());
@@ -193,7 +193,7 @@ void MultiPaxosCore::follow_members() {
   }
 }
 
-void MultiPaxosCore::part_with_removed_members() {
+void MultiPaxosCore::forget_removed_members() {
   std::erase_if(lead_->followers, [this](const Follower& follower) {
     if (membership().contains(follower.node())) {
       return false;

@@ -1,7 +1,12 @@
+#include <optional>
+#include <type_traits>
+#include <variant>
+
+#include "base/injected_bug.h"
+#include "consensus/contract/message_fields.h"
 #include "consensus/multipaxos/acceptor_state.h"
 #include "consensus/multipaxos/ballot.h"
 #include "consensus/multipaxos/core.h"
-#include "consensus/multipaxos/deafness.h"
 #include "consensus/multipaxos/multipaxos.h"
 #include "consensus/multipaxos/trace_points.h"
 #include "consensus/multipaxos/wire.h"
@@ -35,6 +40,35 @@ std::optional<consensus::ImpliedPromise> promise_in(ByteView message) {
 
 std::uint64_t round_of(Term term) { return Ballot::of(term).round; }
 
+/// The promised ballot of a replica never falls, even over restarts, and no node proposes twice in one ballot.
+bool ignores(const consensus::CoreStatus& replica, ByteView message) {
+  using consensus::is_one_of;
+  using consensus::Role;
+  const std::optional<Message> decoded = decode(message);
+  if (!decoded) {
+    return false;
+  }
+  return std::visit(
+      [&replica](const auto& one) {
+        using One = std::remove_cvref_t<decltype(one)>;
+        constexpr bool is_promise = is_one_of<One, Promise, PromisedRun>;
+        constexpr bool is_acceptance = is_one_of<One, Accepted>;
+        constexpr bool is_for_leader = is_one_of<One, HeartbeatAnswer, Noted>;
+        constexpr bool is_for_follower = is_one_of<One, Decide, CampaignNow>;  // an Accept gets a Refused
+        if (one.ballot < replica.term) {
+          return is_promise || (is_acceptance && !QUORATE_INJECTED_BUG(ack_of_older_ballot_counted)) || is_for_leader ||
+                 is_for_follower || is_one_of<One, Refused>;
+        }
+        if (one.ballot > replica.term) {
+          return false;
+        }
+        const bool cannot_lead = replica.role == Role::follower || replica.role == Role::learner;
+        return is_one_of<One, Refused> || (is_promise && replica.role != Role::candidate) ||
+               ((is_acceptance || is_for_leader) && cannot_lead);
+      },
+      *decoded);
+}
+
 }  // namespace
 
 const consensus::Protocol& protocol() {
@@ -50,7 +84,7 @@ const consensus::Protocol& protocol() {
       .trace_points = std::span(names).first(static_cast<std::size_t>(kFirstRareTracePoint)),
       .all_trace_points = names,
       .message_words = &message_words,
-      .is_deaf_to = &is_deaf_to,
+      .is_deaf_to = &ignores,
       .round_of = &round_of,
       .state_words = &state_words,
       .state_of_words = &state_of_words};

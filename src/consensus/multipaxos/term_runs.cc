@@ -23,8 +23,8 @@ std::optional<Term> TermRuns::at(LogIndex index) const {
 
 LogIndex TermRuns::end_from(LogIndex index) const {
   LogIndex end = index.previous();
-  const Run* const behind = runs_.data() + runs_.size();
-  for (const Run* run = run_from(index); run != nullptr && run != behind && run->first <= end.next(); ++run) {
+  const Run* const runs_end = runs_.data() + runs_.size();
+  for (const Run* run = run_from(index); run != nullptr && run != runs_end && run->first <= end.next(); ++run) {
     end = run->last;
   }
   return end;

@@ -92,7 +92,7 @@ std::unique_ptr<Core> PaxosCore::clone() const { return std::make_unique<PaxosCo
 
 void PaxosCore::handle(const TimerFired& input) {
   switch (input.kind) {
-    case TimerKind::election: on_patience_timer(); break;
+    case TimerKind::election: on_round_timeout(); break;
     case TimerKind::retry: on_back_off_timer(); break;
     case TimerKind::heartbeat: repeat_survey(); break;
     case TimerKind::notice: break;

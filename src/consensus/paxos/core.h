@@ -77,7 +77,7 @@ class PaxosCore final : public consensus::CellCore {
   void check_phase_2(const Buffer& name, Attempt& attempt);
   void count(NodeId from, Buffer name, Attempt& attempt, bool granted);
   void count_own_votes();
-  void on_patience_timer();
+  void on_round_timeout();
   void on_back_off_timer();
   void keep_timers();
   void back_off();

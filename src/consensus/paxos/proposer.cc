@@ -278,7 +278,7 @@ void PaxosCore::keep_timers() {
   }
 }
 
-void PaxosCore::on_patience_timer() {
+void PaxosCore::on_round_timeout() {
   is_patient_ = false;
   for (auto& [name, attempt] : attempts_) {
     if (attempt.phase == Phase::waiting || !std::exchange(attempt.is_old, true)) {

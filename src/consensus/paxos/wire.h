@@ -3,7 +3,7 @@
 //
 // Layout: layout (1 byte, 1), type (1 byte, index in the variant + 1), then the fields in order: numbers as varints, a
 // ballot as three of them (round, proposer, incarnation), bytes as a varint length and the bytes, flags as one byte.
-// Later versions add fields behind these (contract/message_fields.h).
+// Later versions add fields after these (contract/message_fields.h).
 // Invariants: 1. decode reads what encode wrote. 2. decode accepts only what encode, of this or a later version, can
 //                write, with cells and values within their limits. 3. views of a decoded message point into its bytes.
 // README.md describes what a receiver does. Pure functions.

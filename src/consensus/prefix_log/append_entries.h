@@ -83,7 +83,7 @@ void PrefixLogCore<Types>::on(NodeId from, const AppendAccepted& message) {
   } else if (message.match < follower->match()) {
     trace(Point::late_ack_ignored, from.value(), message.match.value());
   }
-  const bool counts_now = note_whether_it_counts(*follower, message.uncounted);
+  const bool counts_now = update_counts_for_quorum(*follower, message.uncounted);
   if (follower->on_accepted(message.match) || counts_now) {
     advance_commit();
   }
@@ -145,7 +145,7 @@ void PrefixLogCore<Types>::take_entries(NodeId from, EntryId previous, LogIndex 
   learn_commit(leader_commit);
   const bool is_early = QUORATE_INJECTED_BUG(ack_before_sync) ||
                         (QUORATE_INJECTED_BUG(adopted_history_acked_early) && !has_own_of_term);  // ZOOKEEPER-4646
-  send(from, AppendAccepted{.term = hard_.term, .match = covered, .uncounted = !vouches()},
+  send(from, AppendAccepted{.term = hard_.term, .match = covered, .uncounted = !may_vote()},
        is_early ? WriteSeq() : log_write_seq_);
 }
 

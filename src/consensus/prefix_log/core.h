@@ -163,7 +163,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void append_membership(Membership next, std::vector<MemberUrls> member_urls);
   void follow_new_members();
   void follow_up_on_membership();
-  void part_with_removed_members();
+  void forget_removed_members();
   void use_membership(RoleCause cause);
 
   // ---- snapshot.h
@@ -183,7 +183,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   // ---- repair.h
   [[nodiscard]] bool is_damaged() const { return loss_.kind != Loss::Kind::none; }
   /// False: the replica has lost promises. It makes no new ones and counts for no majority.
-  [[nodiscard]] bool vouches() const;
+  [[nodiscard]] bool may_vote() const;
   void take_loss(const Loss& loss);
   void ask_for_terms();
   void on_retry_timer() { ask_for_terms(); }
@@ -193,7 +193,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   [[nodiscard]] std::vector<NodeId> possible_voters() const;
   void check_repaired();
   /// Leader: a follower says whether it counts for majorities. True: it counts from now on.
-  [[nodiscard]] bool note_whether_it_counts(Progress& follower, bool uncounted);
+  [[nodiscard]] bool update_counts_for_quorum(Progress& follower, bool uncounted);
 
   // ---- small questions
   [[nodiscard]] std::uint64_t round() const { return hard_.term.value(); }
@@ -216,7 +216,6 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   using Base::forwarded_;
   using Base::furthest_voter;
   using Base::hash_shared;
-  using Base::hasten_when_connected;
   using Base::hear_leader;
   using Base::heard_any_leader_;
   using Base::is_leader;
@@ -236,6 +235,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   using Base::role_;
   using Base::self;
   using Base::serve_confirmed_reads;
+  using Base::shorten_timeout_when_connected;
   using Base::take_read_answer;
   using Base::take_read_request;
   using Base::trace;
@@ -386,7 +386,7 @@ void PrefixLogCore<Types>::handle(const PeerUp& input) {
     }
     replicate_to(*follower, true);
   }
-  hasten_when_connected();
+  shorten_timeout_when_connected();
   ask_for_terms();
 }
 

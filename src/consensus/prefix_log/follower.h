@@ -36,7 +36,7 @@ void PrefixLogCore<Types>::on(NodeId from, const Heartbeat& message) {
                                .round = message.round,
                                .verified = verified_,
                                .regular = message.regular,
-                               .uncounted = !vouches()});
+                               .uncounted = !may_vote()});
 }
 
 template <class Types>

@@ -6,7 +6,7 @@
 
 namespace quorate::consensus {
 
-std::vector<LogView::Run>::const_iterator LogView::run_behind(LogIndex index) const {
+std::vector<LogView::Run>::const_iterator LogView::run_after(LogIndex index) const {
   return std::ranges::upper_bound(runs_, index, {}, &Run::first);
 }
 
@@ -20,12 +20,12 @@ std::optional<Term> LogView::term_at(LogIndex index) const {
   if (index >= runs_.back().first) {
     return runs_.back().term;  // nearly every question is about the newest term
   }
-  return std::prev(run_behind(index))->term;
+  return std::prev(run_after(index))->term;
 }
 
 EntryId LogView::last_at_or_below(LogIndex index, Term term) const {
   index = std::min(index, last_);
-  auto run = run_behind(index);
+  auto run = run_after(index);
   while (run != runs_.begin()) {
     --run;
     if (run->term <= term) {
@@ -60,11 +60,11 @@ void LogView::truncate_from(LogIndex index) {
 
 void LogView::discard_below(EntryId id) {
   QUORATE_ASSERT(has(id), "only what the log has is discarded", id.index, id.term);
-  const auto behind = run_behind(id.index);
-  const auto at = behind - runs_.begin();
+  const auto after = run_after(id.index);
+  const auto at = after - runs_.begin();
   if (at > 0) {
     // The run that holds id.index stays if it has later entries.
-    const bool goes_on = behind == runs_.end() ? last_ > id.index : behind->first > id.index.next();
+    const bool goes_on = after == runs_.end() ? last_ > id.index : after->first > id.index.next();
     runs_.erase(runs_.begin(), runs_.begin() + (goes_on ? at - 1 : at));
     if (goes_on) {
       runs_.front().first = id.index.next();

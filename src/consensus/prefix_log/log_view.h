@@ -45,7 +45,7 @@ class LogView {
     Term term;
   };
 
-  [[nodiscard]] std::vector<Run>::const_iterator run_behind(LogIndex index) const;
+  [[nodiscard]] std::vector<Run>::const_iterator run_after(LogIndex index) const;
 
   EntryId discarded_;
   LogIndex last_;

@@ -127,7 +127,7 @@ void PrefixLogCore<Types>::follow_up_on_membership() {
     return;  // an earlier leader appended it: this leader acts when it has committed an entry of its own
   }
   lead_->settled_membership = memberships_.latest().id.index;
-  part_with_removed_members();
+  forget_removed_members();
   if (membership().is_joint()) {
     trace(Point::joint_state_left, log_.last_index().next().value());
     Membership next = membership();
@@ -142,7 +142,7 @@ void PrefixLogCore<Types>::follow_up_on_membership() {
 /// Tells removed members that their removal is committed. If the message is lost, pre-vote keeps them from disturbing
 /// the group.
 template <class Types>
-void PrefixLogCore<Types>::part_with_removed_members() {
+void PrefixLogCore<Types>::forget_removed_members() {
   std::erase_if(lead_->followers, [this](const Progress& follower) {
     const NodeId node = follower.node();
     if (membership().contains(node)) {

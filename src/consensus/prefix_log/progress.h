@@ -5,7 +5,7 @@
 //                accepted                                    rejected, before the own log begins
 //     probe ------------------> replicate          probe ------------------------------------------> snapshot
 //           <------------------                          <------------------------------------------
-//       rejected, stalled, link up                  delivered or not; accepted behind the log's begin
+//       rejected, stalled, link up                  delivered or not; accepted after the log's begin
 //
 // Invariants: 1. match < next (I-15). 2. match never falls until the follower restarts. 3. in flight are at most
 //                window_messages appends and window_entries entries, but always at least one append.

@@ -20,7 +20,7 @@
 namespace quorate::consensus {
 
 template <class Types>
-bool PrefixLogCore<Types>::vouches() const {
+bool PrefixLogCore<Types>::may_vote() const {
   return loss_.kind != Loss::Kind::promises || QUORATE_INJECTED_BUG(damaged_replica_counts);
 }
 
@@ -44,7 +44,7 @@ void PrefixLogCore<Types>::take_loss(const Loss& loss) {
 /// ignored (L-03).
 template <class Types>
 void PrefixLogCore<Types>::ask_for_terms() {
-  if (vouches()) {
+  if (may_vote()) {
     return;
   }
   output_.set_timer(TimerKind::retry, config_.election_timeout, config_.election_timeout);
@@ -69,7 +69,7 @@ template <class Types>
 template <class One>
 void PrefixLogCore<Types>::note_term_told(NodeId from, const One& message) {
   if constexpr (std::is_same_v<One, ReadResponse>) {
-    if (vouches() || message.incarnation != config_.incarnation) {
+    if (may_vote() || message.incarnation != config_.incarnation) {
       return;
     }
     const auto at = std::ranges::lower_bound(terms_told_, from);
@@ -118,11 +118,11 @@ void PrefixLogCore<Types>::check_repaired() {
   const EntryId last = log_.last();
   const bool reaches_former_end =
       loss_.kind == Loss::Kind::tail && std::pair(last.term, last.index) >= std::pair(loss_.end.term, loss_.end.index);
-  if (!reaches_former_end && (!has_all_committed || !(vouches() || knows_all_terms()))) {
+  if (!reaches_former_end && (!has_all_committed || !(may_vote() || knows_all_terms()))) {
     return;
   }
   trace(Point::damage_repaired, last.index.value());
-  if (!vouches()) {
+  if (!may_vote()) {
     // The earlier incarnation may have voted in this term. If that vote counted, it was for this leader.
     hard_.vote = leader_;
     write_state();
@@ -134,7 +134,7 @@ void PrefixLogCore<Types>::check_repaired() {
 // ---- the leader's side ----------------------------------------------------------------------------------
 
 template <class Types>
-bool PrefixLogCore<Types>::note_whether_it_counts(Progress& follower, bool uncounted) {
+bool PrefixLogCore<Types>::update_counts_for_quorum(Progress& follower, bool uncounted) {
   if (follower.counts != uncounted) {
     return false;
   }

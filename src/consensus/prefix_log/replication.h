@@ -159,7 +159,7 @@ void PrefixLogCore<Types>::on(NodeId from, const HeartbeatResponse& message) {
     trace(Point::stale_message_ignored, from.value(), message.term.value());
     return;
   }
-  if (note_whether_it_counts(*follower, message.uncounted)) {
+  if (update_counts_for_quorum(*follower, message.uncounted)) {
     advance_commit();
   }
   if (follower->counts) {

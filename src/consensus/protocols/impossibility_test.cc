@@ -82,7 +82,7 @@ TEST_P(Impossibility, MessagesOfEveryLeaderArriveTooLate) {
   Undecided undecided(*GetParam());
   for (int round = 0; round < kRounds; ++round) {
     const NodeId next(1 + static_cast<std::uint64_t>(round) % 2);
-    for (int patience = 0; patience < 10 && !undecided.leads(next); ++patience) {
+    for (int tries = 0; tries < 10 && !undecided.leads(next); ++tries) {
       undecided.fire(next, TimerKind::election);
       undecided.deliver_but([&](const Packet& packet) { return undecided.leads(packet.from); });
     }
@@ -122,7 +122,7 @@ TEST_P(ImpossibilityOfCells, TwoProposersDuelForever) {
       cluster.propose(next, {"cell=" + std::to_string(round)});
     }
     const auto is_its_own = [&](const Packet& packet) { return packet.from == next && undecided.proposes(packet); };
-    for (int patience = 0; patience < 10 && std::ranges::none_of(cluster.network, is_its_own); ++patience) {
+    for (int tries = 0; tries < 10 && std::ranges::none_of(cluster.network, is_its_own); ++tries) {
       undecided.deliver_but([&](const Packet& packet) { return undecided.proposes(packet); });
       undecided.fire(next, TimerKind::retry);
       undecided.fire(next, TimerKind::election);

@@ -35,7 +35,7 @@ bool RaftCore::is_up_to_date(const EntryId& last) const {
 
 void RaftCore::on(NodeId from, const PreVoteRequest& message) {
   bool granted = false;
-  if (!vouches()) {
+  if (!may_vote()) {
     trace(Point::vote_refused_damaged, from.value(), message.term.value());
   } else if (trusts_leader()) {
     trace(TracePoint::pre_vote_refused_leader_alive, from.value());
@@ -71,7 +71,7 @@ void RaftCore::on(NodeId from, const VoteRequest& message) {
   bool granted = false;
   if (message.term < hard_.term) {
     trace(Point::stale_message_ignored, from.value(), message.term.value());
-  } else if (!vouches()) {
+  } else if (!may_vote()) {
     trace(Point::vote_refused_damaged, from.value(), message.term.value());
   } else if (hard_.vote == from) {
     trace(TracePoint::vote_repeated, from.value(), hard_.term.value());

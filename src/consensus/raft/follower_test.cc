@@ -13,7 +13,7 @@ namespace {
 
 using consensus::EntryKind;
 
-/// its log has other entries at its end, which a later append may truncate. Leaders of this version begin behind
+/// its log has other entries at its end, which a later append may truncate. Leaders of this version begin after
 /// what both logs have, but a member of an older version may lead.
 TEST(raft_follower, confirms_only_what_the_append_covers) {
   consensus::CoreConfig config;

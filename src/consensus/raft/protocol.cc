@@ -1,6 +1,6 @@
+#include "consensus/prefix_log/stale_messages.h"
 #include "consensus/prefix_log/words.h"
 #include "consensus/raft/core.h"
-#include "consensus/raft/deafness.h"
 #include "consensus/raft/raft.h"
 #include "consensus/raft/trace_points.h"
 #include "consensus/raft/wire.h"
@@ -39,6 +39,12 @@ std::optional<consensus::Vote> vote_of(ByteView message) {
   return std::nullopt;
 }
 
+bool ignores(const consensus::CoreStatus& replica, ByteView message) {
+  const std::optional<Message> decoded = decode(message);
+  return decoded &&
+         std::visit([&replica](const auto& one) { return consensus::is_stale<VoteResponse>(replica, one); }, *decoded);
+}
+
 }  // namespace
 
 std::unique_ptr<consensus::Core> make_raft(const consensus::CoreConfig& config, consensus::PersistedState state) {
@@ -60,7 +66,7 @@ const consensus::Protocol& protocol() {
           std::span(names).first(consensus::kCommonPrefixLogPoints + static_cast<std::size_t>(kFirstRareTracePoint)),
       .all_trace_points = names,
       .message_words = &message_words,
-      .is_deaf_to = &is_deaf_to,
+      .is_deaf_to = &ignores,
       .state_words = &consensus::state_words,
       .state_of_words = &consensus::state_of_words};
   return kProtocol;

@@ -7,7 +7,7 @@
 namespace quorate::raft {
 namespace {
 
-/// The fields of each message, once for both directions: the first parameter writes or reads them.
+/// Lists the fields of a message for both encoding and decoding: `io` is a writer or a reader.
 constexpr auto kFields = [](auto& io, auto& m) {
   using M = std::remove_cvref_t<decltype(m)>;
   io.number(m.term);

@@ -1,6 +1,6 @@
+#include "consensus/prefix_log/stale_messages.h"
 #include "consensus/prefix_log/words.h"
 #include "consensus/zab/core.h"
-#include "consensus/zab/deafness.h"
 #include "consensus/zab/words.h"
 #include "consensus/zab/zab.h"
 
@@ -20,6 +20,12 @@ std::optional<consensus::ImpliedPromise> promise_in(ByteView message) {
     return consensus::ImpliedPromise{consensus::ImpliedPromise::Kind::accepted, accepted->term};
   }
   return std::nullopt;
+}
+
+bool ignores(const consensus::CoreStatus& replica, ByteView message) {
+  const std::optional<Message> decoded = decode(message);
+  return decoded &&
+         std::visit([&replica](const auto& one) { return consensus::is_stale<AckEpoch>(replica, one); }, *decoded);
 }
 
 }  // namespace
@@ -43,7 +49,7 @@ const consensus::Protocol& protocol() {
           std::span(names).first(consensus::kCommonPrefixLogPoints + static_cast<std::size_t>(kFirstRareTracePoint)),
       .all_trace_points = names,
       .message_words = &message_words,
-      .is_deaf_to = &is_deaf_to,
+      .is_deaf_to = &ignores,
       .state_words = &consensus::state_words,
       .state_of_words = &consensus::state_of_words};
   return kProtocol;

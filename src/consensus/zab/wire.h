@@ -3,7 +3,7 @@
 // those that Raft has too. `term` is the epoch.
 //
 // Layout: layout (1 byte), type (1 byte), then the struct's fields as varints in their order. Flags are one byte. Later
-// versions add fields behind these (contract/message_fields.h).
+// versions add fields after these (contract/message_fields.h).
 // Invariants: 1. decode reads what encode wrote. 2. decode accepts only complete messages of a known layout and type
 //                with plausible numbers; it allocates nothing.
 // Transactions are not included: the runtime attaches them (consensus::Attach). Pure functions.

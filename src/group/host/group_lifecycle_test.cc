@@ -38,7 +38,7 @@ class GroupLifecycleTest : public testing::TestWithParam<const consensus::Protoc
   static std::size_t records_of(Cluster& cluster, std::uint64_t node, std::uint64_t group) {
     std::size_t count = 0;
     const auto cursor = cluster.process(node).records->scan(state::RecordSpace::first_of(GroupId(group)).view(),
-                                                            state::RecordSpace::behind_all(GroupId(group)).view());
+                                                            state::RecordSpace::after_all(GroupId(group)).view());
     for (; cursor->valid(); cursor->next()) {
       ++count;
     }

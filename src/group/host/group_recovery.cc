@@ -328,7 +328,7 @@ std::size_t GroupRecovery::groups_in_repair() const {
 void GroupRecovery::check_recovered(std::uint64_t) {
   timer_ = 0;
   for (const auto& [group, hosted] : groups_.all()) {
-    hosted.runtime->tell_loss_made_good();
+    hosted.runtime->report_loss_repaired();
   }
   if (groups_.is_stopped() || (!is_tail_open_ && !is_damage_open_ && groups_in_repair() == 0)) {
     return;

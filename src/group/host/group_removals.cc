@@ -33,7 +33,7 @@ void GroupRemovals::on_durable(GroupId group) {
 
 void GroupRemovals::delete_records(GroupId group) {
   env::RecordBatch batch;
-  batch.erase_range(state::RecordSpace::first_of(group), state::RecordSpace::behind_all(group));
+  batch.erase_range(state::RecordSpace::first_of(group), state::RecordSpace::after_all(group));
   if (const Status written = node_.records.write(std::move(batch)); !written) {
     node_.owner.on_fatal(written.error());
     return;

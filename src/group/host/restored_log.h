@@ -12,7 +12,7 @@
 
 namespace quorate::group {
 
-/// The log begins behind this entry, which represents the whole backup.
+/// The log begins after this entry, which represents the whole backup.
 inline constexpr EntryId kRestoredEntry{LogIndex(1), Term(1)};
 
 /// The first frame. It makes the log look like that of a member which got a snapshot up to kRestoredEntry and discarded

@@ -50,7 +50,7 @@ struct RecordSpace {
   }
   /// The same, for all generations of a group.
   [[nodiscard]] static Buffer first_of(GroupId group) { return RecordSpace{group, Generation()}.first(); }
-  [[nodiscard]] static Buffer behind_all(GroupId group) { return first_of(group.next()); }
+  [[nodiscard]] static Buffer after_all(GroupId group) { return first_of(group.next()); }
 };
 
 }  // namespace quorate::state

@@ -25,7 +25,7 @@ class DamageTest : public testing::TestWithParam<const consensus::Protocol*> {
     }
     ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led(); }));
   }
-  /// Writes until each log begins behind the entries that the engine has.
+  /// Writes until each log begins after the entries that the engine has.
   void write_and_cut_logs() {
     cluster_.options.tail_entries = 1;
     for (std::uint64_t node = 1; node <= 3; ++node) {

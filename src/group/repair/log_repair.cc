@@ -62,7 +62,7 @@ bool is_configuration(const LogEntry& entry) {
 
 /// Lets the log begin after the last index that the records contain. Returns nothing if the membership there is
 /// unreadable.
-bool begin_behind(RecoveredGroup& group, LogIndex applied) {
+bool begin_after(RecoveredGroup& group, LogIndex applied) {
   while (!group.entries.empty() && group.entries.front().id.index <= applied) {
     const LogEntry& entry = group.entries.front();
     if (is_configuration(entry)) {
@@ -95,7 +95,7 @@ bool lacks_executed(const RecoveredGroup& group, LogIndex applied) {
 void log_repair_around_payloads(RecoveredGroup& group, LogIndex applied, LogRepair& result) {
   const EntryId end = end_of(group);
   if (group.unreadable.front() <= applied) {
-    if (!begin_behind(group, applied)) {
+    if (!begin_after(group, applied)) {
       result.blank = true;
       result.loss = worse_of(result.loss, {.kind = Loss::Kind::tail, .end = end});
       return;
@@ -159,6 +159,6 @@ void begin_blank(RecoveredGroup& group, LogRepair& repair_log, Generation unused
                     note_of(repair_log.loss)};
 }
 
-std::vector<LogOp> loss_made_good() { return {note_of({})}; }
+std::vector<LogOp> loss_repaired_frame() { return {note_of({})}; }
 
 }  // namespace quorate::group

@@ -2,7 +2,7 @@
 // Decides what a replica may start with when its node's log or records are damaged, and which loss it must remember.
 //
 //  what is damaged                                    what the replica starts with
-//  payloads that the records contain already     ->  the log begins behind them; nothing is lost
+//  payloads that the records contain already     ->  the log begins after them; nothing is lost
 //  a later payload                               ->  the log ends before it: Loss::tail
 //  the group's state may have been replaced      ->  Loss::promises
 //  frames that may belong to the group           ->  an empty replica in a new generation: Loss::promises
@@ -36,6 +36,6 @@ struct LogRepair {
 void begin_blank(storage::RecoveredGroup& group, LogRepair& repair_log, Generation unused);
 
 /// The frame that records the end of a loss.
-[[nodiscard]] std::vector<storage::LogOp> loss_made_good();
+[[nodiscard]] std::vector<storage::LogOp> loss_repaired_frame();
 
 }  // namespace quorate::group

@@ -151,7 +151,7 @@ TEST(LogRepair, AnUnreadableRecordOfALossCountsAsTheGreatestLoss) {
   group.cells.emplace_back(Buffer(), Buffer::copy_of("?"));
   EXPECT_EQ(repair_log(group, LogIndex(12), false).loss.kind, Loss::Kind::promises);
   RecoveredGroup repaired = some_log();
-  repaired.cells.emplace_back(Buffer(), loss_made_good().front().blob);
+  repaired.cells.emplace_back(Buffer(), loss_repaired_frame().front().blob);
   EXPECT_EQ(repair_log(repaired, LogIndex(12), false).loss, Loss());
 }
 

@@ -181,7 +181,7 @@ void PayloadRepair::end_needless() {
     }
   }
   const auto is_given_up = [this](const Gap& gap) {
-    return gap.missing > 0 && gap.needless_since && node_.clock.now() - *gap.needless_since >= intervals_.patience;
+    return gap.missing > 0 && gap.needless_since && node_.clock.now() - *gap.needless_since >= intervals_.timeout;
   };
   while (const std::optional<GroupId> group = find_gap(is_given_up)) {
     gaps_.erase(*group);

@@ -6,13 +6,13 @@
 //  PayloadQuestion{entries}         -------->   looks into its log, even if its own replica waits for repair
 //  checks size and checksum         <--------   PayloadAnswer{entry, payload}, one for each that it has
 //  replaces the log up to there     <--------   a snapshot, if it has discarded the entry and no leader may come
-//  gives up after `patience`,       <--------   PayloadNeedless, if it lacks an entry and does not need it
+//  gives up after `timeout`,       <--------   PayloadNeedless, if it lacks an entry and does not need it
 //  if no payload arrives
 //
 // Invariants:
 // 1. A payload is accepted only if it has the size and checksum that the log has recorded.
 // 2. on_repaired() is called when all missing payloads of a group are durable, or a snapshot in their place. The log
-//    keeps its entries behind the snapshot.
+//    keeps its entries after the snapshot.
 // 3. A question is repeated until the payloads are repaired or needless, however long that takes. While no other node
 //    can do without the entry, it may be committed.
 // 4. At most kMostAskedAtOnce answers wait to be sent, over all nodes.
@@ -45,7 +45,7 @@ class PayloadRepairOwner {
   [[nodiscard]] virtual bool must_replace_payload(GroupId group, const EntryId& entry, NodeId asking) const = 0;
   virtual void offer_snapshot(GroupId group, LogIndex at_least, NodeId to) = 0;
   [[nodiscard]] virtual bool receives_snapshot(GroupId group) const = 0;
-  /// All payloads that the group lacked, in the order of its entries. With a `snapshot`, only those behind it.
+  /// All payloads that the group lacked, in the order of its entries. With a `snapshot`, only those after it.
   virtual void on_repaired(GroupId group, std::span<const storage::LogEntry> entries,
                            const std::optional<consensus::SnapshotReceived>& snapshot) = 0;
   virtual void on_needless(GroupId group) = 0;
@@ -55,7 +55,7 @@ class PayloadRepair {
  public:
   struct Intervals {
     Duration ask_every;
-    Duration patience;  ///< after one node has answered PayloadNeedless, wait this long for a payload from others
+    Duration timeout;  ///< after one node has answered PayloadNeedless, wait this long for a payload from others
   };
 
   PayloadRepair(Intervals intervals, NodeParts& node, PayloadRepairOwner& owner)
@@ -79,7 +79,7 @@ class PayloadRepair {
   void on_message(NodeId from, GroupId group, const PayloadRepairMessage& message);
   /// True if the snapshot up to `id` should be received in place of the group's missing payloads.
   [[nodiscard]] bool on_snapshot_offered(GroupId group, EntryId id);
-  /// The snapshot's records are durable. Lets the log begin behind it; false if it is not needed any more.
+  /// The snapshot's records are durable. Lets the log begin after it; false if it is not needed any more.
   [[nodiscard]] bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot);
 
  private:
@@ -93,7 +93,7 @@ class PayloadRepair {
     std::optional<Instant> needless_since;  ///< a node has answered PayloadNeedless, and no payload has come since
     std::optional<consensus::SnapshotReceived> snapshot;  ///< has replaced the first entries
 
-    /// Some payloads are missing, and none behind `index`.
+    /// Some payloads are missing, and none after `index`.
     [[nodiscard]] bool ends_by(LogIndex index) const;
   };
   /// One entry that another node has asked for.

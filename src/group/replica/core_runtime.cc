@@ -46,7 +46,7 @@ void CoreRuntime::begin_input() {
 void CoreRuntime::end_input() {
   finish_input();
   handling_ = false;
-  note_loss_made_good();
+  record_loss_repaired();
 }
 
 void CoreRuntime::handle(const Input& input) {
@@ -133,19 +133,19 @@ void CoreRuntime::write_log_repair() {
 
 /// Written at once, because other damaged nodes may soon rely on this replica. Later frames of the log become durable
 /// after this one. A crash before that leaves the loss recorded, and it is repaired again.
-void CoreRuntime::note_loss_made_good() {
+void CoreRuntime::record_loss_repaired() {
   if (!has_loss_ || stopped_ || core_->status().loss.kind != Loss::Kind::none) {
     return;
   }
   has_loss_ = false;
   write_log_repair();
-  node_.log.append(group_, WriteSeq(0), loss_made_good());
+  node_.log.append(group_, WriteSeq(0), loss_repaired_frame());
   loss_note_ = node_.log.added_frames();
 }
 
 /// Only when the end of the loss is durable. Until then a crash could bring the loss back, and the old records, in
 /// place or moved aside, would be needed again.
-void CoreRuntime::tell_loss_made_good() {
+void CoreRuntime::report_loss_repaired() {
   if (!loss_note_ || stopped_ || node_.log.durable_frames() < *loss_note_) {
     return;
   }

@@ -69,7 +69,7 @@ class CoreRuntime {
   /// The core has lost data that others must send, or the end of that loss is not durable yet.
   [[nodiscard]] bool has_loss() const { return has_loss_ || loss_note_.has_value(); }
   /// Reports that the loss is repaired, once the log says so durably.
-  void tell_loss_made_good();
+  void report_loss_repaired();
   /// True if the losses that recovery found, if any, are recorded in the log.
   [[nodiscard]] bool has_noted_loss() const { return log_repair_.empty(); }
 
@@ -123,7 +123,7 @@ class CoreRuntime {
   void carry_out_effects();
   void carry_out_ready();
   /// Called when the core's loss is repaired: records that in the log.
-  void note_loss_made_good();
+  void record_loss_repaired();
   void on_timer(std::uint64_t, consensus::TimerKind kind);
   void on_iteration_end(std::uint64_t);
 

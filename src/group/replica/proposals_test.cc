@@ -9,7 +9,7 @@ using Outcome = consensus::Dropped::Outcome;
 
 class ProposalsTest : public ::testing::Test {
  protected:
-  /// Proposed in term 2, and appended at `first` and behind it.
+  /// Proposed in term 2, and appended at `first` and after it.
   void append(std::uint64_t first, std::uint64_t count) {
     for (std::uint64_t i = 0; i < count; ++i) {
       proposals_.add(RequestId(first + i), Buffer::copy_of("command"), NodeId());

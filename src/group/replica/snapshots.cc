@@ -150,7 +150,7 @@ bool ReplicaRuntime::adopts(const SnapshotReceived& snapshot) {
   return !adopting_.is_none();
 }
 
-/// The frame is durable already, and the new core begins behind the snapshot. So it does not report the membership.
+/// The frame is durable already, and the new core begins after the snapshot. So it does not report the membership.
 void ReplicaRuntime::adopt_before_start() {
   adopt(discarded_);
   receiver_.on_adopted_durable();

@@ -31,8 +31,8 @@ void WriteThrottle::on_discarded(LogIndex index) {
 }
 
 std::uint64_t WriteThrottle::total_at(LogIndex index) const {
-  const auto behind = std::ranges::upper_bound(marks_, index, {}, &Mark::index);
-  return behind == marks_.begin() ? base_ : std::prev(behind)->total;
+  const auto after = std::ranges::upper_bound(marks_, index, {}, &Mark::index);
+  return after == marks_.begin() ? base_ : std::prev(after)->total;
 }
 
 bool WriteThrottle::must_wait(Instant now, std::span<const Follower> followers) {
@@ -59,7 +59,7 @@ bool WriteThrottle::holds_up(Instant now, const Follower& follower, std::uint64_
     return lag > limits_.snapshot_bytes;
   }
   Known& known = followers_.try_emplace(follower.node, Known{.taken = taken, .goal = lag, .moved = {}}).first->second;
-  const auto moves = [&] { return known.moved && now - *known.moved <= limits_.patience; };
+  const auto moves = [&] { return known.moved && now - *known.moved <= limits_.stall_timeout; };
   if (taken > known.taken) {
     known.goal = moves() ? known.goal - std::min(known.goal, (taken - known.taken) / 2) : lag;
     known.moved = now;

@@ -2,14 +2,14 @@
 // Slows new writes down while a follower catches up. Otherwise clients that write at full speed could keep it behind
 // forever, and the log that it needs would exceed its limits.
 //
-// A follower's lag is the number of bytes in the log behind its last acknowledged entry. Writes do not wait while the
+// A follower's lag is the number of bytes in the log after its last acknowledged entry. Writes do not wait while the
 // lag is at most `near_bytes`, which is more than is normally in flight. Above it, new writes get half the rate at
 // which the follower takes entries, so its lag falls. If the follower receives a snapshot, new writes wait once the log
-// behind the snapshot reaches `snapshot_bytes`.
+// after the snapshot reaches `snapshot_bytes`.
 //
 // Invariants:
 // 1. A write waits here for at most `longest_wait`.
-// 2. A follower that takes nothing for `patience` delays no writes until it makes progress again.
+// 2. A follower that takes nothing for `stall_timeout` delays no writes until it makes progress again.
 // Owned by the replica's runtime, on the node's loop; reads no clock. Used only by a leader.
 
 #include <cstddef>
@@ -27,7 +27,7 @@ namespace quorate::group {
 struct WriteThrottleLimits {
   std::uint64_t near_bytes = 96U << 20;
   std::uint64_t snapshot_bytes = 1ULL << 30;
-  Duration patience = std::chrono::milliseconds(500);
+  Duration stall_timeout = std::chrono::milliseconds(500);
   Duration longest_wait = std::chrono::seconds(1);
 };
 

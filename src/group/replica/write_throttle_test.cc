@@ -39,7 +39,7 @@ class WriteThrottleTest : public testing::Test {
   }
   [[nodiscard]] std::uint64_t lag() const { return 10 * (last_.value() - taken_.value()); }
 
-  WriteThrottleLimits limits_{.near_bytes = 1000, .snapshot_bytes = 5000, .patience = 50ms, .longest_wait = 100ms};
+  WriteThrottleLimits limits_{.near_bytes = 1000, .snapshot_bytes = 5000, .stall_timeout = 50ms, .longest_wait = 100ms};
   WriteThrottle throttle_{limits_};
   Instant now_{1s};
   LogIndex last_;

@@ -254,9 +254,9 @@ Status SnapshotReceiver::drop_others() {
 }
 
 Generation highest_generation(env::RecordStore& records, GroupId group, Generation least) {
-  const Buffer behind_all = RecordSpace::behind_all(group);
+  const Buffer after_all = RecordSpace::after_all(group);
   while (true) {
-    const auto cursor = records.scan(RecordSpace{group, least}.behind().view(), behind_all.view());
+    const auto cursor = records.scan(RecordSpace{group, least}.behind().view(), after_all.view());
     const std::optional<Generation> next = cursor->valid() ? RecordSpace::generation_of(cursor->key()) : std::nullopt;
     if (!next) {
       return least;
@@ -269,7 +269,7 @@ Status drop_other_generations(env::RecordStore& records, GroupId group, Generati
   const RecordSpace space{group, present};
   env::RecordBatch batch;
   const std::pair<Buffer, Buffer> others[] = {{RecordSpace::first_of(group), space.first()},
-                                              {space.behind(), RecordSpace::behind_all(group)}};
+                                              {space.behind(), RecordSpace::after_all(group)}};
   for (const auto& [from, to] : others) {
     const auto cursor = records.scan(from.view(), to.view());
     if (cursor->valid()) {

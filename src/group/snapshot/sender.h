@@ -7,7 +7,7 @@
 // 1. At most a window of a session's chunks is in memory, and no chunk is sent before the receiver asks for it.
 // 2. Each session that the core asked for ends once, delivered or not. A session that a newer view replaces ends
 //    without a report.
-// 3. The log keeps all entries behind a snapshot that is being sent: see oldest().
+// 3. The log keeps all entries after a snapshot that is being sent: see oldest().
 // Owned by the replica's runtime, on the node's loop.
 
 #include <deque>
@@ -46,7 +46,7 @@ class SnapshotSender {
   void cancel_all();
   void stop();
 
-  /// The log must keep everything behind this index, because a receiver continues there. None if nothing is being sent.
+  /// The log must keep all entries after this index, because a receiver continues there. None if nothing is being sent.
   [[nodiscard]] std::optional<LogIndex> oldest() const;
   /// The last entry in the snapshot that `node` is being sent; none if it is being sent none.
   [[nodiscard]] std::optional<LogIndex> index_for(NodeId node) const;

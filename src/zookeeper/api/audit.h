@@ -22,7 +22,7 @@ struct AuditEvent {
   bool has_failed = false;
 };
 
-/// The changes that a request has made. `request` and `answer` are as on the wire, behind their headers. Reads change
+/// The changes that a request has made. `request` and `answer` are as on the wire, after their headers. Reads change
 /// nothing.
 [[nodiscard]] std::vector<AuditEvent> audit_events(std::int32_t operation, ByteView request, znode::ErrorCode error,
                                                    ByteView answer);

@@ -162,7 +162,7 @@ bool Connection::must_wait_for_answers() const {
 bool Connection::takes_answers() const { return long_answers_.empty() && unsent_bytes() < kMaxUnsentBytesToRead; }
 
 void Connection::update_reading() {
-  // A client such as `nc` closes its half behind a four-letter word. To read that end would cut a long text off.
+  // A client such as `nc` closes its half after a four-letter word. To read that end would cut a long text off.
   const bool awaits_text = state_ == State::listing || long_text_bytes_ > 0;
   const bool reads = !awaits_text && (state_ == State::closing || input_.held_bytes() == 0 || may_read());
   if (reads != std::exchange(is_reading_, reads)) {
@@ -347,7 +347,7 @@ void Connection::on_connected(const service::ZnodeSession& session) {
   session_ = session.id;
   timeout_ms_ = session.timeout_ms;
   last_ = {.operation = kConnectOperation, .xid = 0, .at = front_end_.clock_.now()};
-  write_connect_response(session);  // the flush that it requests reads what waits behind the ConnectRequest
+  write_connect_response(session);  // the flush that it requests reads what follows the ConnectRequest
 }
 
 void Connection::on_answer(const service::ZnodeAnswer& answer) {
@@ -610,7 +610,7 @@ void Connection::reset_counters() {
 }
 
 ConnectionReport Connection::report() const {
-  const Duration patience = session_ == 0 ? front_end_.config_.time_to_connect : std::chrono::milliseconds(timeout_ms_);
+  const Duration timeout = session_ == 0 ? front_end_.config_.time_to_connect : std::chrono::milliseconds(timeout_ms_);
   return {.number = number_,
           .remote = std::string(output_.remote()),
           .traffic = traffic_,
@@ -621,7 +621,7 @@ ConnectionReport Connection::report() const {
           .timeout_ms = timeout_ms_,
           .established = established_,
           .last = last_,
-          .remaining = std::max(Duration(), last_heard_ + patience - front_end_.clock_.now())};
+          .remaining = std::max(Duration(), last_heard_ + timeout - front_end_.clock_.now())};
 }
 
 }  // namespace quorate::zookeeper

@@ -5,14 +5,14 @@
 //     +--four-letter word (some through `listing`) or a mistake-------^
 //
 // Invariants:
-//   1. Nothing is submitted before the session is open. Requests that a client sends right behind its ConnectRequest
+//   1. Nothing is submitted before the session is open. Requests that a client sends right after its ConnectRequest
 //      wait.
 //   2. Answers and events leave in the order in which the service reports them.
 //   3. Bounded memory: above a limit of requests in progress, of their bytes or of unsent answers, nothing more is read
 //      from the client. TCP's flow control then makes the client wait.
 //   4. A client gets the last answer before the connection closes. Bytes that it sends meanwhile are read and dropped:
 //      if they stayed unread, the kernel would reset the connection, and the answer would be lost.
-//   5. While a request waits in the request throttle, all later ones of this client wait behind it.
+//   5. While a request waits in the request throttle, all later ones of this client wait for it.
 // Owned by its listener, on the loop. connection_authentication.cc has the logins.
 
 #include <cstddef>
@@ -156,7 +156,7 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   Duration throttled_for_{};          ///< how long the requests in input_ have waited for the request throttle
   std::size_t counted_bytes_ = 0;     ///< of FrontEnd::held_bytes_
   std::size_t counted_requests_ = 0;  ///< of FrontEnd::outstanding_requests_
-  codec::JuteWriter small_;           ///< the end of the output, behind `chunks_`
+  codec::JuteWriter small_;           ///< the end of the output, after `chunks_`
   std::vector<Buffer> chunks_;
   std::size_t unwritten_bytes_ = 0;
   LongAnswers long_answers_{output_, front_end_.slices_};  ///< before `chunks_`

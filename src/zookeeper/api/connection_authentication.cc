@@ -106,7 +106,7 @@ void Connection::on_kerberos_step(std::uint64_t /*unused*/, SaslStep step) {
   answer_sasl(xid, step);
 }
 
-/// Before the answers to earlier requests, too. Requests that a client sends right behind its last token wait:
+/// Before the answers to earlier requests, too. Requests that a client sends right after its last token wait:
 /// `kerberos_xid_` stops the reading.
 void Connection::answer_sasl(std::int32_t xid, const SaslStep& step) {
   const FrontEndConfig& config = front_end_.config_;
@@ -140,7 +140,7 @@ bool Connection::has_room_for(const znode::Identity& identity) const {
 }
 
 void Connection::prove(znode::Identity identity) {
-  std::ranges::move(front_end_.identities_behind(std::move(identity)), std::back_inserter(identities_));
+  std::ranges::move(front_end_.identities_of(std::move(identity)), std::back_inserter(identities_));
 }
 
 void Connection::prove_in_session(znode::Identity identity) {

@@ -104,7 +104,7 @@ std::size_t FrontEnd::shed_connections(std::size_t percentage) {
   return closed;
 }
 
-std::vector<znode::Identity> FrontEnd::identities_behind(znode::Identity identity) const {
+std::vector<znode::Identity> FrontEnd::identities_of(znode::Identity identity) const {
   std::vector<znode::Identity> identities;
   if (std::ranges::find(config_.super_users, identity) != config_.super_users.end()) {
     identities.push_back({.scheme = "super", .id = ""});

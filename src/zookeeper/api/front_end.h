@@ -99,7 +99,7 @@ class FrontEnd {
   /// clients choose another server. Returns the number.
   std::size_t shed_connections(std::size_t percentage);
   /// The identities of a client that has proved this one: a super user is also ("super", "").
-  [[nodiscard]] std::vector<znode::Identity> identities_behind(znode::Identity identity) const;
+  [[nodiscard]] std::vector<znode::Identity> identities_of(znode::Identity identity) const;
 
  private:
   friend class Connection;

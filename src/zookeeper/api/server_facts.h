@@ -73,7 +73,7 @@ class ServerFacts {
   [[nodiscard]] virtual Ensemble ensemble() const = 0;
   /// The lines of `conf`.
   [[nodiscard]] virtual std::string settings() const = 0;
-  /// The lines of `envi` behind the version.
+  /// The lines of `envi` after the version.
   [[nodiscard]] virtual std::string environment() const = 0;
   /// Java's system properties that have a meaning here, one a line, without passwords.
   [[nodiscard]] virtual std::string system_properties() const = 0;

@@ -38,8 +38,8 @@ std::vector<std::string> Cleaner::find_ended() const {
   };
   // A container that never had a child may still get one.
   add_if(Tree::kContainer, [&](NodeIndex node, const NodeExtra& extra) {
-    const std::int64_t patience = config_.unused_container_time.count();
-    return extra.created_children > 0 || (patience > 0 && now - tree.nodes().history(node).modified_ms > patience);
+    const std::int64_t unused_ms = config_.unused_container_time.count();
+    return extra.created_children > 0 || (unused_ms > 0 && now - tree.nodes().history(node).modified_ms > unused_ms);
   });
   add_if(Tree::kTimeToLive, [&](NodeIndex node, const NodeExtra& extra) {
     return now - tree.nodes().history(node).modified_ms > (extra.owner & Tree::kMaxTimeToLive);

@@ -1,12 +1,12 @@
 #pragma once
 // The interface for the front end of ZooKeeper's clients: one ZnodeConnection for each TCP connection.
 //
-// The front end checks frames, reads headers and authenticates. A request is its operation and the bytes behind its
-// RequestHeader, unchanged. An answer has the fields of the ReplyHeader and the bytes behind it.
+// The front end checks frames, reads headers and authenticates. A request is its operation and the bytes after its
+// RequestHeader, unchanged. An answer has the fields of the ReplyHeader and the bytes after it.
 //
 // Invariants, for one connection:
 //   1. Answers come in the order of the requests, but a ping may be answered earlier. Each request is executed in that
-//      order: a read sees the writes before it, and not those behind it.
+//      order: a read sees the writes before it, and not those after it.
 //   2. An event is reported before the answer to any read that can show its change, and before the answer to the write
 //      that caused it. Events come in the order of their zxids.
 //   3. After on_closed(), and after close(), nothing is reported.
@@ -102,7 +102,7 @@ class ZnodeConnection {
   /// `body` is what follows the RequestHeader.
   virtual void submit(std::int32_t xid, std::int32_t operation, Buffer body) = 0;
 
-  /// In place of submit(): the request is not executed. It gets this error, behind the answers to earlier requests.
+  /// In place of submit(): the request is not executed. It gets this error, after the answers to earlier requests.
   virtual void refuse(std::int32_t xid, znode::ErrorCode error) = 0;
 
   /// The client sent something that is not submitted, such as an auth packet. submit() does it by itself.

@@ -18,7 +18,7 @@ using znode::Operation;
 
 namespace {
 
-/// More of them let a write behind them wait: see ClientConnection::must_wait().
+/// A write waits if more reads than this are before it: see ClientConnection::must_wait().
 constexpr std::size_t kManyReads = 32;
 // Above this, reads wait until the leader has confirmed the session.
 constexpr std::size_t kManyHeldBytes = 4U << 20;

@@ -7,10 +7,10 @@
 //
 //   get a | set a=1 | get a | set a=2       The second get runs inside the execution of "a=1".
 //
-// Writes wait for an earlier sync. Otherwise a read between the two would see the later write. They also wait behind
-// many reads, and behind a read that waits for a slow client. If a write reaches the leader out of order, it changes
+// Writes wait for an earlier sync. Otherwise a read between the two would see the later write. They also wait for
+// many reads, and for a read that waits for a slow client. If a write reaches the leader out of order, it changes
 // nothing. It is sent again, with all later writes, when the earlier requests are done. Only pings do not wait for a
-// `reconfig`, because that may take longer than the client's patience.
+// `reconfig`, because that may take longer than the client's timeout.
 //
 // Invariants:
 //   1. The invariants of client.h.
@@ -89,7 +89,7 @@ class ClientConnection final : public ZnodeConnection {
     std::shared_ptr<const std::string> identities;  ///< of a write: those of the client when it was checked
 
     [[nodiscard]] bool changes_members() const { return kind == Kind::reconfiguration && !is_done; }
-    /// Nothing behind it may happen before it has ended.
+    /// Nothing after it may happen before it has ended.
     [[nodiscard]] bool holds_back() const { return (kind == Kind::sync && !is_done) || changes_members(); }
   };
   /// An answer or an event that is held back.

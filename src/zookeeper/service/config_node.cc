@@ -17,7 +17,7 @@ constexpr Duration kCompareInterval = std::chrono::milliseconds(300);
 constexpr Duration kFirstInterval = std::chrono::milliseconds(20);  // until the node is complete
 /// Then clients are served with an incomplete node. A member that hangs must not keep them out.
 constexpr Duration kLongestWait = std::chrono::seconds(3);
-constexpr Duration kPatience = std::chrono::seconds(2);
+constexpr Duration kConfigWriteTimeout = std::chrono::seconds(2);
 
 /// A client may have given a server's address to `reconfig`, and that says more than "on all interfaces".
 bool has_same_port(std::string_view known, std::string_view own) {
@@ -144,7 +144,7 @@ void ConfigNode::compare(std::uint64_t) {
   static_cast<void>(
       engine_.write(std::to_underlying(znode::CommandKind::tool),
                     encode(znode::ToolCommand{std::to_underlying(znode::Operation::set_data), body.view()}),
-                    parts_.clock.now() + kPatience, AnswerTo::to<&ConfigNode::on_written>(this)));
+                    parts_.clock.now() + kConfigWriteTimeout, AnswerTo::to<&ConfigNode::on_written>(this)));
 }
 
 void ConfigNode::on_written(std::uint64_t, const Answer& /*answer*/) {

@@ -100,7 +100,7 @@ std::map<std::string, QuotaReport> GroupZnodeService::report_quotas() const {
 
 namespace {
 
-/// The first names behind `after`, sorted. A node may have a million children, so they are not all copied.
+/// The first names that follow `after`, sorted. A node may have a million children, so they are not all copied.
 std::vector<std::string> first_children(const znode::Tree& tree, znode::NodeIndex node, ByteView after,
                                         std::size_t most) {
   std::vector<ByteView> names;

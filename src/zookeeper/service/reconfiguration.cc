@@ -12,7 +12,7 @@ namespace {
 
 using znode::ErrorCode;
 
-constexpr Duration kReconfigurationPatience = std::chrono::seconds(20);
+constexpr Duration kReconfigurationTimeout = std::chrono::seconds(20);
 constexpr Duration kRetryInterval = std::chrono::milliseconds(100);
 /// Members that have just started count as steady after some seconds.
 constexpr Duration kTimeToGetSteady = std::chrono::seconds(8);
@@ -53,7 +53,7 @@ void Reconfiguration::shut_down() {
 }
 
 void Reconfiguration::begin() {
-  deadline_ = parts_.clock.now() + kReconfigurationPatience;
+  deadline_ = parts_.clock.now() + kReconfigurationTimeout;
   has_changed_ = false;
   static_cast<void>(
       engine_.barrier_read(RequestEngine::ReadFrom::newest, deadline_, AnswerTo::to<&Reconfiguration::on_fresh>(this)));
@@ -84,7 +84,7 @@ void Reconfiguration::consider(std::uint64_t) {
   const ErrorCode error = check(waiting_.front());
   const bool lacks_server = error == ErrorCode::ok ? replaces_lost_server() : error == ErrorCode::new_config_no_quorum;
   const Instant now = parts_.clock.now();
-  if (lacks_server && now < deadline_ - kReconfigurationPatience + kTimeToConnect) {
+  if (lacks_server && now < deadline_ - kReconfigurationTimeout + kTimeToConnect) {
     timer_ = parts_.loop.arm(now + kRetryInterval, Callback<>::to<&Reconfiguration::consider>(this));
     return;
   }
@@ -181,7 +181,7 @@ void Reconfiguration::on_changed(std::uint64_t, const Answer& answer) {
   const Instant now = parts_.clock.now();
   const bool may_be_too_early =
       answer.outcome == Outcome::unhealthy_cluster || answer.outcome == Outcome::not_enough_started;
-  if (may_be_too_early && now < deadline_ - kReconfigurationPatience + kTimeToGetSteady) {
+  if (may_be_too_early && now < deadline_ - kReconfigurationTimeout + kTimeToGetSteady) {
     // As long as nothing has changed, the plan may: a server that was not connected may be there now.
     timer_ =
         parts_.loop.arm(now + kRetryInterval, has_changed_ ? Callback<>::to<&Reconfiguration::continue_changes>(this)

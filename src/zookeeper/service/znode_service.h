@@ -73,7 +73,7 @@ class ZnodeService : public ReplicatedService {
   [[nodiscard]] virtual ZnodeListSlice list_watches(ZnodeListPlace& place) const = 0;
   /// The same for the ephemeral nodes of all sessions.
   [[nodiscard]] virtual ZnodeListSlice list_ephemerals(ZnodeListPlace& place) const = 0;
-  /// The part of a node that every client may read, whatever its address, with the first `most` children behind the
+  /// The part of a node that every client may read, whatever its address, with the first `most` children after the
   /// name `after`. Nothing if a change is half executed: then ask again.
   [[nodiscard]] virtual std::optional<ZnodeNodeReport> report_node(ByteView path, ByteView after,
                                                                    std::size_t most) const = 0;

@@ -1,5 +1,5 @@
 #pragma once
-// The commands of the znode store, behind the header of group/machine/command.h. docs/internals/formats/znode.md
+// The commands of the znode store, after the header of group/machine/command.h. docs/internals/formats/znode.md
 // describes the bytes.
 //
 // Views point into the decoded bytes. Values.
@@ -84,6 +84,7 @@ struct ExpireCommand {
   std::uint64_t attachment = 0;  ///< a later one means that the client has come back
 };
 
+/// A request without a client session, from ReplicatedService::execute() or read(). Access lists do not apply.
 struct ToolCommand {
   std::int32_t operation = 0;
   ByteView body;

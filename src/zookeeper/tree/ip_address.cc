@@ -63,12 +63,12 @@ std::vector<std::uint8_t> parse(ByteView text) {
     return {};
   }
   if (gap != ByteView::npos) {
-    std::vector<std::uint8_t> behind;
-    if (!append_groups(text.substr(gap + 2), behind) || bytes.size() + behind.size() >= kBytes) {
+    std::vector<std::uint8_t> after;
+    if (!append_groups(text.substr(gap + 2), after) || bytes.size() + after.size() >= kBytes) {
       return {};
     }
-    bytes.resize(kBytes - behind.size());
-    bytes.insert(bytes.end(), behind.begin(), behind.end());
+    bytes.resize(kBytes - after.size());
+    bytes.insert(bytes.end(), after.begin(), after.end());
   }
   return bytes.size() == kBytes ? bytes : std::vector<std::uint8_t>();
 }

@@ -15,7 +15,7 @@
 
 namespace quorate::znode {
 
-/// The fields of a list request behind its path and its watch.
+/// The fields of a list request after its path and its watch.
 struct KeeperList {
   enum class Filter : std::uint8_t { all = 0, persistent = 1, ephemeral = 2 };
   Filter filter = Filter::all;

@@ -11,7 +11,7 @@ namespace quorate::znode {
 
 /// The part before the last '/': "" for a child of the root.
 [[nodiscard]] ByteView parent_of(ByteView path);
-/// The part behind the last '/'.
+/// The part after the last '/'.
 [[nodiscard]] ByteView name_of(ByteView path);
 
 /// True if a node may have this path. ZooKeeper's rule for characters is about UTF-16 units, so there are none above

@@ -55,7 +55,7 @@ enum class Operation : std::int32_t {
 
 enum class ErrorCode : std::int32_t {
   ok = 0,
-  runtime_inconsistency = -2,  ///< of the operations in a multi behind the failed one
+  runtime_inconsistency = -2,  ///< of the operations in a multi after the failed one
   marshalling_error = -5,
   unimplemented = -6,
   bad_arguments = -8,

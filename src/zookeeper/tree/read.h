@@ -49,7 +49,7 @@ struct Gap {
 
 struct ReadResult {
   ErrorCode error = ErrorCode::ok;
-  std::string body{};  ///< as on the wire, behind the header
+  std::string body{};  ///< as on the wire, after the header
   ByteView path{};     ///< in the request
   bool wants_watch = false;
   std::uint64_t visited = 0;                ///< nodes that were looked at and are not in the body

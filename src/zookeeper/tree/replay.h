@@ -26,7 +26,7 @@ struct Transaction {
   ByteView body;          ///< points into the decoded bytes
 };
 
-/// ZooKeeper's digest of the whole tree behind a transaction.
+/// ZooKeeper's digest of the whole tree after a transaction.
 struct LoggedDigest {
   std::int32_t version = 0;
   std::int64_t value = 0;

@@ -82,7 +82,7 @@ void Store::begin(const Buffer& bytes, const EntryId& id) {
     case CommandKind::write: write_one(*command, id); break;
     case CommandKind::write_batch: begin_batch(bytes, *command, id); break;
     case CommandKind::expire: expire(*command, id); break;
-    case CommandKind::tool: use_tool(*command, id); break;
+    case CommandKind::tool: execute_tool_command(*command, id); break;
     case CommandKind::next_version_mark: count_mark(*command, id); break;
   }
 }
@@ -203,7 +203,7 @@ void Store::expire(const state::Command& command, const EntryId& id) {
   report_reply(command.header.request, {.zxid = live_->zxid});
 }
 
-void Store::use_tool(const state::Command& command, const EntryId& id) {
+void Store::execute_tool_command(const state::Command& command, const EntryId& id) {
   Reply reply{.error = ErrorCode::marshalling_error, .zxid = live_->zxid};
   if (const std::optional<ToolCommand> request = decode_tool(command.request)) {
     reply = change(static_cast<Operation>(request->operation), request->body, Caller({}, true), 0, command.header, id);

@@ -5,7 +5,7 @@
 //   1. Zxids rise by one within a term, and over all. The first zxid of a term has the term in its upper half, as in
 //      ZooKeeper. If its lower half is used up, it simply continues: no election is needed.
 //   2. A client's write is executed only if it comes from the connection that its session was connected to last, and
-//      directly behind the write before it. Otherwise it changes nothing and takes no zxid. So the order of a client's
+//      directly after the write before it. Otherwise it changes nothing and takes no zxid. So the order of a client's
 //      writes holds even if they were forwarded to different leaders.
 //   3. Ephemeral nodes are deleted by the entry that ends their session. If there are many, several calls of execute()
 //      delete them. In between, is_readable() is false.
@@ -39,7 +39,7 @@ struct Reply {
   ErrorCode error = ErrorCode::ok;
   std::int64_t zxid = 0;         ///< of the last change
   bool is_out_of_order = false;  ///< an earlier write of the client is missing: nothing was done
-  Buffer body{};                 ///< as on the wire, behind the header
+  Buffer body{};                 ///< as on the wire, after the header
   std::int64_t session = 0;      ///< of a connect command that succeeded
   bool is_last = true;           ///< false: the command is a batch, and further replies follow
 };
@@ -132,7 +132,7 @@ class Store final : public state::StateMachine {
   void continue_batch(const EntryId& id);
   void write(const WriteCommand& request, const state::CommandHeader& header, const EntryId& id);
   void expire(const state::Command& command, const EntryId& id);
-  void use_tool(const state::Command& command, const EntryId& id);
+  void execute_tool_command(const state::Command& command, const EntryId& id);
   void count_mark(const state::Command& command, const EntryId& id);
   /// Changes the tree, and returns the reply.
   [[nodiscard]] Reply change(Operation operation, ByteView body, const Caller& caller, std::int64_t session,
@@ -149,7 +149,7 @@ class Store final : public state::StateMachine {
   /// To the observer, and to unsaved_.
   void report_changes(std::int64_t zxid);
   void end_step();
-  /// So that no step keeps the loop busy for long. Called behind each entry.
+  /// So that no step keeps the loop busy for long. Called after each entry.
   void end_full_step();
 
   const GroupId group_;

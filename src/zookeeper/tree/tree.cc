@@ -182,14 +182,14 @@ void Tree::set_access(NodeIndex index, AccessId access) {
   before_change(index);
   Node& node = nodes_.at(index);
   access_.release(std::exchange(node.access, access));
-  NodeExtra& extra = nodes_.change_extra(index);
+  NodeExtra& extra = nodes_.mutable_extra(index);
   extra.access_version = next_version(extra.access_version);
   note(Change::Kind::access_set, index, nodes_.path(index));
 }
 
 void Tree::set_access_version(NodeIndex node, std::int32_t version) {
   before_change(node);
-  nodes_.change_extra(node).access_version = version;
+  nodes_.mutable_extra(node).access_version = version;
 }
 
 void Tree::set_version(NodeIndex node, std::int32_t version) {
@@ -260,7 +260,7 @@ NodeIndex Tree::link(NodeIndex parent, ByteView path, const NodeImage& image, st
   const NodeIndex index = nodes_.add(parent, name_of(path), history_of(image), data);
   nodes_.at(index).access = image.access;
   if (image.access_version != 0) {
-    nodes_.change_extra(index).access_version = image.access_version;
+    nodes_.mutable_extra(index).access_version = image.access_version;
   }
   if (image.owner != 0) {
     own(index, image.owner);
@@ -295,18 +295,18 @@ void Tree::unlink(NodeIndex node, ByteView path) {
 
 void Tree::set_children(NodeIndex node, const ChildrenImage& children) {
   before_change(node);
-  NodeExtra& extra = nodes_.change_extra(node);
+  NodeExtra& extra = nodes_.mutable_extra(node);
   extra.children_zxid = children.zxid;
   extra.created_children = children.created;
 }
 
 void Tree::own(NodeIndex node, std::int64_t owner) {
-  NodeExtra& extra = nodes_.change_extra(node);
+  NodeExtra& extra = nodes_.mutable_extra(node);
   NodeIndex& first = owned_[list_of(owner)];
   extra.owner = owner;
   extra.next_owned = first;
   if (first != kNoNode) {
-    nodes_.change_extra(first).previous_owned = node;
+    nodes_.mutable_extra(first).previous_owned = node;
   }
   first = node;
   ephemerals_ += is_session(owner) ? 1 : 0;
@@ -315,10 +315,10 @@ void Tree::own(NodeIndex node, std::int64_t owner) {
 void Tree::disown(NodeIndex node) {
   const NodeExtra extra = nodes_.extra(node);
   if (extra.next_owned != kNoNode) {
-    nodes_.change_extra(extra.next_owned).previous_owned = extra.previous_owned;
+    nodes_.mutable_extra(extra.next_owned).previous_owned = extra.previous_owned;
   }
   if (extra.previous_owned != kNoNode) {
-    nodes_.change_extra(extra.previous_owned).next_owned = extra.next_owned;
+    nodes_.mutable_extra(extra.previous_owned).next_owned = extra.next_owned;
   } else if (extra.next_owned != kNoNode) {
     owned_[list_of(extra.owner)] = extra.next_owned;
   } else {
@@ -424,7 +424,7 @@ bool Tree::restore(ByteView path, const NodeImage& image) {
   }
   // One of the nodes that always exist.
   access_.release(std::exchange(nodes_.at(node).access, image.access));
-  nodes_.change_extra(node).access_version = image.access_version;
+  nodes_.mutable_extra(node).access_version = image.access_version;
   nodes_.change(node, history_of(image), image.data);
   return true;
 }

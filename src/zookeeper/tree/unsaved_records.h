@@ -5,7 +5,7 @@
 // records are made for many entries at once.
 //
 // Invariants:
-//   1. A step has the records of all changes up to its entry, as they were behind that entry.
+//   1. A step has the records of all changes up to its entry, as they were after that entry.
 //   2. The engine gets whole steps, in their order.
 // Owned by the store.
 
@@ -38,7 +38,7 @@ class UnsavedRecords {
   /// Ends a step at `state`: makes the records of everything that was noted.
   void end_step(const StateRecord& state, const Tree& tree, const Sessions& sessions, state::RecordSpace space);
   [[nodiscard]] bool has_step() const { return !steps_.empty(); }
-  /// Moves the first step to `batch`, if its entry is not behind `durable`. Returns the state at its end.
+  /// Moves the first step to `batch`, if its entry is not after `durable`. Returns the state at its end.
   [[nodiscard]] std::optional<StateRecord> take_step(LogIndex durable, env::RecordBatch& batch);
 
  private:

@@ -27,8 +27,8 @@ struct WriteContext {
   bool wants_result = true;  ///< false: nobody waits here for the body
 };
 
-/// `body`: the client's request behind its header. A write that fails changes nothing. `result` must be empty. It gets
-/// the answer as on the wire, behind the header, and stays empty if there is an error.
+/// `body`: the client's request after its header. A write that fails changes nothing. `result` must be empty. It gets
+/// the answer as on the wire, after the header, and stays empty if there is an error.
 [[nodiscard]] ErrorCode execute_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context,
                                       codec::JuteWriter& result);
 

@@ -83,7 +83,7 @@ std::optional<std::vector<znode::Identity>> AdminServer::identities_of(const rpc
   const std::string_view proof = request.header("authorization");
   std::optional<znode::Identity> user =
       proof.starts_with(kScheme) ? identity_of("digest", proof.substr(kScheme.size()), {}) : std::nullopt;
-  return user ? std::optional(front_end_.identities_behind(std::move(*user))) : std::nullopt;
+  return user ? std::optional(front_end_.identities_of(std::move(*user))) : std::nullopt;
 }
 
 // The order of the checks, their codes and texts are ZooKeeper's.

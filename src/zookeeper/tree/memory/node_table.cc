@@ -35,7 +35,7 @@ std::optional<ByteView> take_data(const char*& at) {
   return size == 0 ? std::nullopt : std::optional(ByteView(std::exchange(at, at + size - 1), size - 1));
 }
 
-/// Returns the address behind them. A name, or unchanged data, may be at that place already.
+/// Returns the address after them. A name, or unchanged data, may be at that place already.
 char* put_bytes(char* to, ByteView bytes) {
   if (bytes.data() != to) {
     bytes.copy(to, bytes.size());
@@ -149,7 +149,7 @@ NodeExtra NodeTable::extra(NodeIndex index, const NodeHistory& history) const {
   return node.extra == 0 ? NodeExtra{.children_zxid = history.created_zxid} : extras_[node.extra];
 }
 
-NodeExtra& NodeTable::change_extra(NodeIndex index) {
+NodeExtra& NodeTable::mutable_extra(NodeIndex index) {
   Node& node = at(index);
   if (node.extra == 0) {
     if (free_extras_.empty()) {
@@ -259,7 +259,7 @@ NodeIndex NodeTable::add(NodeIndex parent, ByteView name, const NodeHistory& his
   }
   const NodeIndex index = free_nodes_.back();
   free_nodes_.pop_back();
-  NodeExtra& above = change_extra(parent);
+  NodeExtra& above = mutable_extra(parent);
   Node& node = at(index);
   node.text = make_text(name, history, data);
   node.parent = parent;
@@ -280,7 +280,7 @@ void NodeTable::remove(NodeIndex index) {
   leave(index);
   data_bytes_ -= data(index).value_or(ByteView()).size();
   Node& node = at(index);
-  NodeExtra& above = change_extra(node.parent);
+  NodeExtra& above = mutable_extra(node.parent);
   (node.previous == kNoNode ? above.first_child : at(node.previous).next) = node.next;
   if (node.next != kNoNode) {
     at(node.next).previous = node.previous;

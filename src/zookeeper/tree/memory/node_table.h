@@ -79,7 +79,7 @@ class NodeTable {
   /// The same, if the caller knows the node's history already.
   [[nodiscard]] NodeExtra extra(NodeIndex index, const NodeHistory& history) const;
   /// Makes the extra part if there is none.
-  [[nodiscard]] NodeExtra& change_extra(NodeIndex index);
+  [[nodiscard]] NodeExtra& mutable_extra(NodeIndex index);
 
   /// False if no node has this index now.
   [[nodiscard]] bool is_used(NodeIndex index) const { return nodes_[index].text != BlockPool::Place(); }

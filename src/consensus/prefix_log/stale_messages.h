@@ -8,9 +8,10 @@
 namespace quorate::consensus {
 
 /// These are answers of an old term, and answers in a term that this replica does not lead and never will. Requests of
-/// an old term are answered, so they do have an effect. `is_vote`: the message answers a candidate.
-template <bool is_vote, class One>
-[[nodiscard]] bool is_deaf_to(const CoreStatus& replica, const One& message) {
+/// an old term are answered, so they do have an effect. `Vote`: the answer to a candidate.
+template <class Vote, class One>
+[[nodiscard]] bool is_stale(const CoreStatus& replica, const One& message) {
+  constexpr bool is_vote = is_one_of<One, Vote>;
   constexpr bool is_for_leader = is_one_of<One, AppendAccepted, AppendRejected, HeartbeatResponse>;
   constexpr bool is_for_follower = is_one_of<One, CommitNotice, ReadResponse, TimeoutNow>;
   if (message.term < replica.term) {
