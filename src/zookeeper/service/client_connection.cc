@@ -5,13 +5,13 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
+#include "zookeeper/service/connection_parts.h"
 #include "zookeeper/tree/read.h"
 #include "zookeeper/tree/write.h"
 #include "zookeeper/tree/write_request.h"
 
 namespace quorate::service {
 
-using znode::CommandKind;
 using znode::ErrorCode;
 using znode::EventType;
 using znode::Operation;
@@ -27,22 +27,21 @@ constexpr std::size_t kMostHeldBytes = 64U << 20;
 
 }  // namespace
 
-ClientConnection::ClientConnection(ConnectionHost& host, std::uint64_t number, const ZnodeConnect& request,
+ClientConnection::ClientConnection(const ConnectionParts& node, std::uint64_t number, const ZnodeConnect& request,
                                    std::string password, const std::vector<znode::Identity>& identities,
                                    ZnodeClient& client)
-    : host_(host),
+    : node_(node),
       number_(number),
       client_(&client),
       identities_(std::make_shared<const std::string>(znode::Caller::encode(identities))),
       password_(std::move(password)),
       last_zxid_seen_(request.last_zxid_seen) {
   const auto wanted = std::chrono::milliseconds(request.timeout_ms);
-  timeout_ = std::clamp(wanted, host.config().min_session_timeout, host.config().max_session_timeout);
-  heard_ = asked_ = confirmed_ = host.now();
-  connecting_ = host_.write(number_, CommandKind::connect,
-                            encode(znode::ConnectCommand{.session = request.session,
-                                                         .timeout_ms = static_cast<std::int32_t>(timeout_.count()),
-                                                         .password = password_}));
+  timeout_ = std::clamp(wanted, node.tree.config().min_session_timeout, node.tree.config().max_session_timeout);
+  heard_ = asked_ = confirmed_ = node.tree.now();
+  connecting_ = node_.writes.connect(
+      number_,
+      {.session = request.session, .timeout_ms = static_cast<std::int32_t>(timeout_.count()), .password = password_});
 }
 
 void ClientConnection::on_connected(const znode::Reply& reply) {
@@ -50,13 +49,16 @@ void ClientConnection::on_connected(const znode::Reply& reply) {
     end(ZnodeClosed::session_expired);
     return;
   }
-  session_ = reply.session;  // first, so that the service forgets this connection of the session if it ends below
-  if (last_zxid_seen_ > host_.store().zxid()) {
+  session_ = reply.session;
+  node_.table.set_session(number_, session_);
+  if (last_zxid_seen_ > node_.tree.store().zxid()) {
     end(ZnodeClosed::behind);
     return;
   }
-  attachment_ = host_.store().find_session(session_)->attachment;
-  if (host_.may_welcome(number_)) {
+  attachment_ = node_.tree.store().find_session(session_)->attachment;
+  if (node_.config_node.must_client_wait()) {
+    node_.table.welcome_later(number_);
+  } else {
     welcome();
   }
 }
@@ -81,9 +83,10 @@ ClientConnection::Kind ClientConnection::kind_of(std::int32_t operation) const {
     return Kind::write;
   }
   if (operation == std::to_underlying(Operation::reconfigure)) {
-    return host_.config().members != nullptr ? Kind::reconfiguration : Kind::write;  // refused, but it takes a zxid
+    return node_.tree.config().members != nullptr ? Kind::reconfiguration
+                                                  : Kind::write;  // refused, but it takes a zxid
   }
-  const bool is_linearizable = host_.config().linearizable_reads && znode::is_read(operation);
+  const bool is_linearizable = node_.tree.config().linearizable_reads && znode::is_read(operation);
   return is_linearizable || operation == std::to_underlying(Operation::sync) ? Kind::sync : Kind::local;
 }
 
@@ -93,12 +96,13 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
   }
   QUORATE_ASSERT(session_ != 0, "requests come after on_connected()", number_);
   touch();
-  if (operation == std::to_underlying(Operation::ping) && std::ranges::any_of(operations_, &Pending::changes_members)) {
-    answer(xid, host_.store().zxid(), ErrorCode::ok);  // otherwise the client would give the connection up
+  if (operation == std::to_underlying(Operation::ping) &&
+      std::ranges::any_of(operations_, &ClientRequest::changes_members)) {
+    answer(xid, node_.tree.store().zxid(), ErrorCode::ok);  // otherwise the client would give the connection up
     return;
   }
   operations_.push_back({.xid = xid, .operation = operation, .kind = kind_of(operation), .body = std::move(body)});
-  Pending& request = operations_.back();
+  ClientRequest& request = operations_.back();
   if (request.kind == Kind::write &&
       has_refused_access(static_cast<Operation>(operation), request.body.view(), znode::Caller(*identities_))) {
     request.kind = Kind::local;
@@ -115,10 +119,13 @@ void ClientConnection::submit(std::int32_t xid, std::int32_t operation, Buffer b
       send(request);
     }
   } else if (request.kind == Kind::sync) {
-    request.ticket = host_.sync(number_);
+    using enum RequestEngine::ReadFrom;
+    request.ticket = node_.tree.engine().barrier_read(
+        QUORATE_INJECTED_BUG(znode_sync_without_leader) ? here : newest, Instant::max(),
+        node_.table.callback<&ClientConnection::on_synced, const Answer&>(number_));
     ++syncs_;
   } else if (request.kind == Kind::reconfiguration) {
-    host_.reconfigure(number_, *identities_, request.body);
+    node_.reconfiguration.ask(number_, *identities_, request.body);
     ++syncs_;
   }
   run();
@@ -130,6 +137,28 @@ void ClientConnection::refuse(std::int32_t xid, ErrorCode error) {
     operations_.push_back({.xid = xid, .kind = Kind::local, .error = error});
     run();
   }
+}
+
+void ClientConnection::send(ClientRequest& write) {
+  --unsent_;
+  count_in_log(1);
+  write.ticket = kCollected;
+  collected_.push_back(&write);
+  if (!node_.writes.allows_batches() || collected_.size() == ClientWrites::kMostBatchWrites) {
+    send_collected();
+  } else if (collected_.size() == 1) {
+    node_.tree.parts().loop.defer(node_.table.callback<&ClientConnection::send_collected>(number_));
+  }
+}
+
+void ClientConnection::count_in_log(std::int64_t more) {
+  in_log_ += static_cast<std::size_t>(more);
+  node_.writes.count(more);
+}
+
+void ClientConnection::send_collected() {
+  node_.writes.send({.connection = number_, .session = session_, .attachment = attachment_}, collected_);
+  collected_.clear();
 }
 
 void ClientConnection::send_waiting() {
@@ -147,8 +176,7 @@ void ClientConnection::send_waiting() {
 
 /// Only if no write is in the log: what is read before that write must not show it.
 bool ClientConnection::must_wait() {
-  return in_log_ == 0 &&
-         (held_bytes_ > kManyHeldBytes || !client_->takes_answers() || !host_.has_time_to_read(number_));
+  return in_log_ == 0 && (held_bytes_ > kManyHeldBytes || !client_->takes_answers() || !node_.reads.has_time(number_));
 }
 
 void ClientConnection::run() {
@@ -156,15 +184,15 @@ void ClientConnection::run() {
     return;  // a client's callback has submitted a request
   }
   while (client_ != nullptr && !operations_.empty()) {
-    const Pending& first = operations_.front();
-    if (first.kind == Kind::write || first.holds_back() || !host_.may_read(number_)) {
+    const ClientRequest& first = operations_.front();
+    if (first.kind == Kind::write || first.holds_back() || !node_.reads.may_read(number_)) {
       break;
     }
     is_waiting_ = must_wait();
     if (is_waiting_) {
       break;
     }
-    const Pending request = std::move(operations_.front());
+    const ClientRequest request = std::move(operations_.front());
     operations_.pop_front();
     execute(request);
   }
@@ -174,13 +202,19 @@ void ClientConnection::run() {
   }
 }
 
-void ClientConnection::on_executed(Ticket ticket, znode::Reply reply) {
+void ClientConnection::on_write_done(std::optional<Executed> executed) {
+  if (!executed) {
+    end(ZnodeClosed::unavailable);
+    return;
+  }
+  const Ticket ticket = executed->ticket;
+  znode::Reply& reply = executed->reply;
   if (ticket == connecting_) {
     connecting_ = 0;
     on_connected(reply);
     return;
   }
-  const auto request = std::ranges::find(operations_, ticket, &Pending::ticket);
+  const auto request = std::ranges::find(operations_, ticket, &ClientRequest::ticket);
   QUORATE_ASSERT(request != operations_.end(), "only writes that wait are reported", ticket);
   if (reply.is_out_of_order) {
     request->ticket = 0;
@@ -192,17 +226,13 @@ void ClientConnection::on_executed(Ticket ticket, znode::Reply reply) {
     end(reply.error == ErrorCode::session_expired ? ZnodeClosed::session_expired : ZnodeClosed::session_moved);
     return;
   }
-  if (request != operations_.begin() && host_.has_failed(operations_.front().ticket)) {
-    end(ZnodeClosed::unavailable);  // an earlier write has just timed out, so its result was not reported
-    return;
-  }
   QUORATE_ASSERT(request == operations_.begin(), "a client's writes are executed in their order", ticket);
-  const Pending done = std::move(operations_.front());
+  const ClientRequest done = std::move(operations_.front());
   operations_.pop_front();
   count_in_log(-1);
   const bool ends_session = done.operation == std::to_underlying(Operation::close_session);
   if (ends_session) {
-    confirmed_ = host_.now();  // nothing is held back any more
+    confirmed_ = node_.tree.now();  // nothing is held back any more
     release_held();
   }
   answer(done.xid, reply.zxid, done.error == ErrorCode::ok ? reply.error : done.error, std::move(reply.body));
@@ -212,23 +242,31 @@ void ClientConnection::on_executed(Ticket ticket, znode::Reply reply) {
   run();
 }
 
-void ClientConnection::on_synced() {
+void ClientConnection::on_synced(const Answer& answer) {
+  if (answer.outcome != Outcome::ok) {
+    end(ZnodeClosed::unavailable);
+    return;
+  }
   // Syncs may end in another order. Each that ends proves what the earlier ones wait for, too.
   const auto first = std::ranges::find_if(
-      operations_, [](const Pending& request) { return request.kind == Kind::sync && !request.is_done; });
+      operations_, [](const ClientRequest& request) { return request.kind == Kind::sync && !request.is_done; });
   QUORATE_ASSERT(first != operations_.end(), "each sync ends once", number_);
   first->is_done = true;
   --syncs_;
   run();
 }
 
-void ClientConnection::on_reconfigured(ErrorCode error, Buffer body) {
+void ClientConnection::on_reconfigured(const Reconfiguration::Result& result) {
+  if (!result) {
+    end(ZnodeClosed::unavailable);
+    return;
+  }
   const auto request = std::ranges::find_if(
-      operations_, [](const Pending& one) { return one.kind == Kind::reconfiguration && !one.is_done; });
+      operations_, [](const ClientRequest& one) { return one.kind == Kind::reconfiguration && !one.is_done; });
   QUORATE_ASSERT(request != operations_.end(), "each reconfiguration ends once", number_);
   request->is_done = true;
-  request->error = error;
-  request->body = std::move(body);
+  request->error = result->error;
+  request->body = Buffer::copy_of(result->body);
   --syncs_;
   run();
 }
@@ -239,8 +277,8 @@ bool ClientConnection::is_closing_session() const {
 }
 
 bool ClientConnection::is_full() const {
-  return operations_.size() >= host_.config().max_pending_per_connection || held_bytes_ > kManyHeldBytes ||
-         (!operations_.empty() && host_.is_busy());
+  return operations_.size() >= node_.tree.config().max_pending_per_connection || held_bytes_ > kManyHeldBytes ||
+         (!operations_.empty() && node_.writes.is_busy());
 }
 
 // ---- to the client --------------------------------------------------------------------------------------------
@@ -263,8 +301,8 @@ void ClientConnection::answer(std::int32_t xid, std::int64_t zxid, ErrorCode err
 }
 
 void ClientConnection::on_event(EventType type, std::int64_t zxid, ByteView path, znode::AccessId access) {
-  const znode::Caller caller(*identities_, host_.config().skips_acl);
-  if (caller.may(znode::Permission::read, access, host_.store().tree().access())) {
+  const znode::Caller caller(*identities_, node_.tree.config().skips_acl);
+  if (caller.may(znode::Permission::read, access, node_.tree.store().tree().access())) {
     report(type, zxid, path);
   }
 }
@@ -315,15 +353,15 @@ void ClientConnection::release_held() {
 // ---- the session's time ---------------------------------------------------------------------------------------
 
 bool ClientConnection::is_confirmed() const {
-  return host_.now() - confirmed_ <= timeout_ / 2 || QUORATE_INJECTED_BUG(znode_answers_when_cut_off);
+  return node_.tree.now() - confirmed_ <= timeout_ / 2 || QUORATE_INJECTED_BUG(znode_answers_when_cut_off);
 }
 
 void ClientConnection::touch() {
-  heard_ = host_.now();
+  heard_ = node_.tree.now();
   const bool is_due = session_ != 0 && heard_ - confirmed_ >= timeout_ / kRenewalsPerTimeout;
   if (client_ != nullptr && is_due && !is_renewal_due_ && renewal_ == 0) {
     is_renewal_due_ = true;
-    host_.renew_soon(number_);
+    node_.renewals.add(number_);
   }
 }
 
@@ -336,20 +374,22 @@ void ClientConnection::renew_if_due() {
 
 void ClientConnection::renew() {
   if (renewal_ == 0 && session_ != 0) {
-    asked_ = host_.now();
-    renewal_ = host_.renew(number_, session_, timeout_ / 2);
+    asked_ = node_.tree.now();
+    renewal_ = node_.tree.engine().ask_expiry(
+        RequestKind::renew, Buffer::adopt(znode::session_key(session_)), node_.tree.now() + timeout_ / 2,
+        node_.table.callback<&ClientConnection::on_renewed, const Answer&>(number_));
   }
 }
 
-void ClientConnection::on_renewed(std::optional<ExpiryTimes::State> state) {
+void ClientConnection::on_renewed(const Answer& answer) {
   renewal_ = 0;
-  if (!state) {
+  if (answer.outcome != Outcome::ok || answer.body.empty()) {
     if (!held_.empty()) {
       end(ZnodeClosed::unavailable);
     }
     return;
   }
-  if (*state != ExpiryTimes::State::live) {
+  if (static_cast<ExpiryTimes::State>(answer.body.view().front()) != ExpiryTimes::State::live) {
     end(ZnodeClosed::session_expired);
     return;
   }
@@ -379,19 +419,19 @@ void ClientConnection::close() {
 
 void ClientConnection::leave() {
   client_ = nullptr;
-  host_.watches().remove_all(number_);
+  node_.watches.remove_all(number_);
   for (const Ticket ticket : {connecting_, renewal_}) {
     if (ticket != 0) {
-      host_.abandon_for_client(ticket);
+      node_.tree.engine().abandon(ticket);
     }
   }
-  for (const Pending& request : operations_) {
+  for (const ClientRequest& request : operations_) {
     if (request.ticket != 0) {
-      host_.abandon_for_client(request.ticket);
+      node_.tree.engine().abandon(request.ticket);
     }
   }
   count_in_log(-static_cast<std::int64_t>(in_log_));
-  host_.release(number_);
+  node_.table.release(number_);
 }
 
 }  // namespace quorate::service

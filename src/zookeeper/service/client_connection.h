@@ -17,7 +17,7 @@
 //   2. Answers and events are held back, in order, if the leader has not confirmed the session for half of its timeout.
 //   ZooKeeper's clients believe in their session for 2/3 of the timeout after the last message. So they stop before the
 //   leader lets it expire, even if this node is cut off.
-// Owned by the service, on the loop. client_writes.cc makes the commands, and client_reads.cc executes the reads.
+// Owned by the service, on the loop. client_reads.cc executes the reads.
 
 #include <cstdint>
 #include <deque>
@@ -27,11 +27,36 @@
 #include <string>
 #include <vector>
 
+#include "service/answer.h"
 #include "zookeeper/service/client.h"
-#include "zookeeper/service/connection_host.h"
+#include "zookeeper/service/reconfiguration.h"
+#include "zookeeper/service/watch_table.h"
 #include "zookeeper/tree/read.h"
+#include "zookeeper/tree/store.h"
 
 namespace quorate::service {
+
+struct ConnectionParts;
+
+/// A request of a client that has no answer yet.
+struct ClientRequest {
+  /// `sync`: a request that waits for a read round. If reads are linearizable, each read is one.
+  enum class Kind : std::uint8_t { write, sync, reconfiguration, local };
+
+  std::int32_t xid = 0;
+  std::int32_t operation = 0;
+  Kind kind = Kind::local;
+  bool is_done = false;        ///< a sync or a reconfiguration that has ended
+  std::uint64_t sequence = 0;  ///< of a write
+  Ticket ticket = 0;           ///< 0: not submitted, or ended; the writes of a batch have the same
+  Buffer body;
+  znode::ErrorCode error = znode::ErrorCode::ok;  ///< of a refused request, or a reconfiguration that has ended
+  std::shared_ptr<const std::string> identities;  ///< of a write: those of the client when it was checked
+
+  [[nodiscard]] bool changes_members() const { return kind == Kind::reconfiguration && !is_done; }
+  /// Nothing after it may happen before it has ended.
+  [[nodiscard]] bool holds_back() const { return (kind == Kind::sync && !is_done) || changes_members(); }
+};
 
 class ClientConnection final : public ZnodeConnection {
  public:
@@ -41,7 +66,7 @@ class ClientConnection final : public ZnodeConnection {
     return std::chrono::milliseconds(timeout_ms) * 4 / 3 + std::chrono::milliseconds(100);
   }
 
-  ClientConnection(ConnectionHost& host, std::uint64_t number, const ZnodeConnect& request, std::string password,
+  ClientConnection(const ConnectionParts& node, std::uint64_t number, const ZnodeConnect& request, std::string password,
                    const std::vector<znode::Identity>& identities, ZnodeClient& client);
 
   // ZnodeConnection
@@ -54,19 +79,19 @@ class ClientConnection final : public ZnodeConnection {
   [[nodiscard]] std::size_t pending() const override { return operations_.size(); }
   void close() override;
 
-  // ---- the service tells
-  void on_executed(Ticket ticket, znode::Reply reply);
+  // ---- events of the service
+  struct Executed {
+    Ticket ticket = 0;  ///< of the write's command
+    znode::Reply reply;
+  };
+  /// The end of a write, or of the command that connects. Without a result the connection ends.
+  void on_write_done(std::optional<Executed> executed);
   /// Tells the client that its session is open.
   void welcome();
-  void on_synced();
-  /// Of the oldest reconfiguration. `body`: of the answer.
-  void on_reconfigured(znode::ErrorCode error, Buffer body);
-  /// `state`: what the leader knows about the session; nothing: no answer came.
-  void on_renewed(std::optional<ExpiryTimes::State> state);
+  /// The result of the oldest reconfiguration.
+  void on_reconfigured(const Reconfiguration::Result& result);
   void on_event(znode::EventType type, std::int64_t zxid, ByteView path, znode::AccessId access);
   void renew_if_due();
-  /// Gives the writes of this loop iteration to the log.
-  void send_collected();
   /// Ends the connection, and tells the client why.
   void end(ZnodeClosed why);
 
@@ -75,23 +100,7 @@ class ClientConnection final : public ZnodeConnection {
   [[nodiscard]] bool is_closing_session() const;
 
  private:
-  /// `sync`: a request that waits for a read round. If reads are linearizable, each read is one.
-  enum class Kind : std::uint8_t { write, sync, reconfiguration, local };
-  struct Pending {
-    std::int32_t xid = 0;
-    std::int32_t operation = 0;
-    Kind kind = Kind::local;
-    bool is_done = false;        ///< a sync or a reconfiguration that has ended
-    std::uint64_t sequence = 0;  ///< of a write
-    Ticket ticket = 0;           ///< 0: not submitted, or ended; the writes of a batch have the same
-    Buffer body;
-    znode::ErrorCode error = znode::ErrorCode::ok;  ///< of a refused request, or a reconfiguration that has ended
-    std::shared_ptr<const std::string> identities;  ///< of a write: those of the client when it was checked
-
-    [[nodiscard]] bool changes_members() const { return kind == Kind::reconfiguration && !is_done; }
-    /// Nothing after it may happen before it has ended.
-    [[nodiscard]] bool holds_back() const { return (kind == Kind::sync && !is_done) || changes_members(); }
-  };
+  using Kind = ClientRequest::Kind;
   /// An answer or an event that is held back.
   struct Held {
     ZnodeAnswer answer;
@@ -106,11 +115,11 @@ class ClientConnection final : public ZnodeConnection {
   static constexpr Ticket kCollected = UINT64_MAX;
 
   void on_connected(const znode::Reply& reply);
+  void on_synced(const Answer& answer);
   [[nodiscard]] Kind kind_of(std::int32_t operation) const;
-  void send(Pending& write);
-  /// How many of `writes`, from the first one on, can share a command. At least one.
-  [[nodiscard]] std::size_t batch_size(std::span<Pending* const> writes) const;
-  [[nodiscard]] Ticket send_command(std::span<Pending* const> writes);
+  void send(ClientRequest& write);
+  /// Gives the writes of this loop iteration to the log.
+  void send_collected();
   void count_in_log(std::int64_t more);
   /// Sends the writes that wait, up to the first sync.
   void send_waiting();
@@ -118,26 +127,27 @@ class ClientConnection final : public ZnodeConnection {
   [[nodiscard]] bool must_wait();
   /// Executes the requests that need not wait for an earlier one.
   void run();
-  void execute(const Pending& request);
+  void execute(const ClientRequest& request);
   void answer(std::int32_t xid, std::int64_t zxid, znode::ErrorCode error, Buffer body = {},
               std::shared_ptr<znode::LongAnswer> long_body = {});
   void report(znode::EventType type, std::int64_t zxid, ByteView path);
 
-  void read(const Pending& request);
-  void add_watch(const Pending& request);
-  void look_for_watches(const Pending& request);
-  void set_watches(const Pending& request);
+  void read(const ClientRequest& request);
+  void add_watch(const ClientRequest& request);
+  void look_for_watches(const ClientRequest& request);
+  void set_watches(const ClientRequest& request);
 
   /// Sets a watch. Ends the connection if it has too many.
   void watch(ByteView path, WatchKind kind);
 
   [[nodiscard]] bool is_confirmed() const;
   void renew();
+  void on_renewed(const Answer& answer);
   void hold(Held held);
   void release_held();
   void leave();
 
-  ConnectionHost& host_;
+  const ConnectionParts& node_;
   const std::uint64_t number_;
   ZnodeClient* client_;                            ///< null: the connection has ended
   std::shared_ptr<const std::string> identities_;  ///< never null; see znode::Caller
@@ -149,8 +159,8 @@ class ClientConnection final : public ZnodeConnection {
   std::chrono::milliseconds timeout_{};
   Ticket connecting_ = 0;
 
-  std::deque<Pending> operations_;
-  std::vector<Pending*> collected_;  ///< writes in operations_ that wait for send_collected()
+  std::deque<ClientRequest> operations_;
+  std::vector<ClientRequest*> collected_;  ///< writes in operations_ that wait for send_collected()
   std::uint64_t last_sequence_ = 0;
   std::size_t syncs_ = 0;    ///< requests in operations_ that hold others back
   std::size_t unsent_ = 0;   ///< writes

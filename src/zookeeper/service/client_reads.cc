@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "zookeeper/service/client_connection.h"
+#include "zookeeper/service/connection_parts.h"
 #include "zookeeper/service/missed_events.h"
 #include "zookeeper/tree/jute.h"
 #include "zookeeper/tree/keeper_read.h"
@@ -25,10 +26,10 @@ constexpr std::size_t kFewWatchedBytes = 1U << 20;
 
 }  // namespace
 
-void ClientConnection::execute(const Pending& request) {
+void ClientConnection::execute(const ClientRequest& request) {
   constexpr std::size_t kBytesAUnit = 256;  // a set_watches looks up many paths
-  host_.count_read(1 + request.body.size() / kBytesAUnit);
-  const std::int64_t zxid = host_.store().zxid();
+  node_.reads.count(1 + request.body.size() / kBytesAUnit);
+  const std::int64_t zxid = node_.tree.store().zxid();
   if (request.error != ErrorCode::ok) {
     answer(request.xid, zxid, request.error);
     return;
@@ -52,23 +53,23 @@ void ClientConnection::execute(const Pending& request) {
   end(ZnodeClosed::refused);
 }
 
-void ClientConnection::read(const Pending& request) {
+void ClientConnection::read(const ClientRequest& request) {
   const auto operation = static_cast<Operation>(request.operation);
   znode::ReadResult result =
-      execute_read(host_.store().tree(), operation, request.body.view(),
-                   znode::Caller(*identities_, host_.config().skips_acl), session_, read_errors_);
+      execute_read(node_.tree.store().tree(), operation, request.body.view(),
+                   znode::Caller(*identities_, node_.tree.config().skips_acl), session_, read_errors_);
   if (operation == Operation::get_data && znode::keeper_node(codec::JuteReader(request.body.view()).string())) {
     read_errors_ = znode::ReadErrors::as_keeper;  // ClickHouse asks for this node first, and no other client does
   }
   constexpr std::size_t kNodesAUnit = 16;
   constexpr std::size_t kBytesAUnit = 4096;
-  host_.count_read(result.visited / kNodesAUnit + result.body.size() / kBytesAUnit);
+  node_.reads.count(result.visited / kNodesAUnit + result.body.size() / kBytesAUnit);
   const bool waits_for_node = operation == Operation::exists && result.error == ErrorCode::no_node;
   if (result.wants_watch && (result.error == ErrorCode::ok || waits_for_node)) {
     const bool is_of_data = operation == Operation::exists || operation == Operation::get_data;
     watch(result.path, is_of_data ? WatchKind::data : WatchKind::children);
   }
-  answer(request.xid, host_.store().zxid(), result.error, Buffer::adopt(std::move(result.body)),
+  answer(request.xid, node_.tree.store().zxid(), result.error, Buffer::adopt(std::move(result.body)),
          std::move(result.long_body));
 }
 
@@ -76,7 +77,7 @@ void ClientConnection::watch(ByteView path, WatchKind kind) {
   if (client_ == nullptr || !znode::is_valid_path(path)) {
     return;  // the connection has ended, or the watch could never fire
   }
-  WatchTable& watches = host_.watches();
+  WatchTable& watches = node_.watches;
   watches.add(number_, path, kind);
   const std::size_t own = watches.bytes_of(number_);
   if (own > kMostWatchedBytes || (watches.bytes() > kMostWatchedBytesOfAll && own > kFewWatchedBytes)) {
@@ -84,21 +85,21 @@ void ClientConnection::watch(ByteView path, WatchKind kind) {
   }
 }
 
-void ClientConnection::add_watch(const Pending& request) {
+void ClientConnection::add_watch(const ClientRequest& request) {
   codec::JuteReader in(request.body.view());
   const ByteView path = in.string();
   const std::int32_t mode = in.int32();
   if (!in.ok() || mode < 0 || mode > 1) {
-    answer(request.xid, host_.store().zxid(), in.ok() ? ErrorCode::bad_arguments : ErrorCode::marshalling_error);
+    answer(request.xid, node_.tree.store().zxid(), in.ok() ? ErrorCode::bad_arguments : ErrorCode::marshalling_error);
     return;
   }
   watch(path, mode == 0 ? WatchKind::persistent : WatchKind::recursive);
   codec::JuteWriter out;
   out.int32(0);
-  answer(request.xid, host_.store().zxid(), ErrorCode::ok, Buffer::adopt(out.take()));
+  answer(request.xid, node_.tree.store().zxid(), ErrorCode::ok, Buffer::adopt(out.take()));
 }
 
-void ClientConnection::look_for_watches(const Pending& request) {
+void ClientConnection::look_for_watches(const ClientRequest& request) {
   constexpr WatchKinds kAll = 0xFF;
   codec::JuteReader in(request.body.view());
   const ByteView path = in.string();
@@ -115,20 +116,20 @@ void ClientConnection::look_for_watches(const Pending& request) {
   ErrorCode error = in.ok() ? ErrorCode::bad_arguments : ErrorCode::marshalling_error;
   if (in.ok() && kinds != 0) {
     const bool removes = request.operation == std::to_underlying(Operation::remove_watches);
-    const WatchKinds found = removes ? host_.watches().remove(number_, path, kinds)
-                                     : static_cast<WatchKinds>(host_.watches().find(number_, path) & kinds);
+    const WatchKinds found = removes ? node_.watches.remove(number_, path, kinds)
+                                     : static_cast<WatchKinds>(node_.watches.find(number_, path) & kinds);
     error = found == 0 ? ErrorCode::no_watcher : ErrorCode::ok;
   }
-  answer(request.xid, host_.store().zxid(), error);
+  answer(request.xid, node_.tree.store().zxid(), error);
 }
 
-void ClientConnection::set_watches(const Pending& request) {
+void ClientConnection::set_watches(const ClientRequest& request) {
   const bool is_well_formed = restore_watches(
-      host_.store().tree(), request.body.view(),
+      node_.tree.store().tree(), request.body.view(),
       request.operation == std::to_underlying(Operation::set_watches_with_persistent),
       [this](EventType event, ByteView path) { report(event, -1, path); },
       [this](ByteView path, WatchKind kind) { watch(path, kind); });
-  answer(request.xid, host_.store().zxid(), is_well_formed ? ErrorCode::ok : ErrorCode::marshalling_error);
+  answer(request.xid, node_.tree.store().zxid(), is_well_formed ? ErrorCode::ok : ErrorCode::marshalling_error);
 }
 
 }  // namespace quorate::service

@@ -1,12 +1,9 @@
-// How a client's writes become commands of the log: those of one loop iteration share a command, within limits.
-// docs/internals/decisions/write-batches.md says why.
+#include "zookeeper/service/client_writes.h"
 
 #include <algorithm>
-#include <span>
 #include <utility>
 
 #include "codec/writer.h"
-#include "zookeeper/service/client_connection.h"
 
 namespace quorate::service {
 
@@ -15,8 +12,7 @@ using znode::Operation;
 
 namespace {
 
-/// Limits of a batch. Larger ones would save hardly any more time.
-constexpr std::size_t kMostBatchWrites = 128;
+/// Larger batches would save hardly any more time.
 constexpr std::size_t kMostBatchBytes = 64U << 10;
 constexpr std::size_t kFieldBytes = 40;  // in a batch: at most, before the identities or before a request
 
@@ -28,42 +24,47 @@ bool may_share_entry(std::int32_t operation) {
 
 }  // namespace
 
-void ClientConnection::send(Pending& write) {
-  --unsent_;
-  count_in_log(1);
-  write.ticket = kCollected;
-  collected_.push_back(&write);
-  if (!host_.allows_batches() || collected_.size() == kMostBatchWrites) {
-    send_collected();
-  } else if (collected_.size() == 1) {
-    host_.send_soon(number_);
+bool ClientWrites::allows_batches() const {
+  const Parts& parts = tree_.parts();
+  return parts.knows_command(std::to_underlying(CommandKind::write_batch), {}, parts.replica->cluster_version());
+}
+
+bool ClientWrites::is_busy() const {
+  const Parts& parts = tree_.parts();
+  const ZnodeConfig& config = tree_.config();
+  return parts.requests.size() > config.max_pending_requests / 2 ||
+         std::cmp_greater(in_log_, config.max_pending_requests / 2) ||
+         parts.requests.bytes() > config.max_pending_bytes / 2 ||
+         parts.replica->committed().value() > parts.replica->executed().value() + config.max_unexecuted_entries / 2;
+}
+
+// ---- to the log -----------------------------------------------------------------------------------------------
+
+Ticket ClientWrites::connect(std::uint64_t connection, const znode::ConnectCommand& command) {
+  if (tree_.lacks_votes()) {
+    return tree_.engine().refuse(Outcome::catching_up, {}, AnswerTo::to<&ClientWrites::on_answer>(this, connection));
   }
+  return submit(connection, CommandKind::connect, encode(command));
 }
 
-void ClientConnection::count_in_log(std::int64_t more) {
-  in_log_ += static_cast<std::size_t>(more);
-  host_.count_writes(more);
-}
-
-void ClientConnection::send_collected() {
-  for (std::span<Pending* const> rest = collected_; !rest.empty();) {
-    const std::span<Pending* const> writes = rest.first(batch_size(rest));
-    const Ticket ticket = send_command(writes);
-    for (Pending* const write : writes) {
+void ClientWrites::send(const Sender& sender, std::span<ClientRequest* const> writes) {
+  while (!writes.empty()) {
+    const std::span<ClientRequest* const> batch = writes.first(batch_size(writes));
+    const Ticket ticket = send_batch(sender, batch);
+    for (ClientRequest* const write : batch) {
       write->ticket = ticket;
     }
-    rest = rest.subspan(writes.size());
+    writes = writes.subspan(batch.size());
   }
-  collected_.clear();
 }
 
-std::size_t ClientConnection::batch_size(std::span<Pending* const> writes) const {
-  const std::size_t most_bytes = std::min(kMostBatchBytes, host_.config().max_request_bytes);
-  const Pending& first = *writes.front();
+std::size_t ClientWrites::batch_size(std::span<ClientRequest* const> writes) const {
+  const std::size_t most_bytes = std::min(kMostBatchBytes, tree_.config().max_request_bytes);
+  const ClientRequest& first = *writes.front();
   std::size_t bytes = 2 * kFieldBytes + first.identities->size() + first.body.size();
   std::size_t size = 1;
   for (; size < writes.size() && may_share_entry(first.operation); ++size) {
-    const Pending& next = *writes[size];
+    const ClientRequest& next = *writes[size];
     bytes += kFieldBytes + next.body.size();
     const bool follows = next.sequence == first.sequence + size;  // writes that are sent again may have gaps
     if (!follows || !may_share_entry(next.operation) || next.identities != first.identities || bytes > most_bytes) {
@@ -73,28 +74,78 @@ std::size_t ClientConnection::batch_size(std::span<Pending* const> writes) const
   return size;
 }
 
-Ticket ClientConnection::send_command(std::span<Pending* const> writes) {
-  const Pending& first = *writes.front();
+Ticket ClientWrites::send_batch(const Sender& sender, std::span<ClientRequest* const> writes) {
+  const ClientRequest& first = *writes.front();
   if (writes.size() == 1) {
-    return host_.write(number_, CommandKind::write,
-                       encode(znode::WriteCommand{.session = session_,
-                                                  .attachment = attachment_,
-                                                  .sequence = first.sequence,
-                                                  .identities = *first.identities,
-                                                  .operation = first.operation,
-                                                  .body = first.body.view()}));
+    return submit(sender.connection, CommandKind::write,
+                  encode(znode::WriteCommand{.session = sender.session,
+                                             .attachment = sender.attachment,
+                                             .sequence = first.sequence,
+                                             .identities = *first.identities,
+                                             .operation = first.operation,
+                                             .body = first.body.view()}));
   }
   codec::Writer encoded;
   encoded.reserve(std::min(kMostBatchBytes, writes.size() * (first.body.size() + kFieldBytes)));  // mostly alike
-  for (const Pending* const write : writes) {
+  for (const ClientRequest* const write : writes) {
     znode::append_write(encoded, write->operation, write->body.view());
   }
-  return host_.write(number_, CommandKind::write_batch,
-                     encode(znode::WriteBatchCommand{.session = session_,
-                                                     .attachment = attachment_,
-                                                     .sequence = first.sequence,
-                                                     .identities = *first.identities,
-                                                     .writes = encoded.view()}));
+  return submit(sender.connection, CommandKind::write_batch,
+                encode(znode::WriteBatchCommand{.session = sender.session,
+                                                .attachment = sender.attachment,
+                                                .sequence = first.sequence,
+                                                .identities = *first.identities,
+                                                .writes = encoded.view()}));
+}
+
+Ticket ClientWrites::submit(std::uint64_t connection, CommandKind kind, Buffer command) {
+  while (!sent_.empty() && tree_.parts().requests.find(sent_.front().ticket) == nullptr) {
+    sent_.pop_front();
+  }
+  if (kind == CommandKind::write_batch) {
+    tree_.parts().trace(TracePoint::writes_batched, command.size());
+  }
+  const Instant deadline = kind == CommandKind::connect ? tree_.now() + tree_.config().time_to_connect : Instant::max();
+  const Ticket ticket = tree_.engine().write(std::to_underlying(kind), std::move(command), deadline,
+                                             AnswerTo::to<&ClientWrites::on_answer>(this, connection));
+  sent_.push_back({ticket, connection});
+  return ticket;
+}
+
+// ---- back to the connection -----------------------------------------------------------------------------------
+
+bool ClientWrites::take_reply(const state::RequestOrigin& origin, znode::Reply& reply) {
+  if (origin.origin != tree_.parts().self || origin.incarnation != tree_.parts().incarnation) {
+    return false;
+  }
+  const auto sent = std::ranges::lower_bound(sent_, origin.number, {}, &Sent::ticket);
+  if (sent == sent_.end() || sent->ticket != origin.number) {
+    return false;
+  }
+  const std::uint64_t connection = reply.is_last ? std::exchange(sent->connection, 0) : sent->connection;
+  Request* const request = tree_.engine().on_executed(origin);
+  if (request == nullptr) {
+    complete(connection, std::nullopt);  // it has timed out, so the store has made no body for the reply
+    return true;
+  }
+  if (reply.is_last) {
+    tree_.engine().complete(*request, Answer{});
+  }
+  complete(connection, ClientConnection::Executed{origin.number, std::move(reply)});
+  return true;
+}
+
+/// The engine answers at the end of the loop iteration. A success only repeats what take_reply() has told it.
+void ClientWrites::on_answer(std::uint64_t connection, const Answer& answer) {
+  if (answer.outcome != Outcome::ok) {
+    complete(connection, std::nullopt);
+  }
+}
+
+void ClientWrites::complete(std::uint64_t connection, std::optional<ClientConnection::Executed> executed) const {
+  if (ClientConnection* const client = table_.find(connection)) {
+    client->on_write_done(std::move(executed));
+  }
 }
 
 }  // namespace quorate::service

@@ -1,0 +1,26 @@
+#pragma once
+// The objects that all connections of a node use. The service owns them, and they outlive its connections.
+
+#include "zookeeper/service/client_writes.h"
+#include "zookeeper/service/config_node.h"
+#include "zookeeper/service/connection_table.h"
+#include "zookeeper/service/read_gate.h"
+#include "zookeeper/service/reconfiguration.h"
+#include "zookeeper/service/renewal_timer.h"
+#include "zookeeper/service/replicated_tree.h"
+#include "zookeeper/service/watch_table.h"
+
+namespace quorate::service {
+
+struct ConnectionParts {
+  ReplicatedTree& tree;
+  ConnectionTable& table;
+  ClientWrites& writes;
+  ReadGate& reads;
+  RenewalTimer& renewals;
+  WatchTable& watches;
+  ConfigNode& config_node;
+  Reconfiguration& reconfiguration;
+};
+
+}  // namespace quorate::service

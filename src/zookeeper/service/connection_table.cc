@@ -1,0 +1,57 @@
+#include "zookeeper/service/connection_table.h"
+
+#include <algorithm>
+
+namespace quorate::service {
+
+void ConnectionTable::release(std::uint64_t number) {
+  if (released_.empty()) {
+    loop_.defer(Callback<>::to<&ConnectionTable::destroy_released>(this));
+  }
+  auto found = connections_.extract(number);
+  if (found.empty()) {
+    released_.push_back(std::move(read_only_.extract(number).mapped()));
+    return;
+  }
+  if (const auto session = sessions_.find(found.mapped()->session());
+      session != sessions_.end() && session->second == number) {
+    sessions_.erase(session);
+  }
+  released_.push_back(std::move(found.mapped()));
+}
+
+void ConnectionTable::end_read_only() {
+  while (!read_only_.empty()) {
+    read_only_.begin()->second->end(ZnodeClosed::unavailable);
+  }
+}
+
+void ConnectionTable::end_all(ZnodeClosed why) {
+  end_read_only();
+  std::vector<std::uint64_t> numbers;
+  for (const auto& [number, connection] : connections_) {
+    numbers.push_back(number);
+  }
+  std::ranges::sort(numbers);  // the order of a hash table must not reach a client
+  for (const std::uint64_t number : numbers) {
+    call<&ClientConnection::end>(number, why);
+  }
+}
+
+std::size_t ConnectionTable::pending() const {
+  std::size_t sum = 0;
+  for (const auto& [number, connection] : connections_) {
+    sum += connection->pending();
+  }
+  return sum;
+}
+
+void ConnectionTable::wake(std::vector<std::uint64_t>& waiting, void (ClientConnection::*method)()) const {
+  for (const std::uint64_t number : std::exchange(waiting, {})) {
+    if (ClientConnection* const connection = find(number)) {
+      (connection->*method)();
+    }
+  }
+}
+
+}  // namespace quorate::service

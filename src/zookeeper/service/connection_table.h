@@ -1,0 +1,83 @@
+#pragma once
+// The connections of this node's clients, by number and by session.
+//
+// Invariants:
+//   1. A number is used once. A call for a connection that has ended does nothing.
+//   2. A connection that has ended is destroyed at the end of the loop iteration, so it may end inside its own calls.
+// Owned by the service, on the loop.
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "base/callback.h"
+#include "env/loop.h"
+#include "zookeeper/service/client_connection.h"
+#include "zookeeper/service/read_only_connection.h"
+
+namespace quorate::service {
+
+class ConnectionTable {
+ public:
+  explicit ConnectionTable(env::Loop& loop) : loop_(loop) {}
+
+  [[nodiscard]] std::uint64_t new_number() { return ++last_number_; }
+  ZnodeConnection& add(std::uint64_t number, std::unique_ptr<ClientConnection> connection) {
+    return *(connections_[number] = std::move(connection));
+  }
+  ZnodeConnection& add(std::uint64_t number, std::unique_ptr<ReadOnlyConnection> connection) {
+    return *(read_only_[number] = std::move(connection));
+  }
+  void set_session(std::uint64_t number, std::int64_t session) { sessions_[session] = number; }
+  /// The connection has ended.
+  void release(std::uint64_t number);
+  void end_read_only();
+  void end_all(ZnodeClosed why);
+
+  [[nodiscard]] ClientConnection* find(std::uint64_t number) const {
+    const auto found = connections_.find(number);
+    return found == connections_.end() ? nullptr : found->second.get();
+  }
+  [[nodiscard]] ClientConnection* find_session(std::int64_t session) const {
+    const auto found = sessions_.find(session);
+    return found == sessions_.end() ? nullptr : find(found->second);
+  }
+  /// The number of connections with an open session.
+  [[nodiscard]] std::size_t sessions() const { return sessions_.size(); }
+  /// The number of requests without an answer.
+  [[nodiscard]] std::size_t pending() const;
+
+  /// A callback to a method of a connection. It may outlive the connection.
+  template <auto Method, class... Args>
+  [[nodiscard]] Callback<Args...> callback(std::uint64_t number) {
+    return Callback<Args...>::template to<&ConnectionTable::call<Method, Args...>>(this, number);
+  }
+  /// Empties `waiting`, and calls the method of each connection in it.
+  void wake(std::vector<std::uint64_t>& waiting, void (ClientConnection::*method)()) const;
+
+  /// The connection waits for the ConfigNode. welcome_waiting() calls its ClientConnection::welcome().
+  void welcome_later(std::uint64_t number) { to_welcome_.push_back(number); }
+  void welcome_waiting(std::uint64_t) { wake(to_welcome_, &ClientConnection::welcome); }
+
+ private:
+  template <auto Method, class... Args>
+  void call(std::uint64_t number, Args... args) {
+    if (ClientConnection* const connection = find(number)) {
+      (connection->*Method)(args...);
+    }
+  }
+  void destroy_released(std::uint64_t) { released_.clear(); }
+
+  env::Loop& loop_;
+  std::uint64_t last_number_ = 0;
+  std::unordered_map<std::uint64_t, std::unique_ptr<ClientConnection>> connections_;
+  std::map<std::uint64_t, std::unique_ptr<ReadOnlyConnection>> read_only_;
+  std::unordered_map<std::int64_t, std::uint64_t> sessions_;
+  std::vector<std::uint64_t> to_welcome_;
+  std::vector<std::unique_ptr<ZnodeConnection>> released_;
+};
+
+}  // namespace quorate::service

@@ -1,0 +1,64 @@
+#pragma once
+// Decides when connections may read the tree: not in the middle of a transaction, and not for too long at once.
+//
+// Invariant: a connection that was stopped here gets a call of ClientConnection::resume().
+// Owned by the service, on the loop.
+
+#include <cstdint>
+#include <vector>
+
+#include "zookeeper/service/connection_table.h"
+#include "zookeeper/service/replicated_tree.h"
+
+namespace quorate::service {
+
+class ReadGate {
+ public:
+  ReadGate(const ReplicatedTree& tree, const ConnectionTable& table) : tree_(tree), table_(table) {}
+  ~ReadGate() { tree_.parts().loop.cancel(timer_); }
+  ReadGate(const ReadGate&) = delete;
+  ReadGate& operator=(const ReadGate&) = delete;
+
+  /// False while the store executes a transaction in several steps.
+  [[nodiscard]] bool may_read(std::uint64_t connection) {
+    if (tree_.store().is_readable()) {
+      return true;
+    }
+    paused_.push_back(connection);
+    return false;
+  }
+  /// False after reads that took long. The connection goes on in the next loop iteration.
+  [[nodiscard]] bool has_time(std::uint64_t connection) {
+    if (work_ < kWorkAtOnce) {
+      return true;
+    }
+    if (timer_ == 0) {
+      timer_ = tree_.parts().loop.arm(tree_.now(), Callback<>::to<&ReadGate::on_next_iteration>(this));
+    }
+    paused_.push_back(connection);
+    return false;
+  }
+  /// A read has taken so much time, in units of state::Work.
+  void count(std::uint64_t work) { work_ += work; }
+  /// Call it when the store has executed a transaction completely.
+  void resume() { table_.wake(paused_, &ClientConnection::resume); }
+
+ private:
+  static constexpr std::uint64_t kWorkAtOnce = 20'000;  // some 10 ms
+
+  void on_next_iteration(std::uint64_t) {
+    timer_ = 0;
+    work_ = 0;
+    if (tree_.store().is_readable()) {
+      resume();
+    }
+  }
+
+  const ReplicatedTree& tree_;
+  const ConnectionTable& table_;
+  std::vector<std::uint64_t> paused_;
+  std::uint64_t work_ = 0;
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace quorate::service

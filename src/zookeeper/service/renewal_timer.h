@@ -1,0 +1,45 @@
+#pragma once
+// Lets the connections of a node renew their sessions together. Most messages of clients are pings of quiet sessions.
+// Their renewals then share a message to the leader, and its read round.
+//
+// Owned by the service, on the loop.
+
+#include <chrono>
+#include <cstdint>
+#include <vector>
+
+#include "service/parts.h"
+#include "zookeeper/service/connection_table.h"
+
+namespace quorate::service {
+
+class RenewalTimer {
+ public:
+  RenewalTimer(const Parts& parts, const ConnectionTable& table) : parts_(parts), table_(table) {}
+  ~RenewalTimer() { parts_.loop.cancel(timer_); }
+  RenewalTimer(const RenewalTimer&) = delete;
+  RenewalTimer& operator=(const RenewalTimer&) = delete;
+
+  /// Calls ClientConnection::renew_if_due() soon.
+  void add(std::uint64_t connection) {
+    waiting_.push_back(connection);
+    if (timer_ == 0) {
+      timer_ = parts_.loop.arm(parts_.clock.now() + kDelay, Callback<>::to<&RenewalTimer::on_due>(this));
+    }
+  }
+
+ private:
+  static constexpr Duration kDelay = std::chrono::milliseconds(100);  // ZooKeeper's servers wait up to half a tick
+
+  void on_due(std::uint64_t) {
+    timer_ = 0;
+    table_.wake(waiting_, &ClientConnection::renew_if_due);
+  }
+
+  const Parts& parts_;
+  const ConnectionTable& table_;
+  std::vector<std::uint64_t> waiting_;
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace quorate::service

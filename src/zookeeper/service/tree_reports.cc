@@ -1,0 +1,93 @@
+#include "zookeeper/service/tree_reports.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "zookeeper/tree/jute.h"
+#include "zookeeper/tree/read.h"
+
+namespace quorate::service {
+namespace {
+
+/// Calls `visit(index, entries)` for the next indexes below `end`, until the slice is full.
+template <class Visit>
+ZnodeListSlice next_slice(ZnodeListPlace& place, std::size_t end, const Visit& visit) {
+  constexpr std::size_t kSliceBytes = 256U << 10;
+  constexpr std::size_t kIndexBytes = 8;  // to look at an index takes as long as to copy so many
+  constexpr std::size_t kEntryBytes = 128;
+  ZnodeListSlice slice{.is_first = place.next == 0};
+  std::size_t counted = 0;
+  for (std::size_t work = 0; place.next < end && work < kSliceBytes; work += kIndexBytes) {
+    visit(place.next++, slice.entries);
+    for (; counted < slice.entries.size(); ++counted) {
+      work += kEntryBytes + slice.entries[counted].path.size();
+    }
+  }
+  slice.is_last = place.next >= end;
+  return slice;
+}
+
+/// The first names that follow `after`, sorted. A node may have a million children, so they are not all copied.
+std::vector<std::string> first_children(const znode::Tree& tree, znode::NodeIndex node, ByteView after,
+                                        std::size_t most) {
+  std::vector<ByteView> names;
+  const auto keep_first = [&names, most] {
+    std::ranges::sort(names);
+    names.resize(std::min(names.size(), most));
+  };
+  for (znode::NodeIndex child = tree.nodes().extra(node).first_child; child != znode::kNoNode;
+       child = tree.nodes().at(child).next) {
+    if (const ByteView name = tree.nodes().name(child); name > after) {
+      names.push_back(name);
+    }
+    if (names.size() >= 16 * most) {
+      keep_first();
+    }
+  }
+  keep_first();
+  return {names.begin(), names.end()};
+}
+
+}  // namespace
+
+ZnodeListSlice list_watches(const WatchTable& watches, const ConnectionTable& table, ZnodeListPlace& place) {
+  if (place.table_size != watches.buckets()) {
+    place = {.next = 0, .table_size = watches.buckets()};
+  }
+  return next_slice(place, place.table_size, [&](std::size_t bucket, std::vector<ZnodePathReport>& entries) {
+    watches.for_each_in(bucket, [&](WatchTable::Watcher watcher, const std::string& path, WatchKinds kinds) {
+      if (kinds != std::to_underlying(WatchKind::children)) {
+        entries.push_back({table.find(watcher)->session(), path});
+      }
+    });
+  });
+}
+
+/// By the indexes of nodes, which stay while the lists of the sessions change.
+ZnodeListSlice list_ephemerals(const znode::NodeTable& nodes, ZnodeListPlace& place) {
+  return next_slice(place, nodes.end_index(), [&nodes](std::size_t index, std::vector<ZnodePathReport>& entries) {
+    const auto node = static_cast<znode::NodeIndex>(index);
+    const std::int64_t owner = node == znode::kNoNode || nodes.at(node).extra == 0 ? 0 : nodes.extra(node).owner;
+    if (znode::Tree::is_session(owner)) {
+      entries.push_back({owner, nodes.path(node)});
+    }
+  });
+}
+
+ZnodeNodeReport report_node(const znode::Tree& tree, bool skips_acl, ByteView path, ByteView after, std::size_t most) {
+  codec::JuteWriter question;
+  question.string(path);
+  question.boolean(false);  // no watch
+  const std::string nobody = znode::Caller::encode({});
+  const znode::ReadResult found =
+      execute_read(tree, znode::Operation::exists, question.view(), znode::Caller(nobody, skips_acl), 0);
+  if (found.error != znode::ErrorCode::ok) {
+    return ZnodeNodeReport{.error = found.error};
+  }
+  const znode::NodeIndex node = tree.nodes().find(path);
+  return ZnodeNodeReport{.stat = tree.stat(node),
+                         .data = std::string(tree.nodes().data(node).value_or(ByteView())),
+                         .children = first_children(tree, node, after, most)};
+}
+
+}  // namespace quorate::service

@@ -1,0 +1,304 @@
+// The implementation of znode_service.h. It connects the parts of the service (README.md), opens connections, and gives
+// the events of the store to the parts that need them.
+
+#include "zookeeper/service/znode_service.h"
+
+#include <algorithm>
+#include <array>
+#include <span>
+#include <utility>
+
+#include "base/injected_bug.h"
+#include "service/next_version_mark.h"
+#include "zookeeper/service/cleaner.h"
+#include "zookeeper/service/connection_parts.h"
+#include "zookeeper/service/tree_reports.h"
+
+namespace quorate::service {
+namespace {
+
+class GroupZnodeService final : public ZnodeService, private znode::StoreObserver {
+ public:
+  GroupZnodeService(const ZnodeConfig& config, const ServicePlace& place);
+  ~GroupZnodeService() override {
+    tree_.parts().is_stopped = true;
+    stop_timers();
+  }
+
+  // ReplicatedService
+  state::StateMachine& machine() override { return store_; }
+  group::GroupEvents& events() override { return tree_.engine(); }
+  void attach(group::Replica& replica) override;
+  Ticket execute(Buffer command, Instant deadline, AnswerTo to) override {
+    return tree_.engine().write(std::to_underlying(znode::CommandKind::tool), std::move(command), deadline, to);
+  }
+  Ticket read(Buffer query, Instant deadline, AnswerTo to) override {
+    return tree_.engine().read(0, std::move(query), RequestEngine::ReadFrom::newest, deadline, to);
+  }
+  Ticket change_members(MemberChange change, Instant deadline, AnswerTo to) override {
+    return tree_.engine().change_members(std::move(change), deadline, to);
+  }
+  void abandon(Ticket ticket) override { tree_.engine().abandon(ticket); }
+  [[nodiscard]] std::size_t pending() const override { return tree_.parts().requests.size(); }
+  void shut_down() override;
+
+  // ZnodeService
+  ZnodeConnection& connect(const ZnodeConnect& request, std::vector<znode::Identity> identities,
+                           ZnodeClient& client) override;
+  [[nodiscard]] ZnodeStats stats() const override;
+  void pin_records(Callback<group::PinnedRecords> to) override { tree_.parts().replica->pin_records(to); }
+  [[nodiscard]] bool has_root(const std::vector<znode::Identity>& identities) const override;
+  [[nodiscard]] std::optional<std::string> data_of(ByteView path) const override;
+  [[nodiscard]] std::vector<ZnodeSessionReport> report_sessions() const override;
+  ZnodeListSlice list_watches(ZnodeListPlace& place) const override {
+    return service::list_watches(watches_, table_, place);
+  }
+  ZnodeListSlice list_ephemerals(ZnodeListPlace& place) const override {
+    return service::list_ephemerals(store_.tree().nodes(), place);
+  }
+  [[nodiscard]] std::map<std::string, QuotaReport> report_quotas() const override {
+    return store_.is_readable() ? service::report_quotas(store_.tree()) : std::map<std::string, QuotaReport>();
+  }
+  [[nodiscard]] std::optional<ZnodeNodeReport> report_node(ByteView path, ByteView after,
+                                                           std::size_t most) const override {
+    return store_.is_readable()
+               ? std::optional(service::report_node(store_.tree(), config_.skips_acl, path, after, most))
+               : std::nullopt;
+  }
+
+ private:
+  // znode::StoreObserver
+  [[nodiscard]] bool wants_reply(const state::RequestOrigin& origin) const override {
+    return tree_.engine().wants_reply(origin);
+  }
+  void on_changes(std::int64_t zxid, std::span<const znode::Change> changes) override;
+  void on_quota_exceeded(const znode::ExceededQuota& quota) override;
+  void on_session_connected(std::int64_t id, const znode::Session& session) override;
+  void on_session_ended(std::int64_t id) override;
+  void on_reply(const state::RequestOrigin& origin, znode::Reply reply) override;
+  void on_replaced() override;
+  void on_saved(std::int64_t zxid) override { tree_.on_saved(zxid); }
+
+  void on_group_changed(std::uint64_t);
+  void stop_timers();
+  /// Null if this client must wait for a leader.
+  [[nodiscard]] ZnodeConnection* connect_read_only(const ZnodeConnect& request,
+                                                   const std::vector<znode::Identity>& identities, ZnodeClient& client);
+  [[nodiscard]] std::string new_password() const;
+  void count_watchers();
+
+  ReplicatedTree tree_;
+  const ZnodeConfig& config_ = tree_.config();
+  znode::Store& store_ = tree_.store();
+  ConnectionTable table_{tree_.parts().loop};
+  ClientWrites writes_{tree_, table_};
+  ReadGate reads_{tree_, table_};
+  RenewalTimer renewals_{tree_.parts(), table_};
+  WatchTable watches_{config_.hash_key};
+  Cleaner cleaner_{tree_.parts(), tree_.engine(), store_, config_};
+  ConfigNode config_node_{tree_.parts(), tree_.engine(), store_, config_,
+                          Callback<>::to<&ConnectionTable::welcome_waiting>(&table_)};
+  Reconfiguration reconfiguration_;
+  NextVersionMark mark_{tree_.parts(), tree_.engine(), std::to_underlying(znode::CommandKind::next_version_mark)};
+  const ConnectionParts shared_{tree_, table_, writes_, reads_, renewals_, watches_, config_node_, reconfiguration_};
+  std::vector<WatchTable::Event> fired_;  ///< kept for its memory
+  WatcherCounts watchers_;
+};
+
+GroupZnodeService::GroupZnodeService(const ZnodeConfig& config, const ServicePlace& place)
+    : tree_(config, place, *this, Callback<>::to<&GroupZnodeService::on_group_changed>(this)),
+      reconfiguration_(tree_.parts(), tree_.engine(), store_, config_,
+                       [this](std::uint64_t number, const Reconfiguration::Result& result) {
+                         if (ClientConnection* const connection = table_.find(number)) {
+                           connection->on_reconfigured(result);
+                         }
+                       }) {}
+
+void GroupZnodeService::attach(group::Replica& replica) {
+  tree_.attach(replica);
+  cleaner_.look();
+  config_node_.start();
+}
+
+void GroupZnodeService::on_group_changed(std::uint64_t) {
+  cleaner_.look();
+  config_node_.look();
+  mark_.look();
+  if (tree_.parts().leadership.has_leader()) {
+    table_.end_read_only();
+  }
+}
+
+void GroupZnodeService::shut_down() {
+  table_.end_all(ZnodeClosed::unavailable);
+  stop_timers();
+  tree_.engine().shut_down();
+}
+
+void GroupZnodeService::stop_timers() {
+  cleaner_.shut_down();
+  config_node_.shut_down();
+  reconfiguration_.shut_down();
+}
+
+// ---- connections ----------------------------------------------------------------------------------------------
+
+ZnodeConnection& GroupZnodeService::connect(const ZnodeConnect& request, std::vector<znode::Identity> identities,
+                                            ZnodeClient& client) {
+  if (ZnodeConnection* const reader = connect_read_only(request, identities, client)) {
+    return *reader;
+  }
+  const std::uint64_t number = table_.new_number();
+  std::string password = request.session == 0 ? new_password() : request.password;
+  password.resize(znode::kPasswordBytes);
+  return table_.add(
+      number, std::make_unique<ClientConnection>(shared_, number, request, std::move(password), identities, client));
+}
+
+ZnodeConnection* GroupZnodeService::connect_read_only(const ZnodeConnect& request,
+                                                      const std::vector<znode::Identity>& identities,
+                                                      ZnodeClient& client) {
+  const znode::Session* const known = store_.find_session(request.session);
+  const bool is_welcome =
+      request.session == 0 || (known != nullptr && std::ranges::equal(known->password, request.password));
+  const bool is_behind = request.last_zxid_seen > store_.zxid() && !QUORATE_INJECTED_BUG(znode_reader_goes_back);
+  if (!request.may_be_read_only || !tree_.is_read_only() || !is_welcome || is_behind) {
+    return nullptr;
+  }
+  const auto timeout = std::clamp(std::chrono::milliseconds(request.timeout_ms), config_.min_session_timeout,
+                                  config_.max_session_timeout);
+  ZnodeSession session{.id = request.session,
+                       .timeout_ms = static_cast<std::int32_t>(timeout.count()),
+                       .password = request.password,
+                       .is_read_only = true};
+  if (request.session == 0) {
+    session.id = static_cast<std::int64_t>(config_.entropy->next() >> 2U) + 1;
+    session.password = new_password();
+  }
+  const std::uint64_t number = table_.new_number();
+  return &table_.add(number, std::make_unique<ReadOnlyConnection>(
+                                 tree_.parts(), store_, config_.skips_acl, std::move(session), identities, client,
+                                 Callback<>::to<&ConnectionTable::release>(&table_, number)));
+}
+
+/// ZooKeeper computes it from the session's id, which everybody can see.
+std::string GroupZnodeService::new_password() const {
+  std::string password;
+  while (password.size() < znode::kPasswordBytes) {
+    password += znode::session_key(static_cast<std::int64_t>(config_.entropy->next()));
+  }
+  return password;
+}
+
+// ---- reports --------------------------------------------------------------------------------------------------
+
+ZnodeStats GroupZnodeService::stats() const {
+  ZnodeStats stats = tree_.stats();
+  stats.connections = table_.sessions();
+  stats.pending = table_.pending();
+  stats.watches = watches_.size();
+  stats.watched_paths = watches_.paths();
+  stats.watchers = watchers_;
+  return stats;
+}
+
+bool GroupZnodeService::has_root(const std::vector<znode::Identity>& identities) const {
+  using enum znode::Permission;
+  const std::string encoded = znode::Caller::encode(identities);
+  const znode::Caller caller(encoded, config_.skips_acl);
+  return std::ranges::all_of(std::array{read, write, create, erase, admin}, [&](znode::Permission permission) {
+    return store_.tree().allows(caller, permission, znode::kRoot);
+  });
+}
+
+std::optional<std::string> GroupZnodeService::data_of(ByteView path) const {
+  const znode::NodeTable& nodes = store_.tree().nodes();
+  const znode::NodeIndex node = nodes.find(path);
+  const std::optional<ByteView> data = node == znode::kNoNode ? std::nullopt : nodes.data(node);
+  return data.transform([](ByteView bytes) { return std::string(bytes); });
+}
+
+std::vector<ZnodeSessionReport> GroupZnodeService::report_sessions() const {
+  std::vector<ZnodeSessionReport> reports;
+  reports.reserve(store_.sessions().size());
+  for (const auto& [id, session] : store_.sessions()) {
+    reports.push_back({.id = id, .timeout_ms = session.timeout_ms, .remaining = tree_.engine().expiry().remaining(id)});
+  }
+  return reports;
+}
+
+// ---- events of the store --------------------------------------------------------------------------------------
+
+void GroupZnodeService::on_changes(std::int64_t zxid, std::span<const znode::Change> changes) {
+  for (const znode::Change& change : changes) {
+    if (config_.on_ephemeral_deleted && store_.ending_session() != 0 && change.kind == znode::Change::Kind::erased) {
+      config_.on_ephemeral_deleted(store_.ending_session(), zxid, change.path);
+    }
+    fired_.clear();
+    watches_.fire(change, fired_);
+    count_watchers();
+    for (const WatchTable::Event& event : fired_) {
+      if (ClientConnection* const connection = table_.find(event.watcher)) {
+        connection->on_event(event.type, zxid, event.path, event.access);
+      }
+    }
+  }
+  cleaner_.look();
+}
+
+void GroupZnodeService::on_quota_exceeded(const znode::ExceededQuota& quota) {
+  if (config_.on_quota_exceeded && tree_.parts().leadership.is_leader()) {
+    config_.on_quota_exceeded(quota);
+  }
+}
+
+/// Events of one type are neighbours.
+void GroupZnodeService::count_watchers() {
+  for (auto event = fired_.begin(); event != fired_.end();) {
+    const auto end =
+        std::find_if(event, fired_.end(), [event](const auto& other) { return other.type != event->type; });
+    watchers_.of(event->type).add(end - event);
+    event = end;
+  }
+}
+
+void GroupZnodeService::on_session_connected(std::int64_t id, const znode::Session& session) {
+  tree_.engine().expiry().on_created({id, ClientConnection::time_to_live(session.timeout_ms)});
+  if (ClientConnection* const before = table_.find_session(id)) {
+    before->end(ZnodeClosed::session_moved);
+  }
+}
+
+void GroupZnodeService::on_session_ended(std::int64_t id) {
+  tree_.engine().expiry().on_removed(id);
+  if (ClientConnection* const connection = table_.find_session(id);
+      connection != nullptr && !connection->is_closing_session()) {
+    connection->end(ZnodeClosed::session_expired);
+  }
+  reads_.resume();
+  tree_.resume_queries();
+}
+
+void GroupZnodeService::on_reply(const state::RequestOrigin& origin, znode::Reply reply) {
+  tree_.count_reply(reply);
+  if (!writes_.take_reply(origin, reply)) {
+    tree_.answer_tool(origin, reply);
+  }
+}
+
+/// Clients here may have missed events and answers. They connect again, and their setWatches finds what they missed.
+void GroupZnodeService::on_replaced() {
+  tree_.engine().on_state_replaced();
+  table_.end_all(ZnodeClosed::unavailable);
+  reads_.resume();
+  tree_.resume_queries();
+  cleaner_.look();
+}
+
+}  // namespace
+
+std::unique_ptr<ZnodeService> ZnodeService::make(const ZnodeConfig& config, const ServicePlace& place) {
+  return std::make_unique<GroupZnodeService>(config, place);
+}
+
+}  // namespace quorate::service
