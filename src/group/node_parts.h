@@ -58,7 +58,7 @@ struct NodeParts {
   env::RecordStore& records;
   RateLimiter& rate_limiter;  ///< of the snapshots that this node sends
   ReplicaOwner& owner;
-  Version version = kNewestVersion;  ///< as which this node runs
+  Version version = kNewestVersion;  ///< the version that this node runs
   Version cluster_version = 0;
   peer::Mesh* mesh = nullptr;
   std::size_t proposed_bytes = 0;       ///< of all replicas' proposals that are not executed yet
@@ -76,7 +76,7 @@ struct ReplicaLimits {
   std::size_t slice_entries = 1024;           ///< executed in one loop iteration, so that heartbeats are not delayed
   std::size_t slice_bytes = 4U << 20;         ///< the same, in payload bytes
   std::uint64_t slice_work = 2048;            ///< the same, in units of state::Work; SliceWork adjusts it
-  Duration slice_time = std::chrono::milliseconds(4);  ///< that the work of a slice should take
+  Duration slice_time = std::chrono::milliseconds(4);  ///< the time that a slice should take
   /// From so many committed entries on, they are executed in the next loop iteration. So the messages and the log write
   /// of this one leave first, and the other nodes and the disk work at the same time.
   std::uint64_t postponed_entries = 8;

@@ -57,7 +57,7 @@ class Leadership {
   NodeId last_leader_;  ///< the last known leader
   Term last_leader_term_;
   Instant elected_;               ///< when the last known leader became known
-  Instant lost_;                  ///< since when no leader is known
+  Instant lost_;                  ///< when this node lost its leader
   std::size_t member_count_ = 0;  ///< voters, as of the last status
   std::map<NodeId, Instant> last_down_;
 };

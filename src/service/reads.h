@@ -49,7 +49,7 @@ class Reads {
   Callback<Request&> confirmed_;
   std::vector<Ticket> next_;     ///< for the round that begins at the end of this loop iteration
   std::deque<Round> rounds_;     ///< in order of their start
-  std::vector<Ticket> dropped_;  ///< until retry()
+  std::vector<Ticket> dropped_;  ///< reads whose round was dropped; they wait for retry()
   bool is_scheduled_ = false;
 };
 

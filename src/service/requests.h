@@ -61,7 +61,7 @@ struct Request {
   AnswerTo to;                 ///< none for another node's request
   Instant began;
   Instant deadline;
-  std::int64_t revision = 0;  ///< at which the work began, if it takes more than one step
+  std::int64_t revision = 0;  ///< the revision at which work of several steps began
   RequestId request_id;       ///< of the current proposal
   std::uint64_t attempt = 0;  ///< number of the forwarding attempt; answers to earlier ones are ignored
   NodeId asked;               ///< the leader to which it was forwarded; `tried` says when

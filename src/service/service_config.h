@@ -14,7 +14,7 @@ namespace quorate::service {
 class NodeGroups;  // service/node_groups.h
 
 struct ServiceConfig {
-  Version version = kNewestVersion;                    ///< as which this node runs
+  Version version = kNewestVersion;                    ///< the version that this node runs
   Duration request_timeout = std::chrono::seconds(7);  ///< 5 s + 2 x election timeout
   std::size_t max_request_bytes = 1'572'864;
   std::size_t max_pending_requests = 20'000;

@@ -197,7 +197,7 @@ void MultiPaxosCore::handle(const PeerUp& input) {
     }
     follower->resume();
     replicate_to(*follower);
-    send_heartbeats(true);  // so that it knows its leader and what to ask for
+    send_heartbeats(true);  // tells the node who leads, and what it must ask for
   }
   if (is_preparing()) {
     ask_promises(true);

@@ -208,7 +208,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   [[nodiscard]] std::uint64_t round() const { return Ballot::of(state_.promised).round; }
 
   // ---- durable, as far as written (see output_ and log_write_seq_)
-  AcceptorState state_;                        ///< its votes are in log_
+  AcceptorState state_;                        ///< without the votes, which are in log_
   SlotLog log_;                                ///< memberships_ has only committed ones
   std::map<LogIndex, PendingChange> changes_;  ///< accepted, after commit_
   LogIndex noted_;                             ///< the decided index that is durable here

@@ -45,7 +45,7 @@ class EngineClient {
     LogIndex written;
     LogIndex flushing;  ///< `written` when the running flush began
     LogIndex durable;
-    std::uint64_t additional_writes = 0;  ///< those that the writer has counted
+    std::uint64_t additional_writes = 0;  ///< how many the writer has counted so far
     bool waits_write = false;             ///< it is in the list of clients with records to write
     bool waits_flush = false;             ///< it is in the list of clients with records to flush, or a log to discard
   } account;
@@ -100,7 +100,7 @@ class EngineWriter {
   Callback<const Error&> failed_;
   std::vector<EngineClient*> to_write_;
   std::vector<EngineClient*> to_flush_;
-  std::vector<EngineClient*> round_;  ///< its memory is used again
+  std::vector<EngineClient*> round_;  ///< a member only to reuse its memory
   Duration write_interval_;           ///< before the next batch
   env::TimerId write_timer_ = 0;
   env::TimerId flush_timer_ = 0;

@@ -56,7 +56,7 @@ class Router final : private peer::MeshEvents {
   std::map<NodeId, Incarnation> latest_;  ///< the latest incarnation seen of each node
   std::map<NodeId, Instant> lost_at_;     ///< when the last link to each node ended
   Instant started_at_;
-  GroupMessage received_;  ///< its memory is used again by every message
+  GroupMessage received_;  ///< a member only to reuse its memory
   std::unique_ptr<peer::Mesh> mesh_;
 };
 

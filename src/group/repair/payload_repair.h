@@ -102,7 +102,7 @@ class PayloadRepair {
     GroupId group;
     EntryId entry;
     bool takes_snapshot = false;
-    bool is_last = false;  ///< of its question
+    bool is_last = false;  ///< the last entry that the question names
   };
 
   void ask_again(std::uint64_t);
@@ -131,7 +131,7 @@ class PayloadRepair {
   bool is_fetching_ = false;  ///< a fetch for the first debt is running
   bool is_stopped_ = false;
   env::TimerId timer_ = 0;
-  std::vector<storage::LogEntry> read_;  ///< its memory is used again
+  std::vector<storage::LogEntry> read_;  ///< a member only to reuse its memory
 };
 
 }  // namespace quorate::group

@@ -22,7 +22,7 @@ class Scrubber {
  public:
   struct Damage {
     Error why;
-    bool in_records = false;  ///< else in the log
+    bool in_records = false;  ///< false: the damage is in the log
   };
 
   /// `interval` 0: never. `damaged` is called at most once.

@@ -62,7 +62,7 @@ class Outbox {
   std::vector<consensus::SendDropped> dropped_;
   env::TimerId next_iteration_ = 0;
   bool stopped_ = false;
-  std::vector<storage::LogEntry> entries_;  // its memory is used again by every message
+  std::vector<storage::LogEntry> entries_;  // a member only to reuse its memory
   std::vector<Buffer> parts_;
   std::string scratch_;
 };

@@ -15,7 +15,7 @@ using Sizes = env::RecordPage::Sizes;
 
 enum class SnapshotKind : std::uint8_t { offer = 1, want = 2, chunk = 3, end = 4, offer_for_payloads = 5 };
 
-constexpr std::size_t kMinRecordBytes = 2;  // its two sizes
+constexpr std::size_t kMinRecordBytes = 2;  // the sizes of key and value
 
 struct Encoder {
   codec::Writer writer;

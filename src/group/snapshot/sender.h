@@ -65,7 +65,7 @@ class SnapshotSender {
     std::shared_ptr<env::RecordCursor> records;
     std::deque<Chunk> held;  ///< read, but not known to have arrived
     std::uint64_t first_held = 0;
-    std::uint64_t next = 0;  ///< to be sent
+    std::uint64_t next = 0;  ///< the next chunk to send
     std::uint64_t wanted_end = 0;
     bool is_reading = false;
     bool is_read = false;  ///< all records were read

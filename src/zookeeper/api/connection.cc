@@ -19,7 +19,7 @@ constexpr std::size_t kMaxConnectBytes = 1024;  // a ConnectRequest has 45
 constexpr std::size_t kPasswordBytes = 16;
 constexpr std::size_t kCopyBelow = 2048;  // copying a smaller answer is cheaper than sending it as a part of its own
 constexpr std::size_t kMostReservedBytes = 4096;    // for answers that have not come yet
-constexpr std::size_t kShortTextBytes = 64U << 10;  // of a four-letter word
+constexpr std::size_t kShortTextBytes = 64U << 10;  // a short answer to a four-letter word
 // Above one of these, requests wait in the client's socket.
 constexpr std::size_t kMaxInFlightBytes = 16U << 20;
 constexpr std::size_t kMaxUnsentBytesToRead = 4U << 20;
@@ -590,7 +590,7 @@ bool Connection::check_timeouts(Instant now) {
     case State::connecting: return true;  // the service has a deadline
     case State::open:
       if (!is_reading_ && now - last_heard_ < std::chrono::milliseconds(timeout_ms_) + kMaxPause) {
-        service_->touch();  // its pings wait in the socket
+        service_->touch();  // the client's pings wait in the socket
       }
       has_timed_out_ =
           now - last_heard_ >= std::chrono::milliseconds(timeout_ms_) + (is_reading_ ? Duration() : kMaxPause);

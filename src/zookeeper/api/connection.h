@@ -68,7 +68,7 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
     std::int32_t xid = 0;
     std::int32_t operation = 0;
     Buffer body;
-    Instant since;  ///< it was read from the socket
+    Instant since;  ///< when the request was read from the socket
   };
   struct InFlight {
     std::size_t bytes = 0;
@@ -154,14 +154,14 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   std::unique_ptr<Request> throttled_;  ///< not null while the connection is in the queue of the request throttle
   Instant throttled_since_;
   Duration throttled_for_{};          ///< how long the requests in input_ have waited for the request throttle
-  std::size_t counted_bytes_ = 0;     ///< of FrontEnd::held_bytes_
-  std::size_t counted_requests_ = 0;  ///< of FrontEnd::outstanding_requests_
+  std::size_t counted_bytes_ = 0;     ///< this connection's share of FrontEnd::held_bytes_
+  std::size_t counted_requests_ = 0;  ///< this connection's share of FrontEnd::outstanding_requests_
   codec::JuteWriter small_;           ///< the end of the output, after `chunks_`
   std::vector<Buffer> chunks_;
   std::size_t unwritten_bytes_ = 0;
   LongAnswers long_answers_{output_, front_end_.slices_};  ///< before `chunks_`
   std::unique_ptr<ListedWord> listed_;                     ///< not null in the state `listing`
-  std::size_t long_text_bytes_ = 0;                        ///< of FrontEnd::long_text_bytes_
+  std::size_t long_text_bytes_ = 0;                        ///< this connection's share of FrontEnd::long_text_bytes_
 
   service::ZnodeConnection* service_ = nullptr;  ///< from the ConnectRequest to the last report
   std::vector<znode::Identity> identities_;

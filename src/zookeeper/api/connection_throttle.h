@@ -17,7 +17,7 @@ namespace quorate::zookeeper {
 struct ConnectionThrottleConfig {
   std::int64_t tokens = 0;  ///< size of the bucket; 0: no limit
   std::int64_t fill_count = 1;
-  std::chrono::milliseconds fill_time{1};     ///< in which `fill_count` tokens return
+  std::chrono::milliseconds fill_time{1};     ///< `fill_count` tokens return in this time
   std::chrono::milliseconds freeze_time{-1};  ///< between two changes of the refused share; -1: there is none
   double drop_increase = 0.02;
   double drop_decrease = 0.002;

@@ -20,7 +20,7 @@ inline constexpr std::int32_t kConnectOperation = -10;
 /// The last answer of a connection. The values are those that ZooKeeper shows before the first one.
 struct LastAnswer {
   std::int32_t operation = 0;  ///< 0: none yet
-  std::int32_t xid = -1;       ///< of the last one that has a number of its own: not of pings
+  std::int32_t xid = -1;       ///< of the last request; pings do not count
   std::int64_t zxid = -1;
   Instant at{};
   Duration latency{};

@@ -57,11 +57,11 @@ struct ServerTraffic : Traffic {
   std::uint64_t connect_requests = 0;
   std::uint64_t continued_sessions = 0;    ///< those of them that named a session
   std::uint64_t rejected_connections = 0;  ///< above a limit
-  std::uint64_t dropped_connections = 0;   ///< that the client closed without ending its session
-  std::uint64_t rejected_requests = 0;     ///< that were too large, alone or together
+  std::uint64_t dropped_connections = 0;   ///< the client closed them without ending its session
+  std::uint64_t rejected_requests = 0;     ///< they were too large, alone or together
   std::uint64_t throttle_waits = 0;        ///< requests that had to wait in the request throttle
-  std::uint64_t throttled_requests = 0;    ///< that failed, because they had waited too long
-  std::uint64_t dropped_requests = 0;      ///< that were waiting there when their connection ended
+  std::uint64_t throttled_requests = 0;    ///< they waited too long in the throttle, and failed
+  std::uint64_t dropped_requests = 0;      ///< their connection ended while they waited in the throttle
   std::uint64_t failed_authentications = 0;
   std::uint64_t failed_handshakes = 0;        ///< of TLS
   std::uint64_t expired_without_session = 0;  ///< connections whose client did not say anything

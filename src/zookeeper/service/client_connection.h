@@ -51,7 +51,7 @@ struct ClientRequest {
   Ticket ticket = 0;           ///< 0: not submitted, or ended; the writes of a batch have the same
   Buffer body;
   znode::ErrorCode error = znode::ErrorCode::ok;  ///< of a refused request, or a reconfiguration that has ended
-  std::shared_ptr<const std::string> identities;  ///< of a write: those of the client when it was checked
+  std::shared_ptr<const std::string> identities;  ///< the client's identities when this write was checked
 
   [[nodiscard]] bool changes_members() const { return kind == Kind::reconfiguration && !is_done; }
   /// Nothing after it may happen before it has ended.

@@ -14,7 +14,7 @@ namespace {
 
 /// Larger batches would save hardly any more time.
 constexpr std::size_t kMostBatchBytes = 64U << 10;
-constexpr std::size_t kFieldBytes = 40;  // in a batch: at most, before the identities or before a request
+constexpr std::size_t kFieldBytes = 40;  // the most bytes that a batch adds to a request or to the identities
 
 /// False for short requests that can change many bytes of records. The engine gets the records of an entry at once.
 bool may_share_entry(std::int32_t operation) {

@@ -54,7 +54,7 @@ class ConfigNode {
   const Callback<> on_complete_;
   env::TimerId timer_ = 0;                                ///< 0 while it writes
   bool admits_clients_ = config_.client_address.empty();  ///< never becomes false again
-  std::optional<Instant> waited_since_;                   ///< by the first client
+  std::optional<Instant> waited_since_;                   ///< when the first client began to wait
 };
 
 }  // namespace quorate::service

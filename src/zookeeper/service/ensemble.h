@@ -26,7 +26,7 @@ struct EnsembleServer {
   bool is_voter = true;
   std::string clients{};      ///< where it serves clients: host:port; empty: not known yet
   std::string second_port{};  ///< empty: the next one
-  std::uint64_t group = 0;    ///< in which its weight counts
+  std::uint64_t group = 0;    ///< the group in which the server's weight counts
   std::uint32_t weight = 0;   ///< 0: an observer, or majorities decide
   friend bool operator==(const EnsembleServer&, const EnsembleServer&) = default;
 };
@@ -44,7 +44,7 @@ struct Ensemble {
 struct EnsembleMember {
   std::string address;  ///< for other members: host:port
   bool is_voter = true;
-  std::optional<std::uint64_t> id{};  ///< that an operator has chosen
+  std::optional<std::uint64_t> id{};  ///< set if an operator has chosen one
   std::uint64_t group = 0;            ///< as in EnsembleServer, like `weight`
   std::uint32_t weight = 0;
 };

@@ -36,7 +36,7 @@ class LeadershipRecord {
   LeadershipStats stats_;
   NodeId leader_;
   Term term_;
-  Instant lost_;  ///< since when no leader is known
+  Instant lost_;  ///< when this node lost its leader
   bool had_leader_ = false;
   bool leads_ = false;
   Instant leads_since_;

@@ -13,7 +13,7 @@ namespace {
 template <class Visit>
 ZnodeListSlice next_slice(ZnodeListPlace& place, std::size_t end, const Visit& visit) {
   constexpr std::size_t kSliceBytes = 256U << 10;
-  constexpr std::size_t kIndexBytes = 8;  // to look at an index takes as long as to copy so many
+  constexpr std::size_t kIndexBytes = 8;  // one index costs as much time as copying this many bytes
   constexpr std::size_t kEntryBytes = 128;
   ZnodeListSlice slice{.is_first = place.next == 0};
   std::size_t counted = 0;

@@ -12,7 +12,7 @@ constexpr WatchKinds kStandard = WatchKind::data | WatchKind::children;
 constexpr WatchKinds kRecursive = std::to_underlying(WatchKind::recursive);
 
 std::size_t size_of_watch(ByteView path) {
-  constexpr std::size_t kBesidePath = 100;  // in the tables
+  constexpr std::size_t kBesidePath = 100;  // bytes that the tables need for a watch, without its path
   return path.size() + kBesidePath;
 }
 

@@ -43,7 +43,7 @@ struct ZnodeConfig : ServiceConfig {
   std::size_t max_pending_per_connection = 1000;      ///< see ZnodeConnection::is_full()
   Duration clean_interval = std::chrono::minutes(1);  ///< between two searches for containers without children
   std::size_t max_cleaned = 10'000;                   ///< deleted by one search
-  std::chrono::milliseconds unused_container_time{};  ///< then one that never had a child is deleted; 0: never
+  std::chrono::milliseconds unused_container_time{};  ///< lifetime of one that never had a child; 0: no limit
   /// Each read of a client waits for a read round, as `sync` does. So it sees every write that was answered before.
   bool linearizable_reads = false;
   /// Carries out `reconfig`; null if that is disabled.

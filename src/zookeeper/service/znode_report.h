@@ -73,13 +73,13 @@ struct ZnodeListPlace {
 /// Some thousand entries of such a walk, in no order. A path is in only one slice.
 struct ZnodeListSlice {
   std::vector<ZnodePathReport> entries{};
-  bool is_first = true;  ///< also if the walk begins again, because the table has grown: forget the slices before
+  bool is_first = true;  ///< also true if the table has grown and the walk restarts: drop earlier slices
   bool is_last = true;
 };
 
 /// A node of the tree, as a client without any proved identity sees it.
 struct ZnodeNodeReport {
-  znode::ErrorCode error = znode::ErrorCode::ok;  ///< then everything else is empty
+  znode::ErrorCode error = znode::ErrorCode::ok;  ///< with an error, all other fields are empty
   znode::Stat stat;
   std::string data;
   std::vector<std::string> children;  ///< some names, sorted

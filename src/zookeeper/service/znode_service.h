@@ -33,7 +33,7 @@ struct ZnodeStats {
   std::uint64_t pending = 0;           ///< requests without an answer
   SizeRange proposals;                 ///< the commands that this node has proposed as leader; of a batch, its writes
   std::uint64_t proposed = 0;          ///< their number
-  std::uint64_t expired_sessions = 0;  ///< that this node has ended as leader
+  std::uint64_t expired_sessions = 0;  ///< sessions that this node has ended as leader
   std::uint64_t sent_snapshots = 0;    ///< to members that were far behind
   LeadershipStats leadership;
   SavedState saved;

@@ -71,7 +71,7 @@ std::string LongAnswer::read_all() {
 }
 
 bool LongAnswer::walk(codec::JuteWriter& out) {
-  constexpr std::size_t kNodeBytes = 64;  // to find a node takes as long as to copy so many
+  constexpr std::size_t kNodeBytes = 64;  // finding a node costs as much time as copying this many bytes
   const Caller caller = nodes_.caller();
   for (std::size_t work = 0; work + out.size() < kSliceBytes && error_ == ErrorCode::ok; work += kNodeBytes) {
     if (gap_ == gaps_.size()) {

@@ -140,7 +140,7 @@ class Tree {
     NodeImage image{};  ///< before the change; not of a created node
     ChildrenImage children{};
     ChildrenImage siblings{};              ///< the children of the parent
-    std::optional<Quotas::Quota> quota{};  ///< that an erased node began
+    std::optional<Quotas::Quota> quota{};  ///< the quota that began at an erased node
     std::optional<NodeImage> usage{};      ///< whose text a created node has replaced, because it began a quota
   };
 

@@ -47,7 +47,7 @@ class UnsavedRecords {
     bool had_children = false;
   };
   struct Step {
-    StateRecord end;  ///< with its last entry
+    StateRecord end;  ///< the state after the step's last entry
     std::vector<env::RecordBatch::Op> ops;
   };
 

@@ -240,7 +240,7 @@ Done try_erase(Tree& tree, const WriteRequest& request, const WriteContext& cont
 }
 
 Done erase_recursive(Tree& tree, const WriteRequest& request, const WriteContext& context) {
-  constexpr std::size_t kMostNodes = 100'000;  // at once, while everything else waits
+  constexpr std::size_t kMostNodes = 100'000;  // the most in one request: everything else waits meanwhile
   if (!has_parent(request.path) || is_permanent(request.path)) {
     return {ErrorCode::bad_arguments};
   }
@@ -370,7 +370,7 @@ ErrorCode execute_multi(Tree& tree, ByteView body, const WriteContext& context, 
     const Done done = execute_one(tree, request, context);
     if (done.error != ErrorCode::ok) {
       tree.roll_back();
-      static_cast<void>(out.take());  // with its memory, which may be large
+      static_cast<void>(out.take());  // also frees the memory, which may be large
       for (std::size_t j = 0; j < requests->size(); ++j) {
         write_error(j < i ? ErrorCode::ok : j == i ? done.error : ErrorCode::runtime_inconsistency, out);
       }

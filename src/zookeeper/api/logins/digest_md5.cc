@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::string_view kRealm = "zk-sasl-md5";  // ZooKeeper's clients expect it
 constexpr std::string_view kFirstUse = "00000001";  // of a nonce: `nc` in the RFC
-constexpr std::size_t kMaxResponseBytes = 4096;     // of the RFC
+constexpr std::size_t kMaxResponseBytes = 4096;     // the RFC's limit
 constexpr std::size_t kNonceBytes = 24;
 
 std::string md5(std::string_view text) {

@@ -42,7 +42,7 @@ class BlockPool {
 
   struct Page {
     std::unique_ptr<char[]> bytes;
-    std::uint32_t next = kNoPage;  ///< with room for the same size
+    std::uint32_t next = kNoPage;  ///< the next page with room for blocks of this size
     std::uint32_t previous = kNoPage;
     std::uint16_t block_units = 0;  ///< 0: a large block
     std::uint16_t blocks = 0;
