@@ -17,12 +17,15 @@ endmacro()
 if(QUORATE_UNITY AND NOT QUORATE_TESTS)
   quorate_bundle(base codec env consensus/quorum consensus/contract consensus/leadership consensus/prefix_log consensus/raft
     consensus/paxos consensus/multipaxos consensus/zab consensus/protocols group/machine)
-  quorate_bundle(env/memory net/peer wal group service node/history node/health node register/store register/service)
-  quorate_bundle(env/posix env/rocksdb net/tls net/kerberos net/client)
-  quorate_bundle(net/rpc etcd/api etcd/gateway etcd/http zookeeper/api register/api register/client)
-  quorate_bundle(server/ui server/command_line zookeeper/takeover)
+  quorate_bundle(env/memory net/peer wal group service node/history node/health node)
+  quorate_bundle(env/posix env/rocksdb net/rpc net/tls net/kerberos net/client)
+  quorate_bundle(server/ui server)
+  # The products. No bundle has both platform and product, so a program links only the products that it lists.
   quorate_bundle(etcd/wire etcd/auth etcd/store etcd/files/bbolt etcd/files/backup etcd/service)
-  quorate_bundle(zookeeper/tree zookeeper/files/format zookeeper/service)
+  quorate_bundle(zookeeper/tree zookeeper/files/format zookeeper/service register/store register/service)
+  quorate_bundle(etcd/api etcd/gateway etcd/http zookeeper/api register/api)
+  quorate_bundle(server/command_line etcd/files etcd/hosting zookeeper/takeover zookeeper/config zookeeper/files zookeeper/hosting
+    register/client register/hosting)
 
   # A compiler needs up to 1.6 GB for a bundle. And more compilers than cores only push each other out of the processor's cache.
   cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)

@@ -6,8 +6,9 @@ quorate_embed_texts(quorate_testing_scenarios FUNCTION scenarios::scenario_texts
 if(NOT QUORATE_PURE_ONLY)
   target_compile_definitions(quorate_server PRIVATE "QUORATE_VERSION=\"${PROJECT_VERSION}\"")
 
-  # The page's files have different names without their extensions. It shares some with `quorate sim --serve`.
-  file(GLOB page CONFIGURE_DEPENDS server/ui/page/*)
+  # Each product brings its own files of the page. All have different names without their extensions.
+  # The page shares some with `quorate sim --serve`.
+  file(GLOB page CONFIGURE_DEPENDS server/ui/page/* */hosting/page/*)
   set(shared look.css icon.svg elements.js ring.js)
   list(TRANSFORM shared PREPEND ${CMAKE_SOURCE_DIR}/apps/simulator/page/)
   quorate_embed_texts(quorate_server_ui FUNCTION ui::operate_files FILES ${page} ${shared})

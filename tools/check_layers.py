@@ -2,7 +2,7 @@
 """Checks the tree against tools/layers.toml. Rejects includes that it does not allow, cycles between folders, protocol names
 in folders that serve all, and what breaks one of the three rules of the tree:
 
-1. The platform and the server include no product, and no product includes another. The known exceptions may only shrink.
+1. The platform and the server include no product, and no product includes another.
 2. Inside a product, no folder includes a higher layer. Pure folders include only pure ones.
 3. Folders stay small, and the larger ones have a README.
 
@@ -69,8 +69,6 @@ class Layers:
         neutral = rules.get("neutral", {"names": [], "folders": []})
         self.neutral_folders = neutral["folders"]
         self.protocol_name = re.compile("|".join(neutral["names"]) or r"(?!)", re.I)
-        self.exceptions = {(f"src/{file}", target) for file, targets in rules.get("exceptions", {}).items() for target in targets}
-        self.unused_exceptions = set(self.exceptions)
         self.products = rules.get("products", {"names": [], "layers": [], "pure": []})
         self.limits = rules.get("limits")
         self.violations = []
@@ -86,8 +84,6 @@ class Layers:
             for path in sorted((self.root / "src" / folder).rglob("*")):
                 if path.is_file() and self.folder_of(path.parent.relative_to(self.root / "src").as_posix()) == folder:
                     self.check_names(path)
-        for file, target in sorted(self.unused_exceptions):
-            self.violations.append(f"tools/layers.toml: {file} no longer includes {target}: remove it from [exceptions]")
         if self.limits:
             self.check_sizes()
         cycle = find_cycle(self.edges)
@@ -197,10 +193,6 @@ class Layers:
         if is_test:
             if included not in rule["may"] + rule.get("test", []):
                 self.violations.append(f"{where}: a test of {folder} may not include {included} ({target})")
-            return
-        include = (where.partition(":")[0], target)
-        if include in self.exceptions and self.product_of(included)[0]:
-            self.unused_exceptions.discard(include)
             return
         self.edges.setdefault(folder, set()).add(included)
         if included not in rule["may"]:

@@ -124,14 +124,6 @@ class RulesOfTheTree(unittest.TestCase):
     def test_the_table_cannot_allow_the_simulator_in_a_node(self):
         self.one({}, "nothing of the simulator", rules=with_products({"zk/api": {"may": ["testing/sim"]}}))
 
-    def test_an_exception_allows_one_include_and_leaves_with_it(self):
-        rules = with_products(exceptions={"server/e.h": ["kv/store/s.h"]})
-        files = {"src/kv/store/s.h": "", "src/kv/store/t.h": "", "src/server/e.h": '#include "kv/store/s.h"\n'}
-        self.assertEqual(violations(files, rules), [])
-        self.one(files | {"src/server/f.h": '#include "kv/store/s.h"\n'}, "src/server/f.h:1", rules=rules)
-        self.one(files | {"src/server/e.h": '#include "kv/store/s.h"\n#include "kv/store/t.h"\n'}, "e.h:2", rules=rules)
-        self.one(files | {"src/server/e.h": ""}, "src/server/e.h no longer includes kv/store/s.h", rules=rules)
-
     def test_the_layers_of_a_product_hold(self):
         self.one({}, "higher layer", rules=with_products({"zk/hosting": {"may": []}, "zk/api": {"may": ["zk/hosting"]}}))
         self.one({}, "zk/store must be pure", rules=with_products({"zk/store": {"may": []}}))

@@ -4,7 +4,8 @@
 
 #include <sys/utsname.h>
 
-#include "page/command.h"
+#include "etcd/api/version.h"
+#include "products.h"
 #include "server/serve.h"
 
 namespace quorate {
@@ -20,8 +21,8 @@ std::string go_architecture() {
 
 /// Programs read the first line, so the lines are exactly etcd's.
 int print_version() {
-  std::printf("etcd Version: %s\nGit SHA: %s\nGo Version: none\nGo OS/Arch: linux/%s\n", server::etcd_version().c_str(),
-              server::version_text().c_str(), go_architecture().c_str());
+  std::printf("etcd Version: %s\nGit SHA: %s\nGo Version: none\nGo OS/Arch: linux/%s\n",
+              std::string(etcd::kServerVersion).c_str(), server::version_text().c_str(), go_architecture().c_str());
   return 0;
 }
 
@@ -44,7 +45,7 @@ int etcd_command(std::span<const std::string> words) {
       return print_version();
     }
   }
-  return server::serve_main(words, {}, ".etcd", make_operator_page);
+  return serve_command(words, ".etcd");
 }
 
 }  // namespace quorate

@@ -26,6 +26,7 @@
 #include "etcd_command.h"
 #include "page/command.h"
 #include "paxos_command.h"
+#include "products.h"
 #include "server/command_line/command_line.h"
 #include "server/serve.h"
 #include "simulator_program.h"
@@ -85,9 +86,7 @@ int print_version(std::span<const std::string> /*words*/) {
   return 0;
 }
 
-int serve(std::span<const std::string> words) {
-  return quorate::server::serve_main(words, {}, ".quorate", quorate::make_operator_page);
-}
+int serve(std::span<const std::string> words) { return quorate::serve_command(words, ".quorate"); }
 
 struct Command {
   std::string_view name;

@@ -1,1 +1,1 @@
-quorate_executable(counter DEPS quorate_server quorate_testing_sim quorate_service quorate_consensus_protocols)
+quorate_executable(counter DEPS quorate_server)

@@ -1,48 +1,26 @@
-// A replicated counter with an HTTP front end, hosted by a Quorate node beside etcd's API.
+// A replicated counter with an HTTP front end. The program has no other service: the node keeps the members itself.
 //
-//   counter serve [flags of `quorate serve`] [--counter-url=http://127.0.0.1:8080]
+//   counter serve [--name=n1 ...] [--counter-url=http://127.0.0.1:8080]
 //   curl -X POST http://127.0.0.1:8080/?add=5      adds, and answers the new value
 //   curl http://127.0.0.1:8080/                    answers the value
 //   curl http://127.0.0.1:2379/metrics             has counter_requests_total
-//   counter sim [RUNS]                             the same counter on simulated clusters that fail in every way
+//   quorate member add n2 http://127.0.0.1:2382    adds a member
 
-#include <charconv>
+#include "counter.h"
+
 #include <cstdio>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
-#include "consensus/protocols/protocols.h"
-#include "server/config/flag_values.h"
+#include "server/extra_service.h"
 #include "server/serve.h"
 #include "service/value_service.h"
-#include "testing/runs/service_run.h"
 
 namespace {
 
 using namespace quorate;  // NOLINT(google-build-using-namespace): the example uses the whole library
-
-std::int64_t number_in(std::string_view text) {
-  std::int64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
-}
-
-/// The replicated state: this is all that a service needs.
-struct Counter {
-  std::int64_t count = 0;
-
-  Buffer execute(ByteView command) {
-    count += number_in(command);
-    return save();
-  }
-  [[nodiscard]] Buffer read(ByteView /*query*/) const { return save(); }
-  [[nodiscard]] Buffer save() const { return Buffer::copy_of(std::to_string(count)); }
-  [[nodiscard]] bool load(ByteView saved) {
-    count = number_in(saved);
-    return !saved.empty();
-  }
-};
 
 /// Translates HTTP requests into commands and queries.
 class CounterPage final : public server::FrontEnd {
@@ -87,52 +65,24 @@ class CounterPage final : public server::FrontEnd {
   std::map<std::uint64_t, std::shared_ptr<rpc::HttpResponder>> waiting_;
 };
 
-int simulate(std::uint64_t runs) {
-  const auto add = [](sim::Random& random) { return std::to_string(random.between(1, 9)); };
-  const auto look = [](sim::Random&) { return std::string(); };
-  const sim::ServiceWorkload workload = sim::workload_of<Counter>(add, look);
-  std::uint64_t answers = 0;
-  for (std::uint64_t seed = 1; seed <= runs; ++seed) {
-    const sim::RunResult result =
-        sim::run_service(sim::default_settings(seed, protocols::default_protocol().cores), workload);
-    if (!result.violation.empty()) {
-      std::printf("seed %llu: %s\n", static_cast<unsigned long long>(seed), result.violation.c_str());
-      return 1;
-    }
-    answers += result.acknowledged;
-  }
-  std::printf("%llu runs, %llu answers, all correct\n", static_cast<unsigned long long>(runs),
-              static_cast<unsigned long long>(answers));
-  return 0;
-}
-
 }  // namespace
 
 int main(int count, char** arguments) {
   const std::vector<std::string> words(arguments + 1, arguments + count);
-  if (!words.empty() && words[0] == "sim") {
-    return simulate(words.size() > 1 ? static_cast<std::uint64_t>(number_in(words[1])) : 100);
-  }
   if (words.empty() || words[0] != "serve") {
-    std::fputs("usage: counter serve [FLAGS] | counter sim [RUNS]\n", stderr);
+    std::fputs("usage: counter serve [FLAGS]\n", stderr);
     return 2;
   }
-  std::int64_t limit = 1'000'000;
-  const auto set_limit = [&limit](server::ServeOptions&, std::string_view value) -> Status {
-    limit = number_in(value);
-    return limit > 0 ? Status() : server::bad_value("counter-limit", value, "must be a positive number");
-  };
+  std::uint32_t limit = 1'000'000;
   const auto make_page = [&limit](service::ReplicatedService& service, const env::Clock& clock) {
     return std::make_unique<CounterPage>(service, clock, limit);
   };
-  const server::ExtraService counter{.name = "counter",
-                                     .default_url = "http://127.0.0.1:8080",
-                                     .group = GroupId(1'000'000),
-                                     .make = service::value_service<Counter>,
-                                     .make_front_end = make_page,
-                                     .flags = {{.name = "counter-limit",
-                                                .default_text = std::to_string(limit),
-                                                .meaning = "the largest number that a request may add",
-                                                .set = set_limit}}};
-  return server::serve_main(std::span(words).subspan(1), {&counter, 1});
+  const auto counter = server::product_of(
+      {.name = "counter",
+       .default_url = "http://127.0.0.1:8080",
+       .group = GroupId(1'000'000),
+       .make = service::value_service<Counter>,
+       .make_front_end = make_page,
+       .flags = {server::flag("counter-limit", "1000000", "the largest number that a request may add", limit)}});
+  return server::serve_main({.products = {counter.get()}, .variable_prefix = "COUNTER_"}, std::span(words).subspan(1));
 }

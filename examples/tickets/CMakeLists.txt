@@ -1,1 +1,1 @@
-quorate_executable(tickets DEPS quorate_server quorate_service)
+quorate_executable(tickets DEPS quorate_server quorate_etcd_hosting)

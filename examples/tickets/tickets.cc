@@ -1,5 +1,5 @@
-// A service with a protocol of its own: each line from a client gets the next number, which nobody else gets. Its group
-// runs Multi-Paxos, whatever the cluster runs.
+// A service with a protocol of its own: each line from a client gets the next number, which nobody else gets. It runs
+// beside etcd's API. Its group runs Multi-Paxos, whatever the cluster runs.
 //
 //   tickets serve [flags of `quorate serve`] [--tickets-url=http://127.0.0.1:8081]
 //   echo | nc 127.0.0.1 8081
@@ -11,6 +11,8 @@
 #include <string>
 #include <vector>
 
+#include "etcd/hosting/product.h"
+#include "server/extra_service.h"
 #include "server/serve.h"
 #include "service/value_service.h"
 
@@ -97,13 +99,16 @@ int main(int count, char** arguments) {
     std::fputs("usage: tickets serve [FLAGS]\n", stderr);
     return 2;
   }
-  const server::ExtraService tickets{.name = "tickets",
-                                     .default_url = "http://127.0.0.1:8081",
-                                     .group = GroupId(1'000'001),
-                                     .protocol = "multipaxos",
-                                     .make = service::value_service<Tickets>,
-                                     .make_front_end = [](service::ReplicatedService& service, const env::Clock&) {
-                                       return std::make_unique<TicketOffice>(service);
-                                     }};
-  return server::serve_main(std::span(words).subspan(1), {&tickets, 1});
+  const auto etcd = server::make_etcd_product();
+  const auto tickets =
+      server::product_of({.name = "tickets",
+                          .default_url = "http://127.0.0.1:8081",
+                          .group = GroupId(1'000'001),
+                          .protocol = "multipaxos",
+                          .make = service::value_service<Tickets>,
+                          .make_front_end = [](service::ReplicatedService& service, const env::Clock&) {
+                            return std::make_unique<TicketOffice>(service);
+                          }});
+  return server::serve_main({.products = {etcd.get(), tickets.get()}, .variable_prefix = "ETCD_"},
+                            std::span(words).subspan(1));
 }

@@ -36,9 +36,9 @@ using Status = std::expected<void, Error>;
 
 }  // namespace quorate
 
-/// Returns the error of `expression` from the enclosing function, if it has one.
-#define QUORATE_TRY(expression)                                                     \
-  do {                                                                              \
-    if (auto quorate_status_ = (expression); !quorate_status_)                      \
-      return std::unexpected<::quorate::Error>(std::move(quorate_status_).error()); \
+/// Returns the error of `expression` from the enclosing function, if it has one. A variable keeps its value.
+#define QUORATE_TRY(expression)                                          \
+  do {                                                                   \
+    if (const auto& quorate_status_ = (expression); !quorate_status_)    \
+      return std::unexpected<::quorate::Error>(quorate_status_.error()); \
   } while (false)

@@ -16,6 +16,9 @@ namespace quorate {
 [[nodiscard]] std::vector<std::string_view> split(std::string_view text, char separator);
 /// The same parts without the spaces and tabs around them. Empty ones are left out.
 [[nodiscard]] std::vector<std::string_view> split_items(std::string_view list, char separator = ',');
+[[nodiscard]] inline std::vector<std::string> copies_of(const std::vector<std::string_view>& parts) {
+  return {parts.begin(), parts.end()};
+}
 [[nodiscard]] std::string_view trim(std::string_view text, std::string_view spaces = " \t");
 [[nodiscard]] std::string lower_case(std::string_view text);
 /// Capital and small letters are the same.

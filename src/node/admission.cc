@@ -167,7 +167,7 @@ void Admission::on_changed(std::uint64_t, const service::Answer& answer) {
                   [now = members_.status().membership](const auto& one) { return !now.contains(one.first.first); });
     around_.notify({.message = "members changed, as zoo.cfg says", .fields = {{"change", changed_}}});
   } else if (std::exchange(refused_, changed_) != changed_) {
-    around_.notify({.is_warning = true,
+    around_.notify({.severity = Severity::warning,
                     .message = "the members cannot change yet, as zoo.cfg says",
                     .fields = {{"change", changed_},
                                {"next",
@@ -254,7 +254,7 @@ bool Admission::compare() {
       present.insert(server->name);
       continue;
     }
-    around_.notify({.is_warning = true,
+    around_.notify({.severity = Severity::warning,
                     .message = "a server of the cluster is not in zoo.cfg, and remains a member",
                     .fields = {{"server", member.urls},
                                {"next", "add its line, or remove it: " + config_.member_command + " remove " +
@@ -266,7 +266,7 @@ bool Admission::compare() {
   }
   if (!missing.empty()) {
     around_.notify(
-        {.is_warning = true,
+        {.severity = Severity::warning,
          .message = "servers of zoo.cfg are not in the cluster yet",
          .fields = {
              {"servers", missing},

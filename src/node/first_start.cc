@@ -213,7 +213,7 @@ void FirstStart::report(const Told& told) {
            "a service has lost its majority\")";
   }
   if (next != reported_) {
-    around_.notify({.is_warning = true,
+    around_.notify({.severity = Severity::warning,
                     .message = "waiting to join the cluster of the other servers, which has data",
                     .fields = {{"server", told.outcome->address}, {"next", next}}});
     reported_ = std::move(next);

@@ -25,6 +25,7 @@ namespace quorate::node {
 
 /// A service in a group of its own. Its objects outlive the follower.
 struct FollowingService {
+  GroupId group;
   std::string name;
   service::ReplicatedService& service;
   const group::Replica& replica;

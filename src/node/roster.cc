@@ -22,6 +22,14 @@ void Roster::add(FollowingService service) {
   followers_.push_back(std::make_unique<MemberFollower>(around_, *members_, std::move(service)));
 }
 
+void Roster::remove(GroupId group) {
+  std::erase_if(followers_, [group](const auto& one) { return one->follower().group == group; });
+}
+
+service::PublishedMembers Roster::published() const {
+  return members_ == nullptr ? service::PublishedMembers() : members_->published();
+}
+
 void Roster::start(std::function<void()> joined) {
   lacks_votes_ = members_ != nullptr && !had_votes_at_start() && !QUORATE_INJECTED_BUG(serves_before_it_votes);
   is_new_ = lacks_votes_ && !members_->status().membership.is_voter(around_.self);
@@ -100,7 +108,7 @@ void Roster::look(std::uint64_t) {
   const Instant now = around_.clock.now();
   if (now >= next_notice_) {
     next_notice_ = now + kElectionTimeoutsBetweenNotices * around_.election_timeout;
-    around_.notify({.is_warning = true,
+    around_.notify({.severity = Severity::warning,
                     .message = "this member serves when it has all its votes",
                     .fields = {{"why", *missing}, {"next", "until then do not stop or replace another member"}}});
   }

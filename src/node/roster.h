@@ -8,7 +8,7 @@
 //   1. A new member lacks votes until every group has committed its vote, and needs no former member that is gone.
 //      A learner that is not to be promoted lacks none.
 //   2. A member that starts with its votes never lacks them. So a restart waits for no change of members.
-// Owned by `server` or `sim`, on the node's loop. It outlives the services; call close() before they end.
+// Owned by the node, on its loop. It outlives the services; call close() before they end.
 
 #include <cstdint>
 #include <functional>
@@ -32,9 +32,11 @@ class Roster final : public service::NodeGroups {
   Roster& operator=(const Roster&) = delete;
 
   /// Not called if the members are fixed.
-  void set_members(std::unique_ptr<service::ClusterMembers> members) { members_ = std::move(members); }
+  void set_members(service::ClusterMembers& members) { members_ = &members; }
   /// After set_members(). From now on the service's group follows the cluster's members.
   void add(FollowingService service);
+  /// Does nothing if the group does not follow.
+  void remove(GroupId group);
   /// Call it when all groups are added. `joined` is called once, when is_joining() is false; at once for an old member.
   void start(std::function<void()> joined);
   /// Ends all use of the services and their replicas.
@@ -42,6 +44,8 @@ class Roster final : public service::NodeGroups {
 
   /// After set_members().
   [[nodiscard]] service::ClusterMembers& members() const { return *members_; }
+  /// Empty if the members are fixed.
+  [[nodiscard]] service::PublishedMembers published() const;
 
   // service::NodeGroups
   [[nodiscard]] std::vector<service::FollowingGroup> following() const override;
@@ -56,7 +60,7 @@ class Roster final : public service::NodeGroups {
   void look(std::uint64_t);
 
   const Surroundings around_;
-  std::unique_ptr<service::ClusterMembers> members_;
+  service::ClusterMembers* members_ = nullptr;
   std::vector<std::unique_ptr<MemberFollower>> followers_;
   std::function<void()> joined_;  ///< until it was called
   bool lacks_votes_ = false;

@@ -1,6 +1,7 @@
 #pragma once
 // The outside of a node, as its pure parts see it. The server and the simulator each provide one.
 
+#include <cstdint>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -13,9 +14,11 @@
 
 namespace quorate::node {
 
+enum class Severity : std::uint8_t { info, warning, error };
+
 /// A line for the operator.
 struct Notice {
-  bool is_warning = false;
+  Severity severity = Severity::info;
   std::string_view message;
   std::vector<std::pair<std::string_view, std::string>> fields{};  ///< "next" says what the operator should do
 };

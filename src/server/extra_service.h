@@ -1,9 +1,9 @@
 #pragma once
-// The interface for programs that host a service of their own beside etcd's API: a replicated state, a front end for
+// The interface for programs with a service of their own: a replicated state, a front end for
 // its clients, flags and metrics. docs/library/services.md explains it. examples/counter speaks HTTP, examples/tickets
 // a protocol of its own.
 //
-// The server adds the flag --NAME-url, where the service listens.
+// The product adds the flag --NAME-url, where the service listens.
 
 #include <functional>
 #include <memory>
@@ -13,13 +13,12 @@
 #include "base/ids.h"
 #include "env/clock.h"
 #include "net/rpc/server.h"
-#include "server/config/flag_table.h"
-#include "server/metrics/metrics.h"
+#include "server/product.h"
 #include "service/replicated_service.h"
 
 namespace quorate::server {
 
-/// Lower numbers are key-value stores and ZooKeeper's trees.
+/// Lower numbers belong to the node and to Quorate's products.
 inline constexpr GroupId kFirstExtraGroup{1'000'000};
 
 /// Serves the clients of a service. It overrides on_request() for HTTP, or accept() for another protocol.
@@ -47,7 +46,9 @@ struct ExtraService {
   service::ServiceMaker make;
   std::function<std::unique_ptr<FrontEnd>(service::ReplicatedService& service, const env::Clock& clock)> make_front_end;
   /// Their names begin with the service's name. They are set before anything is made.
-  std::vector<FlagSpec> flags{};
+  Flags flags{};
 };
+
+[[nodiscard]] std::unique_ptr<Product> product_of(ExtraService service);
 
 }  // namespace quorate::server

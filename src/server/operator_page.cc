@@ -3,42 +3,37 @@
 #include <algorithm>
 #include <utility>
 
-#include "server/config/options.h"
-
 namespace quorate::server {
 namespace {
 
 /// The URL at which this node can reach itself: with TLS if clients are told to use it.
-const Url& own_url(const ServeOptions& options) {
-  const std::vector<Url>& told = options.advertise_client_urls;
+const Url& own_url(const ClientOptions& options) {
+  const std::vector<Url>& told = options.advertise_urls;
   const bool is_secure = !told.empty() && told.front().is_secure();
-  const auto found = std::ranges::find_if(options.listen_client_urls, [is_secure](const Url& url) {
-    return !url.is_unix() && url.is_secure() == is_secure;
-  });
-  return found != options.listen_client_urls.end() ? *found
-         : told.empty()                            ? options.listen_client_urls.front()
-                                                   : told.front();
+  const auto found = std::ranges::find_if(
+      options.listen_urls, [is_secure](const Url& url) { return !url.is_unix() && url.is_secure() == is_secure; });
+  return found != options.listen_urls.end() ? *found : told.empty() ? options.listen_urls.front() : told.front();
 }
 
 }  // namespace
 
-PagePlace place_of_page(const ServeOptions& options, env_posix::EventLoop& loop, rpc::HttpHandler& next,
+PagePlace place_of_page(const ClientOptions& options, env_posix::EventLoop& loop, rpc::HttpHandler& next,
                         MemberView member) {
   Url own = own_url(options);
   if (own.is_wildcard()) {
     own.host = "127.0.0.1";
   }
-  const tls::Settings& tls = options.client_tls;
+  const tls::Settings& tls = options.tls.settings;
   PagePlace place{.loop = loop, .endpoint = own.address(), .next = next, .member = std::move(member)};
   place.security = {
       .ca_file = own.is_secure() ? tls.trusted_ca_file : "",
       .cert_file = own.is_secure() ? (tls.client_cert_file.empty() ? tls.cert_file : tls.client_cert_file) : "",
       .key_file = own.is_secure() ? (tls.client_key_file.empty() ? tls.key_file : tls.client_key_file) : "",
       .insecure_transport = !own.is_secure(),
-      .skip_verify = options.client_auto_tls,
+      .skip_verify = options.tls.is_automatic,
       .own_endpoint = own.address(),
       .login = nullptr};
-  for (const std::vector<Url>* urls : {&options.advertise_client_urls, &options.listen_client_urls}) {
+  for (const std::vector<Url>* urls : {&options.advertise_urls, &options.listen_urls}) {
     for (const Url& url : *urls) {
       place.hosts.push_back(url.host);
     }

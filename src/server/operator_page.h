@@ -4,24 +4,20 @@
 
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "env/posix/loop.h"
 #include "net/client/security.h"
 #include "net/rpc/server.h"
-#include "zookeeper/service/znode_report.h"
+#include "server/config/options.h"
+#include "server/ui/question.h"
 
 namespace quorate::server {
 
-/// A node of ZooKeeper's tree that everybody may read, with its children behind `after`. Nothing: ask again.
-using ZnodeReader =
-    std::function<std::optional<service::ZnodeNodeReport>(const std::string& path, const std::string& after)>;
-
-/// Data that a member's page shows only about this member. The functions are called on the loop.
+/// What a page shows only about its own member.
 struct MemberView {
-  ZnodeReader read_znode;  ///< null: everybody may see nothing
+  ui::Parts parts;
   bool may_write = false;  ///< --ui-write
 };
 
@@ -36,9 +32,8 @@ struct PagePlace {
 
 using PageMaker = std::function<std::unique_ptr<rpc::HttpHandler>(PagePlace place)>;
 
-struct ServeOptions;
 /// `options` must be complete. The members trust this node's certificate, as they do for etcd's gateway.
-[[nodiscard]] PagePlace place_of_page(const ServeOptions& options, env_posix::EventLoop& loop, rpc::HttpHandler& next,
+[[nodiscard]] PagePlace place_of_page(const ClientOptions& options, env_posix::EventLoop& loop, rpc::HttpHandler& next,
                                       MemberView member);
 
 }  // namespace quorate::server

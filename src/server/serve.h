@@ -1,24 +1,29 @@
 #pragma once
-// `quorate serve`: parses the command line, runs the node, and returns the exit code.
+// The `main` of a server: parses the command line, runs a node with the program's products, and returns the exit code.
 
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include "server/extra_service.h"
-#include "server/operator_page.h"
+#include "server/product.h"
 
 namespace quorate::server {
 
-/// `extra`: services that the node hosts beside etcd's API. `data_suffix`: without --data-dir, the data is in the
-/// directory "<name><data_suffix>". `make_page`: for /ui. Exit codes: 0: orderly stop. 1: the node cannot continue;
-/// one line on stderr says why and what to do. 2: wrong flags.
-[[nodiscard]] int serve_main(std::span<const std::string> arguments, std::span<const ExtraService> extra = {},
-                             std::string_view data_suffix = ".quorate", PageMaker make_page = {});
+struct Program {
+  /// A product that keeps the cluster's members must be the first. Without one, the node keeps them itself.
+  std::vector<Product*> products;
+  std::string_view variable_prefix;           ///< "ETCD_": ETCD_DATA_DIR is --data-dir
+  std::string_view data_suffix = ".quorate";  ///< without --data-dir, the data are in "<name><data_suffix>"
+  std::string_view help_head{};               ///< the lines of --help before the flags
+  std::string_view help_foot{};
+};
 
-/// "quorate 0.2.0" and how it was built.
+/// Exit codes: 0: orderly stop. 1: the node cannot continue; one line on stderr says why and what to do. 2: wrong
+/// flags.
+[[nodiscard]] int serve_main(const Program& program, std::span<const std::string> arguments);
+
 [[nodiscard]] std::string version_text();  ///< "quorate 0.2.0"
 [[nodiscard]] std::string version_number();
-[[nodiscard]] std::string etcd_version();  ///< the version of etcd whose behaviour clients see
 
 }  // namespace quorate::server

@@ -1,18 +1,35 @@
 #pragma once
-// The members of the cluster. One group decides about them, and all other groups of a node follow it (node/roster.h).
+// The members of the cluster, and its version. One group decides about them, and all other groups of a node follow it
+// (node/roster.h).
 //
 // Implemented by the service of that group. On the node's loop.
 
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
 #include "consensus/contract/core.h"
+#include "group/host/host.h"
 #include "service/answer.h"
 #include "service/members/change.h"
 
 namespace quorate::service {
+
+/// What a member tells the cluster about itself at each start.
+struct PublishedMember {
+  std::string name;
+  std::vector<std::string> client_urls{};
+};
+using PublishedMembers = std::map<NodeId, PublishedMember>;
+
+/// The URLs that a state machine has stored, as consensus::member_urls_text(). The text of a removed member is empty,
+/// or begins with a space. Founders may be missing.
+using StoredUrls = std::map<NodeId, Buffer>;
+
+/// Gives the host the present and former members. False if `self` is a former one.
+[[nodiscard]] bool tell_members(const StoredUrls& stored, NodeId self, group::Host& host);
 
 class ClusterMembers {
  public:
@@ -22,6 +39,9 @@ class ClusterMembers {
   virtual Ticket change(MemberChange wanted, Instant deadline, AnswerTo to) = 0;
   /// A read round. After its success status() has every change that was committed before this call.
   virtual Ticket confirm(Instant deadline, AnswerTo to) = 0;
+  /// Stores `member` for this node, with the version as which it runs. The cluster's version rises when all members
+  /// have published a newer one (base/version.h).
+  virtual Ticket publish(const PublishedMember& member, Instant deadline, AnswerTo to) = 0;
   /// No answer will be given.
   virtual void abandon(Ticket ticket) = 0;
 
@@ -29,12 +49,17 @@ class ClusterMembers {
   [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
   /// The URLs of the present members.
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> urls() const = 0;
-  /// The present members and all former ones, as far as this node has executed the changes.
-  [[nodiscard]] virtual std::set<NodeId> all_ids() const = 0;
-  /// The name that the member has published at its start. Nothing if it has never started.
-  [[nodiscard]] virtual std::optional<std::string> published_name(NodeId member) const = 0;
+  /// As far as this node has executed the changes, like the next.
+  [[nodiscard]] virtual const StoredUrls& stored_urls() const = 0;
+  /// The present members that have started.
+  [[nodiscard]] virtual PublishedMembers published() const = 0;
   /// True if the link of this node to `member` works. Always true for itself.
   [[nodiscard]] virtual bool is_linked(NodeId member) const = 0;
+
+  /// The ids of stored_urls().
+  [[nodiscard]] std::set<NodeId> all_ids() const;
+  /// Nothing if the member has never started.
+  [[nodiscard]] std::optional<std::string> published_name(NodeId member) const;
 };
 
 }  // namespace quorate::service

@@ -1,12 +1,12 @@
 """docs/library/services.md: the examples of services, in nodes and in the simulator."""
 
+import re
 import socket
 import subprocess
 import urllib.error
 import urllib.request
 
 from processes import BINARY, Cluster, free_ports, wait_for
-from test_members import etcdctl
 
 FOR_EVERY_PROTOCOL = False
 COUNTER = BINARY.parent / "counter"
@@ -46,7 +46,7 @@ def test_the_counter_has_a_flag_and_a_metric(tmp_path):
         except urllib.error.HTTPError as refused:
             assert refused.code == 400
         assert cluster.nodes[0].metric("counter_requests_total") == 1
-    for flag, error in [("--counter-limit=none", "--counter-limit=none: must be a positive number"),
+    for flag, error in [("--counter-limit=none", "--counter-limit=none: must be a whole number"),
                         ("--counter-url=8080", "--counter-url=8080: "),
                         ("--counter-limits=7", "did you mean --counter-limit?")]:
         run = subprocess.run([COUNTER, "serve", flag], capture_output=True, text=True, timeout=60)
@@ -54,25 +54,55 @@ def test_the_counter_has_a_flag_and_a_metric(tmp_path):
     assert "--counter-limit " in subprocess.run([COUNTER, "serve", "--help"], capture_output=True, text=True).stdout
 
 
-def test_the_counter_is_also_on_members_that_are_added_later(tmp_path):
-    ports = free_ports(2)
-    with Cluster(tmp_path, size=1, binary=COUNTER) as cluster:
-        cluster.nodes[0].extra_flags = [f"--counter-url=http://127.0.0.1:{ports[0]}"]
+def quorate(node, *words):
+    return subprocess.run([BINARY, *words, f"--endpoints={node.endpoint}"], capture_output=True, text=True, timeout=120)
+
+
+def test_the_counter_runs_three_members_and_adds_a_fourth_without_etcd(tmp_path):
+    symbols = subprocess.run(["nm", "--demangle", COUNTER], capture_output=True, text=True, check=True).stdout
+    assert "quorate::node::Node::open" in symbols
+    assert re.findall(r"quorate::(?:etcd|kv|auth|backup|zookeeper|znode)::\w+|KvService|etcdserverpb::", symbols) == []
+
+    ports = free_ports(4)
+    with Cluster(tmp_path, binary=COUNTER) as cluster:
+        for node, port in zip(cluster.nodes, ports):
+            node.extra_flags = [f"--counter-url=http://127.0.0.1:{port}"]
         cluster.start()
         assert ask(ports[0], add=5) == 5
-        node = cluster.add_node()
-        node.extra_flags.append(f"--counter-url=http://127.0.0.1:{ports[1]}")
-        cluster.nodes.remove(node)  # nobody asks it before it is there
-        etcdctl(cluster, "member", "add", node.name, f"--peer-urls={node.peer_url}")
-        cluster.nodes.append(node)
-        node.start()
+        first, second = cluster.nodes[:2]
+        fourth = cluster.add_node()
+        fourth.extra_flags.append(f"--counter-url=http://127.0.0.1:{ports[3]}")
 
-        def asked():
-            try:
-                return ask(ports[1])
-            except OSError:  # not there yet, or 503
-                return None
-        assert wait_for(asked, 60, f"the new member counts; its log ends:\n{node.log()[-1500:]}") == 5
+        def change(*words):  # refused until the links have been steady for some seconds
+            wait_for(lambda: quorate(second, "member", *words).returncode == 0, 60, f"member {words}")
+        change("add", fourth.name, fourth.peer_url)
+        fourth.start()
+        change("promote", fourth.name)
+        cluster.wait_healthy()
+        assert ask(ports[3], add=1) == 6
+        status = quorate(fourth, "status")
+        assert status.returncode == 0 and all(node.name in status.stdout for node in cluster.nodes), status
+        refused = quorate(second, "member", "add", "n9", fourth.peer_url)
+        assert "another member has this peer URL" in refused.stderr
+
+        change("remove", first.name)
+        wait_for(lambda: "this member was removed" in first.log(), 60, "the removed member leaves")
+        second.kill()
+        assert ask(ports[3], add=1) == 7, "the fourth has a vote in the counter's group"
+
+
+def test_a_program_refuses_data_whose_members_another_group_keeps(tmp_path):
+    for name, made_by, opened_by in [("a", BINARY, COUNTER), ("b", COUNTER, BINARY)]:
+        flags = {BINARY: [], COUNTER: [f"--counter-url=http://127.0.0.1:{free_ports(1)[0]}"]}
+        (tmp_path / name).mkdir()
+        with Cluster(tmp_path / name, size=1, binary=made_by) as cluster:
+            node = cluster.nodes[0]
+            node.extra_flags = flags[made_by]
+            cluster.start()
+            node.kill()
+            node.binary, node.extra_flags = opened_by, flags[opened_by]
+            node.start()
+            wait_for(lambda: "use the program that made these data" in node.log(), 60, "the refusal")
 
 
 def test_the_tickets_have_a_protocol_of_their_own(tmp_path):
@@ -93,5 +123,5 @@ def test_the_tickets_have_a_protocol_of_their_own(tmp_path):
 
 
 def test_the_counter_runs_in_the_simulator():
-    run = subprocess.run([COUNTER, "sim", "50"], capture_output=True, text=True, timeout=120)
+    run = subprocess.run([BINARY.parent / "counter-sim", "50"], capture_output=True, text=True, timeout=120)
     assert run.returncode == 0, run.stdout + run.stderr

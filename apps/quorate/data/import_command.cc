@@ -7,6 +7,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/text.h"
 #include "data/live_move.h"
 #include "data/member_flags.h"
 #include "etcd/files/directory.h"
@@ -25,7 +26,8 @@ struct ImportOptions {
   std::string etcd_wal_dir;       ///< --wal-dir is that of the new member
   std::string zookeeper_log_dir;  ///< dataLogDir
   LiveMove live;
-  server::ServeOptions member;
+  server::ServerOptions server;  ///< zoo.cfg sets all of it; only the member is used
+  server::ZookeeperSettings zookeeper;
 };
 
 int refuse_import(const Error& error, int code) {
@@ -37,7 +39,7 @@ int import_etcd(ImportOptions& options) {
   if (!options.etcd_wal_dir.empty() && options.directories.size() > 1) {
     return refuse_import({ErrorCode::invalid, "--etcd-wal-dir belongs to one directory: name only that one"}, 2);
   }
-  if (const Status completed = complete_member(options.member); !completed) {
+  if (const Status completed = complete_member(options.server.member); !completed) {
     return refuse_import(completed.error(), 2);
   }
   std::vector<server::EtcdDirectory> directories;
@@ -56,15 +58,15 @@ int import_etcd(ImportOptions& options) {
                                                                           .needs_sum = false,
                                                                           .bump_revision = 0,
                                                                           .later = source.later,
-                                                                          .member = options.member});
+                                                                          .member = options.server.member});
   if (!member) {
     return refuse_import(member.error(), 1);
   }
   std::printf("%s: revision %lld and %zu later requests imported into '%s', member %s (%s) of cluster %s\n",
               source.path.c_str(), static_cast<long long>(member->revision), source.later.size(),
-              options.member.data_dir.c_str(), options.member.name.c_str(),
-              server::hex_id(member->member.value()).c_str(), server::hex_id(member->cluster.value()).c_str());
-  if (const std::size_t members = options.member.initial_cluster.size(); members > 1) {
+              options.server.member.data_dir.c_str(), options.server.member.name.c_str(),
+              hex(member->member.value()).c_str(), hex(member->cluster.value()).c_str());
+  if (const std::size_t members = options.server.member.initial_cluster.size(); members > 1) {
     std::printf("Each of the %zu members imports the same directory, with the same --initial-cluster.\n", members);
   }
   return 0;
@@ -88,7 +90,8 @@ void print_tree(const server::ZookeeperDirectory& source) {
 }
 
 int import_zookeeper(ImportOptions& options) {
-  server::ServeOptions& member = options.member;
+  server::MemberOptions& member = options.server.member;
+  const server::ImportTarget target{member, options.zookeeper.consensus, server::write_empty_store};
   if (options.live.takes_over) {
     return take_over_ensemble(options.live);
   }
@@ -96,13 +99,13 @@ int import_zookeeper(ImportOptions& options) {
     if (const Status completed = complete_member(member); !completed) {
       return refuse_import(completed.error(), 2);
     }
-    const Status made = server::make_zookeeper_directories(member.zookeeper);
-    return made ? follow_ensemble(options.live, member) : refuse_import(made.error(), 1);
+    const Status made = server::make_zookeeper_directories(options.zookeeper);
+    return made ? follow_ensemble(options.live, target) : refuse_import(made.error(), 1);
   }
-  if (options.directories.empty() && !member.zookeeper.data_dir.empty()) {
-    options.directories = {member.zookeeper.data_dir};
+  if (options.directories.empty() && !options.zookeeper.data_dir.empty()) {
+    options.directories = {options.zookeeper.data_dir};
     options.zookeeper_log_dir =
-        options.zookeeper_log_dir.empty() ? member.zookeeper.log_dir : options.zookeeper_log_dir;
+        options.zookeeper_log_dir.empty() ? options.zookeeper.log_dir : options.zookeeper_log_dir;
   }
   if (options.directories.empty()) {
     return refuse_import({ErrorCode::invalid, "name ZooKeeper's dataDir, or its configuration with --zookeeper-config"},
@@ -127,16 +130,15 @@ int import_zookeeper(ImportOptions& options) {
   if (const Status same = check_equally_new(source, directories); !same) {
     return refuse_import(same.error(), 1);
   }
-  if (const Status made = server::make_zookeeper_directories(member.zookeeper); !made) {
+  if (const Status made = server::make_zookeeper_directories(options.zookeeper); !made) {
     return refuse_import(made.error(), 1);
   }
-  const Result<server::ImportedMember> imported = server::import_zookeeper(member, *source.state);
+  const Result<server::ImportedMember> imported = server::import_zookeeper(target, *source.state);
   if (!imported) {
     return refuse_import(imported.error(), 1);
   }
   std::printf("%s: imported into '%s', member %s (%s) of cluster %s\n", source.path.c_str(), member.data_dir.c_str(),
-              member.name.c_str(), server::hex_id(imported->member.value()).c_str(),
-              server::hex_id(imported->cluster.value()).c_str());
+              member.name.c_str(), hex(imported->member.value()).c_str(), hex(imported->cluster.value()).c_str());
   if (const std::size_t members = member.initial_cluster.size(); members > 1) {
     std::printf(
         "All %zu members must import the same zxid and digest. To be sure, name the directories of all servers.\n",
@@ -162,7 +164,8 @@ void add_zookeeper(CLI::App& app, ImportOptions& options) {
         if (!java_flags) {
           throw CLI::ValidationError(java_flags.error().text);
         }
-        if (const auto read = server::apply_zookeeper_config(file, *java_flags, options.member); !read) {
+        if (const auto read = server::apply_zookeeper_config(file, *java_flags, {options.server, options.zookeeper});
+            !read) {
           throw CLI::ValidationError(read.error().text);
         }
       },
@@ -177,9 +180,9 @@ void add_zookeeper(CLI::App& app, ImportOptions& options) {
                        "with --from: HOST:PORT where clients connect already; their requests are passed on");
   zookeeper.add_flag("--take-over", options.live.takes_over,
                      "with --from: tells all members that follow the ensemble to take over now");
-  zookeeper.add_option("--zookeeper-consensus", options.member.zookeeper_consensus,
+  zookeeper.add_option("--zookeeper-consensus", options.zookeeper.consensus,
                        "the protocol of the tree, as for `quorate serve` (default: zab)");
-  add_member_flags(zookeeper, options.member);
+  add_member_flags(zookeeper, options.server.member);
 }
 
 }  // namespace
@@ -197,7 +200,7 @@ int import_command(std::span<const std::string> words) {
           "acknowledged write")
       ->required();
   etcd.add_option("--etcd-wal-dir", options.etcd_wal_dir, "etcd's --wal-dir, if it was used");
-  add_member_flags(etcd, options.member);
+  add_member_flags(etcd, options.server.member);
   add_zookeeper(app, options);
   if (const std::optional<int> ended = parse_command_line(app, words)) {
     return *ended;

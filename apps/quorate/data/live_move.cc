@@ -24,7 +24,8 @@ void say(const std::string& text) {
 
 }  // namespace
 
-int follow_ensemble(const LiveMove& move, const server::ServeOptions& member) {
+int follow_ensemble(const LiveMove& move, const server::ImportTarget& target) {
+  const server::MemberOptions& member = target.member;
   const Result<server::MemberPlan> plan = server::plan_member(member);
   if (const Status usable = plan ? server::try_directories(*plan) : std::unexpected(plan.error()); !usable) {
     return refuse_move(usable.error());  // now, and not at the moment of the takeover
@@ -44,7 +45,7 @@ int follow_ensemble(const LiveMove& move, const server::ServeOptions& member) {
   if (!taken) {
     return refuse_move(taken.error());
   }
-  const Result<server::ImportedMember> imported = server::import_zookeeper(member, *taken->state);
+  const Result<server::ImportedMember> imported = server::import_zookeeper(target, *taken->state);
   if (!imported) {
     return refuse_move({imported.error().code,
                         imported.error().text + ". Do not start this member. The old servers still have all data"});

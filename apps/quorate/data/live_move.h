@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "server/config/options.h"
+#include "zookeeper/files/import.h"
 
 namespace quorate {
 
@@ -17,7 +17,7 @@ struct LiveMove {
 
 // Both return the exit code.
 /// Ends after the takeover, when `member` has its data directory.
-[[nodiscard]] int follow_ensemble(const LiveMove& move, const server::ServeOptions& member);
+[[nodiscard]] int follow_ensemble(const LiveMove& move, const server::ImportTarget& target);
 [[nodiscard]] int take_over_ensemble(const LiveMove& move);
 
 }  // namespace quorate

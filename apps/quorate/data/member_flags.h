@@ -9,8 +9,8 @@
 namespace quorate {
 
 /// Adds them with the names and checks that `quorate serve` has.
-void add_member_flags(CLI::App& command, server::ServeOptions& member);
+void add_member_flags(CLI::App& command, server::MemberOptions& member);
 /// Fills in what was not given, after all flags were read.
-[[nodiscard]] Status complete_member(server::ServeOptions& member);
+[[nodiscard]] Status complete_member(server::MemberOptions& member);
 
 }  // namespace quorate

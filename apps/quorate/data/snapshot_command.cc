@@ -7,6 +7,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/text.h"
 #include "cluster/http_get.h"
 #include "cluster/metrics_text.h"
 #include "data/member_flags.h"
@@ -127,7 +128,7 @@ int restore(SnapshotOptions& options) {
   }
   std::printf("%s: revision %lld restored into '%s', member %s (%s) of cluster %s\n", options.file.c_str(),
               static_cast<long long>(member->revision), wanted.member.data_dir.c_str(), wanted.member.name.c_str(),
-              server::hex_id(member->member.value()).c_str(), server::hex_id(member->cluster.value()).c_str());
+              hex(member->member.value()).c_str(), hex(member->cluster.value()).c_str());
   if (const std::size_t members = wanted.member.initial_cluster.size(); members > 1) {
     std::printf("Each of the %zu members restores the same file, with the same --initial-cluster.\n", members);
   }

@@ -12,7 +12,7 @@ namespace quorate {
 
 [[nodiscard]] int ui_command(std::span<const std::string> arguments);
 
-/// Makes the page that serve_main() needs.
+/// Makes the page of a member.
 [[nodiscard]] std::unique_ptr<rpc::HttpHandler> make_operator_page(server::PagePlace place);
 
 }  // namespace quorate

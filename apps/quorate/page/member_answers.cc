@@ -11,8 +11,6 @@
 namespace quorate {
 namespace {
 
-constexpr std::size_t kMostDataBytes = 16384;  // the rest is left out
-
 std::string percent_encoded(std::string_view text) {
   std::string encoded;
   for (const std::string digits = bytes_to_hex(text); const char digit : digits) {
@@ -20,31 +18,6 @@ std::string percent_encoded(std::string_view text) {
     encoded += digit;
   }
   return encoded;
-}
-
-std::string_view name_of(znode::ErrorCode error) {
-  return error == znode::ErrorCode::ok ? "" : error == znode::ErrorCode::no_auth ? "no_auth" : "no_node";
-}
-
-ui::Answer describe_znode(const server::MemberView& member, const ui::Question& question) {
-  const std::optional<service::ZnodeNodeReport> node =
-      member.read_znode(std::string(question.parameter("path")), std::string(question.parameter("after")));
-  if (!node) {
-    return {.status = 503, .json = R"({"error":"this member is busy"})"};
-  }
-  const znode::Stat& stat = node->stat;
-  return {.json =
-              json::Object()
-                  .text("error", name_of(node->error))
-                  .text("data", bytes_to_hex(std::string_view(node->data).substr(0, kMostDataBytes)))
-                  .number("bytes", node->data.size())
-                  .number("version", stat.version)
-                  .number("created", stat.created_ms)
-                  .number("modified", stat.modified_ms)
-                  .text("owner", stat.ephemeral_owner == 0 ? "" : hex(static_cast<std::uint64_t>(stat.ephemeral_owner)))
-                  .number("child_count", stat.child_count)
-                  .add("children", json::texts(node->children))
-                  .done()};
 }
 
 }  // namespace
@@ -55,15 +28,15 @@ std::optional<ui::Answer> answer_of_member(const server::MemberView& member, con
   }
   if (question.name == "page") {
     return ui::Answer{
-        .json = json::Object().flag("writes", member.may_write).flag("znodes", member.read_znode != nullptr).done()};
+        .json = json::Object().flag("writes", member.may_write).flag("znodes", member.parts.contains("znode")).done()};
+  }
+  if (const auto part = member.parts.find(question.name); part != member.parts.end()) {
+    return part->second(question);
   }
   if (question.name == "znode") {
-    return member.read_znode != nullptr
-               ? describe_znode(member, question)
-               : ui::Answer{
-                     .status = 404,
-                     .json =
-                         R"({"error":"this page cannot show ZooKeeper's nodes: the member has no --zookeeper-listen, or its clients must log in"})"};
+    const std::string why =
+        "this page cannot show ZooKeeper's nodes: the member has no --zookeeper-listen, or its clients must log in";
+    return ui::Answer{.status = 404, .json = json::Object().text("error", why).done()};
   }
   return std::nullopt;
 }

@@ -1,9 +1,6 @@
 #pragma once
-// Answers for the page of a member that concern only this member, as JSON:
-//   "page": {"writes", "znodes"}, what the page can do;
-//   "znode" with `path` and `after`, for the children after that name: {"error": "", "no_node" or "no_auth", "data":
-//     hexadecimal, "bytes", "version", "created", "modified": Unix times in ms, "owner": a session in hexadecimal,
-//     "child_count", "children": names}.
+// Answers for the page of a member that concern only this member, as JSON. The question "page" gets {"writes",
+// "znodes"}: what the page can do. The member's services answer the others.
 
 #include <optional>
 #include <string>

@@ -13,13 +13,14 @@
 #include <unistd.h>
 #include <yaml-cpp/yaml.h>
 
+#include "base/text.h"
 #include "codec/crc32c.h"
 #include "codec/proto_fields.h"
 #include "env/posix/system_error.h"
 #include "etcd/files/backup/command.h"
 #include "etcd/files/backup/log.h"
+#include "etcd/files/bcrypt.h"
 #include "etcd/files/snapshot_file.h"
-#include "etcd/hosting/password_thread.h"
 
 namespace quorate::server {
 namespace {
@@ -100,7 +101,7 @@ Result<backup::EtcdLog> read_log(const fs::path& directory, std::uint64_t applie
   return log;
 }
 
-struct ContentHash final : backup::RecordSink {
+struct ContentHash final : state::RecordSink {
   Status put(Buffer key, Buffer value) override {
     hash = codec::crc32c(value.view(), codec::crc32c(key.view(), hash));
     return {};
@@ -131,9 +132,9 @@ Result<ClusterIdentity> restored_identity(const backup::EtcdLog& log, const std:
     if (!member) {
       return fail(ErrorCode::corrupt, "etcd's log in '" + wal_dir + "': a member is not readable");
     }
-    const Result<std::vector<Url>> urls = parse_urls("initial-cluster", join_urls(member->peer_urls));
+    const Result<std::vector<Url>> urls = parse_urls("initial-cluster", join(member->peer_urls, ","));
     if (!urls || std::ranges::any_of(*urls, &Url::is_unix)) {
-      return fail(ErrorCode::invalid, "the restore has the peer URL " + join_urls(member->peer_urls) +
+      return fail(ErrorCode::invalid, "the restore has the peer URL " + join(member->peer_urls, ",") +
                                           "; restore again with http://HOST:PORT or https://HOST:PORT");
     }
     identity.members.push_back(*member);

@@ -30,7 +30,7 @@ Result<RestoredMember> restore_snapshot(const RestoreOptions& options) {
   }
   plan->restored = std::uint64_t{hash} << 32U | (static_cast<std::uint64_t>(revision) & 0xFFFF'FFFFU);
   RestoredMember member{.revision = revision, .cluster = {}, .member = plan->identity.self};
-  const auto write_records = [&](backup::RecordSink& sink) -> Status {
+  const auto write_records = [&](state::RecordSink& sink) -> Status {
     Result<SnapshotFile> file = SnapshotFile::open(options.file);
     if (!file) {
       return std::unexpected(file.error());
@@ -50,6 +50,11 @@ Result<RestoredMember> restore_snapshot(const RestoreOptions& options) {
   }
   member.cluster = *cluster;
   return member;
+}
+
+Status write_empty_store(state::RecordSink& sink) {
+  QUORATE_TRY(backup::Importer({kRestoredGroup, state::kFirstGeneration}, group::kRestoredEntry.index, &sink).finish());
+  return {};
 }
 
 }  // namespace quorate::server

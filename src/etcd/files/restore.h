@@ -11,12 +11,14 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "group/machine/record_sink.h"
+#include "node/service.h"
 #include "server/config/options.h"
 #include "server/members/identity.h"
 
 namespace quorate::server {
 
-inline constexpr GroupId kRestoredGroup{1};  ///< the first group, because a backup contains one group
+inline constexpr GroupId kRestoredGroup = node::kFirstGroup;  ///< a backup contains one group
 
 struct RestoreOptions {
   std::string file;
@@ -26,7 +28,7 @@ struct RestoreOptions {
   std::int64_t bump_revision = 0;
   /// Commands that the new cluster executes after the snapshot's state, in order.
   std::vector<Buffer> later;
-  ServeOptions member;                        ///< completed; name, data directory, initial cluster and token are used
+  MemberOptions member;                       ///< completed; name, data directory, initial cluster and token are used
   std::optional<ClusterIdentity> identity{};  ///< in place of name, initial cluster and token
   /// In place of the hash of the file, which differs between copies that other programs have changed.
   std::optional<std::uint32_t> content_hash{};
@@ -41,5 +43,8 @@ struct RestoredMember {
 /// ErrorCode::already_exists: the directory is not empty. corrupt: the file is damaged, or a revision is missing.
 /// Other codes come from the disk. Users, roles and the auth revision are restored, and authentication stays on.
 [[nodiscard]] Result<RestoredMember> restore_snapshot(const RestoreOptions& options);
+
+/// Writes the records of a store without keys, for a new member whose data are those of another service.
+[[nodiscard]] Status write_empty_store(state::RecordSink& sink);
 
 }  // namespace quorate::server

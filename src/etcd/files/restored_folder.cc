@@ -12,6 +12,7 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
+#include "base/text.h"
 #include "consensus/protocols/protocols.h"
 #include "env/posix/data_directory.h"
 #include "env/posix/system_error.h"
@@ -20,7 +21,6 @@
 #include "server/data/log_place.h"
 #include "server/data/stopped_directory.h"
 #include "server/members/kept_identity.h"
-#include "zookeeper/config/protocol.h"
 
 namespace quorate::server {
 namespace {
@@ -96,8 +96,8 @@ fs::path restored_member_of(const fs::path& data) {
 
 class RestoredFolder {
  public:
-  RestoredFolder(const ServeOptions& options, bool has_other_services, EventLog& log)
-      : options_(options), has_other_services_(has_other_services), log_(log), data_(options.data_dir) {
+  RestoredFolder(const MemberOptions& options, const OtherServices& others, EventLog& log)
+      : options_(options), others_(others), log_(log), data_(options.data_dir) {
     // As at any start, a log on a disk of its own stays there without the flag.
     std::error_code error;
     wal_ = options.wal_dir;
@@ -228,14 +228,14 @@ class RestoredFolder {
     }
     const std::optional<std::vector<GroupId>> groups = groups_in_log(data_);
     if (!groups) {  // a lost or damaged log is a common reason for a restore
-      return has_other_services_ ? "data of the other services that this node is configured for" : "";
+      return others_.are_wanted ? "data of the other services that this node is configured for" : "";
     }
-    if (std::ranges::any_of(*groups, is_zookeeper_group)) {
-      return "ZooKeeper's tree (see \"Backups\" in docs/zookeeper/README.md)";
+    if (groups->empty() || groups->back() == kRestoredGroup) {
+      return {};
     }
-    return groups->empty() || groups->back() == kRestoredGroup
-               ? ""
-               : "data of group " + std::to_string(groups->back().value());
+    const std::string service = others_.name_of(groups->back());
+    return service.empty() ? "data of group " + std::to_string(groups->back().value())
+                           : "data of the service " + service;
   }
 
   // ---- the three steps
@@ -263,7 +263,7 @@ class RestoredFolder {
         discard(kUnfinishedFolder);
       }
     }
-    ServeOptions member = options_;
+    MemberOptions member = options_;
     member.data_dir = data_ / kBuiltFolder;
     if (!wal_.empty()) {
       member.wal_dir = wal_ / kNewLogFolder;
@@ -293,7 +293,7 @@ class RestoredFolder {
       return fail(ErrorCode::corrupt,
                   "'" + folder.string() + "' of an interrupted restore has no identity; restore again");
     }
-    aside_ = std::string(kAsidePrefix) + hex_id((*stored)->birth);
+    aside_ = std::string(kAsidePrefix) + hex((*stored)->birth);
     return (*stored)->birth;
   }
 
@@ -341,8 +341,8 @@ class RestoredFolder {
     return sync_directory(data_);
   }
 
-  const ServeOptions& options_;
-  const bool has_other_services_;
+  const MemberOptions& options_;
+  const OtherServices& others_;
   EventLog& log_;
   const fs::path data_;
   fs::path wal_;  ///< empty: the log is in the data directory
@@ -358,8 +358,8 @@ bool has_restored_folder(const std::string& data_dir) {
   return is_there(restored_member_of(data) / "snap") || is_there(data / kBuiltFolder) || is_there(data / kMovingFolder);
 }
 
-Status take_over_restored_folder(const ServeOptions& options, bool has_other_services, EventLog& log) {
-  return RestoredFolder(options, has_other_services, log).take_over();
+Status take_over_restored_folder(const MemberOptions& options, const OtherServices& others, EventLog& log) {
+  return RestoredFolder(options, others, log).take_over();
 }
 
 }  // namespace quorate::server

@@ -8,8 +8,10 @@
 //   4. No file of the operator is deleted. Old data and etcd's files are set aside, each on its own disk.
 // Blocking. docs/internals/formats/data_directory.md has the steps.
 
+#include <functional>
 #include <string>
 
+#include "base/ids.h"
 #include "base/result.h"
 #include "server/config/options.h"
 #include "server/logging/event_log.h"
@@ -19,8 +21,14 @@ namespace quorate::server {
 /// True if the directory has data of etcd, or if a start was interrupted while it took such data over.
 [[nodiscard]] bool has_restored_folder(const std::string& data_dir);
 
+/// The services beside the one store that a snapshot of etcd has.
+struct OtherServices {
+  bool are_wanted = false;                      ///< the flags ask for some
+  std::function<std::string(GroupId)> name_of;  ///< the service of a group; empty if it is not known
+};
+
 /// Call it before the data directory is opened. Does nothing if there is no data of etcd. `options` are complete.
-/// `has_other_services`: the node is to serve more than the one store that a snapshot of etcd has.
-[[nodiscard]] Status take_over_restored_folder(const ServeOptions& options, bool has_other_services, EventLog& log);
+[[nodiscard]] Status take_over_restored_folder(const MemberOptions& options, const OtherServices& others,
+                                               EventLog& log);
 
 }  // namespace quorate::server

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/text.h"
 #include "etcd/api/version.h"
 #include "etcd/service/watch_hub.h"
 #include "server/members/identity.h"
@@ -32,7 +33,7 @@ void add_role(Metrics& metrics, const EtcdFigures& figures) {
 }
 
 void add_identity(Metrics& metrics, const EtcdFigures& figures) {
-  const std::string self = hex_id(figures.self.value());
+  const std::string self = hex(figures.self.value());
   metrics.gauge("etcd_server_version", "Which version is running. 1 for 'server_version' label with current version.",
                 1, {{"server_version", std::string(etcd::kServerVersion)}});
   metrics.gauge("etcd_cluster_version",
@@ -53,13 +54,13 @@ void add_identity(Metrics& metrics, const EtcdFigures& figures) {
   }
   for (const consensus::MemberUrls& member : figures.service.member_urls()) {
     metrics.gauge("etcd_network_known_peers", "The current number of known peers.", 1,
-                  {{"Local", self}, {"Remote", hex_id(member.node.value())}});
+                  {{"Local", self}, {"Remote", hex(member.node.value())}});
   }
   for (const kv::Alarm& alarm : figures.service.store().alarms()) {
     metrics.gauge("etcd_debugging_server_alarms",
                   "Alarms for every member in cluster. 1 for 'server_id' label with current ID. 2 for 'alarm_type' "
                   "label with type of this alarm",
-                  1, {{"server_id", hex_id(alarm.member)}, {"alarm_type", alarm.type == 1 ? "NOSPACE" : "CORRUPT"}});
+                  1, {{"server_id", hex(alarm.member)}, {"alarm_type", alarm.type == 1 ? "NOSPACE" : "CORRUPT"}});
   }
 }
 
@@ -181,12 +182,12 @@ void add_leases_and_watches(Metrics& metrics, const EtcdFigures& figures, const 
   metrics.gauge("etcd_debugging_mvcc_pending_events_total", "Total number of pending events to be sent.", 0);
 }
 
-void add_snapshots(Metrics& metrics, const SnapshotCounts& counts) {
-  const auto add = [&metrics](const std::map<NodeId, SnapshotCounts::Row>& rows, const std::string& what,
+void add_snapshots(Metrics& metrics, const node::SnapshotCounts& counts) {
+  const auto add = [&metrics](const std::map<NodeId, node::SnapshotCounts::Row>& rows, const std::string& what,
                               const std::string& label) {
     const std::string name = "etcd_network_snapshot_" + what;
     for (const auto& [peer, row] : rows) {
-      const Metrics::Labels labels = {{label, hex_id(peer.value())}};
+      const Metrics::Labels labels = {{label, hex(peer.value())}};
       metrics.counter(name + "_success", "Total number of successful snapshot " + what + "s", number(row.successes),
                       labels);
       metrics.counter(name + "_failures", "Total number of snapshot " + what + " failures", number(row.failures),

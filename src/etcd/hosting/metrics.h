@@ -4,12 +4,12 @@
 #include <cstdint>
 
 #include "etcd/api/api.h"
+#include "etcd/hosting/feature_gates.h"
 #include "etcd/http/pages.h"
 #include "etcd/service/kv_service.h"
 #include "group/replica/put_stages.h"
-#include "server/config/feature_gates.h"
+#include "node/snapshot_counts.h"
 #include "server/metrics/metrics.h"
-#include "server/metrics/snapshot_counts.h"
 
 namespace quorate::server {
 
@@ -20,7 +20,7 @@ struct EtcdFigures {
   std::uint64_t engine_bytes = 0;
   std::int64_t quota_bytes = 0;  ///< negative: none
   std::uint64_t leader_changes = 0;
-  const SnapshotCounts& snapshots;
+  const node::SnapshotCounts& snapshots;
   const group::PutStages& stages;
   service::KvService& service;
   const FeatureGates& features;

@@ -34,7 +34,7 @@ constexpr EmptyHistogram kHistograms[] = {
     {"etcd_snap_fsync_duration_seconds", "The latency distributions of fsync called by snap."},
     {"etcd_snap_db_fsync_duration_seconds", "The latency distributions of fsyncing .snap.db file"},
     {"etcd_snap_db_save_total_duration_seconds", "The total latency distributions of v3 snapshot save",
-     kSnapshotBounds},
+     node::kSnapshotBounds},
 };
 
 struct Zero {

@@ -55,20 +55,20 @@ void TreePageAccess::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::H
   page_.on_request(std::move(request), std::move(responder));
 }
 
-std::optional<Url> avoid_server_certificate(const ServeOptions& options, PagePlace& place, EventLog& log) {
-  if (!options.client_tls.needs_client_certificate() || !is_only_for_servers(place.security.cert_file)) {
+std::optional<Url> avoid_server_certificate(const ServiceContext& context, PagePlace& place) {
+  if (!context.clients.tls.settings.needs_client_certificate() || !is_only_for_servers(place.security.cert_file)) {
     return std::nullopt;
   }
-  const tls::Settings& peer = options.peer_tls;
+  const tls::Settings& peer = context.peers.tls.settings;
   if (peer.has_certificate()) {
     const bool has_own = !peer.client_cert_file.empty();
     place.security.cert_file = has_own ? peer.client_cert_file : peer.cert_file;
     place.security.key_file = has_own ? peer.client_key_file : peer.key_file;
   }
-  const Url socket{"unix", options.data_dir + "/page.sock"};
+  const Url socket{"unix", context.member.data_dir + "/page.sock"};
   if (socket.host.size() > env_posix::kMaxSocketPathBytes) {
-    log.warn("the page at /ui may have no data: the certificate in --cert-file is only for servers",
-             {{"next", "name one for clients in --client-cert-file and --client-key-file"}});
+    context.log.warn("the page at /ui may have no data: the certificate in --cert-file is only for servers",
+                     {{"next", "name one for clients in --client-cert-file and --client-key-file"}});
     return std::nullopt;
   }
   place.endpoint = socket.address();

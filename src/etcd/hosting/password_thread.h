@@ -8,7 +8,7 @@
 //   2. Clients that log in with the same password at the same time share one hash. So a thousand clients of one user,
 //      which come back after a failure, wait for one.
 //   3. Checking against an empty hash takes as long as against a real one.
-// The hashes are etcd's ($2a$). libcrypt computes them. Owned by the node's etcd service, on the loop.
+// Owned by the node's etcd service, on the loop.
 
 #include <cstddef>
 #include <map>
@@ -47,12 +47,5 @@ class PasswordThread final : public etcd::Passwords {
   std::string decoy_;                                         ///< a hash that no password fits
   env_posix::FileWorker worker_;
 };
-
-/// "$2a$10$..." of `password`; the salt has 16 random bytes. Blocking. Empty if the password has a zero byte.
-[[nodiscard]] std::string bcrypt_hash(const std::string& password, std::uint32_t cost);
-/// `salt`: 16 bytes, which no other password may have.
-[[nodiscard]] std::string bcrypt_hash(const std::string& password, std::uint32_t cost, ByteView salt);
-/// Blocking. False also for a hash that is not readable.
-[[nodiscard]] bool bcrypt_matches(const std::string& password, const std::string& hash);
 
 }  // namespace quorate::server

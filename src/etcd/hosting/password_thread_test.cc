@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "env/posix/loop.h"
+#include "etcd/files/bcrypt.h"
 
 namespace quorate::server {
 namespace {

@@ -16,6 +16,7 @@
 
 #include <deque>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -69,7 +70,7 @@ class ValueMachine final : public StateMachine {
     work.spend(1);
     if (const Result<Command> decoded = decode_command(command.view())) {
       Buffer reply = live_.value.execute(decoded->request);
-      unsaved_.push_back({id.index, command});
+      unsaved_.push_back({id.index, command.slice_of(decoded->request)});
       observer_.on_reply(decoded->header.request, id.index, std::move(reply));
     } else {
       QUORATE_ASSERT(decoded.error().code != ErrorCode::newer_format, decoded.error().text, id.index);
@@ -77,11 +78,19 @@ class ValueMachine final : public StateMachine {
     return Execution::done;
   }
   void skip(LogIndex index) override { live_.index = index; }
+  /// A value that keeps the members turns each change of them into a command of its own.
+  void configure(LogIndex index, std::span<const NodeId> members, std::span<const MemberWithUrls> urls) override {
+    skip(index);
+    if constexpr (requires { Value::command_of(members, urls); }) {
+      unsaved_.push_back({index, Value::command_of(members, urls)});
+      observer_.on_reply({}, index, live_.value.execute(unsaved_.back().second.view()));
+    }
+  }
 
   /// The value at `durable` is made again by a second copy, which executes the same commands later.
   [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override {
     for (; !unsaved_.empty() && unsaved_.front().first <= durable; unsaved_.pop_front()) {
-      static_cast<void>(saved_.value.execute(decode_command(unsaved_.front().second.view())->request));
+      static_cast<void>(saved_.value.execute(unsaved_.front().second.view()));
     }
     saved_.index = durable;
     batch.put(key(), encode(saved_));

@@ -42,4 +42,11 @@ struct Settings {
   [[nodiscard]] bool needs_client_certificate() const { return client_cert_auth || !trusted_ca_file.empty(); }
 };
 
+/// How a transport treats addresses without env::kTlsPrefix.
+struct PlainAddresses {
+  bool connects_with_tls = false;
+  bool accepts_tls = false;
+  bool accepts_plaintext = true;
+};
+
 }  // namespace quorate::tls

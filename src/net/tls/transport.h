@@ -22,13 +22,6 @@
 
 namespace quorate::tls {
 
-/// How a transport treats addresses without env::kTlsPrefix.
-struct PlainAddresses {
-  bool connects_with_tls = false;
-  bool accepts_tls = false;
-  bool accepts_plaintext = true;
-};
-
 class TlsTransport final : public env::Transport {
  public:
   static constexpr std::size_t kMostHandshakes = 512;

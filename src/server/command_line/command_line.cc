@@ -11,7 +11,7 @@
 
 #include "base/text.h"
 #include "server/command_line/output.h"
-#include "server/config/flag_table.h"
+#include "server/config/flag.h"
 
 namespace quorate {
 namespace {

@@ -10,7 +10,6 @@
 
 #include <yaml-cpp/yaml.h>
 
-#include "server/config/flag_table.h"
 #include "server/config/flag_values.h"
 
 namespace quorate::server {
@@ -26,8 +25,7 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 6> kRenamed{
     {"peer-peer-client-cert-auth", "peer-client-cert-auth"},  // etcd does not know this key, but many files have it
 }};
 
-std::string text_of(const YAML::Node& value, std::string_view flag) {
-  const FlagSpec* const known = find_flag(flag);
+std::string text_of(const YAML::Node& value, const Flag* known) {
   if (value.IsNull() || (known == nullptr && value.IsMap())) {
     return {};
   }
@@ -47,7 +45,7 @@ std::string text_of(const YAML::Node& value, std::string_view flag) {
 }
 
 /// {token: T, client: {endpoints: [...], request-timeout: ..., secure: {...}, auth: {...}}}
-void add_discovery(std::vector<FileSetting>& settings, const YAML::Node& value) {
+void add_discovery(std::vector<FileSetting>& settings, std::span<const Flag> flags, const YAML::Node& value) {
   if (!value.IsMap()) {
     return;
   }
@@ -55,20 +53,21 @@ void add_discovery(std::vector<FileSetting>& settings, const YAML::Node& value) 
     const auto key = item.first.as<std::string>();
     const bool is_map = item.second.IsMap();
     if (is_map && (key == "client" || key == "auth" || key == "secure")) {
-      add_discovery(settings, item.second);
+      add_discovery(settings, flags, item.second);
     } else {
       const std::string flag = "discovery-" + (key == "username" ? "user" : key);
-      settings.push_back({flag, text_of(item.second, flag)});
+      settings.push_back({flag, text_of(item.second, find_flag(flags, flag))});
     }
   }
 }
 
 /// Adds one key of the file, or several if its value is a map.
-void add(std::vector<FileSetting>& settings, const std::string& key, const YAML::Node& value) {
+void add(std::vector<FileSetting>& settings, std::span<const Flag> flags, const std::string& key,
+         const YAML::Node& value) {
   static constexpr std::array<std::pair<std::string_view, std::string_view>, 3> kMaps{
       {{"client-transport-security", ""}, {"peer-transport-security", "peer-"}, {"socket-options", "socket-"}}};
   if (key == "discovery-config") {
-    add_discovery(settings, value);
+    add_discovery(settings, flags, value);
     return;
   }
   for (const auto& [map, prefix] : kMaps) {
@@ -78,7 +77,7 @@ void add(std::vector<FileSetting>& settings, const std::string& key, const YAML:
         for (const auto& [from, to] : kRenamed) {
           flag = flag == from ? to : flag;
         }
-        settings.push_back({flag, text_of(item.second, flag)});
+        settings.push_back({flag, text_of(item.second, find_flag(flags, flag))});
       }
       return;
     }
@@ -86,12 +85,12 @@ void add(std::vector<FileSetting>& settings, const std::string& key, const YAML:
       return;
     }
   }
-  settings.push_back({key, text_of(value, key)});
+  settings.push_back({key, text_of(value, find_flag(flags, key))});
 }
 
 }  // namespace
 
-Result<std::vector<FileSetting>> read_config_file(const std::string& path) {
+Result<std::vector<FileSetting>> read_config_file(const std::string& path, std::span<const Flag> flags) {
   const std::string what = shown_flag("config-file", path) + ": ";
   std::error_code ignored;
   if (std::filesystem::is_directory(path, ignored)) {
@@ -110,7 +109,7 @@ Result<std::vector<FileSetting>> read_config_file(const std::string& path) {
       return fail(ErrorCode::invalid, what + "must be a map of flag names to values, as in `name: n1`");
     }
     for (const auto& item : all) {
-      add(settings, item.first.as<std::string>(), item.second);
+      add(settings, flags, item.first.as<std::string>(), item.second);
     }
   } catch (const YAML::Exception& error) {
     return fail(ErrorCode::invalid, what + error.what());

@@ -1,83 +1,58 @@
 #include "server/config/flags.h"
 
 #include <algorithm>
-#include <array>
-#include <cstdlib>
+#include <cctype>
+#include <utility>
 
 #include "server/config/config_file.h"
-#include "server/config/flag_values.h"
-#include "zookeeper/config/config.h"
 
 namespace quorate::server {
 namespace {
 
-constexpr std::string_view kVariablePrefix = "ETCD_";
-constexpr std::string_view kFileVariable = "ETCD_CONFIG_FILE";
 constexpr std::string_view kFileFlag = "config-file";
-constexpr std::string_view kZookeeperFlag = "zookeeper-config";
-constexpr std::string_view kZookeeperVariable = "ETCD_ZOOKEEPER_CONFIG";
 
-std::string variable_of(std::string_view flag) {
-  std::string name(kVariablePrefix);
-  for (const char c : flag) {
-    name += c == '-' ? '_' : static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-  }
-  return name;
+struct Setting {
+  std::string name;
+  std::string value;
+  std::string source{};  ///< begins its errors; empty for the command line
+};
+
+/// Empty if the name has small letters or hyphens.
+std::string flag_of(const Variables& variables, std::string_view variable) {
+  variable.remove_prefix(variables.prefix.size());
+  std::string name = lower_case(variable);
+  std::ranges::replace(name, '_', '-');
+  return std::ranges::any_of(variable, [](unsigned char c) { return std::islower(c) != 0 || c == '-'; }) ? "" : name;
 }
 
-std::string flag_of(std::string_view variable) {
-  std::string name(variable.substr(kVariablePrefix.size()));
-  std::ranges::transform(name, name.begin(),
-                         [](unsigned char c) { return c == '_' ? '-' : static_cast<char>(std::tolower(c)); });
-  return name;
-}
-
-using Flags = std::span<const FlagSpec>;
-
-std::unexpected<Error> unknown_flag(std::string_view name, Flags of_services) {
-  const FlagSpec* const near = nearest_flag(name, of_services);
+std::unexpected<Error> unknown_flag(std::string_view name, std::span<const Flag> flags) {
+  const Flag* const near = nearest_flag(flags, name);
   return fail(ErrorCode::invalid, "unknown flag --" + std::string(name) +
                                       (near == nullptr ? "" : "; did you mean --" + near->name + "?") +
                                       " (`quorate serve --help-all` lists every flag)");
 }
 
-/// The name, and the known one that it resembles.
-std::string unknown_key(std::string_view name, Flags of_services) {
-  const FlagSpec* const near = nearest_flag(name, of_services);
-  return std::string(name) + (near == nullptr ? "" : " (did you mean " + near->name + "?)");
-}
-
-Status apply(ParsedFlags& parsed, Flags of_services, std::string_view name, std::string_view value) {
-  const FlagSpec* const flag = find_flag(name, of_services);
+Status apply_setting(const Setting& setting, std::span<const Flag> flags, ParsedFlags& parsed) {
+  const Flag* const flag = find_flag(flags, setting.name);
   if (flag == nullptr) {
-    return unknown_flag(name, of_services);
+    return unknown_flag(setting.name, flags);
   }
-  if (value.empty()) {
+  if (setting.value.empty() || (flag->effect != FlagEffect::acts && is_default(*flag, setting.value))) {
     return {};
   }
-  if (flag->effect == FlagEffect::acts) {
-    return flag->set(parsed.options, value);
-  }
-  if (is_default(*flag, value)) {
+  if (flag->effect == FlagEffect::no_effect) {
+    parsed.without_effect.push_back(shown_flag(setting.name, setting.value) + " (" + flag->meaning + ")");
     return {};
   }
-  if (flag->effect == FlagEffect::refused) {
-    return bad_value(name, value, flag->meaning);
-  }
-  parsed.without_effect.push_back(shown_flag(name, value) + " (" + flag->meaning + ")");
-  return {};
+  return flag->effect == FlagEffect::acts ? flag->set(flag->name, setting.value)
+                                          : bad_value(setting.name, setting.value, flag->meaning);
 }
-
-struct Argument {
-  std::string name;
-  std::string value;
-};
 
 bool asks_for_help(std::string_view name) { return name == "help" || name == "h" || name == "help-all"; }
 
 /// Parses "--name=value", "--name value", "-name value" and flags without a value.
-Result<std::vector<Argument>> split_arguments(std::span<const std::string> arguments, Flags of_services) {
-  std::vector<Argument> split;
+Result<std::vector<Setting>> split_arguments(std::span<const std::string> arguments, std::span<const Flag> flags) {
+  std::vector<Setting> given;
   for (std::size_t i = 0; i < arguments.size(); ++i) {
     std::string_view word = arguments[i];
     if (!word.starts_with('-') || word == "-" || word == "--") {
@@ -86,13 +61,13 @@ Result<std::vector<Argument>> split_arguments(std::span<const std::string> argum
     word.remove_prefix(word.starts_with("--") ? 2 : 1);
     const std::size_t equals = word.find('=');
     if (equals != std::string_view::npos) {
-      split.push_back({std::string(word.substr(0, equals)), std::string(word.substr(equals + 1))});
+      given.push_back({std::string(word.substr(0, equals)), std::string(word.substr(equals + 1))});
       continue;
     }
-    Argument argument{std::string(word), "true"};
-    const FlagSpec* const flag = find_flag(word, of_services);
+    Setting argument{std::string(word), "true"};
+    const Flag* const flag = find_flag(flags, word);
     if (flag == nullptr && word != kFileFlag && !asks_for_help(word)) {
-      return unknown_flag(word, of_services);
+      return unknown_flag(word, flags);
     }
     if (!asks_for_help(word) && (flag == nullptr || flag->form != FlagForm::boolean)) {
       if (i + 1 == arguments.size()) {
@@ -100,181 +75,127 @@ Result<std::vector<Argument>> split_arguments(std::span<const std::string> argum
       }
       argument.value = arguments[++i];
     }
-    split.push_back(std::move(argument));
+    given.push_back(std::move(argument));
   }
-  return split;
+  return given;
 }
 
-/// Comes before everything else, so that all flags have priority over zoo.cfg.
-Status apply_zookeeper_file(ParsedFlags& parsed, const std::string& path) {
-  if (path.empty()) {
-    return {};
+Result<std::vector<Setting>> settings_of_file(const std::string& path, std::span<const Flag> flags,
+                                              ParsedFlags& parsed) {
+  const Result<std::vector<FileSetting>> in_file = read_config_file(path, flags);
+  QUORATE_TRY(in_file);
+  std::vector<Setting> settings;
+  for (const FileSetting& setting : *in_file) {
+    if (find_flag(flags, setting.flag) != nullptr) {
+      settings.push_back({setting.flag, setting.value, shown_flag(kFileFlag, path) + ": "});
+    } else {
+      const Flag* const near = nearest_flag(flags, setting.flag);
+      parsed.unknown_keys.push_back(setting.flag + (near == nullptr ? "" : " (did you mean " + near->name + "?)"));
+    }
   }
-  const Result<std::string> java_flags = read_java_flags(path);
-  QUORATE_TRY(java_flags);
-  Result<std::vector<std::string>> idle = apply_zookeeper_config(path, *java_flags, parsed.options);
-  if (!idle) {
-    return std::unexpected(idle.error());
-  }
-  parsed.idle_zookeeper_settings = std::move(*idle);
-  return {};
+  return settings;
 }
 
-Status apply_file(ParsedFlags& parsed, Flags of_services) {
-  const Result<std::vector<FileSetting>> settings = read_config_file(parsed.config_file);
-  if (!settings) {
-    return std::unexpected(settings.error());
-  }
-  const auto zookeeper = std::ranges::find(*settings, kZookeeperFlag, &FileSetting::flag);
-  QUORATE_TRY(apply_zookeeper_file(parsed, zookeeper == settings->end() ? "" : zookeeper->value));
-  for (const FileSetting& setting : *settings) {
-    if (find_flag(setting.flag, of_services) == nullptr) {
-      parsed.unknown_keys.push_back(unknown_key(setting.flag, of_services));
-      continue;
-    }
-    if (const Status status = apply(parsed, of_services, setting.flag, setting.value); !status) {
-      return fail(status.error().code, shown_flag(kFileFlag, parsed.config_file) + ": " + status.error().text);
+/// The variables that no argument overrules, and then the arguments.
+std::vector<Setting> with_variables(const std::vector<Setting>& arguments, const Variables& variables,
+                                    std::span<const Flag> flags, ParsedFlags& parsed) {
+  std::vector<Setting> settings;
+  for (const auto& [variable, value] : variables.values) {
+    const std::string name = flag_of(variables, variable);
+    const Flag* const flag = find_flag(flags, name);
+    const auto overrules = [&](const Setting& argument) { return find_flag(flags, argument.name) == flag; };
+    if (flag == nullptr && name != kFileFlag) {
+      parsed.unknown_variables.push_back(variable);
+    } else if (flag != nullptr && std::ranges::none_of(arguments, overrules)) {
+      settings.push_back({name, value, variable + ": "});
     }
   }
-  return {};
-}
-
-Status apply_variables(ParsedFlags& parsed, Flags of_services, const Variables& variables,
-                       std::span<const Argument> arguments) {
-  const auto is_overruled = [&](const FlagSpec* flag) {
-    return std::ranges::any_of(arguments,
-                               [&](const Argument& each) { return find_flag(each.name, of_services) == flag; });
-  };
-  for (const auto& [name, value] : variables) {
-    const std::string flag_name = flag_of(name);
-    const FlagSpec* const flag = find_flag(flag_name, of_services);
-    if (flag == nullptr || variable_of(flag_name) != name) {
-      if (name != kFileVariable) {
-        parsed.unknown_variables.push_back(name);
-      }
-    } else if (!is_overruled(flag)) {
-      if (const Status status = apply(parsed, of_services, flag_name, value); !status) {
-        return fail(status.error().code, name + ": " + status.error().text);
-      }
-    }
-  }
-  return {};
+  settings.insert(settings.end(), arguments.begin(), arguments.end());
+  return settings;
 }
 
 }  // namespace
 
-Variables etcd_variables(const char* const* environment) {
-  Variables variables;
+Variables variables_of(std::string_view prefix, const char* const* environment) {
+  Variables variables{std::string(prefix)};
   for (; *environment != nullptr; ++environment) {
     const std::string_view entry = *environment;
     const std::size_t equals = entry.find('=');
-    if (entry.starts_with(kVariablePrefix) && equals != std::string_view::npos) {
-      variables.emplace(entry.substr(0, equals), entry.substr(equals + 1));
+    if (entry.starts_with(prefix) && equals != std::string_view::npos) {
+      variables.values.emplace(entry.substr(0, equals), entry.substr(equals + 1));
     }
   }
   return variables;
 }
 
-Result<ParsedFlags> parse_serve_flags(std::span<const std::string> arguments, const Variables& variables,
-                                      Flags of_services) {
+Result<ParsedFlags> parse_flags(std::span<const Flag> flags, std::span<const std::string> arguments,
+                                const Variables& variables) {
   ParsedFlags parsed;
-  const Result<std::vector<Argument>> split = split_arguments(arguments, of_services);
-  if (!split) {
-    return std::unexpected(split.error());
-  }
-  if (const auto file = variables.find(kFileVariable); file != variables.end()) {
-    parsed.config_file = file->second;
-  }
-  std::vector<Argument> flags;
-  for (const Argument& argument : *split) {
+  Result<std::vector<Setting>> settings = split_arguments(arguments, flags);
+  QUORATE_TRY(settings);
+  const auto file_variable = variables.values.find(variables.prefix + "CONFIG_FILE");
+  std::string file = file_variable == variables.values.end() ? "" : file_variable->second;
+  for (const Setting& argument : *settings) {
     parsed.help = parsed.help || argument.name == "help" || argument.name == "h";
     parsed.help_all = parsed.help_all || argument.name == "help-all";
-    if (argument.name == kFileFlag) {
-      parsed.config_file = argument.value;
-    } else if (!asks_for_help(argument.name)) {
-      flags.push_back(argument);
-    }
+    file = argument.name == kFileFlag ? argument.value : file;
   }
   if (parsed.help || parsed.help_all) {
     return parsed;
   }
-  if (!parsed.config_file.empty()) {
-    for (const Argument& flag : flags) {
-      parsed.overruled.push_back("--" + flag.name);
+  std::erase_if(*settings, [](const Setting& argument) { return argument.name == kFileFlag; });
+  if (file.empty()) {
+    settings = with_variables(*settings, variables, flags, parsed);
+  } else {
+    for (const Setting& argument : *settings) {
+      parsed.overruled.push_back("--" + argument.name);
     }
-    for (const auto& [name, value] : variables) {
-      if (name != kFileVariable && find_flag(flag_of(name), of_services) != nullptr) {
-        parsed.overruled.push_back(name);
+    for (const auto& [variable, value] : variables.values) {
+      if (find_flag(flags, flag_of(variables, variable)) != nullptr) {
+        parsed.overruled.push_back(variable);
       }
     }
-    QUORATE_TRY(apply_file(parsed, of_services));
-    return parsed;
+    settings = settings_of_file(file, flags, parsed);
+    QUORATE_TRY(settings);
   }
-  const auto zookeeper = std::ranges::find(flags, kZookeeperFlag, &Argument::name);
-  const auto variable = variables.find(kZookeeperVariable);
-  QUORATE_TRY(apply_zookeeper_file(parsed, zookeeper != flags.end()      ? zookeeper->value
-                                           : variable != variables.end() ? variable->second
-                                                                         : ""));
-  QUORATE_TRY(apply_variables(parsed, of_services, variables, flags));
-  for (const Argument& flag : flags) {
-    QUORATE_TRY(apply(parsed, of_services, flag.name, flag.value));
+  std::ranges::stable_partition(*settings, [flags](const Setting& setting) {
+    const Flag* const flag = find_flag(flags, setting.name);
+    return flag != nullptr && flag->comes_first;
+  });
+  for (const Setting& setting : *settings) {
+    if (const Status applied = apply_setting(setting, flags, parsed); !applied) {
+      return fail(applied.error().code, setting.source + applied.error().text);
+    }
   }
   return parsed;
 }
 
-std::string serve_help(Flags of_services) {
-  static constexpr std::array kShown = {"name",
-                                        "data-dir",
-                                        "listen-client-urls",
-                                        "advertise-client-urls",
-                                        "listen-peer-urls",
-                                        "initial-advertise-peer-urls",
-                                        "initial-cluster",
-                                        "initial-cluster-token",
-                                        "heartbeat-interval",
-                                        "election-timeout",
-                                        "quota-backend-bytes",
-                                        "log-level"};
-  std::string help =
-      "quorate serve: one member of a cluster that speaks etcd's v3 API\n"
-      "\n"
-      "Without flags: a cluster of one on localhost:2379, data in default.quorate/.\n"
-      "Flags, ETCD_* variables and the YAML file (--config-file) are etcd's.\n"
-      "\n";
-  const auto show = [&help](const FlagSpec& flag) {
-    std::string line = "  --" + flag.name;
-    line.resize(std::max<std::size_t>(line.size() + 1, 33), ' ');
-    help += line + flag.meaning + "\n";
-  };
-  for (const char* name : kShown) {
-    show(*find_flag(name));
+std::string short_help(std::span<const Flag> flags) {
+  std::string help;
+  for (const Flag& flag : flags) {
+    if (flag.is_common) {
+      std::string line = "  --" + flag.name;
+      line.resize(std::max<std::size_t>(line.size() + 1, 33), ' ');
+      help += line + flag.meaning + "\n";
+    }
   }
-  std::ranges::for_each(of_services, show);
-  help +=
-      "\n"
-      "  --help-all                     every flag with its default\n"
-      "\n"
-      "Three nodes on this machine, ready to try: quorate dev\n";
-  return help;
+  return help + "\n  --help-all                     every flag with its default\n";
 }
 
-std::string serve_help_all(Flags of_services) {
-  std::string help;
-  const auto add = [&help](FlagEffect effect, Flags flags = serve_flags()) {
-    for (const FlagSpec& flag : flags) {
+std::string long_help(std::span<const Flag> flags) {
+  const auto part = [flags](FlagEffect effect, const std::string& head) {
+    std::string lines;
+    for (const Flag& flag : flags) {
       if (flag.effect == effect) {
-        help += "--" + flag.name + " (" + flag.default_text + ")\n    " + flag.meaning + "\n";
+        lines += "--" + flag.name + " (" + flag.default_text + ")\n    " + flag.meaning + "\n";
       }
     }
+    return lines.empty() ? lines : head + lines;
   };
-  add(FlagEffect::acts, of_services);
-  add(FlagEffect::acts);
-  help += "--config-file\n    YAML file with flags as keys; all other flags and variables are then ignored\n";
-  help += "\nAccepted without effect, since they only tune etcd:\n\n";
-  add(FlagEffect::no_effect);
-  help += "\nRefused, because ignoring them would cost security or data:\n\n";
-  add(FlagEffect::refused);
-  return help;
+  return part(FlagEffect::acts, "") +
+         "--config-file\n    YAML file with flags as keys; all other flags and variables are then ignored\n" +
+         part(FlagEffect::no_effect, "\nAccepted without effect, since they only tune etcd:\n\n") +
+         part(FlagEffect::refused, "\nRefused, because ignoring them would cost security or data:\n\n");
 }
 
 }  // namespace quorate::server

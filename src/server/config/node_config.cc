@@ -2,14 +2,8 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
-
 namespace quorate::server {
 namespace {
-
-/// The log that is kept for slow members may take as much disk space as the database, within limits.
-constexpr std::uint64_t kLeastCatchUpBytes = 512ULL << 20;
-constexpr std::uint64_t kCatchUpBytesWithoutQuota = 8ULL << 30;
 
 /// The longest delay until a follower learns of a commit if no client of it waits. Its watchers have the same delay.
 constexpr Duration kCommitNoticeDelay = std::chrono::milliseconds(2);
@@ -18,33 +12,7 @@ constexpr std::size_t kRoomBesideRequest = 524'288;  // space in a message besid
 
 }  // namespace
 
-consensus::CoreConfig core_config_of(const ServeOptions& options, const ClusterIdentity& identity) {
-  consensus::CoreConfig config;
-  config.self = identity.self;
-  config.version = options.run_as_version;
-  config.initial_membership = first_membership(identity);
-  config.heartbeat_interval = std::chrono::milliseconds(options.heartbeat_ms);
-  config.election_timeout = std::chrono::milliseconds(options.election_ms);
-  config.pre_vote = options.pre_vote;
-  config.commit_notice_delay = kCommitNoticeDelay;
-  config.window_messages = options.max_inflight_appends;
-  config.max_entries_per_message = options.max_entries_per_append;
-  config.quorum_sizes = identity.quorum_sizes;
-  return config;
-}
-
-service::ServiceConfig service_config_of(const ServeOptions& options, const ClusterIdentity& identity) {
-  service::ServiceConfig config;
-  config.version = options.run_as_version;
-  config.election_timeout = std::chrono::milliseconds(options.election_ms);
-  config.request_timeout = std::chrono::seconds(5) + 2 * config.election_timeout;
-  config.max_request_bytes = options.max_request_bytes;
-  config.quorum_sizes = identity.quorum_sizes;
-  config.strict_reconfiguration = options.strict_reconfiguration;
-  return config;
-}
-
-rpc::ServerLimits client_limits_of(const ServeOptions& options) {
+rpc::ServerLimits client_limits_of(const ClientOptions& options) {
   rpc::ServerLimits limits;
   limits.max_concurrent_streams = options.max_concurrent_streams;
   limits.reset_burst = std::max(limits.reset_burst, limits.max_concurrent_streams);
@@ -57,48 +25,43 @@ rpc::ServerLimits client_limits_of(const ServeOptions& options) {
   return limits;
 }
 
-group::HostConfig host_config_of(const ServeOptions& options, const ClusterIdentity& identity,
-                                 const consensus::Protocol& protocol, const peer::ProcessInstance& incarnation) {
-  group::HostConfig config;
-  config.mesh.cluster = identity.cluster;
-  config.mesh.self = identity.self;
-  config.mesh.instance = incarnation;
-  config.mesh.consensus = protocol.name();
-  config.mesh.version = options.run_as_version;
-  config.mesh.quorum_sizes = identity.quorum_sizes;
-  for (const Url& url : options.listen_peer_urls) {
-    config.mesh.listen_addresses.push_back(url.transport_address());
-  }
-  for (const MemberIdentity& member : identity.members) {
-    config.member_urls.push_back({member.id, join_urls(member.peer_urls)});
-  }
-  config.mesh.heartbeat_interval = std::chrono::milliseconds(options.heartbeat_ms);
-  config.mesh.silence_limit = std::chrono::milliseconds(options.election_ms);
-  config.log.segment_bytes = options.log_segment_bytes;
-  config.log_tail_entries = options.snapshot_catchup_entries;
-  config.forgets_other_members = options.force_new_cluster;
-  config.log_catch_up_bytes =
-      options.quota_bytes() == 0 ? kCatchUpBytesWithoutQuota : std::max(options.quota_bytes(), kLeastCatchUpBytes);
-  config.scrub_interval = std::chrono::duration_cast<Duration>(options.scrub_interval);
-  config.snapshot_bytes_per_second = options.snapshot_bytes_per_second;
-  return config;
-}
+node::NodeOptions node_options_of(const ServerOptions& server) {
+  const ReplicationOptions& options = server.replication;
+  node::NodeOptions node;
+  node.published = {server.member.name, url_texts(server.clients.advertise_urls)};
+  node.advice_after_removal =
+      "remove '" + server.member.data_dir + "' and add the node as a new member (etcdctl member add)";
 
-void log_starting(const ServeOptions& options, const ClusterIdentity& identity, const consensus::Protocol& protocol,
-                  const env_posix::DataDirectory& directory, EventLog& log) {
-  const quorum::PhaseSizes& sizes = identity.quorum_sizes;
-  log.info("starting", {{"name", options.name},
-                        {"member", hex_id(identity.self.value())},
-                        {"cluster", hex_id(identity.cluster.value())},
-                        {"members", std::to_string(identity.members.size())},
-                        {"consensus", std::string(protocol.name())},
-                        {"quorums", sizes.are_majorities() ? "majorities" : sizes.text()},
-                        {"data", options.data_dir},
-                        {"start", std::to_string(directory.incarnation().value())}});
-  if (const std::uint32_t mode = directory.open_to_others(); mode != 0) {
-    log.warn("the data directory is open to others; what is in it is not",
-             {{"data", options.data_dir}, {"mode", fmt::format("{:04o}", mode)}, {"next", "chmod 0700"}});
+  consensus::CoreConfig& core = node.core;
+  core.version = options.run_as_version;
+  core.heartbeat_interval = std::chrono::milliseconds(options.heartbeat_ms);
+  core.election_timeout = std::chrono::milliseconds(options.election_ms);
+  core.pre_vote = options.pre_vote;
+  core.commit_notice_delay = kCommitNoticeDelay;
+  core.window_messages = options.max_inflight_appends;
+  core.max_entries_per_message = options.max_entries_per_append;
+
+  service::ServiceConfig& service = node.service;
+  service.version = core.version;
+  service.election_timeout = core.election_timeout;
+  service.request_timeout = std::chrono::seconds(5) + 2 * core.election_timeout;
+  service.max_request_bytes = server.clients.max_request_bytes;
+  service.strict_reconfiguration = options.strict_reconfiguration;
+
+  group::HostConfig& host = node.host;
+  host.mesh.version = core.version;
+  host.mesh.heartbeat_interval = core.heartbeat_interval;
+  host.mesh.silence_limit = core.election_timeout;
+  for (const Url& url : server.peers.listen_urls) {
+    host.mesh.listen_addresses.push_back(url.transport_address());
   }
+  host.log.segment_bytes = options.log_segment_bytes;
+  host.log_tail_entries = options.snapshot_catchup_entries;
+  host.log_catch_up_bytes = options.log_catch_up_bytes;
+  host.forgets_other_members = server.member.force_new_cluster;
+  host.scrub_interval = options.scrub_interval;
+  host.snapshot_bytes_per_second = options.snapshot_bytes_per_second;
+  return node;
 }
 
 }  // namespace quorate::server

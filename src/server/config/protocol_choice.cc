@@ -8,7 +8,7 @@
 
 namespace quorate::server {
 
-Result<const consensus::Protocol*> choose_protocol(const ServeOptions& options) {
+Result<const consensus::Protocol*> choose_protocol(const MemberOptions& options) {
   const Result<std::optional<env_posix::StoredIdentity>> stored = env_posix::DataDirectory::look(options.data_dir);
   if (!stored) {
     return std::unexpected(stored.error());

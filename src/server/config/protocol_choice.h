@@ -11,6 +11,6 @@ namespace quorate::server {
 /// The protocol of the data directory. For a new directory: that of --consensus, or the default. `options` must be
 /// complete. ErrorCode::foreign: --consensus names another protocol than the directory, or this program does not have
 /// the directory's protocol.
-[[nodiscard]] Result<const consensus::Protocol*> choose_protocol(const ServeOptions& options);
+[[nodiscard]] Result<const consensus::Protocol*> choose_protocol(const MemberOptions& options);
 
 }  // namespace quorate::server

@@ -27,7 +27,7 @@ class ProtocolChoiceTest : public ::testing::Test {
 
   const std::string default_{protocols::default_protocol().name()};
   const std::string last_{protocols::all().back()->name()};
-  ServeOptions options_;
+  MemberOptions options_;
 };
 
 TEST_F(ProtocolChoiceTest, ANewClusterUsesTheGivenProtocolOrTheDefault) {

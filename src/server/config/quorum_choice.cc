@@ -19,12 +19,12 @@ struct Asked {
   std::optional<std::uint32_t> size;
 };
 
-std::array<Asked, 2> asked_for(const ServeOptions& options) {
+std::array<Asked, 2> asked_for(const MemberOptions& options) {
   return {Asked{kPhase1, options.phase_1_quorum}, Asked{kPhase2, options.phase_2_quorum}};
 }
 
 /// The given flags, as text.
-std::string given(const ServeOptions& options) {
+std::string given(const MemberOptions& options) {
   std::string text;
   for (const Asked& asked : asked_for(options)) {
     if (asked.size) {
@@ -41,7 +41,7 @@ std::string names_of_those_that_take_sizes() {
 }
 
 /// Only some protocols allow a size for each phase.
-Status check_protocol(const ServeOptions& options, const consensus::Protocol& protocol) {
+Status check_protocol(const MemberOptions& options, const consensus::Protocol& protocol) {
   if (protocol.takes_quorum_sizes() || given(options).empty()) {
     return {};
   }
@@ -57,7 +57,7 @@ std::string shown(const char* flag, std::uint32_t size, std::size_t used) {
 
 }  // namespace
 
-Result<quorum::PhaseSizes> sizes_of_new_cluster(const ServeOptions& options, const consensus::Protocol& protocol,
+Result<quorum::PhaseSizes> sizes_of_new_cluster(const MemberOptions& options, const consensus::Protocol& protocol,
                                                 std::size_t voters) {
   QUORATE_TRY(check_protocol(options, protocol));
   const quorum::PhaseSizes sizes{options.phase_1_quorum.value_or(0), options.phase_2_quorum.value_or(0)};
@@ -78,7 +78,7 @@ Result<quorum::PhaseSizes> sizes_of_new_cluster(const ServeOptions& options, con
   return sizes;
 }
 
-Status check_sizes_kept(const ServeOptions& options, const consensus::Protocol& protocol, quorum::PhaseSizes kept,
+Status check_sizes_kept(const MemberOptions& options, const consensus::Protocol& protocol, quorum::PhaseSizes kept,
                         const std::string& whose) {
   QUORATE_TRY(check_protocol(options, protocol));
   const std::string those = whose + " whose quorum sizes are " + kept.text() + " (phase 1 and phase 2)";

@@ -14,13 +14,13 @@ namespace quorate::server {
 /// The sizes for a new cluster of `voters`, from the flags. An error names flags, values and limit. ErrorCode::invalid:
 /// the protocol has no such setting, a phase-1 and a phase-2 quorum may have no common voter, or a size exceeds the
 /// number of voters.
-[[nodiscard]] Result<quorum::PhaseSizes> sizes_of_new_cluster(const ServeOptions& options,
+[[nodiscard]] Result<quorum::PhaseSizes> sizes_of_new_cluster(const MemberOptions& options,
                                                               const consensus::Protocol& protocol, std::size_t voters);
 
 /// Checks the flags against the sizes `kept` of an existing cluster. A missing flag always matches. `whose` is used in
 /// the error: "data directory 'd' belongs to a cluster". ErrorCode::invalid as above; ErrorCode::foreign: flags or
 /// protocol do not match.
-[[nodiscard]] Status check_sizes_kept(const ServeOptions& options, const consensus::Protocol& protocol,
+[[nodiscard]] Status check_sizes_kept(const MemberOptions& options, const consensus::Protocol& protocol,
                                       quorum::PhaseSizes kept, const std::string& whose);
 
 }  // namespace quorate::server

@@ -15,20 +15,20 @@ const consensus::Protocol& one_that(bool takes_sizes) {
   return **std::ranges::find(protocols::all(), takes_sizes, &consensus::Protocol::takes_quorum_sizes);
 }
 
-ServeOptions with(std::optional<std::uint32_t> phase_1, std::optional<std::uint32_t> phase_2) {
-  ServeOptions options;
+MemberOptions with(std::optional<std::uint32_t> phase_1, std::optional<std::uint32_t> phase_2) {
+  MemberOptions options;
   options.phase_1_quorum = phase_1;
   options.phase_2_quorum = phase_2;
   return options;
 }
 
-std::string founded(const ServeOptions& options, std::size_t voters,
+std::string founded(const MemberOptions& options, std::size_t voters,
                     const consensus::Protocol& protocol = one_that(true)) {
   const Result<quorum::PhaseSizes> sizes = sizes_of_new_cluster(options, protocol, voters);
   return sizes ? sizes->text() : sizes.error().text;
 }
 
-std::string kept(const ServeOptions& options, quorum::PhaseSizes sizes,
+std::string kept(const MemberOptions& options, quorum::PhaseSizes sizes,
                  const consensus::Protocol& protocol = one_that(true)) {
   const Status checked = check_sizes_kept(options, protocol, sizes, "this is a cluster");
   return checked ? "ok" : checked.error().text;

@@ -29,7 +29,7 @@ constexpr std::size_t kBatchBytes = 4U << 20;
 constexpr std::uint64_t kSegmentBytes = 8U << 20;
 
 /// Writes records to the engine in batches. The meta record, which makes them a valid state, is written last.
-class EngineSink final : public backup::RecordSink {
+class EngineSink final : public state::RecordSink {
  public:
   explicit EngineSink(env::RecordStore& records) : records_(records) {}
   Status put(Buffer key, Buffer value) override {
@@ -123,7 +123,7 @@ class NewDirectory final : storage::LogEvents {
       return std::unexpected(log.error());
     }
     (*log)->set_events(this);
-    consensus::Membership membership = first_membership(identity);
+    consensus::Membership membership = identity.first_membership();
     for (const NewGroup& group : groups) {
       membership.weights = group.weights;
       last_group_ = group.group;
@@ -163,16 +163,16 @@ void remove_unfinished(const std::string& directory) {
 }
 
 /// The data directory, without a slash at the end of its path.
-fs::path target_of(const ServeOptions& options) {
+fs::path target_of(const MemberOptions& options) {
   const fs::path target(options.data_dir);
   return target.has_filename() ? target : target.parent_path();
 }
 
-std::string unfinished_of(const ServeOptions& options) { return target_of(options).string() + ".restoring"; }
+std::string unfinished_of(const MemberOptions& options) { return target_of(options).string() + ".restoring"; }
 
 }  // namespace
 
-Result<MemberPlan> plan_member(const ServeOptions& options, std::optional<ClusterIdentity> given) {
+Result<MemberPlan> plan_member(const MemberOptions& options, std::optional<ClusterIdentity> given) {
   const fs::path target = target_of(options);
   std::error_code error;
   if (fs::exists(target, error) && (!fs::is_directory(target, error) || !fs::is_empty(target, error))) {

@@ -18,14 +18,14 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "consensus/contract/protocol.h"
-#include "etcd/files/backup/importer.h"
+#include "group/machine/record_sink.h"
 #include "server/config/options.h"
 #include "server/members/identity.h"
 
 namespace quorate::server {
 
 struct MemberPlan {
-  const ServeOptions* options = nullptr;  ///< completed; name, directories, initial cluster and token are used
+  const MemberOptions* options = nullptr;  ///< completed; name, directories, initial cluster and token are used
   const consensus::Protocol* protocol = nullptr;
   ClusterIdentity identity;
   std::uint64_t restored = 0;  ///< a hash of the data that the cluster begins with
@@ -35,7 +35,7 @@ struct NewGroup {
   GroupId group;
   const consensus::Protocol* protocol = nullptr;
   /// Writes the state behind group::kRestoredEntry, in the space of state::kFirstGeneration.
-  std::function<Status(backup::RecordSink&)> write_records;
+  std::function<Status(state::RecordSink&)> write_records;
   /// Commands that the group executes after that state, in order.
   std::vector<Buffer> later{};
   std::vector<quorum::VoterWeight> weights{};  ///< of the group's voters; empty: majorities decide
@@ -43,7 +43,7 @@ struct NewGroup {
 
 /// ErrorCode::already_exists: the directory is not empty. `options` must outlive the plan. `given`: the members, if
 /// they are not those of the flags.
-[[nodiscard]] Result<MemberPlan> plan_member(const ServeOptions& options, std::optional<ClusterIdentity> given = {});
+[[nodiscard]] Result<MemberPlan> plan_member(const MemberOptions& options, std::optional<ClusterIdentity> given = {});
 
 /// Fails as create_member() would because of the directories. Leaves no data there.
 [[nodiscard]] Status try_directories(const MemberPlan& plan);

@@ -4,14 +4,37 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/format.h>
+
+#include "base/text.h"
 #include "env/posix/entropy.h"
-#include "server/config/node_config.h"
 #include "server/data/log_place.h"
 #include "server/data/unused_directory.h"
 
 namespace quorate::server {
+namespace {
 
-Result<NodeHome> open_home(const ServeOptions& options, ClusterIdentity& identity, const consensus::Protocol& protocol,
+/// The first line of a node's log.
+void log_starting(const MemberOptions& options, const ClusterIdentity& identity, const consensus::Protocol& protocol,
+                  const env_posix::DataDirectory& directory, EventLog& log) {
+  const quorum::PhaseSizes& sizes = identity.quorum_sizes;
+  log.info("starting", {{"name", options.name},
+                        {"member", hex(identity.self.value())},
+                        {"cluster", hex(identity.cluster.value())},
+                        {"members", std::to_string(identity.members.size())},
+                        {"consensus", std::string(protocol.name())},
+                        {"quorums", sizes.are_majorities() ? "majorities" : sizes.text()},
+                        {"data", options.data_dir},
+                        {"start", std::to_string(directory.incarnation().value())}});
+  if (const std::uint32_t mode = directory.open_to_others(); mode != 0) {
+    log.warn("the data directory is open to others; what is in it is not",
+             {{"data", options.data_dir}, {"mode", fmt::format("{:04o}", mode)}, {"next", "chmod 0700"}});
+  }
+}
+
+}  // namespace
+
+Result<NodeHome> open_home(const MemberOptions& options, ClusterIdentity& identity, const consensus::Protocol& protocol,
                            EventLog& log) {
   NodeHome home;
   Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();

@@ -10,9 +10,9 @@
 #include "env/posix/loop.h"
 #include "net/peer/process_instance.h"
 #include "server/config/options.h"
-#include "server/health/systemd_notifier.h"
 #include "server/logging/event_log.h"
 #include "server/members/identity.h"
+#include "server/systemd_notifier.h"
 
 namespace quorate::server {
 
@@ -27,7 +27,7 @@ struct NodeHome {
 };
 
 /// Opens and locks the data directory, which determines the cluster's id in `identity`. Logs the node's identity.
-[[nodiscard]] Result<NodeHome> open_home(const ServeOptions& options, ClusterIdentity& identity,
+[[nodiscard]] Result<NodeHome> open_home(const MemberOptions& options, ClusterIdentity& identity,
                                          const consensus::Protocol& protocol, EventLog& log);
 
 }  // namespace quorate::server

@@ -6,7 +6,6 @@
 #include <fstream>
 #include <system_error>
 
-#include "etcd/files/restored_folder.h"
 #include "wal/log_format.h"
 
 namespace quorate::server {
@@ -25,8 +24,7 @@ bool holds_frame(const std::filesystem::path& segment) {
 
 bool has_begun(const std::string& data_dir) {
   std::error_code error;
-  return has_restored_folder(data_dir) ||
-         (std::filesystem::exists(data_dir + "/identity", error) && !is_unused(data_dir));
+  return std::filesystem::exists(data_dir + "/identity", error) && !is_unused(data_dir);
 }
 
 bool has_run(const std::string& data_dir) {

@@ -75,7 +75,7 @@ class WithHeaders final : public rpc::HttpResponder {
 
 }  // namespace
 
-BrowserAccess::BrowserAccess(const ServeOptions& options, rpc::HttpHandler& next, EventLog& log)
+BrowserAccess::BrowserAccess(const ClientOptions& options, rpc::HttpHandler& next, EventLog& log)
     : options_(options), next_(next), log_(log) {}
 
 void BrowserAccess::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {

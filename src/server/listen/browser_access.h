@@ -18,14 +18,14 @@ class BrowserAccess final : public rpc::HttpHandler {
  public:
   /// `host_whitelist` of the options: allowed in the Host header of requests without TLS. `cors`: the origins whose
   /// pages may read answers. "*" allows all.
-  BrowserAccess(const ServeOptions& options, rpc::HttpHandler& next, EventLog& log);
+  BrowserAccess(const ClientOptions& options, rpc::HttpHandler& next, EventLog& log);
 
   void on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) override;
 
  private:
   void refuse_host(std::string_view host, rpc::HttpResponder& responder);
 
-  const ServeOptions& options_;
+  const ClientOptions& options_;
   rpc::HttpHandler& next_;
   EventLog& log_;
 };

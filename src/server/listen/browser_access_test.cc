@@ -33,7 +33,7 @@ class BrowserAccessTest : public ::testing::Test {
     return {};
   }
 
-  ServeOptions options;
+  ClientOptions options;
   rpc::testing::TestHttp pages;
   EventLog log{LogFormat::json, "fatal", {}};
 };

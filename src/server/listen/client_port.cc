@@ -15,24 +15,31 @@ constexpr std::size_t kMaxPageReaders = 256;
 
 }  // namespace
 
-ClientPort::ClientPort(const ServeOptions& options, rpc::Handler& handler, rpc::HttpHandler& http,
-                       env_posix::EventLoop& loop, EventLog& log, ConnectionMaker own_protocol)
-    : options_(options),
-      loop_(loop),
-      log_(log),
-      browsers_(options, http, log),
+ClientPort::ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc::HttpHandler& http,
+                       ConnectionMaker own_protocol)
+    : options_(context.clients),
+      data_dir_(context.member.data_dir),
+      loop_(*context.home.loop),
+      log_(context.log),
+      browsers_(options_, http, log_),
       clients_(
-          [this, &handler, limits = client_limits_of(options), own = std::move(own_protocol)](rpc::Output& output) {
+          [this, &handler, limits = client_limits_of(options_), own = std::move(own_protocol)](rpc::Output& output) {
             std::unique_ptr<rpc::Connection> connection = own ? own(output) : nullptr;
             return connection ? std::move(connection) : rpc::Connection::make(limits, handler, browsers_, output);
           },
-          loop, loop, kMaxClientConnections),
-      transport_(std::make_unique<env_posix::TcpTransport>(loop)) {}
+          loop_, loop_, kMaxClientConnections),
+      transport_(std::make_unique<env_posix::TcpTransport>(loop_)) {}
 
 ClientPort::~ClientPort() = default;
 
 bool ClientPort::has_clients() const {
   return clients_.connection_count() > 0 || (readers_ != nullptr && readers_->connection_count() > 0);
+}
+
+Status ClientPort::listen_at_client_urls(rpc::HttpHandler& pages) {
+  QUORATE_TRY(listen(options_.listen_urls));
+  QUORATE_TRY(listen(options_.http_urls));
+  return listen_for_pages(options_.metrics_urls, pages);
 }
 
 Status ClientPort::listen_for_pages(const std::vector<Url>& urls, rpc::HttpHandler& pages) {
@@ -44,7 +51,7 @@ Status ClientPort::listen_for_pages(const std::vector<Url>& urls, rpc::HttpHandl
 Status ClientPort::open_tls() {
   if (tls_ == nullptr) {
     Result<std::unique_ptr<tls::TlsTransport>> tls =
-        add_tls(TlsSide::clients, options_, loop_, *transport_, log_, [this] { clients_.count_rejected_handshake(); });
+        add_client_tls(options_, data_dir_, loop_, *transport_, log_, [this] { clients_.count_rejected_handshake(); });
     if (!tls) {
       return std::unexpected(tls.error());
     }
@@ -56,7 +63,7 @@ Status ClientPort::open_tls() {
 Status ClientPort::listen(const std::vector<Url>& urls, ClientListener& clients) {
   QUORATE_TRY(open_tls());
   for (const Url& url : urls) {
-    if (!options_.zookeeper.data_dir.empty() && url.is_unix() && url.host.size() > env_posix::kMaxSocketPathBytes) {
+    if (options_.skips_long_sockets && url.is_unix() && url.host.size() > env_posix::kMaxSocketPathBytes) {
       log_.warn("etcd's API is off, because the path of its socket is too long",
                 {{"path", url.host},
                  {"most bytes", std::to_string(env_posix::kMaxSocketPathBytes)},
@@ -65,7 +72,7 @@ Status ClientPort::listen(const std::vector<Url>& urls, ClientListener& clients)
                   "--advertise-client-urls=unix:///PATH"}});
       continue;
     }
-    if (url.is_secure() && !options_.client_tls.has_certificate() && !options_.client_auto_tls) {
+    if (url.is_secure() && !options_.tls.can_listen()) {
       return fail(ErrorCode::invalid, url.text() + " needs a certificate: --cert-file and --key-file, or --auto-tls");
     }
     const bool has_twin = std::ranges::any_of(urls, [&](const Url& other) {

@@ -1,7 +1,7 @@
 #pragma once
 // The listeners of one front end, with its connections.
 //
-// Owned by a hosted service, on the loop; the handlers, the options and the log outlive it.
+// Owned by a hosted service, on the loop; the handlers and the objects of the context outlive it.
 
 #include <memory>
 #include <vector>
@@ -9,7 +9,7 @@
 #include "env/posix/loop.h"
 #include "env/posix/tcp_transport.h"
 #include "net/tls/transport.h"
-#include "server/config/options.h"
+#include "server/hosted_service.h"
 #include "server/listen/browser_access.h"
 #include "server/listen/client_listener.h"
 #include "server/listen/no_calls.h"
@@ -20,8 +20,8 @@ namespace quorate::server {
 class ClientPort {
  public:
   /// `own_protocol` is asked first for each connection. If it returns null, the client speaks gRPC or HTTP.
-  ClientPort(const ServeOptions& options, rpc::Handler& handler, rpc::HttpHandler& http, env_posix::EventLoop& loop,
-             EventLog& log, ConnectionMaker own_protocol = {});
+  ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc::HttpHandler& http,
+             ConnectionMaker own_protocol = {});
   ~ClientPort();
   ClientPort(const ClientPort&) = delete;
   ClientPort& operator=(const ClientPort&) = delete;
@@ -29,6 +29,8 @@ class ClientPort {
   /// Reads the certificates of the options. Logs a warning for each URL without TLS that is not on loopback. A place
   /// may be in `urls` with and without TLS: the first byte of a client decides.
   [[nodiscard]] Status listen(const std::vector<Url>& urls) { return listen(urls, clients_); }
+  /// Listens at --listen-client-urls and --listen-client-http-urls, and serves `pages` at --listen-metrics-urls.
+  [[nodiscard]] Status listen_at_client_urls(rpc::HttpHandler& pages);
   /// Serves only `pages` there, to everybody: such URLs are often without TLS where clients need a certificate.
   [[nodiscard]] Status listen_for_pages(const std::vector<Url>& urls, rpc::HttpHandler& pages);
   /// Accepts no more connections, and sends GOAWAY to those that exist.
@@ -42,7 +44,8 @@ class ClientPort {
   [[nodiscard]] Status listen(const std::vector<Url>& urls, ClientListener& clients);
   [[nodiscard]] Status open_tls();
 
-  const ServeOptions& options_;
+  const ClientOptions& options_;
+  const std::string& data_dir_;
   env_posix::EventLoop& loop_;
   EventLog& log_;
   NoCalls no_calls_;

@@ -9,17 +9,6 @@
 namespace quorate::server {
 namespace {
 
-constexpr const char* kClientDirectory = "/fixtures/client";  // as in etcd
-constexpr const char* kPeerDirectory = "/fixtures/peer";
-
-/// How members connect to addresses without a scheme, such as those in zoo.cfg.
-tls::PlainAddresses plain_addresses_of(const ServeOptions& options) {
-  const ZookeeperSettings& zookeeper = options.zookeeper;
-  return {.connects_with_tls = zookeeper.encrypts_member_links,
-          .accepts_tls = zookeeper.encrypts_member_links || zookeeper.accepts_both_member_links,
-          .accepts_plaintext = !zookeeper.encrypts_member_links || zookeeper.accepts_both_member_links};
-}
-
 Result<std::unique_ptr<tls::TlsTransport>> make_transport(tls::Settings settings, env_posix::EventLoop& loop,
                                                           env::Transport& below, tls::Reports reports) {
   Result<std::unique_ptr<tls::Credentials>> credentials = tls::Credentials::load(std::move(settings));
@@ -29,16 +18,14 @@ Result<std::unique_ptr<tls::TlsTransport>> make_transport(tls::Settings settings
   return std::make_unique<tls::TlsTransport>(loop, below, std::move(*credentials), std::move(reports));
 }
 
-Status check_member_crl(const ServeOptions& options) {
-  return !options.zookeeper.needs_member_crl || !options.peer_tls.crl_file.empty()
-             ? Status()
-             : fail(ErrorCode::invalid, "ssl.quorum.crl=true needs a file with revoked certificates: --peer-crl-file");
-}
-
-/// Makes a certificate for the hosts of `urls`, and uses it.
-Status use_self_signed(tls::Settings& settings, const std::string& directory, const std::vector<Url>& urls,
-                       std::uint32_t years) {
-  tls::CertificateRequest request{.valid_for = std::chrono::hours(24) * 365 * years};
+/// If it is wanted, makes a certificate for the hosts of `urls` in `directory`, and uses it.
+Result<tls::Settings> with_own_certificate(const TlsOptions& options, const std::string& directory,
+                                           const std::vector<Url>& urls) {
+  tls::Settings settings = options.settings;
+  if (!options.is_automatic || settings.has_certificate()) {
+    return settings;
+  }
+  tls::CertificateRequest request{.valid_for = std::chrono::hours(24) * 365 * options.self_signed_years};
   for (const Url& url : urls) {
     if (!url.is_unix()) {
       request.hosts.push_back(url.host);
@@ -47,90 +34,73 @@ Status use_self_signed(tls::Settings& settings, const std::string& directory, co
   QUORATE_TRY(tls::keep_self_signed(directory, request));
   settings.cert_file = directory + "/cert.pem";
   settings.key_file = directory + "/key.pem";
-  return {};
+  settings.verify_server = false;
+  return settings;
 }
 
-/// In etcd's words. One port may serve both http and https.
-void warn_of_unused_settings(TlsSide side, const ServeOptions& options, EventLog& log) {
-  const bool is_peer = side == TlsSide::peers;
-  if (is_peer && plain_addresses_of(options).accepts_tls) {
-    return;
-  }
-  const tls::Settings& settings = is_peer ? options.peer_tls : options.client_tls;
-  const std::vector<Url>& urls = is_peer ? options.listen_peer_urls : options.listen_client_urls;
+/// In etcd's words. One port may serve both http and https. `field` names the kind of the URLs in the log.
+void warn_of_unused_settings(const tls::Settings& settings, const std::vector<Url>& urls, std::string_view field,
+                             const std::string& auth_flag, EventLog& log) {
   for (const Url& url : urls) {
     const bool is_served_by_tls = std::ranges::any_of(
         urls, [&](const Url& other) { return other.is_secure() && other.address() == url.address(); });
-    const auto warn = [&](const std::string& message) {
-      log.warn(message, {{is_peer ? "peer-url" : "client-url", url.text()}});
-    };
     if (!is_served_by_tls && settings.has_certificate()) {
-      warn("scheme is http or unix while key and cert files are present; ignoring key and cert files");
+      log.warn("scheme is http or unix while key and cert files are present; ignoring key and cert files",
+               {{field, url.text()}});
     }
     if (!is_served_by_tls && settings.needs_client_certificate()) {
-      warn(std::string("scheme is http or unix while ") + (is_peer ? "--peer-client-cert-auth" : "--client-cert-auth") +
-           " is enabled; ignoring client cert auth for this URL");
+      log.warn("scheme is http or unix while " + auth_flag + " is enabled; ignoring client cert auth for this URL",
+               {{field, url.text()}});
     }
   }
-}
-
-tls::Reports reports_to(EventLog& log, std::string_view message, std::function<void()> rejected) {
-  return {.rejected =
-              [&log, message, count = std::move(rejected)](std::string_view remote, std::string_view why) {
-                count();
-                log.warn(message, {{"remote-addr", std::string(remote)}, {"error", std::string(why)}});
-              },
-          .bad_files =
-              [&log](std::string_view why) {
-                log.warn("changed certificate files cannot be used; the earlier ones stay",
-                         {{"error", std::string(why)}});
-              }};
 }
 
 }  // namespace
 
-Result<std::unique_ptr<tls::TlsTransport>> add_tls(TlsSide side, const ServeOptions& options,
-                                                   env_posix::EventLoop& loop, env::Transport& below, EventLog& log,
-                                                   std::function<void()> rejected) {
-  warn_of_unused_settings(side, options, log);
-  const bool is_peer = side == TlsSide::peers;
-  tls::Settings settings = is_peer ? options.peer_tls : options.client_tls;
-  if ((is_peer ? options.peer_auto_tls : options.client_auto_tls) && !settings.has_certificate()) {
-    QUORATE_TRY(use_self_signed(settings, options.data_dir + (is_peer ? kPeerDirectory : kClientDirectory),
-                                is_peer ? options.listen_peer_urls : options.listen_client_urls,
-                                options.self_signed_years));
-    settings.verify_server = false;
+TlsTransportOrError add_tls(tls::Settings settings, env_posix::EventLoop& loop, env::Transport& below, EventLog& log,
+                            std::string_view rejection, std::function<void()> rejected) {
+  const auto on_rejected = [&log, rejection, count = std::move(rejected)](std::string_view remote,
+                                                                          std::string_view why) {
+    count();
+    log.warn(rejection, {{"remote-addr", std::string(remote)}, {"error", std::string(why)}});
+  };
+  const auto on_bad_files = [&log](std::string_view why) {
+    log.warn("changed certificate files cannot be used; the earlier ones stay", {{"error", std::string(why)}});
+  };
+  return make_transport(std::move(settings), loop, below, {.rejected = on_rejected, .bad_files = on_bad_files});
+}
+
+TlsTransportOrError add_client_tls(const ClientOptions& options, const std::string& data_dir,
+                                   env_posix::EventLoop& loop, env::Transport& below, EventLog& log,
+                                   std::function<void()> rejected) {
+  warn_of_unused_settings(options.tls.settings, options.listen_urls, "client-url", "--client-cert-auth", log);
+  const auto settings = with_own_certificate(options.tls, data_dir + "/fixtures/client", options.listen_urls);
+  QUORATE_TRY(settings);
+  return add_tls(*settings, loop, below, log, "rejected connection on client endpoint", std::move(rejected));
+}
+
+TlsTransportOrError add_peer_tls(const PeerOptions& options, const std::string& data_dir, env_posix::EventLoop& loop,
+                                 env::Transport& below, EventLog& log) {
+  if (!options.plain_addresses.accepts_tls) {
+    warn_of_unused_settings(options.tls.settings, options.listen_urls, "peer-url", "--peer-client-cert-auth", log);
   }
-  const std::string_view message =
-      is_peer ? "rejected connection on peer endpoint" : "rejected connection on client endpoint";
-  if (is_peer) {
-    QUORATE_TRY(check_member_crl(options));
-  }
-  Result<std::unique_ptr<tls::TlsTransport>> made =
-      make_transport(std::move(settings), loop, below, reports_to(log, message, std::move(rejected)));
-  if (made && is_peer) {
-    (*made)->treat_plain_addresses(plain_addresses_of(options));
+  const auto settings = with_own_certificate(options.tls, data_dir + "/fixtures/peer", options.listen_urls);
+  QUORATE_TRY(settings);
+  TlsTransportOrError made = add_tls(*settings, loop, below, log, "rejected connection on peer endpoint", [] {});
+  if (made) {
+    (*made)->treat_plain_addresses(options.plain_addresses);
   }
   return made;
 }
 
-Result<std::unique_ptr<tls::TlsTransport>> add_tls_for_zookeeper(const tls::Settings& settings,
-                                                                 env_posix::EventLoop& loop, env::Transport& below,
-                                                                 EventLog& log, std::function<void()> rejected) {
-  return make_transport(settings, loop, below,
-                        reports_to(log, "rejected connection of a ZooKeeper client", std::move(rejected)));
-}
-
-Result<std::unique_ptr<tls::TlsTransport>> add_tls_to_join(const ServeOptions& options, env_posix::EventLoop& loop,
-                                                           env::Transport& below) {
-  QUORATE_TRY(check_member_crl(options));
-  tls::Settings settings = options.peer_tls;
-  settings.verify_server = !options.peer_auto_tls || settings.has_certificate();
-  Result<std::unique_ptr<tls::TlsTransport>> made =
+TlsTransportOrError add_tls_to_join(const PeerOptions& options, env_posix::EventLoop& loop, env::Transport& below) {
+  tls::Settings settings = options.tls.settings;
+  settings.verify_server = !options.tls.is_automatic || settings.has_certificate();
+  TlsTransportOrError made =
       make_transport(std::move(settings), loop, below,
                      {.rejected = [](std::string_view, std::string_view) {}, .bad_files = [](std::string_view) {}});
   if (made) {
-    (*made)->treat_plain_addresses(plain_addresses_of(options));
+    (*made)->treat_plain_addresses(options.plain_addresses);
   }
   return made;
 }

@@ -12,24 +12,22 @@
 
 namespace quorate::server {
 
-enum class TlsSide : std::uint8_t { clients, peers };
+using TlsTransportOrError = Result<std::unique_ptr<tls::TlsTransport>>;
 
-/// TLS on top of `below`. Reads the certificates, and with --auto-tls or --peer-auto-tls makes them in the data
-/// directory, which must exist. The log outlives the transport. `rejected` is called for each refused client. An error
-/// names the file.
-[[nodiscard]] Result<std::unique_ptr<tls::TlsTransport>> add_tls(TlsSide side, const ServeOptions& options,
-                                                                 env_posix::EventLoop& loop, env::Transport& below,
-                                                                 EventLog& log, std::function<void()> rejected);
+/// TLS on top of `below`. Reads the certificates; an error names the file. A refused connection is logged with
+/// `rejection`, a literal, and then `rejected` is called. The log outlives the transport.
+[[nodiscard]] TlsTransportOrError add_tls(tls::Settings settings, env_posix::EventLoop& loop, env::Transport& below,
+                                          EventLog& log, std::string_view rejection, std::function<void()> rejected);
 
-/// The same for clients of ZooKeeper, with `settings`.
-[[nodiscard]] Result<std::unique_ptr<tls::TlsTransport>> add_tls_for_zookeeper(const tls::Settings& settings,
-                                                                               env_posix::EventLoop& loop,
-                                                                               env::Transport& below, EventLog& log,
-                                                                               std::function<void()> rejected);
+/// The same for the ports of a server. Automatic certificates are made in `data_dir`, which must exist.
+[[nodiscard]] TlsTransportOrError add_client_tls(const ClientOptions& options, const std::string& data_dir,
+                                                 env_posix::EventLoop& loop, env::Transport& below, EventLog& log,
+                                                 std::function<void()> rejected);
+[[nodiscard]] TlsTransportOrError add_peer_tls(const PeerOptions& options, const std::string& data_dir,
+                                               env_posix::EventLoop& loop, env::Transport& below, EventLog& log);
 
 /// For a node that has no data directory yet and asks the members of its cluster.
-[[nodiscard]] Result<std::unique_ptr<tls::TlsTransport>> add_tls_to_join(const ServeOptions& options,
-                                                                         env_posix::EventLoop& loop,
-                                                                         env::Transport& below);
+[[nodiscard]] TlsTransportOrError add_tls_to_join(const PeerOptions& options, env_posix::EventLoop& loop,
+                                                  env::Transport& below);
 
 }  // namespace quorate::server

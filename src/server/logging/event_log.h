@@ -13,7 +13,7 @@
 #include <string_view>
 #include <utility>
 
-#include "server/config/options.h"
+#include "node/surroundings.h"
 #include "server/logging/log_outputs.h"
 
 namespace quorate::server {
@@ -54,6 +54,16 @@ class EventLog {
   void error(std::string_view message, std::initializer_list<Field> fields = {},
              std::source_location where = std::source_location::current()) {
     write(Level::error, message, fields, where);
+  }
+
+  /// Writes a notice of the node's pure parts.
+  void tell(const node::Notice& notice) {
+    using node::Severity;
+    const Severity severity = notice.severity;
+    write_line(severity == Severity::error     ? Level::error
+               : severity == Severity::warning ? Level::warn
+                                               : Level::info,
+               notice.message, notice.fields);
   }
 
  private:

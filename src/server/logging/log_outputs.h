@@ -16,6 +16,8 @@ class sink;
 
 namespace quorate::server {
 
+enum class LogFormat : std::uint8_t { automatic, console, json };
+
 /// When a log file is replaced, and what becomes of the old ones. 0 in a limit: none.
 struct LogRotation {
   std::uint64_t max_megabytes = 100;

@@ -2,11 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
+#include <set>
 
 #include <openssl/evp.h>
 
 #include "base/assert.h"
+#include "base/text.h"
 
 namespace quorate::server {
 namespace {
@@ -24,75 +25,25 @@ std::uint64_t short_sha1(std::string_view bytes) {
   return value;
 }
 
-std::string big_endian(std::uint64_t value) {
-  std::string bytes(8, '\0');
-  for (int i = 7; i >= 0; --i) {
-    bytes[static_cast<std::size_t>(i)] = static_cast<char>(value & 0xFF);
-    value >>= 8;
-  }
-  return bytes;
-}
-
 }  // namespace
 
-consensus::Membership first_membership(const ClusterIdentity& identity) {
-  consensus::Membership membership;
-  if (identity.founded) {
-    for (const MemberIdentity& member : identity.members) {
-      (member.votes ? membership.voters : membership.learners).push_back(member.id);
-    }
-  }
-  return membership;
-}
-
-Result<ClusterIdentity> identify(const ServeOptions& options) {
-  ClusterIdentity identity;
-  std::vector<std::string> all_urls;
+Result<ClusterIdentity> identify(const MemberOptions& options) {
+  std::vector<node::Founder> founders;
+  std::set<std::string> all_urls;
   for (const InitialMember& initial : options.initial_cluster) {
-    MemberIdentity member;
-    member.name = initial.name;
-    member.votes = initial.votes;
-    for (const Url& url : initial.peer_urls) {
-      member.peer_urls.push_back(url.text());
-      all_urls.push_back(url.text());
+    founders.push_back(
+        {initial.name, url_texts(initial.peer_urls), initial.votes, initial.weight_group, initial.weight});
+    for (const std::string& url : founders.back().peer_urls) {
+      if (!all_urls.insert(url).second) {
+        return fail(ErrorCode::invalid,
+                    "--initial-cluster has the peer URL " + url + " twice; each member needs its own");
+      }
     }
-    std::sort(member.peer_urls.begin(), member.peer_urls.end());
-    std::string seed;
-    for (const std::string& url : member.peer_urls) {
-      seed += url;
-    }
-    member.id = NodeId(short_sha1(seed + options.initial_cluster_token));
-    if (member.name == options.name) {
-      identity.self = member.id;
-    }
-    if (initial.weight != 0) {
-      identity.weights.push_back({initial.weight_group, member.id, initial.weight});
-    }
-    identity.members.push_back(std::move(member));
   }
-  std::sort(all_urls.begin(), all_urls.end());
-  if (const auto twice = std::adjacent_find(all_urls.begin(), all_urls.end()); twice != all_urls.end()) {
-    return fail(ErrorCode::invalid,
-                "--initial-cluster has the peer URL " + *twice + " twice; each member needs its own");
-  }
-  std::sort(identity.members.begin(), identity.members.end(),
-            [](const MemberIdentity& a, const MemberIdentity& b) { return a.id < b.id; });
-  std::ranges::sort(identity.weights);
-  std::string ids;
-  for (const MemberIdentity& member : identity.members) {
-    ids += big_endian(member.id.value());
-  }
-  for (const NodeId learner : first_membership(identity).learners) {
-    ids += big_endian(learner.value());
-  }
-  for (const quorum::VoterWeight& one : identity.weights) {
-    ids += big_endian(one.group) + big_endian(one.node.value()) + big_endian(one.weight);
-  }
-  identity.cluster = ClusterId(short_sha1(ids));
-  return identity;
+  return node::founded_identity(founders, options.name, options.initial_cluster_token, short_sha1);
 }
 
-ClusterIdentity identity_of(const env_posix::StoredIdentity& stored, const ServeOptions& options) {
+ClusterIdentity identity_of(const env_posix::StoredIdentity& stored, const MemberOptions& options) {
   ClusterIdentity identity{.cluster = stored.who.cluster,
                            .self = stored.who.member,
                            .members = {},
@@ -100,7 +51,7 @@ ClusterIdentity identity_of(const env_posix::StoredIdentity& stored, const Serve
                            .weights = stored.origin.weights,
                            .founded = stored.origin.kind == env_posix::DataOrigin::Kind::founded};
   for (const env_posix::DataOrigin::Member& member : stored.origin.members) {
-    std::vector<std::string> urls = split_urls(member.urls);
+    std::vector<std::string> urls = copies_of(split_items(member.urls));
     std::string name = name_of(urls, options);
     identity.members.push_back({member.node, std::move(name), std::move(urls), member.votes});
   }
@@ -112,7 +63,7 @@ env_posix::DataOrigin origin_of(const ClusterIdentity& identity) {
   env_posix::DataOrigin origin{
       .kind = identity.founded ? Kind::founded : Kind::joined, .members = {}, .weights = identity.weights};
   for (const MemberIdentity& member : identity.members) {
-    origin.members.push_back({member.id, join_urls(member.peer_urls), member.votes});
+    origin.members.push_back({member.id, join(member.peer_urls, ","), member.votes});
   }
   return origin;
 }
@@ -121,36 +72,18 @@ std::string weights_text(const ClusterIdentity& identity) {
   std::string text;
   const quorum::VoterWeight* before = nullptr;
   for (const quorum::VoterWeight& one : identity.weights) {
-    const auto member = std::ranges::find(identity.members, one.node, &MemberIdentity::id);
-    const bool has_name = member != identity.members.end() && !member->name.empty();
+    const MemberIdentity* const member = identity.find(one.node);
+    const bool has_name = member != nullptr && !member->name.empty();
     text += before != nullptr && before->group == one.group
                 ? ", "
                 : (text.empty() ? "group " : "; group ") + std::to_string(one.group) + ": ";
-    text += (has_name ? member->name : hex_id(one.node.value())) + " has " + std::to_string(one.weight);
+    text += (has_name ? member->name : hex(one.node.value())) + " has " + std::to_string(one.weight);
     before = &one;
   }
   return text.empty() ? "majorities" : text;
 }
 
-std::vector<std::string> split_urls(std::string_view urls) {
-  std::vector<std::string> result;
-  while (!urls.empty()) {
-    const std::size_t comma = urls.find(',');
-    result.emplace_back(urls.substr(0, comma));
-    urls = comma == std::string_view::npos ? std::string_view() : urls.substr(comma + 1);
-  }
-  return result;
-}
-
-std::string join_urls(const std::vector<std::string>& urls) {
-  std::string text;
-  for (const std::string& url : urls) {
-    text += (text.empty() ? "" : ",") + url;
-  }
-  return text;
-}
-
-std::string name_of(const std::vector<std::string>& urls, const ServeOptions& options) {
+std::string name_of(const std::vector<std::string>& urls, const MemberOptions& options) {
   for (const InitialMember& initial : options.initial_cluster) {
     for (const Url& url : initial.peer_urls) {
       if (std::ranges::find(urls, url.text()) != urls.end()) {
@@ -159,12 +92,6 @@ std::string name_of(const std::vector<std::string>& urls, const ServeOptions& op
     }
   }
   return {};
-}
-
-std::string hex_id(std::uint64_t id) {
-  std::array<char, 17> text{};
-  std::snprintf(text.data(), text.size(), "%llx", static_cast<unsigned long long>(id));
-  return text.data();
 }
 
 }  // namespace quorate::server

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 
+#include "base/text.h"
 #include "env/posix/loop.h"
 #include "env/posix/tcp_transport.h"
 #include "net/peer/inquiry.h"
@@ -11,8 +12,8 @@
 #include "server/data/unused_directory.h"
 #include "server/listen/tls_setup.h"
 #include "server/members/kept_identity.h"
+#include "server/members/listed_start.h"
 #include "server/members/told_members.h"
-#include "zookeeper/hosting/first_start.h"
 
 namespace quorate::server {
 namespace {
@@ -23,18 +24,18 @@ constexpr int kAttempts = 3;
 std::string describe(const std::vector<MemberIdentity>& members) {
   std::string text;
   for (const MemberIdentity& member : members) {
-    text += (text.empty() ? "" : ", ") + hex_id(member.id.value()) + " at " + join_urls(member.peer_urls);
+    text += (text.empty() ? "" : ", ") + hex(member.id.value()) + " at " + join(member.peer_urls, ",");
   }
   return text;
 }
 
-std::vector<peer::Inquiry::Outcome> ask(const std::vector<std::string>& addresses, const ServeOptions& options) {
+std::vector<peer::Inquiry::Outcome> ask(const std::vector<std::string>& addresses, const PeerOptions& peers) {
   Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
   if (!loop) {
     return {{"", std::unexpected(loop.error())}};
   }
   env_posix::TcpTransport transport(**loop);
-  const Result<std::unique_ptr<tls::TlsTransport>> tls = add_tls_to_join(options, **loop, transport);
+  const Result<std::unique_ptr<tls::TlsTransport>> tls = add_tls_to_join(peers, **loop, transport);
   if (!tls) {
     return {{"", std::unexpected(tls.error())}};
   }
@@ -45,21 +46,21 @@ std::vector<peer::Inquiry::Outcome> ask(const std::vector<std::string>& addresse
 }
 
 /// etcd's rule: --initial-cluster must match the cluster's members. The quorum sizes must match too.
-Status check_told(const ToldMembers& told, const ServeOptions& options, const consensus::Protocol& protocol) {
-  const std::string cluster = hex_id(told.identity.cluster.value());
+Status check_told(const ToldMembers& told, const MemberOptions& options, const consensus::Protocol& protocol) {
+  const std::string cluster = hex(told.identity.cluster.value());
   QUORATE_TRY(check_sizes_kept(options, protocol, told.identity.quorum_sizes,
                                "the members at " + told.by + " belong to cluster " + cluster));
   if (told.identity.self.is_none()) {
     return fail(ErrorCode::foreign, "cluster " + cluster + " (asked at " + told.by + ") has no member at " +
-                                        own_peer_urls(options) + "; its members are " +
+                                        urls_text(options.advertise_peer_urls) + "; its members are " +
                                         describe(told.identity.members) + ". Add this one first: etcdctl member add " +
-                                        options.name + " --peer-urls=" + own_peer_urls(options));
+                                        options.name + " --peer-urls=" + urls_text(options.advertise_peer_urls));
   }
   for (const MemberIdentity& member : told.identity.members) {
     if (member.name.empty()) {
       return fail(ErrorCode::foreign,
-                  "--initial-cluster lacks the member " + hex_id(member.id.value()) + " at " +
-                      join_urls(member.peer_urls) + " of cluster " + cluster +
+                  "--initial-cluster lacks the member " + hex(member.id.value()) + " at " +
+                      join(member.peer_urls, ",") + " of cluster " + cluster +
                       "; it must name all members and no others: " + describe(told.identity.members));
     }
   }
@@ -74,7 +75,8 @@ Status check_told(const ToldMembers& told, const ServeOptions& options, const co
   return {};
 }
 
-Result<ClusterIdentity> ask_to_join(const ServeOptions& options, const consensus::Protocol& protocol, EventLog& log) {
+Result<ClusterIdentity> ask_to_join(const MemberOptions& options, const PeerOptions& peers,
+                                    const consensus::Protocol& protocol, EventLog& log) {
   std::vector<std::string> addresses;
   for (const InitialMember& initial : options.initial_cluster) {
     if (initial.name != options.name) {
@@ -90,16 +92,15 @@ Result<ClusterIdentity> ask_to_join(const ServeOptions& options, const consensus
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
     std::string silent;
     std::optional<ClusterId> cluster;
-    for (const peer::Inquiry::Outcome& outcome : ask(addresses, options)) {
+    for (const peer::Inquiry::Outcome& outcome : ask(addresses, peers)) {
       const Result<ToldMembers> told = read_told_members(outcome, options);
       if (!told) {
         silent += (silent.empty() ? "" : ", ") + host_and_port(outcome.address) + " " + told.error().text;
         continue;
       }
       if (cluster && *cluster != told->identity.cluster) {
-        return fail(ErrorCode::foreign, "--initial-cluster names members of two clusters, " + hex_id(cluster->value()) +
-                                            " and " + hex_id(told->identity.cluster.value()) + " (at " + told->by +
-                                            ")");
+        return fail(ErrorCode::foreign, "--initial-cluster names members of two clusters, " + hex(cluster->value()) +
+                                            " and " + hex(told->identity.cluster.value()) + " (at " + told->by + ")");
       }
       cluster = told->identity.cluster;
       const Status fits = check_told(*told, options, protocol);
@@ -117,21 +118,15 @@ Result<ClusterIdentity> ask_to_join(const ServeOptions& options, const consensus
   return std::unexpected(last);
 }
 
-/// The identity for a new data directory.
-Result<ClusterIdentity> begin(const ServeOptions& options, const consensus::Protocol& protocol, EventLog& log) {
-  return options.initial_cluster_state == "new" ? found_cluster(options, protocol)
-                                                : ask_to_join(options, protocol, log);
-}
-
 }  // namespace
 
-Result<ClusterIdentity> found_cluster(const ServeOptions& options, const consensus::Protocol& protocol) {
+Result<ClusterIdentity> found_cluster(const MemberOptions& options, const consensus::Protocol& protocol) {
   Result<ClusterIdentity> identity = identify(options);
   if (!identity) {
     return identity;
   }
   const Result<quorum::PhaseSizes> sizes =
-      sizes_of_new_cluster(options, protocol, first_membership(*identity).voters.size());
+      sizes_of_new_cluster(options, protocol, identity->first_membership().voters.size());
   if (!sizes) {
     return std::unexpected(sizes.error());
   }
@@ -139,25 +134,26 @@ Result<ClusterIdentity> found_cluster(const ServeOptions& options, const consens
   return identity;
 }
 
-Result<ClusterIdentity> find_identity(const ServeOptions& options, const consensus::Protocol& protocol, EventLog& log) {
+Result<ClusterIdentity> find_identity(const ServerOptions& server, const consensus::Protocol& protocol, EventLog& log) {
+  const MemberOptions& options = server.member;
+  const bool is_new = options.initial_cluster_state == "new";
   const Result<std::optional<env_posix::StoredIdentity>> stored = env_posix::DataDirectory::look(options.data_dir);
   if (!stored) {
     return std::unexpected(stored.error());
   }
   if (!stored->has_value()) {
-    return asks_before_founding(options) ? join_or_found(options, protocol, std::nullopt, log)
-                                         : begin(options, protocol, log);
+    return asks_before_founding(options) ? join_or_found(server, protocol, std::nullopt, log)
+           : is_new                      ? found_cluster(options, protocol)
+                                         : ask_to_join(options, server.peers, protocol, log);
   }
-  const bool is_new = options.initial_cluster_state == "new";
   const bool is_used = !is_unused(options.data_dir);
   if (!is_used) {
     if (asks_before_founding(options)) {
-      const ClusterIdentity before = identity_of(**stored, options);
-      return join_or_found(options, protocol, before.founded ? std::nullopt : std::optional(before), log);
+      return join_or_found(server, protocol, identity_of(**stored, options), log);
     }
     if (!is_new) {
       // An earlier start without that flag may have prepared a new cluster that was never used.
-      Result<ClusterIdentity> joined = ask_to_join(options, protocol, log);
+      Result<ClusterIdentity> joined = ask_to_join(options, server.peers, protocol, log);
       if (joined || joined.error().code != ErrorCode::io) {
         return joined;
       }

@@ -11,11 +11,11 @@ namespace quorate::server {
 
 /// The identity for a new cluster that contains this member. Ids and quorum sizes follow from `options`, which must be
 /// complete.
-[[nodiscard]] Result<ClusterIdentity> found_cluster(const ServeOptions& options, const consensus::Protocol& protocol);
+[[nodiscard]] Result<ClusterIdentity> found_cluster(const MemberOptions& options, const consensus::Protocol& protocol);
 
-/// Blocking. Asks the other members only at the first start of a joining node, for at most a few seconds. `options`
+/// Blocking. Asks the other members only at the first start of a joining node, for at most a few seconds. `server`
 /// must be complete. An error says what does not match, with both ids if there are two, and what to do.
-[[nodiscard]] Result<ClusterIdentity> find_identity(const ServeOptions& options, const consensus::Protocol& protocol,
+[[nodiscard]] Result<ClusterIdentity> find_identity(const ServerOptions& server, const consensus::Protocol& protocol,
                                                     EventLog& log);
 
 }  // namespace quorate::server

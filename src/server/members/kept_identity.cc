@@ -4,13 +4,10 @@
 #include <string>
 #include <vector>
 
+#include "base/text.h"
+
 namespace quorate::server {
 namespace {
-
-const MemberIdentity* find_member(const ClusterIdentity& identity, NodeId id) {
-  const auto found = std::ranges::find(identity.members, id, &MemberIdentity::id);
-  return found == identity.members.end() ? nullptr : &*found;
-}
 
 const MemberIdentity* find_member(const ClusterIdentity& identity, std::string_view name) {
   const auto found = std::ranges::find(identity.members, name, &MemberIdentity::name);
@@ -19,14 +16,14 @@ const MemberIdentity* find_member(const ClusterIdentity& identity, std::string_v
 
 /// Two members whose directories were exchanged could not be reached by the others. The URLs in --initial-cluster show
 /// it: both those of the directory and those of --name belong to members of this cluster, but to different ones.
-Status check_owner(const ServeOptions& options, const ClusterIdentity& kept) {
-  const MemberIdentity* const owner = find_member(kept, kept.self);
+Status check_owner(const MemberOptions& options, const ClusterIdentity& kept) {
+  const MemberIdentity* const owner = kept.find(kept.self);
   const MemberIdentity* const wanted = find_member(kept, options.name);
   if (owner == nullptr || owner->name.empty() || wanted == nullptr || wanted == owner) {
     return {};
   }
   return fail(ErrorCode::foreign, "data directory '" + options.data_dir + "' belongs to member " + owner->name +
-                                      " at " + join_urls(owner->peer_urls) + ", and --name=" + options.name +
+                                      " at " + join(owner->peer_urls, ",") + ", and --name=" + options.name +
                                       " is another member of the same cluster; correct --data-dir or --name, or, if "
                                       "members have exchanged their addresses, start with "
                                       "--initial-cluster-state=existing");
@@ -35,11 +32,11 @@ Status check_owner(const ServeOptions& options, const ClusterIdentity& kept) {
 /// The weights of the members that both lists have.
 std::vector<quorum::VoterWeight> common_weights(const ClusterIdentity& of, const ClusterIdentity& other) {
   std::vector<quorum::VoterWeight> weights = of.weights;
-  std::erase_if(weights, [&other](const quorum::VoterWeight& one) { return find_member(other, one.node) == nullptr; });
+  std::erase_if(weights, [&other](const quorum::VoterWeight& one) { return other.find(one.node) == nullptr; });
   return weights;
 }
 
-Status check_weights(const ServeOptions& options, const ClusterIdentity& kept) {
+Status check_weights(const MemberOptions& options, const ClusterIdentity& kept) {
   const Result<ClusterIdentity> configured = identify(options);
   if (!kept.founded || !configured || common_weights(kept, *configured) == common_weights(*configured, kept)) {
     return {};
@@ -51,20 +48,20 @@ Status check_weights(const ServeOptions& options, const ClusterIdentity& kept) {
 }
 
 /// True if --initial-cluster says nothing about the other members, as with kubeadm.
-bool names_only_itself(const ServeOptions& options) {
+bool names_only_itself(const MemberOptions& options) {
   return std::ranges::all_of(options.initial_cluster, [&](const auto& one) { return one.name == options.name; });
 }
 
 /// Two clusters whose directories were exchanged would go on with each other's data. A server of a zoo.cfg is its
 /// number, which is stored beside its data: all hosts may get other names.
-Status check_common_members(const ServeOptions& options, const ClusterIdentity& kept) {
+Status check_common_members(const MemberOptions& options, const ClusterIdentity& kept) {
   const bool has_common = std::ranges::any_of(kept.members, [](const auto& member) { return !member.name.empty(); });
-  if (has_common || names_only_itself(options) || !options.zookeeper_config.empty()) {
+  if (has_common || names_only_itself(options) || options.server_file) {
     return {};
   }
   std::string members;
   for (const MemberIdentity& member : kept.members) {
-    members += (members.empty() ? "" : ", ") + join_urls(member.peer_urls);
+    members += (members.empty() ? "" : ", ") + join(member.peer_urls, ",");
   }
   return fail(ErrorCode::foreign, "data directory '" + options.data_dir + "' belongs to a cluster with the members " +
                                       members +
@@ -73,19 +70,19 @@ Status check_common_members(const ServeOptions& options, const ClusterIdentity& 
 }
 
 /// "with n4=http://d:2380, without http://c:2380"; empty if --initial-cluster names only this member.
-std::string differences(const ServeOptions& options, const ClusterIdentity& kept) {
+std::string differences(const MemberOptions& options, const ClusterIdentity& kept) {
   if (names_only_itself(options)) {
     return {};
   }
   std::string text;
   for (const InitialMember& initial : options.initial_cluster) {
     if (find_member(kept, initial.name) == nullptr) {
-      text += (text.empty() ? "with " : ", with ") + initial.name + "=" + join(initial.peer_urls);
+      text += (text.empty() ? "with " : ", with ") + initial.name + "=" + urls_text(initial.peer_urls);
     }
   }
   for (const MemberIdentity& member : kept.members) {
     if (member.name.empty()) {
-      text += (text.empty() ? "without " : ", without ") + join_urls(member.peer_urls);
+      text += (text.empty() ? "without " : ", without ") + join(member.peer_urls, ",");
     }
   }
   return text;
@@ -93,11 +90,11 @@ std::string differences(const ServeOptions& options, const ClusterIdentity& kept
 
 }  // namespace
 
-Status check_kept_identity(const ServeOptions& options, const ClusterIdentity& kept, EventLog& log) {
+Status check_kept_identity(const MemberOptions& options, const ClusterIdentity& kept, EventLog& log) {
   QUORATE_TRY(check_common_members(options, kept));
   QUORATE_TRY(check_owner(options, kept));
   QUORATE_TRY(check_weights(options, kept));
-  if (!options.zookeeper_config.empty()) {
+  if (options.server_file) {
     return {};  // node::Admission compares zoo.cfg with the present members
   }
   if (const std::string text = differences(options, kept); !text.empty()) {

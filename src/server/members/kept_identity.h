@@ -11,6 +11,6 @@ namespace quorate::server {
 
 /// Compares the flags with `kept`, the identity in the data directory. Differences are logged in one warning.
 /// ErrorCode::foreign: the directory is that of another cluster or another member, or zoo.cfg has other weights.
-[[nodiscard]] Status check_kept_identity(const ServeOptions& options, const ClusterIdentity& kept, EventLog& log);
+[[nodiscard]] Status check_kept_identity(const MemberOptions& options, const ClusterIdentity& kept, EventLog& log);
 
 }  // namespace quorate::server

@@ -9,7 +9,7 @@
 
 #include "consensus/protocols/protocols.h"
 #include "env/posix/data_directory.h"
-#include "server/config/flags.h"
+#include "server/config/server_flags.h"
 #include "server/members/join.h"
 
 namespace quorate::server {
@@ -21,7 +21,7 @@ class KeptIdentityTest : public ::testing::Test {
  protected:
   KeptIdentityTest() {
     std::filesystem::create_directories(folder_);
-    const ServeOptions founder = options("n2", kFounders);
+    const MemberOptions founder = options("n2", kFounders);
     founded_ = *identify(founder);
     const auto made = env_posix::DataDirectory::open(
         founder.data_dir, {founded_.cluster, founded_.self, std::string(protocols::default_protocol().name())},
@@ -31,31 +31,29 @@ class KeptIdentityTest : public ::testing::Test {
   ~KeptIdentityTest() override { std::filesystem::remove_all(folder_); }
 
   /// `name` is the member at the port with its number, unless `port` is given.
-  ServeOptions options(const std::string& name, const std::string& initial_cluster, std::string port = {},
-                       const std::string& state = "new") {
+  MemberOptions options(const std::string& name, const std::string& initial_cluster, std::string port = {},
+                        const std::string& state = "new") {
     port = port.empty() ? name.substr(1) : port;
-    Result<ParsedFlags> parsed = parse_serve_flags(
-        std::vector<std::string>{"--name=" + name, "--data-dir=" + folder_ + "/data",
-                                 "--initial-cluster=" + initial_cluster, "--initial-cluster-state=" + state,
-                                 "--initial-advertise-peer-urls=http://127.0.0.1:" + port},
-        {});
-    EXPECT_TRUE(parsed.has_value()) << parsed.error().text;
-    return parsed->options;
+    return {.name = name,
+            .data_dir = folder_ + "/data",
+            .advertise_peer_urls = {*parse_url("", "http://127.0.0.1:" + port)},
+            .initial_cluster = *parse_initial_cluster(initial_cluster),
+            .initial_cluster_state = state};
   }
 
   /// "" if the member starts with its old identity, otherwise the error.
-  std::string start(ServeOptions options) {
+  std::string start(MemberOptions options) {
     if (const Status completed = complete_options(options); !completed) {
       return completed.error().text;
     }
     EventLog log(LogFormat::json, "info", *open_log_outputs({log_file_}, std::nullopt));
-    const Result<ClusterIdentity> identity = find_identity(options, protocols::default_protocol(), log);
+    const Result<ClusterIdentity> identity = find_identity({.member = options}, protocols::default_protocol(), log);
     if (!identity) {
       return identity.error().text;
     }
     EXPECT_EQ(identity->cluster, founded_.cluster);
     EXPECT_EQ(identity->self, founded_.self);
-    EXPECT_EQ(first_membership(*identity).voters, first_membership(founded_).voters);
+    EXPECT_EQ(identity->first_membership().voters, founded_.first_membership().voters);
     return {};
   }
 

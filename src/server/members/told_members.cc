@@ -11,7 +11,7 @@ namespace quorate::server {
 namespace {
 
 /// Like name_of(), but it also matches a host name in --initial-cluster with a member's address, and the reverse.
-std::string find_name(const std::vector<std::string>& urls, const ServeOptions& options) {
+std::string find_name(const std::vector<std::string>& urls, const MemberOptions& options) {
   std::string name = name_of(urls, options);
   for (auto url = urls.begin(); name.empty() && url != urls.end(); ++url) {
     const Result<Url> told = parse_url("initial-cluster", *url);
@@ -26,7 +26,7 @@ std::string find_name(const std::vector<std::string>& urls, const ServeOptions& 
 
 }  // namespace
 
-Result<ToldMembers> read_told_members(const peer::Inquiry::Outcome& outcome, const ServeOptions& options) {
+Result<ToldMembers> read_told_members(const peer::Inquiry::Outcome& outcome, const MemberOptions& options) {
   if (!outcome.answer) {
     return std::unexpected(outcome.answer.error());
   }
@@ -36,32 +36,9 @@ Result<ToldMembers> read_told_members(const peer::Inquiry::Outcome& outcome, con
     return fail(ErrorCode::io,
                 unknown.is_there() ? "tells its members with " + unknown.text() : "does not answer as a Quorate node");
   }
-  ToldMembers told{host_and_port(outcome.address),
-                   {.cluster = answer->cluster,
-                    .self = NodeId(),
-                    .members = {},
-                    .quorum_sizes = answer->quorum_sizes,
-                    .founded = false},
-                   answer->standing};
-  for (const consensus::MemberUrls& member : answer->configuration.member_urls) {
-    if (answer->configuration.membership.contains(member.node)) {
-      std::vector<std::string> urls = split_urls(member.urls);
-      std::string name = find_name(urls, options);
-      if (name == options.name) {
-        told.identity.self = member.node;
-      }
-      told.identity.members.push_back({member.node, std::move(name), std::move(urls)});
-    }
-  }
-  return told;
-}
-
-std::string own_peer_urls(const ServeOptions& options) {
-  std::string text;
-  for (const Url& url : options.advertise_peer_urls) {
-    text += (text.empty() ? "" : ",") + url.text();
-  }
-  return text;
+  const auto name_at = [&options](const std::vector<std::string>& urls) { return find_name(urls, options); };
+  return ToldMembers{host_and_port(outcome.address), node::joined_identity(*answer, options.name, name_at),
+                     answer->standing};
 }
 
 std::string host_and_port(std::string_view address) {

@@ -19,10 +19,9 @@ struct ToldMembers {
 };
 
 /// Errors are to be read after the member's address.
-[[nodiscard]] Result<ToldMembers> read_told_members(const peer::Inquiry::Outcome& outcome, const ServeOptions& options);
+[[nodiscard]] Result<ToldMembers> read_told_members(const peer::Inquiry::Outcome& outcome,
+                                                    const MemberOptions& options);
 
-/// The peer URLs of this node, separated by commas.
-[[nodiscard]] std::string own_peer_urls(const ServeOptions& options);
 /// An address of env::Transport, for people.
 [[nodiscard]] std::string host_and_port(std::string_view address);
 

@@ -1,5 +1,6 @@
 #include "server/metrics/node_metrics.h"
 
+#include "base/text.h"
 #include "server/members/identity.h"
 
 namespace quorate::server {
@@ -26,10 +27,10 @@ void add_disk(Metrics& metrics, const NodeFigures& figures) {
 }
 
 void add_network(Metrics& metrics, const NodeFigures& figures) {
-  const std::string self = hex_id(figures.self.value());
+  const std::string self = hex(figures.self.value());
   std::uint64_t late_heartbeats = 0;
   for (const peer::LinkStatus& link : figures.links) {
-    const std::string peer = hex_id(link.node.value());
+    const std::string peer = hex(link.node.value());
     const Metrics::Labels to = {{"To", peer}};
     const Metrics::Labels from = {{"From", peer}};
     metrics.gauge("etcd_network_active_peers", "The current number of active peer connections.", link.up ? 1 : 0,

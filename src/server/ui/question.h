@@ -1,6 +1,8 @@
 #pragma once
 // A question of a running cluster's page to its server, and the answer.
 
+#include <functional>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -22,5 +24,8 @@ struct Answer {
   int status = 200;  ///< 401: the user must log in
   std::string json;
 };
+
+/// The questions that the services of a member answer at once, on its loop. By the name of the question.
+using Parts = std::map<std::string, std::function<Answer(const Question&)>, std::less<>>;
 
 }  // namespace quorate::ui

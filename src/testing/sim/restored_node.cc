@@ -24,7 +24,7 @@ class FileInMemory final : public bbolt::Source {
   std::string_view bytes_;
 };
 
-class Sink final : public backup::RecordSink {
+class Sink final : public state::RecordSink {
  public:
   Status put(Buffer key, Buffer value) override {
     batch.put(std::move(key), std::move(value));

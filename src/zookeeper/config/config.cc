@@ -14,8 +14,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "env/posix/data_directory.h"
-#include "server/config/flag_setters.h"
+#include "server/config/flag_values.h"
 #include "zookeeper/config/java_properties.h"
 #include "zookeeper/config/keys.h"
 #include "zookeeper/config/limits.h"
@@ -71,7 +72,8 @@ bool can_listen_at(const Url& url) {
 /// Puts one setting after the other into the options.
 class ZookeeperConfig {
  public:
-  ZookeeperConfig(Properties settings, ServeOptions& options) : settings_(std::move(settings)), options_(options) {}
+  ZookeeperConfig(Properties settings, const ZookeeperOptions& options)
+      : settings_(std::move(settings)), options_(options) {}
 
   Status apply() {
     QUORATE_TRY(read_dynamic_file());
@@ -131,10 +133,10 @@ class ZookeeperConfig {
     }
     std::error_code ignored;
     zookeeper.data_dir = fs::absolute(*data, ignored).lexically_normal().string();
-    options_.data_dir = (fs::path(zookeeper.data_dir) / "quorate").string();
+    options_.server.member.data_dir = (fs::path(zookeeper.data_dir) / "quorate").string();
     if (const std::optional<std::string> log = take(settings_, "dataLogDir"); log && *log != *data) {
       zookeeper.log_dir = fs::absolute(*log, ignored).lexically_normal().string();
-      options_.wal_dir = (fs::path(zookeeper.log_dir) / "quorate").string();
+      options_.server.member.wal_dir = (fs::path(zookeeper.log_dir) / "quorate").string();
     }
     take_property(settings_, "datadir.autocreate", zookeeper.makes_directories);
     return {};
@@ -147,7 +149,7 @@ class ZookeeperConfig {
     if (!text) {
       return std::nullopt;
     }
-    const std::vector<std::string> words = split_names(text->substr(0, text->find_first_of("\r\n")));
+    const std::vector<std::string> words = copies_of(split_items(text->substr(0, text->find_first_of("\r\n"))));
     std::uint64_t id = 0;
     if (words.size() != 1 || !is_whole_number(words[0]) ||
         std::from_chars(words[0].data(), words[0].data() + words[0].size(), id).ec != std::errc()) {
@@ -191,7 +193,7 @@ class ZookeeperConfig {
       return use_single_line(servers->front(), *own_id);
     }
     if (servers->empty()) {
-      options_.listen_peer_urls = options_.advertise_peer_urls = {any_local_port()};
+      options_.server.peers.listen_urls = options_.server.member.advertise_peer_urls = {any_local_port()};
       return {};
     }
     if (!*own_id && servers->size() > 1) {
@@ -220,7 +222,7 @@ class ZookeeperConfig {
     if (own_id.value_or(server.id) != server.id) {
       settings_[key] = "";
       options_.zookeeper.server_lines.clear();
-      options_.listen_peer_urls = options_.advertise_peer_urls = {any_local_port()};
+      options_.server.peers.listen_urls = options_.server.member.advertise_peer_urls = {any_local_port()};
       return {};
     }
     if (!own_id && settings_.contains("clientPort")) {
@@ -230,9 +232,10 @@ class ZookeeperConfig {
     options_.zookeeper.own_id = server.id;
     options_.zookeeper.election_port = server.election_port;
     QUORATE_TRY(use_servers({server}, server));
-    if (!std::ranges::all_of(options_.listen_peer_urls, can_listen_at)) {
+    if (!std::ranges::all_of(options_.server.peers.listen_urls, can_listen_at)) {
       settings_[key] = "";
-      options_.listen_peer_urls = {any_local_port()};  // the member keeps its name and address for a later start
+      options_.server.peers.listen_urls = {
+          any_local_port()};  // the member keeps its name and address for a later start
     }
     return {};
   }
@@ -255,21 +258,21 @@ class ZookeeperConfig {
 
   Status use_servers(const std::vector<ZookeeperServer>& servers, const ZookeeperServer& self) {
     const auto name_of = [](const ZookeeperServer& server) { return "server." + std::to_string(server.id); };
-    options_.name = name_of(self);
-    options_.initial_cluster.clear();
+    options_.server.member.name = name_of(self);
+    options_.server.member.initial_cluster.clear();
     for (const ZookeeperServer& server : servers) {
-      options_.initial_cluster.push_back(
+      options_.server.member.initial_cluster.push_back(
           {name_of(server), server.peer_urls, server.votes, server.weight_group, server.weight});
     }
-    options_.advertise_peer_urls = options_.listen_peer_urls = self.peer_urls;
+    options_.server.member.advertise_peer_urls = options_.server.peers.listen_urls = self.peer_urls;
     bool listens_everywhere = false;
     QUORATE_TRY(take_switch(settings_, "quorumListenOnAllIPs", listens_everywhere));
     if (listens_everywhere) {
-      for (Url& url : options_.listen_peer_urls) {
+      for (Url& url : options_.server.peers.listen_urls) {
         url.host = "0.0.0.0";
       }
     }
-    options_.zookeeper_listen = self.clients;
+    options_.zookeeper.listen = self.clients;
     if (self.secure_clients) {
       settings_["secureClientPort"] = std::to_string(self.secure_clients->port);
       settings_["secureClientPortAddress"] = self.secure_clients->host;
@@ -281,10 +284,10 @@ class ZookeeperConfig {
     std::uint16_t port = 0;
     QUORATE_TRY(take_number(settings_, "clientPort", port));
     const std::string host = take(settings_, "clientPortAddress").value_or("0.0.0.0");
-    if (port != 0 && !options_.zookeeper_listen) {
-      options_.zookeeper_listen = Url{"http", host, port};
+    if (port != 0 && !options_.zookeeper.listen) {
+      options_.zookeeper.listen = Url{"http", host, port};
     }
-    return options_.zookeeper_listen || options_.zookeeper_secure_listen
+    return options_.zookeeper.listen || options_.zookeeper.secure_listen
                ? Status()
                : fail(ErrorCode::invalid, "clientPort is missing");
   }
@@ -319,7 +322,7 @@ class ZookeeperConfig {
   Status set_rights() {
     ZookeeperSettings& zookeeper = options_.zookeeper;
     if (const std::optional<std::string> words = take(settings_, "4lw.commands.whitelist")) {
-      options_.zookeeper_words = split_names(*words);
+      options_.zookeeper.words = copies_of(split_items(*words));
     }
     QUORATE_TRY(take_switch(settings_, "reconfigEnabled", zookeeper.allows_reconfig));
     take_property(settings_, kReadOnlyMode, zookeeper.serves_read_only);
@@ -336,7 +339,7 @@ class ZookeeperConfig {
       if (*reads != "linearizable" && *reads != "local") {
         return bad_setting("quorate.reads", *reads, "must be local or linearizable");
       }
-      options_.zookeeper_linearizable_reads = *reads == "linearizable";
+      options_.zookeeper.linearizable_reads = *reads == "linearizable";
     }
     return {};
   }
@@ -358,7 +361,7 @@ class ZookeeperConfig {
       QUORATE_TRY(refuse_property(settings_, key,
                                   "the admin server has no TLS; it may listen on 127.0.0.1: admin.serverAddress"));
     }
-    options_.zookeeper_admin_listen = Url{"http", host, port == 0 ? kPort : static_cast<std::uint16_t>(port)};
+    options_.zookeeper.admin_listen = Url{"http", host, port == 0 ? kPort : static_cast<std::uint16_t>(port)};
     return {};
   }
 
@@ -371,12 +374,12 @@ class ZookeeperConfig {
     std::uint16_t port = 7000;
     const std::string host = take(settings_, "metricsProvider.httpHost").value_or("0.0.0.0");
     QUORATE_TRY(take_number(settings_, "metricsProvider.httpPort", port));
-    options_.listen_metrics_urls = {Url{"http", host, port}};
+    options_.server.clients.metrics_urls = {Url{"http", host, port}};
     return {};
   }
 
   Properties settings_;
-  ServeOptions& options_;
+  const ZookeeperOptions options_;
 };
 
 /// True if a script has settings of ZooKeeper for the server.
@@ -451,10 +454,18 @@ std::vector<std::string> shown_properties(const Properties& file, Properties jav
   return shown;
 }
 
+std::optional<std::vector<InitialMember>> read_servers(const std::string& file) {
+  ServerOptions server;
+  ZookeeperSettings zookeeper;
+  const Result<std::string> java_flags = read_java_flags(file);
+  const bool is_readable = java_flags && apply_zookeeper_config(file, *java_flags, {server, zookeeper});
+  return is_readable ? std::optional(server.member.initial_cluster) : std::nullopt;
+}
+
 }  // namespace
 
 Result<std::vector<std::string>> apply_zookeeper_config(const std::string& file, std::string_view java_flags,
-                                                        ServeOptions& options) {
+                                                        const ZookeeperOptions& options) {
   const Result<std::string> text = read_zookeeper_file(file);
   if (!text) {
     return std::unexpected(text.error());
@@ -473,6 +484,13 @@ Result<std::vector<std::string>> apply_zookeeper_config(const std::string& file,
   if (const Status applied = config.apply(); !applied) {
     return fail(applied.error().code, "--zookeeper-config=" + file + ": " + applied.error().text);
   }
+  const ZookeeperSettings& zookeeper = options.zookeeper;
+  options.zookeeper.config_file = file;
+  options.server.member.server_file = {[file] { return read_servers(file); }, zookeeper.allows_reconfig};
+  options.server.peers.plain_addresses = {
+      .connects_with_tls = zookeeper.encrypts_member_links,
+      .accepts_tls = zookeeper.encrypts_member_links || zookeeper.accepts_both_member_links,
+      .accepts_plaintext = !zookeeper.encrypts_member_links || zookeeper.accepts_both_member_links};
   return config.left();
 }
 
@@ -519,18 +537,17 @@ Status make_zookeeper_directories(const ZookeeperSettings& zookeeper) {
   return {};
 }
 
-Status check_zookeeper_data(const ServeOptions& options) {
-  const ZookeeperSettings& zookeeper = options.zookeeper;
+Status check_zookeeper_data(const ZookeeperSettings& zookeeper, const std::string& data_dir) {
   for (const std::string& directory : {zookeeper.data_dir, zookeeper.log_dir}) {
     const std::string found = directory.empty() ? "" : find_zookeeper_file(directory);
     if (found.empty()) {
       continue;
     }
-    const auto own = env_posix::DataDirectory::look(options.data_dir);
+    const auto own = env_posix::DataDirectory::look(data_dir);
     if (own && !own->has_value()) {
       return fail(ErrorCode::foreign, "'" + directory + "' has the data of a ZooKeeper server (" + found +
                                           "). Nothing was changed. `quorate import zookeeper --zookeeper-config=" +
-                                          options.zookeeper_config + "` takes it over; then start this server again");
+                                          zookeeper.config_file + "` takes it over; then start this server again");
     }
   }
   return {};

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "server/config/options.h"
+#include "zookeeper/config/settings.h"
 
 namespace quorate::server {
 
@@ -22,7 +22,7 @@ namespace quorate::server {
 /// setting is refused if ignoring it would cost security or data.
 [[nodiscard]] Result<std::vector<std::string>> apply_zookeeper_config(const std::string& file,
                                                                       std::string_view java_flags,
-                                                                      ServeOptions& options);
+                                                                      const ZookeeperOptions& options);
 
 /// The flags of the JVM in SERVER_JVMFLAGS and JVMFLAGS, for apply_zookeeper_config(). As with zkServer.sh, the scripts
 /// zookeeper-env.sh and java.env beside zoo.cfg may set them. An error if such a script has settings of ZooKeeper and
@@ -33,7 +33,7 @@ namespace quorate::server {
 /// `dataDir` and `dataLogDir` with the folders above them, unless `datadir.autocreate` is off.
 [[nodiscard]] Status make_zookeeper_directories(const ZookeeperSettings& zookeeper);
 
-/// An error if this start would begin with an empty tree beside the data of a ZooKeeper server.
-[[nodiscard]] Status check_zookeeper_data(const ServeOptions& options);
+/// An error if a start in `data_dir` would begin with an empty tree beside the data of a ZooKeeper server.
+[[nodiscard]] Status check_zookeeper_data(const ZookeeperSettings& zookeeper, const std::string& data_dir);
 
 }  // namespace quorate::server

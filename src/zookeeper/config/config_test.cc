@@ -12,7 +12,6 @@
 #include <gtest/gtest.h>
 #include <unistd.h>
 
-#include "server/config/flags.h"
 #include "server/members/identity.h"
 
 namespace quorate::server {
@@ -23,6 +22,10 @@ using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): 
 constexpr const char* kEnsemble =
     "clientPort=2181\nserver.1=zoo1:2888:3888\nserver.2=zoo2:2888:3888\nserver.3=zoo3:2888:3888:participant\n";
 
+struct Configured : ServerOptions {
+  ZookeeperSettings zookeeper;
+};
+
 class ZookeeperConfigTest : public ::testing::Test {
  protected:
   ZookeeperConfigTest() { std::filesystem::create_directories(folder_); }
@@ -32,18 +35,18 @@ class ZookeeperConfigTest : public ::testing::Test {
     std::filesystem::create_directories(std::filesystem::path(folder_ + "/" + name).parent_path());
     std::ofstream(folder_ + "/" + name) << text;
   }
-  ServeOptions read(const std::string& text, std::string_view java_flags = {}) {
+  Configured read(const std::string& text, std::string_view java_flags = {}) {
     write("zoo.cfg", "dataDir=" + folder_ + "\n" + text);
-    ServeOptions options;
-    const auto idle = apply_zookeeper_config(folder_ + "/zoo.cfg", java_flags, options);
+    Configured options;
+    const auto idle = apply_zookeeper_config(folder_ + "/zoo.cfg", java_flags, {options, options.zookeeper});
     EXPECT_TRUE(idle.has_value()) << (idle ? "" : idle.error().text);
     idle_ = idle.value_or(std::vector<std::string>());
     return options;
   }
   std::string refusal(const std::string& text) const {
     write("zoo.cfg", "dataDir=" + folder_ + "\n" + text);
-    ServeOptions options;
-    const auto idle = apply_zookeeper_config(folder_ + "/zoo.cfg", {}, options);
+    Configured options;
+    const auto idle = apply_zookeeper_config(folder_ + "/zoo.cfg", {}, {options, options.zookeeper});
     return idle ? "accepted" : idle.error().text;
   }
 
@@ -52,49 +55,47 @@ class ZookeeperConfigTest : public ::testing::Test {
 };
 
 TEST_F(ZookeeperConfigTest, ShowsTheSystemPropertiesOfJavaWithoutPasswords) {
-  const ServeOptions options = read("clientPort=2181\n4lw.commands.whitelist=*\nssl.keyStore.password=secret\n",
-                                    "-Dfile.encoding=UTF-8 -Dzookeeper.DigestAuthenticationProvider.superDigest=a:b");
+  const Configured options = read("clientPort=2181\n4lw.commands.whitelist=*\nssl.keyStore.password=secret\n",
+                                  "-Dfile.encoding=UTF-8 -Dzookeeper.DigestAuthenticationProvider.superDigest=a:b");
   EXPECT_EQ(options.zookeeper.java_properties,
             (std::vector<std::string>{"file.encoding=UTF-8", "zookeeper.4lw.commands.whitelist=*"}));
 }
 
 TEST_F(ZookeeperConfigTest, AServerAloneNeedsNoOtherPort) {
-  ServeOptions options =
-      read("clientPort=2181\nclientPortAddress=127.0.0.1\ntickTime=2000\nautopurge.purgeInterval=1\n");
-  EXPECT_EQ(options.zookeeper_listen->address(), "127.0.0.1:2181");
-  EXPECT_EQ(options.data_dir, folder_ + "/quorate");
+  Configured options = read("clientPort=2181\nclientPortAddress=127.0.0.1\ntickTime=2000\nautopurge.purgeInterval=1\n");
+  EXPECT_EQ(options.zookeeper.listen->address(), "127.0.0.1:2181");
+  EXPECT_EQ(options.member.data_dir, folder_ + "/quorate");
   EXPECT_EQ(options.zookeeper.min_session_timeout, 4s);
   EXPECT_EQ(options.zookeeper.max_session_timeout, 40s);
-  EXPECT_EQ(options.zookeeper_connections_per_address, 60U);
+  EXPECT_EQ(options.zookeeper.connections_per_address, 60U);
   EXPECT_EQ(idle_, std::vector<std::string>{"autopurge.purgeInterval"});
   ASSERT_TRUE(complete_options(options));
-  EXPECT_EQ(join(options.listen_client_urls), "unix://" + folder_ + "/etcd.sock");
-  EXPECT_EQ(options.listen_peer_urls.front().port, 0);
+  EXPECT_EQ(options.peers.listen_urls.front().port, 0);
 }
 
 TEST_F(ZookeeperConfigTest, TheServerLinesAreTheMembers) {
   write("myid", "2\n");
-  const ServeOptions options = read(std::string(kEnsemble) + "initLimit=10\nsyncLimit=5\n");
-  EXPECT_EQ(options.name, "server.2");
-  EXPECT_EQ(join(options.advertise_peer_urls), "http://zoo2:2888");
-  ASSERT_EQ(options.initial_cluster.size(), 3U);
-  EXPECT_EQ(options.initial_cluster.back().name, "server.3");
-  EXPECT_EQ(join(options.initial_cluster.back().peer_urls), "http://zoo3:2888");
-  EXPECT_EQ(options.zookeeper_listen->address(), "0.0.0.0:2181");
+  const Configured options = read(std::string(kEnsemble) + "initLimit=10\nsyncLimit=5\n");
+  EXPECT_EQ(options.member.name, "server.2");
+  EXPECT_EQ(urls_text(options.member.advertise_peer_urls), "http://zoo2:2888");
+  ASSERT_EQ(options.member.initial_cluster.size(), 3U);
+  EXPECT_EQ(options.member.initial_cluster.back().name, "server.3");
+  EXPECT_EQ(urls_text(options.member.initial_cluster.back().peer_urls), "http://zoo3:2888");
+  EXPECT_EQ(options.zookeeper.listen->address(), "0.0.0.0:2181");
   EXPECT_EQ(idle_, (std::vector<std::string>{"initLimit", "syncLimit"}));
 }
 
 TEST_F(ZookeeperConfigTest, ObserversHaveNoVoteAtFirst) {
   write("myid", "4");
   const std::string file = std::string(kEnsemble) + "server.4=zoo4:2888:3888:Observer\n";
-  ServeOptions options = read(file + "peerType=observer\n");
+  Configured options = read(file + "peerType=observer\n");
   EXPECT_TRUE(idle_.empty());
   ASSERT_TRUE(complete_options(options));
-  const Result<ClusterIdentity> identity = identify(options);
-  EXPECT_EQ(first_membership(*identity).voters.size(), 3U);
-  EXPECT_EQ(first_membership(*identity).learners, std::vector<NodeId>{identity->self});
-  options.initial_cluster.back().votes = true;
-  EXPECT_NE(identify(options)->cluster, identity->cluster) << "members that disagree about it refuse each other";
+  const Result<ClusterIdentity> identity = identify(options.member);
+  EXPECT_EQ(identity->first_membership().voters.size(), 3U);
+  EXPECT_EQ(identity->first_membership().learners, std::vector<NodeId>{identity->self});
+  options.member.initial_cluster.back().votes = true;
+  EXPECT_NE(identify(options.member)->cluster, identity->cluster) << "members that disagree about it refuse each other";
   read(file + "peerType=participant\n");
   EXPECT_EQ(idle_, std::vector<std::string>{"peerType"});
 }
@@ -102,9 +103,9 @@ TEST_F(ZookeeperConfigTest, ObserversHaveNoVoteAtFirst) {
 TEST_F(ZookeeperConfigTest, GroupsAndWeightsMayMeanAMajority) {
   write("myid", "1");
   const auto count_voters = [this](const std::string& lines) {
-    const ServeOptions options = read(kEnsemble + lines);
-    EXPECT_TRUE(identify(options)->weights.empty());
-    return std::ranges::count(options.initial_cluster, true, &InitialMember::votes);
+    const Configured options = read(kEnsemble + lines);
+    EXPECT_TRUE(identify(options.member)->weights.empty());
+    return std::ranges::count(options.member.initial_cluster, true, &InitialMember::votes);
   };
   const std::string equal = "group.1=1:2:3\nweight.1=1\nweight.2=1\nweight.3=1\n";
   EXPECT_EQ(count_voters(equal), 3);
@@ -119,7 +120,9 @@ TEST_F(ZookeeperConfigTest, GroupsAndWeightsMayMeanAMajority) {
 
 TEST_F(ZookeeperConfigTest, OtherGroupsAndWeightsDecideAboutTheTree) {
   write("myid", "1");
-  const auto weights_of = [this](const std::string& lines) { return weights_text(*identify(read(kEnsemble + lines))); };
+  const auto weights_of = [this](const std::string& lines) {
+    return weights_text(*identify(read(kEnsemble + lines).member));
+  };
   const std::string heavy = "group.1=1:2:3\nweight.1=2\n";
   const std::string text = weights_of(heavy);
   for (const char* const server : {"server.1 has 2", "server.2 has 1", "server.3 has 1"}) {
@@ -129,9 +132,9 @@ TEST_F(ZookeeperConfigTest, OtherGroupsAndWeightsDecideAboutTheTree) {
   const std::string nine =
       "server.4=d:1:2\nserver.5=e:1:2\nserver.6=f:1:2\nserver.7=g:1:2\nserver.8=h:1:2\nserver.9=i:1:2\n"
       "group.1=1:2:3\ngroup.2=4:5:6\ngroup.3=7:8:9\n";
-  EXPECT_EQ(identify(read(kEnsemble + nine))->weights.size(), 9U);
-  EXPECT_EQ(identify(read(kEnsemble + nine))->weights.back().group, 3U);
-  EXPECT_NE(identify(read(kEnsemble + heavy))->cluster, identify(read(kEnsemble))->cluster)
+  EXPECT_EQ(identify(read(kEnsemble + nine).member)->weights.size(), 9U);
+  EXPECT_EQ(identify(read(kEnsemble + nine).member)->weights.back().group, 3U);
+  EXPECT_NE(identify(read(kEnsemble + heavy).member)->cluster, identify(read(kEnsemble).member)->cluster)
       << "members that disagree about it refuse each other";
   EXPECT_TRUE(refusal(kEnsemble + std::string("weight.3=3\n")).contains("server.3 has more than half of the weight"));
   EXPECT_TRUE(refusal(kEnsemble + std::string("group.1=1\ngroup.2=2:3\nweight.2=0\nweight.3=0\n")) == "accepted")
@@ -142,15 +145,15 @@ TEST_F(ZookeeperConfigTest, ADynamicFileHasServerLinesWithClientPorts) {
   write("myid", "1");
   write("dynamic",
         "server.1=[::1]:2888:3888:participant;127.0.0.1:2191\nserver.2=b:2888:3888;2192\nversion=100000000\n");
-  const ServeOptions options = read("dynamicConfigFile=" + folder_ + "/dynamic\nquorumListenOnAllIPs=true\n");
-  EXPECT_EQ(options.zookeeper_listen->address(), "127.0.0.1:2191");
-  EXPECT_EQ(join(options.advertise_peer_urls), "http://[::1]:2888");
-  EXPECT_EQ(join(options.listen_peer_urls), "http://0.0.0.0:2888");
+  const Configured options = read("dynamicConfigFile=" + folder_ + "/dynamic\nquorumListenOnAllIPs=true\n");
+  EXPECT_EQ(options.zookeeper.listen->address(), "127.0.0.1:2191");
+  EXPECT_EQ(urls_text(options.member.advertise_peer_urls), "http://[::1]:2888");
+  EXPECT_EQ(urls_text(options.peers.listen_urls), "http://0.0.0.0:2888");
   EXPECT_TRUE(idle_.empty());
 }
 
 TEST_F(ZookeeperConfigTest, LimitsAndRightsComeFromTheFileOrFromJavaFlags) {
-  const ServeOptions options = read(
+  const Configured options = read(
       "clientPort=2181\nmaxClientCnxns=0\nminSessionTimeout=100\nmaxSessionTimeout=90000\nenforceQuota=true\n"
       "4lw.commands.whitelist=ruok, mntr\naudit.enable=true\n",
       "-Xmx1g -Dzookeeper.DigestAuthenticationProvider.superDigest=super:xQJmxLMiHGwaqBvst5y6rkB6HQs= "
@@ -158,13 +161,13 @@ TEST_F(ZookeeperConfigTest, LimitsAndRightsComeFromTheFileOrFromJavaFlags) {
       "-Djava.security.auth.login.config=/etc/jaas.conf -Dzookeeper.superUser=admin "
       "-Dznode.container.checkIntervalMs=500 -Dznode.container.maxNeverUsedIntervalMs=9000 "
       "-Djava.security.krb5.conf=/etc/own.conf -Dzookeeper.kerberos.removeRealmFromPrincipal=true");
-  EXPECT_EQ(options.zookeeper_connections_per_address, 0U);
+  EXPECT_EQ(options.zookeeper.connections_per_address, 0U);
   EXPECT_EQ(options.zookeeper.min_session_timeout, 100ms);
   EXPECT_EQ(options.zookeeper.max_session_timeout, 90s);
   EXPECT_EQ(options.zookeeper.max_request_bytes, 4U << 20);
   EXPECT_EQ(options.zookeeper.super_users,
             (std::vector<znode::Identity>{{"digest", "super:xQJmxLMiHGwaqBvst5y6rkB6HQs="}, {"sasl", "admin"}}));
-  EXPECT_EQ(options.zookeeper_logins, "/etc/jaas.conf");
+  EXPECT_EQ(options.zookeeper.logins_file, "/etc/jaas.conf");
   EXPECT_EQ(options.zookeeper.kerberos_config, "/etc/own.conf");
   EXPECT_TRUE(options.zookeeper.removes_kerberos_realm);
   EXPECT_FALSE(options.zookeeper.removes_kerberos_host);
@@ -173,7 +176,7 @@ TEST_F(ZookeeperConfigTest, LimitsAndRightsComeFromTheFileOrFromJavaFlags) {
   EXPECT_TRUE(options.zookeeper.writes_audit_log);
   EXPECT_EQ(options.zookeeper.container_interval, 500ms);
   EXPECT_EQ(options.zookeeper.unused_container_time, 9s);
-  EXPECT_EQ(options.zookeeper_words, (std::vector<std::string>{"ruok", "mntr"}));
+  EXPECT_EQ(options.zookeeper.words, (std::vector<std::string>{"ruok", "mntr"}));
 }
 
 TEST_F(ZookeeperConfigTest, TheLimitOfRequestsIsReadAsJavaDoes) {
@@ -242,9 +245,9 @@ TEST_F(ZookeeperConfigTest, ScriptsMayUseVariablesOfTheShell) {
 TEST_F(ZookeeperConfigTest, SwitchesAcceptTheWordsOfZooKeeper) {
   const std::string secure =
       "secureClientPort=2182\nssl.keyStore.location=k\nssl.trustStore.location=t\nssl.clientHostnameVerification=";
-  EXPECT_TRUE(read(secure + "TRUE\nssl.clientAuth=Need\nsslQuorum=False\n").zookeeper_tls.check_client_address);
+  EXPECT_TRUE(read(secure + "TRUE\nssl.clientAuth=Need\nsslQuorum=False\n").zookeeper.tls.check_client_address);
   EXPECT_TRUE(idle_.empty());
-  EXPECT_FALSE(read(secure + "yes\n").zookeeper_tls.check_client_address);
+  EXPECT_FALSE(read(secure + "yes\n").zookeeper.tls.check_client_address);
   EXPECT_EQ(idle_, std::vector<std::string>{"ssl.clientHostnameVerification"});
 
   EXPECT_TRUE(read("clientPort=2181\nenforceQuota=True\nskipACL=yes\n").zookeeper.skips_acl);
@@ -257,12 +260,12 @@ TEST_F(ZookeeperConfigTest, SwitchesAcceptTheWordsOfZooKeeper) {
 }
 
 TEST_F(ZookeeperConfigTest, TheAdminServerIsOffByDefault) {
-  EXPECT_FALSE(read("clientPort=2181\n").zookeeper_admin_listen);
-  EXPECT_FALSE(read("clientPort=2181\nadmin.serverPort=81\nadmin.enableServer=False\n").zookeeper_admin_listen);
-  EXPECT_EQ(read("clientPort=2181\nadmin.enableServer=true\n").zookeeper_admin_listen->address(), "0.0.0.0:8080");
-  const ServeOptions options =
+  EXPECT_FALSE(read("clientPort=2181\n").zookeeper.admin_listen);
+  EXPECT_FALSE(read("clientPort=2181\nadmin.serverPort=81\nadmin.enableServer=False\n").zookeeper.admin_listen);
+  EXPECT_EQ(read("clientPort=2181\nadmin.enableServer=true\n").zookeeper.admin_listen->address(), "0.0.0.0:8080");
+  const Configured options =
       read("clientPort=2181\nadmin.serverPort=81\nadmin.serverAddress=::1\nadmin.commandURL=/a\n");
-  EXPECT_EQ(options.zookeeper_admin_listen->address(), "[::1]:81");
+  EXPECT_EQ(options.zookeeper.admin_listen->address(), "[::1]:81");
   EXPECT_EQ(options.zookeeper.admin_url, "/a");
   EXPECT_TRUE(options.zookeeper.sends_snapshots);
   EXPECT_FALSE(read("clientPort=2181\nadmin.snapshot.enabled=false\n").zookeeper.sends_snapshots);
@@ -270,41 +273,42 @@ TEST_F(ZookeeperConfigTest, TheAdminServerIsOffByDefault) {
 }
 
 TEST_F(ZookeeperConfigTest, OnePortMayTakeClientsWithAndWithoutTls) {
-  const ServeOptions options =
+  const Configured options =
       read("clientPort=2181\nclient.portUnification=true\nssl.keyStore.location=k\nssl.clientAuth=none\n");
   EXPECT_TRUE(options.zookeeper.unifies_ports);
-  EXPECT_FALSE(options.zookeeper_secure_listen);
-  EXPECT_EQ(options.zookeeper_tls.cert_file, "k");
-  const ServeOptions wants = read(
+  EXPECT_FALSE(options.zookeeper.secure_listen);
+  EXPECT_EQ(options.zookeeper.tls.cert_file, "k");
+  const Configured wants = read(
       "clientPort=2181\nclient.portUnification=true\nssl.keyStore.location=k\nssl.trustStore.location=t\n"
       "ssl.clientAuth=want\n");
-  EXPECT_TRUE(wants.zookeeper_tls.client_cert_auth && wants.zookeeper_tls.accepts_no_certificate);
+  EXPECT_TRUE(wants.zookeeper.tls.client_cert_auth && wants.zookeeper.tls.accepts_no_certificate);
 }
 
 TEST_F(ZookeeperConfigTest, ALineOfAServerMayHaveAPortWithTls) {
   const std::string stores = "ssl.keyStore.location=k\nssl.clientAuth=none\n";
-  const ServeOptions both = read("server.1=a:2888:3888;2181;127.0.0.1:2281\n" + stores);
-  EXPECT_EQ(both.zookeeper_listen->address(), "0.0.0.0:2181");
-  EXPECT_EQ(both.zookeeper_secure_listen->address(), "127.0.0.1:2281");
-  const ServeOptions secure = read("server.1=a:2888:3888;;2281\n" + stores);
-  EXPECT_FALSE(secure.zookeeper_listen);
-  EXPECT_EQ(secure.zookeeper_secure_listen->address(), "0.0.0.0:2281");
+  const Configured both = read("server.1=a:2888:3888;2181;127.0.0.1:2281\n" + stores);
+  EXPECT_EQ(both.zookeeper.listen->address(), "0.0.0.0:2181");
+  EXPECT_EQ(both.zookeeper.secure_listen->address(), "127.0.0.1:2281");
+  const Configured secure = read("server.1=a:2888:3888;;2281\n" + stores);
+  EXPECT_FALSE(secure.zookeeper.listen);
+  EXPECT_EQ(secure.zookeeper.secure_listen->address(), "0.0.0.0:2281");
 }
 
 TEST_F(ZookeeperConfigTest, LinksBetweenServersMayUseTls) {
   write("myid", "1");
   const std::string stores =
       "ssl.quorum.keyStore.location=k\nssl.quorum.keyStore.password=p\nssl.quorum.trustStore.location=t\n";
-  const ServeOptions encrypted = read(kEnsemble + stores + "sslQuorum=true\nssl.quorum.clientAuth=need\n");
-  EXPECT_TRUE(encrypted.zookeeper.encrypts_member_links && encrypted.peer_tls.client_cert_auth);
-  EXPECT_TRUE(encrypted.peer_tls.verify_server && encrypted.peer_tls.verify_server_name);
-  EXPECT_TRUE(encrypted.peer_tls.check_client_address && encrypted.peer_tls.common_name_is_host);
-  EXPECT_EQ(encrypted.peer_tls.cert_file, "k");
-  EXPECT_EQ(encrypted.peer_tls.key_password, "p");
-  EXPECT_EQ(encrypted.peer_tls.trusted_ca_file, "t");
+  const Configured encrypted = read(kEnsemble + stores + "sslQuorum=true\nssl.quorum.clientAuth=need\n");
+  EXPECT_TRUE(encrypted.zookeeper.encrypts_member_links && encrypted.peers.tls.settings.client_cert_auth);
+  EXPECT_TRUE(encrypted.peers.tls.settings.verify_server && encrypted.peers.tls.settings.verify_server_name);
+  EXPECT_TRUE(encrypted.peers.tls.settings.check_client_address && encrypted.peers.tls.settings.common_name_is_host);
+  EXPECT_EQ(encrypted.peers.tls.settings.cert_file, "k");
+  EXPECT_EQ(encrypted.peers.tls.settings.key_password, "p");
+  EXPECT_EQ(encrypted.peers.tls.settings.trusted_ca_file, "t");
   EXPECT_TRUE(idle_.empty());
-  EXPECT_EQ(identify(encrypted)->cluster, identify(read(kEnsemble))->cluster) << "a cluster may change to TLS";
-  const ServeOptions changing =
+  EXPECT_EQ(identify(encrypted.member)->cluster, identify(read(kEnsemble).member)->cluster)
+      << "a cluster may change to TLS";
+  const Configured changing =
       read(kEnsemble + stores + "portUnification=true\nssl.quorum.hostnameVerification=false\n");
   EXPECT_FALSE(changing.zookeeper.encrypts_member_links);
   EXPECT_TRUE(changing.zookeeper.accepts_both_member_links);
@@ -312,7 +316,7 @@ TEST_F(ZookeeperConfigTest, LinksBetweenServersMayUseTls) {
             std::string::npos);
   read(std::string(kEnsemble) + "ssl.quorum.ocsp=true\n");
   EXPECT_EQ(idle_, std::vector<std::string>{"ssl.quorum.ocsp"}) << "only a warning without TLS";
-  EXPECT_FALSE(changing.peer_tls.verify_server_name || changing.peer_tls.check_client_address);
+  EXPECT_FALSE(changing.peers.tls.settings.verify_server_name || changing.peers.tls.settings.check_client_address);
 }
 
 TEST_F(ZookeeperConfigTest, TheLimitOfAllRequestsIsSharedByTheServersThatVote) {
@@ -369,9 +373,9 @@ TEST_F(ZookeeperConfigTest, ClientsMayHaveToAuthenticate) {
 }
 
 TEST_F(ZookeeperConfigTest, NegativeLimitsMeanNoLimit) {
-  const ServeOptions options =
+  const Configured options =
       read("clientPort=+2181\nmaxClientCnxns=-1\nmaxCnxns=-1\n", "-Dznode.container.maxPerMinute=-1");
-  EXPECT_EQ(options.zookeeper_connections_per_address, 0U);
+  EXPECT_EQ(options.zookeeper.connections_per_address, 0U);
   EXPECT_EQ(options.zookeeper.max_connections, ZookeeperSettings().max_connections);
   EXPECT_GT(options.zookeeper.containers_per_minute, 1'000'000U);
   EXPECT_TRUE(idle_.empty());
@@ -399,19 +403,19 @@ TEST_F(ZookeeperConfigTest, SettingsForMoreSafetyAreRefusedWhereTheyWouldCount) 
 
 TEST_F(ZookeeperConfigTest, ASingleLineThatCannotBeUsedIsOnlyNamed) {
   const std::string file = "clientPort=2181\nserver.1=192.0.2.1:2888:3888;2191\n";  // no machine has this address
-  const ServeOptions elsewhere = read(file);
-  EXPECT_EQ(join(elsewhere.listen_peer_urls), "http://127.0.0.1:0");
-  EXPECT_EQ(join(elsewhere.advertise_peer_urls), "http://192.0.2.1:2888");
-  EXPECT_EQ(elsewhere.zookeeper_listen->port, 2181);
+  const Configured elsewhere = read(file);
+  EXPECT_EQ(urls_text(elsewhere.peers.listen_urls), "http://127.0.0.1:0");
+  EXPECT_EQ(urls_text(elsewhere.member.advertise_peer_urls), "http://192.0.2.1:2888");
+  EXPECT_EQ(elsewhere.zookeeper.listen->port, 2181);
   EXPECT_EQ(idle_, std::vector<std::string>{"server.1"});
   write("myid", "2");
-  EXPECT_EQ(read(file).zookeeper_listen->port, 2181);
+  EXPECT_EQ(read(file).zookeeper.listen->port, 2181);
   EXPECT_EQ(idle_, std::vector<std::string>{"server.1"});
   EXPECT_TRUE(refusal(file + "standaloneEnabled=false\n").contains("there is no line server.2"));
 }
 
 TEST_F(ZookeeperConfigTest, KnowsTheProvidersThatComeWithZooKeeper) {
-  const ServeOptions options = read(
+  const Configured options = read(
       "clientPort=2181\nauthProvider.1=org.apache.zookeeper.server.auth.EnsembleAuthenticationProvider\n"
       "authProvider.2=org.apache.zookeeper.server.auth.KeyAuthenticationProvider\nensembleAuthName=red, blue\n",
       "-Dzookeeper.nio.sessionlessCnxnTimeout=2000");
@@ -419,15 +423,6 @@ TEST_F(ZookeeperConfigTest, KnowsTheProvidersThatComeWithZooKeeper) {
   EXPECT_EQ(options.zookeeper.ensemble_names, (std::vector<std::string>{"red", "blue"}));
   EXPECT_EQ(options.zookeeper.time_to_connect, 2s);
   EXPECT_TRUE(idle_.empty());
-}
-
-TEST_F(ZookeeperConfigTest, OtherFlagsHavePriority) {
-  write("zoo.cfg", "dataDir=" + folder_ + "\nclientPort=2181\nmaxClientCnxns=7\n");
-  const auto parsed = parse_serve_flags(
-      std::vector<std::string>{"--zookeeper-listen=127.0.0.1:2199", "--zookeeper-config", folder_ + "/zoo.cfg"}, {});
-  ASSERT_TRUE(parsed) << parsed.error().text;
-  EXPECT_EQ(parsed->options.zookeeper_listen->port, 2199);
-  EXPECT_EQ(parsed->options.zookeeper_connections_per_address, 7U);
 }
 
 TEST_F(ZookeeperConfigTest, MistakesAreNamed) {
@@ -462,12 +457,12 @@ TEST_F(ZookeeperConfigTest, MakesItsDirectories) {
 }
 
 TEST_F(ZookeeperConfigTest, NeverBeginsEmptyBesideDataOfZooKeeper) {
-  const ServeOptions options = read("clientPort=2181\n");
-  EXPECT_TRUE(check_zookeeper_data(options));
+  const Configured options = read("clientPort=2181\n");
+  EXPECT_TRUE(check_zookeeper_data(options.zookeeper, options.member.data_dir));
   write("version-2/acceptedEpoch", "1");
-  EXPECT_TRUE(check_zookeeper_data(options));
+  EXPECT_TRUE(check_zookeeper_data(options.zookeeper, options.member.data_dir));
   write("version-2/snapshot.0", "");
-  const Status refused = check_zookeeper_data(options);
+  const Status refused = check_zookeeper_data(options.zookeeper, options.member.data_dir);
   ASSERT_FALSE(refused);
   EXPECT_NE(refused.error().text.find(folder_ + "' has the data of a ZooKeeper server"), std::string::npos);
 }

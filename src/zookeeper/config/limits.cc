@@ -28,12 +28,12 @@ void take_containers(Properties& settings, ZookeeperSettings& zookeeper) {
 }
 
 /// For ZooKeeper, 0 and every negative number mean that there is no limit.
-Status take_connection_limits(Properties& settings, ServeOptions& options) {
-  std::int64_t from_address = options.zookeeper_connections_per_address;
+Status take_connection_limits(Properties& settings, const ZookeeperOptions& options) {
+  std::int64_t from_address = options.zookeeper.connections_per_address;
   std::int64_t of_all = 0;
   QUORATE_TRY(take_number(settings, "maxClientCnxns", from_address));
   take_property(settings, "maxCnxns", of_all, INT32_MIN);
-  options.zookeeper_connections_per_address =
+  options.zookeeper.connections_per_address =
       static_cast<std::uint32_t>(std::clamp<std::int64_t>(from_address, 0, INT32_MAX));
   std::int64_t patience_ms = options.zookeeper.time_to_connect.count();
   take_property(settings, "nio.sessionlessCnxnTimeout", patience_ms, 1);
@@ -57,12 +57,13 @@ void take_request_limit(Properties& settings, ZookeeperSettings& zookeeper) {
 }
 
 /// As in ZooKeeper, a server that votes has only a part of the limit if there are more than two of them.
-void take_outstanding_limit(Properties& settings, ServeOptions& options) {
+void take_outstanding_limit(Properties& settings, const ZookeeperOptions& options) {
   std::int64_t limit = 0;
   take_property(settings, "globalOutstandingLimit", limit, 1);
-  const auto voters = std::ranges::count(options.initial_cluster, true, &InitialMember::votes);
-  const auto self = std::ranges::find(options.initial_cluster, options.name, &InitialMember::name);
-  if (limit != 0 && voters > 2 && self != options.initial_cluster.end() && self->votes) {
+  const auto voters = std::ranges::count(options.server.member.initial_cluster, true, &InitialMember::votes);
+  const auto self =
+      std::ranges::find(options.server.member.initial_cluster, options.server.member.name, &InitialMember::name);
+  if (limit != 0 && voters > 2 && self != options.server.member.initial_cluster.end() && self->votes) {
     limit = std::max<std::int64_t>(1, limit / (voters - 1));
   }
   options.zookeeper.max_outstanding_requests = static_cast<std::size_t>(limit);
@@ -121,7 +122,7 @@ void take_request_throttle(Properties& settings, zookeeper::RequestThrottleConfi
 
 }  // namespace
 
-Status apply_zookeeper_limits(Properties& settings, ServeOptions& options) {
+Status apply_zookeeper_limits(Properties& settings, const ZookeeperOptions& options) {
   ZookeeperSettings& zookeeper = options.zookeeper;
   QUORATE_TRY(take_connection_limits(settings, options));
   take_request_limit(settings, zookeeper);

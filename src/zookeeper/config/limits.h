@@ -4,12 +4,12 @@
 // Blocking functions; only at start.
 
 #include "base/result.h"
-#include "server/config/options.h"
 #include "zookeeper/config/java_properties.h"
+#include "zookeeper/config/settings.h"
 
 namespace quorate::server {
 
 /// Takes the settings out, and puts them into `options`, which must have the servers already.
-[[nodiscard]] Status apply_zookeeper_limits(Properties& settings, ServeOptions& options);
+[[nodiscard]] Status apply_zookeeper_limits(Properties& settings, const ZookeeperOptions& options);
 
 }  // namespace quorate::server

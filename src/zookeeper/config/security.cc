@@ -6,7 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "server/config/flag_setters.h"
+#include "base/text.h"
+#include "server/config/flag_values.h"
 #include "zookeeper/config/keys.h"
 
 namespace quorate::server {
@@ -27,7 +28,7 @@ Status take_store(Properties& settings, const std::string& prefix, std::string& 
   return {};
 }
 
-void add_super_user(ServeOptions& options, std::string scheme, std::optional<std::string> id) {
+void add_super_user(const ZookeeperOptions& options, std::string scheme, std::optional<std::string> id) {
   if (id) {
     options.zookeeper.super_users.push_back({std::move(scheme), std::move(*id)});
   }
@@ -38,7 +39,7 @@ Status take_tls(Properties& settings, const std::string& prefix, tls::Settings& 
   QUORATE_TRY(take_store(settings, prefix + "keyStore.", tls.cert_file, tls.key_password));
   tls.key_file = tls.cert_file;    // both kinds of stores have the key, too
   tls.common_name_is_host = true;  // keytool makes certificates without other names
-  tls.cipher_suites = split_names(take(settings, prefix + "ciphersuites").value_or(""));
+  tls.cipher_suites = copies_of(split_items(take(settings, prefix + "ciphersuites").value_or("")));
   const std::string versions =
       take(settings, prefix + "enabledProtocols").value_or(take(settings, prefix + "protocol").value_or(""));
   if (!versions.empty()) {
@@ -48,7 +49,7 @@ Status take_tls(Properties& settings, const std::string& prefix, tls::Settings& 
   return {};
 }
 
-Status set_tls_for_clients(Properties& settings, ServeOptions& options) {
+Status set_tls_for_clients(Properties& settings, const ZookeeperOptions& options) {
   std::uint16_t port = 0;
   QUORATE_TRY(take_number(settings, "secureClientPort", port));
   const std::string host = take(settings, "secureClientPortAddress").value_or("0.0.0.0");
@@ -57,11 +58,11 @@ Status set_tls_for_clients(Properties& settings, ServeOptions& options) {
     return {};
   }
   if (port != 0) {
-    options.zookeeper_secure_listen = Url{"https", host, port};
+    options.zookeeper.secure_listen = Url{"https", host, port};
   }
   QUORATE_TRY(refuse_property(settings, "ssl.ocsp",
                               "OCSP is not supported; revoked certificates may be in a file: --client-crl-file"));
-  tls::Settings& tls = options.zookeeper_tls;
+  tls::Settings& tls = options.zookeeper.tls;
   QUORATE_TRY(take_tls(settings, "ssl.", tls));
   if (tls.cert_file.empty()) {
     return fail(ErrorCode::invalid, "secureClientPort and client.portUnification need ssl.keyStore.location");
@@ -88,14 +89,14 @@ Status set_tls_for_clients(Properties& settings, ServeOptions& options) {
 }
 
 /// Both sides of a link always show a certificate, as by default in ZooKeeper.
-Status set_tls_for_servers(Properties& settings, ServeOptions& options) {
+Status set_tls_for_servers(Properties& settings, const ZookeeperOptions& options) {
   ZookeeperSettings& zookeeper = options.zookeeper;
   QUORATE_TRY(take_switch(settings, "sslQuorum", zookeeper.encrypts_member_links));
   take_property(settings, "portUnification", zookeeper.accepts_both_member_links);
   if (!zookeeper.encrypts_member_links && !zookeeper.accepts_both_member_links) {
     return {};
   }
-  tls::Settings& tls = options.peer_tls;
+  tls::Settings& tls = options.server.peers.tls.settings;
   QUORATE_TRY(take_tls(settings, "ssl.quorum.", tls));
   QUORATE_TRY(take_store(settings, "ssl.quorum.trustStore.", tls.trusted_ca_file, tls.trusted_ca_password));
   if (tls.cert_file.empty() || tls.trusted_ca_file.empty()) {
@@ -116,7 +117,7 @@ Status set_tls_for_servers(Properties& settings, ServeOptions& options) {
   return {};
 }
 
-Status set_authentication(Properties& settings, ServeOptions& options) {
+Status set_authentication(Properties& settings, const ZookeeperOptions& options) {
   ZookeeperSettings& zookeeper = options.zookeeper;
   constexpr std::string_view kSuperDigest = "DigestAuthenticationProvider.superDigest";
   if (const auto digest = settings.find(kSuperDigest); digest != settings.end() && digest->second.contains(':')) {
@@ -140,9 +141,9 @@ Status set_authentication(Properties& settings, ServeOptions& options) {
   zookeeper.has_key_provider = take_provider(".zookeeper.server.auth.KeyAuthenticationProvider");
   zookeeper.has_ensemble_provider = take_provider(".zookeeper.server.auth.EnsembleAuthenticationProvider");
   if (zookeeper.has_ensemble_provider) {
-    zookeeper.ensemble_names = split_names(take(settings, "ensembleAuthName").value_or(""));
+    zookeeper.ensemble_names = copies_of(split_items(take(settings, "ensembleAuthName").value_or("")));
   }
-  options.zookeeper_logins = take(settings, kLoginFile).value_or("");
+  options.zookeeper.logins_file = take(settings, kLoginFile).value_or("");
   zookeeper.kerberos_config = take(settings, kKerberosFile).value_or("");
   take_property(settings, "kerberos.removeHostFromPrincipal", zookeeper.removes_kerberos_host);
   take_property(settings, "kerberos.removeRealmFromPrincipal", zookeeper.removes_kerberos_realm);
@@ -154,7 +155,7 @@ Status set_authentication(Properties& settings, ServeOptions& options) {
   bool needs_scheme = false;
   take_property(settings, "sessionRequireClientSASLAuth", needs_sasl);
   take_property(settings, "enforce.auth.enabled", needs_scheme);
-  const std::vector<std::string> schemes = split_names(take(settings, "enforce.auth.schemes").value_or(""));
+  const std::vector<std::string> schemes = copies_of(split_items(take(settings, "enforce.auth.schemes").value_or("")));
   if (needs_scheme && !needs_sasl && schemes.empty()) {
     return fail(ErrorCode::invalid, "enforce.auth.enabled=true needs enforce.auth.schemes");
   }
@@ -167,7 +168,7 @@ Status set_authentication(Properties& settings, ServeOptions& options) {
 
 }  // namespace
 
-Status apply_zookeeper_security(Properties& settings, ServeOptions& options) {
+Status apply_zookeeper_security(Properties& settings, const ZookeeperOptions& options) {
   QUORATE_TRY(set_tls_for_clients(settings, options));
   QUORATE_TRY(set_tls_for_servers(settings, options));
   return set_authentication(settings, options);

@@ -3,12 +3,12 @@
 //
 // Blocking; only at start.
 
-#include "server/config/options.h"
 #include "zookeeper/config/java_properties.h"
+#include "zookeeper/config/settings.h"
 
 namespace quorate::server {
 
 /// Takes them out of `settings`.
-[[nodiscard]] Status apply_zookeeper_security(Properties& settings, ServeOptions& options);
+[[nodiscard]] Status apply_zookeeper_security(Properties& settings, const ZookeeperOptions& options);
 
 }  // namespace quorate::server

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "server/config/options.h"
+#include "server/config/url.h"
 
 namespace quorate::server {
 

@@ -3,9 +3,11 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "server/config/options.h"
 #include "zookeeper/api/connection_throttle.h"
 #include "zookeeper/api/request_throttle.h"
 #include "zookeeper/tree/protocol.h"
@@ -13,6 +15,16 @@
 namespace quorate::server {
 
 struct ZookeeperSettings {
+  std::optional<Url> listen;         ///< only its host and port; not set: no such port
+  std::optional<Url> secure_listen;  ///< the same with TLS
+  tls::Settings tls;                 ///< of that port; without a certificate: those of the server's client port
+  std::optional<Url> admin_listen;   ///< of ZooKeeper's admin server
+  std::string consensus;             ///< empty: that of the existing tree, or the default
+  std::vector<std::string> words = {"srvr"};
+  std::uint32_t connections_per_address = 60;  ///< 0: no limit
+  bool linearizable_reads = false;
+  std::string logins_file;  ///< a JAAS file with users; empty: no SASL
+
   std::chrono::milliseconds tick_time = std::chrono::seconds(2);
   std::chrono::milliseconds min_session_timeout = 2 * tick_time;
   std::chrono::milliseconds max_session_timeout = 20 * tick_time;
@@ -49,6 +61,7 @@ struct ZookeeperSettings {
   bool sends_snapshots = true;          ///< `admin.snapshot.enabled`
 
   // Only with zoo.cfg.
+  std::string config_file;
   bool serves_read_only = false;           ///< `readonlymode.enabled`
   bool allows_reconfig = false;            ///< `reconfigEnabled`
   bool allows_standalone = true;           ///< `standaloneEnabled`
@@ -69,6 +82,12 @@ struct ZookeeperSettings {
   std::vector<std::string> server_lines;  ///< "server.1=host:2888:3888", sorted by id
   /// "name=value": what Java's system properties would be, without passwords.
   std::vector<std::string> java_properties;
+};
+
+/// The options that a zoo.cfg sets.
+struct ZookeeperOptions {
+  ServerOptions& server;
+  ZookeeperSettings& zookeeper;
 };
 
 }  // namespace quorate::server

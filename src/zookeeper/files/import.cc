@@ -1,16 +1,14 @@
 #include "zookeeper/files/import.h"
 
 #include "base/hash.h"
-#include "etcd/files/backup/importer.h"
 #include "group/host/restored_log.h"
+#include "node/service.h"
 #include "server/data/new_member.h"
 #include "zookeeper/config/protocol.h"
 #include "zookeeper/tree/path.h"
 
 namespace quorate::server {
 namespace {
-
-constexpr GroupId kKeys{1};  // etcd's keys begin empty
 
 std::uint64_t hash_of(const zookeeper_data::ServerState& state) {
   Hasher hasher;
@@ -37,7 +35,8 @@ void forget_config(znode::Tree& tree) {
 
 }  // namespace
 
-Result<ImportedMember> import_zookeeper(const ServeOptions& member, zookeeper_data::ServerState& state) {
+Result<ImportedMember> import_zookeeper(const ImportTarget& target, zookeeper_data::ServerState& state) {
+  const MemberOptions& member = target.member;
   if (member.initial_cluster.size() > 1 && std::ranges::any_of(member.advertise_peer_urls, &Url::is_wildcard)) {
     return fail(ErrorCode::invalid, "the line " + member.name +
                                         " does not say how the other servers reach this one, and "
@@ -51,23 +50,19 @@ Result<ImportedMember> import_zookeeper(const ServeOptions& member, zookeeper_da
   if (!plan) {
     return std::unexpected(plan.error());
   }
-  const Result<const consensus::Protocol*> protocol = choose_zookeeper_protocol(member.zookeeper_consensus, {});
+  const Result<const consensus::Protocol*> protocol = choose_zookeeper_protocol(target.consensus, {});
   if (!protocol) {
     return std::unexpected(protocol.error());
   }
   QUORATE_TRY(check_weights_fit(**protocol, plan->identity));
   plan->restored = hash_of(state);
   const GroupId tree = zookeeper_group_of(**protocol);
-  const auto write_keys = [](backup::RecordSink& sink) -> Status {
-    QUORATE_TRY(backup::Importer({kKeys, state::kFirstGeneration}, group::kRestoredEntry.index, &sink).finish());
-    return {};
-  };
-  const auto write_tree = [&](backup::RecordSink& sink) {
+  const auto write_tree = [&](state::RecordSink& sink) {
     return zookeeper_data::write_records(
         state, {tree, state::kFirstGeneration}, group::kRestoredEntry.index,
         [&sink](Buffer key, Buffer value) { return sink.put(std::move(key), std::move(value)); });
   };
-  const NewGroup groups[] = {{kKeys, plan->protocol, write_keys},
+  const NewGroup groups[] = {{node::kFirstGroup, plan->protocol, target.write_first_group},
                              {tree, *protocol, write_tree, {}, plan->identity.weights}};
   const Result<ClusterId> cluster = create_member(*plan, groups);
   if (!cluster) {

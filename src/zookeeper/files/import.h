@@ -4,8 +4,12 @@
 // Members that import the same state begin the same cluster: see server/data/new_member.h. For `quorate import
 // zookeeper`; blocking.
 
+#include <functional>
+#include <string>
+
 #include "base/ids.h"
 #include "base/result.h"
+#include "group/machine/record_sink.h"
 #include "server/config/options.h"
 #include "zookeeper/files/format/server_state.h"
 
@@ -16,7 +20,14 @@ struct ImportedMember {
   NodeId member;
 };
 
-/// `member` must be completed. ErrorCode::already_exists: its data directory is not empty.
-[[nodiscard]] Result<ImportedMember> import_zookeeper(const ServeOptions& member, zookeeper_data::ServerState& state);
+struct ImportTarget {
+  const MemberOptions& member;  ///< completed
+  std::string consensus;        ///< of the tree; empty: the default
+  /// Writes the empty state of the group that keeps the cluster's members.
+  std::function<Status(state::RecordSink&)> write_first_group;
+};
+
+/// ErrorCode::already_exists: the data directory is not empty.
+[[nodiscard]] Result<ImportedMember> import_zookeeper(const ImportTarget& target, zookeeper_data::ServerState& state);
 
 }  // namespace quorate::server

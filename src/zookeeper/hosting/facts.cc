@@ -21,19 +21,19 @@ namespace fs = std::filesystem;
 /// A follower that lacks at most so many committed entries counts as synced.
 constexpr std::uint64_t kMostMissingEntries = 1000;
 
-fs::path log_directory(const ServeOptions& options) {
+fs::path log_directory(const MemberOptions& options) {
   return options.wal_dir.empty() ? fs::path(options.data_dir) / "log" : fs::path(options.wal_dir);
 }
 
 }  // namespace
 
 zookeeper::Ensemble ZookeeperFacts::ensemble() const {
-  const consensus::CoreStatus status = node_.host.status(group_);
-  const group::Replica& replica = node_.host.replica(group_);
+  const consensus::CoreStatus status = context_.node.host().status(group_);
+  const group::Replica& replica = context_.node.host().replica(group_);
   const consensus::Membership& members = status.membership;
   zookeeper::Ensemble ensemble{.voters = members.voters.size(),
                                .observers = members.learners.size(),
-                               .votes = members.is_voter(node_.identity.self)};
+                               .votes = members.is_voter(context_.node.identity().self)};
   for (const consensus::MemberProgress& member : replica.progress()) {
     if (!replica.linked_since(member.node)) {
       continue;
@@ -50,7 +50,7 @@ service::Ensemble ZookeeperFacts::servers() const {
   const std::optional<service::ZnodeNodeReport> config = tree_.report_node(znode::kConfigPath, "", 0);
   service::Ensemble present = service::Ensemble::parse(config ? ByteView(config->data) : ByteView());
   const bool is_written = !present.servers.empty();
-  for (const std::string& line : node_.options.zookeeper.server_lines) {
+  for (const std::string& line : settings_.server_lines) {
     const std::size_t equals = line.find('=');
     const auto known = parse_zookeeper_server(line.substr(0, equals), line.substr(equals + 1));
     if (!known) {
@@ -70,22 +70,22 @@ service::Ensemble ZookeeperFacts::servers() const {
 }
 
 std::string ZookeeperFacts::settings() const {
-  const ServeOptions& options = node_.options;
-  const ZookeeperSettings& zookeeper = options.zookeeper;
+  const MemberOptions& options = context_.member;
+  const ZookeeperSettings& zookeeper = settings_;
   const auto sizes = directory_sizes();
   std::string text;
   const auto line = [&text](std::string_view key, const std::string& value) {
     text.append(key).append("=").append(value).append("\n");
   };
   const auto port = [](const std::optional<Url>& place) { return place ? std::to_string(place->port) : "-1"; };
-  line("clientPort", port(options.zookeeper_listen));
-  line("secureClientPort", port(options.zookeeper_secure_listen));
+  line("clientPort", port(settings_.listen));
+  line("secureClientPort", port(settings_.secure_listen));
   line("dataDir", options.data_dir);
   line("dataDirSize", std::to_string(sizes.data_bytes));
   line("dataLogDir", log_directory(options).string());
   line("dataLogSize", std::to_string(sizes.log_bytes));
   line("tickTime", std::to_string(zookeeper.tick_time.count()));
-  line("maxClientCnxns", std::to_string(options.zookeeper_connections_per_address));
+  line("maxClientCnxns", std::to_string(settings_.connections_per_address));
   line("minSessionTimeout", std::to_string(zookeeper.min_session_timeout.count()));
   line("maxSessionTimeout", std::to_string(zookeeper.max_session_timeout.count()));
   line("clientPortListenBacklog", "-1");
@@ -121,30 +121,30 @@ std::string ZookeeperFacts::system_properties() const {
   constexpr std::string_view kHostName = "host.name=";  // Java has no such property
   std::string lines = environment();
   lines.erase(0, lines.starts_with(kHostName) ? lines.find('\n') + 1 : 0);
-  for (const std::string& property : node_.options.zookeeper.java_properties) {
+  for (const std::string& property : settings_.java_properties) {
     lines += property + "\n";
   }
   return lines;
 }
 
 zookeeper::DirectorySizes ZookeeperFacts::directory_sizes() const {
-  return {.data_bytes = node_.records.size_bytes(),
-          .log_bytes = node_.host.log_stats().live_segments * node_.options.log_segment_bytes};
+  return {.data_bytes = context_.node.environment().records.size_bytes(),
+          .log_bytes = context_.node.host().log_stats().live_segments * context_.node.options().host.log.segment_bytes};
 }
 
 zookeeper::NodeTimes ZookeeperFacts::times() const {
-  zookeeper::NodeTimes times{.log_syncs = node_.home.files->write_times().syncs,
-                             .flushes = node_.host.flush_times(),
-                             .commits = node_.host.put_stages(group_).commit_times()};
+  zookeeper::NodeTimes times{.log_syncs = context_.home.files->write_times().syncs,
+                             .flushes = context_.node.host().flush_times(),
+                             .commits = context_.node.host().put_stages(group_).commit_times()};
   times.recovery.add(recovery_);
   return times;
 }
 
 zookeeper::AdminFacts ZookeeperFacts::admin() const {
-  const ZookeeperSettings& settings = node_.options.zookeeper;
-  const consensus::CoreStatus status = node_.host.status(group_);
-  zookeeper::AdminFacts facts{.own_id = settings.own_id, .votes = status.membership.is_voter(node_.identity.self)};
-  for (const std::string& line : settings.server_lines) {
+  const consensus::CoreStatus status = context_.node.host().status(group_);
+  zookeeper::AdminFacts facts{.own_id = settings_.own_id,
+                              .votes = status.membership.is_voter(context_.node.identity().self)};
+  for (const std::string& line : settings_.server_lines) {
     facts.server_lines += line + "\n";
   }
   for (const service::EnsembleServer& server : servers().servers) {
@@ -154,12 +154,12 @@ zookeeper::AdminFacts ZookeeperFacts::admin() const {
                              .clients = server.clients,
                              .votes = server.is_voter});
   }
-  for (const consensus::MemberUrls& member : node_.host.replica(group_).member_urls()) {
+  for (const consensus::MemberUrls& member : context_.node.host().replica(group_).member_urls()) {
     const std::string address = service::member_address(member.urls);
     const auto server = std::ranges::find(facts.servers, address, &zookeeper::AdminFacts::Server::address);
     if (server != facts.servers.end()) {
       server->votes = status.membership.is_voter(member.node);  // perhaps promoted a moment ago
-      facts.own_id = member.node == node_.identity.self ? server->id : facts.own_id;
+      facts.own_id = member.node == context_.node.identity().self ? server->id : facts.own_id;
     }
     if (member.node == status.leader) {
       facts.leader_ip = address.substr(0, address.rfind(':'));
@@ -168,15 +168,15 @@ zookeeper::AdminFacts ZookeeperFacts::admin() const {
   }
   add_observers(facts, status);
   const auto self = std::ranges::find(facts.servers, facts.own_id, &zookeeper::AdminFacts::Server::id);
-  if (self != facts.servers.end() && self->clients.empty() && node_.options.zookeeper_listen) {
-    self->clients = node_.options.zookeeper_listen->address();  // ZooKeeper, too, knows only its own without the line
+  if (self != facts.servers.end() && self->clients.empty() && settings_.listen) {
+    self->clients = settings_.listen->address();  // ZooKeeper, too, knows only its own without the line
   }
   return facts;
 }
 
 void ZookeeperFacts::add_observers(zookeeper::AdminFacts& facts, const consensus::CoreStatus& status) const {
-  const group::Replica& replica = node_.host.replica(group_);
-  const env_posix::EventLoop& clock = *node_.home.loop;
+  const group::Replica& replica = context_.node.host().replica(group_);
+  const env_posix::EventLoop& clock = *context_.home.loop;
   const std::vector<consensus::MemberUrls> urls = replica.member_urls();
   for (const consensus::MemberProgress& member : replica.progress()) {
     const std::optional<Instant> linked = replica.linked_since(member.node);

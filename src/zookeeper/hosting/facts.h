@@ -8,6 +8,7 @@
 #include "base/ids.h"
 #include "server/hosted_service.h"
 #include "zookeeper/api/server_facts.h"
+#include "zookeeper/config/settings.h"
 #include "zookeeper/service/ensemble.h"
 #include "zookeeper/service/znode_service.h"
 
@@ -16,8 +17,9 @@ namespace quorate::server {
 class ZookeeperFacts final : public zookeeper::ServerFacts {
  public:
   /// `group`: that of `tree`. `recovery`: how long the tree was read from the disk.
-  ZookeeperFacts(const NodeContext& node, GroupId group, const service::ZnodeService& tree, Duration recovery)
-      : node_(node), group_(group), tree_(tree), recovery_(recovery) {}
+  ZookeeperFacts(const ServiceContext& context, const ZookeeperSettings& settings, GroupId group,
+                 const service::ZnodeService& tree, Duration recovery)
+      : context_(context), settings_(settings), group_(group), tree_(tree), recovery_(recovery) {}
 
   [[nodiscard]] zookeeper::Ensemble ensemble() const override;
   [[nodiscard]] std::string settings() const override;
@@ -33,7 +35,8 @@ class ZookeeperFacts final : public zookeeper::ServerFacts {
   /// The present servers, as /zookeeper/config has them; before it is written, those of zoo.cfg.
   [[nodiscard]] service::Ensemble servers() const;
 
-  const NodeContext& node_;
+  const ServiceContext& context_;
+  const ZookeeperSettings& settings_;
   const GroupId group_;
   const service::ZnodeService& tree_;
   const Duration recovery_;

@@ -12,6 +12,7 @@
 
 #include "env/posix/entropy.h"
 #include "server/hosted_service.h"
+#include "zookeeper/config/settings.h"
 #include "zookeeper/service/znode_service.h"
 
 namespace quorate::zookeeper {
@@ -22,30 +23,24 @@ namespace quorate::server {
 
 class ZookeeperService final : public HostedService {
  public:
-  explicit ZookeeperService(const NodeContext& node);
+  /// `settings` outlive the service.
+  ZookeeperService(const ServiceContext& context, const ZookeeperSettings& settings);
   ~ZookeeperService() override;
   ZookeeperService(const ZookeeperService&) = delete;
   ZookeeperService& operator=(const ZookeeperService&) = delete;
 
-  [[nodiscard]] Status open_groups() override;
-  [[nodiscard]] Status open_front_end() override;
-  void start(std::function<void()> ready) override { ready(); }
-  [[nodiscard]] std::vector<GroupId> groups() const override { return {group_}; }
-
-  void begin_to_stop() override;
-  [[nodiscard]] bool is_answering() const override { return tree_->stats().pending > 0; }
-  [[nodiscard]] bool has_clients() const override;
-  void shut_down() override { tree_->shut_down(); }
-  void close_front_end() override;
-
-  /// The members that vote for the tree, and its observers. After open_groups().
-  [[nodiscard]] consensus::Membership membership() const { return node_.host.status(group_).membership; }
-
-  void add_metrics(Metrics& metrics) const override;
+  [[nodiscard]] std::string name() const override { return "zookeeper"; }
+  [[nodiscard]] Status open() override;
   [[nodiscard]] health::ServiceReport health() const override;
-  /// See ZnodeReader.
-  [[nodiscard]] std::optional<service::ZnodeNodeReport> report_node(const std::string& path,
-                                                                    const std::string& after) const;
+  [[nodiscard]] bool is_answering() const override { return tree_->stats().pending > 0; }
+  void shut_down() override { tree_->shut_down(); }
+  void close() override;
+
+  [[nodiscard]] Status listen() override;
+  void begin_to_stop() override;
+  [[nodiscard]] bool has_clients() const override;
+  void add_metrics(Metrics& metrics) const override;
+  void add_page_parts(ui::Parts& parts) const override;
 
  private:
   struct FrontEnd;
@@ -63,7 +58,8 @@ class ZookeeperService final : public HostedService {
   [[nodiscard]] Status open_admin_server(const Url& place);
   void add_broken_connections(Metrics& metrics) const;
 
-  const NodeContext node_;
+  const ServiceContext context_;
+  const ZookeeperSettings& settings_;
   GroupId group_;
   quorum::PhaseSizes quorum_sizes_;
   Duration recovery_{};  ///< how long the tree was read from the disk

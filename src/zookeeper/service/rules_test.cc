@@ -102,12 +102,14 @@ TEST_F(ServiceRules, ReconfigNeedsThePermissionToWriteTheConfigurationNode) {
     void abandon(Ticket) override {}
     Ticket confirm(Instant, AnswerTo) override { return 1; }
     [[nodiscard]] consensus::CoreStatus status() const override { return node->own; }
-    [[nodiscard]] std::set<NodeId> all_ids() const override { return {}; }
-    [[nodiscard]] std::optional<std::string> published_name(NodeId) const override { return {}; }
+    Ticket publish(const PublishedMember&, Instant, AnswerTo) override { return 1; }
+    [[nodiscard]] const StoredUrls& stored_urls() const override { return stored; }
+    [[nodiscard]] PublishedMembers published() const override { return {}; }
     [[nodiscard]] bool is_linked(NodeId) const override { return true; }
     [[nodiscard]] std::vector<consensus::MemberUrls> urls() const override { return node->member_urls(); }
     const test::Node* node = nullptr;
     Ticket changes = 0;
+    StoredUrls stored;
   } members;
   config.members = &members;
   config.client_address = "0.0.0.0:2181";

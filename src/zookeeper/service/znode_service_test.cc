@@ -542,10 +542,12 @@ TEST(znode_service, answers_pings_while_the_servers_change) {
     void abandon(Ticket) override {}
     Ticket confirm(Instant, AnswerTo) override { return 1; }
     [[nodiscard]] consensus::CoreStatus status() const override { return {}; }
-    [[nodiscard]] std::set<NodeId> all_ids() const override { return {}; }
-    [[nodiscard]] std::optional<std::string> published_name(NodeId) const override { return {}; }
+    Ticket publish(const PublishedMember&, Instant, AnswerTo) override { return 1; }
+    [[nodiscard]] const StoredUrls& stored_urls() const override { return stored; }
+    [[nodiscard]] PublishedMembers published() const override { return {}; }
     [[nodiscard]] bool is_linked(NodeId) const override { return true; }
     [[nodiscard]] std::vector<consensus::MemberUrls> urls() const override { return {}; }
+    StoredUrls stored;
   } members;
   ZnodeConfig config;
   config.members = &members;

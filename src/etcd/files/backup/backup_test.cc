@@ -88,7 +88,7 @@ class StringSource final : public bbolt::Source {
   ByteView bytes_;
 };
 
-class Sink final : public RecordSink {
+class Sink final : public state::RecordSink {
  public:
   Status put(Buffer key, Buffer value) override {
     EXPECT_TRUE(records.emplace(text(key), text(value)).second);

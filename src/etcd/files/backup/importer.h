@@ -16,6 +16,7 @@
 #include "base/result.h"
 #include "etcd/files/bbolt/reader.h"
 #include "etcd/store/records/record.h"
+#include "group/machine/record_sink.h"
 
 namespace quorate::backup {
 
@@ -31,17 +32,11 @@ struct Figures {
   std::uint64_t applied = 0;  ///< the last entry of etcd's log that the database has
 };
 
-class RecordSink {
- public:
-  virtual ~RecordSink() = default;
-  [[nodiscard]] virtual Status put(Buffer key, Buffer value) = 0;
-};
-
 class Importer final : public bbolt::Visitor {
  public:
   /// The records get keys of `space`, and contain the state of a log up to index `applied`. `sink` null: only checks
   /// and counts. `bump`: raises the revision by this number and marks everything before as compacted; 0: neither.
-  Importer(state::RecordSpace space, LogIndex applied, RecordSink* sink, std::int64_t bump = 0)
+  Importer(state::RecordSpace space, LogIndex applied, state::RecordSink* sink, std::int64_t bump = 0)
       : keys_(space), applied_(applied), sink_(sink), bump_(bump) {}
 
   [[nodiscard]] Status on_bucket(ByteView name) override;
@@ -70,7 +65,7 @@ class Importer final : public bbolt::Visitor {
 
   kv::RecordKeys keys_;
   LogIndex applied_;
-  RecordSink* sink_;
+  state::RecordSink* sink_;
   std::int64_t bump_;
   std::string bucket_;
   std::optional<Change> last_;

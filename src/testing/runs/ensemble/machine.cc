@@ -4,60 +4,87 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "env/memory/record_store.h"
 #include "etcd/service/store_members.h"
-#include "net/peer/handshake.h"
-#include "node/admission.h"
-#include "node/member_lookup.h"
-#include "node/roster.h"
-#include "testing/sim/publisher.h"
+#include "node/node.h"
 
 namespace quorate::sim {
 namespace {
 
-const GroupId kStoreGroup(1);
-const GroupId kTreeGroup(2);
+constexpr GroupId kTreeGroup(2);
 
-/// Passes the events of the store's group to its service. Reports the members that a snapshot has brought.
-class StoreEvents final : public group::GroupEvents {
+/// etcd's store, without a front end.
+class StoreService final : public node::Service {
  public:
-  StoreEvents(group::GroupEvents& service, const kv::Store& store, std::function<void()> on_new_members)
-      : service_(service), store_(store), on_new_members_(std::move(on_new_members)) {}
+  StoreService(node::Node& node, const NodeSettings& settings)
+      : node_(node),
+        service_(service::KvService::make(config_of(node, settings), node::kFirstGroup, node.identity().self,
+                                          node.options().host.mesh.instance.incarnation, node.environment().clock,
+                                          node.environment().loop, node.environment().traces)),
+        store_(kv::Store::make(node::kFirstGroup, node.environment().records, settings.store, *service_)),
+        members_(*service_, *store_) {}
 
-  void on_role_changed(const consensus::RoleChanged& change) override { service_.on_role_changed(change); }
-  void on_dropped(RequestId id, consensus::Dropped::Outcome outcome) override { service_.on_dropped(id, outcome); }
-  void on_term_executed(Term term) override { service_.on_term_executed(term); }
-  void on_read_ready(RequestId id) override { service_.on_read_ready(id); }
-  void on_service_message(NodeId from, Buffer message) override {
-    service_.on_service_message(from, std::move(message));
+  [[nodiscard]] std::string name() const override { return "etcd"; }
+  [[nodiscard]] bool keeps_members() const override { return true; }
+  [[nodiscard]] Status open() override {
+    QUORATE_TRY(node_.start_group(*this, {.id = node::kFirstGroup, .members = &members_}, *store_, service_->events()));
+    service_->attach(node_.host().replica(node::kFirstGroup), *store_);
+    return {};
   }
-  void on_peer_down(NodeId node) override { service_.on_peer_down(node); }
-  void on_reconfiguration_refused(RequestId id, consensus::ReconfigureRefusal why) override {
-    service_.on_reconfiguration_refused(id, why);
-  }
-  void on_configuration_changed(const consensus::ConfigurationChanged& change) override {
-    service_.on_configuration_changed(change);
-    if (change.committed && change.id.index <= store_.executed()) {
-      on_new_members_();
-    }
-  }
+  [[nodiscard]] health::ServiceReport health() const override { return {}; }
+  [[nodiscard]] bool is_answering() const override { return false; }
+  void shut_down() override { service_->shut_down(); }
+
+  [[nodiscard]] service::KvService& service() const { return *service_; }
 
  private:
-  group::GroupEvents& service_;
-  const kv::Store& store_;
-  const std::function<void()> on_new_members_;
+  static service::KvConfig config_of(const node::Node& node, const NodeSettings& settings) {
+    service::KvConfig config = settings.service;
+    static_cast<service::ServiceConfig&>(config) = node.options().service;
+    return config;
+  }
+
+  node::Node& node_;
+  const std::unique_ptr<service::KvService> service_;
+  const std::unique_ptr<kv::Store> store_;
+  service::StoreMembers members_;
 };
 
-/// An etcdserverpb.Member with a short name.
-Buffer member_named(const std::string& name) {
-  constexpr char kNameField = 0x12;
-  return Buffer::adopt(std::string{kNameField, static_cast<char>(name.size())} + name);
+/// ZooKeeper's tree, without a front end.
+class TreeService final : public node::Service {
+ public:
+  explicit TreeService(node::Node& node) : node_(node) {
+    const service::ServicePlace place = node.place_of({.id = kTreeGroup});
+    service::ZnodeConfig config;
+    static_cast<service::ServiceConfig&>(config) = place.config;
+    config.entropy = &node.environment().entropy;
+    tree_ = service::ZnodeService::make(config, place);
+  }
+
+  [[nodiscard]] std::string name() const override { return "zookeeper"; }
+  [[nodiscard]] Status open() override { return node_.start_following_group(*this, {.id = kTreeGroup}, *tree_); }
+  [[nodiscard]] health::ServiceReport health() const override { return {}; }
+  [[nodiscard]] bool is_answering() const override { return tree_->pending() > 0; }
+  void shut_down() override { tree_->shut_down(); }
+
+  [[nodiscard]] service::ZnodeService& service() const { return *tree_; }
+
+ private:
+  node::Node& node_;
+  std::unique_ptr<service::ZnodeService> tree_;
+};
+
+std::uint64_t id_of(ByteView bytes) {
+  Hasher hasher;
+  hasher.add(bytes);
+  return hasher.value();
 }
 
 std::string short_ids(const std::vector<NodeId>& nodes) {
   std::string text;
   for (const NodeId node : nodes) {
-    text += " " + peer::hex(node.value()).substr(0, 4);
+    text += " " + hex(node.value()).substr(0, 4);
   }
   return text;
 }
@@ -65,56 +92,29 @@ std::string short_ids(const std::vector<NodeId>& nodes) {
 }  // namespace
 
 /// Everything that ends with the process. Members are destroyed from the last to the first.
-struct Machine::Process final : group::HostEvents {
+struct Machine::Process final : node::NodeEvents {
   explicit Process(Machine& whose)
       : machine(whose),
         owner{whose.index_, whose.incarnations_},
         env(whose.shared_.queue, owner, whose.random_.split("process"), whose.clock_),
         transport(whose.shared_.network.transport(owner)),
         records(*whose.directory_->records, env, env, env) {}
-  ~Process() override {
-    admission.reset();
-    lookup.reset();
-    if (roster != nullptr) {
-      roster->close();
+
+  void on_notice(const node::Notice& notice) override {
+    std::string text = machine.name_ + ": " + std::string(notice.message);
+    for (const auto& [name, value] : notice.fields) {
+      text += name == "next" || name == "do" || name == "means" ? "" : "; " + std::string(name) + " " + value;
     }
+    machine.shared_.tell(text);
   }
-  Process(const Process&) = delete;
-  Process& operator=(const Process&) = delete;
-
-  [[nodiscard]] node::Surroundings surroundings(NodeId self) {
-    return {self, machine.shared_.settings.core.election_timeout, env, env, [this](const node::Notice& notice) {
-              std::string text = machine.name_ + ": " + std::string(notice.message);
-              for (const auto& [name, value] : notice.fields) {
-                text += name == "next" ? "" : "; " + std::string(name) + " " + value;
-              }
-              machine.shared_.tell(text);
-            }};
-  }
-
-  /// As the server does at its start, and after a snapshot.
-  void learn_members() {
-    const NodeId self = machine.member();
-    const auto is_needed_by = [&](GroupId group) {
-      const consensus::CoreStatus status = host->status(group);
-      return status.membership.contains(self) || status.is_changing_members;
-    };
-    if (!service::tell_members(*store, self, *host) && !is_needed_by(kStoreGroup) && !is_needed_by(kTreeGroup)) {
-      on_removed("its data say so");
-    }
-  }
-
-  void on_stopped(const Error& why) override { machine.shared_.fail(machine.name_ + " stopped itself: " + why.text); }
-  void on_peer_rejected(NodeId /*node*/, std::string_view /*why*/) override { admission->on_peer_rejected(); }
+  void on_failed(const Error& why) override { machine.shared_.fail(machine.name_ + " stopped itself: " + why.text); }
   void on_removed(std::string_view why) override {
-    if (std::exchange(machine.removed_, machine.member()).is_none()) {
-      machine.old_ids_ = roster->members().all_ids();
-      machine.shared_.tell(machine.name_ + " was removed: " + std::string(why));
-      env.arm(env.now() + machine.shared_.settings.core.election_timeout / 20,  // it answers its last requests
-              Callback<>::to<&Machine::on_begin_again>(&machine, 0));
-    }
+    machine.removed_ = machine.member();
+    machine.old_ids_ = node->roster().members().all_ids();
+    machine.shared_.tell(machine.name_ + " was removed: " + std::string(why));
+    env.arm(env.now() + machine.shared_.settings.core.election_timeout / 20,  // it answers its last requests
+            Callback<>::to<&Machine::on_begin_again>(&machine, 0));
   }
-  group::JoinAnswer on_join_asked(std::string_view question) override { return admission->consider(question); }
 
   Machine& machine;
   const Owner owner;
@@ -122,15 +122,9 @@ struct Machine::Process final : group::HostEvents {
   std::unique_ptr<env::Transport> transport;
   storage::MemoryRecordStore records;
   std::unique_ptr<node::FirstStart> first_start;
-  std::unique_ptr<node::Roster> roster;
-  std::unique_ptr<service::KvService> service;
-  std::unique_ptr<kv::Store> store;
-  std::unique_ptr<StoreEvents> store_events;
-  std::unique_ptr<service::ZnodeService> tree;
-  std::unique_ptr<group::Host> host;
-  std::unique_ptr<node::Admission> admission;
-  std::unique_ptr<node::MemberLookup> lookup;
-  std::optional<Publisher> publisher;
+  std::unique_ptr<node::Node> node;
+  service::KvService* store = nullptr;  ///< of `node`, like the next
+  service::ZnodeService* tree = nullptr;
 };
 
 Machine::Machine(std::uint32_t index, const Shared& shared, Random random)
@@ -229,7 +223,9 @@ node::ServerList Machine::read_list() const {
 void Machine::ask_others() {
   Process& process = *process_;
   process.first_start = std::make_unique<node::FirstStart>(
-      process.surroundings(removed_), name_, read_list(), old_ids_, *process.transport,
+      node::Surroundings{removed_, shared_.settings.core.election_timeout, process.env, process.env,
+                         [&process](const node::Notice& notice) { process.on_notice(notice); }},
+      name_, read_list(), old_ids_, *process.transport,
       [this](const node::Beginning& beginning) { on_begun(beginning); });
   if (removed_.is_none()) {
     (void)process.transport->listen(Network::address_of(index_), *process.first_start);
@@ -241,9 +237,7 @@ void Machine::on_begun(const node::Beginning& beginning) {
     shared_.queue.schedule(shared_.queue.now(), process_->owner, Callback<>::to<&Machine::on_added_again>(this));
     return;
   }
-  if (beginning.told || !identity_ || identity_->founded) {
-    identity_ = identity_after(beginning);
-  }
+  identity_ = identity_after(beginning);
   shared_.tell(name_ + (beginning.told ? " joins as" : " founds a cluster as") + short_ids({identity_->self}));
   shared_.queue.schedule(shared_.queue.now(), process_->owner, Callback<>::to<&Machine::on_begin_again>(this, 1));
 }
@@ -254,108 +248,56 @@ void Machine::on_added_again(std::uint64_t) {
   start();
 }
 
-/// As in the server, the ids of a new cluster follow from its URLs.
-Machine::Identity Machine::identity_after(const node::Beginning& beginning) const {
-  Identity founded{.founded = true};
+node::ClusterIdentity Machine::identity_after(const node::Beginning& beginning) const {
+  std::vector<node::Founder> founders;
   for (const node::ListedServer& server : read_list()) {
-    const std::string& urls = server.name == name_ ? beginning.own_urls : server.urls;
-    Hasher hasher;
-    hasher.add(urls);
-    founded.members.push_back({NodeId(hasher.value()), urls});
+    founders.push_back({server.name, {server.name == name_ ? beginning.own_urls : server.urls}});
   }
-  founded.self = founded.members.back().node;
-  std::ranges::sort(founded.members, {}, &consensus::MemberUrls::node);
-  Hasher hasher;
-  for (const consensus::MemberUrls& member : founded.members) {
-    hasher.add(member.node);
+  const auto name_at = [&](const std::vector<std::string>& urls) {
+    return node::has_common_url(urls.front(), beginning.own_urls) ? name_ : "";
+  };
+  std::optional<node::ClusterIdentity> told;
+  if (beginning.told) {
+    told = node::joined_identity(*group::decode_members_answer(beginning.told->answer->view()), name_, name_at);
   }
-  founded.cluster = ClusterId(hasher.value());
-  if (!beginning.told) {
-    return founded;
-  }
-  const group::MembersAnswer answer = *group::decode_members_answer(beginning.told->answer->view());
-  Identity joined{.cluster = answer.cluster};
-  for (const consensus::MemberUrls& member : answer.configuration.member_urls) {
-    if (answer.configuration.membership.contains(member.node)) {
-      joined.members.push_back({member.node, member.urls});
-      joined.self = node::has_common_url(member.urls, beginning.own_urls) ? member.node : joined.self;
-    }
-  }
-  return joined.cluster == founded.cluster && joined.self == founded.self ? founded : joined;
+  return node::choose_identity(node::founded_identity(founders, name_, "", id_of), told, identity_);
 }
 
 Status Machine::open_node() {
   Process& process = *process_;
   const NodeSettings& settings = shared_.settings;
-  const NodeId self = identity_->self;
-  const Incarnation incarnation = directory_->incarnation = directory_->incarnation.next();
-  group::HostConfig config = host_config_of(settings);
-  config.mesh.cluster = identity_->cluster;
-  config.mesh.self = self;
-  config.mesh.instance = {incarnation, directory_->birth, process.env.next()};
-  config.mesh.listen_addresses = {Network::address_of(index_)};
-  config.mesh.reconnect_max = settings.core.election_timeout;
-  config.member_urls = identity_->members;
-  Result<std::unique_ptr<group::Host>> host = group::Host::open(
-      std::move(config),
-      {process.env, process.env, process.env, *directory_->disk, *process.transport, process.records, shared_.traces},
-      process);
-  if (!host) {
-    return std::unexpected(host.error());
-  }
-  process.host = std::move(*host);
-  process.roster = std::make_unique<node::Roster>(process.surroundings(self));
-
-  consensus::CoreConfig core = settings.core;
-  core.self = self;
-  for (const consensus::MemberUrls& member :
-       identity_->founded ? identity_->members : std::vector<consensus::MemberUrls>()) {
-    core.initial_membership.voters.push_back(member.node);
-  }
-  service::KvConfig store_config = settings.service;
-  store_config.node_groups = process.roster.get();
-  process.service =
-      service::KvService::make(store_config, kStoreGroup, self, incarnation, process.env, process.env, shared_.traces);
-  process.store = kv::Store::make(kStoreGroup, process.records, settings.store, *process.service);
-  process.store_events =
-      std::make_unique<StoreEvents>(process.service->events(), *process.store, [&process] { process.learn_members(); });
-  QUORATE_TRY(process.host->add_group({kStoreGroup, settings.factory, core}, *process.store, *process.store_events));
-  process.service->attach(process.host->replica(kStoreGroup), *process.store);
-  process.roster->set_members(std::make_unique<service::StoreMembers>(*process.service));
-
-  service::ZnodeConfig tree_config;
-  static_cast<service::ServiceConfig&>(tree_config) = store_config;
-  tree_config.follows_members = true;
-  tree_config.entropy = &process.env;
-  process.tree = service::ZnodeService::make(tree_config, {tree_config, kTreeGroup, self, incarnation, process.env,
-                                                           process.env, process.records, shared_.traces});
-  QUORATE_TRY(
-      process.host->add_group({kTreeGroup, settings.factory, core}, process.tree->machine(), process.tree->events()));
-  process.tree->attach(process.host->replica(kTreeGroup));
-  process.roster->add({"zookeeper", *process.tree, process.host->replica(kTreeGroup)});
-
-  process.admission =
-      std::make_unique<node::Admission>(process.surroundings(self),
-                                        node::AdmissionConfig{.own_urls = read_list().back().urls,
-                                                              .read_list = [this] { return read_list(); },
-                                                              .begin_again = [this] { begin_again(); }},
-                                        *process.roster, *process.host, *process.transport);
-  process.lookup =
-      std::make_unique<node::MemberLookup>(process.surroundings(self), identity_->cluster, process.roster->members(),
-                                           *process.host, *process.transport, [this] { return read_list(); });
-  process.learn_members();
-  QUORATE_TRY(process.host->start());
-  process.roster->start([] {});
-  process.publisher.emplace(*process.service, process.env, process.env, member_named(name_));
-  process.publisher->publish();
-  return {};
+  node::NodeOptions options{.identity = *identity_,
+                            .published = {name_},
+                            .cores = settings.factory,
+                            .host = host_config_of(settings),
+                            .core = settings.core,
+                            .service = static_cast<const service::ServiceConfig&>(settings.service),
+                            .admission = node::AdmissionConfig{.own_urls = read_list().back().urls,
+                                                               .read_list = [this] { return read_list(); },
+                                                               .begin_again = [this] { begin_again(); }}};
+  directory_->incarnation = directory_->incarnation.next();
+  options.host.mesh.instance = {directory_->incarnation, directory_->birth, process.env.next()};
+  options.host.mesh.listen_addresses = {Network::address_of(index_)};
+  options.host.mesh.reconnect_max = settings.core.election_timeout;
+  const group::Environment environment{process.env,        process.env,     process.env,   *directory_->disk,
+                                       *process.transport, process.records, shared_.traces};
+  process.node = std::make_unique<node::Node>(std::move(options), environment, process);
+  auto store = std::make_unique<StoreService>(*process.node, settings);
+  auto tree = std::make_unique<TreeService>(*process.node);
+  process.store = &store->service();
+  process.tree = &tree->service();
+  std::vector<std::unique_ptr<node::Service>> services;
+  services.push_back(std::move(store));
+  services.push_back(std::move(tree));
+  QUORATE_TRY(process.node->open(std::move(services)));
+  return process.node->start();
 }
 
 // ---- for observers ------------------------------------------------------------------------------------------
 
-bool Machine::is_member() const { return is_started() && process_->host != nullptr; }
+bool Machine::is_member() const { return is_started() && process_->node != nullptr; }
 
-service::KvService& Machine::store() const { return *process_->service; }
+service::KvService& Machine::store() const { return *process_->store; }
 
 service::ZnodeService& Machine::tree() const { return *process_->tree; }
 
@@ -365,8 +307,8 @@ std::string Machine::describe() const {
     return text + (waits_to_be_added() ? " waits to be added" : is_started() ? " asks the others" : " is down");
   }
   text += " is" + short_ids({member()});
-  for (const auto& [group, name] : {std::pair(kStoreGroup, "store"), std::pair(kTreeGroup, "tree")}) {
-    const consensus::CoreStatus status = process_->host->status(group);
+  for (const auto& [group, name] : {std::pair(node::kFirstGroup, "store"), std::pair(kTreeGroup, "tree")}) {
+    const consensus::CoreStatus status = process_->node->host().status(group);
     const consensus::Membership& members = status.membership;
     text += std::string(", ") + name + ": voters" + short_ids(members.voters) +
             (members.is_joint() ? " leaving" + short_ids(members.outgoing_voters) : "") +

@@ -2,7 +2,7 @@
 // One simulated machine that may run a server with both services: etcd's store and ZooKeeper's tree, each in a group.
 //
 // Unlike sim::Node it has no fixed identity. A server with an empty disk asks the others who it is, and a removed one
-// waits until it is added again. All that is decided by the same objects as in the real server (src/node).
+// waits until it is added again. It runs the same node::FirstStart and node::Node as the real server.
 // Owned by the ensemble.
 
 #include <cstdint>
@@ -16,6 +16,7 @@
 #include "base/trace.h"
 #include "etcd/service/kv_service.h"
 #include "node/first_start.h"
+#include "node/identity.h"
 #include "node/server_list.h"
 #include "testing/sim/network.h"
 #include "testing/sim/node_directory.h"
@@ -74,13 +75,6 @@ class Machine {
 
  private:
   struct Process;
-  /// The content of the identity file.
-  struct Identity {
-    ClusterId cluster;
-    NodeId self;
-    std::vector<consensus::MemberUrls> members;
-    bool founded = false;
-  };
 
   void begin_process();
   void end_process();
@@ -88,7 +82,7 @@ class Machine {
   [[nodiscard]] bool has_written_log();
   void ask_others();
   void on_begun(const node::Beginning& beginning);
-  [[nodiscard]] Identity identity_after(const node::Beginning& beginning) const;
+  [[nodiscard]] node::ClusterIdentity identity_after(const node::Beginning& beginning) const;
   [[nodiscard]] Status open_node();
   /// Ends the process in a later event, and goes on with what `removed_` and the disk say.
   void begin_again();
@@ -102,10 +96,10 @@ class Machine {
   ClockBehaviour clock_;
   std::string name_;
   std::unique_ptr<NodeDirectory> directory_;
-  std::optional<Identity> identity_;  ///< a part of the disk
-  NodeId removed_;                    ///< the member that this process was, until it learnt of its removal
-  std::set<NodeId> old_ids_;          ///< the members that it knew then
-  std::uint32_t incarnations_ = 0;    ///< every end counts as well
+  std::optional<node::ClusterIdentity> identity_;  ///< a part of the disk
+  NodeId removed_;                                 ///< the member that this process was, until it learnt of its removal
+  std::set<NodeId> old_ids_;                       ///< the members that it knew then
+  std::uint32_t incarnations_ = 0;                 ///< every end counts as well
   std::unique_ptr<Process> process_;
 };
 

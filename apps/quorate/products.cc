@@ -1,0 +1,26 @@
+#include "products.h"
+
+#include "etcd/hosting/product.h"
+#include "page/command.h"
+#include "register/hosting/product.h"
+#include "server/serve.h"
+#include "zookeeper/hosting/product.h"
+
+namespace quorate {
+
+int serve_command(std::span<const std::string> arguments, std::string_view data_suffix) {
+  const auto etcd = server::make_etcd_product(make_operator_page);
+  const auto zookeeper = server::make_zookeeper_product();
+  const auto write_once = server::make_register_product();
+  return server::serve_main(
+      {.products = {etcd.get(), zookeeper.get(), write_once.get()},
+       .variable_prefix = "ETCD_",
+       .data_suffix = data_suffix,
+       .help_head = "quorate serve: one member of a cluster that speaks etcd's v3 API\n\n"
+                    "Without flags: a cluster of one on localhost:2379, data in default.quorate/.\n"
+                    "Flags, ETCD_* variables and the YAML file (--config-file) are etcd's.\n\n",
+       .help_foot = "\nThree nodes on this machine, ready to try: quorate dev\n"},
+      arguments);
+}
+
+}  // namespace quorate

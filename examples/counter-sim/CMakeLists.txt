@@ -1,0 +1,1 @@
+quorate_executable(counter-sim DEPS quorate_testing_sim quorate_consensus_protocols)

@@ -1,0 +1,183 @@
+#include "etcd/hosting/discovery.h"
+
+#include <algorithm>
+#include <charconv>
+
+#include <unistd.h>
+
+#include "base/text.h"
+#include "codec/proto_fields.h"
+#include "etcd/hosting/srv_discovery.h"
+#include "etcd/wire/request.h"
+#include "net/client/rpc_client.h"
+#include "server/config/server_flags.h"
+#include "server/data/unused_directory.h"
+#include "server/members/identity.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr std::string_view kRegistry = "/_etcd/registry/";
+constexpr useconds_t kPollMicros = 500'000;
+constexpr std::size_t kMostMembers = 1000;
+
+/// Asks the endpoints in turn until one answers.
+Result<std::string> ask_registry(const DiscoveryOptions& discovery, std::string_view path, const Buffer& request) {
+  const auto timeout = std::chrono::duration_cast<std::chrono::milliseconds>(discovery.timeout).count();
+  Error last{ErrorCode::invalid, "no endpoint"};
+  for (const std::string& endpoint : discovery.endpoints) {
+    Result<std::string> answer = client::call_node(endpoint, path, request.view(), static_cast<int>(timeout));
+    if (answer) {
+      return answer;
+    }
+    last = Error{ErrorCode::not_found, endpoint + ": " + answer.error().text};
+  }
+  return std::unexpected(std::move(last));
+}
+
+Result<std::vector<RegisteredMember>> read_keys(const DiscoveryOptions& discovery, const std::string& key,
+                                                bool is_prefix) {
+  std::string end = key;
+  ++end.back();
+  const Result<std::string> answer =
+      ask_registry(discovery, "/etcdserverpb.KV/Range",
+                   codec::encode_request(codec::RangeRequest{.key = key, .range_end = is_prefix ? end : ""}));
+  return answer ? Result<std::vector<RegisteredMember>>(read_registry(*answer)) : std::unexpected(answer.error());
+}
+
+Result<std::size_t> read_size(const DiscoveryOptions& discovery, const std::string& registry) {
+  const std::string key = registry + "/_config/size";
+  const Result<std::vector<RegisteredMember>> found = read_keys(discovery, key, false);
+  if (!found) {
+    return std::unexpected(found.error());
+  }
+  std::size_t size = 0;
+  const std::string text = found->empty() ? "" : found->front().value;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), size);
+  if (error != std::errc() || end != text.data() + text.size() || size == 0 || size > kMostMembers) {
+    return fail(ErrorCode::invalid, "the discovery service has no number of members under " + key +
+                                        "; put it there before the members start, as in: etcdctl put " + key + " 3");
+  }
+  return size;
+}
+
+/// Registers this member and waits for the others.
+Result<std::string> discover_by_token(const DiscoveryOptions& discovery, const MemberOptions& options, EventLog& log) {
+  const std::string registry = std::string(kRegistry) + discovery.token;
+  const Result<std::size_t> size = read_size(discovery, registry);
+  if (!size) {
+    return std::unexpected(size.error());
+  }
+  const Result<ClusterIdentity> identity = identify(options);  // of this member alone, as in etcd
+  if (!identity) {
+    return std::unexpected(identity.error());
+  }
+  const std::string own_key = registry + "/members/" + hex(identity->self.value());
+  std::string own_value;
+  for (const Url& url : options.advertise_peer_urls) {
+    own_value += (own_value.empty() ? "" : ",") + options.name + "=" + url.text();
+  }
+  bool is_registered = false;
+  while (true) {
+    const Result<std::vector<RegisteredMember>> members = read_keys(discovery, registry + "/members/", true);
+    if (!members) {
+      return std::unexpected(members.error());
+    }
+    if (members->size() >= *size) {
+      return cluster_of(*members, *size, own_key);
+    }
+    if (!is_registered) {
+      const Result<std::string> written =
+          ask_registry(discovery, "/etcdserverpb.KV/Put",
+                       codec::encode_request(codec::PutRequest{.key = own_key, .value = own_value}));
+      if (!written) {
+        return std::unexpected(written.error());
+      }
+      is_registered = true;
+      continue;
+    }
+    log.info("waiting for peers from discovery service",
+             {{"found-peers", std::to_string(members->size())}, {"cluster-size", std::to_string(*size)}});
+    ::usleep(kPollMicros);
+  }
+}
+
+}  // namespace
+
+std::vector<RegisteredMember> read_registry(ByteView range_response) {
+  std::vector<RegisteredMember> members;
+  for (codec::FieldReader fields(range_response); fields.next();) {
+    if (!fields.is_bytes(2)) {
+      continue;
+    }
+    RegisteredMember& member = members.emplace_back();
+    for (codec::FieldReader pair(fields.bytes()); pair.next();) {
+      if (pair.is_bytes(1)) {
+        member.key = pair.bytes();
+      } else if (pair.is_varint(2)) {
+        member.create_revision = pair.int64();
+      } else if (pair.is_bytes(5)) {
+        member.value = pair.bytes();
+      }
+    }
+  }
+  return members;
+}
+
+Result<std::string> cluster_of(std::vector<RegisteredMember> members, std::size_t size, std::string_view own_key) {
+  std::ranges::sort(members, {}, &RegisteredMember::create_revision);
+  members.resize(std::min(members.size(), size));
+  if (std::ranges::find(members, own_key, &RegisteredMember::key) == members.end()) {
+    return fail(ErrorCode::invalid, "the cluster of this --discovery-token is full: " + std::to_string(size) +
+                                        " other members have registered");
+  }
+  std::string cluster;
+  for (const RegisteredMember& member : members) {
+    cluster += (cluster.empty() ? "" : ",") + member.value;
+  }
+  return cluster;
+}
+
+Status discover_members(const DiscoveryOptions& discovery, MemberOptions& options, EventLog& log) {
+  const bool has_token = !discovery.token.empty() || !discovery.endpoints.empty();
+  if ((discovery.srv.empty() && !has_token) || options.has_restored_data || has_begun(options.data_dir)) {
+    return {};
+  }
+  if (!options.initial_cluster.empty() || (has_token && !discovery.srv.empty())) {
+    return fail(ErrorCode::invalid,
+                "--initial-cluster, --discovery-srv and --discovery-token exclude each other; choose one");
+  }
+  if (has_token && (discovery.token.empty() || discovery.endpoints.empty())) {
+    return fail(ErrorCode::invalid, "--discovery-token and --discovery-endpoints need each other");
+  }
+  MemberOptions known = options;
+  if (known.advertise_peer_urls.empty()) {
+    known.advertise_peer_urls = {Url{"http", "localhost", 2380}};
+  }
+  if (!has_token) {
+    Result<std::vector<InitialMember>> members = discover_by_srv(discovery, known);
+    if (!members) {
+      return std::unexpected(members.error());
+    }
+    options.initial_cluster = std::move(*members);
+  } else {
+    known.initial_cluster = {InitialMember{known.name, known.advertise_peer_urls}};
+    known.initial_cluster_token = discovery.token;
+    const Result<std::string> cluster = discover_by_token(discovery, known, log);
+    if (!cluster) {
+      return std::unexpected(cluster.error());
+    }
+    options.initial_cluster_token = discovery.token;
+    Result<std::vector<InitialMember>> members = parse_initial_cluster(*cluster);
+    QUORATE_TRY(members);
+    options.initial_cluster = std::move(*members);
+  }
+  std::string names;
+  for (const InitialMember& member : options.initial_cluster) {
+    names += (names.empty() ? "" : ",") + member.name + "=" + urls_text(member.peer_urls);
+  }
+  log.info("discovery found the cluster", {{"initial-cluster", names}});
+  return {};
+}
+
+}  // namespace quorate::server

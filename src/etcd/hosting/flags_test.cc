@@ -1,0 +1,297 @@
+// Flags, ETCD_* variables and configuration files: effects, warnings and errors.
+
+#include "server/config/flags.h"
+
+#include <filesystem>
+#include <fstream>
+
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include "etcd/hosting/options.h"
+#include "server/config/server_flags.h"
+
+namespace quorate::server {
+namespace {
+
+using namespace std::chrono_literals;  // NOLINT(google-build-using-namespace): durations read as words
+
+struct Options : ServerOptions, EtcdOptions {};
+struct Parsed : ParsedFlags {
+  Options options;
+};
+using Values = decltype(Variables::values);
+
+Result<Parsed> parse_all(const std::vector<std::string>& arguments, const Values& variables) {
+  Parsed parsed;
+  Flags flags = server_flags(parsed.options);
+  std::ranges::move(etcd_flags(parsed.options), std::back_inserter(flags));
+  const Result<ParsedFlags> notes = parse_flags(flags, arguments, {"ETCD_", variables});
+  QUORATE_TRY(notes);
+  static_cast<ParsedFlags&>(parsed) = *notes;
+  return parsed;
+}
+
+class FlagsTest : public ::testing::Test {
+ protected:
+  ~FlagsTest() override { std::filesystem::remove(file_); }
+
+  static Parsed parse(const std::vector<std::string>& arguments, const Values& variables = {}) {
+    const Result<Parsed> parsed = parse_all(arguments, variables);
+    EXPECT_TRUE(parsed.has_value()) << (parsed ? "" : parsed.error().text);
+    return parsed.value_or(Parsed{});
+  }
+  Parsed parse_file(const std::string& text) {
+    std::ofstream(file_) << text;
+    return parse({"--config-file", file_});
+  }
+  /// The error text for wrong flags.
+  static std::string refusal(const std::vector<std::string>& arguments, const Values& variables = {}) {
+    Result<Parsed> parsed = parse_all(arguments, variables);
+    const auto compaction = parsed ? parsed->options.auto_compaction() : std::unexpected(parsed.error());
+    const Status completed = compaction ? complete_options(parsed->options) : std::unexpected(compaction.error());
+    return completed ? "accepted" : completed.error().text;
+  }
+  std::string refusal_of_file(const std::string& text) {
+    std::ofstream(file_) << text;
+    return refusal({"--config-file=" + file_});
+  }
+
+  const std::string file_ = ::testing::TempDir() + "quorate_flags_test_" + std::to_string(::getpid()) + ".yaml";
+};
+
+void expect_text(const std::string& text, std::initializer_list<std::string_view> words) {
+  for (const std::string_view word : words) {
+    EXPECT_NE(text.find(word), std::string::npos) << "'" << word << "' is not in: " << text;
+  }
+}
+
+TEST_F(FlagsTest, AFlagItsVariableAndItsKeyMeanTheSame) {
+  for (const Parsed& parsed :
+       {parse({"--watch-progress-notify-interval=5s", "--pre-vote=false", "-max-txn-ops", "7"}),
+        parse({},
+              {{"ETCD_WATCH_PROGRESS_NOTIFY_INTERVAL", "5s"}, {"ETCD_PRE_VOTE", "false"}, {"ETCD_MAX_TXN_OPS", "7"}}),
+        parse({"--experimental-watch-progress-notify-interval=5s", "--pre-vote=F", "--max-txn-ops=7"}),
+        parse_file("watch-progress-notify-interval: 5000000000\npre-vote: false\nmax-txn-ops: 7\n")}) {
+    EXPECT_EQ(parsed.options.progress_interval, 5s);
+    EXPECT_FALSE(parsed.options.replication.pre_vote);
+    EXPECT_EQ(parsed.options.max_txn_ops, 7U);
+  }
+}
+
+TEST_F(FlagsTest, TheCommandLineWinsOverTheEnvironmentAndTheFileOverBoth) {
+  EXPECT_EQ(parse({"--name=a"}, {{"ETCD_NAME", "b"}}).options.member.name, "a");
+  EXPECT_EQ(parse({"--client-cert-auth=false"}, {{"ETCD_CLIENT_CERT_AUTH", "true"}}).options.member.name, "default");
+  std::ofstream(file_) << "name: c\n";
+  const Parsed parsed = parse({"--name=a"}, {{"ETCD_MAX_WALS", "9"}, {"ETCD_PORT", "1"}, {"ETCD_CONFIG_FILE", file_}});
+  EXPECT_EQ(parsed.options.member.name, "c");
+  EXPECT_EQ(parsed.overruled, (std::vector<std::string>{"--name", "ETCD_MAX_WALS"}));
+}
+
+TEST_F(FlagsTest, TlsSettingsComeFromEverySource) {
+  for (const Parsed& parsed :
+       {parse({"--client-cert-auth", "--trusted-ca-file=/ca", "--peer-cert-allowed-cn=a,b"}),
+        parse({}, {{"ETCD_CLIENT_CERT_AUTH", "true"},
+                   {"ETCD_TRUSTED_CA_FILE", "/ca"},
+                   {"ETCD_PEER_CERT_ALLOWED_CN", "a, b"}}),
+        parse_file("client-transport-security:\n  client-cert-auth: true\n  trusted-ca-file: /ca\n"
+                   "peer-transport-security: {allowed-cn: [a, b]}\n")}) {
+    EXPECT_TRUE(parsed.options.clients.tls.settings.client_cert_auth);
+    EXPECT_FALSE(parsed.options.peers.tls.settings.client_cert_auth);
+    EXPECT_EQ(parsed.options.clients.tls.settings.trusted_ca_file, "/ca");
+    EXPECT_EQ(parsed.options.peers.tls.settings.allowed_cns, (std::vector<std::string>{"a", "b"}));
+    EXPECT_TRUE(parsed.options.peers.tls.settings.check_client_address);
+  }
+  const Options file = parse_file(
+                           "client-transport-security: {allowed-cn: a, allowed-hostname: b, auto-tls: true}\n"
+                           "peer-transport-security: {skip-client-san-verification: true, cert-file: c}\n"
+                           "tls-min-version: TLS1.3\n")
+                           .options;
+  EXPECT_EQ(file.clients.tls.settings.allowed_cns, std::vector<std::string>{"a"});
+  EXPECT_EQ(file.clients.tls.settings.allowed_hostnames, std::vector<std::string>{"b"});
+  EXPECT_TRUE(file.clients.tls.is_automatic);
+  EXPECT_FALSE(file.peers.tls.settings.check_client_address);
+  EXPECT_EQ(file.peers.tls.settings.cert_file, "c");
+  EXPECT_EQ(file.clients.tls.settings.min_version, "TLS1.3");
+  EXPECT_EQ(file.peers.tls.settings.min_version, "TLS1.3");
+}
+
+TEST_F(FlagsTest, TlsIsNeverReplacedByPlaintext) {
+  const auto problem = [this](const std::vector<std::string>& flags) {
+    Options options = parse(flags).options;
+    const Status completed = complete_options(options);
+    return completed ? "" : completed.error().text;
+  };
+  const std::string client = "--listen-client-urls=https://localhost:2379";
+  const std::string advertised = "--advertise-client-urls=https://localhost:2379";
+  expect_text(problem({client, advertised}), {"https://localhost:2379 needs a certificate", "--cert-file"});
+  EXPECT_EQ(problem({client, advertised, "--cert-file=a", "--key-file=b"}), "");
+  EXPECT_EQ(problem({client, advertised, "--auto-tls"}), "");
+  expect_text(problem({"--listen-peer-urls=https://localhost:2380"}), {"--peer-cert-file"});
+  expect_text(problem({"--tls-min-version=TLS1.3", "--tls-max-version=TLS1.2"}), {"above"});
+}
+
+TEST_F(FlagsTest, SecurityFlagsWithoutEffectAreRefused) {
+  expect_text(refusal({"--auth-token=bearer"}), {"--auth-token=bearer", "must be simple, or jwt"});
+  expect_text(refusal({"--bcrypt-cost=32"}), {"must be 4 to 31"});
+  expect_text(refusal({"--discovery=https://discovery.etcd.io/a"}), {"--discovery-token"});
+  expect_text(refusal_of_file("discovery-config: {token: a, client: {endpoints: [b], auth: {username: c}}}"),
+              {"--discovery-user=c", "without TLS and password"});
+  EXPECT_EQ(refusal({"--client-cert-auth=false", "--auth-token=simple", "--host-whitelist=*", "--cert-file="}),
+            "accepted");
+}
+
+TEST_F(FlagsTest, OriginsAndTracesHaveTheirForms) {
+  const Options options =
+      parse({"--cors=https://ui.example:443, http://other.example:8080", "--host-whitelist=a,b"}).options;
+  EXPECT_EQ(options.clients.cors, (std::vector<std::string>{"https://ui.example", "http://other.example:8080"}));
+  EXPECT_EQ(options.clients.host_whitelist, (std::vector<std::string>{"a", "b"}));
+  for (const char* value : {"ui.example", "https://", "https://ui.example/path", "ftp://ui.example", "://"}) {
+    expect_text(refusal({std::string("--cors=") + value}), {"must be * or origins"});
+  }
+  expect_text(refusal({"--distributed-tracing-address=collector"}), {"must be HOST:PORT"});
+  expect_text(refusal({"--distributed-tracing-sampling-rate=1000001"}), {"must be at most 1000000"});
+}
+
+TEST_F(FlagsTest, IgnoredTuningFlagsAreNamedUnlessTheyHaveTheDefault) {
+  EXPECT_TRUE(parse({"--snapshot-count=10000", "--logger=zap", "--log-outputs=stderr", "--socket-reuse-port=0",
+                     "--compact-hash-check-time=60s"})
+                  .without_effect.empty());
+  const Parsed parsed = parse({"--snapshot-count", "50000"}, {{"ETCD_MEMORY_MLOCK", "true"}});
+  ASSERT_EQ(parsed.without_effect.size(), 2U);
+  EXPECT_EQ(parsed.without_effect[0], "--memory-mlock=true (memory is not locked; disable swapping)");
+  expect_text(parsed.without_effect[1], {"--snapshot-count=50000", "the log is cut"});
+}
+
+TEST_F(FlagsTest, DiscoveryIsSetByFlagsOrFile) {
+  for (const Parsed& parsed : {parse({"--discovery-token=a", "--discovery-endpoints=b:1,c:1"}),
+                               parse_file("discovery-config: {token: a, client: {endpoints: ['b:1', 'c:1']}}")}) {
+    EXPECT_EQ(parsed.options.discovery.token, "a");
+    EXPECT_EQ(parsed.options.discovery.endpoints, (std::vector<std::string>{"b:1", "c:1"}));
+  }
+}
+
+TEST_F(FlagsTest, LogsAndMetricsAreSetAsInEtcd) {
+  const Options options =
+      parse({"--metrics=extensive", "--log-outputs=stdout,/var/log/etcd.log", "--enable-log-rotation",
+             "--log-rotation-config-json", R"({"maxsize": 5, "compress": true})", "--log-level=panic",
+             "--experimental-warning-apply-duration=1s", "--experimental-initial-corrupt-check=true",
+             "--feature-gates=CompactHashCheck=true"})
+          .options;
+  EXPECT_TRUE(options.has_extensive_metrics);
+  EXPECT_EQ(options.log.outputs, (std::vector<std::string>{"stdout", "/var/log/etcd.log"}));
+  EXPECT_TRUE(options.log.rotates && options.log.rotation.compresses);
+  EXPECT_EQ(options.log.rotation.max_megabytes, 5U);
+  EXPECT_EQ(options.log.level, "panic");
+  EXPECT_EQ(options.warning_apply, 1s);
+  EXPECT_TRUE(options.features.checks_at_start() && options.features.compares_compacted());
+  expect_text(refusal({"--metrics=all"}), {"--metrics=all", "basic or extensive"});
+  expect_text(refusal({"--logger=capnslog"}), {"--logger=capnslog", "zap"});
+  expect_text(refusal({"--feature-gates=Nothing=true"}), {"unrecognized feature gate: Nothing"});
+}
+
+TEST_F(FlagsTest, UnknownVariablesAreNamedAndUnknownFlagsAreErrors) {
+  const Parsed parsed =
+      parse({}, {{"ETCD_PORT", "tcp://10.0.0.1:2379"}, {"ETCD_SERVICE_HOST", "10.0.0.1"}, {"ETCD_NAME", ""}});
+  EXPECT_EQ(parsed.unknown_variables, (std::vector<std::string>{"ETCD_PORT", "ETCD_SERVICE_HOST"}));
+  EXPECT_EQ(parsed.options.member.name, "default") << "an empty variable is none";
+  expect_text(refusal({"--listen-client-url=http://a:1"}), {"unknown flag", "--listen-client-urls"});
+  expect_text(refusal({"--pre-vote", "false"}), {"unexpected argument `false`"});
+  expect_text(refusal({"--name"}), {"--name needs a value"});
+}
+
+TEST_F(FlagsTest, UnknownKeysOfAFileAreNamed) {
+  const Parsed parsed = parse_file(
+      "name: n1\ndebug: false\nlog-package-levels:\nnam: a\nnothing: {a: {b: c}}\nmore: [{a: b}, [c]]\n"
+      "peer-transport-security: {peer-client-cert-auth: true, other: 1}\n");
+  EXPECT_EQ(parsed.unknown_keys, (std::vector<std::string>{"debug", "log-package-levels", "nam (did you mean name?)",
+                                                           "nothing", "more", "peer-other"}));
+  EXPECT_EQ(parsed.options.member.name, "n1");
+  EXPECT_TRUE(parsed.options.peers.tls.settings.client_cert_auth)
+      << "many files have this key, which repeats that of its map";
+}
+
+TEST_F(FlagsTest, OnlyVariablesOfEtcdAreRead) {
+  const char* const environment[] = {"HOME=/root", "ETCD_NAME=a=b", "ETCDCTL_API=3", "ETCD_", nullptr};
+  EXPECT_EQ(variables_of("ETCD_", environment).values, (Values{{"ETCD_NAME", "a=b"}}));
+}
+
+TEST_F(FlagsTest, InAFileAnEmptyKeyMeansTheDefaultAndListsAreAllowed) {
+  const Parsed parsed = parse_file(
+      "name: n1\ndata-dir:\nwal-dir:\ndiscovery:\ninitial-cluster: ''\nlog-outputs: [stderr]\n"
+      "client-transport-security:\npeer-transport-security: {cert-file: , client-cert-auth: false}\n"
+      "listen-client-urls: [http://a:1, http://b:2]\n");
+  EXPECT_TRUE(parsed.without_effect.empty());
+  EXPECT_TRUE(parsed.options.member.data_dir.empty());
+  ASSERT_EQ(parsed.options.clients.listen_urls.size(), 2U);
+  EXPECT_EQ(parsed.options.clients.listen_urls[1].text(), "http://b:2");
+  EXPECT_EQ(parse_file(R"({"name": "json"})").options.member.name, "json");
+}
+
+TEST_F(FlagsTest, AFileThatCannotBeReadIsNamed) {
+  expect_text(refusal({"--config-file=" + ::testing::TempDir()}), {::testing::TempDir(), "is a directory"});
+  expect_text(refusal({"--config-file=/does/not/exist"}), {"/does/not/exist", "No such file"});
+  expect_text(refusal_of_file("just words"), {file_, "must be a map"});
+  expect_text(refusal_of_file("name: [a\n"), {file_, "line 2"});
+  expect_text(refusal_of_file("name: {a: b}\n"), {file_});
+}
+
+TEST_F(FlagsTest, AutomaticCompactionIsReadAsEtcdReadsIt) {
+  const auto compaction = [&](const std::string& mode, const std::string& retention) {
+    return *parse({"--auto-compaction-mode=" + mode, "--auto-compaction-retention=" + retention})
+                .options.auto_compaction();
+  };
+  EXPECT_FALSE(EtcdOptions().auto_compaction()->is_on());
+  EXPECT_FALSE(compaction("periodic", "0").is_on());
+  EXPECT_EQ(compaction("periodic", "8").period, 8h) << "bare numbers are hours";
+  EXPECT_EQ(compaction("periodic", "1h30m").period, 90min);
+  EXPECT_EQ(compaction("revision", "1000"), (service::AutoCompactionConfig{.revisions = 1000}));
+  EXPECT_EQ(parse_file("auto-compaction-retention: \"1\"\n").options.auto_compaction()->period, 1h);
+  expect_text(refusal({"--auto-compaction-mode=daily"}), {"must be periodic or revision"});
+  expect_text(refusal({"--auto-compaction-retention=often"}), {"=often", "hours, or a duration"});
+  expect_text(refusal({"--auto-compaction-mode=revision", "--auto-compaction-retention=10m"}), {"whole number"});
+}
+
+TEST_F(FlagsTest, PeerUrlsMatchIfTheyLeadToTheSameHost) {
+  const auto cluster = [&](const std::string& in_cluster, const std::string& advertised) {
+    return refusal({"--name=n1", "--initial-cluster=n1=" + in_cluster, "--initial-advertise-peer-urls=" + advertised});
+  };
+  EXPECT_EQ(cluster("http://localhost:2380", "http://127.0.0.1:2380"), "accepted");
+  expect_text(cluster("http://localhost:2380", "http://127.0.0.1:2381"), {"the two must agree"});
+  expect_text(cluster("http://127.0.0.1:2380", "http://127.0.0.2:2380"), {"n1=http://127.0.0.1:2380", "127.0.0.2"});
+  EXPECT_EQ(cluster("http://127.0.0.1:1,n1=http://localhost:2", "http://127.0.0.1:2,http://127.0.0.1:1"), "accepted");
+  expect_text(cluster("http://127.0.0.1:1", "http://127.0.0.1:1,http://127.0.0.1:2"), {"the two must agree"});
+  expect_text(cluster("http://nowhere.invalid:1", "http://127.0.0.1:1"), {"'nowhere.invalid' does not resolve"});
+  expect_text(cluster("unix:///a", "unix:///a"), {"unix:///a", "members meet over TCP"});
+}
+
+TEST_F(FlagsTest, UrlsMayHaveSpacesBeRepeatedAndBeUnixSockets) {
+  const Options options =
+      parse({"--listen-client-urls=http://a:1, unix:///run/q.sock,http://a:1", "--advertise-client-urls=unix:q.sock"})
+          .options;
+  ASSERT_EQ(options.clients.listen_urls.size(), 2U);
+  EXPECT_EQ(options.clients.listen_urls[1].address(), "unix:/run/q.sock");
+  EXPECT_EQ(options.clients.listen_urls[1].text(), "unix:///run/q.sock");
+  EXPECT_EQ(options.clients.advertise_urls[0].text(), "unix://q.sock");
+  expect_text(refusal({"--listen-client-urls=unix://"}), {"needs a path"});
+}
+
+TEST(ServeFlags, AProgramHasItsOwnFlagsAndVariables) {
+  std::uint32_t limit = 9;
+  const Flags flags = {flag("counter-limit", "9", "the largest number", limit).at_least_one().common()};
+  const auto parse = [&](const std::vector<std::string>& arguments, const Values& variables = {}) {
+    const Result<ParsedFlags> parsed = parse_flags(flags, arguments, {"MY_", variables});
+    return parsed ? std::to_string(limit) : parsed.error().text;
+  };
+  EXPECT_EQ(parse({"--counter-limit=5"}), "5");
+  EXPECT_EQ(parse({}, {{"MY_COUNTER_LIMIT", "7"}}), "7");
+  EXPECT_EQ(parse({"--counter-limit=x"}), "--counter-limit=x: must be a whole number");
+  EXPECT_EQ(parse({"--counter-limit=4294967296"}), "--counter-limit=4294967296: must be at most 4294967295");
+  EXPECT_EQ(parse({}, {{"MY_COUNTER_LIMIT", "0"}}), "MY_COUNTER_LIMIT: --counter-limit=0: must be at least 1");
+  EXPECT_TRUE(parse({"--counter-limt=5"}).contains("did you mean --counter-limit?"));
+  EXPECT_TRUE(short_help(flags).contains("  --counter-limit                the largest number\n"));
+  EXPECT_TRUE(long_help(flags).contains("--counter-limit (9)\n    the largest number\n"));
+}
+
+}  // namespace
+}  // namespace quorate::server

@@ -1,0 +1,54 @@
+#pragma once
+// The options of etcd's API, and their flags. With those of the server they are all flags of etcd 3.7, some that older
+// tools still use, and a few of Quorate's own. Names, meanings and defaults are etcd's.
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+
+#include "etcd/hosting/discovery.h"
+#include "etcd/hosting/feature_gates.h"
+#include "etcd/hosting/otlp_traces.h"
+#include "etcd/service/auto_compaction.h"
+#include "server/config/flag.h"
+
+namespace quorate::server {
+
+struct EtcdOptions {
+  std::uint32_t groups = 1;
+  std::uint32_t max_learners = 1;  ///< the limit of MemberAdd
+  std::string auto_compaction_mode = "periodic";
+  std::string auto_compaction_retention = "0";
+  std::int64_t quota_backend_bytes = 0;  ///< 0: 2 GiB; negative: none
+  std::uint32_t max_txn_ops = 128;
+  std::chrono::nanoseconds progress_interval = std::chrono::minutes(10);
+  std::string auth_token = "simple";
+  std::uint32_t auth_token_ttl_s = 300;
+  std::uint32_t bcrypt_cost = 10;
+  FeatureGates features;
+  std::chrono::nanoseconds corrupt_check_interval{};                            ///< 0: never
+  std::chrono::nanoseconds compacted_check_interval = std::chrono::minutes(1);  ///< if the feature is on
+  bool json_gateway = true;
+  bool has_page = true;      ///< --ui
+  bool page_writes = false;  ///< --ui-write
+  bool profile_pages = false;
+  bool has_extensive_metrics = false;                                       ///< also the times of all gRPC calls
+  std::chrono::nanoseconds warning_apply = std::chrono::milliseconds(100);  ///< see SlowLimits
+  std::chrono::nanoseconds warning_unary = std::chrono::milliseconds(300);
+  TracingOptions tracing;
+  DiscoveryOptions discovery;
+
+  /// The effective quota; 0 for none.
+  [[nodiscard]] std::uint64_t quota_bytes() const {
+    return quota_backend_bytes == 0  ? 2ULL << 30
+           : quota_backend_bytes < 0 ? 0
+                                     : static_cast<std::uint64_t>(quota_backend_bytes);
+  }
+  /// An error if the two flags for it do not agree.
+  [[nodiscard]] Result<service::AutoCompactionConfig> auto_compaction() const;
+};
+
+/// `options` must outlive them.
+[[nodiscard]] Flags etcd_flags(EtcdOptions& options);
+
+}  // namespace quorate::server

@@ -1,0 +1,75 @@
+#pragma once
+// Sends a span of each sampled call to an OpenTelemetry collector, over OTLP and gRPC:
+// --enable-distributed-tracing.
+//
+// Invariants:
+//   1. A request never waits for the collector: a thread of its own sends one batch at a time.
+//   2. At most kMaxWaiting spans wait. Further ones are dropped and counted.
+//      So are spans that the collector refuses.
+//   3. A call is sampled if its client says so in `traceparent` (W3C Trace Context). Without it, chance decides.
+// Names and attributes are those of etcd, which uses otelgrpc. Owned by the node's etcd service, on the loop.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "env/loop.h"
+#include "env/posix/entropy.h"
+#include "env/posix/file_worker.h"
+#include "env/posix/loop.h"
+#include "net/rpc/server.h"
+#include "server/logging/event_log.h"
+#include "server/metrics/metrics.h"
+
+namespace quorate::server {
+
+struct TracingOptions {
+  bool is_on = false;
+  std::string address = "localhost:4317";
+  std::string service_name = "etcd";
+  std::string instance_id;
+  std::uint32_t samples_per_million = 0;  ///< of calls whose client does not decide
+};
+
+struct TraceParent {
+  std::string trace_id;  ///< 16 bytes
+  std::string span_id;   ///< 8 bytes
+  bool is_sampled = false;
+};
+
+/// None if the header is absent or invalid, and the call begins a trace of its own.
+[[nodiscard]] std::optional<TraceParent> parse_trace_parent(std::string_view header);
+
+class OtlpTraces {
+ public:
+  static constexpr std::size_t kMaxWaiting = 4096;
+
+  OtlpTraces(const TracingOptions& options, env_posix::EventLoop& loop, EventLog& log);
+  ~OtlpTraces();
+  OtlpTraces(const OtlpTraces&) = delete;
+  OtlpTraces& operator=(const OtlpTraces&) = delete;
+
+  void on_call_end(const rpc::Call& call, rpc::Code code);
+  void add_metrics(Metrics& metrics) const;
+
+ private:
+  void send_batch(std::uint64_t);
+  void on_sent(std::uint64_t count, const Status& result);
+
+  const TracingOptions& options_;
+  env_posix::EventLoop& loop_;
+  EventLog& log_;
+  env_posix::SystemEntropy entropy_;
+  std::string spans_;  ///< waiting, as fields of the message ScopeSpans
+  std::uint64_t waiting_ = 0;
+  std::uint64_t sent_ = 0;
+  std::uint64_t dropped_ = 0;
+  bool is_sending_ = false;
+  env::TimerId timer_ = 0;                                                   ///< armed while spans wait
+  std::shared_ptr<OtlpTraces*> self_ = std::make_shared<OtlpTraces*>(this);  ///< for results that come too late
+  env_posix::FileWorker worker_;
+};
+
+}  // namespace quorate::server

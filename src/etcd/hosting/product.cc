@@ -1,0 +1,66 @@
+#include "etcd/hosting/product.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "etcd/files/restored_folder.h"
+#include "etcd/hosting/service.h"
+
+namespace quorate::server {
+namespace {
+
+/// The log that is kept for slow members may take as much disk space as the database, within limits.
+constexpr std::uint64_t kLeastCatchUpBytes = 512ULL << 20;
+constexpr std::uint64_t kCatchUpBytesWithoutQuota = 8ULL << 30;
+
+class EtcdProduct final : public Product {
+ public:
+  explicit EtcdProduct(PageMaker make_page) : make_page_(std::move(make_page)) {}
+
+  [[nodiscard]] Flags flags(ServerOptions& /*server*/) override { return etcd_flags(options_); }
+
+  [[nodiscard]] Status complete(ServerOptions& server, EventLog& log) override {
+    const std::uint64_t quota = options_.quota_bytes();
+    server.replication.log_catch_up_bytes =
+        quota == 0 ? kCatchUpBytesWithoutQuota : std::max(quota, kLeastCatchUpBytes);
+    server.member.has_restored_data = has_restored_folder(server.member.data_dir);
+    QUORATE_TRY(options_.auto_compaction());
+    return discover_members(options_.discovery, server.member, log);
+  }
+
+  [[nodiscard]] std::vector<std::string> without_effect() const override {
+    const std::string gates = options_.features.without_effect();
+    return gates.empty() ? std::vector<std::string>() : std::vector{"--feature-gates: " + gates};
+  }
+
+  [[nodiscard]] Status prepare(const ServerOptions& server, std::span<Product* const> all, EventLog& log) override {
+    const OtherServices others{.are_wanted = options_.groups > 1 || std::ranges::any_of(all, &Product::is_wanted),
+                               .name_of = [all](GroupId group) {
+                                 return server::describe(group, all).value_or(health::ServiceReport()).name;
+                               }};
+    return take_over_restored_folder(server.member, others, log);
+  }
+
+  [[nodiscard]] Result<std::unique_ptr<HostedService>> make_service(const ServiceContext& context) override {
+    if (context.protocol.keeps_log()) {
+      return std::make_unique<EtcdService>(context, options_, make_page_);
+    }
+    if (options_.groups != 1) {
+      return fail(ErrorCode::invalid, "--groups " + std::to_string(options_.groups) + ": a cluster of " +
+                                          std::string(context.protocol.name()) + " has one register; leave it out");
+    }
+    return nullptr;
+  }
+
+ private:
+  const PageMaker make_page_;
+  EtcdOptions options_;
+};
+
+}  // namespace
+
+std::unique_ptr<Product> make_etcd_product(PageMaker make_page) {
+  return std::make_unique<EtcdProduct>(std::move(make_page));
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,39 @@
+#pragma once
+// --discovery-srv: the members of a new cluster from DNS SRV records, with etcd's rules.
+//
+// _etcd-server._tcp.DOMAIN has the peer URLs of all members with http, and _etcd-server-ssl._tcp.DOMAIN those with
+// https. --discovery-srv-name=NAME asks for _etcd-server-NAME._tcp.DOMAIN instead.
+// Blocking, so only for the start.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/result.h"
+#include "etcd/hosting/discovery.h"
+
+namespace quorate::server {
+
+struct SrvRecord {
+  std::string host;
+  std::uint16_t port = 0;
+  friend auto operator<=>(const SrvRecord&, const SrvRecord&) = default;
+};
+
+/// "_etcd-server-ssl-NAME._tcp.DOMAIN"
+[[nodiscard]] std::string srv_name(std::string_view scheme, std::string_view suffix, std::string_view domain);
+
+/// The SRV records in a name server's answer, sorted.
+[[nodiscard]] Result<std::vector<SrvRecord>> parse_srv_answer(ByteView answer);
+
+/// The members of the cluster. This one is recognised by its peer URLs; the others are called 0, 1 and so on.
+[[nodiscard]] Result<std::vector<InitialMember>> members_of(const std::vector<SrvRecord>& records,
+                                                            std::string_view scheme, const MemberOptions& options);
+
+/// Asks the name server. ErrorCode::not_found: it has no such records; try again later.
+[[nodiscard]] Result<std::vector<InitialMember>> discover_by_srv(const DiscoveryOptions& discovery,
+                                                                 const MemberOptions& options);
+
+}  // namespace quorate::server

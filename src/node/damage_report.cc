@@ -1,0 +1,61 @@
+#include "node/damage_report.h"
+
+#include <algorithm>
+#include <string>
+
+namespace quorate::node {
+namespace {
+
+constexpr std::size_t kPlacesNamed = 8;
+
+std::string lost_words(const consensus::Loss& loss) {
+  const std::string end = std::to_string(loss.end.index.value());
+  return loss.kind == consensus::Loss::Kind::tail
+             ? "the last entries of its log, which went up to index " + end + "; its vote is known"
+             : "its acknowledgements and votes; its log went up to index " + end + " or further";
+}
+
+}  // namespace
+
+void report_damage(const storage::Recovery& recovery, const Notify& notify) {
+  constexpr std::string_view kDamaged = "the write-ahead log is damaged";
+  notify({Severity::info,
+          "log recovered",
+          {{"frames", std::to_string(recovery.frames)}, {"torn_bytes", std::to_string(recovery.torn_bytes)}}});
+  if (!recovery.damage.empty() && recovery.damage_is_repaired) {
+    notify(
+        {Severity::info,
+         "damage in the log was repaired before",
+         {{"where", recovery.damage.front()},
+          {"means", "nothing is missing; the damaged file is deleted when the log no longer needs the rest of it"}}});
+    return;
+  }
+  const std::size_t named = std::min(recovery.damage.size(), kPlacesNamed);
+  for (std::size_t i = 0; i < named; ++i) {
+    notify({Severity::error, kDamaged, {{"where", recovery.damage[i]}}});
+  }
+  if (named < recovery.damage.size()) {
+    notify({Severity::error,
+            kDamaged,
+            {{"where", "and in more places"}, {"places", std::to_string(recovery.damage.size())}}});
+  }
+}
+
+void report_loss(GroupId group, const consensus::CoreStatus& status, const Notify& notify) {
+  if (status.loss.kind == consensus::Loss::Kind::none) {
+    return;
+  }
+  const bool votes = status.loss.kind == consensus::Loss::Kind::tail;
+  notify({Severity::error,
+          "this member waits for repair by the others",
+          {{"group", std::to_string(group.value())},
+           {"lost", lost_words(status.loss)},
+           {"until_then", votes ? "it does not lead" : "it does not vote, lead or count for a majority"},
+           {"do", status.leader.is_none()
+                      ? "start the other members: each sends what it has, and a majority (or --phase-1-quorum) of "
+                        "undamaged members repairs this one without help; if fewer are undamaged, copy all data "
+                        "directories and restore a backup"
+                      : "nothing: the leader is sending what is missing"}}});
+}
+
+}  // namespace quorate::node

@@ -1,0 +1,16 @@
+#pragma once
+// Notices about a damaged log: what is damaged, what that means for each group, and what to do.
+
+#include "base/ids.h"
+#include "consensus/contract/core.h"
+#include "node/surroundings.h"
+#include "wal/log.h"
+
+namespace quorate::node {
+
+/// Reports the recovery of the log, with the first few unreadable places.
+void report_damage(const storage::Recovery& recovery, const Notify& notify);
+/// Reports the group if it has lost data that it once had, and waits for its repair.
+void report_loss(GroupId group, const consensus::CoreStatus& status, const Notify& notify);
+
+}  // namespace quorate::node

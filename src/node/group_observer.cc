@@ -1,0 +1,102 @@
+#include "node/group_observer.h"
+
+#include <chrono>
+
+#include "node/node.h"
+
+namespace quorate::node {
+namespace {
+
+std::string_view words_of(group::SnapshotNews::What what) {
+  using What = group::SnapshotNews::What;
+  switch (what) {
+    case What::sending: return "sending a snapshot";
+    case What::sent: return "snapshot sent";
+    case What::not_sent: return "snapshot not sent";
+    case What::receiving: return "receiving a snapshot";
+    case What::received: return "snapshot installed";
+    case What::not_received: return "snapshot not installed; this member keeps its present state";
+  }
+  return "snapshot";
+}
+
+}  // namespace
+
+std::string GroupObserver::names_of(const std::vector<NodeId>& members) const {
+  std::string text;
+  for (const NodeId member : members) {
+    text += (text.empty() ? "" : ",") + node_.name_of(member);
+  }
+  return text.empty() ? "none" : text;
+}
+
+void GroupObserver::tell(std::string_view message, std::vector<std::pair<std::string_view, std::string>> fields) const {
+  fields.emplace(fields.begin(), "group", std::to_string(subject_.group.value()));
+  node_.surroundings().notify({.message = message, .fields = std::move(fields)});
+}
+
+void GroupObserver::on_role_changed(const consensus::RoleChanged& change) {
+  leader_changes_ += change.to == consensus::Role::leader || !change.leader.is_none() ? 1 : 0;
+  if (subject_.history != nullptr) {
+    subject_.history->on_role_changed(change, change.leader.is_none() ? "" : node_.name_of(change.leader));
+  }
+  if (!subject_.is_quiet) {
+    tell("role changed", {{"from", std::string(name_of(change.from))},
+                          {"to", std::string(name_of(change.to))},
+                          {"term", std::to_string(change.term.value())},
+                          {"leader", change.leader.is_none() ? "none" : node_.name_of(change.leader)},
+                          {"why", std::string(change.why)}});
+  }
+  service_.on_role_changed(change);
+}
+
+void GroupObserver::on_configuration_changed(const consensus::ConfigurationChanged& change) {
+  const consensus::Membership& members = change.membership;
+  if (subject_.history != nullptr && change.committed) {
+    subject_.history->add(history::EventKind::members,
+                          "members that vote: " + names_of(members.voters) +
+                              (members.learners.empty() ? "" : "; learners: " + names_of(members.learners)));
+  }
+  if (!subject_.is_quiet) {
+    tell(change.committed ? "membership committed" : "membership in use",
+         {{"voters", names_of(members.voters)},
+          {"leaving", names_of(members.outgoing_voters)},
+          {"learners", names_of(members.learners)},
+          {"index", std::to_string(change.id.index.value())}});
+  }
+  service_.on_configuration_changed(change);
+  if (subject_.on_members_restored && change.committed && change.id.index <= machine_.executed()) {
+    subject_.on_members_restored();
+  }
+}
+
+void GroupObserver::on_peer_down(NodeId node) {
+  if (subject_.history != nullptr) {
+    subject_.history->on_peer_down(node);
+  }
+  service_.on_peer_down(node);
+}
+
+void GroupObserver::on_loss_made_good() {
+  tell("repaired: this member has all its data again", {});
+  service_.on_loss_made_good();
+}
+
+void GroupObserver::on_snapshot_news(const group::SnapshotNews& news) {
+  using What = group::SnapshotNews::What;
+  snapshots_.count(news);
+  const std::string peer = node_.name_of(news.peer);
+  if (subject_.history != nullptr && news.what != What::sending && news.what != What::receiving) {
+    subject_.history->add(history::EventKind::snapshot, std::string(words_of(news.what)) + ", peer " + peer +
+                                                            (news.why.empty() ? "" : ": " + std::string(news.why)));
+  }
+  tell(words_of(news.what), {{"peer", peer},
+                             {"index", std::to_string(news.index.value())},
+                             {"records", std::to_string(news.records)},
+                             {"bytes", std::to_string(news.bytes)},
+                             {"ms", std::to_string(news.took / std::chrono::milliseconds(1))},
+                             {"why", std::string(news.why)}});
+  service_.on_snapshot_news(news);
+}
+
+}  // namespace quorate::node

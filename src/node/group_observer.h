@@ -1,0 +1,64 @@
+#pragma once
+// Passes a group's events to its service. On the way it counts them, and tells the operator of roles, members and
+// snapshots.
+//
+// Owned by the node, on its loop. The service outlives it.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "group/host/host.h"
+#include "node/history/node_history.h"
+#include "node/snapshot_counts.h"
+
+namespace quorate::node {
+
+class Node;
+
+class GroupObserver final : public group::GroupEvents {
+ public:
+  struct Subject {
+    GroupId group;
+    bool is_quiet = true;                         ///< see GroupSpec
+    history::NodeHistory* history = nullptr;      ///< null: the history is not about this group
+    std::function<void()> on_members_restored{};  ///< a snapshot has brought a membership; may be null
+  };
+
+  GroupObserver(const Node& node, Subject subject, const state::StateMachine& machine, group::GroupEvents& service)
+      : node_(node), subject_(std::move(subject)), machine_(machine), service_(service) {}
+
+  void on_role_changed(const consensus::RoleChanged& change) override;
+  void on_configuration_changed(const consensus::ConfigurationChanged& change) override;
+  void on_peer_down(NodeId node) override;
+  void on_loss_made_good() override;
+  void on_snapshot_news(const group::SnapshotNews& news) override;
+  void on_dropped(RequestId id, consensus::Dropped::Outcome outcome) override { service_.on_dropped(id, outcome); }
+  void on_term_executed(Term term) override { service_.on_term_executed(term); }
+  void on_read_ready(RequestId id) override { service_.on_read_ready(id); }
+  void on_service_message(NodeId from, Buffer message) override {
+    service_.on_service_message(from, std::move(message));
+  }
+  void on_reconfiguration_refused(RequestId id, consensus::ReconfigureRefusal why) override {
+    service_.on_reconfiguration_refused(id, why);
+  }
+
+  [[nodiscard]] const SnapshotCounts& snapshots() const { return snapshots_; }
+  /// How often a new leader became known.
+  [[nodiscard]] std::uint64_t leader_changes() const { return leader_changes_; }
+
+ private:
+  [[nodiscard]] std::string names_of(const std::vector<NodeId>& members) const;
+  void tell(std::string_view message, std::vector<std::pair<std::string_view, std::string>> fields) const;
+
+  const Node& node_;
+  const Subject subject_;
+  const state::StateMachine& machine_;
+  group::GroupEvents& service_;
+  std::uint64_t leader_changes_ = 0;
+  SnapshotCounts snapshots_;
+};
+
+}  // namespace quorate::node

@@ -1,0 +1,167 @@
+#include "node/health_monitor.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "node/node.h"
+
+namespace quorate::node {
+namespace {
+
+constexpr Duration kLookInterval = std::chrono::seconds(1);
+
+/// "2026-02-11T20:18:00Z"
+std::string utc_text(std::int64_t unix_ms) {
+  const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds(unix_ms)};
+  const std::chrono::sys_days day = std::chrono::floor<std::chrono::days>(time);
+  const std::chrono::year_month_day date(day);
+  const auto second = static_cast<unsigned>((time - day) / std::chrono::seconds(1));
+  const auto two = [](unsigned number) { return std::to_string(100 + number).substr(1); };
+  return std::to_string(static_cast<int>(date.year())) + "-" + two(static_cast<unsigned>(date.month())) + "-" +
+         two(static_cast<unsigned>(date.day())) + "T" + two(second / 3600) + ":" + two(second / 60 % 60) + ":" +
+         two(second % 60) + "Z";
+}
+
+std::string span_text(Duration span) {
+  const auto seconds = span / std::chrono::seconds(1);
+  return seconds < 120 ? std::to_string(seconds) + " s" : std::to_string(seconds / 60) + " min";
+}
+
+}  // namespace
+
+HealthMonitor::HealthMonitor(Node& node, NodeEvents& owner)
+    : node_(node),
+      owner_(owner),
+      around_(node.surroundings()),
+      trends_(around_.election_timeout),
+      conditions_(around_.election_timeout),
+      timer_(around_.loop.arm(around_.clock.now(), Callback<>::to<&HealthMonitor::look>(this))) {}
+
+void HealthMonitor::look(std::uint64_t) {
+  const Instant now = around_.clock.now();
+  timer_ = around_.loop.arm(now + kLookInterval, Callback<>::to<&HealthMonitor::look>(this));
+  history::Reading reading = owner_.read_syncs();
+  if (has_begun_) {  // the syncs of the start do not count
+    trends_.note_sync(now, reading.longest_sync);
+  }
+  const health::NodeReport state = report();
+  has_begun_ = has_begun_ || node_.is_ready() || !state.services.front().leader.is_none();
+  if (!has_begun_ || node_.is_stopping()) {
+    return;
+  }
+  for (const health::ConditionEvent& event : conditions_.observe(now, state)) {
+    announce(event);
+  }
+  reading.commit = state.services.front().commit;
+  for (const peer::LinkStatus& link : node_.host().links()) {
+    if (link.up) {
+      reading.round_trips.push_back({link.node, link.round_trip});
+    }
+  }
+  node_.history().observe(std::move(reading));
+}
+
+void HealthMonitor::announce(const health::ConditionEvent& event) {
+  const health::Finding& finding = event.finding;
+  const Duration lasted = around_.clock.now() - event.since;
+  if (event.is_over) {
+    around_.notify({Severity::info, finding.over, {{"after", span_text(lasted)}}});
+    node_.history().add(history::EventKind::recovery, finding.over);
+    return;
+  }
+  const std::string since = utc_text(around_.clock.wall().unix_ms - lasted / std::chrono::milliseconds(1));
+  around_.notify(
+      {Severity::warning, finding.headline, {{"since", since}, {"means", finding.means}, {"do", finding.advice}}});
+  node_.history().add(history::EventKind::condition, finding.headline);
+}
+
+health::NodeReport HealthMonitor::report() {
+  health::NodeReport report{.self = around_.self,
+                            .name = node_.options().published.name,
+                            .cluster = node_.identity().cluster,
+                            .process = node_.options().host.mesh.instance.start,
+                            .disk = owner_.disk_space()};
+  for (const auto& service : node_.services()) {
+    if (const std::vector<GroupId> groups = node_.groups_of(*service); !groups.empty()) {
+      report.services.push_back(describe(*service, groups));
+    }
+  }
+  for (const GroupId group : node_.host().absent_groups()) {
+    health::ServiceReport& absent = report.services.emplace_back(owner_.describe_absent(group));
+    absent.first_group = group;
+    absent.is_hosted = false;
+  }
+  add_peers(report);
+  if (report.services.front().is_in_repair) {
+    report.not_ready = "its log was damaged; it waits for repair by the other members";
+  } else if (node_.is_stopping()) {
+    report.not_ready = "it is stopping";
+  } else if (!node_.is_ready()) {
+    const bool waits_for_votes = node_.roster().is_joining() && !report.services.front().leader.is_none();
+    report.not_ready =
+        waits_for_votes ? "it is new, and waits for its votes" : "it has started and waits for a majority";
+  }
+  trends_.complete(around_.clock.now(), report);
+  return report;
+}
+
+health::ServiceReport HealthMonitor::describe(const Service& service, const std::vector<GroupId>& groups) const {
+  health::ServiceReport report = service.health();
+  report.name = service.name();
+  report.first_group = groups.front();
+  GroupId shown = groups.front();
+  consensus::CoreStatus status = node_.host().status(shown);
+  for (const GroupId group : groups) {
+    consensus::CoreStatus its = node_.host().status(group);
+    report.is_in_repair = report.is_in_repair || its.loss.kind != consensus::Loss::Kind::none;
+    if (its.leader.is_none() && !status.leader.is_none()) {
+      shown = group;
+      status = std::move(its);
+    }
+  }
+  report.leader = status.leader;
+  report.term = status.term;
+  report.commit = status.commit;
+  report.membership = std::move(status.membership);
+  if (report.needs_leader) {
+    for (const consensus::MemberProgress& member : node_.host().replica(shown).progress()) {
+      report.progress.push_back({.node = member.node, .match = member.match});
+    }
+  }
+  return report;
+}
+
+void HealthMonitor::add_peers(health::NodeReport& report) const {
+  const service::PublishedMembers published = node_.roster().published();
+  const std::vector<consensus::MemberUrls> urls = node_.host().member_urls();
+  for (const peer::LinkStatus& link : node_.host().links()) {
+    const auto is_member = [&link](const auto& service) { return service.membership.contains(link.node); };
+    // A link exists a little longer than its membership. A node that joins knows no membership yet.
+    if (std::ranges::none_of(report.services, is_member) && !report.services.front().membership.voters.empty()) {
+      continue;
+    }
+    const auto place = std::ranges::find(urls, link.node, &consensus::MemberUrls::node);
+    report.peers.push_back({.node = link.node,
+                            .name = node_.name_of(link.node),
+                            .urls = place == urls.end() ? "" : place->urls,
+                            .has_started = published.empty() || published.contains(link.node) || link.losses > 0,
+                            .is_linked = link.up,
+                            .link_error = link.last_error,
+                            .clock_offset = link.clock_offset});
+  }
+}
+
+std::vector<std::string> HealthMonitor::warnings() const {
+  std::vector<std::string> lines;
+  const std::string first = node_.services().front()->name();
+  for (const health::Finding& finding : conditions_.present()) {
+    const bool is_absence = finding.kind == "member_silent" || finding.kind == "never_started";
+    if (!is_absence && !(finding.service == first && finding.member.is_none())) {
+      lines.push_back(finding.headline);
+    }
+  }
+  return lines;
+}
+
+}  // namespace quorate::node

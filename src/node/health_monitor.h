@@ -1,0 +1,48 @@
+#pragma once
+// Makes the node's report about its health (health/README.md). Once a second it tells the operator of the conditions
+// that began or ended. The node's history gets them too, with measurements.
+//
+// Owned by the node, on the loop, while it runs.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "node/health/conditions.h"
+#include "node/health/trends.h"
+#include "node/service.h"
+#include "node/surroundings.h"
+
+namespace quorate::node {
+
+class Node;
+class NodeEvents;
+
+class HealthMonitor {
+ public:
+  HealthMonitor(Node& node, NodeEvents& owner);
+  ~HealthMonitor() { around_.loop.cancel(timer_); }
+  HealthMonitor(const HealthMonitor&) = delete;
+  HealthMonitor& operator=(const HealthMonitor&) = delete;
+
+  /// A service that has no group at the moment is left out.
+  [[nodiscard]] health::NodeReport report();
+  /// One line for each announced condition that continues, except those that the list of members and alarms shows.
+  [[nodiscard]] std::vector<std::string> warnings() const;
+
+ private:
+  void look(std::uint64_t);
+  [[nodiscard]] health::ServiceReport describe(const Service& service, const std::vector<GroupId>& groups) const;
+  void add_peers(health::NodeReport& report) const;
+  void announce(const health::ConditionEvent& event);
+
+  Node& node_;
+  NodeEvents& owner_;
+  const Surroundings& around_;
+  health::Trends trends_;
+  health::Conditions conditions_;
+  bool has_begun_ = false;  ///< until the first majority, the publisher says "waiting for a majority" instead
+  env::TimerId timer_;
+};
+
+}  // namespace quorate::node

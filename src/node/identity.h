@@ -1,0 +1,77 @@
+#pragma once
+// The identity of a node: its cluster, its own id, and the members that it knew at its first start.
+//
+// The ids of a new cluster follow from peer URLs and token, as in etcd. So all founders compute the same ids without a
+// message. The cluster's id also depends on the votes and weights. Founders that disagree about them refuse each other.
+// Values and pure functions.
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "consensus/contract/entry.h"
+#include "consensus/quorum/phase_sizes.h"
+#include "consensus/quorum/weights.h"
+#include "group/host/member_url_book.h"
+
+namespace quorate::node {
+
+struct MemberIdentity {
+  NodeId id;
+  std::string name;  ///< as this node's configuration has it; empty: it has no such member
+  std::vector<std::string> peer_urls;
+  bool votes = true;  ///< True if it was a voter at the founding. Unknown if this node joined later
+};
+
+struct ClusterIdentity {
+  ClusterId cluster;
+  NodeId self;
+  /// Sorted by id. For a node that has joined: the members at the time when it asked.
+  std::vector<MemberIdentity> members;
+  quorum::PhaseSizes quorum_sizes{};  ///< they never change
+  /// Of the first voters, for the groups that use weights. Empty: majorities decide in all groups.
+  std::vector<quorum::VoterWeight> weights{};
+  bool founded = true;  ///< true: the cluster was created with exactly these members; false: this node joined it later
+
+  /// Null if `members` has none.
+  [[nodiscard]] const MemberIdentity* find(NodeId id) const;
+  /// The members with which each group begins. Empty for a node that has joined: it learns them from the log.
+  [[nodiscard]] consensus::Membership first_membership() const;
+  [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const;
+};
+
+/// A member of a new cluster, as the operator lists it.
+struct Founder {
+  std::string name;
+  std::vector<std::string> peer_urls;
+  bool votes = true;
+  std::uint64_t weight_group = 0;
+  std::uint32_t weight = 0;  ///< 0: none
+};
+
+/// Makes an id from bytes. All members must use the same function.
+using IdHash = std::uint64_t (*)(ByteView bytes);
+
+/// The identity of the founder `own_name`, with majorities as quorums. No two founders may have a peer URL in common.
+[[nodiscard]] ClusterIdentity founded_identity(std::span<const Founder> founders, std::string_view own_name,
+                                               std::string_view token, IdHash hash);
+
+/// The name that this node's configuration has for the member at these URLs; empty if it has none.
+using NameAt = std::function<std::string(const std::vector<std::string>& peer_urls)>;
+
+/// The identity that follows from the answer of a running cluster. `self` is none if that cluster lacks `own_name`.
+[[nodiscard]] ClusterIdentity joined_identity(const group::MembersAnswer& answer, std::string_view own_name,
+                                              const NameAt& name_at);
+
+/// Decides at the end of a first start (first_start.h). `as_founder`: the identity that the operator's list gives.
+/// `told`: that of a cluster with data, if one has answered. `before`: that of an earlier start that got no data.
+[[nodiscard]] ClusterIdentity choose_identity(const ClusterIdentity& as_founder,
+                                              const std::optional<ClusterIdentity>& told,
+                                              const std::optional<ClusterIdentity>& before);
+
+}  // namespace quorate::node

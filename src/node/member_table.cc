@@ -1,0 +1,151 @@
+#include "node/member_table.h"
+
+#include <algorithm>
+#include <limits>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "codec/field_writer.h"
+#include "codec/proto_fields.h"
+
+namespace quorate::node {
+namespace {
+
+// The fields of a command, and of the saved table
+constexpr std::uint32_t kFoundersField = 1;
+constexpr std::uint32_t kMembershipField = 2;
+constexpr std::uint32_t kPublicationField = 3;
+constexpr std::uint32_t kClusterVersionField = 4;
+
+/// One member, in a membership or a publication.
+struct MemberEntry {
+  NodeId node;
+  std::string urls{};  ///< empty: unchanged
+  service::PublishedMember published{};
+  Version version = 0;
+
+  [[nodiscard]] std::string encode() const {
+    codec::FieldWriter out;
+    out.number(1, node.value()).bytes(2, urls).bytes(3, published.name).number(5, version);
+    for (const std::string& url : published.client_urls) {
+      out.bytes(4, url);
+    }
+    return out.take();
+  }
+
+  [[nodiscard]] static MemberEntry decode(ByteView message) {
+    MemberEntry entry;
+    for (codec::FieldReader in(message); in.next();) {
+      if (in.is_varint(1)) {
+        entry.node = NodeId(in.value());
+      } else if (in.is_bytes(2)) {
+        entry.urls = in.bytes();
+      } else if (in.is_bytes(3)) {
+        entry.published.name = in.bytes();
+      } else if (in.is_bytes(4)) {
+        entry.published.client_urls.emplace_back(in.bytes());
+      } else if (in.is_varint(5)) {
+        entry.version = static_cast<Version>(in.value());
+      }
+    }
+    return entry;
+  }
+};
+
+}  // namespace
+
+Buffer MemberTable::publication(NodeId node, Version version, const service::PublishedMember& member,
+                                std::span<const consensus::MemberUrls> founders) {
+  codec::FieldWriter out;
+  for (const consensus::MemberUrls& founder : founders) {
+    out.bytes(kFoundersField, MemberEntry{founder.node, founder.urls}.encode());
+  }
+  return Buffer::adopt(out.bytes(kPublicationField, MemberEntry{node, "", member, version}.encode()).take());
+}
+
+Buffer MemberTable::command_of(std::span<const NodeId> members, std::span<const state::MemberWithUrls> urls) {
+  codec::FieldWriter out;
+  for (const NodeId node : members) {
+    const auto own = std::ranges::find(urls, node, &state::MemberWithUrls::node);
+    out.bytes(kMembershipField, MemberEntry{node, own == urls.end() ? "" : std::string(own->text)}.encode());
+  }
+  return Buffer::adopt(out.take());
+}
+
+bool MemberTable::is_member(NodeId node) const {
+  const auto found = urls_.find(node);
+  return found != urls_.end() && !found->second.view().starts_with(' ');
+}
+
+/// The log has no entry for the founding. So the first publication brings the founders, and only a member that has
+/// published can change the membership.
+Buffer MemberTable::execute(ByteView command) {
+  const bool is_first = urls_.empty();
+  std::set<NodeId> members;
+  for (codec::FieldReader in(command); in.next();) {
+    if (in.is_bytes(kMembershipField) || (in.is_bytes(kFoundersField) && is_first)) {
+      MemberEntry entry = MemberEntry::decode(in.bytes());
+      members.insert(entry.node);
+      if (!entry.urls.empty()) {
+        urls_[entry.node] = Buffer::adopt(std::move(entry.urls));
+      }
+    } else if (in.is_bytes(kPublicationField)) {
+      if (MemberEntry entry = MemberEntry::decode(in.bytes()); is_member(entry.node)) {
+        published_[entry.node] = std::move(entry.published);
+        versions_[entry.node] = entry.version;
+      }
+    }
+  }
+  if (!members.empty()) {
+    remove_all_but(members);
+  }
+  raise_version();
+  return {};
+}
+
+void MemberTable::remove_all_but(const std::set<NodeId>& members) {
+  for (auto& [node, text] : urls_) {
+    if (is_member(node) && !members.contains(node)) {
+      text = Buffer::adopt(" " + std::string(text.view().substr(0, text.view().find(' '))));
+      published_.erase(node);
+      versions_.erase(node);
+    }
+  }
+}
+
+void MemberTable::raise_version() {
+  Version lowest = versions_.empty() ? 0 : std::numeric_limits<Version>::max();
+  for (const auto& [node, text] : urls_) {
+    if (is_member(node)) {
+      lowest = std::min(lowest, versions_.contains(node) ? versions_.at(node) : 0);
+    }
+  }
+  version_ = std::max(version_, lowest);
+}
+
+Buffer MemberTable::save() const {
+  codec::FieldWriter out;
+  for (const auto& [node, text] : urls_) {
+    out.bytes(kMembershipField, MemberEntry{node, std::string(text.view())}.encode());
+  }
+  for (const auto& [node, member] : published_) {
+    out.bytes(kPublicationField, MemberEntry{node, "", member, versions_.at(node)}.encode());
+  }
+  return Buffer::adopt(out.number(kClusterVersionField, version_).take());
+}
+
+/// The saved table is a command that makes it from an empty one, with the version after it.
+bool MemberTable::load(ByteView saved) {
+  *this = {};
+  execute(saved);
+  codec::FieldReader in(saved);
+  while (in.next()) {
+    if (in.is_varint(kClusterVersionField)) {
+      version_ = static_cast<Version>(in.value());
+    }
+  }
+  return in.ok();
+}
+
+}  // namespace quorate::node

@@ -1,0 +1,46 @@
+#pragma once
+// The replicated state of a MemberGroup: the members' URLs, what each has published, and the cluster's version.
+//
+// Invariants:
+//   1. A removed member keeps its entry in urls(), so its id is never used again.
+//   2. The version is the greatest that all members had published at one time. It never falls.
+// A value for state::ValueMachine. docs/internals/formats/member_table.md has the bytes.
+
+#include <map>
+#include <set>
+#include <span>
+
+#include "base/version.h"
+#include "group/machine/state_machine.h"
+#include "service/cluster_members.h"
+
+namespace quorate::node {
+
+class MemberTable {
+ public:
+  /// The command with which `node` publishes itself. `founders`: empty if it has joined later.
+  [[nodiscard]] static Buffer publication(NodeId node, Version version, const service::PublishedMember& member,
+                                          std::span<const consensus::MemberUrls> founders);
+  /// The command for a change of the membership; see state::StateMachine::configure().
+  [[nodiscard]] static Buffer command_of(std::span<const NodeId> members, std::span<const state::MemberWithUrls> urls);
+
+  Buffer execute(ByteView command);
+  [[nodiscard]] Buffer save() const;
+  [[nodiscard]] bool load(ByteView saved);
+
+  [[nodiscard]] const service::StoredUrls& urls() const { return urls_; }
+  [[nodiscard]] const service::PublishedMembers& published() const { return published_; }
+  [[nodiscard]] Version version() const { return version_; }
+
+ private:
+  void remove_all_but(const std::set<NodeId>& members);
+  void raise_version();
+  [[nodiscard]] bool is_member(NodeId node) const;
+
+  service::StoredUrls urls_;  ///< empty until the first command
+  service::PublishedMembers published_;
+  std::map<NodeId, Version> versions_;  ///< of `published_`
+  Version version_ = 0;
+};
+
+}  // namespace quorate::node

@@ -1,0 +1,310 @@
+#include "node/node.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/assert.h"
+#include "base/text.h"
+#include "node/damage_report.h"
+#include "node/member_group.h"
+
+namespace quorate::node {
+namespace {
+
+NodeOptions completed(NodeOptions options) {
+  const ClusterIdentity& identity = options.identity;
+  peer::MeshConfig& mesh = options.host.mesh;
+  mesh.cluster = identity.cluster;
+  mesh.self = options.core.self = identity.self;
+  mesh.consensus = options.cores.protocol;
+  mesh.quorum_sizes = options.core.quorum_sizes = options.service.quorum_sizes = identity.quorum_sizes;
+  options.host.member_urls = identity.member_urls();
+  options.core.initial_membership = identity.first_membership();
+  return options;
+}
+
+}  // namespace
+
+health::ServiceReport NodeEvents::describe_absent(GroupId group) const {
+  return {.name = "the service of group " + std::to_string(group.value()),
+          .start_with = "a program that has this service"};
+}
+
+Node::Node(NodeOptions options, const group::Environment& environment, NodeEvents& events)
+    : options_(completed(std::move(options))),
+      environment_(environment),
+      events_(events),
+      around_{options_.identity.self, options_.core.election_timeout, environment.clock, environment.loop,
+              [&events](const Notice& notice) { events.on_notice(notice); }},
+      history_(environment.clock),
+      roster_(around_) {
+  options_.service.node_groups = &roster_;
+}
+
+Node::~Node() {
+  health_.reset();
+  publisher_.reset();
+  admission_.reset();
+  lookup_.reset();
+  for (const auto& service : services_) {
+    service->close();
+  }
+  roster_.close();
+  host_.reset();
+  while (!services_.empty()) {
+    services_.pop_back();  // later ones use the first one
+  }
+}
+
+// ---- start ----------------------------------------------------------------------------------------------
+
+Status Node::open(std::vector<std::unique_ptr<Service>> services) {
+  services_ = std::move(services);
+  Result<std::unique_ptr<group::Host>> host = group::Host::open(options_.host, environment_, *this);
+  QUORATE_TRY(host);
+  host_ = std::move(*host);
+  if (options_.cores.keeps_log()) {
+    const bool needs_own_group = services_.empty() || !services_.front()->keeps_members();
+    QUORATE_TRY(check_keeper_of_members(needs_own_group));
+    if (needs_own_group) {
+      services_.insert(services_.begin(), std::make_unique<MemberGroup>(*this));
+    }
+  }
+  for (const auto& service : services_) {
+    QUORATE_TRY(service->open());
+  }
+  report_recovery();
+  if (deciding_group_.is_none()) {
+    return {};
+  }
+  const std::optional<AdmissionConfig>& listed = options_.admission;
+  lookup_ = std::make_unique<MemberLookup>(around_, identity().cluster, roster_.members(), *host_,
+                                           environment_.transport, listed ? listed->read_list : nullptr);
+  if (listed) {
+    admission_ = std::make_unique<Admission>(around_, *listed, roster_, *host_, environment_.transport);
+  }
+  if (learn_members()) {
+    return {};
+  }
+  if (!listed) {
+    return std::unexpected(removal_error());
+  }
+  on_removed("its data say so");  // a listed server may be added again
+  return {};
+}
+
+/// A second deciding group would begin with the founders, and so bring back former members.
+Status Node::check_keeper_of_members(bool is_own_group) const {
+  const std::vector<GroupId> stored = host_->absent_groups();
+  const GroupId other = is_own_group ? kFirstGroup : MemberGroup::kGroup;
+  if (!std::ranges::binary_search(stored, other)) {
+    return {};
+  }
+  return fail(ErrorCode::foreign, "group " + std::to_string(other.value()) +
+                                      " decides about the members of this cluster, and this program does not run it; "
+                                      "use the program that made these data");
+}
+
+void Node::report_recovery() const {
+  report_damage(host_->recovery(), around_.notify);
+  for (const auto& [id, group] : groups_) {
+    report_loss(id, host_->status(id), around_.notify);
+  }
+}
+
+Status Node::start() {
+  QUORATE_TRY(host_->start());
+  health_ = std::make_unique<HealthMonitor>(*this, events_);
+  waits_for_ = services_.size() + 1;
+  roster_.start([this] { on_part_ready(); });
+  if (deciding_group_.is_none()) {
+    start_services();
+  } else {
+    publisher_ = std::make_unique<Publisher>(*this, deciding_group_, [this] { start_services(); });
+  }
+  return {};
+}
+
+void Node::start_services() {
+  for (const auto& service : services_) {
+    service->start([this] { on_part_ready(); });
+  }
+}
+
+void Node::on_part_ready() {
+  --waits_for_;
+  if (is_ready()) {
+    events_.on_ready();
+  }
+}
+
+// ---- groups ---------------------------------------------------------------------------------------------
+
+group::GroupConfig Node::config_of(const GroupSpec& group) const {
+  group::GroupConfig config{group.id, group.cores.value_or(options_.cores), options_.core};
+  if (!config.factory.takes_quorum_sizes) {
+    config.core.quorum_sizes = {};  // they belong to the cluster's protocol, and this group runs another one
+  }
+  if (group.has_weights) {
+    config.core.initial_membership.weights = identity().weights;
+  }
+  return config;
+}
+
+service::ServicePlace Node::place_of(const GroupSpec& group) {
+  service::ServiceConfig config = options_.service;
+  config.follows_members = true;
+  config.quorum_sizes = config_of(group).core.quorum_sizes;
+  return {.config = config,
+          .group = group.id,
+          .self = around_.self,
+          .incarnation = options_.host.mesh.instance.incarnation,
+          .clock = environment_.clock,
+          .loop = environment_.loop,
+          .records = environment_.records,
+          .traces = environment_.traces};
+}
+
+Status Node::start_group(const Service& owner, const GroupSpec& group, state::StateMachine& machine,
+                         group::GroupEvents& events) {
+  GroupObserver::Subject subject{.group = group.id, .is_quiet = group.is_quiet};
+  if (group.members != nullptr) {
+    QUORATE_ASSERT(deciding_group_.is_none() && owner.keeps_members(), "one group decides about members", group.id);
+    deciding_group_ = group.id;
+    roster_.set_members(*group.members);
+    subject.history = &history_;
+    subject.on_members_restored = [this] { on_members_restored(); };
+  }
+  auto observer = std::make_unique<GroupObserver>(*this, std::move(subject), machine, events);
+  QUORATE_TRY(host_->add_group(config_of(group), machine, *observer));
+  groups_[group.id] = {.owner = &owner, .observer = std::move(observer)};
+  return {};
+}
+
+Status Node::start_following_group(const Service& owner, const GroupSpec& group, service::ReplicatedService& service) {
+  QUORATE_TRY(start_group(owner, group, service.machine(), service.events()));
+  service.attach(host_->replica(group.id));
+  roster_.add({group.id, owner.name(), service, host_->replica(group.id), config_of(group).core.quorum_sizes});
+  return {};
+}
+
+Status Node::start_cells(const Service& owner, GroupId group, state::CellMachine& machine, group::CellEvents& events) {
+  QUORATE_TRY(host_->add_cells(config_of({.id = group}), machine, events));
+  groups_[group] = {.owner = &owner};
+  return {};
+}
+
+Status Node::remove_group(GroupId group, Callback<> removed) {
+  if (group == deciding_group_) {
+    return fail(ErrorCode::invalid, "group " + std::to_string(group.value()) + " decides about the cluster's members");
+  }
+  roster_.remove(group);
+  QUORATE_TRY(host_->remove_group(group, Callback<>::to<&Node::on_group_removed>(this, group.value())));
+  groups_[group].removed = removed;
+  groups_[group].is_being_removed = true;
+  return {};
+}
+
+void Node::on_group_removed(std::uint64_t group) {
+  if (const Callback<> removed = groups_.extract(GroupId(group)).mapped().removed) {
+    removed();
+  }
+}
+
+std::vector<GroupId> Node::groups_of(const Service& service) const {
+  std::vector<GroupId> ids;
+  for (const auto& [id, group] : groups_) {
+    if (group.owner == &service && !group.is_being_removed) {
+      ids.push_back(id);
+    }
+  }
+  return ids;
+}
+
+bool Node::any_group(const std::function<bool(const consensus::CoreStatus&)>& is_so) const {
+  return std::ranges::any_of(
+      groups_, [&](const auto& group) { return !group.second.is_being_removed && is_so(host_->status(group.first)); });
+}
+
+// ---- members --------------------------------------------------------------------------------------------
+
+/// Another group may need the vote of a removed member until the new members have caught up. A removal that is not
+/// committed there may be in this member's log alone. The host reports the removal when the last group has it.
+bool Node::learn_members() {
+  const auto counts_self = [this](const consensus::CoreStatus& status) {
+    return status.membership.contains(around_.self) || status.is_changing_members;
+  };
+  return service::tell_members(roster_.members().stored_urls(), around_.self, *host_) || any_group(counts_self);
+}
+
+void Node::on_members_restored() {
+  if (health_ != nullptr && !learn_members()) {  // before start(), open() does it with all groups
+    on_removed(removal_error().text);
+  }
+}
+
+Error Node::removal_error() const {
+  return {ErrorCode::foreign, "the member has been permanently removed from the cluster: member " +
+                                  hex(around_.self.value()) + " was removed from cluster " +
+                                  hex(identity().cluster.value()) + " and cannot come back under this id" +
+                                  (options_.advice_after_removal.empty() ? "" : "; " + options_.advice_after_removal)};
+}
+
+void Node::on_removed(std::string_view why) {
+  if (!std::exchange(is_removed_, true)) {
+    events_.on_removed(why);
+  }
+}
+
+void Node::on_peer_rejected(NodeId peer, std::string_view why) {
+  around_.notify({Severity::warning, "peer rejected", {{"member", name_of(peer)}, {"why", std::string(why)}}});
+  if (admission_ != nullptr) {
+    admission_->on_peer_rejected();
+  }
+}
+
+group::JoinAnswer Node::on_join_asked(std::string_view question) {
+  if (is_stopping_ && options_.admission) {
+    return {.standing = group::Standing::awaited};  // another server will answer
+  }
+  return admission_ == nullptr ? group::JoinAnswer() : admission_->consider(question);
+}
+
+std::string Node::name_of(NodeId member) const {
+  if (!deciding_group_.is_none()) {
+    if (std::string name = roster_.members().published_name(member).value_or(""); !name.empty()) {
+      return name;
+    }
+  }
+  const MemberIdentity* const first = identity().find(member);
+  return first == nullptr || first->name.empty() ? hex(member.value()) : first->name;
+}
+
+// ---- stop -----------------------------------------------------------------------------------------------
+
+void Node::begin_to_stop() {
+  is_stopping_ = true;
+  admission_.reset();
+  lookup_.reset();
+  for (const auto& [id, group] : groups_) {
+    if (!group.is_being_removed && host_->status(id).role == consensus::Role::leader) {
+      host_->replica(id).transfer_leadership(NodeId());
+    }
+  }
+}
+
+bool Node::is_answering() const { return std::ranges::any_of(services_, &Service::is_answering); }
+
+bool Node::leads_others() const {
+  return any_group([](const consensus::CoreStatus& status) {
+    return status.role == consensus::Role::leader && status.membership.voters.size() > 1;
+  });
+}
+
+void Node::shut_down() {
+  for (const auto& service : services_) {
+    service->shut_down();
+  }
+}
+
+}  // namespace quorate::node

@@ -1,0 +1,194 @@
+#pragma once
+// One member of a cluster: it hosts the groups of its services, and keeps their members in step. It knows no product.
+//
+//   Node node(options, environment, events);
+//   QUORATE_TRY(node.open(services));   recovers the log and the groups
+//   QUORATE_TRY(node.start());          connects to the peers; then run the loop
+//
+// Invariants:
+//   1. With a log, one group decides about the cluster's members and version. It is that of the first service, or else
+//      a group of the node's own (member_group.h).
+//   2. The node is ready when the cluster has committed its start, it has all its votes, and each service is ready.
+//   3. A removed member stays while one of its groups still counts it.
+// Pure: the server and the simulator run the same object. Owned by them, on the loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "group/host/host.h"
+#include "node/admission.h"
+#include "node/group_observer.h"
+#include "node/health_monitor.h"
+#include "node/history/node_history.h"
+#include "node/identity.h"
+#include "node/member_lookup.h"
+#include "node/publisher.h"
+#include "node/roster.h"
+#include "node/service.h"
+#include "service/replicated_service.h"
+
+namespace quorate::node {
+
+struct NodeOptions {
+  ClusterIdentity identity;
+  service::PublishedMember published;  ///< this member's name and the URLs for its clients
+  consensus::CoreFactory cores;        ///< the cluster's protocol
+  /// The node fills in what follows from `identity`, in this and the next two.
+  group::HostConfig host;
+  consensus::CoreConfig core;
+  service::ServiceConfig service;
+  std::size_t cache_bytes = 96U << 20;  ///< for the cached records of all state machines together
+  /// Set if the servers of an operator's list add each other. Otherwise only operators add members.
+  std::optional<AdmissionConfig> admission{};
+  std::string advice_after_removal{};  ///< ends the error of a removed member that is started again
+};
+
+/// The owner of a node. Called on the loop.
+class NodeEvents {
+ public:
+  virtual ~NodeEvents() = default;
+
+  virtual void on_notice(const Notice& notice) = 0;
+  virtual void on_ready() {}
+  /// The node must not go on. It is still running: destroy it later.
+  virtual void on_failed(const Error& why) = 0;
+  /// This node is no longer a member. Called once.
+  virtual void on_removed(std::string_view why) = 0;
+  virtual void on_link_news(NodeId /*peer*/, peer::LinkNews /*news*/) {}
+
+  [[nodiscard]] virtual health::DiskReport disk_space() const { return {}; }
+  /// The syncs of the log. Called once a second; the node adds the other measurements.
+  [[nodiscard]] virtual history::Reading read_syncs() { return {}; }
+  /// The name of the service that has data in `group` but does not run, and how to start it.
+  [[nodiscard]] virtual health::ServiceReport describe_absent(GroupId group) const;
+};
+
+struct GroupSpec {
+  GroupId id;
+  std::optional<consensus::CoreFactory> cores{};  ///< none: the cluster's protocol
+  bool has_weights = false;                       ///< its first voters have ClusterIdentity::weights
+  bool is_quiet = true;                           ///< no notices of roles and members: many groups would flood the log
+  /// Only for the group that decides about the cluster's members. It outlives the group.
+  service::ClusterMembers* members = nullptr;
+};
+
+class Node final : private group::HostEvents {
+ public:
+  /// The objects of `environment` and `events` outlive the node.
+  Node(NodeOptions options, const group::Environment& environment, NodeEvents& events);
+  ~Node() override;
+  Node(const Node&) = delete;
+  Node& operator=(const Node&) = delete;
+
+  /// Blocking. ErrorCode::foreign: the data are those of a removed member, or of other services.
+  [[nodiscard]] Status open(std::vector<std::unique_ptr<Service>> services);
+  /// Listens for peers, and starts the groups and the services.
+  [[nodiscard]] Status start();
+  /// The first step of an orderly stop: other members get the leadership of this one's groups.
+  void begin_to_stop();
+  /// True while a service has not answered all requests.
+  [[nodiscard]] bool is_answering() const;
+  /// True while this node leads a group that another member could lead.
+  [[nodiscard]] bool leads_others() const;
+  /// The second step: the services answer their remaining requests with `stopped`.
+  void shut_down();
+
+  // ---- for services, in Service::open() or at any later time. Errors and lifetimes: see group::Host::add_group().
+
+  /// What a service for start_following_group() is made from.
+  [[nodiscard]] service::ServicePlace place_of(const GroupSpec& group);
+  /// Starts a group that follows the cluster's members, and attaches `service` to its replica. The group begins with
+  /// the cluster's founders. So it gets a leader only if a majority of them start it too.
+  [[nodiscard]] Status start_following_group(const Service& owner, const GroupSpec& group,
+                                             service::ReplicatedService& service);
+  /// Starts a group that changes its members itself, or never.
+  [[nodiscard]] Status start_group(const Service& owner, const GroupSpec& group, state::StateMachine& machine,
+                                   group::GroupEvents& events);
+  /// The same for a protocol without a log.
+  [[nodiscard]] Status start_cells(const Service& owner, GroupId group, state::CellMachine& machine,
+                                   group::CellEvents& events);
+  /// Stops this node's replica and deletes its data; see group::Host::remove_group(). ErrorCode::invalid: the group
+  /// decides about the members.
+  [[nodiscard]] Status remove_group(GroupId group, Callback<> removed);
+  /// A service has found that this node must not go on.
+  void stop_with(const Error& why) { events_.on_failed(why); }
+
+  // ---- for services and observers
+
+  [[nodiscard]] const NodeOptions& options() const { return options_; }
+  [[nodiscard]] const ClusterIdentity& identity() const { return options_.identity; }
+  [[nodiscard]] const group::Environment& environment() const { return environment_; }
+  [[nodiscard]] const Surroundings& surroundings() const { return around_; }
+  [[nodiscard]] group::Host& host() const { return *host_; }
+  [[nodiscard]] const Roster& roster() const { return roster_; }
+  [[nodiscard]] history::NodeHistory& history() { return history_; }
+  [[nodiscard]] const std::vector<std::unique_ptr<Service>>& services() const { return services_; }
+  /// Ascending.
+  [[nodiscard]] std::vector<GroupId> groups_of(const Service& service) const;
+  /// Only of a group with a log.
+  [[nodiscard]] const GroupObserver& observer_of(GroupId group) const { return *groups_.at(group).observer; }
+  /// The name that the member has published. Otherwise that in the identity, otherwise its id.
+  [[nodiscard]] std::string name_of(NodeId member) const;
+
+  [[nodiscard]] bool is_ready() const { return waits_for_ == 0 && !is_stopping_; }
+  [[nodiscard]] bool is_stopping() const { return is_stopping_ || is_removed_; }
+  /// After start().
+  [[nodiscard]] HealthMonitor& health() const { return *health_; }
+  /// True if damaged records are the reason why open() or the node has failed.
+  [[nodiscard]] bool found_damaged_records() const { return host_ != nullptr && host_->found_damaged_records(); }
+
+ private:
+  struct Group {
+    const Service* owner = nullptr;
+    std::unique_ptr<GroupObserver> observer{};  ///< null: it has no log
+    Callback<> removed{};
+    bool is_being_removed = false;
+  };
+
+  // group::HostEvents
+  void on_stopped(const Error& why) override { events_.on_failed(why); }
+  void on_peer_rejected(NodeId peer, std::string_view why) override;
+  void on_link_news(NodeId peer, peer::LinkNews news) override { events_.on_link_news(peer, news); }
+  void on_removed(std::string_view why) override;
+  group::JoinAnswer on_join_asked(std::string_view question) override;
+
+  [[nodiscard]] group::GroupConfig config_of(const GroupSpec& group) const;
+  [[nodiscard]] Status check_keeper_of_members(bool is_own_group) const;
+  /// Gives the host the members that the deciding group has stored. False if this one has left all groups.
+  [[nodiscard]] bool learn_members();
+  void on_members_restored();
+  [[nodiscard]] Error removal_error() const;
+  /// True if `is_so` holds for the status of a running group.
+  [[nodiscard]] bool any_group(const std::function<bool(const consensus::CoreStatus&)>& is_so) const;
+  void report_recovery() const;
+  void start_services();
+  void on_part_ready();
+  void on_group_removed(std::uint64_t group);
+
+  NodeOptions options_;
+  const group::Environment environment_;
+  NodeEvents& events_;
+  const Surroundings around_;
+  history::NodeHistory history_;
+  Roster roster_;
+  std::vector<std::unique_ptr<Service>> services_;
+  std::map<GroupId, Group> groups_;
+  GroupId deciding_group_;  ///< none: the members are fixed
+  std::unique_ptr<group::Host> host_;
+  std::unique_ptr<Admission> admission_;  ///< null: only operators add members
+  std::unique_ptr<MemberLookup> lookup_;  ///< null if the members are fixed, like the next
+  std::unique_ptr<Publisher> publisher_;
+  std::unique_ptr<HealthMonitor> health_;
+  std::size_t waits_for_ = 1;  ///< the roster and the services that are not ready
+  bool is_stopping_ = false;
+  bool is_removed_ = false;
+};
+
+}  // namespace quorate::node

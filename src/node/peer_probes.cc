@@ -1,0 +1,45 @@
+#include "node/peer_probes.h"
+
+namespace quorate::node {
+
+class PeerProbes::Probe : public env::StreamEvents {
+ public:
+  void begin(env::Transport& transport, std::string_view address) { stream_ = transport.connect(address, *this); }
+  [[nodiscard]] std::string_view found() const { return found_; }
+
+  void on_opened() override {
+    found_ = "accepts connections, but has not connected yet";
+    opened_ = true;
+  }
+  void on_bytes(Buffer) override {}
+  void on_drained() override {}
+  void on_closed(env::CloseReason reason, std::string_view detail) override {
+    if (!opened_) {  // after it was open, its end means nothing: the peer closed it because no hello came
+      found_ = reason == env::CloseReason::refused ? "refused" : detail;
+    }
+  }
+
+ private:
+  std::unique_ptr<env::Stream> stream_;
+  std::string found_ = "timed out";
+  bool opened_ = false;
+};
+
+PeerProbes::PeerProbes(env::Transport& transport) : transport_(transport) {}
+
+PeerProbes::~PeerProbes() = default;
+
+void PeerProbes::ask(const consensus::MemberUrls& member) {
+  std::unique_ptr<Probe>& probe = probes_[member.node];
+  probe = std::make_unique<Probe>();
+  probe->begin(transport_, group::address_of(member));
+}
+
+std::string_view PeerProbes::found(NodeId node) const {
+  const auto probe = probes_.find(node);
+  return probe == probes_.end() ? "has not connected yet" : probe->second->found();
+}
+
+void PeerProbes::end() { probes_.clear(); }
+
+}  // namespace quorate::node

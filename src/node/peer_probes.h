@@ -1,0 +1,38 @@
+#pragma once
+// Checks whether missing peers answer at their addresses, for an operator who waits during the start.
+//
+// A probe opens a connection and sends nothing. Its result appears only in a notice. At most one probe for each peer is
+// open at a time, until the next ask() or end(). Owned by the publisher, on the loop; the transport must outlive it.
+
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "env/transport.h"
+#include "group/host/member_url_book.h"
+
+namespace quorate::node {
+
+class PeerProbes {
+ public:
+  explicit PeerProbes(env::Transport& transport);
+  ~PeerProbes();
+  PeerProbes(const PeerProbes&) = delete;
+  PeerProbes& operator=(const PeerProbes&) = delete;
+
+  /// Begins to probe `member` and forgets the result of an earlier probe.
+  void ask(const consensus::MemberUrls& member);
+  /// "refused", "does not resolve", "answers, but has not connected yet"; "timed out" if there is no answer yet.
+  [[nodiscard]] std::string_view found(NodeId node) const;
+  /// Ends all probes.
+  void end();
+
+ private:
+  class Probe;
+
+  env::Transport& transport_;
+  std::map<NodeId, std::unique_ptr<Probe>> probes_;
+};
+
+}  // namespace quorate::node

@@ -1,0 +1,96 @@
+#include "node/publisher.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "node/damage_report.h"
+#include "node/health/survey.h"
+#include "node/node.h"
+
+namespace quorate::node {
+namespace {
+
+constexpr Duration kPublishTimeout = std::chrono::seconds(2);
+constexpr Duration kPublishRetryPause = std::chrono::milliseconds(20);
+constexpr Duration kExplainAfter = std::chrono::milliseconds(2500);
+constexpr Duration kProbeTimeout = std::chrono::milliseconds(500);
+
+}  // namespace
+
+Publisher::Publisher(const Node& node, GroupId group, std::function<void()> published)
+    : node_(node),
+      group_(group),
+      around_(node.surroundings()),
+      members_(node.roster().members()),
+      published_(std::move(published)),
+      probes_(node.environment().transport),
+      explain_timer_(
+          around_.loop.arm(around_.clock.now() + kExplainAfter, Callback<>::to<&Publisher::probe_absent_peers>(this))) {
+  publish(0);
+}
+
+Publisher::~Publisher() {
+  around_.loop.cancel(retry_timer_);
+  around_.loop.cancel(explain_timer_);
+}
+
+void Publisher::publish(std::uint64_t) {
+  retry_timer_ = 0;
+  members_.publish(node_.options().published, around_.clock.now() + kPublishTimeout,
+                   service::AnswerTo::to<&Publisher::on_answer>(this));
+}
+
+void Publisher::on_answer(std::uint64_t, const service::Answer& answer) {
+  if (answer.outcome == service::Outcome::ok) {
+    around_.loop.cancel(std::exchange(explain_timer_, 0));
+    probes_.end();
+    published_();
+  } else if (answer.outcome != service::Outcome::stopped) {
+    // Publishing twice changes nothing, so it is tried again after an unknown outcome.
+    retry_timer_ =
+        around_.loop.arm(around_.clock.now() + kPublishRetryPause, Callback<>::to<&Publisher::publish>(this));
+  }
+}
+
+void Publisher::probe_absent_peers(std::uint64_t) {
+  explain_timer_ = around_.loop.arm(around_.clock.now() + kProbeTimeout, Callback<>::to<&Publisher::explain>(this));
+  const std::vector<peer::LinkStatus> links = node_.host().links();
+  for (const consensus::MemberUrls& member : node_.host().member_urls()) {
+    if (const auto link = std::ranges::find(links, member.node, &peer::LinkStatus::node);
+        link != links.end() && !link->up) {
+      probes_.ask(member);
+    }
+  }
+}
+
+void Publisher::explain(std::uint64_t) {
+  explain_timer_ =
+      around_.loop.arm(around_.clock.now() + kExplainAfter, Callback<>::to<&Publisher::probe_absent_peers>(this));
+  around_.notify({Severity::warning, "waiting for a majority", {{"reachable", missing_majority()}}});
+  report_loss(group_, members_.status(), around_.notify);
+}
+
+std::string Publisher::missing_majority() const {
+  const ClusterIdentity& identity = node_.identity();
+  const consensus::Membership membership = members_.status().membership;
+  const std::size_t members = membership.voters.empty() ? identity.members.size() : membership.voters.size();
+  const auto counts = [&](NodeId node) { return membership.voters.empty() || membership.is_voter(node); };
+  std::size_t reachable = counts(identity.self) ? 1 : 0;
+  std::vector<std::string> absent;
+  for (const peer::LinkStatus& link : node_.host().links()) {
+    if (counts(link.node) && link.up) {
+      ++reachable;
+    } else if (counts(link.node)) {
+      const bool says_why = !link.last_error.empty() && !link.last_error.ends_with("not connected yet");
+      absent.push_back(node_.name_of(link.node) + " " +
+                       (says_why ? link.last_error : std::string(probes_.found(link.node))));
+    }
+  }
+  std::ranges::sort(absent);
+  return health::reachable_text(reachable, members, identity.quorum_sizes.larger_of(members)) +
+         (absent.empty() ? "" : ": " + join(absent, ", "));
+}
+
+}  // namespace quorate::node

@@ -1,0 +1,44 @@
+#pragma once
+// Publishes this member's name, client URLs and version at each start. The write must be committed and executed here,
+// which proves that a majority works. Until then notices say what is missing.
+//
+// Owned by the node, on the loop.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "node/peer_probes.h"
+#include "node/surroundings.h"
+#include "service/cluster_members.h"
+
+namespace quorate::node {
+
+class Node;
+
+class Publisher {
+ public:
+  /// Begins at once. `group` decides about the members. `published` is called once.
+  Publisher(const Node& node, GroupId group, std::function<void()> published);
+  ~Publisher();
+  Publisher(const Publisher&) = delete;
+  Publisher& operator=(const Publisher&) = delete;
+
+ private:
+  void publish(std::uint64_t);
+  void on_answer(std::uint64_t, const service::Answer& answer);
+  void probe_absent_peers(std::uint64_t);
+  void explain(std::uint64_t);
+  [[nodiscard]] std::string missing_majority() const;
+
+  const Node& node_;
+  const GroupId group_;
+  const Surroundings& around_;
+  service::ClusterMembers& members_;
+  const std::function<void()> published_;
+  PeerProbes probes_;
+  env::TimerId retry_timer_ = 0;
+  env::TimerId explain_timer_ = 0;
+};
+
+}  // namespace quorate::node

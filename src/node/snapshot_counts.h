@@ -1,0 +1,45 @@
+#pragma once
+// Counts the snapshots that this node exchanged with each peer. Owned by a GroupObserver, on the loop.
+
+#include <cstdint>
+#include <map>
+
+#include "base/histogram.h"
+#include "group/host/host.h"
+
+namespace quorate::node {
+
+/// Nanoseconds, 0.1 s to 51 s.
+inline constexpr auto kSnapshotBounds = doubling_bounds<10>(100'000'000);
+
+class SnapshotCounts {
+ public:
+  struct Row {
+    std::uint64_t successes = 0;
+    std::uint64_t failures = 0;
+    std::uint64_t running = 0;
+    Histogram times{kSnapshotBounds};
+  };
+
+  void count(const group::SnapshotNews& news) {
+    using What = group::SnapshotNews::What;
+    const bool is_sent = news.what == What::sending || news.what == What::sent || news.what == What::not_sent;
+    Row& row = (is_sent ? sent_ : received_)[news.peer];
+    if (news.what == What::sending || news.what == What::receiving) {
+      row.running = 1;
+      return;
+    }
+    const bool succeeded = news.what == What::sent || news.what == What::received;
+    ++(succeeded ? row.successes : row.failures);
+    row.running = 0;
+    row.times.add(news.took);
+  }
+  [[nodiscard]] const std::map<NodeId, Row>& sent() const { return sent_; }
+  [[nodiscard]] const std::map<NodeId, Row>& received() const { return received_; }
+
+ private:
+  std::map<NodeId, Row> sent_;
+  std::map<NodeId, Row> received_;
+};
+
+}  // namespace quorate::node

@@ -1,0 +1,120 @@
+#include "register/hosting/product.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "node/health/survey.h"
+#include "register/api/api.h"
+#include "server/listen/client_port.h"
+#include "server/members/members_port.h"
+#include "server/metrics/node_metrics.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr Duration kMajorityTimeout = std::chrono::seconds(3);
+constexpr Duration kPauseBeforeRetry = std::chrono::milliseconds(50);
+
+class HostedRegister final : public HostedService {
+ public:
+  explicit HostedRegister(const ServiceContext& context)
+      : context_(context),
+        node_(context.node),
+        loop_(*context.home.loop),
+        service_({.max_value_bytes = context.clients.max_request_bytes}, loop_, loop_),
+        keys_(service_) {}
+
+  [[nodiscard]] std::string name() const override { return "register"; }
+  [[nodiscard]] Status open() override {
+    QUORATE_TRY(node_.start_cells(*this, node::kFirstGroup, keys_, service_));
+    service_.attach(node_.host().cells(node::kFirstGroup), keys_);
+    return {};
+  }
+  void start(const std::function<void()>& ready) override {
+    ready_ = ready;
+    ask_majority(0);
+  }
+  [[nodiscard]] health::ServiceReport health() const override {
+    return {.needs_leader = false,
+            .quorum_sizes = node_.identity().quorum_sizes,
+            .limits = port_->clients().reached_limits(),
+            .way_back = "its members cannot be replaced, so create a new cluster (docs/library/register.md)"};
+  }
+  [[nodiscard]] bool is_answering() const override { return service_.pending() > 0; }
+  void shut_down() override {}
+  void close() override {
+    loop_.cancel(std::exchange(retry_timer_, 0));
+    port_.reset();
+    api_.reset();
+  }
+
+  [[nodiscard]] Status listen() override {
+    api_ = std::make_unique<register_api::Api>(service_, loop_, context_.metrics, [this] { return cluster_version(); });
+    api_->serve_description([this] {
+      constexpr std::uint32_t kKeysField = 14;
+      return describe_cluster(node_, cluster_version(), codec::FieldWriter().number(kKeysField, keys_.size()));
+    });
+    port_ = std::make_unique<ClientPort>(context_, *api_, *api_);
+    return port_->listen_at_client_urls(*api_);
+  }
+  void begin_to_stop() override {
+    loop_.cancel(std::exchange(retry_timer_, 0));
+    port_->begin_to_stop();
+  }
+  [[nodiscard]] bool has_clients() const override { return port_->has_clients(); }
+  void add_metrics(Metrics& metrics) const override {
+    metrics.gauge("quorate_cluster_version", kClusterVersionHelp, cluster_version());
+    metrics.gauge("quorate_register_keys", "Keys whose value this member knows.", static_cast<double>(keys_.size()));
+    metrics.gauge("quorate_register_pending_requests", "Requests that wait for an answer.",
+                  static_cast<double>(service_.pending()));
+    add_client_metrics(metrics, port_->clients());
+  }
+
+ private:
+  /// Without a log the members cannot agree on a version.
+  [[nodiscard]] Version cluster_version() const {
+    return peer::lowest_version(node_.options().core.version, node_.host().links());
+  }
+
+  void ask_majority(std::uint64_t) {
+    retry_timer_ = 0;
+    api_->ask_majority(kMajorityTimeout, service::RegisterAnswerTo::to<&HostedRegister::on_majority>(this));
+  }
+
+  void on_majority(std::uint64_t, const service::RegisterAnswer& answer) {
+    using Outcome = service::RegisterAnswer::Outcome;
+    if (answer.outcome == Outcome::decided || answer.outcome == Outcome::not_decided) {
+      ready_();
+      return;
+    }
+    const auto linked = static_cast<std::size_t>(std::ranges::count(node_.host().links(), true, &peer::LinkStatus::up));
+    const std::size_t members = node_.identity().members.size();
+    const std::size_t needed = node_.identity().quorum_sizes.larger_of(members);
+    context_.log.warn("waiting for a majority", {{"reachable", health::reachable_text(linked + 1, members, needed)}});
+    retry_timer_ = loop_.arm(loop_.now() + kPauseBeforeRetry, Callback<>::to<&HostedRegister::ask_majority>(this));
+  }
+
+  const ServiceContext context_;
+  node::Node& node_;
+  env_posix::EventLoop& loop_;
+  service::RegisterService service_;
+  write_once::Register keys_;
+  std::unique_ptr<register_api::Api> api_;
+  std::unique_ptr<ClientPort> port_;
+  std::function<void()> ready_;
+  env::TimerId retry_timer_ = 0;
+};
+
+class RegisterProduct final : public Product {
+ public:
+  [[nodiscard]] Result<std::unique_ptr<HostedService>> make_service(const ServiceContext& context) override {
+    return context.protocol.keeps_log() ? nullptr : std::make_unique<HostedRegister>(context);
+  }
+};
+
+}  // namespace
+
+std::unique_ptr<Product> make_register_product() { return std::make_unique<RegisterProduct>(); }
+
+}  // namespace quorate::server

@@ -1,0 +1,125 @@
+#include "server/config/flag.h"
+
+#include <algorithm>
+#include <numeric>
+
+namespace quorate::server {
+
+Flag Flag::require(std::function<bool()> holds, std::string expected) && {
+  set = [read = std::move(set), holds = std::move(holds), expected = std::move(expected)](std::string_view own,
+                                                                                          std::string_view value) {
+    const Status status = read(own, value);
+    return !status || holds() ? status : bad_value(own, value, expected);
+  };
+  return std::move(*this);
+}
+
+Flag Flag::one_of(std::vector<std::string> values, std::string expected) && {
+  set = [read = std::move(set), values = std::move(values), expected = std::move(expected)](std::string_view own,
+                                                                                            std::string_view value) {
+    return std::ranges::count(values, value) == 0 ? bad_value(own, value, expected)
+           : read                                 ? read(own, value)
+                                                  : Status();
+  };
+  return std::move(*this);
+}
+
+Flag Flag::at_least_one() && {
+  set = [read = std::move(set)](std::string_view own, std::string_view value) {
+    return parse_number(value) == 0U ? bad_value(own, value, "must be at least 1") : read(own, value);
+  };
+  return std::move(*this);
+}
+
+Status read_value(std::string_view /*flag*/, std::string_view value, std::string& option) {
+  option = value;
+  return {};
+}
+
+Status read_value(std::string_view flag, std::string_view value, bool& option) {
+  const std::optional<bool> parsed = parse_bool(value);
+  option = parsed.value_or(option);
+  return parsed ? Status() : bad_value(flag, value, "must be true or false");
+}
+
+Status read_value(std::string_view flag, std::string_view value, std::chrono::nanoseconds& option) {
+  const std::optional<std::chrono::nanoseconds> parsed = parse_duration(value);
+  option = parsed.value_or(option);
+  return parsed ? Status() : bad_value(flag, value, "must be a duration such as 10m, 5s or 100ms");
+}
+
+Status read_value(std::string_view /*flag*/, std::string_view value, std::vector<std::string>& option) {
+  option = copies_of(split_items(value));
+  return {};
+}
+
+Status read_value(std::string_view flag, std::string_view value, std::vector<Url>& option) {
+  Result<std::vector<Url>> parsed = parse_urls(flag, value);
+  QUORATE_TRY(parsed);
+  option = std::move(*parsed);
+  return {};
+}
+
+std::unexpected<Error> bad_number(std::string_view flag, std::string_view value, std::uint64_t most) {
+  if (is_whole_number(value)) {
+    return bad_value(flag, value, "must be at most " + std::to_string(most));
+  }
+  const bool is_time = flag == "heartbeat-interval" || flag == "election-timeout";
+  const std::string unit = is_time ? " of milliseconds" : flag.ends_with("-bytes") ? " of bytes" : "";
+  return bad_value(flag, value, "must be a whole number" + unit);
+}
+
+const Flag* find_flag(std::span<const Flag> flags, std::string_view name) {
+  constexpr std::string_view kOldPrefix = "experimental-";
+  auto found = std::ranges::find(flags, name, &Flag::name);
+  if (found == flags.end() && name.starts_with(kOldPrefix)) {
+    found = std::ranges::find(flags, name.substr(kOldPrefix.size()), &Flag::name);
+  }
+  return found == flags.end() ? nullptr : &*found;
+}
+
+const Flag* nearest_flag(std::span<const Flag> flags, std::string_view name) {
+  const Flag* nearest = nullptr;
+  std::size_t least = largest_typo(name) + 1;
+  for (const Flag& flag : flags) {
+    if (const std::size_t distance = edit_distance(name, flag.name); distance < least) {
+      least = distance;
+      nearest = &flag;
+    }
+  }
+  return nearest;
+}
+
+bool is_default(const Flag& flag, std::string_view value) {
+  if (value == flag.default_text) {
+    return true;
+  }
+  switch (flag.form) {
+    case FlagForm::boolean: return parse_bool(value) == parse_bool(flag.default_text);
+    case FlagForm::duration: return parse_duration(value) == parse_duration(flag.default_text);
+    case FlagForm::text: break;
+  }
+  return false;
+}
+
+std::size_t edit_distance(std::string_view a, std::string_view b) {
+  std::vector<std::size_t> before;  // the rows of the matrix for i - 2, i - 1 and i
+  std::vector<std::size_t> last;
+  std::vector<std::size_t> row(b.size() + 1);
+  std::iota(row.begin(), row.end(), 0U);
+  for (std::size_t i = 1; i <= a.size(); ++i) {
+    before = std::exchange(last, row);
+    row[0] = i;
+    for (std::size_t j = 1; j <= b.size(); ++j) {
+      row[j] = std::min({last[j - 1] + (a[i - 1] == b[j - 1] ? 0 : 1), last[j] + 1, row[j - 1] + 1});
+      if (i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1]) {
+        row[j] = std::min(row[j], before[j - 2] + 1);
+      }
+    }
+  }
+  return row.back();
+}
+
+std::size_t largest_typo(std::string_view word) { return std::max<std::size_t>(1, word.size() / 4); }
+
+}  // namespace quorate::server

@@ -1,0 +1,104 @@
+#pragma once
+// One flag of a server. It is bound to the option that it sets, so the server and each product make their own lists:
+//
+//   flag("max-txn-ops", "128", "most operations in a transaction", options.max_txn_ops).at_least_one()
+
+#include <chrono>
+#include <concepts>
+#include <cstdint>
+#include <functional>
+#include <initializer_list>
+#include <limits>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "base/result.h"
+#include "base/text.h"
+#include "server/config/flag_values.h"
+#include "server/config/url.h"
+
+namespace quorate::server {
+
+/// The effect of a value that is not the default.
+enum class FlagEffect : std::uint8_t {
+  acts,       ///< it does what `meaning` says
+  no_effect,  ///< accepted but ignored, because it only tunes etcd; `meaning` says what replaces it
+  refused,    ///< an error, because ignoring it would cost security or data; `meaning` says what to do instead
+};
+
+enum class FlagForm : std::uint8_t {
+  text,
+  boolean,   ///< on the command line, the flag without a value means true
+  duration,  ///< in a configuration file, a whole number means nanoseconds
+};
+
+struct Flag {
+  /// Gets the flag's name, for its errors.
+  using Setter = std::function<Status(std::string_view flag, std::string_view value)>;
+
+  std::string name;
+  std::string default_text;
+  std::string meaning;
+  Setter set{};  ///< only for flags that act
+  FlagForm form = FlagForm::text;
+  FlagEffect effect = FlagEffect::acts;
+  bool is_common = false;    ///< the short help shows it
+  bool comes_first = false;  ///< it sets many options, and all other flags have priority
+
+  /// The same flag, which also refuses a value unless `holds` afterwards. `expected` ends the error.
+  [[nodiscard]] Flag require(std::function<bool()> holds, std::string expected) &&;
+  /// The same flag, which refuses all other values.
+  [[nodiscard]] Flag one_of(std::vector<std::string> values, std::string expected) &&;
+  [[nodiscard]] Flag at_least_one() &&;
+  [[nodiscard]] Flag common() && {
+    is_common = true;
+    return std::move(*this);
+  }
+};
+
+using Flags = std::vector<Flag>;
+
+// Each reads `value` into an option of its type. An error names the flag.
+[[nodiscard]] Status read_value(std::string_view flag, std::string_view value, std::string& option);
+[[nodiscard]] Status read_value(std::string_view flag, std::string_view value, bool& option);
+[[nodiscard]] Status read_value(std::string_view flag, std::string_view value, std::chrono::nanoseconds& option);
+[[nodiscard]] Status read_value(std::string_view flag, std::string_view value, std::vector<std::string>& option);
+[[nodiscard]] Status read_value(std::string_view flag, std::string_view value, std::vector<Url>& option);
+/// `most`: the greatest number that the option can hold.
+[[nodiscard]] std::unexpected<Error> bad_number(std::string_view flag, std::string_view value, std::uint64_t most);
+template <std::integral Number>
+[[nodiscard]] Status read_value(std::string_view flag, std::string_view value, Number& option) {
+  const std::optional<Number> number = parse_number<Number>(value);
+  option = number.value_or(option);
+  return number ? Status() : bad_number(flag, value, std::numeric_limits<Number>::max());
+}
+
+/// A flag that sets `option`, which must outlive it.
+template <class Option>
+[[nodiscard]] Flag flag(std::string_view name, std::string_view default_text, std::string_view meaning,
+                        Option& option) {
+  return {std::string(name), std::string(default_text), std::string(meaning),
+          [&option](std::string_view own, std::string_view value) { return read_value(own, value, option); },
+          std::is_same_v<Option, bool>                       ? FlagForm::boolean
+          : std::is_same_v<Option, std::chrono::nanoseconds> ? FlagForm::duration
+                                                             : FlagForm::text};
+}
+
+/// Also finds a flag by its older name with `experimental-`. Null if there is no such flag.
+[[nodiscard]] const Flag* find_flag(std::span<const Flag> flags, std::string_view name);
+/// The flag that `name` probably means. Null if none is similar.
+[[nodiscard]] const Flag* nearest_flag(std::span<const Flag> flags, std::string_view name);
+/// True if `value` has the same meaning as leaving the flag out.
+[[nodiscard]] bool is_default(const Flag& flag, std::string_view value);
+
+/// The number of letters to insert, remove or replace, or of neighbours to swap.
+[[nodiscard]] std::size_t edit_distance(std::string_view a, std::string_view b);
+/// The largest edit distance from `word` to what its writer probably meant.
+[[nodiscard]] std::size_t largest_typo(std::string_view word);
+
+}  // namespace quorate::server

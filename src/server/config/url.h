@@ -1,0 +1,38 @@
+#pragma once
+// The URLs of ports, as flags have them. Values and pure functions.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+
+namespace quorate::server {
+
+/// A parsed URL: "http://host:port", "https://host:port", "unix://path" or "unixs://path" (with TLS).
+struct Url {
+  std::string scheme;
+  std::string host;  ///< the path of a unix socket
+  std::uint16_t port = 0;
+
+  [[nodiscard]] std::string address() const;  ///< "host:port", IPv6 hosts in brackets; "unix:path"
+  [[nodiscard]] std::string text() const;     ///< the whole URL
+  /// address(), after env::kTlsPrefix if the URL needs TLS.
+  [[nodiscard]] std::string transport_address() const;
+  [[nodiscard]] bool is_unix() const { return scheme == "unix" || scheme == "unixs"; }
+  [[nodiscard]] bool is_secure() const { return scheme == "https" || scheme == "unixs"; }
+  [[nodiscard]] bool is_loopback() const;  ///< reachable only from this machine
+  [[nodiscard]] bool is_wildcard() const;  ///< all addresses of a machine: to listen on, not to connect to
+};
+
+/// Accepts http and https URLs with host and port but no path, and unix sockets.
+[[nodiscard]] Result<Url> parse_url(std::string_view flag, std::string_view text);
+/// Duplicate URLs are removed.
+[[nodiscard]] Result<std::vector<Url>> parse_urls(std::string_view flag, std::string_view comma_separated);
+
+/// Comma-separated, as in flags.
+[[nodiscard]] std::string urls_text(const std::vector<Url>& urls);
+[[nodiscard]] std::vector<std::string> url_texts(const std::vector<Url>& urls);
+
+}  // namespace quorate::server

@@ -1,0 +1,351 @@
+#include "server/daemon.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/text.h"
+#include "env/rocksdb/store.h"
+#include "server/config/node_config.h"
+#include "server/config/protocol_choice.h"
+#include "server/data/disk_space.h"
+#include "server/data/unused_directory.h"
+#include "server/listen/tls_setup.h"
+#include "server/members/join.h"
+#include "server/members/listed_start.h"
+#include "server/members/members_port.h"
+#include "server/metrics/node_metrics.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr const char* kEngineDirectory = "engine";
+// Followed by the number of the start that found the damage
+const std::string kQuarantined = "engine.damaged-";
+constexpr Duration kConnectTime = std::chrono::seconds(1);  // for a peer, beyond an election timeout; as in etcd
+constexpr Duration kStopCheckInterval = std::chrono::milliseconds(50);  // how often a node checks whether to stop
+constexpr Duration kStopStep = std::chrono::milliseconds(10);           // between two checks during an orderly stop
+constexpr Duration kTransferPatience = std::chrono::seconds(2);         // time for another member to become leader
+constexpr Duration kAnswerPatience = std::chrono::seconds(5);           // time for requests that have begun
+constexpr Duration kClosePatience = std::chrono::seconds(1);  // time for clients without requests to close connections
+constexpr Duration kLastAnswers = std::chrono::milliseconds(100);  // time to write them, before the loop ends
+
+}  // namespace
+
+// ---- start ----------------------------------------------------------------------------------------------
+
+Daemon::Daemon(const ServerOptions& options, std::span<Product* const> products, const consensus::Protocol& protocol,
+               ClusterIdentity identity, NodeHome home, EventLog& log)
+    : options_(options),
+      products_(products),
+      protocol_(protocol),
+      identity_(std::move(identity)),
+      log_(log),
+      home_(std::move(home)),
+      loop_(*home_.loop) {}
+
+Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::span<Product* const> products,
+                                             EventLog& log) {
+  const Result<const consensus::Protocol*> protocol = choose_protocol(options.member);
+  QUORATE_TRY(protocol);
+  Result<ClusterIdentity> identity = find_identity(options, **protocol, log);
+  QUORATE_TRY(identity);
+  if (!identity->founded && !(*protocol)->keeps_log()) {
+    return fail(ErrorCode::invalid, "the members of a cluster of " + std::string((*protocol)->name()) +
+                                        " are fixed when it is created: a node cannot join later; create a new cluster "
+                                        "with all of them in --initial-cluster");
+  }
+  Result<NodeHome> home = open_home(options.member, *identity, **protocol, log);
+  QUORATE_TRY(home);
+  std::unique_ptr<Daemon> daemon(new Daemon(options, products, **protocol, *identity, std::move(*home), log));
+  Status opened = daemon->open_node();
+  if (!opened && daemon->can_replace_records()) {
+    QUORATE_TRY(daemon->quarantine_records(opened.error()));
+    opened = daemon->open_node();
+  }
+  QUORATE_TRY(opened);
+  for (ServiceFront* front : daemon->fronts_) {
+    QUORATE_TRY(front->listen());
+  }
+  QUORATE_TRY(daemon->node_->start());
+  log.info("listening",
+           {{"clients", urls_text(options.clients.listen_urls)}, {"peers", urls_text(options.peers.listen_urls)}});
+  return daemon;
+}
+
+Status Daemon::open_node() {
+  Result<node::NodeOptions> options = node_options();
+  QUORATE_TRY(options);
+  QUORATE_TRY(open_records());
+  peers_.reset();
+  transport_ = std::make_unique<env_posix::TcpTransport>(loop_, kConnectTime + options->core.election_timeout);
+  TlsTransportOrError peers = add_peer_tls(options_.peers, options_.member.data_dir, loop_, *transport_, log_);
+  QUORATE_TRY(peers);
+  peers_ = std::move(*peers);
+  const group::Environment environment{loop_, loop_, entropy_, *home_.files, *peers_, *records_, *this};
+  node_ = std::make_unique<node::Node>(std::move(*options), environment, static_cast<node::NodeEvents&>(*this));
+  node_->history().add(history::EventKind::start, "started, version " QUORATE_VERSION);
+  QUORATE_TRY(open_services());
+  if (options_.member.force_new_cluster) {
+    log_.warn("--force-new-cluster: this is the only member now",
+              {{"next", "never start the former members with their old data, and remove the flag"}});
+  }
+  return {};
+}
+
+Result<node::NodeOptions> Daemon::node_options() {
+  const Result<std::vector<std::string>> names = home_.files->list("");
+  QUORATE_TRY(names);
+  node::NodeOptions options = node_options_of(options_);
+  options.identity = identity_;
+  options.cores = protocol_.cores;
+  options.host.mesh.instance = home_.instance;
+  options.host.records_laid_aside =
+      std::ranges::any_of(*names, [](const std::string& name) { return name.starts_with(kQuarantined); });
+  if (const MemberOptions& member = options_.member; member.server_file) {
+    const auto begin_again = [this] {
+      if (asks_before_founding(options_.member) && is_unused(options_.member.data_dir)) {
+        log_.info("this server has no data, and another one refuses it: it asks again who it is");
+        sequel_ = Sequel::begin_again;
+      }
+    };
+    options.admission = {.own_urls = urls_text(member.advertise_peer_urls),
+                         .read_list = [&member] { return read_server_list(member); },
+                         .list_decides_addresses = !member.server_file->clients_change_members,
+                         .member_command = "quorate member --endpoints=" + urls_text(options_.clients.listen_urls),
+                         .begin_again = begin_again};
+  }
+  return options;
+}
+
+Status Daemon::open_records() {
+  if (options_.replication.engine == "memory" || !protocol_.keeps_log()) {  // without a log, everything is in the cells
+    records_ = std::make_unique<storage::MemoryRecordStore>(memory_records_, loop_, loop_, entropy_);
+    return {};
+  }
+  engine_rocksdb::EngineHooks hooks;
+  hooks.post = [poster = loop_.shared_poster()](std::function<void()> work) { poster->post(std::move(work)); };
+  hooks.failed = [this](const Error& why) {
+    read_damaged_records_ = why.code == ErrorCode::corrupt;
+    on_failed(why);
+  };
+  Result<std::unique_ptr<env::RecordStore>> records =
+      engine_rocksdb::open_rocksdb_store(options_.member.data_dir + "/" + kEngineDirectory, {}, std::move(hooks));
+  if (!records) {
+    read_damaged_records_ = records.error().code == ErrorCode::corrupt;
+    return std::unexpected(records.error());
+  }
+  records_ = std::move(*records);
+  return {};
+}
+
+Status Daemon::open_services() {
+  const auto page_parts = [this] {
+    ui::Parts parts;
+    for (const ServiceFront* front : fronts_) {
+      front->add_page_parts(parts);
+    }
+    return parts;
+  };
+  const ServiceContext context{.node = *node_,
+                               .protocol = protocol_,
+                               .member = options_.member,
+                               .peers = options_.peers,
+                               .clients = options_.clients,
+                               .home = home_,
+                               .log = log_,
+                               .metrics = [this] { return metrics_text(); },
+                               .page_parts = page_parts};
+  std::vector<std::unique_ptr<node::Service>> services;
+  for (Product* product : products_) {
+    Result<std::unique_ptr<HostedService>> service = product->make_service(context);
+    QUORATE_TRY(service);
+    if (*service != nullptr) {
+      fronts_.push_back(service->get());
+      services.push_back(std::move(*service));
+    }
+  }
+  if (protocol_.keeps_log() && (services.empty() || !services.front()->keeps_members())) {
+    members_port_ = make_members_port(context);
+    fronts_.push_back(members_port_.get());
+  }
+  return node_->open(std::move(services));
+}
+
+/// Members without a vote cannot restore the state of the only voter: nobody would lead them.
+bool Daemon::can_replace_records() const {
+  return (read_damaged_records_ || (node_ != nullptr && node_->found_damaged_records())) &&
+         identity_.first_membership().voters != std::vector<NodeId>{identity_.self};
+}
+
+Status Daemon::quarantine_records(const Error& why) {
+  close();
+  read_damaged_records_ = false;
+  const std::string aside = kQuarantined + std::to_string(home_.directory->incarnation().value());
+  QUORATE_TRY(home_.files->rename(kEngineDirectory, aside));
+  QUORATE_TRY(home_.files->sync_directory(""));
+  log_.error("the record store is damaged", {{"where", why.text},
+                                             {"laid_aside_as", aside},
+                                             {"do",
+                                              "the other members send the data; check the disk, and remove the old "
+                                              "record store when this member is repaired"}});
+  return {};
+}
+
+void Daemon::close() {
+  fronts_.clear();
+  members_port_.reset();
+  node_.reset();
+  records_.reset();
+}
+
+// ---- running --------------------------------------------------------------------------------------------
+
+Status Daemon::run() {
+  watch_for_stop(0);
+  loop_.run();
+  if (ended_) {
+    log_.info("stopped");
+  } else if (can_replace_records()) {
+    QUORATE_TRY(quarantine_records(ended_.error()));  // so that the next start gets the state from the other members
+  }
+  return ended_;
+}
+
+void Daemon::on_ready() {
+  if (protocol_.keeps_log()) {
+    log_.info("published local member to cluster through raft", {{"local-member-id", hex(identity_.self.value())}});
+  }
+  log_.info("ready to serve client requests", {{"clients", urls_text(options_.clients.listen_urls)}});
+  home_.systemd->ready();
+  was_ready_ = true;
+}
+
+void Daemon::on_failed(const Error& why) {
+  log_.error("this node cannot go on", {{"error", why.text}});
+  ended_ = std::unexpected(why);
+  loop_.stop();
+}
+
+/// Scripts wait for these texts of etcd: docs/operating/operations.md, "Lines that scripts wait for".
+void Daemon::on_link_news(NodeId peer, peer::LinkNews news) {
+  const Field self{"local-member-id", hex(identity_.self.value())};
+  const Field other{"remote-peer-id", hex(peer.value())};
+  switch (news) {
+    case peer::LinkNews::established:
+      log_.info("established TCP streaming connection with remote peer", {self, other});
+      break;
+    case peer::LinkNews::taken_for_another: log_.warn("ignored streaming request; ID mismatch", {self, other}); break;
+    case peer::LinkNews::other_cluster:
+      log_.warn("request sent was ignored by remote peer due to cluster ID mismatch",
+                {self, other, {"error", "cluster ID mismatch"}});
+      break;
+  }
+}
+
+/// A listed server does not end if clients may add it again, as in ZooKeeper. Nor does it end if somebody has started
+/// it after its removal.
+void Daemon::on_removed(std::string_view why) {
+  const MemberOptions& member = options_.member;
+  is_removed_ = true;
+  log_.warn("this member was removed from the cluster",
+            {{"member", hex(identity_.self.value())},
+             {"cluster", hex(identity_.cluster.value())},
+             {"error", "the member has been permanently removed from the cluster"},
+             {"why", std::string(why)},
+             {"next", "to use this machine again, remove '" + member.data_dir +
+                          "' and add it as a new member (etcdctl member add)"}});
+  if (asks_before_founding(member) && (member.server_file->clients_change_members || !was_ready_)) {
+    sequel_ = Sequel::wait_until_added;
+  }
+}
+
+health::DiskReport Daemon::disk_space() const { return disk_space_of(options_.member.data_dir); }
+
+history::Reading Daemon::read_syncs() {
+  const env_posix::FileStats& files = home_.files->stats();
+  return {.syncs = files.syncs.load(),
+          .sync_time = Duration(files.sync_nanoseconds.load()),
+          .longest_sync = home_.files->take_longest_sync(),
+          .commit = {},
+          .round_trips = {}};
+}
+
+health::ServiceReport Daemon::describe_absent(GroupId group) const {
+  return describe(group, products_).value_or(NodeEvents::describe_absent(group));
+}
+
+std::string Daemon::metrics_text() const {
+  Metrics metrics;
+  for (const ServiceFront* front : fronts_) {
+    front->add_metrics(metrics);
+  }
+  const group::Host& host = node_->host();
+  const consensus::CoreConfig& core = node_->options().core;
+  add_node_metrics(metrics, {.self = identity_.self,
+                             .version = core.version,
+                             .links = host.links(),
+                             .log = host.log_stats(),
+                             .files = home_.files->stats(),
+                             .write_times = home_.files->write_times(),
+                             .flush_times = host.flush_times(),
+                             .heartbeat_interval = core.heartbeat_interval,
+                             .election_timeout = core.election_timeout,
+                             .damaged_places = host.recovery().damage.size(),
+                             .groups_in_repair = host.groups_in_repair(),
+                             .traces = traces_});
+  return metrics.text();
+}
+
+// ---- stop -----------------------------------------------------------------------------------------------
+
+/// A signal handler may do almost nothing: it only sets a flag, which the loop checks.
+void Daemon::watch_for_stop(std::uint64_t) {
+  if (stop_asked_ || is_removed_ || sequel_ != Sequel::exit) {
+    begin_to_stop();
+  } else {
+    (void)loop_.arm(loop_.now() + kStopCheckInterval, Callback<>::to<&Daemon::watch_for_stop>(this));
+  }
+}
+
+void Daemon::begin_to_stop() {
+  const bool exits = sequel() == Sequel::exit;
+  log_.info("stopping", {{"why", is_removed_ ? "removed from the cluster" : exits ? "signal" : "to begin again"}});
+  if (exits) {
+    home_.systemd->stopping();
+  }
+  stop_began_ = loop_.now();
+  for (ServiceFront* front : fronts_) {
+    front->begin_to_stop();
+  }
+  node_->begin_to_stop();
+  end_when_answered(0);
+}
+
+/// A client closes its connection after its last answer. Before that, requests may arrive that it sent before it read
+/// GOAWAY.
+void Daemon::end_when_answered(std::uint64_t) {
+  const Duration passed = loop_.now() - stop_began_;
+  const bool has_clients = std::ranges::any_of(fronts_, &ServiceFront::has_clients);
+  if ((node_->leads_others() && passed < kTransferPatience) || (node_->is_answering() && passed < kAnswerPatience) ||
+      (has_clients && passed < kClosePatience)) {
+    (void)loop_.arm(loop_.now() + kStopStep, Callback<>::to<&Daemon::end_when_answered>(this));
+    return;
+  }
+  node_->shut_down();
+  (void)loop_.arm(loop_.now() + (has_clients ? kLastAnswers : Duration()), Callback<>::to<&Daemon::leave_loop>(this));
+}
+
+Result<bool> Daemon::finish(std::unique_ptr<Daemon> daemon) {
+  const Sequel sequel = daemon->sequel();
+  if (sequel == Sequel::wait_until_added) {
+    const ServerOptions& options = daemon->options_;
+    const NodeId member = daemon->identity_.self;
+    EventLog& log = daemon->log_;
+    std::set<NodeId> old_ids = daemon->node_->roster().members().all_ids();
+    daemon.reset();
+    QUORATE_TRY(wait_until_added_again(options, member, std::move(old_ids), log));
+  }
+  return sequel != Sequel::exit;
+}
+
+}  // namespace quorate::server

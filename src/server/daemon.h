@@ -1,0 +1,109 @@
+#pragma once
+// Runs one node (node/node.h) in a process. It connects the node to the data directory, RocksDB, the network, the log
+// and systemd, and stops it in order.
+//
+// Order of a start: identity and lock, files, record store, the node with its services, their ports, links to peers.
+// Everything runs on the thread that calls run().
+
+#include <atomic>
+#include <memory>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "env/memory/record_store.h"
+#include "env/posix/entropy.h"
+#include "env/posix/tcp_transport.h"
+#include "net/tls/transport.h"
+#include "server/metrics/trace_counts.h"
+#include "server/product.h"
+
+namespace quorate::server {
+
+class Daemon final : private node::NodeEvents, private TraceSink {
+ public:
+  /// `options` must be complete. All arguments outlive the daemon. An error says what failed, why, and what to do.
+  [[nodiscard]] static Result<std::unique_ptr<Daemon>> open(const ServerOptions& options,
+                                                            std::span<Product* const> products, EventLog& log);
+  ~Daemon() override { close(); }
+  Daemon(const Daemon&) = delete;
+  Daemon& operator=(const Daemon&) = delete;
+
+  /// Serves until stop(). Returns an error if the node could not continue.
+  [[nodiscard]] Status run();
+  /// Begins an orderly stop. May be called on any thread and in a signal handler.
+  void stop() noexcept { stop_asked_ = true; }
+  /// Destroys a daemon after run(). Returns true if the process must open another one. A removed server of a ServerFile
+  /// blocks here until it is added again.
+  [[nodiscard]] static Result<bool> finish(std::unique_ptr<Daemon> daemon);
+
+ private:
+  /// The next step of the process after run().
+  enum class Sequel : std::uint8_t {
+    exit,
+    begin_again,       ///< this listed server has no data, and must ask the others again who it is
+    wait_until_added,  ///< this listed server was removed, and may be added again
+  };
+
+  Daemon(const ServerOptions& options, std::span<Product* const> products, const consensus::Protocol& protocol,
+         ClusterIdentity identity, NodeHome home, EventLog& log);
+
+  // node::NodeEvents
+  void on_notice(const node::Notice& notice) override { log_.tell(notice); }
+  void on_ready() override;
+  void on_failed(const Error& why) override;
+  void on_removed(std::string_view why) override;
+  void on_link_news(NodeId peer, peer::LinkNews news) override;
+  [[nodiscard]] health::DiskReport disk_space() const override;
+  [[nodiscard]] history::Reading read_syncs() override;
+  [[nodiscard]] health::ServiceReport describe_absent(GroupId group) const override;
+  // TraceSink
+  void trace(const TraceEvent& event) override { traces_.count(event); }
+
+  [[nodiscard]] Status open_node();
+  [[nodiscard]] Status open_records();
+  [[nodiscard]] Status open_services();
+  [[nodiscard]] Result<node::NodeOptions> node_options();
+  /// True if damaged records are the reason why the node has failed, and other members can send their state.
+  [[nodiscard]] bool can_replace_records() const;
+  /// Renames the record store's directory, so that the next one to be opened is empty.
+  [[nodiscard]] Status quarantine_records(const Error& why);
+  void close();
+
+  [[nodiscard]] Sequel sequel() const { return stop_asked_ ? Sequel::exit : sequel_; }
+  void watch_for_stop(std::uint64_t);
+  /// The steps of an orderly stop. First clients get GOAWAY and another member gets the leadership, while requests in
+  /// progress are answered. Then the connections end, then the loop.
+  void begin_to_stop();
+  void end_when_answered(std::uint64_t);
+  void leave_loop(std::uint64_t) { loop_.stop(); }
+  [[nodiscard]] std::string metrics_text() const;
+
+  const ServerOptions& options_;
+  const std::span<Product* const> products_;
+  const consensus::Protocol& protocol_;
+  const ClusterIdentity identity_;
+  EventLog& log_;
+  // The next members are constructed in this order, and destroyed in the reverse order.
+  NodeHome home_;
+  env_posix::EventLoop& loop_;
+  env_posix::SystemEntropy entropy_;
+  TraceCounts traces_;
+  storage::MemoryRecords memory_records_;
+  std::unique_ptr<env::RecordStore> records_;
+  std::unique_ptr<env_posix::TcpTransport> transport_;
+  std::unique_ptr<tls::TlsTransport> peers_;  ///< on top of `transport_`
+  std::unique_ptr<node::Node> node_;
+  std::unique_ptr<ServiceFront> members_port_;  ///< null: a product serves the client URLs
+  std::vector<ServiceFront*> fronts_;
+
+  Status ended_;
+  std::atomic<bool> stop_asked_{false};
+  Instant stop_began_{};
+  Sequel sequel_ = Sequel::exit;
+  bool was_ready_ = false;
+  bool is_removed_ = false;
+  bool read_damaged_records_ = false;  ///< records could not be read, which ended the node
+};
+
+}  // namespace quorate::server

@@ -1,0 +1,148 @@
+#include "server/members/listed_start.h"
+
+#include <algorithm>
+#include <chrono>
+#include <filesystem>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "base/text.h"
+#include "env/posix/loop.h"
+#include "env/posix/tcp_transport.h"
+#include "node/first_start.h"
+#include "server/config/quorum_choice.h"
+#include "server/listen/tls_setup.h"
+#include "server/members/join.h"
+#include "server/members/told_members.h"
+
+namespace quorate::server {
+namespace {
+
+node::ServerList server_list_of(const std::vector<InitialMember>& members) {
+  node::ServerList servers;
+  for (const InitialMember& line : members) {
+    servers.push_back({line.name, urls_text(line.peer_urls), line.votes});
+  }
+  return servers;
+}
+
+/// `removed` and `old_ids`: see node::FirstStart.
+Result<node::Beginning> ask_other_servers(const ServerOptions& own, NodeId removed, std::set<NodeId> old_ids,
+                                          EventLog& log) {
+  const MemberOptions& options = own.member;
+  Result<std::unique_ptr<env_posix::EventLoop>> made = env_posix::EventLoop::make();
+  if (!made) {
+    return std::unexpected(made.error());
+  }
+  env_posix::EventLoop& loop = **made;
+  env_posix::TcpTransport transport(loop);
+  const Result<std::unique_ptr<tls::TlsTransport>> tls = add_tls_to_join(own.peers, loop, transport);
+  if (!tls) {
+    return std::unexpected(tls.error());
+  }
+  node::ServerList servers = server_list_of(options.initial_cluster);
+  for (node::ListedServer& server : read_server_list(options)) {  // reconfig may have added some since the start
+    if (node::find_by_name(servers, server.name) == nullptr) {
+      servers.push_back(std::move(server));
+    }
+  }
+  node::Beginning beginning;
+  node::FirstStart first_start({removed, std::chrono::milliseconds(own.replication.election_ms), loop, loop,
+                                [&log](const node::Notice& notice) { log.tell(notice); }},
+                               options.name, std::move(servers), std::move(old_ids), **tls, [&](node::Beginning found) {
+                                 beginning = std::move(found);
+                                 loop.stop();
+                               });
+  for (const Url& url : own.peers.listen_urls) {
+    const bool has_certificate =
+        !url.is_secure() || own.peers.tls.settings.has_certificate();  // an automatic one comes later
+    if (has_certificate && removed.is_none()) {
+      QUORATE_TRY((*tls)->listen(url.transport_address(), first_start));
+    }
+  }
+  if (removed.is_none()) {
+    log.info("this server has no data: it asks the other servers of zoo.cfg for theirs");
+  }
+  loop.run();
+  return beginning;
+}
+
+/// The same options, but this server has the URLs under which the others list it.
+Result<MemberOptions> with_own_urls(MemberOptions options, const std::string& urls) {
+  const Result<std::vector<Url>> parsed = parse_urls("initial-advertise-peer-urls", urls);
+  QUORATE_TRY(parsed);
+  for (InitialMember& line : options.initial_cluster) {
+    if (line.name == options.name) {
+      line.peer_urls = options.advertise_peer_urls = *parsed;
+    }
+  }
+  return options;
+}
+
+Status set_aside(const std::string& directory, const std::string& suffix) {
+  std::error_code error;
+  std::filesystem::rename(directory, directory + suffix, error);
+  if (error) {
+    return fail(ErrorCode::io, "this server was removed and added again, so it must begin without data. '" + directory +
+                                   "' cannot be renamed: " + error.message() + "; empty it, and start again");
+  }
+  return {};
+}
+
+}  // namespace
+
+node::ServerList read_server_list(const MemberOptions& options) {
+  return server_list_of(options.server_file->read().value_or(options.initial_cluster));
+}
+
+bool asks_before_founding(const MemberOptions& options) {
+  return options.server_file && options.initial_cluster_state == "new" && !options.force_new_cluster &&
+         options.initial_cluster.size() > 1;
+}
+
+Result<ClusterIdentity> join_or_found(const ServerOptions& server, const consensus::Protocol& protocol,
+                                      const std::optional<ClusterIdentity>& before, EventLog& log) {
+  const MemberOptions& options = server.member;
+  QUORATE_TRY(found_cluster(options, protocol));  // mistakes in the file are reported at once
+  const Result<node::Beginning> beginning = ask_other_servers(server, NodeId(), {}, log);
+  QUORATE_TRY(beginning);
+  const Result<MemberOptions> listed = with_own_urls(options, beginning->own_urls);
+  QUORATE_TRY(listed);
+  const Result<ClusterIdentity> founded = found_cluster(*listed, protocol);
+  QUORATE_TRY(founded);
+  if (!beginning->told) {
+    return node::choose_identity(*founded, std::nullopt, before);
+  }
+  const Result<ToldMembers> told = read_told_members(*beginning->told, *listed);
+  QUORATE_TRY(told);
+  const ClusterIdentity& theirs = told->identity;
+  if (theirs.self.is_none()) {  // that server does not run from a zoo.cfg, or its program is older than the question
+    return fail(ErrorCode::foreign,
+                "the server at " + told->by +
+                    " belongs to a cluster with data, which lacks this one. Nothing was changed. Add "
+                    "it there, then start this server again: quorate member --endpoints=HOST:PORT add " +
+                    options.name + " " + beginning->own_urls);
+  }
+  QUORATE_TRY(check_sizes_kept(options, protocol, theirs.quorum_sizes,
+                               "the servers at " + told->by + " belong to cluster " + hex(theirs.cluster.value())));
+  return node::choose_identity(*founded, theirs, before);
+}
+
+Status wait_until_added_again(const ServerOptions& server, NodeId removed, std::set<NodeId> old_ids, EventLog& log) {
+  const MemberOptions& options = server.member;
+  log.warn("this server was removed from the cluster: it serves no clients, and waits until it is added again",
+           {{"member", hex(removed.value())},
+            {"next", "stop it; or add it with reconfig; or, while the others have its line, stop it, delete '" +
+                         options.data_dir + (options.wal_dir.empty() ? "" : "' and '" + options.wal_dir) +
+                         "', and start it again"}});
+  QUORATE_TRY(ask_other_servers(server, removed, std::move(old_ids), log));
+  const std::string suffix = ".removed-" + hex(removed.value());
+  QUORATE_TRY(set_aside(options.data_dir, suffix));
+  QUORATE_TRY(options.wal_dir.empty() ? Status() : set_aside(options.wal_dir, suffix));
+  log.info("this server was added again, and joins as a new member",
+           {{"former data", options.data_dir + suffix}, {"next", "that folder is not needed any more: delete it"}});
+  return {};
+}
+
+}  // namespace quorate::server

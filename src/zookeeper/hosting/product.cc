@@ -1,0 +1,132 @@
+#include "zookeeper/hosting/product.h"
+
+#include <cstdlib>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+#include "consensus/protocols/protocols.h"
+#include "zookeeper/config/config.h"
+#include "zookeeper/config/protocol.h"
+#include "zookeeper/hosting/service.h"
+
+namespace quorate::server {
+namespace {
+
+Flag::Setter set_address(std::string scheme, std::optional<Url>& address) {
+  return [scheme = std::move(scheme), &address](std::string_view flag, std::string_view value) -> Status {
+    const Result<Url> url = parse_url(flag, scheme + "://" + std::string(value));
+    if (!url) {
+      return bad_value(flag, value, "must be HOST:PORT, as in 127.0.0.1:2181");
+    }
+    address = *url;
+    return {};
+  };
+}
+
+class ZookeeperProduct final : public Product {
+ public:
+  [[nodiscard]] Flags flags(ServerOptions& server) override;
+  [[nodiscard]] Status complete(ServerOptions& server, EventLog& log) override;
+  [[nodiscard]] Status prepare(const ServerOptions& server, std::span<Product* const> all, EventLog& log) override;
+  [[nodiscard]] Result<std::unique_ptr<HostedService>> make_service(const ServiceContext& context) override;
+  [[nodiscard]] bool is_wanted() const override { return settings_.listen || settings_.secure_listen; }
+  [[nodiscard]] std::optional<health::ServiceReport> describe(GroupId group) const override {
+    return is_zookeeper_group(group) ? std::optional(zookeeper_health(group)) : std::nullopt;
+  }
+
+ private:
+  ZookeeperSettings settings_;
+  std::vector<std::string> idle_settings_;  ///< names in zoo.cfg that have no effect
+};
+
+Flags ZookeeperProduct::flags(ServerOptions& server) {
+  const auto is_protocol = [this] { return protocols::find(settings_.consensus, protocols::ordered()) != nullptr; };
+  const auto set_reads = [this](std::string_view /*flag*/, std::string_view value) {
+    settings_.linearizable_reads = value == "linearizable";
+    return Status();
+  };
+  const auto read_file = [this, &server](std::string_view /*flag*/, std::string_view value) -> Status {
+    const std::string path(value);
+    const Result<std::string> java_flags = read_java_flags(path);
+    QUORATE_TRY(java_flags);
+    Result<std::vector<std::string>> idle = apply_zookeeper_config(path, *java_flags, {server, settings_});
+    QUORATE_TRY(idle);
+    idle_settings_ = std::move(*idle);
+    return {};
+  };
+  return {
+      Flag{"zookeeper-listen", "",
+           "HOST:PORT for clients of ZooKeeper, the same choice on all members; Quorate's own flag",
+           set_address("http", settings_.listen)},
+      Flag{"zookeeper-secure-listen", "",
+           "a further HOST:PORT for clients of ZooKeeper, with TLS; needs --cert-file; Quorate's own flag",
+           set_address("https", settings_.secure_listen)},
+      Flag{"zookeeper-admin-listen", "",
+           "HOST:PORT for ZooKeeper's admin server, which answers everybody; Quorate's own flag",
+           set_address("http", settings_.admin_listen)},
+      flag("zookeeper-consensus", "zab",
+           "the protocol of ZooKeeper's tree, which cannot be changed later; Quorate's own flag", settings_.consensus)
+          .require(is_protocol, "a tree runs on " + protocols::names(protocols::ordered())),
+      flag("zookeeper-4lw-whitelist", "srvr",
+           "four-letter words that its clients may send, separated by commas; `*`: all; Quorate's own flag",
+           settings_.words),
+      Flag{"zookeeper-reads", "local",
+           "local: a server answers from its own copy, which may be a moment old; linearizable: each read sees every "
+           "write that was answered before; Quorate's own flag",
+           set_reads}
+          .one_of({"local", "linearizable"}, "must be local or linearizable"),
+      flag("zookeeper-jaas-file", "",
+           "a JAAS file for SASL: the users of ZooKeeper's clients, or the server's key for Kerberos; Quorate's own "
+           "flag",
+           settings_.logins_file),
+      flag("zookeeper-max-client-cnxns", "60",
+           "most connections of ZooKeeper's clients from one address; 0: no limit; Quorate's own flag",
+           settings_.connections_per_address),
+      Flag{"zookeeper-config", "",
+           "the zoo.cfg of a ZooKeeper server, whose settings this member takes over; other flags have priority; "
+           "Quorate's own flag",
+           read_file, FlagForm::text, FlagEffect::acts, /*is_common=*/false, /*comes_first=*/true},
+  };
+}
+
+Status ZookeeperProduct::complete(ServerOptions& server, EventLog& /*log*/) {
+  ClientOptions& clients = server.clients;
+  clients.skips_long_sockets = !settings_.data_dir.empty();
+  if (clients.listen_urls.empty() && !settings_.data_dir.empty()) {  // see zookeeper/config/config.h
+    clients.advertise_urls = clients.listen_urls = {Url{"unix", settings_.data_dir + "/etcd.sock"}};
+  }
+  // No thread reads the environment yet.
+  if (!settings_.kerberos_config.empty()) {
+    ::setenv("KRB5_CONFIG", settings_.kerberos_config.c_str(), 1);
+  }
+  // Kerberos' record of used tickets must survive a restart, and other places may be read-only.
+  ::setenv("KRB5RCACHEDIR", server.member.data_dir.c_str(), 0);
+  return {};
+}
+
+Status ZookeeperProduct::prepare(const ServerOptions& server, std::span<Product* const> /*all*/, EventLog& log) {
+  if (!idle_settings_.empty()) {
+    log.warn("settings of ZooKeeper without effect here", {{"settings", join(idle_settings_, ", ")}});
+  }
+  if (settings_.needs_member_crl && server.peers.tls.settings.crl_file.empty()) {
+    return fail(ErrorCode::invalid, "ssl.quorum.crl=true needs a file with revoked certificates: --peer-crl-file");
+  }
+  QUORATE_TRY(check_zookeeper_data(settings_, server.member.data_dir));
+  return make_zookeeper_directories(settings_);
+}
+
+Result<std::unique_ptr<HostedService>> ZookeeperProduct::make_service(const ServiceContext& context) {
+  if (is_wanted() && !context.protocol.keeps_log()) {
+    return fail(ErrorCode::invalid, "--zookeeper-listen needs a protocol with a log; " +
+                                        std::string(context.protocol.name()) + " has none");
+  }
+  return is_wanted() ? std::make_unique<ZookeeperService>(context, settings_) : nullptr;
+}
+
+}  // namespace
+
+std::unique_ptr<Product> make_zookeeper_product() { return std::make_unique<ZookeeperProduct>(); }
+
+}  // namespace quorate::server

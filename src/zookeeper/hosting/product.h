@@ -1,0 +1,12 @@
+#pragma once
+// ZooKeeper's API as a product of the server. It runs if it has a port: from --zookeeper-listen, or from a zoo.cfg.
+
+#include <memory>
+
+#include "server/product.h"
+
+namespace quorate::server {
+
+[[nodiscard]] std::unique_ptr<Product> make_zookeeper_product();
+
+}  // namespace quorate::server
