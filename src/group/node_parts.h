@@ -61,8 +61,9 @@ struct NodeParts {
   Version version = kNewestVersion;  ///< the version that this node runs
   Version cluster_version = 0;
   peer::Mesh* mesh = nullptr;
-  std::size_t proposed_bytes = 0;       ///< of all replicas' proposals that are not executed yet
-  std::vector<storage::LogOp> log_ops;  ///< empty between writes; all replicas use its memory again
+  std::size_t proposed_bytes = 0;        ///< of all replicas' proposals that are not executed yet
+  std::uint64_t postponed_appliers = 0;  ///< they go on in the next loop iteration
+  std::vector<storage::LogOp> log_ops;   ///< empty between writes; all replicas use its memory again
 };
 
 /// Limits for the work and the memory of one replica.

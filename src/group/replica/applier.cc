@@ -12,15 +12,18 @@ namespace quorate::group {
 using consensus::EntryKind;
 using storage::LogEntry;
 
+std::uint64_t SliceWork::share_of(std::uint64_t replicas) const {
+  return std::max(units_ / replicas, std::min(units_, kLeastUnits));
+}
+
 /// Changes by at most a factor of two per slice: a single slice may have been slow for other reasons.
 void SliceWork::on_slice(std::uint64_t used, Duration took) {
-  constexpr std::uint64_t kLeast = 64;
   constexpr std::uint64_t kMost = 1U << 18;
   if (used < units_ / 2 || took <= Duration()) {
     return;
   }
   const auto fitting = used * static_cast<std::uint64_t>(time_.count()) / static_cast<std::uint64_t>(took.count());
-  units_ = std::clamp(std::clamp(fitting, units_ / 2, units_ * 2), kLeast, kMost);
+  units_ = std::clamp(std::clamp(fitting, units_ / 2, units_ * 2), kLeastUnits, kMost);
 }
 
 Applier::Applier(GroupId group, NodeParts& node, const ReplicaLimits& limits, state::StateMachine& machine,
@@ -48,11 +51,12 @@ void Applier::run(std::vector<consensus::Dropped>& dropped) {
   if (waiting_ != Waiting::nothing || stopped_ || executed_ >= committed_) {
     return;
   }
-  state::Work work{slice_work_.units()};
+  const std::uint64_t units = slice_work_.share_of(node_.postponed_appliers + 1);
+  state::Work work{units};
   const Instant began = node_.clock.now();
   run_slice(work, dropped);
   const Duration took = node_.clock.now() - began;
-  slice_work_.on_slice(slice_work_.units() - work.left, took);
+  slice_work_.on_slice(units - work.left, took);
   machine_.on_time_spent(took);
 }
 
@@ -90,7 +94,7 @@ void Applier::run_slice(state::Work& work, std::vector<consensus::Dropped>& drop
 /// A wake-up for the old state may still come. It only makes the applier try too early, which is harmless.
 void Applier::reset(LogIndex index) {
   waiting_ = Waiting::nothing;
-  node_.loop.cancel(std::exchange(next_iteration_, 0));
+  stop_waiting_for_iteration();
   committed_ = index;
   executed_ = index;
 }
@@ -152,6 +156,7 @@ void Applier::fetch() {
 void Applier::wait_for_next_iteration() {
   waiting_ = Waiting::next_iteration;
   node_.traces.trace({"group.execution_sliced", group_.value(), committed_.value() - executed_.value()});
+  ++node_.postponed_appliers;
   next_iteration_ = node_.loop.arm(node_.clock.now(), Callback<>::to<&Applier::on_next_iteration>(this));
 }
 
@@ -175,14 +180,19 @@ void Applier::on_fetched(std::uint64_t, Status fetched) {
 
 void Applier::on_next_iteration(std::uint64_t) {
   next_iteration_ = 0;
+  --node_.postponed_appliers;
   wake(Waiting::next_iteration);
 }
 
 void Applier::stop() {
   stopped_ = true;
+  stop_waiting_for_iteration();
+}
+
+void Applier::stop_waiting_for_iteration() {
   if (next_iteration_ != 0) {
-    node_.loop.cancel(next_iteration_);
-    next_iteration_ = 0;
+    node_.loop.cancel(std::exchange(next_iteration_, 0));
+    --node_.postponed_appliers;
   }
 }
 

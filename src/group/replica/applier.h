@@ -5,7 +5,7 @@
 // 1. Nothing above committed() is executed.
 // 2. An entry that must wait is tried again before any later entry. Waiting never blocks the loop.
 // 3. A loop iteration executes at most one slice, limited in entries, bytes and work: neither a long catch-up nor one
-//    large entry delays heartbeats.
+//    large entry delays heartbeats. The replicas of a node that have a backlog share the work of one slice.
 // 4. Payloads come from the log's cache. Missing ones are first read from the disk into it.
 // Owned by the replica's runtime, on the node's loop. After a wait it calls `resume`, and the runtime calls run()
 // again.
@@ -28,9 +28,13 @@ class SliceWork {
  public:
   SliceWork(std::uint64_t units, Duration time) : units_(units), time_(time) {}
   [[nodiscard]] std::uint64_t units() const { return units_; }
+  /// The units of one replica, if so many share the slice.
+  [[nodiscard]] std::uint64_t share_of(std::uint64_t replicas) const;
   void on_slice(std::uint64_t used, Duration took);
 
  private:
+  static constexpr std::uint64_t kLeastUnits = 64;
+
   std::uint64_t units_;
   Duration time_;
 };
@@ -68,6 +72,7 @@ class Applier {
   void configure(const storage::LogEntry& entry);
   void fetch();
   void wait_for_next_iteration();
+  void stop_waiting_for_iteration();
   void wake(Waiting from);
   void on_ready(std::uint64_t);
   void on_fetched(std::uint64_t, Status fetched);

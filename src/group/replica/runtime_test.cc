@@ -269,6 +269,25 @@ TEST_F(ReplicaRuntimeTest, AnIterationEndsWhenItsWorkIsDone) {
   EXPECT_EQ(replica_->executed(), LogIndex(3));
 }
 
+TEST_F(ReplicaRuntimeTest, ReplicasWithABacklogShareTheWorkOfOneSlice) {
+  limits_.slice_entries = limits_.postponed_entries = 1000;
+  limits_.slice_work = 400;
+  node_.postponed_appliers = 3;  // other replicas
+  begin(LogIndex());
+  start();
+  effects([](FakeCore::Script& core) {
+    for (std::uint64_t index = 1; index <= 150; ++index) {
+      core.persist({put(index, 1, "a")});
+    }
+    core.emit(Commit{LogIndex(150)});
+  });
+  EXPECT_EQ(replica_->executed(), LogIndex(100));
+  EXPECT_EQ(node_.postponed_appliers, 4U);
+  EXPECT_TRUE(loop_.fire_next(loop_.now()));
+  EXPECT_EQ(replica_->executed(), LogIndex(150));
+  EXPECT_EQ(node_.postponed_appliers, 3U);
+}
+
 TEST_F(ReplicaRuntimeTest, IfTermsRiseAnEntryOfALaterTermEndsAllEarlierProposals) {
   begin(LogIndex(), /*terms_rise=*/true);
   EXPECT_EQ(replace_the_second_of_three(),
