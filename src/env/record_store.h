@@ -77,9 +77,7 @@ struct RecordPage {
     page.bytes.append(value);
   }
   page.is_last = !cursor.valid();
-  if (const Status status = cursor.status(); !status) {
-    return std::unexpected(status.error());
-  }
+  QUORATE_TRY(cursor.status());
   return page;
 }
 

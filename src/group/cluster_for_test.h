@@ -522,9 +522,7 @@ inline Status Cluster::start(std::uint64_t index) {
   const Environment environment{process.loop,    process.loop,     process.entropy, *process.files,
                                 process.network, *process.records, traces};
   Result<std::unique_ptr<Host>> host = Host::open(config, environment, process);
-  if (!host) {
-    return std::unexpected(host.error());
-  }
+  QUORATE_TRY(host);
   process.host = std::move(*host);
   for (std::uint64_t group = 1; group <= options.groups; ++group) {
     QUORATE_TRY(add_group(index, group));

@@ -66,9 +66,7 @@ class OwnCluster {
       flags.push_back("--consensus=" + consensus);
     }
     Result<dev::Cluster> cluster = dev::Cluster::open(directory_, std::move(flags), false, notes);
-    if (!cluster) {
-      return std::unexpected(cluster.error());
-    }
+    QUORATE_TRY(cluster);
     cluster_ = std::move(*cluster);
     for (const dev::NodePlan& node : cluster_->nodes()) {
       if (const Result<pid_t> pid = cluster_->start(node, true); !pid) {
@@ -134,9 +132,7 @@ Result<std::vector<Duration>> put_all(client::RpcClient& client, std::uint64_t c
     const auto began = std::chrono::steady_clock::now();
     const Status done =
         client.call("/etcdserverpb.KV/Put", put_request(key, value), [](std::string_view) { return Status(); });
-    if (!done) {
-      return std::unexpected(done.error());
-    }
+    QUORATE_TRY(done);
     took.push_back(std::chrono::steady_clock::now() - began);
   }
   return took;
@@ -144,23 +140,17 @@ Result<std::vector<Duration>> put_all(client::RpcClient& client, std::uint64_t c
 
 Status measure(const BenchOptions& options, const std::vector<client::Endpoint>& endpoints) {
   const Result<std::vector<StageFigures>> roles = read_stages(endpoints);
-  if (!roles) {
-    return std::unexpected(roles.error());
-  }
+  QUORATE_TRY(roles);
   const auto leads = std::ranges::find_if(*roles, &StageFigures::is_leader);
   if (leads == roles->end()) {
     return fail(ErrorCode::io, "none of the endpoints is the leader: name all members");
   }
   const auto leader = static_cast<std::size_t>(leads - roles->begin());
   Result<client::Socket> socket = client::connect_to(endpoints[leader], kTimeoutMs);
-  if (!socket) {
-    return std::unexpected(socket.error());
-  }
+  QUORATE_TRY(socket);
   client::RpcClient client(std::move(*socket), endpoints[leader]);
   std::mt19937_64 random(1);
-  if (const auto warm = put_all(client, options.warm_up, options.value_bytes, random); !warm) {
-    return std::unexpected(warm.error());
-  }
+  QUORATE_TRY(put_all(client, options.warm_up, options.value_bytes, random));
   const Result<std::vector<StageFigures>> before = read_stages(endpoints);
   const Result<std::vector<Duration>> took = put_all(client, options.total, options.value_bytes, random);
   const Result<std::vector<StageFigures>> after = read_stages(endpoints);

@@ -18,9 +18,7 @@ constexpr auto kFreshAnswer = std::chrono::seconds(1);
 Result<MembershipView> describe(const std::string& endpoint, const client::Security& security, int timeout_ms,
                                 const std::string& request) {
   const Result<std::string> answer = client::call_node(endpoint, kDescribe, request, timeout_ms, security);
-  if (!answer) {
-    return std::unexpected(answer.error());
-  }
+  QUORATE_TRY(answer);
   std::optional<MembershipView> view = read_membership_view(*answer);
   if (!view) {
     return fail(ErrorCode::invalid, endpoint + " does not answer as a Quorate node");

@@ -163,9 +163,7 @@ Result<std::vector<std::uint64_t>> resolve(const MembershipView& view, const std
   std::vector<std::uint64_t> ids;
   for (const std::string_view name : split_items(names)) {
     const Result<const MemberLine*> member = view.find(name);
-    if (!member) {
-      return std::unexpected(member.error());
-    }
+    QUORATE_TRY(member);
     ids.push_back((*member)->id);
   }
   std::ranges::sort(ids);

@@ -93,9 +93,7 @@ void give_way() { (void)::setpriority(PRIO_PROCESS, 0, kNiceness); }
 Status fetch(const std::string& part, const std::vector<client::Endpoint>& endpoints) {
   client::Endpoint endpoint;
   Result<client::Socket> socket = connect_to_any(endpoints, endpoint);
-  if (!socket) {
-    return std::unexpected(socket.error());
-  }
+  QUORATE_TRY(socket);
   FileWriter writer(part);
   if (!writer.is_open()) {
     return refused("create '" + part + "'");

@@ -123,9 +123,7 @@ std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan&
 Result<Cluster> Cluster::open(const std::string& directory, std::vector<std::string> flags, bool with_zookeeper,
                               std::vector<std::string>& notes) {
   Result<DevFolder> folder = DevFolder::make_and_lock(directory);
-  if (!folder) {
-    return std::unexpected(folder.error());
-  }
+  QUORATE_TRY(folder);
   Cluster cluster(std::move(*folder));
   cluster.flags_ = std::move(flags);
   if (!cluster.nodes().empty()) {
@@ -135,9 +133,7 @@ Result<Cluster> Cluster::open(const std::string& directory, std::vector<std::str
   std::vector<NodePlan> nodes;
   for (int i = 0; i < static_cast<int>(kNodeNames.size()); ++i) {
     Result<NodePlan> made = plan_node(i, notes);
-    if (!made) {
-      return std::unexpected(made.error());
-    }
+    QUORATE_TRY(made);
     if (with_zookeeper) {
       QUORATE_TRY(plan_zookeeper_port(i, *made, notes));
     }

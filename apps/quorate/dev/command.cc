@@ -149,9 +149,7 @@ Result<int> stop_all(Cluster& cluster) {
   int stopped = 0;
   for (const NodePlan& node : cluster.nodes()) {
     const Result<bool> ran = cluster.stop(node);
-    if (!ran) {
-      return std::unexpected(ran.error());
-    }
+    QUORATE_TRY(ran);
     stopped += *ran ? 1 : 0;
   }
   return stopped;

@@ -209,9 +209,7 @@ Result<DevFolder> DevFolder::make_and_lock(const std::string& path) {
     return std::unexpected(env_posix::system_error("make the folder '" + folder.path_ + "'", error.value()));
   }
   Result<env_posix::Descriptor> lock = lock_folder(folder.path_);
-  if (!lock) {
-    return std::unexpected(lock.error());
-  }
+  QUORATE_TRY(lock);
   folder.lock_ = std::move(*lock);
   if (std::optional<std::vector<NodePlan>> nodes = read_mark(folder.path_)) {
     folder.nodes_ = std::move(*nodes);
@@ -263,9 +261,7 @@ Result<std::vector<std::string>> DevFolder::remove() {
   }
   remover.file(play_file(".pid"));
   remover.file(play_file(".log"));
-  if (const Status removed = remover.outcome(); !removed) {
-    return std::unexpected(removed.error());
-  }
+  QUORATE_TRY(remover.outcome());
   remover.file(path_ + "/cluster.new");
   remover.file(path_ + "/cluster");
   std::vector<std::string> left;

@@ -61,9 +61,7 @@ Result<std::string> start_play(const DevFolder& folder, bool dies_with_parent) {
     std::remove(log.c_str());
     const Result<pid_t> pid = start_process(
         {"the page Play", {program, "sim", kFlag + std::to_string(free_port())}, log, pid_file, dies_with_parent});
-    if (!pid) {
-      return std::unexpected(pid.error());
-    }
+    QUORATE_TRY(pid);
   }
   const auto deadline = std::chrono::steady_clock::now() + kPatience;
   std::string address = address_in(log);

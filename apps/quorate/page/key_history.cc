@@ -36,9 +36,7 @@ Result<std::unique_ptr<client::RpcClient>> connect(const std::string& endpoint, 
   const Result<client::Endpoint> where = client::Endpoint::parse(endpoint, security);
   QUORATE_TRY(where);
   Result<client::Socket> socket = client::connect_to(*where, timeout_ms);
-  if (!socket) {
-    return std::unexpected(socket.error());
-  }
+  QUORATE_TRY(socket);
   return std::make_unique<client::RpcClient>(std::move(*socket), *where);
 }
 
@@ -66,18 +64,14 @@ json::Object describe_key(const mvccpb::KeyValue& line) {
 
 Result<std::string> KeyReader::list(const KeyList& wanted) const {
   const Result<std::unique_ptr<client::RpcClient>> client = connect(endpoint_, security_, timeout_ms_);
-  if (!client) {
-    return std::unexpected(client.error());
-  }
+  QUORATE_TRY(client);
   const std::string begin = wanted.after.empty() ? wanted.prefix : wanted.after + '\0';
   etcdserverpb::RangeRequest page;
   page.set_range_end(end_of_prefix(wanted.prefix));
   page.set_limit(kPageKeys);
   page.set_keys_only(true);
   const auto answer = ask_range(**client, begin.empty() ? std::string(1, '\0') : begin, wanted.revision, page);
-  if (!answer) {
-    return std::unexpected(answer.error());
-  }
+  QUORATE_TRY(answer);
   std::vector<std::string> keys;
   for (const mvccpb::KeyValue& line : answer->kvs()) {
     keys.push_back(describe_key(line).text("key", bytes_to_hex(line.key())).done());
@@ -92,9 +86,7 @@ Result<std::string> KeyReader::list(const KeyList& wanted) const {
 
 Result<std::string> KeyReader::history(const std::string& key, std::int64_t revision) const {
   const Result<std::unique_ptr<client::RpcClient>> client = connect(endpoint_, security_, timeout_ms_);
-  if (!client) {
-    return std::unexpected(client.error());
-  }
+  QUORATE_TRY(client);
   std::vector<std::string> versions;
   std::string ended;
   std::int64_t newest = 0;

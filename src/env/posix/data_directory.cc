@@ -300,9 +300,7 @@ Result<std::optional<StoredIdentity>> DataDirectory::look(const std::string& pat
     return std::nullopt;  // open() decides whether that is an error
   }
   const Result<Identity> found = read_identity(**text, path);
-  if (!found) {
-    return std::unexpected(found.error());
-  }
+  QUORATE_TRY(found);
   return StoredIdentity{found->who, found->origin, found->birth};
 }
 

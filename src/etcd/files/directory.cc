@@ -83,9 +83,7 @@ Result<std::vector<fs::path>> log_files(const fs::path& directory, std::uint64_t
 
 Result<backup::EtcdLog> read_log(const fs::path& directory, std::uint64_t applied) {
   const Result<std::vector<fs::path>> files = log_files(directory, applied);
-  if (!files) {
-    return std::unexpected(files.error());
-  }
+  QUORATE_TRY(files);
   backup::EtcdLog log(applied);
   for (const fs::path& path : *files) {
     std::ostringstream bytes;
@@ -164,9 +162,7 @@ Result<EtcdRestore> read_etcd_restore(const std::string& member, const std::stri
   Result<ClusterIdentity> identity = restored_identity(*log, wal_dir);
   QUORATE_TRY(identity);
   Result<SnapshotFile> file = SnapshotFile::open(database);
-  if (!file) {
-    return std::unexpected(file.error());
-  }
+  QUORATE_TRY(file);
   ContentHash content;
   const Result<backup::Figures> figures =
       file->import(backup::Importer({GroupId(1), state::kFirstGeneration}, LogIndex(1), &content));
@@ -187,14 +183,10 @@ Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::st
   }
   QUORATE_TRY(check_stopped(directory.database));
   const Result<SnapshotStatus> status = read_snapshot_status(directory.database, false);
-  if (!status) {
-    return std::unexpected(status.error());
-  }
+  QUORATE_TRY(status);
   const Result<backup::EtcdLog> log =
       read_log(wal_dir.empty() ? member / "wal" : fs::path(wal_dir), status->figures.applied);
-  if (!log) {
-    return std::unexpected(log.error());
-  }
+  QUORATE_TRY(log);
   backup::EtcdCommands commands(status->figures.alarms != 0, [](const std::string& password, ByteView salt) {
     return bcrypt_hash(password, kEtcdBcryptCost, salt);
   });

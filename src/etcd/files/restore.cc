@@ -11,18 +11,14 @@ namespace quorate::server {
 
 Result<RestoredMember> restore_snapshot(const RestoreOptions& options) {
   Result<MemberPlan> plan = plan_member(options.member, options.identity);
-  if (!plan) {
-    return std::unexpected(plan.error());
-  }
+  QUORATE_TRY(plan);
   if (!plan->protocol->keeps_log()) {
     return fail(ErrorCode::invalid, "--consensus=" + std::string(plan->protocol->name()) +
                                         " does not serve etcd's API, so it cannot begin with a snapshot");
   }
   // Reads the whole file before anything is created from it.
   const Result<SnapshotStatus> checked = read_snapshot_status(options.file, options.needs_sum);
-  if (!checked) {
-    return std::unexpected(checked.error());
-  }
+  QUORATE_TRY(checked);
   const std::int64_t revision = checked->figures.revision + options.bump_revision;
   std::uint32_t hash = options.content_hash.value_or(checked->figures.hash);
   for (const Buffer& command : options.later) {
@@ -32,22 +28,16 @@ Result<RestoredMember> restore_snapshot(const RestoreOptions& options) {
   RestoredMember member{.revision = revision, .cluster = {}, .member = plan->identity.self};
   const auto write_records = [&](state::RecordSink& sink) -> Status {
     Result<SnapshotFile> file = SnapshotFile::open(options.file);
-    if (!file) {
-      return std::unexpected(file.error());
-    }
+    QUORATE_TRY(file);
     const Result<backup::Figures> figures = file->import(backup::Importer(
         {kRestoredGroup, state::kFirstGeneration}, group::kRestoredEntry.index, &sink, options.bump_revision));
-    if (!figures) {
-      return std::unexpected(figures.error());
-    }
+    QUORATE_TRY(figures);
     member.revision = figures->revision;
     return {};
   };
   const NewGroup groups[] = {{kRestoredGroup, plan->protocol, write_records, options.later}};
   const Result<ClusterId> cluster = create_member(*plan, groups);
-  if (!cluster) {
-    return std::unexpected(cluster.error());
-  }
+  QUORATE_TRY(cluster);
   member.cluster = *cluster;
   return member;
 }

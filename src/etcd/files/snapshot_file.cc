@@ -66,15 +66,11 @@ Status SnapshotFile::check_sum() {
   for (std::uint64_t offset = 0; offset < database_bytes_; offset += kBlockBytes) {
     const auto size = static_cast<std::size_t>(std::min<std::uint64_t>(kBlockBytes, database_bytes_ - offset));
     const Result<std::string> block = read(offset, size);
-    if (!block) {
-      return std::unexpected(block.error());
-    }
+    QUORATE_TRY(block);
     sum.add(*block);
   }
   const Result<std::string> expected = read(database_bytes_, codec::kSha256Bytes);
-  if (!expected) {
-    return std::unexpected(expected.error());
-  }
+  QUORATE_TRY(expected);
   if (sum.finish() != *expected) {
     return fail(ErrorCode::corrupt, "'" + path_ +
                                         "' does not have the SHA-256 that stands at its end: it is damaged, " +
@@ -97,17 +93,13 @@ Result<backup::Figures> SnapshotFile::import(backup::Importer importer) {
 
 Result<SnapshotStatus> read_snapshot_status(const std::string& path, bool needs_sum) {
   Result<SnapshotFile> file = SnapshotFile::open(path);
-  if (!file) {
-    return std::unexpected(file.error());
-  }
+  QUORATE_TRY(file);
   if (needs_sum) {
     QUORATE_TRY(file->check_sum());
   }
   const Result<backup::Figures> figures =
       file->import(backup::Importer({GroupId(1), state::kFirstGeneration}, LogIndex(1), nullptr));
-  if (!figures) {
-    return std::unexpected(figures.error());
-  }
+  QUORATE_TRY(figures);
   return SnapshotStatus{*figures, file->size_bytes(), needs_sum};
 }
 

@@ -48,9 +48,7 @@ Result<std::vector<RegisteredMember>> read_keys(const DiscoveryOptions& discover
 Result<std::size_t> read_size(const DiscoveryOptions& discovery, const std::string& registry) {
   const std::string key = registry + "/_config/size";
   const Result<std::vector<RegisteredMember>> found = read_keys(discovery, key, false);
-  if (!found) {
-    return std::unexpected(found.error());
-  }
+  QUORATE_TRY(found);
   std::size_t size = 0;
   const std::string text = found->empty() ? "" : found->front().value;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), size);
@@ -65,13 +63,9 @@ Result<std::size_t> read_size(const DiscoveryOptions& discovery, const std::stri
 Result<std::string> discover_by_token(const DiscoveryOptions& discovery, const MemberOptions& options, EventLog& log) {
   const std::string registry = std::string(kRegistry) + discovery.token;
   const Result<std::size_t> size = read_size(discovery, registry);
-  if (!size) {
-    return std::unexpected(size.error());
-  }
+  QUORATE_TRY(size);
   const Result<ClusterIdentity> identity = identify(options);  // of this member alone, as in etcd
-  if (!identity) {
-    return std::unexpected(identity.error());
-  }
+  QUORATE_TRY(identity);
   const std::string own_key = registry + "/members/" + hex(identity->self.value());
   std::string own_value;
   for (const Url& url : options.advertise_peer_urls) {
@@ -80,9 +74,7 @@ Result<std::string> discover_by_token(const DiscoveryOptions& discovery, const M
   bool is_registered = false;
   while (true) {
     const Result<std::vector<RegisteredMember>> members = read_keys(discovery, registry + "/members/", true);
-    if (!members) {
-      return std::unexpected(members.error());
-    }
+    QUORATE_TRY(members);
     if (members->size() >= *size) {
       return cluster_of(*members, *size, own_key);
     }
@@ -90,9 +82,7 @@ Result<std::string> discover_by_token(const DiscoveryOptions& discovery, const M
       const Result<std::string> written =
           ask_registry(discovery, "/etcdserverpb.KV/Put",
                        codec::encode_request(codec::PutRequest{.key = own_key, .value = own_value}));
-      if (!written) {
-        return std::unexpected(written.error());
-      }
+      QUORATE_TRY(written);
       is_registered = true;
       continue;
     }
@@ -156,17 +146,13 @@ Status discover_members(const DiscoveryOptions& discovery, MemberOptions& option
   }
   if (!has_token) {
     Result<std::vector<InitialMember>> members = discover_by_srv(discovery, known);
-    if (!members) {
-      return std::unexpected(members.error());
-    }
+    QUORATE_TRY(members);
     options.initial_cluster = std::move(*members);
   } else {
     known.initial_cluster = {InitialMember{known.name, known.advertise_peer_urls}};
     known.initial_cluster_token = discovery.token;
     const Result<std::string> cluster = discover_by_token(discovery, known, log);
-    if (!cluster) {
-      return std::unexpected(cluster.error());
-    }
+    QUORATE_TRY(cluster);
     options.initial_cluster_token = discovery.token;
     Result<std::vector<InitialMember>> members = parse_initial_cluster(*cluster);
     QUORATE_TRY(members);

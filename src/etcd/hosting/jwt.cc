@@ -212,9 +212,7 @@ Status Jwt::read_keys(const AuthTokenOptions& options) {
       continue;
     }
     Result<std::string> text = read_file(option, path);
-    if (!text) {
-      return std::unexpected(text.error());
-    }
+    QUORATE_TRY(text);
     if (method_.family == Family::hmac) {
       secret_ = is_private ? std::move(*text) : secret_;
       continue;

@@ -46,9 +46,7 @@ class JwtTest : public ::testing::Test {
   }
   [[nodiscard]] Result<std::unique_ptr<Jwt>> open(const std::string& options) const {
     const Result<AuthTokenOptions> parsed = parse_auth_token("jwt," + options);
-    if (!parsed) {
-      return std::unexpected(parsed.error());
-    }
+    QUORATE_TRY(parsed);
     return Jwt::open(*parsed, clock);
   }
   [[nodiscard]] std::unique_ptr<Jwt> signer(const std::string& method, const std::string& key) const {

@@ -209,9 +209,7 @@ Result<etcd::ApiConfig> EtcdService::api_config() {
   QUORATE_TRY(tokens);
   if (tokens->is_jwt) {
     Result<std::unique_ptr<Jwt>> opened = Jwt::open(*tokens, loop);
-    if (!opened) {
-      return std::unexpected(opened.error());
-    }
+    QUORATE_TRY(opened);
     front_end_->signed_tokens = std::move(*opened);
     config.signed_tokens = front_end_->signed_tokens.get();
   }

@@ -58,9 +58,7 @@ Result<std::vector<InitialMember>> members_of(const std::vector<SrvRecord>& reco
     bool is_own = false;
     for (const Url& own : options.advertise_peer_urls) {
       const Result<bool> is_same = is_same_place(url, own);
-      if (!is_same) {
-        return std::unexpected(is_same.error());
-      }
+      QUORATE_TRY(is_same);
       is_own = is_own || *is_same;
     }
     const std::string name = is_own ? options.name : std::to_string(unnamed++);
@@ -85,9 +83,7 @@ Result<std::vector<InitialMember>> discover_by_srv(const DiscoveryOptions& disco
   }
   answer.resize(std::min(answer.size(), static_cast<std::size_t>(size)));
   const Result<std::vector<SrvRecord>> records = parse_srv_answer(answer);
-  if (!records) {
-    return std::unexpected(records.error());
-  }
+  QUORATE_TRY(records);
   Result<std::vector<InitialMember>> members = members_of(*records, scheme, options);
   if (members && std::ranges::find(*members, options.name, &InitialMember::name) == members->end()) {
     return fail(ErrorCode::invalid, "the SRV records of " + name + " do not have this member: " +

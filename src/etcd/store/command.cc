@@ -25,9 +25,7 @@ std::optional<quorate::Version> first_version_of(std::uint8_t kind, ByteView req
 
 Result<Command> decode_command(ByteView bytes, quorate::Version runs_as) {
   const Result<state::Command> read = state::decode_command(bytes);
-  if (!read) {
-    return std::unexpected(read.error());
-  }
+  QUORATE_TRY(read);
   Command command{*read, {}};
   if (command.header.kind == std::to_underlying(CommandKind::as_caller)) {
     QUORATE_TRY(state::check_kind(command.header.kind, first_version_of(command.header.kind), runs_as));

@@ -53,9 +53,7 @@ Status Image::add(ByteView key, ByteView value) {
 
 Status Image::add_meta(ByteView key, ByteView value) {
   const Result<Meta> read = decode_meta(value);
-  if (!read) {
-    return std::unexpected(read.error());
-  }
+  QUORATE_TRY(read);
   if (!key.empty()) {
     return fail(ErrorCode::corrupt, "the key of the first record is not readable");
   }

@@ -53,9 +53,7 @@ class ValueMachine final : public StateMachine {
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override {
     generation_ = generation;
     const Result<std::optional<Buffer>> record = records_.get_blocking(key().view());
-    if (!record) {
-      return std::unexpected(record.error());
-    }
+    QUORATE_TRY(record);
     saved_ = {};
     if (*record) {
       QUORATE_TRY(decode((*record)->view(), saved_));

@@ -215,13 +215,9 @@ ssize_t RpcClient::read_body(nghttp2_session*, std::int32_t, std::uint8_t* to, s
 Result<std::string> call_node(const std::string& endpoint, std::string_view path, std::string_view message,
                               int timeout_ms, const Security& security) {
   const Result<Endpoint> where = Endpoint::parse(endpoint, security);
-  if (!where) {
-    return std::unexpected(where.error());
-  }
+  QUORATE_TRY(where);
   Result<Socket> socket = connect_to(*where, timeout_ms);
-  if (!socket) {
-    return std::unexpected(socket.error());
-  }
+  QUORATE_TRY(socket);
   std::string answer;
   const Status done = RpcClient(std::move(*socket), *where).call(path, message, [&answer](std::string_view one) {
     answer = one;

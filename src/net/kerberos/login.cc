@@ -95,9 +95,7 @@ ServiceKey::~ServiceKey() {
 
 Result<std::shared_ptr<const ServiceKey>> ServiceKey::open(const std::string& principal, const std::string& file) {
   const Result<Gssapi> loaded = load_gssapi();
-  if (!loaded) {
-    return std::unexpected(loaded.error());
-  }
+  QUORATE_TRY(loaded);
   const auto key = std::make_shared<ServiceKey>(std::make_unique<const Gssapi>(*loaded));
   const Gssapi& api = *key->api_;
   OM_uint32 minor = 0;

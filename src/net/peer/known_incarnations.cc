@@ -44,9 +44,7 @@ Result<std::unique_ptr<KnownIncarnations>> KnownIncarnations::open(env::FileSyst
     return std::unexpected(file.error());
   }
   file = files.open(path, env::OpenMode::create_new);
-  if (!file) {
-    return std::unexpected(file.error());
-  }
+  QUORATE_TRY(file);
   instances->file_ = std::move(*file);
   QUORATE_TRY(instances->write_both_copies());
   QUORATE_TRY(files.sync_directory(""));
@@ -61,9 +59,7 @@ Status KnownIncarnations::read() {
   std::optional<std::uint64_t> sequences[2];
   for (std::uint64_t copy = 0; copy < 2; ++copy) {
     const Result<std::string> bytes = file_->read(copy * kCopyBytes, kCopyBytes);
-    if (!bytes) {
-      return std::unexpected(bytes.error());
-    }
+    QUORATE_TRY(bytes);
     Result<Kept> kept = decode(*bytes);
     if (!kept && kept.error().code == ErrorCode::newer_format) {
       return std::unexpected(kept.error());

@@ -144,9 +144,7 @@ Status keep_self_signed(const std::string& directory, const CertificateRequest& 
     return fail(ErrorCode::io, "cannot make '" + directory + "': " + failed.message());
   }
   const Result<KeyAndCertificate> made = make_certificate(request);
-  if (!made) {
-    return std::unexpected(made.error());
-  }
+  QUORATE_TRY(made);
   QUORATE_TRY(write_private(key, made->key_pem()));
   return write_private(certificate, made->certificate_pem());
 }

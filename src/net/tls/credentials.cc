@@ -26,9 +26,7 @@ int give_password(char* to, int size, int /*is_writing*/, void* password) {
 
 Status use_store(SSL_CTX& context, const std::string& path, const std::string& password) {
   const Result<KeyStore> store = read_key_store(path, password);
-  if (!store) {
-    return std::unexpected(store.error());
-  }
+  QUORATE_TRY(store);
   if (SSL_CTX_use_certificate(&context, store->certificate.get()) != 1 ||
       SSL_CTX_use_PrivateKey(&context, store->key.get()) != 1) {
     return fail(ErrorCode::invalid, "'" + path + "' has no usable certificate with its key: " + take_openssl_error());
@@ -61,9 +59,7 @@ Status use_authorities(SSL_CTX& context, const std::string& ca_file, const std::
   X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(&context), X509_V_FLAG_PARTIAL_CHAIN | X509_V_FLAG_TRUSTED_FIRST);
   if (!ca_file.empty() && is_key_store(ca_file)) {
     const Result<KeyStore> store = read_key_store(ca_file, password);
-    if (!store) {
-      return std::unexpected(store.error());
-    }
+    QUORATE_TRY(store);
     if (store->authorities.empty()) {
       return fail(ErrorCode::invalid,
                   "certificate authorities '" + ca_file + "': the store has no trusted certificate");
@@ -105,9 +101,7 @@ Result<SslContext> make_context(const Settings& settings, const SSL_METHOD* meth
 
 Result<SslContext> make_server_context(const Settings& settings) {
   Result<SslContext> made = make_context(settings, TLS_server_method());
-  if (!made) {
-    return std::unexpected(made.error());
-  }
+  QUORATE_TRY(made);
   SSL_CTX& context = **made;
   QUORATE_TRY(use_certificate(context, settings.cert_file, settings.key_file, settings.key_password));
   if (settings.needs_client_certificate()) {
@@ -133,9 +127,7 @@ Result<SslContext> make_server_context(const Settings& settings) {
 
 Result<SslContext> make_client_context(const Settings& settings) {
   Result<SslContext> made = make_context(settings, TLS_client_method());
-  if (!made) {
-    return std::unexpected(made.error());
-  }
+  QUORATE_TRY(made);
   const bool has_own = !settings.client_cert_file.empty();
   if (has_own || settings.has_certificate()) {
     QUORATE_TRY(use_certificate(**made, has_own ? settings.client_cert_file : settings.cert_file,
@@ -208,9 +200,7 @@ Result<std::unique_ptr<Credentials>> Credentials::load(Settings settings) {
   std::unique_ptr<Credentials> credentials(new Credentials(std::move(settings)));
   credentials->seen_ = credentials->fingerprint();
   Result<std::shared_ptr<LoadedFiles>> files = credentials->read_files(false);
-  if (!files) {
-    return std::unexpected(files.error());
-  }
+  QUORATE_TRY(files);
   credentials->files_ = std::move(*files);
   return credentials;
 }
@@ -222,9 +212,7 @@ Status Credentials::refresh() {
   }
   seen_ = std::move(now);
   Result<std::shared_ptr<LoadedFiles>> files = read_files(files_->client != nullptr);
-  if (!files) {
-    return std::unexpected(files.error());
-  }
+  QUORATE_TRY(files);
   files_ = std::move(*files);
   return {};
 }
@@ -232,9 +220,7 @@ Status Credentials::refresh() {
 Result<std::shared_ptr<const LoadedFiles>> Credentials::for_client() {
   if (files_->client == nullptr) {
     Result<SslContext> client = make_client_context(settings_);
-    if (!client) {
-      return std::unexpected(client.error());
-    }
+    QUORATE_TRY(client);
     files_->client = std::move(*client);
   }
   return files_;
@@ -263,23 +249,17 @@ Result<std::shared_ptr<LoadedFiles>> Credentials::read_files(bool for_client_too
   files->settings = settings_;
   if (!settings_.crl_file.empty()) {
     Result<std::vector<RevocationList>> revoked = read_revocation_lists(settings_.crl_file);
-    if (!revoked) {
-      return std::unexpected(revoked.error());
-    }
+    QUORATE_TRY(revoked);
     files->revoked = std::move(*revoked);
   }
   if (settings_.has_certificate()) {
     Result<SslContext> server = make_server_context(settings_);
-    if (!server) {
-      return std::unexpected(server.error());
-    }
+    QUORATE_TRY(server);
     files->server = std::move(*server);
   }
   if (for_client_too) {
     Result<SslContext> client = make_client_context(settings_);
-    if (!client) {
-      return std::unexpected(client.error());
-    }
+    QUORATE_TRY(client);
     files->client = std::move(*client);
   }
   return files;

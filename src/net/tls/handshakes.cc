@@ -59,9 +59,7 @@ Status Handshakes::begin(Handshake& handshake) {
     return {};
   }
   Result<std::shared_ptr<const LoadedFiles>> files = credentials_->for_client();
-  if (!files) {
-    return std::unexpected(files.error());
-  }
+  QUORATE_TRY(files);
   handshake.session_ = Session::for_client(std::move(*files), handshake.other_host_);
   return {};
 }

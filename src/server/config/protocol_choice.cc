@@ -10,9 +10,7 @@ namespace quorate::server {
 
 Result<const consensus::Protocol*> choose_protocol(const MemberOptions& options) {
   const Result<std::optional<env_posix::StoredIdentity>> stored = env_posix::DataDirectory::look(options.data_dir);
-  if (!stored) {
-    return std::unexpected(stored.error());
-  }
+  QUORATE_TRY(stored);
   if (!stored->has_value()) {
     return options.consensus.empty() ? &protocols::default_protocol() : protocols::find(options.consensus);
   }

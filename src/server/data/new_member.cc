@@ -55,9 +55,7 @@ class NewDirectory final : storage::LogEvents {
 
   Result<ClusterId> fill(const MemberPlan& plan, std::span<const NewGroup> groups) {
     Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
-    if (!loop) {
-      return std::unexpected(loop.error());
-    }
+    QUORATE_TRY(loop);
     loop_ = std::move(*loop);
     const env_posix::DataIdentity who{.cluster = plan.identity.cluster,
                                       .member = plan.identity.self,
@@ -66,13 +64,9 @@ class NewDirectory final : storage::LogEvents {
                                       .quorum_sizes = plan.identity.quorum_sizes};
     const Result<env_posix::DataDirectory> directory =
         env_posix::DataDirectory::open(path_, who, origin_of(plan.identity));
-    if (!directory) {
-      return std::unexpected(directory.error());
-    }
+    QUORATE_TRY(directory);
     const Result<env_posix::Descriptor> log_lock = settle_log_place(path_, plan.options->wal_dir, directory->birth());
-    if (!log_lock) {
-      return std::unexpected(log_lock.error());
-    }
+    QUORATE_TRY(log_lock);
     QUORATE_TRY(write_records(groups));
     QUORATE_TRY(write_log(plan.identity, groups));
     return directory->cluster();
@@ -97,9 +91,7 @@ class NewDirectory final : storage::LogEvents {
     hooks.failed = [this](const Error& why) { end(std::unexpected(why)); };
     const Result<std::unique_ptr<env::RecordStore>> records =
         engine_rocksdb::open_rocksdb_store(path_ + "/engine", {}, std::move(hooks));
-    if (!records) {
-      return std::unexpected(records.error());
-    }
+    QUORATE_TRY(records);
     EngineSink sink(**records);
     for (const NewGroup& group : groups) {
       QUORATE_TRY(group.write_records(sink));
@@ -112,16 +104,12 @@ class NewDirectory final : storage::LogEvents {
 
   Status write_log(const ClusterIdentity& identity, std::span<const NewGroup> groups) {
     const Result<std::unique_ptr<env_posix::PosixFiles>> files = env_posix::PosixFiles::open(path_, *loop_);
-    if (!files) {
-      return std::unexpected(files.error());
-    }
+    QUORATE_TRY(files);
     env_posix::SystemEntropy entropy;
     storage::Recovery recovery;
     const Result<std::unique_ptr<storage::Log>> log =
         storage::Log::open(**files, *loop_, *loop_, entropy, "log", {.segment_bytes = kSegmentBytes}, recovery);
-    if (!log) {
-      return std::unexpected(log.error());
-    }
+    QUORATE_TRY(log);
     (*log)->set_events(this);
     consensus::Membership membership = identity.first_membership();
     for (const NewGroup& group : groups) {
@@ -181,18 +169,14 @@ Result<MemberPlan> plan_member(const MemberOptions& options, std::optional<Clust
                                                "with --data-dir");
   }
   const Result<const consensus::Protocol*> protocol = choose_protocol(options);
-  if (!protocol) {
-    return std::unexpected(protocol.error());
-  }
+  QUORATE_TRY(protocol);
   if (given) {
     const Result<quorum::PhaseSizes> sizes = sizes_of_new_cluster(options, **protocol, given->members.size());
     QUORATE_TRY(sizes);
     given->quorum_sizes = *sizes;
   }
   Result<ClusterIdentity> identity = given ? std::move(*given) : found_cluster(options, **protocol);
-  if (!identity) {
-    return std::unexpected(identity.error());
-  }
+  QUORATE_TRY(identity);
   return MemberPlan{&options, *protocol, std::move(*identity), 0};
 }
 

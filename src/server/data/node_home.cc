@@ -38,9 +38,7 @@ Result<NodeHome> open_home(const MemberOptions& options, ClusterIdentity& identi
                            EventLog& log) {
   NodeHome home;
   Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
-  if (!loop) {
-    return std::unexpected(loop.error());
-  }
+  QUORATE_TRY(loop);
   home.loop = std::move(*loop);
   const env_posix::DataIdentity who{.cluster = identity.cluster,
                                     .member = identity.self,
@@ -48,14 +46,10 @@ Result<NodeHome> open_home(const MemberOptions& options, ClusterIdentity& identi
                                     .quorum_sizes = identity.quorum_sizes};
   Result<env_posix::DataDirectory> directory = env_posix::DataDirectory::open(
       options.data_dir, who, origin_of(identity), [&options] { return is_unused(options.data_dir); });
-  if (!directory) {
-    return std::unexpected(directory.error());
-  }
+  QUORATE_TRY(directory);
   home.directory = std::move(*directory);
   Result<env_posix::Descriptor> log_lock = settle_log_place(options.data_dir, options.wal_dir, home.directory->birth());
-  if (!log_lock) {
-    return std::unexpected(log_lock.error());
-  }
+  QUORATE_TRY(log_lock);
   home.log_lock = std::move(*log_lock);
   identity.cluster = home.directory->cluster();
   home.instance = {home.directory->incarnation(), home.directory->birth(), env_posix::SystemEntropy().next()};
@@ -63,9 +57,7 @@ Result<NodeHome> open_home(const MemberOptions& options, ClusterIdentity& identi
   home.systemd =
       std::make_unique<SystemdNotifier>([](const char* name) { return std::getenv(name); }, *home.loop, *home.loop);
   Result<std::unique_ptr<env_posix::PosixFiles>> files = env_posix::PosixFiles::open(options.data_dir, *home.loop);
-  if (!files) {
-    return std::unexpected(files.error());
-  }
+  QUORATE_TRY(files);
   home.files = std::move(*files);
   return home;
 }

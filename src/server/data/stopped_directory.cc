@@ -25,30 +25,22 @@ namespace fs = std::filesystem;
 /// Reads the log as a start would.
 Result<storage::Recovery> recover_unchanged(const std::string& path) {
   Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
-  if (!loop) {
-    return std::unexpected(loop.error());
-  }
+  QUORATE_TRY(loop);
   const Result<std::unique_ptr<env_posix::PosixFiles>> files = env_posix::PosixFiles::open(path, **loop);
-  if (!files) {
-    return std::unexpected(files.error());
-  }
+  QUORATE_TRY(files);
   UnchangedFiles unchanged(**files);
   env_posix::SystemEntropy entropy;
   storage::Recovery recovery;
   const storage::LogOptions options{.recovered_kind = static_cast<std::uint8_t>(consensus::EntryKind::configuration)};
   const Result<std::unique_ptr<storage::Log>> log =
       storage::Log::open(unchanged, **loop, **loop, entropy, "log", options, recovery);
-  if (!log) {
-    return std::unexpected(log.error());
-  }
+  QUORATE_TRY(log);
   return recovery;
 }
 
 Status read_log(StoppedDirectory& found) {
   const Result<storage::Recovery> recovered = recover_unchanged(found.path);
-  if (!recovered) {
-    return std::unexpected(recovered.error());
-  }
+  QUORATE_TRY(recovered);
   const storage::Recovery& recovery = *recovered;
   if (!recovery.damage_is_repaired) {
     found.log_damage = recovery.damage;
@@ -83,9 +75,7 @@ void look_at_names(StoppedDirectory& found) {
 
 Status check_is_free(const std::string& path) {
   const Result<std::string> user = env_posix::DataDirectory::process_using(path);
-  if (!user) {
-    return std::unexpected(user.error());
-  }
+  QUORATE_TRY(user);
   return user->empty() ? Status()
                        : fail(ErrorCode::busy, "'" + path + "' is in use by process " + *user +
                                                    "; ask that member instead, with --endpoints");

@@ -52,9 +52,7 @@ Status ClientPort::open_tls() {
   if (tls_ == nullptr) {
     Result<std::unique_ptr<tls::TlsTransport>> tls =
         add_client_tls(options_, data_dir_, loop_, *transport_, log_, [this] { clients_.count_rejected_handshake(); });
-    if (!tls) {
-      return std::unexpected(tls.error());
-    }
+    QUORATE_TRY(tls);
     tls_ = std::move(*tls);
   }
   return {};

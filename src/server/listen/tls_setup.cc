@@ -12,9 +12,7 @@ namespace {
 Result<std::unique_ptr<tls::TlsTransport>> make_transport(tls::Settings settings, env_posix::EventLoop& loop,
                                                           env::Transport& below, tls::Reports reports) {
   Result<std::unique_ptr<tls::Credentials>> credentials = tls::Credentials::load(std::move(settings));
-  if (!credentials) {
-    return std::unexpected(credentials.error());
-  }
+  QUORATE_TRY(credentials);
   return std::make_unique<tls::TlsTransport>(loop, below, std::move(*credentials), std::move(reports));
 }
 

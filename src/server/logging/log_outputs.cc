@@ -74,15 +74,11 @@ Result<LogSinks> open_log_outputs(const std::vector<std::string>& outputs, const
       sinks.push_back(std::make_shared<spdlog::sinks::stderr_sink_st>());
     } else if (rotation) {
       Result<std::shared_ptr<RotatingLog>> opened = RotatingLog::open(output, *rotation);
-      if (!opened) {
-        return std::unexpected(opened.error());
-      }
+      QUORATE_TRY(opened);
       sinks.push_back(std::move(*opened));
     } else {
       Result<std::shared_ptr<spdlog::sinks::sink>> opened = open_file_sink(output);
-      if (!opened) {
-        return std::unexpected(opened.error());
-      }
+      QUORATE_TRY(opened);
       sinks.push_back(std::move(*opened));
     }
   }

@@ -127,9 +127,7 @@ Result<ClusterIdentity> found_cluster(const MemberOptions& options, const consen
   }
   const Result<quorum::PhaseSizes> sizes =
       sizes_of_new_cluster(options, protocol, identity->first_membership().voters.size());
-  if (!sizes) {
-    return std::unexpected(sizes.error());
-  }
+  QUORATE_TRY(sizes);
   identity->quorum_sizes = *sizes;
   return identity;
 }
@@ -138,9 +136,7 @@ Result<ClusterIdentity> find_identity(const ServerOptions& server, const consens
   const MemberOptions& options = server.member;
   const bool is_new = options.initial_cluster_state == "new";
   const Result<std::optional<env_posix::StoredIdentity>> stored = env_posix::DataDirectory::look(options.data_dir);
-  if (!stored) {
-    return std::unexpected(stored.error());
-  }
+  QUORATE_TRY(stored);
   if (!stored->has_value()) {
     return asks_before_founding(options) ? join_or_found(server, protocol, std::nullopt, log)
            : is_new                      ? found_cluster(options, protocol)

@@ -32,15 +32,11 @@ Result<node::Beginning> ask_other_servers(const ServerOptions& own, NodeId remov
                                           EventLog& log) {
   const MemberOptions& options = own.member;
   Result<std::unique_ptr<env_posix::EventLoop>> made = env_posix::EventLoop::make();
-  if (!made) {
-    return std::unexpected(made.error());
-  }
+  QUORATE_TRY(made);
   env_posix::EventLoop& loop = **made;
   env_posix::TcpTransport transport(loop);
   const Result<std::unique_ptr<tls::TlsTransport>> tls = add_tls_to_join(own.peers, loop, transport);
-  if (!tls) {
-    return std::unexpected(tls.error());
-  }
+  QUORATE_TRY(tls);
   node::ServerList servers = server_list_of(options.initial_cluster);
   for (node::ListedServer& server : read_server_list(options)) {  // reconfig may have added some since the start
     if (node::find_by_name(servers, server.name) == nullptr) {

@@ -49,9 +49,7 @@ Result<std::string_view> database_of(std::string_view file) {
 Result<backup::Figures> import_records(std::string_view database, storage::MemoryRecords& records) {
   FileInMemory source(database);
   Result<bbolt::Reader> reader = bbolt::Reader::open(source);
-  if (!reader) {
-    return std::unexpected(reader.error());
-  }
+  QUORATE_TRY(reader);
   Sink sink;
   backup::Importer importer({kRestoredGroup, state::kFirstGeneration}, group::kRestoredEntry.index, &sink);
   QUORATE_TRY(reader->walk(importer));
@@ -72,9 +70,7 @@ class FirstFrame final : storage::LogEvents {
     storage::Recovery recovery;
     const Result<std::unique_ptr<storage::Log>> log =
         storage::Log::open(parts.disk, env, env, env, "log", parts.log, recovery);
-    if (!log) {
-      return std::unexpected(log.error());
-    }
+    QUORATE_TRY(log);
     (*log)->set_events(this);
     (*log)->append(kRestoredGroup, WriteSeq(1), std::move(ops));
     while (!parts.queue.empty()) {  // includes the files that the log prepares
@@ -101,9 +97,7 @@ class FirstFrame final : storage::LogEvents {
 Result<backup::Figures> restore_node(std::string_view file, const consensus::CoreFactory& factory,
                                      const consensus::Membership& members, RestoredParts parts) {
   const Result<std::string_view> database = database_of(file);
-  if (!database) {
-    return std::unexpected(database.error());
-  }
+  QUORATE_TRY(database);
   Result<backup::Figures> figures = import_records(*database, parts.records);
   if (!figures) {
     return figures;

@@ -101,9 +101,7 @@ class ZookeeperConfig {
   Status read_dynamic_file() {
     if (const std::optional<std::string> path = take(settings_, "dynamicConfigFile")) {
       const Result<std::string> text = read_zookeeper_file(*path);
-      if (!text) {
-        return std::unexpected(text.error());
-      }
+      QUORATE_TRY(text);
       options_.zookeeper.dynamic_file = *path;
       settings_.merge(parse_properties(*text));
       settings_.erase("version");
@@ -163,9 +161,7 @@ class ZookeeperConfig {
     for (const auto& [key, value] : settings_) {
       if (key.starts_with("server.")) {
         Result<ZookeeperServer> server = parse_zookeeper_server(key, value);
-        if (!server) {
-          return std::unexpected(server.error());
-        }
+        QUORATE_TRY(server);
         servers.emplace_back(std::move(*server), key + "=" + value);
       }
     }
@@ -176,9 +172,7 @@ class ZookeeperConfig {
       options_.zookeeper.server_lines.push_back(std::move(line));
       sorted.push_back(std::move(server));
     }
-    if (const Status taken = take_weights(settings_, sorted); !taken) {
-      return std::unexpected(taken.error());
-    }
+    QUORATE_TRY(take_weights(settings_, sorted));
     return sorted;
   }
 
@@ -467,9 +461,7 @@ std::optional<std::vector<InitialMember>> read_servers(const std::string& file) 
 Result<std::vector<std::string>> apply_zookeeper_config(const std::string& file, std::string_view java_flags,
                                                         const ZookeeperOptions& options) {
   const Result<std::string> text = read_zookeeper_file(file);
-  if (!text) {
-    return std::unexpected(text.error());
-  }
+  QUORATE_TRY(text);
   Properties settings = parse_properties(*text);
   options.zookeeper.java_properties = shown_properties(settings, parse_java_flags(java_flags));
   for (const auto& [name, value] : parse_java_flags(java_flags)) {  // the file has priority

@@ -109,14 +109,10 @@ Result<JavaLogins> take_section(Tokens& tokens, std::string_view section) {
   for (Token module = tokens.next(); !module.is("}"); module = tokens.next()) {
     (void)tokens.next();  // `required`
     Result<Properties> options = take_module(tokens, section);
-    if (!options) {
-      return std::unexpected(options.error());
-    }
+    QUORATE_TRY(options);
     if (module.text.ends_with(".Krb5LoginModule")) {
       Result<KerberosKey> key = kerberos_key_of(*options, section);
-      if (!key) {
-        return std::unexpected(key.error());
-      }
+      QUORATE_TRY(key);
       logins.kerberos = std::move(*key);
     }
     for (auto& [name, value] : *options) {

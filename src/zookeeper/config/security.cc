@@ -20,9 +20,7 @@ Status take_store(Properties& settings, const std::string& prefix, std::string& 
   (void)take(settings, prefix + "type");  // ignored: the file's content shows its type
   if (const std::optional<std::string> file = take(settings, prefix + "passwordPath")) {
     const Result<std::string> text = read_zookeeper_file(*file);
-    if (!text) {
-      return std::unexpected(text.error());
-    }
+    QUORATE_TRY(text);
     password = text->substr(0, text->find_first_of("\r\n"));
   }
   return {};

@@ -76,21 +76,15 @@ Result<TreeLog> read_tree_log(const std::string& named) {
   const Result<ClusterId> cluster = check_directory(path);
   QUORATE_TRY(cluster);
   Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
-  if (!loop) {
-    return std::unexpected(loop.error());
-  }
+  QUORATE_TRY(loop);
   const Result<std::unique_ptr<env_posix::PosixFiles>> files = env_posix::PosixFiles::open(path, **loop);
-  if (!files) {
-    return std::unexpected(files.error());
-  }
+  QUORATE_TRY(files);
   UnchangedFiles unchanged(**files);
   env_posix::SystemEntropy entropy;
   storage::Recovery recovery;
   const Result<std::unique_ptr<storage::Log>> log =
       storage::Log::open(unchanged, **loop, **loop, entropy, "log", {}, recovery);
-  if (!log) {
-    return std::unexpected(log.error());
-  }
+  QUORATE_TRY(log);
   const auto tree = std::ranges::find_if(recovery.groups, is_zookeeper_group, &storage::RecoveredGroup::group);
   if (tree == recovery.groups.end()) {
     return fail(ErrorCode::not_found, "'" + path + "' has no tree of ZooKeeper");
@@ -108,18 +102,14 @@ class StoppedTree {
 
   Status open() {
     Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
-    if (!loop) {
-      return std::unexpected(loop.error());
-    }
+    QUORATE_TRY(loop);
     loop_ = std::move(*loop);
     engine_rocksdb::EngineHooks hooks;
     hooks.post = [poster = loop_->shared_poster()](std::function<void()> work) { poster->post(std::move(work)); };
     hooks.failed = [](const Error&) {};  // nothing is written
     Result<std::unique_ptr<env::RecordStore>> records =
         engine_rocksdb::open_rocksdb_store(log_.path + "/engine", {}, std::move(hooks));
-    if (!records) {
-      return std::unexpected(records.error());
-    }
+    QUORATE_TRY(records);
     records_ = std::move(*records);
     store_ = std::make_unique<znode::Store>(log_.group.group, *records_, clients_);
     QUORATE_TRY(store_->recover(log_.group.generation.is_none() ? state::kFirstGeneration : log_.group.generation));
@@ -187,9 +177,7 @@ Result<ExportedTree> export_zookeeper(std::span<const std::string> directories, 
   std::vector<TreeLog> logs;
   for (const std::string& path : directories) {
     Result<TreeLog> log = read_tree_log(path);
-    if (!log) {
-      return std::unexpected(log.error());
-    }
+    QUORATE_TRY(log);
     if (!logs.empty() && log->cluster != logs.front().cluster) {
       return fail(ErrorCode::invalid,
                   "'" + logs.front().path + "' and '" + log->path + "' belong to different clusters");

@@ -47,13 +47,9 @@ Result<ImportedMember> import_zookeeper(const ImportTarget& target, zookeeper_da
   forget_config(state.tree);
   state.add_missing_sessions();
   Result<MemberPlan> plan = plan_member(member);
-  if (!plan) {
-    return std::unexpected(plan.error());
-  }
+  QUORATE_TRY(plan);
   const Result<const consensus::Protocol*> protocol = choose_zookeeper_protocol(target.consensus, {});
-  if (!protocol) {
-    return std::unexpected(protocol.error());
-  }
+  QUORATE_TRY(protocol);
   QUORATE_TRY(check_weights_fit(**protocol, plan->identity));
   plan->restored = hash_of(state);
   const GroupId tree = zookeeper_group_of(**protocol);
@@ -65,9 +61,7 @@ Result<ImportedMember> import_zookeeper(const ImportTarget& target, zookeeper_da
   const NewGroup groups[] = {{node::kFirstGroup, plan->protocol, target.write_first_group},
                              {tree, *protocol, write_tree, {}, plan->identity.weights}};
   const Result<ClusterId> cluster = create_member(*plan, groups);
-  if (!cluster) {
-    return std::unexpected(cluster.error());
-  }
+  QUORATE_TRY(cluster);
   return ImportedMember{*cluster, plan->identity.self};
 }
 

@@ -121,9 +121,7 @@ ZookeeperService::~ZookeeperService() = default;
 Status ZookeeperService::open() {
   const Result<const consensus::Protocol*> protocol =
       choose_zookeeper_protocol(settings_.consensus, context_.node.host().absent_groups());
-  if (!protocol) {
-    return std::unexpected(protocol.error());
-  }
+  QUORATE_TRY(protocol);
   QUORATE_TRY(check_weights_fit(**protocol, context_.node.identity()));
   group_ = zookeeper_group_of(**protocol);
   const node::GroupSpec spec{.id = group_, .cores = (*protocol)->cores, .has_weights = true};
@@ -241,9 +239,7 @@ Status ZookeeperService::read_logins(zookeeper::FrontEndConfig& config) {
     return {};
   }
   Result<std::optional<JavaLogins>> logins = read_java_logins(file, settings_.login_section);
-  if (!logins) {
-    return std::unexpected(logins.error());
-  }
+  QUORATE_TRY(logins);
   if (!*logins) {
     return {};
   }
@@ -296,9 +292,7 @@ Status ZookeeperService::open_tls() {
                 front_end_->clients.count_rejected_handshake();
                 front_end_->protocol.count_failed_handshake();
               });
-  if (!tls) {
-    return std::unexpected(tls.error());
-  }
+  QUORATE_TRY(tls);
   front_end_->tls = std::move(*tls);
   return {};
 }

@@ -18,9 +18,7 @@ constexpr std::int32_t kSessionTimeoutMs = 10'000;
 
 Result<client::Socket> connect(const std::string& server) {
   const Result<client::Endpoint> endpoint = client::Endpoint::parse(server);
-  if (!endpoint) {
-    return std::unexpected(endpoint.error());
-  }
+  QUORATE_TRY(endpoint);
   return client::connect_to(*endpoint, kPatienceMs);
 }
 

@@ -68,9 +68,7 @@ Result<TakenOver> Follower::run() {
   connect(0);
   watch_leader(0);
   loop_.run();
-  if (!outcome_) {
-    return std::unexpected(outcome_.error());
-  }
+  QUORATE_TRY(outcome_);
   return TakenOver{std::make_unique<zookeeper_data::ServerState>(std::move(learner_.state())), stopped_};
 }
 
@@ -212,9 +210,7 @@ Status Follower::answer(std::string_view word) {
     text += " " + server + "=" + std::to_string(count);
   }
   Result<EnsembleLink> link = EnsembleLink::open(servers_);
-  if (!link) {
-    return std::unexpected(link.error());
-  }
+  QUORATE_TRY(link);
   if (const Result<std::optional<std::string>> root = link->get(kRoot); root && !*root) {
     QUORATE_TRY(link->put(kRoot, "go 0"));
   }

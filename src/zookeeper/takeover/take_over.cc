@@ -108,9 +108,7 @@ class Takeover {
 
 Result<std::string> take_over(std::vector<std::string> servers) {
   Result<EnsembleLink> link = EnsembleLink::open(servers);
-  if (!link) {
-    return std::unexpected(link.error());
-  }
+  QUORATE_TRY(link);
   const Result<std::vector<std::string>> members = link->children(kRoot);
   QUORATE_TRY(members);
   if (members->empty()) {

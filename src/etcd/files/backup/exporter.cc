@@ -111,9 +111,7 @@ Status Exporter::add_auth_status(ByteView value) {
 Status Exporter::add_revision(ByteView key, ByteView value) {
   constexpr std::size_t kMainBytes = 8;
   const Result<kv::RecordView> view = kv::read_record(value);
-  if (!view) {
-    return std::unexpected(view.error());
-  }
+  QUORATE_TRY(view);
   if (key.size() != kMainBytes + 4) {
     return damaged("a revision's key has " + std::to_string(key.size()) + " bytes");
   }

@@ -43,9 +43,7 @@ Result<Reader> Reader::open(Source& source) {
       return {};
     }
     const Result<std::string> bytes = source.read(offset, kNeeded);
-    if (!bytes) {
-      return std::unexpected(bytes.error());
-    }
+    QUORATE_TRY(bytes);
     Meta meta;
     if (decode_meta(*bytes, meta) && (best.page_bytes == 0 || meta.transaction > best.transaction)) {
       best = meta;
@@ -75,9 +73,7 @@ Result<Reader::Page> Reader::read_page(PageId id) {
     return damaged(name_of(id) + " of " + std::to_string(meta_.pages) + " is referenced, but is no data page");
   }
   Result<std::string> bytes = source_->read(id * meta_.page_bytes, meta_.page_bytes);
-  if (!bytes) {
-    return std::unexpected(bytes.error());
-  }
+  QUORATE_TRY(bytes);
   codec::Reader in(*bytes);
   const PageId own_id = in.u64();
   Page page;
@@ -98,9 +94,7 @@ Result<Reader::Page> Reader::read_page(PageId id) {
   if (overflow > 0) {
     Result<std::string> rest =
         source_->read((id + 1) * meta_.page_bytes, static_cast<std::size_t>(size - meta_.page_bytes));
-    if (!rest) {
-      return std::unexpected(rest.error());
-    }
+    QUORATE_TRY(rest);
     *bytes += *rest;
   }
   page.bytes = std::move(*bytes);
@@ -112,9 +106,7 @@ Status Reader::walk_page(PageId id, int depth, bool is_root_tree, Visitor& visit
     return damaged("its tree is more than " + std::to_string(kMaxDepth) + " pages deep");
   }
   const Result<Page> page = read_page(id);
-  if (!page) {
-    return std::unexpected(page.error());
-  }
+  QUORATE_TRY(page);
   return walk_elements(*page, depth, is_root_tree, visitor);
 }
 

@@ -28,9 +28,7 @@ class FileBytes {
   /// False if the file ends.
   [[nodiscard]] Result<bool> read_more() {
     Result<std::string> more = read_();
-    if (!more) {
-      return std::unexpected(more.error());
-    }
+    QUORATE_TRY(more);
     rest_.erase(0, std::exchange(used_, 0));
     rest_ += *more;
     return !more->empty();
@@ -55,9 +53,7 @@ class FileBytes {
 
   [[nodiscard]] Status use_seal() {
     const Result<bool> is_there = has(kSealBytes);
-    if (!is_there) {
-      return std::unexpected(is_there.error());
-    }
+    QUORATE_TRY(is_there);
     if (!*is_there) {
       return damaged(offset_, "the file ends before its checksum");
     }
