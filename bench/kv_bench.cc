@@ -1,4 +1,4 @@
-// Measures the key-value store: execute() of puts over many random keys, batches for the engine, reads, recovery.
+// Measures the key-value store: apply() of puts over many random keys, batches for the engine, reads, recovery.
 //
 //   kv_bench [keys]        default 1,000,000; prints one line a figure, in nanoseconds of CPU an operation
 //
@@ -124,7 +124,7 @@ void report(const char* what, double ns, std::uint64_t operations) {
   std::fflush(stdout);
 }
 
-/// Puts `count` random keys (in batches of 100 for the engine), and measures execute() and collect() separately.
+/// Puts `count` random keys (in batches of 100 for the engine), and measures apply() and collect() separately.
 void put_all(kv::Store& store, MapRecords& records, std::uint64_t count, std::uint64_t seed, const char* what,
              bool registry) {
   constexpr std::uint64_t kBatch = 100;
@@ -145,12 +145,12 @@ void put_all(kv::Store& store, MapRecords& records, std::uint64_t count, std::ui
     const Clock clock;
     for (const Buffer& command : commands) {
       state::Work work;
-      (void)store.execute({store.executed().next(), Term(1)}, command, work, {});
+      (void)store.apply({store.applied().next(), Term(1)}, command, work, {});
     }
     execute_ns += clock.ns();
     const Clock collecting;
     env::RecordBatch batch;
-    (void)store.collect(store.executed(), batch);
+    (void)store.collect(store.applied(), batch);
     collect_ns += collecting.ns();
     (void)records.write(std::move(batch));
   }

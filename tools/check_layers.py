@@ -17,7 +17,7 @@ import sys
 import tomllib
 
 INCLUDE = re.compile(r'^\s*#\s*include\s+([<"])([^>"]+)[>"]')
-TEST_FILE = re.compile(r"_(test|conformance)\.(h|cc)$|_test_\w+\.h$")  # not part of what ships
+TEST_FILE = re.compile(r"_test\.cc$|_for_test\.h$")  # not part of what ships
 SOURCE_FILE = re.compile(r"(?!test_.*\.py$|.*_test\.py$).*\.(h|cc|py)")
 COMMENT = re.compile(r'//[^\n]*|/\*.*?\*/|"(?:\\.|[^"\\\n])*"', re.S)
 

@@ -27,7 +27,7 @@ CLEAN = {
     "src/wire/c.cc": '#include <nghttp2/nghttp2.h>\n#include "base/a.h"\n#include <thread>\n',
     "src/wire/w.h": '#include "wire/frames/f.h"\n',
     "src/wire/frames/f.h": "#include <nghttp2/nghttp2.h>\n",
-    "src/log/log_conformance.h": "#include <gtest/gtest.h>\n",
+    "src/log/log_for_test.h": "#include <gtest/gtest.h>\n",
     "src/server/d.cc": '#include <sys/types.h>\n#include <unistd.h>\n#include "log/b.h"\n',
     "apps/node/main.cc": '#include "server/d.h"\n#include "own.h"\n',
     "apps/node/own.h": "",
@@ -88,7 +88,7 @@ class CheckLayers(unittest.TestCase):
         self.one({"src/log/t.h": "#include <unistd.h>\n"}, "log may not include the operating system")
 
     def test_rejects_a_test_header_in_what_ships(self):
-        self.one({"src/log/t.h": '#include "log/log_conformance.h"\n'}, "for tests only")
+        self.one({"src/log/t.h": '#include "log/log_for_test.h"\n'}, "for tests only")
 
     def test_rejects_a_protocol_by_name_where_all_are_served(self):
         rules = RULES | {"neutral": {"names": ["raft", r"\bzab\b"], "folders": ["log"]}}

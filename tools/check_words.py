@@ -35,6 +35,9 @@ WORDS = [
     (r"(?i)\bword of (a|the|its|that) (commit|leader)", ALL, "commit notification, message of the leader"),
     (r"trace_total\{+branch|\b[Bb]ranches\.h|\bkBranch(Names|Count)", CODE, "trace point"),
     (r"(?i)\bfloors?\b", r"(ARCHITECTURE|README)\.md$|layers\.toml$|CMakeLists\.txt$", "layer"),
+    (r"[Pp]atience", CODE_AND_DOCUMENTS, "timeout"),
+    (r"\bHappening\b|\bhappenings\b", CODE_AND_DOCUMENTS, "event"),
+    (r"\bbehind (this|that) (index|entry|revision)", CODE_AND_DOCUMENTS, "after"),
     (r"(?i)\bswears?\b|\bfarewell\b|\bbetray", ALL, "a plain word"),
     (r"DESIGN section|etcd's facts|facts' section", ALL, "the fact itself, or a document of this repository"),
 ]

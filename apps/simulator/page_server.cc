@@ -14,7 +14,7 @@
 #include "server/listen/client_listener.h"
 #include "server/listen/no_calls.h"
 #include "server/ui/page_files.h"
-#include "told_run.h"
+#include "timeline_run.h"
 
 namespace quorate {
 

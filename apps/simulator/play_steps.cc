@@ -10,7 +10,7 @@
 #include "simulated_protocols.h"
 #include "testing/play/playground.h"
 #include "testing/scenarios/catalogue.h"
-#include "testing/scenarios/words.h"
+#include "testing/scenarios/describe.h"
 
 namespace quorate {
 namespace {
@@ -42,8 +42,8 @@ std::string milliseconds_of(Duration time) {
   return digits(tenths / 10) + "." + digits(tenths % 10);
 }
 
-std::string_view kind_name(scenarios::Happening::Kind kind) {
-  using Kind = scenarios::Happening::Kind;
+std::string_view kind_name(scenarios::NodeEvent::Kind kind) {
+  using Kind = scenarios::NodeEvent::Kind;
   switch (kind) {
     case Kind::sent: return "sent";
     case Kind::lost: return "lost";
@@ -60,7 +60,7 @@ std::string_view kind_name(scenarios::Happening::Kind kind) {
   return "said";
 }
 
-std::string to_json(const scenarios::Happening& one) {
+std::string to_json(const scenarios::NodeEvent& one) {
   json::Object object;
   object.text("kind", kind_name(one.kind));
   if (!one.node.is_none()) {
@@ -69,7 +69,7 @@ std::string to_json(const scenarios::Happening& one) {
   if (!one.other.is_none()) {
     object.number("other", one.other.value());
   }
-  if (one.kind == scenarios::Happening::Kind::role) {
+  if (one.kind == scenarios::NodeEvent::Kind::role) {
     object.text("role", consensus::name_of(one.role));
   }
   return object.text("text", one.text).done();
@@ -78,11 +78,11 @@ std::string to_json(const scenarios::Happening& one) {
 /// The content of a node's memory or disk.
 std::string to_json(const scenarios::Disk& disk, const consensus::Protocol& protocol) {
   json::Object object;
-  object.text("state", protocol.state_words(disk.state.view()));
+  object.text("state", protocol.describe_state(disk.state.view()));
   if (!protocol.keeps_log()) {
     std::vector<std::string> cells;
     for (const auto& [name, blob] : disk.cells) {
-      cells.push_back(json::texts({name, protocol.cell_words(name, blob.view())}));
+      cells.push_back(json::texts({name, protocol.describe_cell(name, blob.view())}));
     }
     return object.add("cells", json::list(cells)).done();
   }
@@ -122,7 +122,7 @@ class StepWriter {
     const scenarios::Cluster& cluster = playground_.cluster();
     json::Object object;
     object.number("step", number_of_step).add("at", milliseconds_of(step.at)).text("cause", step.cause);
-    object.add("happenings", json::list(step.happenings, [](const auto& one) { return to_json(one); }));
+    object.add("nodeEvents", json::list(step.node_events, [](const auto& one) { return to_json(one); }));
     if (!step.comment.empty()) {
       object.text("comment", step.comment);
     }

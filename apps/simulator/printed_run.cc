@@ -60,13 +60,13 @@ std::string result_line(const sim::RunSettings& settings, const sim::RunResult& 
 }  // namespace
 
 sim::Scenario scenario_of(const consensus::Protocol& protocol, PrintLine print) {
-  return {.message_words =
-              [words = protocol.message_words](ByteView message) {
+  return {.describe_message =
+              [words = protocol.describe_message](ByteView message) {
                 std::string text = words(message);
                 return text.starts_with("heartbeat") ? std::string() : text;
               },
-          .state_words = protocol.state_words,
-          .cell_words = protocol.cell_words,
+          .describe_state = protocol.describe_state,
+          .describe_cell = protocol.describe_cell,
           .print = std::move(print)};
 }
 

@@ -173,7 +173,7 @@ inline std::unique_ptr<env::Stream> MemoryNetwork::Node::connect(std::string_vie
   return std::make_unique<MemoryStream>(network_, std::move(mine));
 }
 
-/// Stores the commands that it executes as records, by index. One more record has the last executed index.
+/// Stores the commands that it executes as records, by index. One more record has the last applied index.
 class JournalMachine final : public state::StateMachine {
  public:
   JournalMachine(GroupId group, env::RecordStore& records) : group_(group), records_(records) {}
@@ -181,42 +181,42 @@ class JournalMachine final : public state::StateMachine {
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override {
     begin_restore(generation);
     const state::RecordSpace space{group_, generation};
-    for (auto cursor = records_.scan(space.first().view(), space.behind().view()); cursor->valid(); cursor->next()) {
+    for (auto cursor = records_.scan(space.first().view(), space.end_key().view()); cursor->valid(); cursor->next()) {
       QUORATE_TRY(restore(cursor->key().substr(state::kSpaceBytes), cursor->value()));
     }
     adopt_restored();
-    return executed_;
+    return applied_;
   }
   void begin_restore(Generation generation) override { restored_ = {.generation = generation}; }
   [[nodiscard]] Status restore(ByteView key, ByteView value) override {
     const std::uint64_t index = big_endian(key);
     if (index == 0) {
-      restored_.executed = LogIndex(codec::Reader(value).u64());
+      restored_.applied = LogIndex(codec::Reader(value).u64());
     } else {
       restored_.journal[index] = std::string(value);
     }
     return {};
   }
-  [[nodiscard]] Result<LogIndex> finish_restore() override { return restored_.executed; }
+  [[nodiscard]] Result<LogIndex> finish_restore() override { return restored_.applied; }
   void adopt_restored() override {
     generation_ = restored_.generation;
     journal = std::move(restored_.journal);
-    executed_ = restored_.executed;
-    collected_ = executed_;
+    applied_ = restored_.applied;
+    collected_ = applied_;
     abandon_restore();
   }
   void abandon_restore() override { restored_ = {}; }
-  [[nodiscard]] state::Execution execute(const EntryId& id, const Buffer& command, state::Work&, Callback<>) override {
-    EXPECT_EQ(id.index, executed_.next());
+  [[nodiscard]] state::Execution apply(const EntryId& id, const Buffer& command, state::Work&, Callback<>) override {
+    EXPECT_EQ(id.index, applied_.next());
     journal[id.index.value()] = std::string(command.view());
-    executed_ = id.index;
+    applied_ = id.index;
     return state::Execution::done;
   }
   void skip(LogIndex index) override {
-    EXPECT_EQ(index, executed_.next());
-    executed_ = index;
+    EXPECT_EQ(index, applied_.next());
+    applied_ = index;
   }
-  [[nodiscard]] LogIndex executed() const override { return executed_; }
+  [[nodiscard]] LogIndex applied() const override { return applied_; }
   [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override {
     for (auto at = journal.upper_bound(collected_.value()); at != journal.end() && at->first <= durable.value(); ++at) {
       batch.put(key(at->first), Buffer::copy_of(at->second));
@@ -255,14 +255,14 @@ class JournalMachine final : public state::StateMachine {
 
   struct Restored {
     Generation generation;
-    LogIndex executed;
+    LogIndex applied;
     std::map<std::uint64_t, std::string> journal;
   };
 
   GroupId group_;
   env::RecordStore& records_;
   Generation generation_ = state::kFirstGeneration;
-  LogIndex executed_;
+  LogIndex applied_;
   LogIndex collected_;
   Restored restored_;
 };
@@ -315,11 +315,11 @@ class Cluster {
     std::uint64_t tail_entries = 1'000'000;
     std::uint64_t catch_up_entries = 1'000'000;
     Duration away_after{};
-    bool records_laid_aside = false;
+    bool records_quarantined = false;
     bool keeps_unflushed = true;  ///< an engine that ends keeps some of the records that it had not flushed
     Duration scrub_interval{};
     std::uint64_t snapshot_bytes_per_second = 0;
-    SnapshotLimits snapshots{.chunk_bytes = 1000, .window_chunks = 4, .patience = std::chrono::seconds(2)};
+    SnapshotLimits snapshots{.chunk_bytes = 1000, .window_chunks = 4, .stall_timeout = std::chrono::seconds(2)};
   };
 
   /// Everything that a killed process loses.
@@ -442,7 +442,7 @@ class Cluster {
         const JournalMachine* machine = node.process->machines[group - 1].get();
         if (first == nullptr) {
           first = machine;
-        } else if (machine->executed() != first->executed() || machine->journal != first->journal) {
+        } else if (machine->applied() != first->applied() || machine->journal != first->journal) {
           return false;
         }
       }
@@ -516,7 +516,7 @@ inline Status Cluster::start(std::uint64_t index) {
   config.log_catch_up_entries = options.catch_up_entries;
   config.away_after = options.away_after;
   config.snapshots = options.snapshots;
-  config.records_laid_aside = options.records_laid_aside;
+  config.records_quarantined = options.records_quarantined;
   config.scrub_interval = options.scrub_interval;
   config.snapshot_bytes_per_second = options.snapshot_bytes_per_second;
   const Environment environment{process.loop,    process.loop,     process.entropy, *process.files,

@@ -49,7 +49,7 @@ class ClusterTest : public testing::TestWithParam<const consensus::Protocol*> {
   /// The leader of group 1 changes its membership to `target`. Waits until every member of it knows that this is
   /// committed.
   void change_membership(const consensus::Membership& target) {
-    ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led() && all_executed(); })) << history();
+    ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led() && all_applied(); })) << history();
     const RequestId request_id(++changes_ + 1'000'000);
     cluster_.process(cluster_.leader_of(1)).host->replica(GroupId(1)).reconfigure(request_id, target, {});
     ASSERT_TRUE(cluster_.run_until([&] {
@@ -62,7 +62,7 @@ class ClusterTest : public testing::TestWithParam<const consensus::Protocol*> {
   }
   /// Every live node has all commands that were proposed while there was no fault, in order.
   void expect_all_there() {
-    ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led() && cluster_.all_equal() && all_executed(); }))
+    ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led() && cluster_.all_equal() && all_applied(); }))
         << history();
     for (std::uint64_t group = 1; group <= cluster_.options.groups; ++group) {
       for (std::uint64_t node = 1; node <= cluster_.nodes.size(); ++node) {
@@ -86,13 +86,13 @@ class ClusterTest : public testing::TestWithParam<const consensus::Protocol*> {
         text += "node " + std::to_string(node) + " group " + std::to_string(group) + " role " +
                 std::to_string(static_cast<int>(status.role)) + " term " + std::to_string(status.term.value()) +
                 " last " + std::to_string(status.last.value()) + " commit " + std::to_string(status.commit.value()) +
-                " executed " + std::to_string(cluster_.machine(node, group).executed().value()) + " min match " +
+                " executed " + std::to_string(cluster_.machine(node, group).applied().value()) + " min match " +
                 std::to_string(status.min_match.value()) + "\n";
       }
     }
     return text;
   }
-  [[nodiscard]] bool all_executed() {
+  [[nodiscard]] bool all_applied() {
     for (std::uint64_t group = 1; group <= cluster_.options.groups; ++group) {
       const std::uint64_t leader = cluster_.leader_of(group);
       if (leader == 0 || cluster_.machine(leader, group).journal.size() < expected_[group].size()) {
@@ -107,7 +107,7 @@ class ClusterTest : public testing::TestWithParam<const consensus::Protocol*> {
     cluster_.network.cut.insert(victim);
     EXPECT_TRUE(cluster_.run_until([this] { return cluster_.all_led(); }));
     propose(entries, "meanwhile ");
-    EXPECT_TRUE(cluster_.run_until([this] { return all_executed(); }));
+    EXPECT_TRUE(cluster_.run_until([this] { return all_applied(); }));
     cluster_.run(2s);  // the link counts as lost; flushes, and discards the logs
     cluster_.network.cut.clear();
     return victim;
@@ -135,7 +135,7 @@ TEST_P(ClusterTest, AKilledNodeComesBackWithEverything) {
   cluster_.kill(victim);
   ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led(); }));
   propose(300, "without ");
-  ASSERT_TRUE(cluster_.run_until([this] { return all_executed(); }));
+  ASSERT_TRUE(cluster_.run_until([this] { return all_applied(); }));
   ASSERT_TRUE(cluster_.start(victim).has_value());
   expect_all_there();
 }
@@ -255,7 +255,7 @@ TEST_P(ClusterTest, AFollowerThatWasCutOffCatchesUpFromTheDisk) {
   cluster_.network.cut.insert(victim);
   ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led(); }));
   propose(500, "meanwhile ");
-  ASSERT_TRUE(cluster_.run_until([this] { return all_executed(); }));
+  ASSERT_TRUE(cluster_.run_until([this] { return all_applied(); }));
   cluster_.network.cut.clear();
   expect_all_there();
   EXPECT_GT(cluster_.traces.counts["group.send_fetches"], 0);
@@ -302,7 +302,7 @@ TEST_P(SnapshotTest, BringsTheMembersThatTheSendersLogHas) {
   cluster_.network.cut.insert(3);
   ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led(); }));
   propose(400, "meanwhile ");
-  ASSERT_TRUE(cluster_.run_until([this] { return all_executed(); }));
+  ASSERT_TRUE(cluster_.run_until([this] { return all_applied(); }));
   cluster_.run(2s);  // the link counts as lost; flushes, and discards the logs
   cluster_.options.tail_entries = 1000;
   // From now on nothing is discarded: the change stays in the log, after the last entry of node 3.
@@ -335,7 +335,7 @@ class SlowFollowerTest : public SnapshotTest {
     }
     const Replica& leader = cluster_.process(cluster_.leader_of(1)).host->replica(GroupId(1));
     for (const consensus::MemberProgress& member : leader.progress()) {
-      EXPECT_TRUE(member.node != NodeId(slow) || member.settled.value() + 50 < leader.executed().value())
+      EXPECT_TRUE(member.node != NodeId(slow) || member.settled.value() + 50 < leader.applied().value())
           << "it is behind by more than the tail\n"
           << indexes();
     }
@@ -386,7 +386,7 @@ TEST_P(SnapshotTest, AnInstalledSnapshotSurvivesEveryCrash) {
   for (std::uint64_t group = 1; group <= 3; ++group) {
     const auto old =
         cluster_.nodes[victim - 1].records.scan(state::RecordSpace{GroupId(group), Generation(1)}.first().view(),
-                                                state::RecordSpace{GroupId(group), Generation(1)}.behind().view());
+                                                state::RecordSpace{GroupId(group), Generation(1)}.end_key().view());
     EXPECT_FALSE(old->valid()) << "records of the generation before";
   }
 }
@@ -458,7 +458,7 @@ TEST_P(SnapshotTest, TheSenderGivesUpOnASilentReceiver) {
   cluster_.network.cut.insert(victim);
   ASSERT_TRUE(cluster_.run_until([this] { return count("group.snapshot_given_up") > 0; }, 5s)) << history();
   propose(300, "alone ");
-  ASSERT_TRUE(cluster_.run_until([this] { return all_executed(); }));
+  ASSERT_TRUE(cluster_.run_until([this] { return all_applied(); }));
   cluster_.network.cut.clear();
   expect_all_there();
 }
@@ -490,7 +490,7 @@ class Backups {
   /// Asks `node` for a view, which is read at the end of the test.
   void ask(Cluster& cluster, std::uint64_t node) {
     Replica& replica = cluster.process(node).host->replica(GroupId(1));
-    asked_.push_back({replica.executed(), std::nullopt});
+    asked_.push_back({replica.applied(), std::nullopt});
     replica.pin_records(Callback<PinnedRecords>::to<&Backups::on_pinned>(this, asked_.size() - 1));
   }
   /// Checks that each view is one state, the same through both cursors, with everything that was executed when it was
@@ -502,7 +502,7 @@ class Backups {
         continue;
       }
       ++views;
-      EXPECT_GE(one.records->index, one.executed);
+      EXPECT_GE(one.records->index, one.applied);
       oldest = std::min(oldest, one.records->index.value());
       for (const auto& walk : {one.records->first, one.records->second}) {
         std::map<std::uint64_t, std::string> journal;
@@ -527,7 +527,7 @@ class Backups {
 
  private:
   struct Asked {
-    LogIndex executed;
+    LogIndex applied;
     std::optional<PinnedRecords> records;
   };
   void on_pinned(std::uint64_t number, PinnedRecords records) { asked_[number].records = std::move(records); }
@@ -546,7 +546,7 @@ TEST_P(SnapshotTest, ABackupDuringAnInstallIsOfOneState) {
   cluster_.nodes[victim - 1].disk_delay = 10ms;
   Backups backups;
   backups.ask(cluster_, victim);
-  const std::uint64_t before = cluster_.machine(victim, 1).executed().value();
+  const std::uint64_t before = cluster_.machine(victim, 1).applied().value();
   for (int i = 0; count("group.snapshot_installed") < 3 || i % 100 != 0; ++i) {
     ASSERT_LT(i, 5000) << history();
     backups.ask(cluster_, victim);
@@ -573,7 +573,7 @@ INSTANTIATE_TEST_SUITE_P(All, SnapshotStormTest, protocols::each_ordered(), prot
 TEST_P(SnapshotStormTest, ManySnapshotsAtOnceDelayNoWrite) {
   constexpr std::uint64_t kBytesPerSecond = 50'000;
   cluster_.options.snapshot_bytes_per_second = kBytesPerSecond;
-  cluster_.options.snapshots.patience = 10s;
+  cluster_.options.snapshots.stall_timeout = 10s;
   start_all();
   for (std::uint64_t node = 1, away = 0; away < 2; ++node) {
     const bool leads = node == cluster_.leader_of(1) || node == cluster_.leader_of(2) || node == cluster_.leader_of(3);
@@ -584,7 +584,7 @@ TEST_P(SnapshotStormTest, ManySnapshotsAtOnceDelayNoWrite) {
   }
   ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led(); }));
   propose(1000, "meanwhile " + std::string(200, '.'));
-  ASSERT_TRUE(cluster_.run_until([this] { return all_executed(); }));
+  ASSERT_TRUE(cluster_.run_until([this] { return all_applied(); }));
   cluster_.run(2s);  // the link counts as lost; flushes, and discards the logs
   cluster_.network.cut.clear();
   Duration slowest{};
@@ -597,7 +597,7 @@ TEST_P(SnapshotStormTest, ManySnapshotsAtOnceDelayNoWrite) {
     ASSERT_LT(lasted, 60s) << history();
     propose(1, "storm " + std::to_string(i) + " ");
     Duration waited{};
-    while (!all_executed()) {
+    while (!all_applied()) {
       step();
       waited += 1ms;
       ASSERT_LT(waited, 5s) << history();
@@ -631,7 +631,7 @@ TEST_P(SnapshotTest, KillsEverywhereLoseNothing) {
   start_all();
   for (int round = 0; round < 40; ++round) {
     propose(static_cast<int>(random() % 40), "r" + std::to_string(round) + " ");
-    ASSERT_TRUE(cluster_.run_until([this] { return all_executed(); }));
+    ASSERT_TRUE(cluster_.run_until([this] { return all_applied(); }));
     const std::uint64_t victim = random() % 3 + 1;
     if (random() % 2 == 0) {
       cluster_.network.cut.insert(victim);
@@ -641,7 +641,7 @@ TEST_P(SnapshotTest, KillsEverywhereLoseNothing) {
     }
     ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led(); }));
     propose(static_cast<int>(random() % 40), "without " + std::to_string(round) + " ");
-    ASSERT_TRUE(cluster_.run_until([this] { return all_executed(); }));
+    ASSERT_TRUE(cluster_.run_until([this] { return all_applied(); }));
     cluster_.run(Duration(1ms) * static_cast<int>(random() % 100));
     cluster_.network.cut.clear();
     if (cluster_.nodes[victim - 1].process == nullptr) {
@@ -672,11 +672,11 @@ TEST_P(ClusterTest, OneNodeAloneAcceptsNothingAndServesNoRead) {
   const std::uint64_t alone = cluster_.leader_of(1);
   cluster_.network.cut.insert(alone);
   Replica& replica = cluster_.process(alone).host->replica(GroupId(1));
-  const LogIndex before = replica.executed();
+  const LogIndex before = replica.applied();
   (void)replica.propose(RequestId(99'999), Buffer::copy_of("lost"), {});
   replica.read(RequestId(99'998));
   cluster_.run(5s);
-  EXPECT_EQ(replica.executed(), before);
+  EXPECT_EQ(replica.applied(), before);
   EXPECT_EQ(cluster_.process(alone).services[0]->served, 0);
   EXPECT_NE(cluster_.leader_of(1), 0U) << "the others go on";
   propose(20, "others ");
@@ -688,7 +688,7 @@ TEST_P(ClusterTest, KillsDuringWritesLoseNoExecutedEntry) {
   std::mt19937_64 random(7);
   start_all();
   // group -> every entry that some node has executed.
-  std::map<std::uint64_t, std::map<std::uint64_t, std::string>> executed;
+  std::map<std::uint64_t, std::map<std::uint64_t, std::string>> applied;
   for (int round = 0; round < 25; ++round) {
     for (std::uint64_t group = 1; group <= 3; ++group) {
       for (int i = 0; i < 30; ++i) {
@@ -699,7 +699,7 @@ TEST_P(ClusterTest, KillsDuringWritesLoseNoExecutedEntry) {
     for (std::uint64_t node = 1; node <= 3; ++node) {
       for (std::uint64_t group = 1; group <= 3; ++group) {
         for (const auto& [index, command] : cluster_.machine(node, group).journal) {
-          const auto [known, added] = executed[group].emplace(index, command);
+          const auto [known, added] = applied[group].emplace(index, command);
           ASSERT_EQ(known->second, command) << "group " << group << ", index " << index;
         }
       }
@@ -712,7 +712,7 @@ TEST_P(ClusterTest, KillsDuringWritesLoseNoExecutedEntry) {
     ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_led(); }));
   }
   ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_equal(); })) << indexes() << history();
-  for (const auto& [group, entries] : executed) {
+  for (const auto& [group, entries] : applied) {
     for (const auto& [index, command] : entries) {
       EXPECT_EQ(cluster_.machine(1, group).journal[index], command);
     }

@@ -239,8 +239,8 @@ class FakeMachine final : public state::StateMachine {
     done = restored;
   }
   void abandon_restore() override { events_.push_back("abandon"); }
-  [[nodiscard]] state::Execution execute(const EntryId& id, const Buffer& command, state::Work& work,
-                                         Callback<> ready) override {
+  [[nodiscard]] state::Execution apply(const EntryId& id, const Buffer& command, state::Work& work,
+                                       Callback<> ready) override {
     work.spend(1);
     if (!command.empty() && command.view().front() == '?' && is_pending) {
       waits = ready;
@@ -260,7 +260,7 @@ class FakeMachine final : public state::StateMachine {
     events_.push_back("skip " + text(index));
     done = index;
   }
-  [[nodiscard]] LogIndex executed() const override { return done; }
+  [[nodiscard]] LogIndex applied() const override { return done; }
   [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override {
     events_.push_back("collect " + text(durable));
     batch.put(Buffer::copy_of("applied"), Buffer::copy_of(text(durable)));
@@ -325,7 +325,7 @@ class FakeService final : public GroupEvents {
     events_.push_back("lost " + std::to_string(request_id.value()) +
                       (outcome == consensus::Dropped::Outcome::never ? " never" : " unknown"));
   }
-  void on_term_executed(Term term) override { events_.push_back("term " + std::to_string(term.value())); }
+  void on_term_applied(Term term) override { events_.push_back("term " + std::to_string(term.value())); }
   void on_read_ready(RequestId request_id) override {
     events_.push_back("serve " + std::to_string(request_id.value()));
   }

@@ -25,14 +25,14 @@
 
 namespace quorate::group {
 
-class ReplicaRuntime;
+class ReplicaImpl;
 
 /// The host as its replicas see it.
 class ReplicaOwner {
  public:
   virtual ~ReplicaOwner() = default;
-  /// The replica has executed entries whose records the engine does not have yet.
-  virtual void on_executed(ReplicaRuntime& replica) = 0;
+  /// The replica has applied entries whose records the engine does not have yet.
+  virtual void on_applied(ReplicaImpl& replica) = 0;
   /// Called before the replica's own GroupEvents.
   virtual void on_configuration_changed(GroupId group, const consensus::ConfigurationChanged& change) = 0;
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;

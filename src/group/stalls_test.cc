@@ -29,12 +29,12 @@ class StallsTest : public testing::TestWithParam<const consensus::Protocol*> {
       EXPECT_TRUE(cluster_.propose(group, commands[group]));
     }
     Duration took{};
-    const auto is_executed = [&](std::uint64_t group) {
+    const auto is_applied = [&](std::uint64_t group) {
       const std::uint64_t leader = cluster_.leader_of(group);
       const auto& journal = cluster_.machine(leader == 0 ? 1 : leader, group).journal;
       return !journal.empty() && journal.rbegin()->second == commands[group];
     };
-    while (took < 20s && !(is_executed(1) && is_executed(2) && is_executed(3))) {
+    while (took < 20s && !(is_applied(1) && is_applied(2) && is_applied(3))) {
       cluster_.run(1ms);
       took += 1ms;
     }
@@ -57,7 +57,7 @@ class StallsTest : public testing::TestWithParam<const consensus::Protocol*> {
       for (std::uint64_t group = 1; cluster_.nodes[node - 1].process != nullptr && group <= 3; ++group) {
         const auto& journal = cluster_.machine(node, group).journal;
         for (auto at = journal.lower_bound(watched_[{node, group}]); at != journal.end(); ++at) {
-          const auto [known, added] = executed_[group].emplace(*at);
+          const auto [known, added] = applied_[group].emplace(*at);
           ASSERT_EQ(known->second, at->second) << "group " << group << ", index " << at->first;
           watched_[{node, group}] = at->first;
         }
@@ -73,7 +73,7 @@ class StallsTest : public testing::TestWithParam<const consensus::Protocol*> {
 
   Cluster cluster_{{.factory = GetParam()->cores}};
   std::uint64_t written_ = 0;
-  std::map<std::uint64_t, std::map<std::uint64_t, std::string>> executed_;
+  std::map<std::uint64_t, std::map<std::uint64_t, std::string>> applied_;
   /// The last index checked, by node and group.
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::uint64_t> watched_;
 };
@@ -199,7 +199,7 @@ TEST_P(StallsTest, OnePowerLossAndPausesDoNotSplitTheCluster) {
   }
   ASSERT_TRUE(cluster_.run_until([this] { return cluster_.all_equal(); }));
   watch_execution();
-  for (const auto& [group, commands] : executed_) {
+  for (const auto& [group, commands] : applied_) {
     EXPECT_EQ(cluster_.machine(1, group).journal, commands) << "executed entries are never lost";
     EXPECT_GT(commands.size(), 100U);
   }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/injected_bug.h"
+#include "base/text.h"
 #include "net/peer/handshake.h"
 
 namespace quorate::node {
@@ -124,12 +125,12 @@ const ListedServer* Admission::entry_of(const MemberUrls& member, const ServerLi
 }
 
 /// Anybody can send a question with these URLs. Only the answer at the listed address shows that the data are lost.
-void Admission::consider_replacing(NodeId member, const ListedServer& server, int patience) {
+void Admission::consider_replacing(NodeId member, const ListedServer& server, int timeout) {
   if (members_.is_linked(member)) {
-    replaceable_at_.erase({member, patience});
+    replaceable_at_.erase({member, timeout});
     return;
   }
-  const Instant replaceable = replaceable_at_.emplace(std::pair(member, patience), after(patience)).first->second;
+  const Instant replaceable = replaceable_at_.emplace(std::pair(member, timeout), after(timeout)).first->second;
   const std::string listed = urls_of(config_.read_list(), server.name);
   if (asks_ || around_.clock.now() < replaceable || listed.empty()) {
     return;
@@ -258,7 +259,7 @@ bool Admission::compare() {
                     .message = "a server of the cluster is not in zoo.cfg, and remains a member",
                     .fields = {{"server", member.urls},
                                {"next", "add its line, or remove it: " + config_.member_command + " remove " +
-                                            peer::hex(member.node.value())}}});
+                                            hex(member.node.value())}}});
   }
   std::string missing;
   for (const ListedServer& server : list) {

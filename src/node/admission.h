@@ -65,8 +65,8 @@ class Admission {
   [[nodiscard]] NodeId predecessor_of(const ListedServer& server, const ServerList& list) const;
   /// The entry of a member: by its name if it has published one, otherwise by its URLs.
   [[nodiscard]] const ListedServer* entry_of(const consensus::MemberUrls& member, const ServerList& list) const;
-  /// `patience`: in election timeouts, from the first question in the place of `member`.
-  void consider_replacing(NodeId member, const ListedServer& server, int patience);
+  /// `timeout`: in election timeouts, from the first question in the place of `member`.
+  void consider_replacing(NodeId member, const ListedServer& server, int timeout);
   void on_told(NodeId member, const ListedServer& server);
   /// True if this server is alone and its change has begun.
   bool corrects_own_address();
@@ -88,7 +88,7 @@ class Admission {
   service::ClusterMembers& members_;
   group::Host& host_;
   env::Transport& transport_;
-  /// Members without a link, in whose place an empty server has asked. Each patience has a time of its own.
+  /// Members without a link, in whose place an empty server has asked. Each timeout has a time of its own.
   std::map<std::pair<NodeId, int>, Instant> replaceable_at_;
   std::set<NodeId> at_listed_address_;  ///< their links use the address of the list, and not the member's own
   Instant compare_at_;

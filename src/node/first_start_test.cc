@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "net/peer/fake_network_test.h"
+#include "net/peer/fake_network_for_test.h"
 
 namespace quorate::node {
 namespace {

@@ -65,7 +65,7 @@ void GroupObserver::on_configuration_changed(const consensus::ConfigurationChang
           {"index", std::to_string(change.id.index.value())}});
   }
   service_.on_configuration_changed(change);
-  if (subject_.on_members_restored && change.committed && change.id.index <= machine_.executed()) {
+  if (subject_.on_members_restored && change.committed && change.id.index <= machine_.applied()) {
     subject_.on_members_restored();
   }
 }
@@ -77,9 +77,9 @@ void GroupObserver::on_peer_down(NodeId node) {
   service_.on_peer_down(node);
 }
 
-void GroupObserver::on_loss_made_good() {
+void GroupObserver::on_loss_repaired() {
   tell("repaired: this member has all its data again", {});
-  service_.on_loss_made_good();
+  service_.on_loss_repaired();
 }
 
 void GroupObserver::on_snapshot_news(const group::SnapshotNews& news) {

@@ -33,10 +33,10 @@ class GroupObserver final : public group::GroupEvents {
   void on_role_changed(const consensus::RoleChanged& change) override;
   void on_configuration_changed(const consensus::ConfigurationChanged& change) override;
   void on_peer_down(NodeId node) override;
-  void on_loss_made_good() override;
+  void on_loss_repaired() override;
   void on_snapshot_news(const group::SnapshotNews& news) override;
   void on_dropped(RequestId id, consensus::Dropped::Outcome outcome) override { service_.on_dropped(id, outcome); }
-  void on_term_executed(Term term) override { service_.on_term_executed(term); }
+  void on_term_applied(Term term) override { service_.on_term_applied(term); }
   void on_read_ready(RequestId id) override { service_.on_read_ready(id); }
   void on_service_message(NodeId from, Buffer message) override {
     service_.on_service_message(from, std::move(message));

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.h"
 #include "net/peer/handshake.h"
 #include "service/members/plan.h"
 
@@ -23,7 +24,7 @@ bool is_same(const Membership& one, const Membership& other) {
 std::string text_of(const std::vector<NodeId>& nodes) {
   std::string text;
   for (const NodeId node : nodes) {
-    text += (text.empty() ? "" : ",") + peer::hex(node.value());
+    text += (text.empty() ? "" : ",") + hex(node.value());
   }
   return text.empty() ? "none" : text;
 }

@@ -58,7 +58,7 @@ std::optional<Version> MemberGroup::first_version_of(std::uint8_t kind, ByteView
 }
 
 void MemberGroup::on_reply(const state::RequestOrigin& origin, LogIndex /*index*/, Buffer /*reply*/) {
-  if (service::Request* request = engine_.on_executed(origin); request != nullptr) {
+  if (service::Request* request = engine_.on_applied(origin); request != nullptr) {
     engine_.complete(*request, {});
   }
   tell_version();

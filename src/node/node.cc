@@ -151,7 +151,7 @@ group::GroupConfig Node::config_of(const GroupSpec& group) const {
   return config;
 }
 
-service::ServicePlace Node::place_of(const GroupSpec& group) {
+service::GroupContext Node::place_of(const GroupSpec& group) {
   service::ServiceConfig config = options_.service;
   config.follows_members = true;
   config.quorum_sizes = config_of(group).core.quorum_sizes;

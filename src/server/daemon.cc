@@ -24,9 +24,9 @@ const std::string kQuarantined = "engine.damaged-";
 constexpr Duration kConnectTime = std::chrono::seconds(1);  // for a peer, beyond an election timeout; as in etcd
 constexpr Duration kStopCheckInterval = std::chrono::milliseconds(50);  // how often a node checks whether to stop
 constexpr Duration kStopStep = std::chrono::milliseconds(10);           // between two checks during an orderly stop
-constexpr Duration kTransferPatience = std::chrono::seconds(2);         // time for another member to become leader
-constexpr Duration kAnswerPatience = std::chrono::seconds(5);           // time for requests that have begun
-constexpr Duration kClosePatience = std::chrono::seconds(1);  // time for clients without requests to close connections
+constexpr Duration kTransferTimeout = std::chrono::seconds(2);          // time for another member to become leader
+constexpr Duration kAnswerTimeout = std::chrono::seconds(5);            // time for requests that have begun
+constexpr Duration kCloseTimeout = std::chrono::seconds(1);  // time for clients without requests to close connections
 constexpr Duration kLastAnswers = std::chrono::milliseconds(100);  // time to write them, before the loop ends
 
 }  // namespace
@@ -99,7 +99,7 @@ Result<node::NodeOptions> Daemon::node_options() {
   options.identity = identity_;
   options.cores = protocol_.cores;
   options.host.mesh.instance = home_.instance;
-  options.host.records_laid_aside =
+  options.host.records_quarantined =
       std::ranges::any_of(*names, [](const std::string& name) { return name.starts_with(kQuarantined); });
   if (const MemberOptions& member = options_.member; member.server_file) {
     const auto begin_again = [this] {
@@ -326,8 +326,8 @@ void Daemon::begin_to_stop() {
 void Daemon::end_when_answered(std::uint64_t) {
   const Duration passed = loop_.now() - stop_began_;
   const bool has_clients = std::ranges::any_of(fronts_, &ServiceFront::has_clients);
-  if ((node_->leads_others() && passed < kTransferPatience) || (node_->is_answering() && passed < kAnswerPatience) ||
-      (has_clients && passed < kClosePatience)) {
+  if ((node_->leads_others() && passed < kTransferTimeout) || (node_->is_answering() && passed < kAnswerTimeout) ||
+      (has_clients && passed < kCloseTimeout)) {
     (void)loop_.arm(loop_.now() + kStopStep, Callback<>::to<&Daemon::end_when_answered>(this));
     return;
   }

@@ -17,14 +17,14 @@ const Url& own_url(const ClientOptions& options) {
 
 }  // namespace
 
-PagePlace place_of_page(const ClientOptions& options, env_posix::EventLoop& loop, rpc::HttpHandler& next,
-                        MemberView member) {
+PageContext place_of_page(const ClientOptions& options, env_posix::EventLoop& loop, rpc::HttpHandler& next,
+                          MemberView member) {
   Url own = own_url(options);
   if (own.is_wildcard()) {
     own.host = "127.0.0.1";
   }
   const tls::Settings& tls = options.tls.settings;
-  PagePlace place{.loop = loop, .endpoint = own.address(), .next = next, .member = std::move(member)};
+  PageContext place{.loop = loop, .endpoint = own.address(), .next = next, .member = std::move(member)};
   place.security = {
       .ca_file = own.is_secure() ? tls.trusted_ca_file : "",
       .cert_file = own.is_secure() ? (tls.client_cert_file.empty() ? tls.cert_file : tls.client_cert_file) : "",

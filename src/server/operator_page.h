@@ -21,7 +21,7 @@ struct MemberView {
   bool may_write = false;  ///< --ui-write
 };
 
-struct PagePlace {
+struct PageContext {
   env_posix::EventLoop& loop;
   std::string endpoint;            ///< host:port of this node's client port
   client::Security security;       ///< to connect to the members; without a user
@@ -30,10 +30,10 @@ struct PagePlace {
   MemberView member;
 };
 
-using PageMaker = std::function<std::unique_ptr<rpc::HttpHandler>(PagePlace place)>;
+using PageMaker = std::function<std::unique_ptr<rpc::HttpHandler>(PageContext place)>;
 
 /// `options` must be complete. The members trust this node's certificate, as they do for etcd's gateway.
-[[nodiscard]] PagePlace place_of_page(const ClientOptions& options, env_posix::EventLoop& loop, rpc::HttpHandler& next,
-                                      MemberView member);
+[[nodiscard]] PageContext place_of_page(const ClientOptions& options, env_posix::EventLoop& loop,
+                                        rpc::HttpHandler& next, MemberView member);
 
 }  // namespace quorate::server

@@ -42,7 +42,7 @@ enum class Outcome : std::uint8_t {
   learner_not_ready = 23,   ///< it has not caught up
   quorums_do_not_fit = 24,  ///< ServiceConfig::quorum_sizes do not fit this number of voters
   waits_for_leader = 25,    ///< this member has not caught up since its start (catch_up.h), and there is no leader
-  catching_up = 26,         ///< not caught up either, but there is a leader: it fetches or executes committed entries
+  catching_up = 26,         ///< not caught up either, but there is a leader: it fetches or applies committed entries
 };
 inline constexpr Outcome kLastOutcome = Outcome::catching_up;
 

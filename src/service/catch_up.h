@@ -27,7 +27,7 @@ class CatchUp {
   explicit CatchUp(Instant waits_until) : waits_until_(waits_until) {}
 
   [[nodiscard]] bool is_done() const { return is_done_ || QUORATE_INJECTED_BUG(shows_state_before_caught_up); }
-  /// Called when this member has executed up to a read index requested after the start, or a write made after the
+  /// Called when this member has applied up to a read index requested after the start, or a write made after the
   /// start.
   void finish() { is_done_ = true; }
   [[nodiscard]] Instant waits_until() const { return waits_until_; }

@@ -45,7 +45,7 @@ class ReplicatedService {
 };
 
 /// The objects that a service needs from its node.
-struct ServicePlace {
+struct GroupContext {
   ServiceConfig config;
   GroupId group;
   NodeId self;
@@ -55,6 +55,6 @@ struct ServicePlace {
   env::RecordStore& records;
   TraceSink& traces;
 };
-using ServiceMaker = std::function<std::unique_ptr<ReplicatedService>(const ServicePlace& place)>;
+using ServiceMaker = std::function<std::unique_ptr<ReplicatedService>(const GroupContext& context)>;
 
 }  // namespace quorate::service

@@ -232,7 +232,7 @@ bool RequestEngine::wants_reply(const state::RequestOrigin& origin) const {
   return waiting != nullptr && waiting->stage != Stage::answered;
 }
 
-Request* RequestEngine::on_executed(const state::RequestOrigin& origin) {
+Request* RequestEngine::on_applied(const state::RequestOrigin& origin) {
   if (!wants_reply(origin)) {
     return nullptr;
   }
@@ -268,10 +268,10 @@ void RequestEngine::on_dropped(RequestId request_id, consensus::Dropped::Outcome
   keep_timers();
 }
 
-void RequestEngine::on_term_executed(Term term) {
+void RequestEngine::on_term_applied(Term term) {
   if (!parts_.is_stopped && parts_.replica != nullptr) {
     parts_.leadership.on_term(parts_.replica->status());
-    writes_.on_term_executed(term);
+    writes_.on_term_applied(term);
     keep_timers();
   }
 }

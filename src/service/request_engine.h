@@ -73,8 +73,8 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   [[nodiscard]] bool wants_reply(const state::RequestOrigin& origin) const;
   /// The command was executed. Returns the request that waits for its answer; null: none. The service then calls
   /// complete(), now or later.
-  [[nodiscard]] Request* on_executed(const state::RequestOrigin& origin);
-  void complete(Request& request, Answer answer) { writes_.on_executed(request, std::move(answer)); }
+  [[nodiscard]] Request* on_applied(const state::RequestOrigin& origin);
+  void complete(Request& request, Answer answer) { writes_.on_applied(request, std::move(answer)); }
   void on_state_replaced() { writes_.on_state_replaced(); }
   [[nodiscard]] Expiry& expiry() { return expiry_; }
   [[nodiscard]] const Expiry& expiry() const { return expiry_; }
@@ -86,7 +86,7 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   // group::GroupEvents
   void on_role_changed(const consensus::RoleChanged& change) override;
   void on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome) override;
-  void on_term_executed(Term term) override;
+  void on_term_applied(Term term) override;
   void on_read_ready(RequestId request_id) override;
   void on_service_message(NodeId from, Buffer message) override;
   void on_peer_down(NodeId node) override;

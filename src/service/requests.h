@@ -42,7 +42,7 @@ enum class Stage : std::uint8_t {
   reading,    ///< in a read round
   fetching,   ///< the state machine reads records from the engine
   walking,    ///< a large read that takes several loop iterations
-  executed,   ///< a write or a change of members that the service answers later
+  applied,    ///< a write or a change of members that the service answers later
   answered,   ///< the answer leaves at the end of the loop iteration
 };
 

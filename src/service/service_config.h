@@ -19,8 +19,8 @@ struct ServiceConfig {
   std::size_t max_request_bytes = 1'572'864;
   std::size_t max_pending_requests = 20'000;
   std::size_t max_pending_bytes = 256U << 20;
-  std::uint64_t max_unexecuted_entries = 5'000;  ///< committed here and not executed: more slows or refuses writes
-  quorum::PhaseSizes quorum_sizes;               ///< must equal those of CoreConfig
+  std::uint64_t max_unapplied_entries = 5'000;  ///< committed here and not executed: more slows or refuses writes
+  quorum::PhaseSizes quorum_sizes;              ///< must equal those of CoreConfig
   /// Refuse a membership change that could leave the group without a quorum (etcd's --strict-reconfig-check).
   bool strict_reconfiguration = true;
   Duration steady_link_after = std::chrono::seconds(5);  ///< for that check, a younger link does not count as connected

@@ -45,7 +45,7 @@ class ServiceState {
   /// `ok`, or the reason why a client's write must not be appended now, such as a quota.
   [[nodiscard]] virtual Outcome check_write(std::uint8_t /*kind*/, ByteView /*request*/) { return Outcome::ok; }
   /// True if the service takes fewer requests from its clients while execution is far behind the commit index.
-  /// If false, RequestEngine refuses writes in that state (ServiceConfig::max_unexecuted_entries).
+  /// If false, RequestEngine refuses writes in that state (ServiceConfig::max_unapplied_entries).
   [[nodiscard]] virtual bool slows_clients() const { return false; }
   /// Called on the leader as it appends a command: what all replicas must use in place of a setting of their own
   /// (CommandHeader::decided).

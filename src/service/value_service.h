@@ -17,10 +17,11 @@ namespace quorate::service {
 template <class Value>
 class ValueService final : public ReplicatedService, private ServiceState, private state::ReplyObserver {
  public:
-  explicit ValueService(const ServicePlace& place)
-      : parts_(place.config, place.group, place.self, place.incarnation, place.clock, place.loop, place.traces, *this),
+  explicit ValueService(const GroupContext& context)
+      : parts_(context.config, context.group, context.self, context.incarnation, context.clock, context.loop,
+               context.traces, *this),
         engine_(parts_),
-        machine_(place.group, place.records, *this) {}
+        machine_(context.group, context.records, *this) {}
 
   [[nodiscard]] state::StateMachine& machine() override { return machine_; }
   [[nodiscard]] group::GroupEvents& events() override { return engine_; }
@@ -42,9 +43,7 @@ class ValueService final : public ReplicatedService, private ServiceState, priva
   static constexpr std::uint8_t kCommand = 1;
 
   // ServiceState
-  [[nodiscard]] std::int64_t revision() const override {
-    return static_cast<std::int64_t>(machine_.executed().value());
-  }
+  [[nodiscard]] std::int64_t revision() const override { return static_cast<std::int64_t>(machine_.applied().value()); }
   void serve(Request& read) override {
     parts_.finish(read, Answer{.revision = revision(), .body = machine_.value().read(read.bytes.view())});
   }
@@ -54,7 +53,7 @@ class ValueService final : public ReplicatedService, private ServiceState, priva
 
   // ReplyObserver
   void on_reply(const state::RequestOrigin& origin, LogIndex index, Buffer reply) override {
-    if (Request* request = engine_.on_executed(origin); request != nullptr) {
+    if (Request* request = engine_.on_applied(origin); request != nullptr) {
       engine_.complete(*request,
                        Answer{.revision = static_cast<std::int64_t>(index.value()), .body = std::move(reply)});
     }
@@ -67,8 +66,8 @@ class ValueService final : public ReplicatedService, private ServiceState, priva
 };
 
 template <class Value>
-[[nodiscard]] std::unique_ptr<ReplicatedService> value_service(const ServicePlace& place) {
-  return std::make_unique<ValueService<Value>>(place);
+[[nodiscard]] std::unique_ptr<ReplicatedService> value_service(const GroupContext& context) {
+  return std::make_unique<ValueService<Value>>(context);
 }
 
 }  // namespace quorate::service

@@ -52,7 +52,7 @@ void Writes::submit_internal(std::uint8_t kind, Buffer request, Instant deadline
 
 bool Writes::is_behind() const {
   const group::Replica& replica = *parts_.replica;
-  return replica.committed().value() > replica.executed().value() + parts_.config.max_unexecuted_entries;
+  return replica.committed().value() > replica.applied().value() + parts_.config.max_unapplied_entries;
 }
 
 /// New kinds of commands are used only when all members know them (docs/internals/decisions/rolling-upgrades.md).
@@ -153,7 +153,7 @@ void Writes::on_role_changed() {
   retry_waiting();
 }
 
-void Writes::on_term_executed(Term term) {
+void Writes::on_term_applied(Term term) {
   bool is_any_free = false;
   for (const Ticket number : parts_.requests.all()) {
     Request* request = parts_.requests.find(number);
@@ -177,7 +177,7 @@ void Writes::on_state_replaced() {
 
 // ---- results ------------------------------------------------------------------------------------------------
 
-void Writes::on_executed(Request& request, Answer answer) {
+void Writes::on_applied(Request& request, Answer answer) {
   if (request.stage == Stage::unknown) {
     parts_.trace(TracePoint::unknown_executed, request.number);
   }

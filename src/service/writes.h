@@ -16,7 +16,7 @@
 //   2. A write is answered with success only after this replica executed it.
 //   3. A forwarded write is proposed at most once here, and never forwarded again.
 // "A later term began": a write is forwarded for one term, and the leader of any other term refuses it. When this
-// replica has executed an entry of a later term, the write is not in the log and can never get there. So when a leader
+// replica has applied an entry of a later term, the write is not in the log and can never get there. So when a leader
 // hangs or fails, clients of its followers wait for the election but get no error.
 // Owned by the group's service, on the loop.
 
@@ -39,12 +39,12 @@ class Writes {
   void submit_internal(std::uint8_t kind, Buffer request, Instant deadline, Term term, AnswerTo to);
 
   /// This replica executed the write `request`.
-  void on_executed(Request& request, Answer answer);
+  void on_applied(Request& request, Answer answer);
   /// False if `request_id` is not that of a write.
   bool on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome);
   void on_role_changed();
   /// See GroupEvents.
-  void on_term_executed(Term term);
+  void on_term_applied(Term term);
   /// A snapshot replaced the state. It may contain writes that wait here.
   void on_state_replaced();
   void on_deadline(Request& request);

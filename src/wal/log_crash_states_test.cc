@@ -15,9 +15,9 @@
 #include <gtest/gtest.h>
 
 #include "base/injected_bug.h"
-#include "wal/crash_states_test.h"
-#include "wal/log_random_replica_test.h"
-#include "wal/log_test_node.h"
+#include "wal/crash_states_for_test.h"
+#include "wal/log_node_for_test.h"
+#include "wal/log_random_replica_for_test.h"
 
 namespace quorate::storage {
 namespace {

@@ -302,13 +302,14 @@ FetchPlan LogTable::plan_fetch(GroupId group, LogIndex first, LogIndex last, std
   return plan;
 }
 
-LogTable::CheckPlan LogTable::plan_check(std::pair<GroupId, LogIndex> behind, std::size_t max_bytes,
+LogTable::CheckPlan LogTable::plan_check(std::pair<GroupId, LogIndex> last_checked, std::size_t max_bytes,
                                          std::uint64_t durable) const {
   CheckPlan plan;
   std::uint64_t high = 0;
-  for (auto at = groups_.lower_bound(behind.first); at != groups_.end() && plan.read.items.empty(); ++at) {
+  for (auto at = groups_.lower_bound(last_checked.first); at != groups_.end() && plan.read.items.empty(); ++at) {
     const EntryWindow& entries = at->second.entries;
-    LogIndex index = at->first == behind.first ? std::max(behind.second.next(), entries.first()) : entries.first();
+    LogIndex index =
+        at->first == last_checked.first ? std::max(last_checked.second.next(), entries.first()) : entries.first();
     for (; index < entries.end(); index = index.next()) {
       const EntrySlot* slot = entries.find(index);
       if (slot == nullptr || slot->damaged || slot->size == 0 || slot->serial > durable) {

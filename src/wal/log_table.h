@@ -72,14 +72,14 @@ class LogTable {
   /// Plans one read for the first run of entries from `first` on that are not in memory: about `max_bytes` at most, but
   /// at least one entry.
   [[nodiscard]] FetchPlan plan_fetch(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes) const;
-  /// Plans one read of about `max_bytes` for the payloads after `behind`, of that group or the next ones, whether they
-  /// are in memory or not. Only frames up to `durable` count. The next read continues after `last`; none: there are no
-  /// more.
+  /// Plans one read of about `max_bytes` for the payloads after `last_checked`, of that group or the next ones, whether
+  /// they are in memory or not. Only frames up to `durable` count. The next read continues after `last`; none: there
+  /// are no more.
   struct CheckPlan {
     FetchPlan read;
     std::optional<std::pair<GroupId, LogIndex>> last;
   };
-  [[nodiscard]] CheckPlan plan_check(std::pair<GroupId, LogIndex> behind, std::size_t max_bytes,
+  [[nodiscard]] CheckPlan plan_check(std::pair<GroupId, LogIndex> last_checked, std::size_t max_bytes,
                                      std::uint64_t durable) const;
   /// Stores a payload that was read. Ignored if the entry was replaced in the meantime.
   void install(GroupId group, LogIndex index, std::uint64_t serial, Buffer payload);

@@ -8,7 +8,7 @@
 #include "codec/added_fields.h"
 #include "codec/crc32c.h"
 #include "wal/log_format.h"
-#include "wal/log_test_node.h"
+#include "wal/log_node_for_test.h"
 
 namespace quorate::storage {
 namespace {

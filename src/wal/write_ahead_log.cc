@@ -436,18 +436,18 @@ Status WriteAheadLog::check(const FetchPlan& plan, const Result<Buffer>& bytes) 
 
 void WriteAheadLog::verify(Callback<Status> done) {
   QUORATE_ASSERT(!verification_, "the log is verified once at a time");
-  verification_.emplace(Verification{.done = done, .behind = {}, .read = {}});
+  verification_.emplace(Verification{.done = done, .last_checked = {}, .read = {}});
   verification_->pause = loop_.arm(clock_.now(), Callback<>::to<&WriteAheadLog::verify_next>(this));
 }
 
 void WriteAheadLog::verify_next(std::uint64_t) {
   verification_->pause = 0;
-  LogTable::CheckPlan plan = index_.plan_check(verification_->behind, kVerifiedAtOnce, durable_serial_);
+  LogTable::CheckPlan plan = index_.plan_check(verification_->last_checked, kVerifiedAtOnce, durable_serial_);
   if (!plan.last) {
     end_verification(Status());
     return;
   }
-  verification_->behind = *plan.last;
+  verification_->last_checked = *plan.last;
   verification_->read = std::move(plan.read);
   SegmentFile* segment = segments_.find(verification_->read.sequence);
   QUORATE_ASSERT(segment != nullptr, "a segment that is needed is there", verification_->read.sequence);

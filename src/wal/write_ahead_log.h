@@ -64,7 +64,7 @@ class WriteAheadLog final : public Log {
   /// Progress of verify().
   struct Verification {
     Callback<Status> done;
-    std::pair<GroupId, LogIndex> behind;
+    std::pair<GroupId, LogIndex> last_checked;
     FetchPlan read;  ///< the running read
     env::TimerId pause = 0;
   };

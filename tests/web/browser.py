@@ -11,7 +11,7 @@ sys.path += map(str, ROOT.glob("build/playwright/lib/python3*/site-packages"))
 
 from playwright.sync_api import sync_playwright  # noqa: E402
 
-PATIENCE_MS = 60_000
+TIMEOUT_MS = 60_000
 
 
 @contextlib.contextmanager
@@ -30,7 +30,7 @@ def start_chromium():
 def open_tab(browser, *allowed, errors_count=True):
     """A tab with a profile of its own. In the end it must have asked only for URLs that begin with one of `allowed`."""
     tab = browser.new_page(viewport={"width": 1280, "height": 900})
-    tab.set_default_timeout(PATIENCE_MS)
+    tab.set_default_timeout(TIMEOUT_MS)
     asked, errors = set(), []
     tab.on("request", lambda request: asked.add(request.url))
     tab.on("pageerror", lambda error: errors.append(error.message))

@@ -15,7 +15,7 @@ from kazoo.security import make_acl
 from processes import BINARY, Cluster, free_ports, wait_for
 from test_auth import PASSWORD, add_user, enable, permit
 
-PATIENCE = 60
+TIMEOUT = 60
 HTML = "<img src=x onerror=document.title='broken'>"
 
 
@@ -27,14 +27,14 @@ class Operate:
 
     def open(self, url, until="verdict"):
         self.tab.goto(url)
-        wait_for(lambda: self.text(until), PATIENCE, f"the page shows {until}")
+        wait_for(lambda: self.text(until), TIMEOUT, f"the page shows {until}")
         return self
 
     def text(self, name):
         return self.tab.locator(f"#{name}").inner_text()
 
     def waits_for(self, name, pattern):
-        return wait_for(lambda: re.search(pattern, self.text(name)), PATIENCE, f"{name} has {pattern!r}")
+        return wait_for(lambda: re.search(pattern, self.text(name)), TIMEOUT, f"{name} has {pattern!r}")
 
     def type(self, name, text):
         field = self.tab.locator(f"#{name}")
@@ -82,7 +82,7 @@ def test_an_operator_sees_how_a_killed_leader_is_replaced(running, page):
     first.start()
     running.wait_healthy().wait_linked()
     page.waits_for("verdict", "and all members answer")
-    wait_for(lambda: "answers again" in "".join(page.tab.locator("#event-list .recovery").all_text_contents()), PATIENCE, "a recovery")
+    wait_for(lambda: "answers again" in "".join(page.tab.locator("#event-list .recovery").all_text_contents()), TIMEOUT, "a recovery")
 
 
 def test_the_bar_of_a_leader_ends_when_the_members_lose_it(running, page):
@@ -109,7 +109,7 @@ def test_a_tree_without_a_majority_is_not_green_and_a_dead_node_shows_no_leader(
         first.extra_flags = [f"--zookeeper-listen=127.0.0.1:{free_ports(1)[0]}"]
         for node in cluster.nodes:
             node.start()
-        wait_for(first.healthy, PATIENCE, "etcd's API works")
+        wait_for(first.healthy, TIMEOUT, "etcd's API works")
         page.open(f"http://{first.endpoint}/ui")
         page.waits_for("verdict", "leads, but zookeeper has no majority")
         assert page.tab.locator("#state").get_attribute("class") == "bad"
@@ -129,7 +129,7 @@ def test_the_messages_between_the_members_travel(running, page):
     page.open(f"http://{running.nodes[1].endpoint}/ui")
     page.waits_for("traffic", r"^[1-9]\d* messages? a second")
     titles = page.tab.locator("#ring .message title")
-    wait_for(lambda: re.search(rf"{leader.name} → n\d: heartbeat", " ".join(titles.all_text_contents())), PATIENCE, "a heartbeat")
+    wait_for(lambda: re.search(rf"{leader.name} → n\d: heartbeat", " ".join(titles.all_text_contents())), TIMEOUT, "a heartbeat")
     drawn = page.tab.locator("#ring .node.leader").get_attribute("aria-label")
     assert drawn.startswith(f"{leader.name}, leader, term ")
 
@@ -164,7 +164,7 @@ def test_everybody_can_use_it(running, page, width, scheme):
 
 
 def ask(endpoint, path, method="GET", body=None, **headers):
-    connection = http.client.HTTPConnection(endpoint, timeout=PATIENCE)
+    connection = http.client.HTTPConnection(endpoint, timeout=TIMEOUT)
     connection.request(method, path, body, {name.replace("_", "-"): value for name, value in headers.items()})
     answer = connection.getresponse()
     text = answer.read().decode()
@@ -180,7 +180,7 @@ def test_other_sites_get_nothing(running):
     endpoint = running.nodes[0].endpoint
     port = running.nodes[0].client_port
     own = {"X_Quorate_Page": "1"}
-    wait_for(lambda: ask(endpoint, "/ui/data/cluster", **own)[0] == 200, PATIENCE, "the page's data")
+    wait_for(lambda: ask(endpoint, "/ui/data/cluster", **own)[0] == 200, TIMEOUT, "the page's data")
     # A form, an image or a script of another site cannot send the header; a script would have to ask first.
     assert ask(endpoint, "/ui/data/cluster")[0] == 403
     assert ask(endpoint, "/ui/data/login", "POST", "name=root&password=x")[0] == 403
@@ -246,7 +246,7 @@ def test_an_operator_changes_keys_and_moves_the_leader(changeable, page):
 
     before = changeable.leader()
     page.press("Move it there", "members")
-    wait_for(lambda: changeable.leader() not in (None, before), PATIENCE, "another leader")
+    wait_for(lambda: changeable.leader() not in (None, before), TIMEOUT, "another leader")
     page.waits_for("moved", "Done")
 
 
@@ -269,8 +269,8 @@ def test_other_sites_change_nothing(changeable):
 
 
 def test_the_tree_shows_what_everybody_may_read(changeable, page):
-    zookeeper = KazooClient(hosts=changeable.zookeeper, timeout=PATIENCE)
-    zookeeper.start(timeout=PATIENCE)
+    zookeeper = KazooClient(hosts=changeable.zookeeper, timeout=TIMEOUT)
+    zookeeper.start(timeout=TIMEOUT)
     try:
         zookeeper.create("/app/config", HTML.encode(), makepath=True)
         zookeeper.create("/app/live", b"", ephemeral=True)
@@ -352,4 +352,4 @@ def test_each_user_sees_and_changes_what_he_may(tmp_path, page):
             assert "key=" not in page.tab.url
         finally:
             command.terminate()
-            assert command.wait(PATIENCE) == 0
+            assert command.wait(TIMEOUT) == 0

@@ -171,7 +171,7 @@ def test_every_command_of_a_scenario_has_a_sentence(page):
     assert "repeat n1->n2" in steps
     page.open()
     told = page.tab.evaluate("""(steps) => import('./why.js').then(({ why }) =>
-        steps.map((cause) => why({ number: 1, cause, happenings: [], nodes: {} })))""", steps)
+        steps.map((cause) => why({ number: 1, cause, nodeEvents: [], nodes: {} })))""", steps)
     assert [one for one in told if re.search("Step of|undefined", one)] == []
 
 

@@ -44,7 +44,7 @@ struct MemberOptions {
   std::string name;
   std::string peer_urls;
   bool dry_run = false;
-  int patience = 60;  ///< seconds
+  int timeout = 60;  ///< seconds
 
   [[nodiscard]] bool is_json() const { return format == "json"; }
 };
@@ -253,7 +253,7 @@ int set(ClusterClient& cluster, const MemberOptions& options) {
     return complain(kMemberCommand, "nothing was changed");
   }
   const auto began = Clock::now();
-  const auto deadline = began + std::chrono::seconds(options.patience);
+  const auto deadline = began + std::chrono::seconds(options.timeout);
   std::string said;
   const auto say = [&said, out](const std::string& line) {
     if (line != said) {
@@ -295,7 +295,7 @@ int set(ClusterClient& cluster, const MemberOptions& options) {
     std::this_thread::sleep_for(kLookPause);
     view = cluster.look();
   }
-  return complain(kMemberCommand, "not done within " + std::to_string(options.patience) + " s (" + last_error +
+  return complain(kMemberCommand, "not done within " + std::to_string(options.timeout) + " s (" + last_error +
                                       "); `quorate member list` shows the present state");
 }
 
@@ -330,7 +330,7 @@ int member_command(std::span<const std::string> arguments) {
   set_app->add_option("VOTERS", options.voters, "names or ids, separated by commas; other voters are removed")
       ->required();
   set_app->add_flag("--dry-run", options.dry_run, "only print the quorums before, between and after");
-  set_app->add_option("--wait", options.patience, "seconds to wait for members that are behind")
+  set_app->add_option("--wait", options.timeout, "seconds to wait for members that are behind")
       ->capture_default_str()
       ->check(CLI::Range(1, 86'400));
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {

@@ -196,8 +196,8 @@ bool Cluster::answers(const NodePlan& node) const {
   return http_get({"127.0.0.1", node.client_port}, "/metrics", kHttpTimeoutMs).has_value();
 }
 
-bool Cluster::is_ready(const NodePlan& node, int patience_ms) const {
-  const auto health = http_get({"127.0.0.1", node.client_port}, "/health", patience_ms);
+bool Cluster::is_ready(const NodePlan& node, int timeout_ms) const {
+  const auto health = http_get({"127.0.0.1", node.client_port}, "/health", timeout_ms);
   return health && health->status == 200;
 }
 

@@ -48,8 +48,8 @@ class Cluster {
   [[nodiscard]] NodeState state(const NodePlan& node) const;
   /// True if its HTTP port answers, whether it may serve clients or not.
   [[nodiscard]] bool answers(const NodePlan& node) const;
-  /// True if a linearizable read through this node is answered within `patience_ms`.
-  [[nodiscard]] bool is_ready(const NodePlan& node, int patience_ms) const;
+  /// True if a linearizable read through this node is answered within `timeout_ms`.
+  [[nodiscard]] bool is_ready(const NodePlan& node, int timeout_ms) const;
   /// The pid if the process runs and is a node of this folder.
   [[nodiscard]] pid_t running_pid(const NodePlan& node) const;
   /// The last output of a node that ended, and the path of its log. Only output of this start, if this object started

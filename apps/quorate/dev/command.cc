@@ -20,8 +20,8 @@
 namespace quorate::dev {
 namespace {
 
-constexpr auto kReadyPatience = std::chrono::seconds(30);
-constexpr int kReadyPatienceMs = 100;
+constexpr auto kReadyTimeout = std::chrono::seconds(30);
+constexpr int kReadyTimeoutMs = 100;
 constexpr auto kReadyInterval = std::chrono::milliseconds(10);
 constexpr auto kFollowInterval = std::chrono::milliseconds(250);
 constexpr int kExitInterrupted = 130;  // like a shell after Ctrl-C
@@ -53,7 +53,7 @@ enum class Started : std::uint8_t { ready, ended, silent, interrupted };
 /// Waits until `is_there` or the node's process ended.
 template <class Condition>
 Started wait_for_node(const Cluster& cluster, const NodePlan& node, Condition is_there) {
-  const auto deadline = std::chrono::steady_clock::now() + kReadyPatience;
+  const auto deadline = std::chrono::steady_clock::now() + kReadyTimeout;
   while (!is_there()) {
     if (cluster.running_pid(node) == 0) {
       return Started::ended;
@@ -70,7 +70,7 @@ Started wait_for_node(const Cluster& cluster, const NodePlan& node, Condition is
 }
 
 std::string describe_silence(const Cluster& cluster, const NodePlan& node, const std::string& what) {
-  return node.name + " runs, but " + what + " after " + std::to_string(kReadyPatience.count()) +
+  return node.name + " runs, but " + what + " after " + std::to_string(kReadyTimeout.count()) +
          " s. It goes on; what it printed last: " + cluster.last_words(node);
 }
 
@@ -104,7 +104,7 @@ int start_all(Cluster& cluster, bool dies_with_parent) {
   }
   for (const NodePlan& node : std::vector<NodePlan>(cluster.nodes())) {
     // A read that began before the election may wait for a long time, so it is repeated.
-    const Started outcome = wait_for_node(cluster, node, [&] { return cluster.is_ready(node, kReadyPatienceMs); });
+    const Started outcome = wait_for_node(cluster, node, [&] { return cluster.is_ready(node, kReadyTimeoutMs); });
     if (outcome == Started::silent) {
       return fail_with(describe_silence(cluster, node, "serves no reads"));
     }

@@ -17,7 +17,7 @@ namespace {
 constexpr std::uint16_t kUsualPort = 7007;
 constexpr std::uint16_t kPortsToTry = 100;
 constexpr const char* kFlag = "--serve=127.0.0.1:";
-constexpr auto kPatience = std::chrono::seconds(10);
+constexpr auto kTimeout = std::chrono::seconds(10);
 
 /// The address that the process printed when it began to serve the page, or nothing.
 std::string address_in(const std::string& log_file) {
@@ -63,7 +63,7 @@ Result<std::string> start_play(const DevFolder& folder, bool dies_with_parent) {
         {"the page Play", {program, "sim", kFlag + std::to_string(free_port())}, log, pid_file, dies_with_parent});
     QUORATE_TRY(pid);
   }
-  const auto deadline = std::chrono::steady_clock::now() + kPatience;
+  const auto deadline = std::chrono::steady_clock::now() + kTimeout;
   std::string address = address_in(log);
   while (address.empty() && process_of(pid_file, kFlag) != 0 && std::chrono::steady_clock::now() < deadline) {
     std::this_thread::sleep_for(std::chrono::milliseconds(5));

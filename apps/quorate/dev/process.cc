@@ -22,7 +22,7 @@ namespace quorate::dev {
 namespace {
 
 constexpr int kExecLooks = 1000;
-constexpr auto kStopPatience = std::chrono::seconds(10);
+constexpr auto kStopTimeout = std::chrono::seconds(10);
 
 std::string command_line_of(pid_t pid) {
   std::ifstream file("/proc/" + std::to_string(pid) + "/cmdline", std::ios::binary);
@@ -138,14 +138,14 @@ Result<bool> stop_process(const std::string& name, const std::string& pid_file, 
   if (pid == 0) {
     return false;
   }
-  const auto patience = std::chrono::steady_clock::now() + kStopPatience;
+  const auto kill_at = std::chrono::steady_clock::now() + kStopTimeout;
   int signal = SIGTERM;
   while (process_of(pid_file, word) != 0) {
     if (signal != 0 && ::kill(pid, signal) != 0 && errno != ESRCH) {
       return std::unexpected(env_posix::system_error("stop " + name + " (pid " + std::to_string(pid) + ")", errno));
     }
     ::waitpid(pid, nullptr, WNOHANG);  // reaps the process if it is our child
-    signal = std::chrono::steady_clock::now() > patience ? SIGKILL : 0;
+    signal = std::chrono::steady_clock::now() > kill_at ? SIGKILL : 0;
     std::this_thread::sleep_for(std::chrono::milliseconds(10));
   }
   return true;

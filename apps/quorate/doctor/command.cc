@@ -20,7 +20,7 @@ namespace {
 
 constexpr std::string_view kDoctor = "quorate doctor";
 /// Members that have just started may need this long to connect to each other.
-constexpr auto kLinkPatience = std::chrono::seconds(3);
+constexpr auto kLinkTimeout = std::chrono::seconds(3);
 
 struct DoctorOptions {
   std::string endpoints = dev::default_endpoints();
@@ -96,7 +96,7 @@ int doctor_command(std::span<const std::string> arguments) {
   }
   ClusterClient cluster(options.endpoints, options.security, options.timeout * 1000);
   const Diagnosis diagnosis =
-      options.directories.empty() ? examine_running(cluster, kLinkPatience) : examine_stopped(options);
+      options.directories.empty() ? examine_running(cluster, kLinkTimeout) : examine_stopped(options);
   print_diagnosis(diagnosis, options.is_json);
   return !diagnosis.findings.empty() ? 1 : diagnosis.not_seen.empty() ? 0 : 2;
 }

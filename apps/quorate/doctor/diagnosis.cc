@@ -51,9 +51,9 @@ bool may_be_starting(const std::vector<NodeAnswer>& answers) {
 
 }  // namespace
 
-Diagnosis examine_running(ClusterClient& cluster, std::chrono::seconds link_patience) {
+Diagnosis examine_running(ClusterClient& cluster, std::chrono::seconds link_timeout) {
   std::vector<NodeAnswer> answers = cluster.ask_all();
-  for (auto waited = std::chrono::seconds(0); waited < link_patience && may_be_starting(answers); ++waited) {
+  for (auto waited = std::chrono::seconds(0); waited < link_timeout && may_be_starting(answers); ++waited) {
     std::this_thread::sleep_for(std::chrono::seconds(1));
     answers = cluster.ask_all();
   }

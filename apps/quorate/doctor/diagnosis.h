@@ -19,8 +19,8 @@ struct Diagnosis {
   std::vector<std::string> not_looked_at;  ///< the things that cannot be checked from here
 };
 
-/// Blocking. `link_patience`: how long members that answer may need to connect to each other.
-[[nodiscard]] Diagnosis examine_running(ClusterClient& cluster, std::chrono::seconds link_patience);
+/// Blocking. `link_timeout`: how long members that answer may need to connect to each other.
+[[nodiscard]] Diagnosis examine_running(ClusterClient& cluster, std::chrono::seconds link_timeout);
 /// The same for members that have answered already, at least one of them with a view.
 [[nodiscard]] Diagnosis examine_answers(const ClusterClient& cluster, std::vector<NodeAnswer> answers);
 

@@ -108,7 +108,7 @@ int ui_command(std::span<const std::string> arguments) {
   return serve_ui(endpoints, security, address, may_write);
 }
 
-std::unique_ptr<rpc::HttpHandler> make_operator_page(server::PagePlace place) {
+std::unique_ptr<rpc::HttpHandler> make_operator_page(server::PageContext place) {
   auto answers = std::make_shared<const PageAnswers>(
       PageSource{.endpoints = place.endpoint, .security = std::move(place.security)});
   return std::make_unique<ui::Page>(

@@ -13,6 +13,6 @@ namespace quorate {
 [[nodiscard]] int ui_command(std::span<const std::string> arguments);
 
 /// Makes the page of a member.
-[[nodiscard]] std::unique_ptr<rpc::HttpHandler> make_operator_page(server::PagePlace place);
+[[nodiscard]] std::unique_ptr<rpc::HttpHandler> make_operator_page(server::PageContext place);
 
 }  // namespace quorate

@@ -20,7 +20,7 @@ function measure(run, at) {
     const [verb, , value] = step.cause.split(" ");
     if (step.isAction && verb === "write") seen.writes.push({ value, from: step.at });
     for (const write of seen.writes) if (write.took === undefined && Object.values(step.nodes).some((node) => isCarriedOut(node, write.value))) write.took = step.at - write.from;
-    for (const one of step.happenings) {
+    for (const one of step.nodeEvents) {
       if (one.kind === "sent" && !/^(heartbeat|copy behind \d+$|has \d+$)/.test(one.text)) ++seen.messages;
       if (one.kind === "role" && one.role === "leader") ++seen.elections;
     }

@@ -10,7 +10,7 @@ export const leaders = (step) =>
 export const has = (side, value) => Boolean(side?.log.some(([, , text]) => text === value));
 export const commits = (node, value) => node.up && node.memory.log.some(([index, , text]) => text === value && index <= node.commit);
 export const isCommitted = (step, value) => up(step).some(([, node]) => commits(node, value));
-export const traced = (step, name) => step.happenings.some((one) => one.kind === "trace" && one.text.split(" ")[0] === name);
+export const traced = (step, name) => step.nodeEvents.some((one) => one.kind === "trace" && one.text.split(" ")[0] === name);
 
 /// The writes of the person after step `since`.
 export const writes = (steps, i, since) => {

@@ -146,12 +146,12 @@ function drawWords() {
   const end = { scenario: " · the scenario ends here; an action continues it", still: " · nothing more happens without an action", recorded: " · the run ends here", limit: " · a run ends here" };
   $("where").textContent = `Step ${now.number} · ${(now.at / 1000).toFixed(3)} s${isEnd ? end[run.ended] : ""}`;
   change($("why"), {}, sentence(now));
-  $("why").classList.toggle("broken", now.happenings.some((one) => one.text.startsWith("VIOLATION")));
+  $("why").classList.toggle("broken", now.nodeEvents.some((one) => one.text.startsWith("VIOLATION")));
   const comment = now.comment || "";
   change($("comment"), {}, comment);
   $("comment").hidden = !comment;
-  show($("happenings"), now.happenings.map((one) => make("li", {}, lineOf(one))));
-  $("details").hidden = !now.happenings.length;
+  show($("node-events"), now.nodeEvents.map((one) => make("li", {}, lineOf(one))));
+  $("details").hidden = !now.nodeEvents.length;
   $("back").disabled = $("first").disabled = at === 0;
   $("forward").disabled = $("jump").disabled = Boolean(isEnd);
   change($("play"), {}, isRunning ? "Pause" : "Run");

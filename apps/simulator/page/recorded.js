@@ -1,6 +1,6 @@
 // A run of the simulator, from its text: the same steps as those of a playground, which a person can only look at.
 //
-// The text has one line for each event (src/testing/runs/teller.h). Here the events of one group become steps: one cause, such as a
+// The text has one line for each event (src/testing/runs/timeline.h). Here the events of one group become steps: one cause, such as a
 // message that arrives, with all that it leads to at its node. Logs are put together from what the nodes write.
 
 import { isChange, isRoutine } from "./run.js";
@@ -127,7 +127,7 @@ export class RecordedRun {
     this.canChangeMembers = false;
     this.ended = "recorded";
     this.flights = new Map();
-    this.steps = [{ number: 0, at: 0, cause: "", happenings: [], nodes: {}, count: 0, free: false, cut: [], slow: [], flights: new Set(), lost: [] }];
+    this.steps = [{ number: 0, at: 0, cause: "", nodeEvents: [], nodes: {}, count: 0, free: false, cut: [], slow: [], flights: new Set(), lost: [] }];
     this.waiting = new Map(); // messages under way, by "from to text"
     for (const line of text.split("\n")) {
       const found = LINE.exec(line);
@@ -157,16 +157,16 @@ export class RecordedRun {
     const isSame = before.at === at && before.node === event.node && !isOutside && !["arrived", "durable", "began", "ended"].includes(event.kind);
     if (!isSame) {
       const words = event.node && isOutside ? `n${event.node} ${event.text}` : event.text;
-      this.steps.push({ ...before, number: before.number + 1, at, node: isOutside ? 0 : event.node, cause: causeOf(event), happenings: [], why: isOutside ? told(words) : undefined, isChange: isOutside && /FAULT|VIOLATION|phase/.test(words), flights: [], gone: [] });
+      this.steps.push({ ...before, number: before.number + 1, at, node: isOutside ? 0 : event.node, cause: causeOf(event), nodeEvents: [], why: isOutside ? told(words) : undefined, isChange: isOutside && /FAULT|VIOLATION|phase/.test(words), flights: [], gone: [] });
     }
     const step = this.steps.at(-1);
-    if (isOutside) return void step.happenings.push({ kind: "said", text: event.text });
+    if (isOutside) return void step.nodeEvents.push({ kind: "said", text: event.text });
     if (event.kind === "sent") {
       for (const other of event.others) this.send(step, event, other);
       return;
     }
     if (event.kind === "arrived") this.arrive(step, event);
-    step.happenings.push(event);
+    step.nodeEvents.push(event);
     step.nodes = { ...step.nodes, [event.node]: after(step.nodes[event.node], event, this.keepsLog) };
     step.count = Math.max(step.count, event.node);
   }
@@ -175,7 +175,7 @@ export class RecordedRun {
     const id = this.flights.size + 1;
     const flight = { id, from: node, to: other, sent: step.at, due: step.at + 1, text, term: step.nodes[node]?.term ?? "0", sentStep: step.number };
     this.flights.set(id, flight);
-    step.happenings.push({ kind: "sent", node, other, text });
+    step.nodeEvents.push({ kind: "sent", node, other, text });
     const key = `${node} ${other} ${text}`;
     if (!this.waiting.has(key)) this.waiting.set(key, []);
     this.waiting.get(key).push(flight);

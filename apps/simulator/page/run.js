@@ -114,14 +114,14 @@ export class Run {
         lost.push(flight);
       }
     }
-    for (const one of step.happenings) if (one.kind === "lost") lost.push({ from: one.node, to: one.other, text: one.text });
+    for (const one of step.nodeEvents) if (one.kind === "lost") lost.push({ from: one.node, to: one.other, text: one.text });
     const isAction = this.link.actions.some((one) => one.step + 1 === step.step);
     this.steps.push({
       number: step.step,
       at: step.at,
       cause: this.causeOf(step),
       comment: step.comment,
-      happenings: step.happenings,
+      nodeEvents: step.nodeEvents,
       nodes,
       count,
       free: step.free ?? before?.free,
@@ -155,8 +155,8 @@ function completeNode(node, before) {
 /// True for heartbeats and for whatever changes nothing that a person sees.
 export function isRoutine(step) {
   if (step.comment || step.step < 2) return false;
-  const isIgnored = step.happenings.some((one) => one.kind === "trace" && /stale|late_|_late/.test(one.text));
-  return step.happenings.every(
+  const isIgnored = step.nodeEvents.some((one) => one.kind === "trace" && /stale|late_|_late/.test(one.text));
+  return step.nodeEvents.every(
     (one) =>
       (["sent", "lost", "arrived"].includes(one.kind) && /^(heartbeat|copy behind \d+$|has \d+$)/.test(one.text)) ||
       (one.kind === "arrived" && isIgnored) ||
@@ -167,7 +167,7 @@ export function isRoutine(step) {
 
 /// True if a role, a commit or a node changes, or a scenario explains something.
 export function isChange(step, nodes) {
-  return Boolean(step.comment) || step.happenings.some(
+  return Boolean(step.comment) || step.nodeEvents.some(
     (one) =>
       (one.kind === "role" && !/: the leader of this /.test(one.text)) ||
       ["began", "ended"].includes(one.kind) ||

@@ -323,18 +323,18 @@ const SENT_WHEN_DURABLE = [
 const fill = (text, values) => text.replace(/\{(\w+)\}/g, (_, name) => values[name]);
 
 /// The sentence of a trace point: "raft.vote_granted 1 2" at n3.
-function ofTrace(happening) {
-  const [name, a, b] = happening.text.split(" ");
+function ofTrace(nodeEvent) {
+  const [name, a, b] = nodeEvent.text.split(" ");
   const [protocol, point] = name.split(".");
   const text = SENTENCES[protocol]?.[point] ?? (point === "next_version_field" ? NEXT_VERSION : `{n}: ${point.replaceAll("_", " ")}.`);
-  return text && fill(text, { n: `n${happening.node}`, a, b, na: `n${a}` });
+  return text && fill(text, { n: `n${nodeEvent.node}`, a, b, na: `n${a}` });
 }
 
 /// The leader is asked for a change of the members, or a removed one stops.
 function ofMembers(step) {
   const node = step.cause.split(" ")[1];
-  if (step.happenings.some((one) => one.kind === "ended")) return `The removal of ${node} is committed. It stops, and may never come back.`;
-  const appended = step.happenings.find((one) => /^appended \{/.test(one.text));
+  if (step.nodeEvents.some((one) => one.kind === "ended")) return `The removal of ${node} is committed. It stops, and may never come back.`;
+  const appended = step.nodeEvents.find((one) => /^appended \{/.test(one.text));
   if (!appended) return "The leader cannot change the members yet. It is asked again.";
   const leader = `n${appended.node}`;
   const [voters, learners = ""] = appended.text.split(" learners ");
@@ -347,8 +347,8 @@ function ofMembers(step) {
 
 /// The sentence when the protocol named no decision: the message or the timer explains it.
 function ofEvents(step) {
-  const find = (kind) => step.happenings.find((one) => one.kind === kind);
-  const said = (pattern) => step.happenings.find((one) => one.kind === "said" && pattern.test(one.text));
+  const find = (kind) => step.nodeEvents.find((one) => one.kind === kind);
+  const said = (pattern) => step.nodeEvents.find((one) => one.kind === "said" && pattern.test(one.text));
   const arrived = find("arrived");
   const missed = find("missed");
   const wrote = find("wrote");
@@ -413,25 +413,25 @@ function ofEvents(step) {
 
 /// One or two sentences for a step.
 export function why(step) {
-  if (step.number === 0 && !step.happenings.length) return "Nothing has happened yet. Run the cluster, or go step by step.";
-  const broken = step.happenings.find((one) => one.text.startsWith("VIOLATION: "));
+  if (step.number === 0 && !step.nodeEvents.length) return "Nothing has happened yet. Run the cluster, or go step by step.";
+  const broken = step.nodeEvents.find((one) => one.text.startsWith("VIOLATION: "));
   if (broken) return `A rule is broken: ${broken.text.slice(11)}.`;
   if (step.cause.startsWith("members ")) return ofMembers(step);
-  const traces = step.happenings.filter((one) => one.kind === "trace").map(ofTrace).filter(Boolean);
+  const traces = step.nodeEvents.filter((one) => one.kind === "trace").map(ofTrace).filter(Boolean);
   // A role that is won or lost says more than what led to it.
   const main = traces.find((one) => /leads|steps down|is committed|is decided/.test(one)) ||
     traces.find((one) => !/ moves from /.test(one)) || traces[0];
   if (step.isAction) {
     const [verb, x, y] = step.cause.split(" ");
-    const refused = step.happenings.find((one) => !one.node && one.kind === "said");
+    const refused = step.nodeEvents.find((one) => !one.node && one.kind === "said");
     if (refused) return refused.text;
-    const passes = step.happenings.find((one) => /^passes the write|^cannot reach/.test(one.text));
+    const passes = step.nodeEvents.find((one) => /^passes the write|^cannot reach/.test(one.text));
     const then = passes ? `n${passes.node} ${passes.text}.` : ["write", "read", "expire"].includes(verb) ? main || "" : "";
     return `${fill(ACTIONS[step.cause] || ACTIONS[verb] || step.cause, { x, y })} ${then}`.trim();
   }
-  const sent = step.happenings.find((one) => one.kind === "sent");
+  const sent = step.nodeEvents.find((one) => one.kind === "sent");
   const index = /(?:Entry|slot) (\d+) is (committed|decided)/.exec(main);
-  if (index && sent && !step.happenings.some((one) => /^commits /.test(one.text))) {
+  if (index && sent && !step.nodeEvents.some((one) => /^commits /.test(one.text))) {
     return `n${sent.node} tells n${sent.other} that everything up to ${index[1]} is ${index[2]}.`;
   }
   return (step.cause !== "start" && main) || ofEvents(step);

@@ -81,7 +81,7 @@ struct PersistedState {
     Buffer payload;  ///< only for kind configuration
   };
   std::vector<Slot> log;  ///< rising indexes after `discarded`; gaps only in protocols that allow them
-  LogIndex applied;       ///< the state machine has executed up to here, so this is committed
+  LogIndex applied;       ///< the state machine has applied up to here, so this is committed
   std::vector<std::pair<Buffer, Buffer>> cells;
   /// The last frame of the log was complete but damaged. The replica must not vote or claim its log until others
   /// confirmed it.

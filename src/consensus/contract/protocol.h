@@ -26,20 +26,20 @@ struct Protocol {
 
   /// A message in one line without line end; "(no message)" if the bytes are none. Routine messages begin with
   /// "heartbeat": the report of a whole run leaves them out.
-  std::string (*message_words)(ByteView message) = nullptr;
+  std::string (*describe_message)(ByteView message) = nullptr;
   /// For the explorer; null if unknown. True if the message can no longer have an effect: a replica with this status,
   /// whose writes are all durable, will neither change nor answer because of it. This holds for every later role and
   /// incarnation. False is always safe.
-  bool (*is_deaf_to)(const CoreStatus& replica, ByteView message) = nullptr;
+  bool (*ignores)(const CoreStatus& replica, ByteView message) = nullptr;
   /// For the explorer: the number of elections until `term`. null: the term itself is that number. In a ballot it is
   /// the round.
   std::uint64_t (*round_of)(Term term) = nullptr;
   /// The small durable state (SetState) as text: "term 2 vote n3". Empty bytes mean a new replica.
-  std::string (*state_words)(ByteView blob) = nullptr;
-  /// The reverse of state_words, for scenarios that begin with a disk. Nothing if the text is invalid.
+  std::string (*describe_state)(ByteView blob) = nullptr;
+  /// The reverse of describe_state, for scenarios that begin with a disk. Nothing if the text is invalid.
   std::optional<Buffer> (*state_of_words)(std::string_view words) = nullptr;
   /// A durable cell (SetCell) as text, with its name first. null if no one needs it.
-  std::string (*cell_words)(ByteView cell, ByteView blob) = nullptr;
+  std::string (*describe_cell)(ByteView cell, ByteView blob) = nullptr;
 };
 
 }  // namespace quorate::consensus

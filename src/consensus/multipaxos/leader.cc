@@ -194,7 +194,7 @@ LogIndex MultiPaxosCore::decided_for(const Follower& follower) const {
   return coming_membership().is_voter(follower.node()) ? chosen_ : commit_;
 }
 
-/// A follower answers its own clients after it has executed the entry. While one waits, a decided index that no Accept
+/// A follower answers its own clients after it has applied the entry. While one waits, a decided index that no Accept
 /// carries is sent at once. Otherwise it waits for `commit_notice_delay`, because another message may carry it. Indexes
 /// up to `due` have waited long enough.
 void MultiPaxosCore::send_notices(LogIndex due) {

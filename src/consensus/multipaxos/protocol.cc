@@ -7,10 +7,10 @@
 #include "consensus/multipaxos/acceptor_state.h"
 #include "consensus/multipaxos/ballot.h"
 #include "consensus/multipaxos/core.h"
+#include "consensus/multipaxos/describe.h"
 #include "consensus/multipaxos/multipaxos.h"
 #include "consensus/multipaxos/trace_points.h"
 #include "consensus/multipaxos/wire.h"
-#include "consensus/multipaxos/words.h"
 
 namespace quorate::multipaxos {
 namespace {
@@ -83,10 +83,10 @@ const consensus::Protocol& protocol() {
                 .promise_in = &promise_in},
       .trace_points = std::span(names).first(static_cast<std::size_t>(kFirstRareTracePoint)),
       .all_trace_points = names,
-      .message_words = &message_words,
-      .is_deaf_to = &ignores,
+      .describe_message = &describe_message,
+      .ignores = &ignores,
       .round_of = &round_of,
-      .state_words = &state_words,
+      .describe_state = &describe_state,
       .state_of_words = &state_of_words};
   return kProtocol;
 }

@@ -137,7 +137,7 @@ class PaxosCore final : public consensus::CellCore {
   std::uint64_t highest_round_ = 0;  ///< the highest round promised here
   ByCell<Attempt> attempts_;
   Fifo<OwnVote> own_votes_;
-  bool is_patient_ = false;      ///< the timer for missing answers is armed
+  bool awaits_answers_ = false;  ///< the timer for missing answers is armed
   bool is_backing_off_ = false;  ///< the timer for the next round after a lost duel is armed
   unsigned duels_lost_ = 0;      ///< rounds lost since the last one was won
   bool uncertain_tail_ = false;

@@ -263,14 +263,14 @@ void PaxosCore::on_back_off_timer() {
 
 /// A separate timer, so that cells with duels do not delay the retries of others.
 void PaxosCore::keep_timers() {
-  if (!is_patient_ && !attempts_.empty()) {
-    is_patient_ = true;
+  if (!awaits_answers_ && !attempts_.empty()) {
+    awaits_answers_ = true;
     output_.set_timer(TimerKind::election, config_.heartbeat_interval, 2 * config_.heartbeat_interval);
   }
   if (!attempts_.empty()) {
     return;
   }
-  if (std::exchange(is_patient_, false)) {
+  if (std::exchange(awaits_answers_, false)) {
     emit(CancelTimer{TimerKind::election});
   }
   if (std::exchange(is_backing_off_, false)) {
@@ -279,7 +279,7 @@ void PaxosCore::keep_timers() {
 }
 
 void PaxosCore::on_round_timeout() {
-  is_patient_ = false;
+  awaits_answers_ = false;
   for (auto& [name, attempt] : attempts_) {
     if (attempt.phase == Phase::waiting || !std::exchange(attempt.is_old, true)) {
       continue;

@@ -1,8 +1,8 @@
 #include "consensus/paxos/core.h"
+#include "consensus/paxos/describe.h"
 #include "consensus/paxos/paxos.h"
 #include "consensus/paxos/trace_points.h"
 #include "consensus/paxos/wire.h"
-#include "consensus/paxos/words.h"
 
 namespace quorate::paxos {
 namespace {
@@ -56,11 +56,11 @@ const consensus::Protocol& protocol() {
                 .promise_in = &promise_in},
       .trace_points = std::span(names).first(static_cast<std::size_t>(kFirstRareTracePoint)),
       .all_trace_points = names,
-      .message_words = &message_words,
+      .describe_message = &describe_message,
       .round_of = [](Term term) { return term.value() >> 32; },
-      .state_words = &state_words,
+      .describe_state = &describe_state,
       .state_of_words = &state_of_words,
-      .cell_words = &cell_words};
+      .describe_cell = &describe_cell};
   return kProtocol;
 }
 

@@ -7,8 +7,8 @@
 
 #include "consensus/contract/wire_laws_for_test.h"
 #include "consensus/paxos/cell.h"
+#include "consensus/paxos/describe.h"
 #include "consensus/paxos/messages_for_test.h"
-#include "consensus/paxos/words.h"
 
 namespace quorate::paxos {
 namespace {
@@ -22,7 +22,7 @@ TEST(paxos_wire, what_was_written_is_read_back) {
     ASSERT_TRUE(read.has_value()) << message.index();
     EXPECT_EQ(read->index(), message.index());
     EXPECT_EQ(encode(*read).view(), bytes.view()) << message.index();
-    EXPECT_NE(message_words(bytes.view()), "(no message)");
+    EXPECT_NE(describe_message(bytes.view()), "(no message)");
   }
   const Buffer promise = encode(Promise{"cell", kBallot, kOther, "value"});
   const Promise read = std::get<Promise>(*decode(promise.view()));
@@ -106,12 +106,12 @@ TEST(paxos_cell, what_was_written_is_read_back_and_nothing_else) {
 }
 
 TEST(paxos_words, state_can_be_written_by_a_scenario) {
-  EXPECT_EQ(state_words({}), "promised nothing in all cells");
-  EXPECT_EQ(state_words(state_of_words("promised 3.n2 in all cells")->view()), "promised 3.n2 in all cells");
+  EXPECT_EQ(describe_state({}), "promised nothing in all cells");
+  EXPECT_EQ(describe_state(state_of_words("promised 3.n2 in all cells")->view()), "promised 3.n2 in all cells");
   EXPECT_EQ(state_of_words("promised nothing in all cells"), Buffer());
   EXPECT_FALSE(state_of_words("promised 3 in all cells").has_value());
   EXPECT_FALSE(state_of_words("").has_value());
-  EXPECT_EQ(cell_words("k", "?"), "k: (no cell)");
+  EXPECT_EQ(describe_cell("k", "?"), "k: (no cell)");
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "codec/writer.h"
-#include "consensus/prefix_log/words.h"
+#include "consensus/prefix_log/describe.h"
 
 namespace quorate::consensus {
 namespace {
@@ -29,11 +29,11 @@ TEST(hard_state, reads_back_and_refuses) {
 }
 
 TEST(hard_state_words, show_term_and_vote_and_are_read_back) {
-  EXPECT_EQ(state_words({}), "term 0 vote none") << "a new replica's";
+  EXPECT_EQ(describe_state({}), "term 0 vote none") << "a new replica's";
   for (const HardState& state :
        {HardState{}, HardState{.term = Term(2)}, HardState{.term = Term(12), .vote = NodeId(3)}}) {
     const Buffer blob = encode(state);
-    const std::optional<Buffer> again = state_of_words(state_words(blob.view()));
+    const std::optional<Buffer> again = state_of_words(describe_state(blob.view()));
     ASSERT_TRUE(again.has_value());
     EXPECT_EQ(decode_hard_state(again->view()), state);
   }

@@ -85,7 +85,7 @@ void PrefixLogCore<Types>::advance_commit() {
   begin_read_round();
 }
 
-/// A follower answers its own clients after it has executed the entry. While one waits, a commit index that no append
+/// A follower answers its own clients after it has applied the entry. While one waits, a commit index that no append
 /// carries is sent at once. Otherwise it waits for `commit_notice_delay`, because another message may carry it. Commit
 /// indexes up to `due` have waited long enough.
 template <class Types>

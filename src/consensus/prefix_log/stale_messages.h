@@ -1,5 +1,5 @@
 #pragma once
-// Which messages can no longer have an effect on a replica, for the explorer (Protocol::is_deaf_to).
+// Which messages can no longer have an effect on a replica, for the explorer (Protocol::ignores).
 
 #include "base/injected_bug.h"
 #include "consensus/contract/core.h"

@@ -16,9 +16,9 @@ TEST_P(EachProtocol, IsWhole) {
   EXPECT_EQ(protocol.name().find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_"), std::string_view::npos);
   ASSERT_TRUE((protocol.cores.make != nullptr) != (protocol.cores.make_cells != nullptr)) << "one kind of core";
   ASSERT_TRUE(protocol.cores.state_behind != nullptr);
-  ASSERT_TRUE(protocol.message_words != nullptr && protocol.state_words != nullptr &&
+  ASSERT_TRUE(protocol.describe_message != nullptr && protocol.describe_state != nullptr &&
               protocol.state_of_words != nullptr);
-  EXPECT_EQ(protocol.message_words("\xFFno message"), "(no message)");
+  EXPECT_EQ(protocol.describe_message("\xFFno message"), "(no message)");
   const std::set<std::string_view> all(protocol.all_trace_points.begin(), protocol.all_trace_points.end());
   EXPECT_EQ(all.size(), protocol.all_trace_points.size()) << "every trace point has its own name";
   for (const std::string_view point : protocol.trace_points) {
@@ -52,7 +52,7 @@ TEST(Protocols, KeepALogOrDecideCells) {
   EXPECT_FALSE(ordered().empty());
   for (const consensus::Protocol* protocol : all()) {
     EXPECT_EQ(std::ranges::count(ordered(), protocol), protocol->keeps_log() ? 1 : 0) << protocol->name();
-    EXPECT_TRUE(protocol->keeps_log() || protocol->cell_words != nullptr) << protocol->name();
+    EXPECT_TRUE(protocol->keeps_log() || protocol->describe_cell != nullptr) << protocol->name();
   }
 }
 

@@ -8,7 +8,7 @@
 #include "consensus/prefix_log/roles.h"
 #include "consensus/raft/raft.h"
 #include "testing/runs/run.h"
-#include "testing/scenarios/happening.h"
+#include "testing/scenarios/node_event.h"
 
 namespace quorate::raft {
 namespace {

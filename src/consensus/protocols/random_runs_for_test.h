@@ -36,8 +36,8 @@ inline RandomRuns choose_runs(std::uint64_t count) {
 }
 
 inline void tell(scenarios::Cluster& cluster) {
-  for (const scenarios::Happening& happening : cluster.take_happenings()) {
-    std::printf("%s\n", scenarios::line_of(happening).c_str());
+  for (const scenarios::NodeEvent& event : cluster.take_node_events()) {
+    std::printf("%s\n", scenarios::line_of(event).c_str());
   }
 }
 

@@ -1,10 +1,10 @@
+#include "consensus/prefix_log/describe.h"
 #include "consensus/prefix_log/stale_messages.h"
-#include "consensus/prefix_log/words.h"
 #include "consensus/raft/core.h"
+#include "consensus/raft/describe.h"
 #include "consensus/raft/raft.h"
 #include "consensus/raft/trace_points.h"
 #include "consensus/raft/wire.h"
-#include "consensus/raft/words.h"
 
 namespace quorate::raft {
 namespace {
@@ -65,9 +65,9 @@ const consensus::Protocol& protocol() {
       .trace_points =
           std::span(names).first(consensus::kCommonPrefixLogPoints + static_cast<std::size_t>(kFirstRareTracePoint)),
       .all_trace_points = names,
-      .message_words = &message_words,
-      .is_deaf_to = &ignores,
-      .state_words = &consensus::state_words,
+      .describe_message = &describe_message,
+      .ignores = &ignores,
+      .describe_state = &consensus::describe_state,
       .state_of_words = &consensus::state_of_words};
   return kProtocol;
 }

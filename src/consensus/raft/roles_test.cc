@@ -10,7 +10,7 @@
 
 #include <gtest/gtest.h>
 
-#include "testing/scenarios/happening.h"
+#include "testing/scenarios/node_event.h"
 
 namespace quorate::raft {
 namespace {

@@ -1,7 +1,7 @@
+#include "consensus/prefix_log/describe.h"
 #include "consensus/prefix_log/stale_messages.h"
-#include "consensus/prefix_log/words.h"
 #include "consensus/zab/core.h"
-#include "consensus/zab/words.h"
+#include "consensus/zab/describe.h"
 #include "consensus/zab/zab.h"
 
 namespace quorate::zab {
@@ -48,9 +48,9 @@ const consensus::Protocol& protocol() {
       .trace_points =
           std::span(names).first(consensus::kCommonPrefixLogPoints + static_cast<std::size_t>(kFirstRareTracePoint)),
       .all_trace_points = names,
-      .message_words = &message_words,
-      .is_deaf_to = &ignores,
-      .state_words = &consensus::state_words,
+      .describe_message = &describe_message,
+      .ignores = &ignores,
+      .describe_state = &consensus::describe_state,
       .state_of_words = &consensus::state_of_words};
   return kProtocol;
 }

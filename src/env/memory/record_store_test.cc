@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "testing/fakes/loop.h"
-#include "testing/fakes/record_store_conformance.h"
+#include "testing/fakes/record_store_conformance_for_test.h"
 
 namespace quorate::storage {
 namespace {

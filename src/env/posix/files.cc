@@ -314,7 +314,7 @@ Duration PosixFiles::take_longest_sync() {
   return since == 0 ? longest : std::max(longest, Duration(monotonic_nanoseconds() - since));
 }
 
-Result<std::unique_ptr<PosixFiles>> PosixFiles::open(const std::string& root, EventLoop& loop, SyncPlace place) {
+Result<std::unique_ptr<PosixFiles>> PosixFiles::open(const std::string& root, EventLoop& loop, SyncPolicy place) {
   Descriptor opened(::open(root.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!opened.is_open()) {
     return refused("open data directory", root, errno);
@@ -322,7 +322,7 @@ Result<std::unique_ptr<PosixFiles>> PosixFiles::open(const std::string& root, Ev
   return std::unique_ptr<PosixFiles>(new PosixFiles(std::move(opened), loop, place));
 }
 
-PosixFiles::PosixFiles(Descriptor root, EventLoop& loop, SyncPlace place)
+PosixFiles::PosixFiles(Descriptor root, EventLoop& loop, SyncPolicy place)
     : root_(std::move(root)), loop_(loop), poster_(loop.shared_poster()), sync_place_(place) {}
 
 PosixFiles::~PosixFiles() { *alive_ = false; }

@@ -3,7 +3,7 @@
 //
 // Invariants:
 // 1. A durable write is pwritev and fdatasync, one write at a time. It runs on the sync thread or, if the loop has
-//    nothing else to do, on the loop after the iteration's sends (sync_place.h). It completes on the loop.
+//    nothing else to do, on the loop after the iteration's sends (sync_policy.h). It completes on the loop.
 // 2. Files are prepared and closed on the background thread and read on the reader thread, so neither delays the other.
 // 3. No callback runs after the file or the file system was destroyed. Destroying a file waits for its durable write,
 //    so the caller's bytes may be freed after that.
@@ -20,9 +20,9 @@
 #include "base/histogram.h"
 #include "base/result.h"
 #include "env/files.h"
-#include "env/posix/file_worker.h"
 #include "env/posix/loop.h"
-#include "env/posix/sync_place.h"
+#include "env/posix/sync_policy.h"
+#include "env/posix/worker_thread.h"
 
 namespace quorate::env_posix {
 
@@ -62,7 +62,7 @@ class PosixFiles final : public env::FileSystem {
  public:
   /// `root` must exist: DataDirectory has created and checked it. `loop` outlives the result.
   [[nodiscard]] static Result<std::unique_ptr<PosixFiles>> open(const std::string& root, EventLoop& loop,
-                                                                SyncPlace place = SyncPlace());
+                                                                SyncPolicy place = SyncPolicy());
   ~PosixFiles() override;
   PosixFiles(const PosixFiles&) = delete;
   PosixFiles& operator=(const PosixFiles&) = delete;
@@ -82,7 +82,7 @@ class PosixFiles final : public env::FileSystem {
 
  private:
   class OpenFile;
-  PosixFiles(Descriptor root, EventLoop& loop, SyncPlace place);
+  PosixFiles(Descriptor root, EventLoop& loop, SyncPolicy place);
 
   const Descriptor root_;
   EventLoop& loop_;
@@ -90,10 +90,10 @@ class PosixFiles final : public env::FileSystem {
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< read and written on the loop only
   const std::shared_ptr<FileStats> stats_ = std::make_shared<FileStats>();
   WriteTimes write_times_;
-  SyncPlace sync_place_;
-  FileWorker syncing_{"log-sync"};
-  FileWorker reading_{"file-read"};
-  FileWorker background_{"file-background"};
+  SyncPolicy sync_place_;
+  WorkerThread syncing_{"log-sync"};
+  WorkerThread reading_{"file-read"};
+  WorkerThread background_{"file-background"};
 };
 
 }  // namespace quorate::env_posix

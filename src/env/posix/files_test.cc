@@ -105,7 +105,7 @@ TEST_F(FilesTest, AClosedFileRunsNoCallback) {
 }
 
 TEST_F(FilesTest, SmallWritesInARowRunOnTheLoopAfterItsSends) {
-  files_ = std::move(*PosixFiles::open(root_, *loop_, SyncPlace(Duration::max())));
+  files_ = std::move(*PosixFiles::open(root_, *loop_, SyncPolicy(Duration::max())));
   auto file = files_->open("a", env::OpenMode::create_new);
   const auto write = [&](std::uint64_t offset, ByteView part) {
     called_ = false;
@@ -114,19 +114,19 @@ TEST_F(FilesTest, SmallWritesInARowRunOnTheLoopAfterItsSends) {
     wait();
     ASSERT_TRUE(status_.has_value());
   };
-  for (unsigned i = 0; i < SyncPlace::kCalmWrites; ++i) {
+  for (unsigned i = 0; i < SyncPolicy::kCalmWrites; ++i) {
     write(i, "x");
   }
   EXPECT_EQ(files_->stats().syncs_on_loop, 0U);
-  write(SyncPlace::kCalmWrites, "yz");
+  write(SyncPolicy::kCalmWrites, "yz");
   EXPECT_EQ(files_->stats().syncs_on_loop, 1U);
   for (const Histogram& times : {files_->write_times().writes, files_->write_times().syncs}) {
-    EXPECT_EQ(times.count(), SyncPlace::kCalmWrites + 1);
+    EXPECT_EQ(times.count(), SyncPolicy::kCalmWrites + 1);
     EXPECT_GT(times.sum(), 0);
   }
-  EXPECT_EQ(*(*file)->read(0, 100), std::string(SyncPlace::kCalmWrites, 'x') + "yz");
+  EXPECT_EQ(*(*file)->read(0, 100), std::string(SyncPolicy::kCalmWrites, 'x') + "yz");
   // A large write goes to the thread, and the next small ones follow it there.
-  write(0, std::string(SyncPlace::kSmallBytes + 1, 'w'));
+  write(0, std::string(SyncPolicy::kSmallBytes + 1, 'w'));
   write(0, "v");
   EXPECT_EQ(files_->stats().syncs_on_loop, 1U);
 }

@@ -103,7 +103,7 @@ void TcpStream::on_limit(std::uint64_t /*token*/) {
 void TcpStream::await_addresses(std::vector<SocketAddress> earlier) {
   state_ = State::resolving;
   addresses_ = std::move(earlier);
-  arm_limit(addresses_.empty() ? kLookUpLimit : kLookUpPatience);
+  arm_limit(addresses_.empty() ? kLookUpLimit : kLookUpTimeout);
 }
 
 void TcpStream::on_resolved(Result<std::vector<SocketAddress>> found) {

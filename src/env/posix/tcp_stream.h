@@ -30,7 +30,7 @@ class TcpStream final : public env::Stream, private Source {
   /// Longer than the system waits for two silent name servers.
   static constexpr Duration kLookUpLimit = std::chrono::seconds(30);
   /// After this time, the addresses that the name had before are tried.
-  static constexpr Duration kLookUpPatience = std::chrono::milliseconds(250);
+  static constexpr Duration kLookUpTimeout = std::chrono::milliseconds(250);
 
   /// A stream that waits for connect_to() or give_up(). `name`: the other side's address as the user wrote it.
   /// `connect_limit`: the time for each of its addresses.

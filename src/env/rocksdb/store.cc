@@ -19,7 +19,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
-#include "env/posix/file_worker.h"
+#include "env/posix/worker_thread.h"
 #include "env/rocksdb/options.h"
 
 namespace quorate::engine_rocksdb {
@@ -170,10 +170,10 @@ class RocksDbStore final : public env::RecordStore {
     }
     db_.reset(db);
     watcher_->look(db);
-    reader_ = std::make_unique<env_posix::FileWorker>("engine-read");
-    scanner_ = std::make_unique<env_posix::FileWorker>("engine-scan");
-    flusher_ = std::make_unique<env_posix::FileWorker>("engine-flush");
-    verifier_ = std::make_unique<env_posix::FileWorker>("engine-verify");
+    reader_ = std::make_unique<env_posix::WorkerThread>("engine-read");
+    scanner_ = std::make_unique<env_posix::WorkerThread>("engine-scan");
+    flusher_ = std::make_unique<env_posix::WorkerThread>("engine-flush");
+    verifier_ = std::make_unique<env_posix::WorkerThread>("engine-verify");
     return {};
   }
 
@@ -214,10 +214,10 @@ class RocksDbStore final : public env::RecordStore {
   std::unique_ptr<rocksdb::DB> db_;
   std::map<std::string, Fetch, std::less<>> fetches_;
   std::uint64_t unflushed_bytes_ = 0;
-  std::unique_ptr<env_posix::FileWorker> reader_;
-  std::unique_ptr<env_posix::FileWorker> scanner_;
-  std::unique_ptr<env_posix::FileWorker> flusher_;
-  std::unique_ptr<env_posix::FileWorker> verifier_;
+  std::unique_ptr<env_posix::WorkerThread> reader_;
+  std::unique_ptr<env_posix::WorkerThread> scanner_;
+  std::unique_ptr<env_posix::WorkerThread> flusher_;
+  std::unique_ptr<env_posix::WorkerThread> verifier_;
   std::atomic<bool> is_closing_ = false;  ///< the verifier stops at the next file
 };
 
@@ -369,8 +369,8 @@ Status RocksDbStore::write(env::RecordBatch batch) {
       return std::unexpected(engine_error("take a batch", status));
     }
     if (!fetches_.empty()) {
-      const std::string behind = std::string(op.key.view()) + '\0';
-      forget(op.key.view(), op.kind == Kind::erase_range ? op.value.view() : ByteView(behind));
+      const std::string next_key = std::string(op.key.view()) + '\0';
+      forget(op.key.view(), op.kind == Kind::erase_range ? op.value.view() : ByteView(next_key));
     }
   }
   unflushed_bytes_ += out.GetDataSize();
@@ -399,7 +399,7 @@ void RocksDbStore::flush(Callback<Status> done) {
 void RocksDbStore::drain(Callback<> done) {
   const std::array threads = {reader_.get(), scanner_.get(), flusher_.get()};
   const auto left = std::make_shared<std::size_t>(threads.size());  // used on the loop only
-  for (env_posix::FileWorker* thread : threads) {
+  for (env_posix::WorkerThread* thread : threads) {
     thread->add([this, done, left, alive = alive_] {
       hooks_.post([done, left, alive] {
         if (*alive && --*left == 0) {

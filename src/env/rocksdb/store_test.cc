@@ -11,7 +11,7 @@
 
 #include <gtest/gtest.h>
 
-#include "testing/fakes/record_store_conformance.h"
+#include "testing/fakes/record_store_conformance_for_test.h"
 
 namespace quorate::engine_rocksdb {
 namespace {

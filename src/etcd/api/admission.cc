@@ -66,7 +66,7 @@ Admission identify(const ApiContext& api, const rpc::Call& call, Group& group) {
   if (!token.empty()) {
     out.client = client_of_token(token, *group.service, api.config.signed_tokens, api.clock.now(), call.deadline());
     const bool is_known = out.client.kind != auth::Caller::Kind::anonymous;
-    const bool is_ahead = service::index_of_token(token).value_or(0) > group.service->store().executed().value();
+    const bool is_ahead = service::index_of_token(token).value_or(0) > group.service->store().applied().value();
     if (api.config.signed_tokens == nullptr && (is_known ? rights == Rights::newest : is_ahead)) {
       out.wait = Admission::Wait::newest;
     }

@@ -9,8 +9,8 @@
 #include "etcd/api/api.h"
 #include "etcd/rpc.pb.h"
 #include "etcd/service/fake_service_for_test.h"
-#include "net/rpc/h2_test_client.h"
-#include "net/rpc/test_service.h"
+#include "net/rpc/h2_client_for_test.h"
+#include "net/rpc/service_for_test.h"
 
 namespace quorate::etcd {
 

@@ -18,7 +18,7 @@
 #include "env/posix/system_error.h"
 #include "etcd/files/directory.h"
 #include "etcd/files/restore.h"
-#include "server/data/log_place.h"
+#include "server/data/log_location.h"
 #include "server/data/stopped_directory.h"
 #include "server/members/kept_identity.h"
 
@@ -326,7 +326,7 @@ class RestoredFolder {
       const Result<std::vector<std::string>> of_log = movable_names(wal_ / kNewLogFolder);
       QUORATE_TRY(of_log);
       QUORATE_TRY(move_entries(wal_ / kNewLogFolder, *of_log, wal_));
-      QUORATE_TRY(settle_log_place(data_, wal_, *birth));
+      QUORATE_TRY(settle_log_location(data_, wal_, *birth));
     }
     // The identity comes last: a program without this code does not start on a part of the data.
     std::ranges::stable_partition(*names, [](const std::string& name) { return name != "identity"; });

@@ -8,7 +8,7 @@
 
 #include "etcd/rpc.pb.h"
 #include "etcd/service/fake_service_for_test.h"
-#include "net/rpc/test_service.h"
+#include "net/rpc/service_for_test.h"
 
 namespace quorate::gateway {
 namespace {

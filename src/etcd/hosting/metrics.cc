@@ -29,7 +29,7 @@ void add_role(Metrics& metrics, const EtcdFigures& figures) {
   metrics.gauge("etcd_server_proposals_committed_total", "The total number of consensus proposals committed.",
                 number(status.commit.value()));
   metrics.gauge("etcd_server_proposals_applied_total", "The total number of consensus proposals applied.",
-                number(figures.service.store().executed().value()));
+                number(figures.service.store().applied().value()));
 }
 
 void add_identity(Metrics& metrics, const EtcdFigures& figures) {

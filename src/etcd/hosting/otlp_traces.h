@@ -17,8 +17,8 @@
 
 #include "env/loop.h"
 #include "env/posix/entropy.h"
-#include "env/posix/file_worker.h"
 #include "env/posix/loop.h"
+#include "env/posix/worker_thread.h"
 #include "net/rpc/server.h"
 #include "server/logging/event_log.h"
 #include "server/metrics/metrics.h"
@@ -69,7 +69,7 @@ class OtlpTraces {
   bool is_sending_ = false;
   env::TimerId timer_ = 0;                                                   ///< armed while spans wait
   std::shared_ptr<OtlpTraces*> self_ = std::make_shared<OtlpTraces*>(this);  ///< for results that come too late
-  env_posix::FileWorker worker_;
+  env_posix::WorkerThread worker_;
 };
 
 }  // namespace quorate::server

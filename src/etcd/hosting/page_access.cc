@@ -55,7 +55,7 @@ void TreePageAccess::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::H
   page_.on_request(std::move(request), std::move(responder));
 }
 
-std::optional<Url> avoid_server_certificate(const ServiceContext& context, PagePlace& place) {
+std::optional<Url> avoid_server_certificate(const ServiceContext& context, PageContext& place) {
   if (!context.clients.tls.settings.needs_client_certificate() || !is_only_for_servers(place.security.cert_file)) {
     return std::nullopt;
   }

@@ -47,7 +47,7 @@ class TreePageAccess final : public rpc::HttpHandler {
 /// Changes `place` if the members demand a certificate of clients, and the page's is only for servers. The page then
 /// asks the others with the peer certificate, and its own member on a unix socket in the data directory. Returns that
 /// socket, on which the member must listen.
-[[nodiscard]] std::optional<Url> avoid_server_certificate(const ServiceContext& context, PagePlace& place);
+[[nodiscard]] std::optional<Url> avoid_server_certificate(const ServiceContext& context, PageContext& place);
 /// The socket asks for no certificate, so only this user may connect.
 [[nodiscard]] Status keep_private(const Url& socket);
 

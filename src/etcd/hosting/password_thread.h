@@ -17,8 +17,8 @@
 #include <vector>
 
 #include "base/bytes.h"
-#include "env/posix/file_worker.h"
 #include "env/posix/poster.h"
+#include "env/posix/worker_thread.h"
 #include "etcd/api/credentials.h"
 
 namespace quorate::server {
@@ -45,7 +45,7 @@ class PasswordThread final : public etcd::Passwords {
   std::shared_ptr<env_posix::Poster> loop_;
   std::shared_ptr<State> state_ = std::make_shared<State>();  ///< used only on the loop
   std::string decoy_;                                         ///< a hash that no password fits
-  env_posix::FileWorker worker_;
+  env_posix::WorkerThread worker_;
 };
 
 }  // namespace quorate::server

@@ -113,7 +113,7 @@ Status EtcdService::open_group(GroupId id) {
   const NodeId self = node_.identity().self;
   Group& group = *groups_.emplace_back(std::make_unique<Group>());
   group.id = id;
-  group.sent = std::make_unique<history::SentMessages>(loop, context_.protocol.message_words);
+  group.sent = std::make_unique<history::SentMessages>(loop, context_.protocol.describe_message);
   group.service = service::KvService::make(kv_config_of(options_, node_.options()), id, self,
                                            context_.home.instance.incarnation, loop, loop, node_.environment().traces);
   group.store =
@@ -254,7 +254,7 @@ Status EtcdService::listen() {
   }
   std::optional<Url> page_socket;
   if (options_.has_page && make_page_) {
-    PagePlace place = place_of_page(context_.clients, loop, *http, {context_.page_parts(), options_.page_writes});
+    PageContext place = place_of_page(context_.clients, loop, *http, {context_.page_parts(), options_.page_writes});
     page_socket = avoid_server_certificate(context_, place);
     front_end_->operator_page = make_page_(std::move(place));
     front_end_->tree_page = std::make_unique<TreePageAccess>(*front_end_->operator_page, *groups_.front()->service,

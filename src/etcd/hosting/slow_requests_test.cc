@@ -39,7 +39,7 @@ TEST_F(SlowRequestsTest, TheLineTellsWhereTheTimeWent) {
   stages_.on_durable(WriteSeq(1));
   stages_.on_commit(LogIndex(1));
   time_.pass(milliseconds(20));
-  stages_.on_executed(LogIndex(1));
+  stages_.on_applied(LogIndex(1));
   slow_.on_slow({.method = "/etcdserverpb.KV/Put",
                  .remote = "10.0.0.1:77",
                  .took = milliseconds(370),

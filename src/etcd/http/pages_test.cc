@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "etcd/service/fake_service_for_test.h"
-#include "net/rpc/test_service.h"
+#include "net/rpc/service_for_test.h"
 
 namespace quorate::http {
 namespace {

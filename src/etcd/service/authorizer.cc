@@ -27,7 +27,7 @@ Answer Authorizer::check_rights(Subject subject, const Client& client) const {
 Answer Authorizer::check(Subject subject, const Client& client) const {
   Answer answer = check_rights(subject, client);
   const Outcome state = service_.catch_up_state();
-  const bool is_survivor = state == Outcome::waits_for_leader && !service_.store().executed().is_none() &&
+  const bool is_survivor = state == Outcome::waits_for_leader && !service_.store().applied().is_none() &&
                            (subject == Subject::members || subject == Subject::maintenance);
   if (answer.outcome == Outcome::ok && !is_survivor) {
     answer.outcome = state;

@@ -250,7 +250,7 @@ TEST_F(AuthorizerTest, a_snapshot_ends_the_watchers_that_it_forbids) {
   kv::Store& store = *cluster[3].store;
   const state::RecordSpace space{GroupId(1), state::kFirstGeneration};
   store.begin_restore(state::kFirstGeneration);
-  for (auto cursor = cluster[1].records->scan(space.first().view(), space.behind().view()); cursor->valid();
+  for (auto cursor = cluster[1].records->scan(space.first().view(), space.end_key().view()); cursor->valid();
        cursor->next()) {
     ASSERT_TRUE(store.restore(cursor->key().substr(space.first().size()), cursor->value()));
   }

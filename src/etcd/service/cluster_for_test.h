@@ -85,10 +85,10 @@ class Node final : public group::Replica {
   [[nodiscard]] Version cluster_version() const override { return known_cluster_version; }
   void set_cluster_version(Version version) override { known_cluster_version = version; }
   [[nodiscard]] LogIndex committed() const override;
-  [[nodiscard]] LogIndex executed() const override { return LogIndex(next_entry); }
+  [[nodiscard]] LogIndex applied() const override { return LogIndex(next_entry); }
   [[nodiscard]] NodeId self() const override { return id; }
 
-  /// Executes the committed entries, as far as their records are in memory.
+  /// Applies the committed entries, as far as their records are in memory.
   void execute(std::uint64_t = 0);
   void give_to_engine();
 
@@ -398,7 +398,7 @@ inline void Node::execute(std::uint64_t) {
     const EntryId entry_id{LogIndex(next_entry + 1), entry.term};
     state::Work work{step_work};
     const auto again = Callback<>::to<&Node::execute>(this);
-    const state::Execution execution = store->execute(entry_id, entry.command, work, again);
+    const state::Execution execution = store->apply(entry_id, entry.command, work, again);
     if (execution == state::Execution::paused) {
       cluster.loop.arm(cluster.loop.now() + Cluster::kHop, again);
     }
@@ -411,7 +411,7 @@ inline void Node::execute(std::uint64_t) {
 
 inline void Node::give_to_engine() {
   env::RecordBatch batch;
-  while (store->collect(store->executed(), batch) < store->executed()) {
+  while (store->collect(store->applied(), batch) < store->applied()) {
   }
   EXPECT_TRUE(records->write(std::move(batch)).has_value());
 }

@@ -26,13 +26,13 @@ class Compaction {
     }
   }
   /// A compaction was executed: there is history to remove.
-  void on_executed() {
+  void on_applied() {
     began_ = began_.value_or(parts_.clock.now());
     begin();
   }
   /// Answers the executed compaction when nothing is left to remove, however long that takes.
   void wait(Request& request, Answer answer) {
-    request.stage = Stage::executed;
+    request.stage = Stage::applied;
     parts_.requests.forget_deadline(request);
     request.result = std::move(answer);
     waiting_.push_back(request.number);

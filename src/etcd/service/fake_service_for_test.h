@@ -17,7 +17,7 @@ namespace quorate::service::testing {
 class FakeStore final : public kv::Store {
  public:
   std::int64_t revision_now = 1;
-  LogIndex executed_now{41};
+  LogIndex applied_now{41};
   auth::AuthState auth_now;
   std::int64_t compact_now = 0;
   std::vector<kv::Alarm> alarms_now;
@@ -31,11 +31,11 @@ class FakeStore final : public kv::Store {
   Result<LogIndex> finish_restore() override { return LogIndex(0); }
   void adopt_restored() override {}
   void abandon_restore() override {}
-  state::Execution execute(const EntryId&, const Buffer&, state::Work&, Callback<>) override {
+  state::Execution apply(const EntryId&, const Buffer&, state::Work&, Callback<>) override {
     return state::Execution::done;
   }
   void skip(LogIndex) override {}
-  LogIndex executed() const override { return executed_now; }
+  LogIndex applied() const override { return applied_now; }
   LogIndex collect(LogIndex durable, env::RecordBatch&) override { return durable; }
   void hash_into(Hasher&) const override {}
   state::Execution range(ByteView, kv::Reply&, Callback<>) override { return state::Execution::done; }

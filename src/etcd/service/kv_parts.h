@@ -1,7 +1,7 @@
 #pragma once
 // Objects that the classes of the key-value service share, beside the parts that every service has.
 //
-// Owned by the group's GroupService, which outlives the classes that use it; on the loop.
+// Owned by the group's KvServiceImpl, which outlives the classes that use it; on the loop.
 
 #include <utility>
 

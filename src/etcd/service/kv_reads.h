@@ -2,7 +2,7 @@
 // Reads of the key-value store, after their read round has succeeded.
 //
 // Invariant: a read never blocks the loop. If records must come from the engine, it continues when they are there.
-// Owned by the group's GroupService, on the loop.
+// Owned by the group's KvServiceImpl, on the loop.
 
 #include "etcd/service/kv_parts.h"
 #include "etcd/service/large_reads.h"

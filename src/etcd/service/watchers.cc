@@ -183,8 +183,8 @@ bool Watchers::wants(const Watcher& watcher, const kv::Event& event) const {
 }
 
 void Watchers::on_replaced(std::int64_t revision) {
-  QUORATE_ASSERT(!is_flushing_ && revision >= executed_, "a state is replaced by a later one", revision, executed_);
-  executed_ = revision;
+  QUORATE_ASSERT(!is_flushing_ && revision >= applied_, "a state is replaced by a later one", revision, applied_);
+  applied_ = revision;
   if (!index_.empty() && !QUORATE_INJECTED_BUG(watch_forgets_snapshot)) {
     resync_all();
   }
@@ -216,10 +216,10 @@ void Watchers::on_first_events(std::int64_t revision, std::span<const kv::Event>
   }
 }
 
-void Watchers::on_executed(std::int64_t revision, std::span<const kv::Event> events) {
+void Watchers::on_applied(std::int64_t revision, std::span<const kv::Event> events) {
   QUORATE_ASSERT(!is_flushing_, "nothing is executed while watchers are told", revision);
-  QUORATE_ASSERT(executed_ == 0 || revision == executed_ + 1, "no revision is left out", revision, executed_);
-  executed_ = revision;
+  QUORATE_ASSERT(applied_ == 0 || revision == applied_ + 1, "no revision is left out", revision, applied_);
+  applied_ = revision;
   serve_late();
   if (index_.empty()) {
     return;

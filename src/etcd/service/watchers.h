@@ -31,10 +31,10 @@ class Watchers final : public WatchHub {
  public:
   explicit Watchers(KvParts& parts);
 
-  void attach() { executed_ = parts_.store->revision(); }
+  void attach() { applied_ = parts_.store->revision(); }
   void shut_down();
-  void on_executed(std::int64_t revision, std::span<const kv::Event> events);
-  /// The first changes of a large revision; on_executed() brings the last ones. Watchers read such a revision from the
+  void on_applied(std::int64_t revision, std::span<const kv::Event> events);
+  /// The first changes of a large revision; on_applied() brings the last ones. Watchers read such a revision from the
   /// history, so that its events and their bytes are not made in one step.
   void on_first_events(std::int64_t revision, std::span<const kv::Event> events);
   /// A snapshot brought the store to `revision`. Watchers read the missing revisions from the history (W-05).
@@ -147,7 +147,7 @@ class Watchers final : public WatchHub {
   std::uint64_t sequence_ = 0;
   std::size_t count_ = 0;
   std::size_t behind_count_ = 0;
-  std::int64_t executed_ = 0;  ///< the last revision seen
+  std::int64_t applied_ = 0;  ///< the last revision seen
 
   std::vector<SharedEvent> new_events_;  ///< events of this loop iteration that some watcher wants
   std::vector<Hit> hits_;

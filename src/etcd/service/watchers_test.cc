@@ -161,11 +161,11 @@ TEST(Watchers, ALargeRevisionIsDeliveredWhole) {
   const codec::DeleteRangeRequest request{.key = "k", .range_end = "l"};
   const test::Asked& deleted = node.cluster.ask(
       [&](AnswerTo to) { return node.cluster[1].service->delete_range(encode_request(request), Instant::max(), to); });
-  while (!node.cluster[1].store->is_executing()) {
+  while (!node.cluster[1].store->is_applying()) {
     node.cluster.pass(100us);
   }
   node.cluster.pass(Cluster::kHop * 12);  // more than StoreLimits::max_events are executed
-  ASSERT_TRUE(node.cluster[1].store->is_executing());
+  ASSERT_TRUE(node.cluster[1].store->is_applying());
   const WatcherId late = node.hub().create(spec_of("k", before + 1, "n"), node.sink);
   const WatcherId later = node.hub().create(spec_of("k8", 0), node.sink);
   node.cluster.pass(100us);
@@ -557,8 +557,8 @@ class Model {
       const Result<state::Command> command = kv::decode_command(cluster_.log[i].command.view());
       if (command->header.kind != std::to_underlying(kv::CommandKind::compact)) {
         state::Work work;
-        ASSERT_EQ(store->execute({LogIndex(i + 1), Term(1)}, cluster_.log[i].command, work,
-                                 Callback<>::to<&Model::on_ready>(this)),
+        ASSERT_EQ(store->apply({LogIndex(i + 1), Term(1)}, cluster_.log[i].command, work,
+                               Callback<>::to<&Model::on_ready>(this)),
                   state::Execution::done);
       }
     }
@@ -633,7 +633,7 @@ void install(Cluster& cluster, int from, int node) {
   const state::RecordSpace new_space{GroupId(1), kNew};
   target.store->begin_restore(kNew);
   env::RecordBatch batch;
-  for (auto at = source.records->scan(old_space.first().view(), old_space.behind().view()); at->valid(); at->next()) {
+  for (auto at = source.records->scan(old_space.first().view(), old_space.end_key().view()); at->valid(); at->next()) {
     const ByteView key = at->key().substr(state::kSpaceBytes);
     ASSERT_TRUE(target.store->restore(key, at->value()).has_value());
     batch.put(Buffer::copy_of(std::string(new_space.first().view()) + std::string(key)), Buffer::copy_of(at->value()));

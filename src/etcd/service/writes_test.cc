@@ -51,7 +51,7 @@ TEST(Writes, FollowerForwardsWritesTogetherAndAnswersAfterExecution) {
 }
 
 TEST(Writes, AreRefusedWhileExecutionIsFarBehindTheCommits) {
-  Cluster cluster(3, {{.max_unexecuted_entries = 5}});
+  Cluster cluster(3, {{.max_unapplied_entries = 5}});
   cluster.elect(1);
   cluster.settle();
   cluster[2].executes = false;
@@ -179,7 +179,7 @@ TEST(Writes, ForwardedOnesGoToTheNextLeaderWhenItsTermBeganWithoutThem) {
   cluster.elect(3);
   cluster.pass(1s);
   EXPECT_TRUE(cluster.log.empty()) << "the old leader may have appended it";
-  cluster[2].service->events().on_term_executed(cluster.term);
+  cluster[2].service->events().on_term_applied(cluster.term);
   cluster.settle();
   EXPECT_TRUE(put.ok());
   EXPECT_EQ(cluster.log.size(), 1U);
@@ -201,7 +201,7 @@ TEST(Writes, OnesThatASnapshotMayContainAreNotSentAgain) {
   cluster.settle();
   cluster.elect(3);
   cluster[2].service->on_replaced(7);
-  cluster[2].service->events().on_term_executed(cluster.term);
+  cluster[2].service->events().on_term_applied(cluster.term);
   cluster.pass(8s);
   EXPECT_EQ(cluster.log.size(), 1U);
   EXPECT_EQ(put.answer.outcome, Outcome::timed_out);
@@ -218,7 +218,7 @@ TEST(Writes, OnesForwardedToAnOlderVersionAreNotSentAgain) {
   cluster.settle();
   EXPECT_EQ(cluster.log.size(), 1U);
   cluster.elect(3);
-  cluster[2].service->events().on_term_executed(cluster.term);
+  cluster[2].service->events().on_term_applied(cluster.term);
   cluster.pass(1s);
   EXPECT_EQ(cluster.log.size(), 1U);
   cluster.commit();

@@ -52,7 +52,7 @@ History right_history() {
   history.trail[3] = {put_change("y", "b", 3, 1)};
   history.trail[4] = {put_change("x", "c", 2, 2)};
   for (const auto& [revision, changes] : history.trail) {
-    history.executed_at[revision] = at_ms(static_cast<int>(revision) * 10);
+    history.applied_at[revision] = at_ms(static_cast<int>(revision) * 10);
   }
   WatchRecord watch;
   watch.key = "a";
@@ -245,7 +245,7 @@ History lease_history() {
   history.operations[1].argument = 7;
   history.trail[2] = {put_change("x", "a", 2, 1, 7)};
   history.trail[3] = {erase_change("x")};
-  history.executed_at = {{2, at_ms(15)}, {3, at_ms(2500)}};
+  history.applied_at = {{2, at_ms(15)}, {3, at_ms(2500)}};
   history.ended = at_ms(60'000);
   return history;
 }
@@ -254,15 +254,15 @@ TEST(CheckLeases, AcceptsAnExpiryInTime) { EXPECT_EQ(check_leases(lease_history(
 
 TEST(CheckLeases, RejectsAnEarlyExpiry) {
   History history = lease_history();
-  history.executed_at[3] = at_ms(900);
+  history.applied_at[3] = at_ms(900);
   EXPECT_NE(check_leases(history, 2).find("before the lease expired"), std::string::npos);
 }
 
 TEST(CheckLeases, RejectsAnExpiryOnePerCentTooEarly) {
   History history = lease_history();
-  history.executed_at[3] = at_ms(950);
+  history.applied_at[3] = at_ms(950);
   EXPECT_NE(check_leases(history, 1).find("before the lease expired"), std::string::npos);
-  history.executed_at[3] = at_ms(995);
+  history.applied_at[3] = at_ms(995);
   EXPECT_EQ(check_leases(history, 1), "") << "a node's clock may be a little fast";
 }
 
@@ -274,7 +274,7 @@ TEST(CheckLeases, RejectsAKeepAliveOfALeaseThatHasEnded) {  // E-04
   history.operations.push_back(keep_alive);
   EXPECT_NE(check_leases(history, 2).find("before the lease expired"), std::string::npos);
   history.operations.back().invoked = at_ms(2400);
-  history.executed_at[3] = at_ms(4500);
+  history.applied_at[3] = at_ms(4500);
   EXPECT_EQ(check_leases(history, 2), "");
 }
 
@@ -302,7 +302,7 @@ TEST(CheckLeases, RejectsAKeyThatIsLeftAfterARevoke) {
   history.operations.back().argument = 7;
   history.trail[3] = {put_change("y", "b", 3, 1, 7)};
   history.trail[4] = {erase_change("x")};
-  history.executed_at[4] = at_ms(2500);
+  history.applied_at[4] = at_ms(2500);
   EXPECT_NE(check_leases(history, 2).find("still existed when"), std::string::npos);
 }
 

@@ -70,9 +70,9 @@ std::string check_keep_alives(const History& history, const std::map<std::int64_
 
 /// True if a client requested the change. Other deletes in the trail are expiries.
 bool asked_for(const History& history, std::int64_t revision, const Change& change) {
-  const Instant executed = history.executed_at.at(revision);
+  const Instant applied = history.applied_at.at(revision);
   return std::any_of(history.operations.begin(), history.operations.end(), [&](const Operation& op) {
-    return op.kind == OperationKind::erase && op.outcome != OperationOutcome::refused && op.invoked <= executed &&
+    return op.kind == OperationKind::erase && op.outcome != OperationOutcome::refused && op.invoked <= applied &&
            in_range(change.key, op.key, op.end) && (op.outcome == OperationOutcome::unknown || op.revision == revision);
   });
 }
@@ -102,8 +102,8 @@ std::string check_leases(const History& history, std::int64_t ttl_seconds) {
       }
       ended.insert(lease_id);
       // This also finds a keep-alive that succeeded after the end, at a leader that no longer led (E-04).
-      const Instant executed = history.executed_at.at(revision);
-      if (executed < lease->second.kept_alive + ttl && lease->second.revoke_invoked > executed) {
+      const Instant applied = history.applied_at.at(revision);
+      if (applied < lease->second.kept_alive + ttl && lease->second.revoke_invoked > applied) {
         return "E-03: " + change.key + " was deleted with " + name_of(lease_id) + " at revision " +
                std::to_string(revision) + " before the lease expired";
       }

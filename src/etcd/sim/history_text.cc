@@ -139,7 +139,7 @@ class Parser {
       record.note("changes stand in order of revision");
     }
     history.trail[revision].push_back(read_change(record));
-    history.executed_at.try_emplace(revision, at);
+    history.applied_at.try_emplace(revision, at);
   }
 
   void add_to_watch(HistoryRecord& record) {

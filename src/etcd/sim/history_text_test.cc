@@ -67,7 +67,7 @@ TEST(HistoryText, ReadsAValidHistory) {
   EXPECT_EQ(history.trail.size(), 5U);
   EXPECT_EQ(history.trail.at(3)[0].value, "b \xc3\xa4");
   EXPECT_EQ(history.trail.at(3)[0].lease, 7);
-  EXPECT_EQ(history.executed_at.at(6), Instant(std::chrono::milliseconds(2500)));
+  EXPECT_EQ(history.applied_at.at(6), Instant(std::chrono::milliseconds(2500)));
   ASSERT_EQ(history.watches.size(), 1U);
   EXPECT_EQ(history.watches[0].told.size(), 3U);
   EXPECT_EQ(history.watches[0].progress[0], (std::pair<std::size_t, std::int64_t>(1, 4)));

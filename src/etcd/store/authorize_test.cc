@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "etcd/store/store_test_world.h"
+#include "etcd/store/store_world_for_test.h"
 
 namespace quorate::kv {
 namespace {
@@ -247,7 +247,7 @@ TEST_F(AuthorizeTest, a_token_is_given_only_at_the_revision_of_the_password_chec
   EXPECT_EQ(login(revision, "x").failure, failure_of(Refusal::authentication_failed));
   const Reply reply = login(revision, "u");
   EXPECT_EQ(reply.failure, Failure::none);
-  const std::string token = "random." + std::to_string(world.store->executed().value());
+  const std::string token = "random." + std::to_string(world.store->applied().value());
   EXPECT_EQ(reply.body.view(), auth::token_reply(token).view());
   EXPECT_EQ(manage(Operation::disable), Failure::none);
   EXPECT_TRUE(login(revision + 1, "u").body.empty()) << "no token while authentication is off";

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "etcd/store/records/version_record.h"
-#include "etcd/store/store_test_world.h"
+#include "etcd/store/store_world_for_test.h"
 
 namespace quorate::kv {
 namespace {
@@ -14,7 +14,7 @@ const std::vector<NodeId> kBoth = {NodeId(5), NodeId(6)};
 
 /// Member `node` publishes that it runs as `version`.
 void publish(World& world, std::uint64_t node, quorate::Version version) {
-  world.execute_at({world.store->executed().next(), Term(4)},
+  world.execute_at({world.store->applied().next(), Term(4)},
                    state::encode_command({.kind = std::to_underlying(CommandKind::publish_member),
                                           .request = {NodeId(node), Incarnation(2), 17},
                                           .time = {},

@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "etcd/store/store_test_world.h"
+#include "etcd/store/store_world_for_test.h"
 
 namespace quorate::kv {
 namespace {
@@ -32,7 +32,7 @@ Result<LogIndex> transfer(World& from, World& to, Generation generation, const s
   const state::RecordSpace target{GroupId(3), generation};
   to.store->begin_restore(generation);
   env::RecordBatch batch;
-  for (auto cursor = from.records.scan(source.first().view(), source.behind().view()); cursor->valid();
+  for (auto cursor = from.records.scan(source.first().view(), source.end_key().view()); cursor->valid();
        cursor->next()) {
     const ByteView key = cursor->key().substr(state::kSpaceBytes);
     if (!without.empty() && cursor->value().find(without) != ByteView::npos) {
@@ -52,12 +52,12 @@ TEST(StoreRestore, the_new_state_serves_as_the_source_does) {
   behind.put("old", "state");
   const Result<LogIndex> index = transfer(source, behind, Generation(2));
   ASSERT_TRUE(index.has_value()) << index.error().text;
-  EXPECT_EQ(*index, source.store->executed());
+  EXPECT_EQ(*index, source.store->applied());
   EXPECT_EQ(behind.store->revision(), 2) << "until it is adopted the old state serves";
   EXPECT_EQ(test::to_bytes(behind.range({.key = "old"}).body).empty(), false);
   behind.store->adopt_restored();
   EXPECT_EQ(behind.observer.replaced, std::vector<std::int64_t>{source.store->revision()});
-  EXPECT_EQ(behind.store->executed(), source.store->executed());
+  EXPECT_EQ(behind.store->applied(), source.store->applied());
   EXPECT_EQ(behind.state_hash(), source.state_hash());
   EXPECT_EQ(test::to_bytes(behind.hash_kv(0).body), test::to_bytes(source.hash_kv(0).body));
   EXPECT_EQ(test::to_bytes(behind.range({.key = "k", .range_end = "l"}).body),

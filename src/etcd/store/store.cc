@@ -27,9 +27,9 @@ class StoreImpl final : public Store {
 
   // ---- StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
-  [[nodiscard]] state::Execution execute(const EntryId& id, const Buffer& command, state::Work& work,
-                                         Callback<> ready) override;
-  [[nodiscard]] bool is_executing() const override { return task_.has_value(); }
+  [[nodiscard]] state::Execution apply(const EntryId& id, const Buffer& command, state::Work& work,
+                                       Callback<> ready) override;
+  [[nodiscard]] bool is_applying() const override { return task_.has_value(); }
   void on_time_spent(Duration took) override { execution_counts_.on_time(took, limits_.slow_command, stats_); }
   void skip(LogIndex index) override;
   void configure(LogIndex index, std::span<const NodeId> members,
@@ -37,7 +37,7 @@ class StoreImpl final : public Store {
     skip(index);
     members_.configure(index, members, member_urls);
   }
-  [[nodiscard]] LogIndex executed() const override { return executed_; }
+  [[nodiscard]] LogIndex applied() const override { return applied_; }
   [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override;
   void begin_restore(Generation generation) override;
   [[nodiscard]] Status restore(ByteView key, ByteView value) override;
@@ -97,7 +97,7 @@ class StoreImpl final : public Store {
   StoreObserver& observer_;
   StoreStats stats_;
   ExecutionCounts execution_counts_;
-  LogIndex executed_;
+  LogIndex applied_;
   std::optional<Task> task_;  ///< the command in progress
 
   ValueCache cache_;
@@ -137,18 +137,18 @@ StoreImpl::StoreImpl(GroupId group, env::RecordStore& records, StoreLimits limit
 // ---- commands
 
 void StoreImpl::skip(LogIndex index) {
-  QUORATE_ASSERT(index > executed_, "indexes rise", index, executed_);
-  executed_ = index;
+  QUORATE_ASSERT(index > applied_, "indexes rise", index, applied_);
+  applied_ = index;
 }
 
-state::Execution StoreImpl::execute(const EntryId& id, const Buffer& command, state::Work& work, Callback<> ready) {
+state::Execution StoreImpl::apply(const EntryId& id, const Buffer& command, state::Work& work, Callback<> ready) {
   if (!task_) {
-    QUORATE_ASSERT(id.index > executed_, "an entry is executed once", id.index, executed_);
+    QUORATE_ASSERT(id.index > applied_, "an entry is executed once", id.index, applied_);
     Result<Command> decoded = decode_command(command.view(), limits_.version);
     if (!decoded) {
       // If this replica skipped a command that others understand, their states would differ.
       QUORATE_ASSERT(decoded.error().code != ErrorCode::newer_format, decoded.error().text, id.index);
-      executed_ = id.index;
+      applied_ = id.index;
       return state::Execution::done;
     }
     task_.emplace(Task{.id = id, .bytes = command, .command = *decoded});
@@ -166,7 +166,7 @@ state::Execution StoreImpl::execute(const EntryId& id, const Buffer& command, st
   if (execution != state::Execution::done) {
     return execution;
   }
-  executed_ = id.index;
+  applied_ = id.index;
   mvcc_.commit(id.index);
   execution_counts_.add(task.kind(), task.reply.failure == Failure::none);
   if (task.wants_reply) {
@@ -211,7 +211,7 @@ bool StoreImpl::compact_step(std::size_t max_records) {
 }
 
 void StoreImpl::hash_into(Hasher& hasher) const {
-  hasher.add(executed_);
+  hasher.add(applied_);
   mvcc_.hash_into(hasher);
   alarms_.hash_into(hasher);
   members_.hash_into(hasher);
@@ -224,14 +224,14 @@ LogIndex StoreImpl::collect(LogIndex durable, env::RecordBatch& batch) {
   if (!retired_.empty() && !retired_.back()->release(kKeysReleasedAtOnce)) {
     retired_.pop_back();
   }
-  return journal_.collect(std::min(executed_, durable), batch);
+  return journal_.collect(std::min(applied_, durable), batch);
 }
 
 Result<LogIndex> StoreImpl::recover(Generation generation) {
-  QUORATE_ASSERT(journal_.is_collected(executed_), "a store is recovered before its first command", executed_);
+  QUORATE_ASSERT(journal_.is_collected(applied_), "a store is recovered before its first command", applied_);
   begin_restore(generation);
   const state::RecordSpace space{group_, generation};
-  const auto cursor = records_.scan(space.first().view(), space.behind().view());
+  const auto cursor = records_.scan(space.first().view(), space.end_key().view());
   for (; cursor->valid(); cursor->next()) {
     QUORATE_TRY(restore(cursor->key().substr(kSpaceBytes), cursor->value()));
   }
@@ -271,7 +271,7 @@ void StoreImpl::adopt_image() {
   Image& image = *restoring_;
   writes_.end_command();
   task_.reset();
-  executed_ = image.meta.applied;
+  applied_ = image.meta.applied;
   journal_.restart({group_, restoring_generation_}, image.meta);
   mvcc_.adopt(image);
   compactor_.restart();
@@ -282,8 +282,8 @@ void StoreImpl::adopt_image() {
 }
 
 void StoreImpl::adopt_restored() {
-  QUORATE_ASSERT(restoring_ != nullptr && restoring_->meta.applied > executed_, "a snapshot brings a store forward",
-                 executed_);
+  QUORATE_ASSERT(restoring_ != nullptr && restoring_->meta.applied > applied_, "a snapshot brings a store forward",
+                 applied_);
   adopt_image();
   hash_job_.cancel();
   observer_.on_replaced(mvcc_.revision());

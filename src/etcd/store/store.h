@@ -3,7 +3,7 @@
 //
 // Invariants:
 //   1. One command makes at most one main revision; sub-revisions count its changes in order.
-//   2. execute() never leaves a command half done: all checks come before the first change.
+//   2. apply() never leaves a command half done: all checks come before the first change.
 //   3. Everything that the reply and the next read need is in memory before the reply: the key index always, recent
 //      records until the engine has them.
 // Records are keyed by revision. Owned by a replica's runtime, on the loop.
@@ -84,7 +84,7 @@ struct LeaseInfo {
   std::int64_t granted_ttl = 0;  ///< seconds
 };
 
-/// Receives the effects of executed commands, in order, on every replica. Called inside execute().
+/// Receives the effects of executed commands, in order, on every replica. Called inside apply().
 class StoreObserver {
  public:
   virtual ~StoreObserver() = default;

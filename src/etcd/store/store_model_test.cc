@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "etcd/store/store_test_model.h"
+#include "etcd/store/store_model_for_test.h"
 #include "etcd/store/validate.h"
 
 namespace quorate::kv {
@@ -172,7 +172,7 @@ class Trial {
   }
   void command(CommandKind kind, const std::string& request, const ModelReply& expected) {
     const Buffer bytes = World::command(kind, request);
-    const EntryId id{rich_.store->executed().next(), Term(4)};
+    const EntryId id{rich_.store->applied().next(), Term(4)};
     log_.push_back(bytes);
     // A reader between two parts of the command sees the state before it.
     const RangeRequest all{.key = ByteView("\0", 1), .range_end = ByteView("\0", 1)};
@@ -182,13 +182,13 @@ class Trial {
     const std::vector<Buffer> leased_before = rich_.store->lease_keys(1);
     poor_.work = static_cast<std::uint64_t>(generate_.below(4));
     poor_.between = [&] {
-      EXPECT_TRUE(poor_.store->is_executing());
+      EXPECT_TRUE(poor_.store->is_applying());
       EXPECT_EQ(poor_.range(all).body, all_before);
       const Reply some_now = poor_.range(some);
       EXPECT_EQ(some_now.body, some_before.body);
       EXPECT_EQ(some_now.revision, some_before.revision);
       EXPECT_EQ(poor_.store->lease_keys(1), leased_before);
-      poor_.collect(poor_.store->executed());
+      poor_.collect(poor_.store->applied());
       (void)poor_.store->compact_step(1);
     };
     rich_.execute_at(id, bytes);

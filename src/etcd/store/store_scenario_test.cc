@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "codec/added_fields.h"
-#include "etcd/store/store_test_world.h"
+#include "etcd/store/store_world_for_test.h"
 #include "etcd/wire/reply.h"
 
 namespace quorate::kv {
@@ -35,7 +35,7 @@ TEST(StoreScenario, a_large_revision_reaches_the_engine_in_parts) {
   }
   world.collect_all();
   const std::uint64_t before = world.state_hash();
-  const LogIndex index = world.store->executed();
+  const LogIndex index = world.store->applied();
   const std::size_t batches = world.records.batches.size();
   world.erase("k", "l");
   const std::uint64_t after = world.state_hash();
@@ -163,7 +163,7 @@ TEST(StoreScenario, a_transaction_with_one_bad_operation_changes_nothing) {
   world.put("a", "1");
   const std::uint64_t hash = world.state_hash();
   const auto expect_nothing = [&](const TxnBuilder& txn, Failure failure) {
-    world.store->skip(world.store->executed().next());
+    world.store->skip(world.store->applied().next());
     const Reply reply = world.run(CommandKind::txn, txn.bytes);
     EXPECT_EQ(reply.failure, failure);
     EXPECT_EQ(reply.revision, 2);
@@ -270,7 +270,7 @@ TEST(StoreScenario, a_read_at_a_revision_inside_a_transaction_is_the_same_on_all
   }
 }
 
-// N-07: after a crash the engine contains some prefix of the executed entries. Executing the later ones again gives the
+// N-07: after a crash the engine contains some prefix of the applied entries. Executing the later ones again gives the
 // same state, with versions and leases. A part of a transaction is never visible.
 TEST(StoreScenario, replaying_entries_that_the_engine_has_changes_nothing) {
   std::vector<Buffer> commands;
@@ -290,8 +290,8 @@ TEST(StoreScenario, replaying_entries_that_the_engine_has_changes_nothing) {
     }
   }
   const auto execute = [&commands](World& world, std::size_t to) {
-    while (world.store->executed().value() < to) {
-      const LogIndex next = world.store->executed().next();
+    while (world.store->applied().value() < to) {
+      const LogIndex next = world.store->applied().next();
       world.execute_at({next, Term(4)}, commands[next.value() - 1]);
     }
   };
@@ -302,10 +302,10 @@ TEST(StoreScenario, replaying_entries_that_the_engine_has_changes_nothing) {
     hashes.push_back(whole.state_hash());
   }
   for (std::size_t given = 0; given <= commands.size(); ++given) {
-    for (const std::size_t executed : {given, std::min(given + 3, commands.size()), commands.size()}) {
-      SCOPED_TRACE("the engine has " + std::to_string(given) + " of " + std::to_string(executed));
+    for (const std::size_t applied : {given, std::min(given + 3, commands.size()), commands.size()}) {
+      SCOPED_TRACE("the engine has " + std::to_string(given) + " of " + std::to_string(applied));
       World world;
-      execute(world, executed);
+      execute(world, applied);
       world.collect(LogIndex(given));
       EXPECT_EQ(world.start(), LogIndex(given));
       EXPECT_EQ(world.state_hash(), hashes[given]);
@@ -371,7 +371,7 @@ TEST(StoreScenario, records_of_entries_that_are_not_durable_stay_in_memory) {
   world.put("a", "2");
   world.put("a", "3");
   world.collect(LogIndex(2));
-  EXPECT_EQ(world.store->executed(), LogIndex(3));
+  EXPECT_EQ(world.store->applied(), LogIndex(3));
   EXPECT_EQ(world.start(), LogIndex(2));
   EXPECT_EQ(world.store->revision(), 3);
   EXPECT_EQ(value_of(world, "a"), "2");
@@ -389,11 +389,11 @@ TEST(StoreScenario, members_have_their_urls_and_a_removed_one_is_remembered) {
   const std::vector<NodeId> three = {NodeId(1), NodeId(2), NodeId(3)};
   const std::vector<state::MemberWithUrls> member_urls = {
       {NodeId(1), "http://a:1"}, {NodeId(2), "http://b:1"}, {NodeId(3), "http://c:1"}};
-  world.store->configure(world.store->executed().next(), three, member_urls);
+  world.store->configure(world.store->applied().next(), three, member_urls);
   EXPECT_EQ(world.store->member_urls().at(NodeId(2)).view(), "http://b:1");
   const std::vector<NodeId> two = {NodeId(1), NodeId(3)};
-  world.store->configure(world.store->executed().next(), two, {});
-  world.store->configure(world.store->executed().next(), two, {});
+  world.store->configure(world.store->applied().next(), two, {});
+  world.store->configure(world.store->applied().next(), two, {});
   EXPECT_EQ(world.store->member_urls().at(NodeId(2)).view(), " http://b:1");
   world.collect_all();
   world.start();

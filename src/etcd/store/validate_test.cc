@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "etcd/store/store_test_world.h"
+#include "etcd/store/store_world_for_test.h"
 
 namespace quorate::kv {
 namespace {

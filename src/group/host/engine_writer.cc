@@ -47,7 +47,7 @@ void EngineWriter::remove(EngineClient& client) {
   std::erase(to_flush_, &client);
 }
 
-void EngineWriter::on_executed(EngineClient& client) {
+void EngineWriter::on_applied(EngineClient& client) {
   if (client.account.waits_write || stopped_) {
     return;
   }
@@ -86,7 +86,7 @@ void EngineWriter::write() {
   bool has_more = false;
   round_.swap(to_write_);
   for (EngineClient* client : round_) {
-    const LogIndex limit = QUORATE_INJECTED_BUG(engine_ahead_of_log) ? client->executed() : client->writable();
+    const LogIndex limit = QUORATE_INJECTED_BUG(engine_ahead_of_log) ? client->applied() : client->writable();
     if (limit > client->account.written) {
       const std::size_t before = batch.ops.size();
       const LogIndex written_before = std::exchange(client->account.written, client->collect(limit, batch));
@@ -96,7 +96,7 @@ void EngineWriter::write() {
       has_more = has_more || (client->account.written < limit && batch.ops.size() > before);
       wait_flush(*client);
     }
-    client->account.waits_write = client->account.written < client->executed();
+    client->account.waits_write = client->account.written < client->applied();
     if (client->account.waits_write) {
       to_write_.push_back(client);  // its log is still being synced, or it has more than one iteration may write
     }

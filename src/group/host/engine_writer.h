@@ -26,7 +26,7 @@ namespace quorate::group {
 class EngineClient {
  public:
   virtual ~EngineClient() = default;
-  [[nodiscard]] virtual LogIndex executed() const = 0;
+  [[nodiscard]] virtual LogIndex applied() const = 0;
   /// See state::StateMachine::additional_writes().
   [[nodiscard]] virtual std::uint64_t additional_writes() const = 0;
   /// The last index whose records may be written now: executed, and durable in the log.
@@ -74,7 +74,7 @@ class EngineWriter {
   /// Forgets the client. Never called from one of its functions.
   void remove(EngineClient& client);
   /// The client has executed something: the next round writes it.
-  void on_executed(EngineClient& client);
+  void on_applied(EngineClient& client);
   void stop();
   /// How long it took to make records durable in the engine.
   [[nodiscard]] const Histogram& flush_times() const { return flush_times_; }

@@ -13,9 +13,9 @@ using namespace std::chrono_literals;
 class FakeClient final : public EngineClient {
  public:
   explicit FakeClient(Events& events) : events_(events) {}
-  [[nodiscard]] LogIndex executed() const override { return executed_; }
+  [[nodiscard]] LogIndex applied() const override { return applied_; }
   [[nodiscard]] std::uint64_t additional_writes() const override { return additional; }
-  [[nodiscard]] LogIndex writable() const override { return std::min(executed_, log_durable); }
+  [[nodiscard]] LogIndex writable() const override { return std::min(applied_, log_durable); }
   [[nodiscard]] LogIndex collect(LogIndex limit, env::RecordBatch& batch) override {
     events_.push_back("collect " + text(limit));
     batch.put(Buffer::copy_of("applied"), Buffer::copy_of(text(limit)));
@@ -27,12 +27,12 @@ class FakeClient final : public EngineClient {
       discarded = target;
       events_.push_back("discard " + text(target));
     }
-    return discarded >= executed_;
+    return discarded >= applied_;
   }
 
   void on_written() override { told_written = account.written; }
 
-  void execute(std::uint64_t index) { executed_ = LogIndex(index); }
+  void execute(std::uint64_t index) { applied_ = LogIndex(index); }
 
   std::uint64_t additional = 0;
   LogIndex log_durable;
@@ -44,7 +44,7 @@ class FakeClient final : public EngineClient {
 
  private:
   Events& events_;
-  LogIndex executed_;
+  LogIndex applied_;
 };
 
 class EngineWriterTest : public testing::Test {
@@ -74,8 +74,8 @@ TEST_F(EngineWriterTest, GroupsShareOneBatchAndItComesAfterTheInterval) {
   a_.log_durable = LogIndex(3);
   b_.execute(7);
   b_.log_durable = LogIndex(5);
-  writer_.on_executed(a_);
-  writer_.on_executed(b_);
+  writer_.on_applied(a_);
+  writer_.on_applied(b_);
   loop_.pass(4ms);
   EXPECT_TRUE(happened().empty());
   loop_.pass(1ms);
@@ -93,7 +93,7 @@ TEST_F(EngineWriterTest, ManyRecordsAreWrittenInPartsWithoutAPause) {
   a_.execute(9);
   a_.log_durable = LogIndex(9);
   a_.room = LogIndex(4);
-  writer_.on_executed(a_);
+  writer_.on_applied(a_);
   loop_.pass(5ms);
   EXPECT_EQ(happened(), (Events{"collect 9", "write 1", "collect 9", "write 1"}));
   EXPECT_EQ(a_.account.written, LogIndex(9));
@@ -103,7 +103,7 @@ TEST_F(EngineWriterTest, TheIntervalIsLongerWhileManyEntriesChangeFewRecords) {
   a_.log_durable = FakeClient::kAll;
   const auto time_to_write = [this](std::uint64_t index) {
     a_.execute(index);
-    writer_.on_executed(a_);
+    writer_.on_applied(a_);
     Duration waited{};
     for (; a_.account.written < LogIndex(index) && waited < 100ms; waited += 1ms) {
       loop_.pass(1ms);
@@ -118,7 +118,7 @@ TEST_F(EngineWriterTest, TheIntervalIsLongerWhileManyEntriesChangeFewRecords) {
 TEST_F(EngineWriterTest, AClientIsToldOfEachWriteButNotOfAFailedOne) {
   a_.execute(3);
   a_.log_durable = LogIndex(2);
-  writer_.on_executed(a_);
+  writer_.on_applied(a_);
   loop_.pass(5ms);
   EXPECT_EQ(a_.told_written, LogIndex(2));
   a_.log_durable = LogIndex(3);
@@ -131,12 +131,12 @@ TEST_F(EngineWriterTest, AClientIsToldOfEachWriteButNotOfAFailedOne) {
 TEST_F(EngineWriterTest, TheLogIsDiscardedOnlyAfterTheFlushIsDone) {
   a_.execute(3);
   a_.log_durable = LogIndex(3);
-  writer_.on_executed(a_);
+  writer_.on_applied(a_);
   loop_.pass(1005ms);
   EXPECT_EQ(happened(), (Events{"collect 3", "write 1", "flush"}));
   a_.execute(5);  // while the flush runs
   a_.log_durable = LogIndex(5);
-  writer_.on_executed(a_);
+  writer_.on_applied(a_);
   loop_.pass(5ms);
   EXPECT_EQ(happened(), (Events{"collect 5", "write 1"}));
   records_.finish_flush();
@@ -150,7 +150,7 @@ TEST_F(EngineWriterTest, TheLogIsDiscardedOnlyAfterTheFlushIsDone) {
 TEST_F(EngineWriterTest, AnIdleGroupIsFlushedDiscardedAndThenLeftAlone) {
   a_.execute(3);
   a_.log_durable = LogIndex(3);
-  writer_.on_executed(a_);
+  writer_.on_applied(a_);
   loop_.pass(2s);
   records_.finish_flush();
   EXPECT_EQ(happened(), (Events{"collect 3", "write 1", "flush", "discard 3"}));
@@ -161,7 +161,7 @@ TEST_F(EngineWriterTest, AMemberThatIsBehindKeepsTheLogButCostsNoFlush) {
   a_.execute(3);
   a_.log_durable = LogIndex(3);
   a_.min_match = LogIndex(1);
-  writer_.on_executed(a_);
+  writer_.on_applied(a_);
   loop_.pass(1005ms);
   records_.finish_flush();
   EXPECT_EQ(happened(), (Events{"collect 3", "write 1", "flush", "discard 1"}));
@@ -178,7 +178,7 @@ TEST_F(EngineWriterTest, TheWritesOfBatchesCountOnceTowardsAFlush) {
   const auto flushes_after = [this](std::uint64_t index, std::uint64_t additional) {
     a_.execute(index);
     a_.additional = additional;
-    writer_.on_executed(a_);
+    writer_.on_applied(a_);
     loop_.pass(25ms);
     return std::ranges::count(happened(), "flush") > 0;
   };
@@ -192,7 +192,7 @@ TEST_F(EngineWriterTest, AGrowingLogIsFlushedEarly) {
   a_.execute(3);
   a_.log_durable = LogIndex(3);
   log_.statistics.bytes_written = 1000;
-  writer_.on_executed(a_);
+  writer_.on_applied(a_);
   loop_.pass(5ms);
   EXPECT_EQ(happened(), (Events{"collect 3", "write 1", "flush"}));
 }
@@ -201,7 +201,7 @@ TEST_F(EngineWriterTest, ManySmallEntriesAreFlushedEarly) {
   a_.log_durable = FakeClient::kAll;
   const auto last_event_after = [this](std::uint64_t index) {
     a_.execute(index);
-    writer_.on_executed(a_);
+    writer_.on_applied(a_);
     loop_.pass(25ms);
     return happened().back();
   };
@@ -225,14 +225,14 @@ TEST_F(EngineWriterTest, RecoveredRecordsAreFlushedBeforeTheLogIsDiscarded) {
 TEST_F(EngineWriterTest, AFailedWriteOrFlushEndsTheWork) {
   a_.execute(3);
   a_.log_durable = LogIndex(3);
-  writer_.on_executed(a_);
+  writer_.on_applied(a_);
   loop_.pass(1005ms);
   records_.finish_flush(fail(ErrorCode::io, "EIO"));
   EXPECT_EQ(failed_, "EIO");
   (void)happened();
   a_.execute(4);
   a_.log_durable = LogIndex(4);
-  writer_.on_executed(a_);
+  writer_.on_applied(a_);
   EXPECT_FALSE(loop_.fire_next(loop_.now() + 1h));
   EXPECT_TRUE(happened().empty());
 }

@@ -121,7 +121,7 @@ TEST_P(GroupLifecycleTest, TheSameIdBeginsANewGroup) {
   cluster.run(100ms);  // the last messages of the old group have arrived
   for (std::uint64_t node = 1; node <= 3; ++node) {
     ASSERT_TRUE(cluster.add_group(node, 2).has_value());
-    EXPECT_EQ(cluster.machine(node, 2).executed(), LogIndex());
+    EXPECT_EQ(cluster.machine(node, 2).applied(), LogIndex());
   }
   ASSERT_TRUE(cluster.run_until([&] { return cluster.all_led(); }));
   ASSERT_TRUE(cluster.propose(2, "new"));

@@ -26,9 +26,9 @@ Generation generation_of(const storage::RecoveredGroup* recovered) {
 }
 
 /// The membership at the index that the state machine has executed. It is committed.
-consensus::Membership executed_membership(const ReplicaStart& start) {
+consensus::Membership applied_membership(const ReplicaStart& start) {
   const auto later =
-      std::ranges::find_if(start.changes, [&start](const auto& change) { return change.first > start.executed; });
+      std::ranges::find_if(start.changes, [&start](const auto& change) { return change.first > start.applied; });
   return later == start.changes.begin() ? start.membership : std::prev(later)->second;
 }
 
@@ -102,7 +102,7 @@ Result<ReplicaStart> GroupRecovery::recover(const GroupConfig& config, state::St
   }
   std::vector<storage::LogEntry> lost = lacking(*recovered, *applied);
   storage::RecoveredGroup whole = lost.empty() ? storage::RecoveredGroup() : *recovered;
-  LogRepair rest = repair_log(*recovered, *applied, config_.records_laid_aside);
+  LogRepair rest = repair_log(*recovered, *applied, config_.records_quarantined);
   if (rest.blank) {
     generation = highest.next();
     begin_blank(*recovered, rest, generation);
@@ -152,7 +152,7 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, storage::Reco
       .self = config.core.self,
       .incarnation = config_.mesh.instance.incarnation,
       .generation = records.generation,
-      .executed = records.applied,
+      .applied = records.applied,
       .discarded = state->discarded,
       .membership = state->membership.all_nodes().empty() ? config.core.initial_membership : state->membership,
       .changes = {},
@@ -168,7 +168,7 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, storage::Reco
       members_.note_logged(read->member_urls);
     }
   }
-  members_.add_group(config.group, executed_membership(start));
+  members_.add_group(config.group, applied_membership(start));
   config.core.incarnation = config_.mesh.instance.incarnation;
   start.core = consensus::make_core(config.factory, config.core, std::move(*state));
   return start;
@@ -190,12 +190,12 @@ storage::RecoveredGroup& GroupRecovery::note_lost_log(GroupId group) {
 // ---- payloads from other nodes ------------------------------------------------------------------------------
 
 bool GroupRecovery::goes_on_without(GroupId group, const EntryId& entry, NodeId asking) const {
-  const ReplicaRuntime* replica = groups_.replica(group);
+  const ReplicaImpl* replica = groups_.replica(group);
   return replica != nullptr && replica->goes_on_without(entry, asking);
 }
 
 bool GroupRecovery::must_replace_payload(GroupId group, const EntryId& entry, NodeId asking) const {
-  const ReplicaRuntime* replica = groups_.replica(group);
+  const ReplicaImpl* replica = groups_.replica(group);
   return replica != nullptr && replica->must_replace_payload(entry, asking);
 }
 
@@ -204,7 +204,7 @@ void GroupRecovery::offer_snapshot(GroupId group, LogIndex at_least, NodeId to) 
 }
 
 bool GroupRecovery::receives_snapshot(GroupId group) const {
-  const ReplicaRuntime* replica = groups_.replica(group);
+  const ReplicaImpl* replica = groups_.replica(group);
   return replica != nullptr && replica->receives_snapshot_since().has_value();
 }
 
@@ -224,13 +224,13 @@ void GroupRecovery::on_repaired(GroupId group, std::span<const storage::LogEntry
     std::erase(repairing.whole.unreadable, entry.id.index);
   }
   const LogIndex applied = repairing.records.applied;
-  LogRepair rest = repair_log(repairing.whole, applied, config_.records_laid_aside);
+  LogRepair rest = repair_log(repairing.whole, applied, config_.records_quarantined);
   Result<ReplicaStart> start = make_start(repairing.config, &repairing.whole, std::move(rest), repairing.records);
   if (!start) {
     node_.owner.on_fatal(start.error());
     return;
   }
-  ReplicaRuntime& replica = *groups_.replica(group);
+  ReplicaImpl& replica = *groups_.replica(group);
   replica.begin_with(std::move(*start));
   members_.learn_logged();
   router_.start_late(replica);
@@ -335,13 +335,13 @@ void GroupRecovery::check_recovered(std::uint64_t) {
   }
   // An absent group can neither ask others about its end nor record its losses.
   const bool is_any_absent = !absent_groups().empty();
-  const auto is_uncertain = [](const CoreRuntime& one) { return one.core().status().uncertain_tail; };
+  const auto is_uncertain = [](const CoreDriver& one) { return one.core().status().uncertain_tail; };
   if (is_tail_open_ && !is_any_absent && !groups_.any(is_uncertain)) {
     is_tail_open_ = false;
     node_.traces.trace({"group.tail_settled"});
     node_.log.tail_settled();
   }
-  if (is_damage_open_ && !is_any_absent && !groups_.any([](const CoreRuntime& one) { return !one.has_noted_loss(); })) {
+  if (is_damage_open_ && !is_any_absent && !groups_.any([](const CoreDriver& one) { return !one.has_noted_loss(); })) {
     is_damage_open_ = false;
     node_.traces.trace({"group.damage_noted"});
     node_.log.damage_noted();

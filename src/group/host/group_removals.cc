@@ -8,7 +8,7 @@ namespace quorate::group {
 
 using storage::LogOp;
 
-void GroupRemovals::begin(GroupId group, std::unique_ptr<CoreRuntime> replica, Generation next, Callback<> removed) {
+void GroupRemovals::begin(GroupId group, std::unique_ptr<CoreDriver> replica, Generation next, Callback<> removed) {
   // The log confirms only numbered frames. No replica waits for this number any more.
   node_.log.append(group, WriteSeq(1), {{.kind = LogOp::Kind::remove_group, .generation = next}});
   removals_.insert_or_assign(

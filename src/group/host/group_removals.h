@@ -18,7 +18,7 @@
 
 #include "base/callback.h"
 #include "group/node_parts.h"
-#include "group/replica/core_runtime.h"
+#include "group/replica/core_driver.h"
 
 namespace quorate::group {
 
@@ -28,7 +28,7 @@ class GroupRemovals {
   GroupRemovals(NodeParts& node, Callback<GroupId> ended) : node_(node), ended_(ended) {}
 
   /// `replica` is stopped; null if this node had none. `next`: a generation above all that the group has used.
-  void begin(GroupId group, std::unique_ptr<CoreRuntime> replica, Generation next, Callback<> removed);
+  void begin(GroupId group, std::unique_ptr<CoreDriver> replica, Generation next, Callback<> removed);
   /// The log says that the group was removed before this node started.
   void resume(GroupId group);
   /// The log has a frame of the group durably.
@@ -39,7 +39,7 @@ class GroupRemovals {
 
  private:
   struct Removal {
-    std::unique_ptr<CoreRuntime> replica;
+    std::unique_ptr<CoreDriver> replica;
     Callback<> removed;
     std::uint64_t noted_by = 0;  ///< the log's frame; 0: it is durable
   };

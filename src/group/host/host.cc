@@ -47,11 +47,11 @@ EngineWriterConfig writer_config_of(const HostConfig& config) {
           .flush_after_log_bytes = 4 * config.log.segment_bytes};
 }
 
-class HostRuntime final : public Host, private ReplicaOwner, private storage::LogEvents {
+class HostImpl final : public Host, private ReplicaOwner, private storage::LogEvents {
  public:
-  HostRuntime(HostConfig config, Environment environment, HostEvents& events, std::unique_ptr<storage::Log> log,
-              std::unique_ptr<peer::KnownIncarnations> incarnations, storage::Recovery recovery);
-  ~HostRuntime() override { log_->set_events(nullptr); }
+  HostImpl(HostConfig config, Environment environment, HostEvents& events, std::unique_ptr<storage::Log> log,
+           std::unique_ptr<peer::KnownIncarnations> incarnations, storage::Recovery recovery);
+  ~HostImpl() override { log_->set_events(nullptr); }
 
   Status add_group(GroupConfig config, state::StateMachine& machine, GroupEvents& events) override;
   Status add_cells(GroupConfig config, state::CellMachine& machine, CellEvents& events) override;
@@ -86,7 +86,7 @@ class HostRuntime final : public Host, private ReplicaOwner, private storage::Lo
 
  private:
   // ReplicaOwner
-  void on_executed(ReplicaRuntime& replica) override { engine_.on_executed(replica); }
+  void on_applied(ReplicaImpl& replica) override { engine_.on_applied(replica); }
   void on_configuration_changed(GroupId group, const consensus::ConfigurationChanged& change) override {
     members_.on_configuration_changed(group, change);
   }
@@ -138,9 +138,8 @@ class HostRuntime final : public Host, private ReplicaOwner, private storage::Lo
   bool found_damaged_records_ = false;     ///< they have stopped this host
 };
 
-HostRuntime::HostRuntime(HostConfig config, Environment environment, HostEvents& events,
-                         std::unique_ptr<storage::Log> log, std::unique_ptr<peer::KnownIncarnations> incarnations,
-                         storage::Recovery recovery)
+HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& events, std::unique_ptr<storage::Log> log,
+                   std::unique_ptr<peer::KnownIncarnations> incarnations, storage::Recovery recovery)
     : config_(std::move(config)),
       transport_(environment.transport),
       events_(events),
@@ -157,9 +156,9 @@ HostRuntime::HostRuntime(HostConfig config, Environment environment, HostEvents&
             .owner = *this,
             .version = config_.mesh.version},
       engine_(writer_config_of(config_), environment.clock, environment.loop, environment.records, *log_,
-              environment.traces, Callback<const Error&>::to<&HostRuntime::on_engine_failed>(this)),
+              environment.traces, Callback<const Error&>::to<&HostImpl::on_engine_failed>(this)),
       scrubber_(config_.scrub_interval, environment.clock, environment.loop, *log_, environment.records,
-                environment.traces, Callback<const Scrubber::Damage&>::to<&HostRuntime::on_damage_found>(this)),
+                environment.traces, Callback<const Scrubber::Damage&>::to<&HostImpl::on_damage_found>(this)),
       removals_(node_, Callback<GroupId>::to<&GroupRecovery::on_removal_ended>(&recovery_)),
       members_(config_, node_, groups_, events),
       router_(std::move(incarnations), node_, groups_, members_, events),
@@ -167,7 +166,7 @@ HostRuntime::HostRuntime(HostConfig config, Environment environment, HostEvents&
   log_->set_events(this);
 }
 
-Status HostRuntime::start() {
+Status HostImpl::start() {
   QUORATE_ASSERT(node_.mesh == nullptr, "a host starts once");
   const peer::MeshConfig mesh = members_.prepare_mesh();
   QUORATE_TRY(router_.start(mesh, transport_, recovery_.payload_repair()));
@@ -177,27 +176,27 @@ Status HostRuntime::start() {
   return {};
 }
 
-const HostedGroups::Hosted& HostRuntime::hosted(GroupId group) const {
+const HostedGroups::Hosted& HostImpl::hosted(GroupId group) const {
   const HostedGroups::Hosted* found = groups_.find(group);
   QUORATE_ASSERT(found != nullptr, "the group was added", group);
   return *found;
 }
 
-Replica& HostRuntime::replica(GroupId group) {
-  ReplicaRuntime* found = hosted(group).replica;
+Replica& HostImpl::replica(GroupId group) {
+  ReplicaImpl* found = hosted(group).replica;
   QUORATE_ASSERT(found != nullptr, "the group has a log", group);
   return *found;
 }
 
-CellReplica& HostRuntime::cells(GroupId group) {
-  CellRuntime* found = hosted(group).cells;
+CellReplica& HostImpl::cells(GroupId group) {
+  CellReplicaImpl* found = hosted(group).cells;
   QUORATE_ASSERT(found != nullptr, "the group has no log", group);
   return *found;
 }
 
 // ---- groups that are added and removed ----------------------------------------------------------------------
 
-Result<ReplicaStart> HostRuntime::recover(const GroupConfig& config, state::StateMachine* machine) {
+Result<ReplicaStart> HostImpl::recover(const GroupConfig& config, state::StateMachine* machine) {
   QUORATE_ASSERT(!config.group.is_none() && config.core.self == config_.mesh.self, "a group's node is this node",
                  config.group, config.core.self, config_.mesh.self);
   const std::string name = "group " + std::to_string(config.group.value());
@@ -210,31 +209,31 @@ Result<ReplicaStart> HostRuntime::recover(const GroupConfig& config, state::Stat
   return recovery_.recover(config, machine);
 }
 
-Status HostRuntime::add_group(GroupConfig config, state::StateMachine& machine, GroupEvents& events) {
+Status HostImpl::add_group(GroupConfig config, state::StateMachine& machine, GroupEvents& events) {
   QUORATE_ASSERT(config.factory.keeps_log(), "cells are added by add_cells()", config.group);
   Result<ReplicaStart> start = recover(config, &machine);
   if (!start) {
     return std::unexpected<Error>(std::move(start).error());
   }
-  const LogIndex executed = start->executed;
-  auto replica = std::make_unique<ReplicaRuntime>(std::move(*start), node_, limits_, machine, events);
-  engine_.add(*replica, executed);
+  const LogIndex applied = start->applied;
+  auto replica = std::make_unique<ReplicaImpl>(std::move(*start), node_, limits_, machine, events);
+  engine_.add(*replica, applied);
   add(config.group, {.replica = replica.get(), .runtime = std::move(replica)});
   return {};
 }
 
-Status HostRuntime::add_cells(GroupConfig config, state::CellMachine& machine, CellEvents& events) {
+Status HostImpl::add_cells(GroupConfig config, state::CellMachine& machine, CellEvents& events) {
   QUORATE_ASSERT(!config.factory.keeps_log(), "a group with a log is added by add_group()", config.group);
   Result<ReplicaStart> start = recover(config, nullptr);
   if (!start) {
     return std::unexpected<Error>(std::move(start).error());
   }
-  auto cells = std::make_unique<CellRuntime>(std::move(*start), node_, machine, events);
+  auto cells = std::make_unique<CellReplicaImpl>(std::move(*start), node_, machine, events);
   add(config.group, {.cells = cells.get(), .runtime = std::move(cells)});
   return {};
 }
 
-void HostRuntime::add(GroupId group, HostedGroups::Hosted hosted) {
+void HostImpl::add(GroupId group, HostedGroups::Hosted hosted) {
   groups_.add(group, std::move(hosted));
   share_limits();
   if (node_.mesh != nullptr) {
@@ -243,7 +242,7 @@ void HostRuntime::add(GroupId group, HostedGroups::Hosted hosted) {
 }
 
 /// The groups share the node's limits evenly.
-void HostRuntime::share_limits() {
+void HostImpl::share_limits() {
   const std::size_t count = std::max<std::size_t>(groups_.all().size(), 1);
   limits_.uncommitted_share_bytes = config_.max_uncommitted_bytes / count;
   limits_.tail_bytes = config_.log_tail_bytes / count;
@@ -252,7 +251,7 @@ void HostRuntime::share_limits() {
 }
 
 /// The caller may be a function of the group's own service, so the work begins in the next loop iteration.
-Status HostRuntime::remove_group(GroupId group, Callback<> removed) {
+Status HostImpl::remove_group(GroupId group, Callback<> removed) {
   const std::string name = "group " + std::to_string(group.value());
   if (leaving_.contains(group) || removals_.contains(group)) {
     return fail(ErrorCode::busy, name + " is being removed already");
@@ -261,11 +260,11 @@ Status HostRuntime::remove_group(GroupId group, Callback<> removed) {
     return fail(ErrorCode::not_found, "this node has no " + name);
   }
   leaving_.emplace(group, removed);
-  node_.loop.defer(Callback<>::to<&HostRuntime::begin_removal>(this, group.value()));
+  node_.loop.defer(Callback<>::to<&HostImpl::begin_removal>(this, group.value()));
   return {};
 }
 
-void HostRuntime::begin_removal(std::uint64_t number) {
+void HostImpl::begin_removal(std::uint64_t number) {
   const GroupId group(number);
   const HostedGroups::Hosted* found = groups_.find(group);
   if (found != nullptr && !groups_.is_stopped()) {
@@ -293,7 +292,7 @@ void HostRuntime::begin_removal(std::uint64_t number) {
 
 // ---- log and engine ---------------------------------------------------------------------------------------
 
-void HostRuntime::on_durable(GroupId group, WriteSeq write_seq) {
+void HostImpl::on_durable(GroupId group, WriteSeq write_seq) {
   if (groups_.is_stopped()) {
     return;
   }
@@ -304,12 +303,12 @@ void HostRuntime::on_durable(GroupId group, WriteSeq write_seq) {
   }
 }
 
-void HostRuntime::on_log_failed(const Error& error) {
+void HostImpl::on_log_failed(const Error& error) {
   on_fatal({error.code, "the write-ahead log failed, so this node stops; nothing it acknowledged is lost. " +
                             error.text + ". Check the disk, then start the node again."});
 }
 
-void HostRuntime::on_engine_failed(std::uint64_t, const Error& why) {
+void HostImpl::on_engine_failed(std::uint64_t, const Error& why) {
   found_damaged_records_ = why.code == ErrorCode::corrupt;
   on_fatal({why.code,
             "the record store failed, so this node stops; the write-ahead log has everything it "
@@ -317,12 +316,12 @@ void HostRuntime::on_engine_failed(std::uint64_t, const Error& why) {
                 why.text + ". Check the disk, then start the node again."});
 }
 
-void HostRuntime::on_damage_found(std::uint64_t, const Scrubber::Damage& damage) {
+void HostImpl::on_damage_found(std::uint64_t, const Scrubber::Damage& damage) {
   found_damaged_records_ = damage.in_records;
   on_fatal(damage.why);
 }
 
-void HostRuntime::on_fatal(const Error& why) {
+void HostImpl::on_fatal(const Error& why) {
   if (groups_.is_stopped()) {
     return;
   }
@@ -355,8 +354,8 @@ Result<std::unique_ptr<Host>> Host::open(HostConfig config, Environment environm
   if (!incarnations) {
     return std::unexpected<Error>(std::move(incarnations).error());
   }
-  return std::make_unique<HostRuntime>(std::move(config), environment, events, std::move(*log),
-                                       std::move(*incarnations), std::move(recovery));
+  return std::make_unique<HostImpl>(std::move(config), environment, events, std::move(*log), std::move(*incarnations),
+                                    std::move(recovery));
 }
 
 }  // namespace quorate::group

@@ -84,7 +84,7 @@ struct HostConfig {
   Duration away_after = std::chrono::seconds(60);
   /// The records were damaged and moved aside. A replica whose log has discarded entries then starts empty, and other
   /// members send its state. If false, such a log is refused.
-  bool records_laid_aside = false;
+  bool records_quarantined = false;
   bool forgets_other_members = false;  ///< this node becomes the only member of its groups: sole_member.h
   Duration scrub_interval{};           ///< interval at which log and records are read again to find damage; 0: never
   SnapshotLimits snapshots;
@@ -112,8 +112,8 @@ class GroupEvents {
   virtual void on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome) = 0;
   /// The first entry of this term was executed here. An entry of an earlier term that was neither executed nor in a
   /// snapshot never will be. Protocols that cannot guarantee this do not call it (ids_identify_prefix).
-  virtual void on_term_executed(Term /*term*/) {}
-  /// The read may be served now: everything up to its index was executed here.
+  virtual void on_term_applied(Term /*term*/) {}
+  /// The read may be served now: everything up to its index was applied here.
   virtual void on_read_ready(RequestId request_id) = 0;
   /// A message of this group's service from the same group's service on another node.
   virtual void on_service_message(NodeId from, Buffer message) = 0;
@@ -124,7 +124,7 @@ class GroupEvents {
   virtual void on_reconfiguration_refused(RequestId /*request_id*/, consensus::ReconfigureRefusal /*why*/) {}
   virtual void on_snapshot_news(const SnapshotNews& /*news*/) {}
   /// Other members have sent back everything that damage had destroyed (consensus::Loss).
-  virtual void on_loss_made_good() {}
+  virtual void on_loss_repaired() {}
 };
 
 /// Called when the node must stop: what failed, what it means and what to do. The host is still running when it calls

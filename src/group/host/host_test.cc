@@ -109,7 +109,7 @@ TEST_F(HostTest, ANewIncarnationBeginsWithTheContentOfLogAndMachine) {
   EXPECT_EQ(first.state.log[2].id, (EntryId{LogIndex(3), Term(3)}));
   EXPECT_EQ(first.state.applied, LogIndex(2));
   EXPECT_EQ(first.config.incarnation, Incarnation(2));
-  EXPECT_EQ(cluster_.machine(1, 1).executed(), LogIndex(2));
+  EXPECT_EQ(cluster_.machine(1, 1).applied(), LogIndex(2));
   EXPECT_EQ(cluster_.machine(1, 1).journal.size(), 2U);
   EXPECT_TRUE(made()[5].state.log.empty()) << "the other group had nothing";
 }

@@ -9,8 +9,8 @@
 #include <memory>
 #include <utility>
 
-#include "group/replica/cell_runtime.h"
-#include "group/replica/runtime.h"
+#include "group/replica/cell_replica_impl.h"
+#include "group/replica/replica_impl.h"
 
 namespace quorate::group {
 
@@ -18,9 +18,9 @@ class HostedGroups {
  public:
   /// `replica` is set if the group has a log, else `cells`. Both point to `runtime`.
   struct Hosted {
-    ReplicaRuntime* replica = nullptr;
-    CellRuntime* cells = nullptr;
-    std::unique_ptr<CoreRuntime> runtime;
+    ReplicaImpl* replica = nullptr;
+    CellReplicaImpl* cells = nullptr;
+    std::unique_ptr<CoreDriver> runtime;
   };
 
   void add(GroupId group, Hosted hosted) { groups_.emplace(group, std::move(hosted)); }
@@ -32,7 +32,7 @@ class HostedGroups {
     return found == groups_.end() ? nullptr : &found->second;
   }
   /// Null if there is no such group, or if it has no log.
-  [[nodiscard]] ReplicaRuntime* replica(GroupId group) const {
+  [[nodiscard]] ReplicaImpl* replica(GroupId group) const {
     const Hosted* hosted = find(group);
     return hosted == nullptr ? nullptr : hosted->replica;
   }

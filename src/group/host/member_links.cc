@@ -51,7 +51,7 @@ void MemberLinks::remove_peer(NodeId node) {
     return;
   }
   // The former member may be the only node that can send its data to a group that has none yet.
-  if (groups_.any([](const CoreRuntime& one) { return one.core().status().membership.all_nodes().empty(); })) {
+  if (groups_.any([](const CoreDriver& one) { return one.core().status().membership.all_nodes().empty(); })) {
     former_members_.push_back(node);
     return;
   }
@@ -72,7 +72,7 @@ void MemberLinks::remove_former_members() {
 }
 
 bool MemberLinks::is_member_anywhere(NodeId node) const {
-  return groups_.any([node](const CoreRuntime& one) { return one.core().status().membership.contains(node); });
+  return groups_.any([node](const CoreDriver& one) { return one.core().status().membership.contains(node); });
 }
 
 void MemberLinks::on_configuration_changed(GroupId group, const consensus::ConfigurationChanged& change) {

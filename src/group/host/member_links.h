@@ -24,7 +24,7 @@ class MemberLinks {
  public:
   MemberLinks(const HostConfig& config, NodeParts& node, const HostedGroups& groups, HostEvents& events);
 
-  /// Recovery found these URLs in a log. An entry that is not executed yet may be the only place with a new member's
+  /// Recovery found these URLs in a log. An entry that is not applied yet may be the only place with a new member's
   /// address.
   void note_logged(std::span<const consensus::MemberUrls> urls) {
     logged_.insert(logged_.end(), urls.begin(), urls.end());

@@ -30,7 +30,7 @@ Status Router::start(const peer::MeshConfig& config, env::Transport& transport, 
   return {};
 }
 
-void Router::start_late(CoreRuntime& replica) const {
+void Router::start_late(CoreDriver& replica) const {
   replica.start();
   for (const auto& [node, incarnation] : latest_) {
     if (mesh_->is_up(node)) {

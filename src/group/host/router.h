@@ -27,7 +27,7 @@ class Router final : private peer::MeshEvents {
   /// Listens and connects. Sets NodeParts::mesh.
   [[nodiscard]] Status start(const peer::MeshConfig& config, env::Transport& transport, PayloadRepair& repair);
   /// Starts a replica later than the others, and tells it which nodes are linked.
-  void start_late(CoreRuntime& replica) const;
+  void start_late(CoreDriver& replica) const;
 
   /// See Host::has_met().
   [[nodiscard]] bool has_met(NodeId node) const { return known_incarnations_->find(node) != nullptr; }

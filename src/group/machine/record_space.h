@@ -36,7 +36,7 @@ struct RecordSpace {
     return Buffer::copy_of({bytes.data(), bytes.size()});
   }
   /// The first key after all of them.
-  [[nodiscard]] Buffer behind() const { return RecordSpace{group, generation.next()}.first(); }
+  [[nodiscard]] Buffer end_key() const { return RecordSpace{group, generation.next()}.first(); }
   /// The generation in a record's key; nothing if the key is too short.
   [[nodiscard]] static std::optional<Generation> generation_of(ByteView key) {
     if (key.size() < kSpaceBytes) {

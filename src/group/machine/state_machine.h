@@ -2,12 +2,12 @@
 // The state machine of a replica. It is deterministic and keeps its state in a record store.
 //
 // Invariants:
-//   1. execute() depends only on the state and the entry, so every replica gets the same result.
+//   1. apply() depends only on the state and the entry, so every replica gets the same result.
 //   2. Records reach the engine only through collect(). The runtime calls it when the log is durable here up to the
-//      executed index. So the engine never contains an entry that the local log could lose.
+//      applied index. So the engine never contains an entry that the local log could lose.
 //   3. The applied index is written in the same batch as the records that it covers.
 //   4. All records together are a snapshot at that index; nothing else is needed to rebuild the state.
-//   5. A large entry is executed in several calls. Their number does not change the result, and readers never see a
+//   5. A large entry is applied in several calls. Their number does not change the result, and readers never see a
 //      part of a transaction.
 // Owned by the group's runtime, on its loop.
 
@@ -56,17 +56,17 @@ class StateMachine {
 
   /// Executes one command, or continues it. The machine reports the result to its observers (service). A call does at
   /// least one unit of work, so that a command ends even with small limits.
-  [[nodiscard]] virtual Execution execute(const EntryId& id, const Buffer& command, Work& work, Callback<> ready) = 0;
+  [[nodiscard]] virtual Execution apply(const EntryId& id, const Buffer& command, Work& work, Callback<> ready) = 0;
   /// True between two calls for the same entry.
-  [[nodiscard]] virtual bool is_executing() const { return false; }
+  [[nodiscard]] virtual bool is_applying() const { return false; }
   /// For machines whose entries can hold several writes: how many writes were executed beyond one for each entry. It
   /// never falls. The runtime counts them like entries when it decides to save records.
   [[nodiscard]] virtual std::uint64_t additional_writes() const { return 0; }
 
-  /// The calls of execute() in this loop iteration took this long together. Only for metrics.
+  /// The calls of apply() in this loop iteration took this long together. Only for metrics.
   virtual void on_time_spent(Duration /*took*/) {}
 
-  /// The index of the last executed entry; the runtime also calls skip() for entries without a command.
+  /// The index of the last applied entry; the runtime also calls skip() for entries without a command.
   virtual void skip(LogIndex index) = 0;
   /// Called instead of skip() for an entry that changes the membership. `members` has all members from this entry on,
   /// ascending. `member_urls` may have only some of them, or none. A machine that serves membership requests stores
@@ -76,11 +76,11 @@ class StateMachine {
     static_cast<void>(member_urls);
     skip(index);
   }
-  [[nodiscard]] virtual LogIndex executed() const = 0;
+  [[nodiscard]] virtual LogIndex applied() const = 0;
 
   /// Moves records to `batch`: those of entries up to `durable` that were not collected yet, with the applied index
   /// that they cover. One call moves about as many as a loop iteration can write. Returns that index; if it is below
-  /// `durable`, there may be more. A call that moves nothing then waits until more is durable. Executed entries above
+  /// `durable`, there may be more. A call that moves nothing then waits until more is durable. Applied entries above
   /// `durable` stay in memory.
   [[nodiscard]] virtual LogIndex collect(LogIndex durable, env::RecordBatch& batch) = 0;
 

@@ -48,7 +48,7 @@ class ValueMachine final : public StateMachine {
       : group_(group), records_(records), observer_(observer) {}
 
   [[nodiscard]] const Value& value() const { return live_.value; }
-  [[nodiscard]] LogIndex executed() const override { return live_.index; }
+  [[nodiscard]] LogIndex applied() const override { return live_.index; }
 
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override {
     generation_ = generation;
@@ -62,7 +62,7 @@ class ValueMachine final : public StateMachine {
     return live_.index;
   }
 
-  [[nodiscard]] Execution execute(const EntryId& id, const Buffer& command, Work& work, Callback<> /*ready*/) override {
+  [[nodiscard]] Execution apply(const EntryId& id, const Buffer& command, Work& work, Callback<> /*ready*/) override {
     QUORATE_ASSERT(id.index > live_.index, "an entry is executed once", id.index, live_.index);
     live_.index = id.index;
     work.spend(1);

@@ -9,7 +9,7 @@
 #include "consensus/protocols/each_protocol_for_test.h"
 #include "group/cluster_for_test.h"
 #include "group/repair/payload_repair_message.h"
-#include "group/replica/runtime.h"
+#include "group/replica/replica_impl.h"
 
 namespace quorate::group {
 namespace {
@@ -199,7 +199,7 @@ TEST_P(DamageTest, ANodeWithoutItsRecordsIsRepairedByTheOthers) {
   lose_records(1);
   ASSERT_FALSE(cluster_.start(1).has_value()) << "the configuration does not say that the records were moved aside";
   cluster_.nodes[0].process.reset();
-  cluster_.options.records_laid_aside = true;
+  cluster_.options.records_quarantined = true;
   ASSERT_TRUE(cluster_.start(1).has_value());
   EXPECT_EQ(loss_of(1, 1), Loss::Kind::tail);
   ASSERT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));
@@ -210,7 +210,7 @@ TEST_P(DamageTest, ARepairIsReportedOnlyWhenItIsDurable) {
   ASSERT_NO_FATAL_FAILURE(write_and_cut_logs());
   cluster_.kill(1);
   lose_records(1);
-  cluster_.options.records_laid_aside = true;
+  cluster_.options.records_quarantined = true;
   ASSERT_TRUE(cluster_.start(1).has_value());
   cluster_.nodes[0].disk_delay = 300ms;
   ASSERT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));
@@ -223,7 +223,7 @@ TEST_P(DamageTest, ARepairIsReportedOnlyWhenItIsDurable) {
   EXPECT_TRUE(all_have_everything());
   cluster_.kill(1);
   cluster_.nodes[0].disk.lose_power([](const auto&) { return storage::TestDisk::Ranges(); });
-  cluster_.options.records_laid_aside = false;
+  cluster_.options.records_quarantined = false;
   EXPECT_TRUE(cluster_.start(1).has_value()) << "the records that were moved aside are deleted";
   EXPECT_TRUE(cluster_.run_until([this] { return all_have_everything(); }));
 }
@@ -245,7 +245,7 @@ TEST_P(DamageTest, ADamagedNodeThatLeadsLaterTakesNothingFromTheOthers) {
     }
   }
   for (std::uint64_t node = 1; node <= 3; ++node) {
-    cluster_.options.records_laid_aside = node == 1;
+    cluster_.options.records_quarantined = node == 1;
     const Status started = cluster_.start(node);
     ASSERT_TRUE(started.has_value()) << started.error().text;
   }
@@ -497,7 +497,7 @@ TEST_P(DiscardedPayloadTest, ASlowSnapshotIsNotEndedByAnAnswerThatThePayloadIsNe
   ASSERT_NO_FATAL_FAILURE(damage_leader(2));
   ASSERT_TRUE(cluster_.start(victim_).has_value());
   ASSERT_TRUE(cluster_.run_until([this] { return cluster_.traces.counts["group.snapshot_begun"] > 0; }));
-  auto& other = dynamic_cast<ReplicaRuntime&>(cluster_.process(victim_ % 3 + 1).host->replica(GroupId(1)));
+  auto& other = dynamic_cast<ReplicaImpl&>(cluster_.process(victim_ % 3 + 1).host->replica(GroupId(1)));
   const Buffer needless = encode_payload_repair_message(PayloadNeedless{}).front();
   ASSERT_TRUE(cluster_.run_until([&] { return other.send(NodeId(victim_), peer::Channel::repairing, needless); }));
   cluster_.run(2s);

@@ -84,7 +84,7 @@ EntryId end_of(const RecoveredGroup& group) {
 
 /// True if the log lacks an entry that the records contain. Protocols whose logs may have gaps can still have later
 /// ones.
-bool lacks_executed(const RecoveredGroup& group, LogIndex applied) {
+bool lacks_applied(const RecoveredGroup& group, LogIndex applied) {
   const auto index_of = [](const LogEntry& entry) { return entry.id.index; };
   const auto later = std::ranges::upper_bound(group.entries, applied, {}, index_of);
   const auto present = static_cast<std::uint64_t>(later - group.entries.begin());
@@ -116,7 +116,7 @@ void log_repair_around_payloads(RecoveredGroup& group, LogIndex applied, LogRepa
 
 }  // namespace
 
-LogRepair repair_log(RecoveredGroup& group, LogIndex applied, bool records_laid_aside) {
+LogRepair repair_log(RecoveredGroup& group, LogIndex applied, bool records_quarantined) {
   LogRepair result{.loss = take_note(group)};
   if (group.log_lost) {
     result.blank = true;
@@ -127,12 +127,12 @@ LogRepair repair_log(RecoveredGroup& group, LogIndex applied, bool records_laid_
     result.loss = worse_of(result.loss, {.kind = Loss::Kind::promises, .end = end_of(group)});
     result.ops.push_back({.kind = LogOp::Kind::set_state, .blob = group.state});
   }
-  if (records_laid_aside && applied < group.discarded.index) {
+  if (records_quarantined && applied < group.discarded.index) {
     result.blank = true;
     result.loss = worse_of(result.loss, {.kind = Loss::Kind::tail, .end = end_of(group)});
     return result;
   }
-  if (lacks_executed(group, applied)) {
+  if (lacks_applied(group, applied)) {
     const EntryId end = end_of(group);
     result.blank = true;
     result.loss =

@@ -31,7 +31,7 @@ struct LogRepair {
 
 /// Removes from `group` everything that cannot be trusted. `applied`: the last index that the records contain. If the
 /// damaged records were moved aside, the entries that the log has discarded are missing.
-[[nodiscard]] LogRepair repair_log(storage::RecoveredGroup& group, LogIndex applied, bool records_laid_aside);
+[[nodiscard]] LogRepair repair_log(storage::RecoveredGroup& group, LogIndex applied, bool records_quarantined);
 /// The replica starts empty, in the generation `unused`, which must never have been used.
 void begin_blank(storage::RecoveredGroup& group, LogRepair& repair_log, Generation unused);
 

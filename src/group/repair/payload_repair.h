@@ -37,7 +37,7 @@ namespace quorate::group {
 class PayloadRepairOwner {
  public:
   virtual ~PayloadRepairOwner() = default;
-  /// True if this node's replica needs neither the entry nor the node `asking`: it has executed that index, or has an
+  /// True if this node's replica needs neither the entry nor the node `asking`: it has applied that index, or has an
   /// entry of a later term there or at its log's end, or knows a leader other than `asking`. Never true if `asking` is
   /// the only voter.
   [[nodiscard]] virtual bool goes_on_without(GroupId group, const EntryId& entry, NodeId asking) const = 0;

@@ -27,28 +27,28 @@ void SliceWork::on_slice(std::uint64_t used, Duration took) {
 }
 
 Applier::Applier(GroupId group, NodeParts& node, const ReplicaLimits& limits, state::StateMachine& machine,
-                 Proposals& proposals, LogIndex executed, Callback<> resume)
+                 Proposals& proposals, LogIndex applied, Callback<> resume)
     : group_(group),
       node_(node),
       limits_(limits),
       machine_(machine),
       proposals_(proposals),
       resume_(resume),
-      committed_(executed),
-      executed_(executed),
+      committed_(applied),
+      applied_(applied),
       slice_work_(limits.slice_work, limits.slice_time) {}
 
 void Applier::commit(LogIndex up_to) {
   QUORATE_ASSERT(up_to >= committed_, "the commit index never falls", group_, up_to, committed_);
   committed_ = up_to;
-  const bool are_many = committed_.value() - executed_.value() >= limits_.postponed_entries;
+  const bool are_many = committed_.value() - applied_.value() >= limits_.postponed_entries;
   if (are_many && waiting_ == Waiting::nothing && !stopped_) {
     wait_for_next_iteration();
   }
 }
 
 void Applier::run(std::vector<consensus::Dropped>& dropped) {
-  if (waiting_ != Waiting::nothing || stopped_ || executed_ >= committed_) {
+  if (waiting_ != Waiting::nothing || stopped_ || applied_ >= committed_) {
     return;
   }
   const std::uint64_t units = slice_work_.share_of(node_.postponed_appliers + 1);
@@ -65,27 +65,27 @@ void Applier::run_slice(state::Work& work, std::vector<consensus::Dropped>& drop
   constexpr std::size_t kBytesAUnit = 4096;
   std::size_t entries = 0;
   std::size_t bytes = 0;
-  while (waiting_ == Waiting::nothing && !stopped_ && executed_ < committed_) {
+  while (waiting_ == Waiting::nothing && !stopped_ && applied_ < committed_) {
     if (entries >= limits_.slice_entries || bytes >= limits_.slice_bytes || work.is_used_up()) {
       wait_for_next_iteration();
       return;
     }
-    const LogIndex last(std::min(committed_.value(), executed_.value() + (limits_.slice_entries - entries)));
+    const LogIndex last(std::min(committed_.value(), applied_.value() + (limits_.slice_entries - entries)));
     slice_.clear();
-    if (!node_.log.cached(group_, executed_.next(), last, limits_.slice_bytes - bytes, slice_)) {
+    if (!node_.log.cached(group_, applied_.next(), last, limits_.slice_bytes - bytes, slice_)) {
       fetch();
       return;
     }
-    QUORATE_ASSERT(!slice_.empty(), "the log's cache gives at least the first entry", group_, executed_);
+    QUORATE_ASSERT(!slice_.empty(), "the log's cache gives at least the first entry", group_, applied_);
     for (const LogEntry& entry : slice_) {
-      if (stopped_ || work.is_used_up() || !execute(entry, work)) {
+      if (stopped_ || work.is_used_up() || !apply(entry, work)) {
         break;
       }
       ++entries;
       work.spend(entry.payload.size() / kBytesAUnit);
       bytes += entry.payload.size();
-      executed_term_ = entry.id.term;
-      proposals_.on_executed(entry.id, dropped);
+      applied_term_ = entry.id.term;
+      proposals_.on_applied(entry.id, dropped);
     }
     slice_.clear();
   }
@@ -96,25 +96,25 @@ void Applier::reset(LogIndex index) {
   waiting_ = Waiting::nothing;
   stop_waiting_for_iteration();
   committed_ = index;
-  executed_ = index;
+  applied_ = index;
 }
 
-bool Applier::execute(const LogEntry& entry, state::Work& work) {
-  QUORATE_ASSERT(entry.id.index == executed_.next(), "entries are executed in order, once each", group_, entry.id.index,
-                 executed_);
+bool Applier::apply(const LogEntry& entry, state::Work& work) {
+  QUORATE_ASSERT(entry.id.index == applied_.next(), "entries are executed in order, once each", group_, entry.id.index,
+                 applied_);
   QUORATE_ASSERT(entry.id.index <= committed_, "only committed entries are executed", group_, entry.id.index);
   if (static_cast<EntryKind>(entry.kind) == EntryKind::configuration) {
     configure(entry);
-    executed_ = entry.id.index;
+    applied_ = entry.id.index;
     return true;
   }
   if (static_cast<EntryKind>(entry.kind) != EntryKind::command) {
     machine_.skip(entry.id.index);
-    executed_ = entry.id.index;
+    applied_ = entry.id.index;
     return true;
   }
   const state::Execution execution =
-      machine_.execute(entry.id, entry.payload, work, Callback<>::to<&Applier::on_ready>(this));
+      machine_.apply(entry.id, entry.payload, work, Callback<>::to<&Applier::on_ready>(this));
   if (execution == state::Execution::paused) {
     wait_for_next_iteration();
     return false;
@@ -127,7 +127,7 @@ bool Applier::execute(const LogEntry& entry, state::Work& work) {
     }
     machine_.skip(entry.id.index);
   }
-  executed_ = entry.id.index;
+  applied_ = entry.id.index;
   return true;
 }
 
@@ -148,14 +148,14 @@ void Applier::configure(const LogEntry& entry) {
 
 void Applier::fetch() {
   waiting_ = Waiting::disk;
-  node_.traces.trace({"group.execution_fetches", group_.value(), executed_.next().value()});
-  node_.log.fetch(group_, executed_.next(), committed_, limits_.slice_bytes,
+  node_.traces.trace({"group.execution_fetches", group_.value(), applied_.next().value()});
+  node_.log.fetch(group_, applied_.next(), committed_, limits_.slice_bytes,
                   Callback<Status>::to<&Applier::on_fetched>(this));
 }
 
 void Applier::wait_for_next_iteration() {
   waiting_ = Waiting::next_iteration;
-  node_.traces.trace({"group.execution_sliced", group_.value(), committed_.value() - executed_.value()});
+  node_.traces.trace({"group.execution_sliced", group_.value(), committed_.value() - applied_.value()});
   ++node_.postponed_appliers;
   next_iteration_ = node_.loop.arm(node_.clock.now(), Callback<>::to<&Applier::on_next_iteration>(this));
 }

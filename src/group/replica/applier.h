@@ -1,5 +1,5 @@
 #pragma once
-// Executes the committed entries of one replica, in order and once each.
+// Applies the committed entries of one replica, in order and once each.
 //
 // Invariants:
 // 1. Nothing above committed() is executed.
@@ -42,7 +42,7 @@ class SliceWork {
 class Applier {
  public:
   Applier(GroupId group, NodeParts& node, const ReplicaLimits& limits, state::StateMachine& machine,
-          Proposals& proposals, LogIndex executed, Callback<> resume);
+          Proposals& proposals, LogIndex applied, Callback<> resume);
   ~Applier() { stop(); }
   Applier(const Applier&) = delete;
   Applier& operator=(const Applier&) = delete;
@@ -57,9 +57,9 @@ class Applier {
   void stop();
 
   [[nodiscard]] LogIndex committed() const { return committed_; }
-  [[nodiscard]] LogIndex executed() const { return executed_; }
+  [[nodiscard]] LogIndex applied() const { return applied_; }
   /// Term of the last entry that this incarnation executed; none: it executed nothing yet.
-  [[nodiscard]] Term executed_term() const { return executed_term_; }
+  [[nodiscard]] Term applied_term() const { return applied_term_; }
 
  private:
   /// The event that the next entry waits for. Any other wake-up is ignored: a machine that asked for several records is
@@ -68,7 +68,7 @@ class Applier {
 
   void run_slice(state::Work& work, std::vector<consensus::Dropped>& dropped);
   /// False if the entry must wait, or is not finished.
-  [[nodiscard]] bool execute(const storage::LogEntry& entry, state::Work& work);
+  [[nodiscard]] bool apply(const storage::LogEntry& entry, state::Work& work);
   void configure(const storage::LogEntry& entry);
   void fetch();
   void wait_for_next_iteration();
@@ -85,8 +85,8 @@ class Applier {
   Proposals& proposals_;
   Callback<> resume_;
   LogIndex committed_;
-  LogIndex executed_;
-  Term executed_term_;
+  LogIndex applied_;
+  Term applied_term_;
   Waiting waiting_ = Waiting::nothing;
   bool stopped_ = false;
   env::TimerId next_iteration_ = 0;

@@ -5,7 +5,7 @@
 // The last index of the last confirmed write would be wrong: a later write may have replaced entries below it. The new
 // entries may already be committed by other nodes and executed here, but must not reach the engine before the local log
 // has them.
-// Invariant: every executed index up to limit() is durable in the local log, with the content that was executed. Owned
+// Invariant: every applied index up to limit() is durable in the local log, with the content that was executed. Owned
 // by the replica's runtime, on the node's loop.
 
 #include <algorithm>

@@ -9,7 +9,7 @@
 #include "base/injected_bug.h"
 #include "base/match.h"
 #include "consensus/contract/membership_codec.h"
-#include "group/replica/runtime.h"
+#include "group/replica/replica_impl.h"
 
 namespace quorate::group {
 
@@ -22,11 +22,11 @@ constexpr LogIndex kNoIndex{std::numeric_limits<std::uint64_t>::max()};
 
 }  // namespace
 
-void ReplicaRuntime::carry_out(Effect& effect) {
+void ReplicaImpl::carry_out(Effect& effect) {
   std::visit([this](auto& one) { carry_out(one); }, effect);
 }
 
-void ReplicaRuntime::carry_out(Persist& effect) {
+void ReplicaImpl::carry_out(Persist& effect) {
   std::vector<LogOp>& ops = node_.log_ops;
   ops.reserve(effect.ops.size());
   LogIndex lowest = kNoIndex;
@@ -48,14 +48,14 @@ void ReplicaRuntime::carry_out(Persist& effect) {
   }
 }
 
-void ReplicaRuntime::on_loss_made_good() {
-  events_.on_loss_made_good();
+void ReplicaImpl::on_loss_repaired() {
+  events_.on_loss_repaired();
   if (const Status dropped = receiver_.drop_others(); !dropped) {
     node_.owner.on_fatal(dropped.error());
   }
 }
 
-LogOp ReplicaRuntime::to_log_op(PersistOp& op, LogIndex& lowest) {
+LogOp ReplicaImpl::to_log_op(PersistOp& op, LogIndex& lowest) {
   const auto touches = [&lowest](LogIndex index) { lowest = index < lowest ? index : lowest; };
   return std::visit(
       Match{[](SetState& one) { return LogOp{.kind = LogOp::Kind::set_state, .blob = std::move(one.blob)}; },
@@ -67,8 +67,8 @@ LogOp ReplicaRuntime::to_log_op(PersistOp& op, LogIndex& lowest) {
                   .entry = {one.entry.id, static_cast<std::uint8_t>(one.entry.kind), std::move(one.entry.payload)}};
             },
             [this, &touches](TruncateFrom& one) {
-              QUORATE_ASSERT(one.index > applier_.executed(), "executed entries are never truncated", group_, one.index,
-                             applier_.executed());
+              QUORATE_ASSERT(one.index > applier_.applied(), "executed entries are never truncated", group_, one.index,
+                             applier_.applied());
               touches(one.index);
               return LogOp{.kind = LogOp::Kind::truncate_from, .entry = {.id = {one.index, Term()}}};
             },
@@ -102,20 +102,20 @@ LogOp ReplicaRuntime::to_log_op(PersistOp& op, LogIndex& lowest) {
       op);
 }
 
-void ReplicaRuntime::carry_out(Send& effect) { outbox_.send(std::move(effect)); }
+void ReplicaImpl::carry_out(Send& effect) { outbox_.send(std::move(effect)); }
 
-void ReplicaRuntime::carry_out(Commit& effect) {
+void ReplicaImpl::carry_out(Commit& effect) {
   stages_.on_commit(effect.up_to);
   applier_.commit(effect.up_to);
   apply();
 }
 
-void ReplicaRuntime::carry_out(Appended& effect) {
+void ReplicaImpl::carry_out(Appended& effect) {
   proposals_.on_appended(effect.request_id, effect.id);
   stages_.on_appended(effect.id.index);
 }
 
-void ReplicaRuntime::carry_out(Dropped& effect) {
+void ReplicaImpl::carry_out(Dropped& effect) {
   if (effect.refusal != ReconfigureRefusal::none) {
     proposals_.on_dropped(effect.request_id);
     events_.on_reconfiguration_refused(effect.request_id, effect.refusal);
@@ -131,12 +131,12 @@ void ReplicaRuntime::carry_out(Dropped& effect) {
   }
 }
 
-void ReplicaRuntime::carry_out(ServeRead& effect) {
+void ReplicaImpl::carry_out(ServeRead& effect) {
   if (!reads_.on_serve(effect.request_id, effect.index)) {
     return;
   }
-  if (effect.index > applier_.executed()) {
-    trace("group.read_waits", effect.index.value() - applier_.executed().value());
+  if (effect.index > applier_.applied()) {
+    trace("group.read_waits", effect.index.value() - applier_.applied().value());
     if (QUORATE_INJECTED_BUG(read_before_applied)) {
       request_ids_.clear();
       reads_.take_served(effect.index, request_ids_);
@@ -149,7 +149,7 @@ void ReplicaRuntime::carry_out(ServeRead& effect) {
   serve_reads();
 }
 
-void ReplicaRuntime::carry_out(ConfigurationChanged& effect) {
+void ReplicaImpl::carry_out(ConfigurationChanged& effect) {
   node_.owner.on_configuration_changed(group_, effect);
   events_.on_configuration_changed(effect);
   if (effect.id.index <= discarded_.index) {
@@ -162,11 +162,11 @@ void ReplicaRuntime::carry_out(ConfigurationChanged& effect) {
   changes_.emplace_back(effect.id.index, std::move(effect.membership));
 }
 
-void ReplicaRuntime::carry_out(SetTimer& effect) { timers_.set(effect); }
+void ReplicaImpl::carry_out(SetTimer& effect) { timers_.set(effect); }
 
-void ReplicaRuntime::carry_out(CancelTimer& effect) { timers_.cancel(effect.kind); }
+void ReplicaImpl::carry_out(CancelTimer& effect) { timers_.cancel(effect.kind); }
 
-void ReplicaRuntime::carry_out(RoleChanged& effect) {
+void ReplicaImpl::carry_out(RoleChanged& effect) {
   if (effect.from == Role::leader && effect.to != Role::leader) {
     proposals_.forgive_bytes();
     stages_.on_leadership_lost();
@@ -179,6 +179,6 @@ void ReplicaRuntime::carry_out(RoleChanged& effect) {
   events_.on_role_changed(effect);
 }
 
-void ReplicaRuntime::carry_out(Trace& effect) { node_.traces.trace(effect.event); }
+void ReplicaImpl::carry_out(Trace& effect) { node_.traces.trace(effect.event); }
 
 }  // namespace quorate::group

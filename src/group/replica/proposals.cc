@@ -91,7 +91,7 @@ bool Proposals::on_dropped(RequestId request_id) {
   return true;
 }
 
-void Proposals::on_executed(EntryId id, std::vector<consensus::Dropped>& dropped) {
+void Proposals::on_applied(EntryId id, std::vector<consensus::Dropped>& dropped) {
   while (head_ < list_.size()) {
     Outstanding& front = list_[head_];
     if (!front.request_id.is_none()) {

@@ -4,7 +4,7 @@
 //
 // Invariants:
 // 1. bytes() is the size of all proposals that are neither executed nor dropped; above a limit new ones are refused.
-// 2. A proposal that this replica will not execute is reported once. `never`: another entry was executed at its index,
+// 2. A proposal that this replica will not execute is reported once. `never`: another entry was applied at its index,
 //    or, if terms never fall along the log, an earlier entry of a later term. `unknown`: a snapshot skipped its index.
 // Owned by the replica's runtime, on the node's loop. The memory of a batch is used again.
 
@@ -45,7 +45,7 @@ class Proposals {
   /// False if unknown or already settled.
   bool on_dropped(RequestId request_id);
   /// The entry `id` was executed. Appends to `dropped` the proposals that this replica will not execute any more.
-  void on_executed(EntryId id, std::vector<consensus::Dropped>& dropped);
+  void on_applied(EntryId id, std::vector<consensus::Dropped>& dropped);
   /// This replica no longer leads: the proposals that it appended no longer count against the limit for new ones.
   void forgive_bytes();
 

@@ -23,7 +23,7 @@ class ProposalsTest : public ::testing::Test {
   /// The ends that the execution of the entry reports.
   std::vector<std::pair<std::uint64_t, Outcome>> execute(std::uint64_t index, std::uint64_t term) {
     std::vector<consensus::Dropped> dropped;
-    proposals_.on_executed({LogIndex(index), Term(term)}, dropped);
+    proposals_.on_applied({LogIndex(index), Term(term)}, dropped);
     std::vector<std::pair<std::uint64_t, Outcome>> found;
     for (const consensus::Dropped& one : dropped) {
       found.emplace_back(one.request_id.value(), one.outcome);

@@ -72,7 +72,7 @@ void PutStages::on_commit(LogIndex up_to) {
   }
 }
 
-void PutStages::on_executed(LogIndex up_to) {
+void PutStages::on_applied(LogIndex up_to) {
   if (phase_ == Phase::committed && up_to >= index_) {
     count(Stage::execution, since_);
     phase_ = Phase::idle;

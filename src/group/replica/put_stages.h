@@ -25,7 +25,7 @@ class PutStages {
     receive,      ///< leader: from the proposal until it is appended, at the end of the loop iteration
     sync,         ///< any node: from giving a write to the log until it is durable
     replication,  ///< leader: from append to commit
-    execution,    ///< leader: from commit until the state machine has executed the entry
+    execution,    ///< leader: from commit until the state machine has applied the entry
   };
   static constexpr std::array<std::string_view, 4> kNames = {"receive", "sync", "replication", "execution"};
 
@@ -43,7 +43,7 @@ class PutStages {
   void on_write(WriteSeq write_seq);
   void on_durable(WriteSeq write_seq);
   void on_commit(LogIndex up_to);
-  void on_executed(LogIndex up_to);
+  void on_applied(LogIndex up_to);
   void on_leadership_lost() { phase_ = Phase::idle; }
 
   [[nodiscard]] const std::array<Sum, kNames.size()>& sums() const { return sums_; }

@@ -43,7 +43,7 @@ TEST_F(PutStagesTest, EachStageBeginsAtTheEndOfTheOneBefore) {
   pass(10);
   stages_.on_commit(LogIndex(8));
   pass(4);
-  stages_.on_executed(LogIndex(8));
+  stages_.on_applied(LogIndex(8));
   expect(Stage::receive, 1, 5);
   expect(Stage::sync, 1, 100);
   expect(Stage::replication, 1, 160);
@@ -60,7 +60,7 @@ TEST_F(PutStagesTest, RefusedPutsAndThoseOfADeposedLeaderAreNotCounted) {
   stages_.on_appended(LogIndex(3));
   stages_.on_leadership_lost();
   stages_.on_commit(LogIndex(3));
-  stages_.on_executed(LogIndex(3));
+  stages_.on_applied(LogIndex(3));
   expect(Stage::receive, 1, 1);
   expect(Stage::replication, 0, 0);
   expect(Stage::execution, 0, 0);

@@ -17,7 +17,7 @@ void RecordPins::serve(const state::RecordSpace& space, LogIndex written) {
     return;
   }
   const Buffer from = space.first();
-  const Buffer to = space.behind();
+  const Buffer to = space.end_key();
   for (const Waiting& each : due) {
     each.to(PinnedRecords{.index = written,
                           .first = store_.scan(from.view(), to.view()),

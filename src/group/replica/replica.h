@@ -3,8 +3,8 @@
 //
 // Invariants:
 // 1. All proposals of a loop iteration reach the core as one batch, all reads as one Read.
-// 2. Only committed entries are executed: in order, once each.
-// 3. A read is served only after the entry at its index was executed.
+// 2. Only committed entries are applied: in order, once each.
+// 3. A read is served only after the entry at its index was applied.
 // Owned by the host, on the node's loop.
 
 #include <cstdint>
@@ -58,7 +58,7 @@ class Replica {
   /// When the link to `node` came up; none: it is down. A hint, never a proof.
   [[nodiscard]] virtual std::optional<Instant> linked_since(NodeId node) const = 0;
   /// When this replica began to receive the present snapshot; none: it receives none. Until it has the whole snapshot,
-  /// it executes no committed entry.
+  /// it applies no committed entry.
   [[nodiscard]] virtual std::optional<Instant> receives_snapshot_since() const { return std::nullopt; }
   /// The version as which this node runs.
   [[nodiscard]] virtual Version version() const { return kNewestVersion; }
@@ -67,10 +67,10 @@ class Replica {
   [[nodiscard]] virtual Version cluster_version() const { return 0; }
   /// Called by the service of the first group, whose state machine has it.
   virtual void set_cluster_version(Version /*version*/) {}
-  /// The last index known to be committed; never below executed().
+  /// The last index known to be committed; never below applied().
   [[nodiscard]] virtual LogIndex committed() const = 0;
   /// The last index that the state machine has executed.
-  [[nodiscard]] virtual LogIndex executed() const = 0;
+  [[nodiscard]] virtual LogIndex applied() const = 0;
   [[nodiscard]] virtual NodeId self() const = 0;
 };
 

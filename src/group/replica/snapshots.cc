@@ -10,13 +10,13 @@
 #include "base/injected_bug.h"
 #include "base/match.h"
 #include "group/machine/record_space.h"
-#include "group/replica/runtime.h"
+#include "group/replica/replica_impl.h"
 
 namespace quorate::group {
 
 using namespace consensus;  // this file uses the contract's types throughout
 
-void ReplicaRuntime::on_snapshot_message(NodeId from, const SnapshotMessage& message) {
+void ReplicaImpl::on_snapshot_message(NodeId from, const SnapshotMessage& message) {
   if (stopped_) {
     return;
   }
@@ -33,14 +33,14 @@ void ReplicaRuntime::on_snapshot_message(NodeId from, const SnapshotMessage& mes
 
 // ---- how much of the log is kept ------------------------------------------------------------------------------
 
-Term ReplicaRuntime::term_at(LogIndex index) const {
+Term ReplicaImpl::term_at(LogIndex index) const {
   return index == discarded_.index ? discarded_.term : node_.log.term_of(group_, index).value_or(Term());
 }
 
 /// Discards what every member has. For members that are away, a tail is kept. For a member that catches up, everything
 /// from its next entry or its snapshot on is kept: without it the member would need another snapshot, and under load
 /// that could repeat forever. Because the disk is limited, this has a limit too.
-LogIndex ReplicaRuntime::discardable() const {
+LogIndex ReplicaImpl::discardable() const {
   const CoreStatus status = core_->status();
   const auto before_last = [this](std::uint64_t entries, std::uint64_t bytes) {
     return node_.log.tail_begin(group_, entries, bytes).previous();
@@ -57,7 +57,7 @@ LogIndex ReplicaRuntime::discardable() const {
 
 /// The leader knows the progress of each member. Other nodes know only what all members have, and use it only while all
 /// are linked.
-ReplicaRuntime::LogNeeds ReplicaRuntime::log_needs(const CoreStatus& status) const {
+ReplicaImpl::LogNeeds ReplicaImpl::log_needs(const CoreStatus& status) const {
   constexpr LogIndex kAll{std::numeric_limits<std::uint64_t>::max()};
   LogNeeds needs{.needless = kAll};
   const std::vector<MemberProgress> members = core_->progress();
@@ -82,38 +82,38 @@ ReplicaRuntime::LogNeeds ReplicaRuntime::log_needs(const CoreStatus& status) con
 
 // ---- sending ------------------------------------------------------------------------------------------------
 
-void ReplicaRuntime::carry_out(SendSnapshot& effect) {
+void ReplicaImpl::carry_out(SendSnapshot& effect) {
   QUORATE_ASSERT(account.written >= effect.at_least, "the engine has everything that the log discarded", group_,
                  account.written, effect.at_least);
   send_snapshot(effect.to, false);
 }
 
-void ReplicaRuntime::offer_snapshot_for_payloads(NodeId to, LogIndex index) {
+void ReplicaImpl::offer_snapshot_for_payloads(NodeId to, LogIndex index) {
   if (!stopped_ && adopting_.is_none() && account.written >= index && !sender_.index_for(to)) {
     send_snapshot(to, true);
   }
 }
 
 /// The engine's records are the snapshot. They contain everything up to the last index that was written to the engine.
-void ReplicaRuntime::send_snapshot(NodeId to, bool replaces_payloads) {
+void ReplicaImpl::send_snapshot(NodeId to, bool replaces_payloads) {
   const LogIndex index = account.written;
   const Term term = term_at(index);
   QUORATE_ASSERT(!term.is_none(), "the log knows the term of the engine's last entry", group_, index);
   const state::RecordSpace space{group_, receiver_.present()};
   sender_.begin(to, {.id = {index, term}, .membership = membership_at(index), .replaces_payloads = replaces_payloads},
-                node_.records.scan(space.first().view(), space.behind().view()));
+                node_.records.scan(space.first().view(), space.end_key().view()));
 }
 
 // ---- backups ------------------------------------------------------------------------------------------------
 
-void ReplicaRuntime::pin_records(Callback<PinnedRecords> to) {
-  pins_.ask(applier_.executed(), to);
-  node_.loop.defer(Callback<>::to<&ReplicaRuntime::serve_pins>(this));
+void ReplicaImpl::pin_records(Callback<PinnedRecords> to) {
+  pins_.ask(applier_.applied(), to);
+  node_.loop.defer(Callback<>::to<&ReplicaImpl::serve_pins>(this));
 }
 
 /// After the adoption of a snapshot, the written index belongs to the new generation. But until its frame is durable,
 /// the old records are still in force.
-void ReplicaRuntime::serve_pins(std::uint64_t) {
+void ReplicaImpl::serve_pins(std::uint64_t) {
   if (!stopped_ && adopting_.is_none()) {
     pins_.serve({group_, receiver_.present()}, account.written);
   }
@@ -121,11 +121,11 @@ void ReplicaRuntime::serve_pins(std::uint64_t) {
 
 // ---- receiving ----------------------------------------------------------------------------------------------
 
-void ReplicaRuntime::carry_out(InstallSnapshot& effect) { wanted_ = effect.id; }
+void ReplicaImpl::carry_out(InstallSnapshot& effect) { wanted_ = effect.id; }
 
 /// Before its start a replica does not refuse an offer: each question for its payloads would bring a new one. It stays
 /// with one sender, because two senders would replace each other's transfer again and again.
-void ReplicaRuntime::on_offer(NodeId from, const SnapshotOffer& offer) {
+void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
   if (started_ || (offer.replaces_payloads && !receiver_.receives_from_other_than(from) &&
                    node_.owner.on_snapshot_offered(group_, offer.id))) {
     receiver_.on_offer(from, offer);
@@ -133,7 +133,7 @@ void ReplicaRuntime::on_offer(NodeId from, const SnapshotOffer& offer) {
 }
 
 /// A core never gets a snapshot for lost payloads: its sender is no leader that has compared the logs.
-bool ReplicaRuntime::wants(NodeId from, const SnapshotOffer& offer) {
+bool ReplicaImpl::wants(NodeId from, const SnapshotOffer& offer) {
   if (offer.replaces_payloads) {
     return !started_;
   }
@@ -142,7 +142,7 @@ bool ReplicaRuntime::wants(NodeId from, const SnapshotOffer& offer) {
   return std::exchange(wanted_, {}) == offer.id;
 }
 
-bool ReplicaRuntime::adopts(const SnapshotReceived& snapshot) {
+bool ReplicaImpl::adopts(const SnapshotReceived& snapshot) {
   if (!started_) {
     return node_.owner.replace_payloads(group_, snapshot);
   }
@@ -151,7 +151,7 @@ bool ReplicaRuntime::adopts(const SnapshotReceived& snapshot) {
 }
 
 /// The frame is durable already, and the new core begins after the snapshot. So it does not report the membership.
-void ReplicaRuntime::adopt_before_start() {
+void ReplicaImpl::adopt_before_start() {
   adopt(discarded_);
   receiver_.on_adopted_durable();
   const ConfigurationChanged change{
@@ -163,9 +163,9 @@ void ReplicaRuntime::adopt_before_start() {
 /// From this loop iteration on, the group's state is the snapshot's. A crash before the frame `adopting_` is durable
 /// brings back the complete old state. That is safe: a snapshot contains only committed entries, and acknowledgements
 /// of later entries wait for the frame.
-void ReplicaRuntime::adopt(EntryId snapshot) {
-  QUORATE_ASSERT(snapshot.index > applier_.executed() || QUORATE_INJECTED_BUG(snapshot_lowers_commit),
-                 "a snapshot brings a replica forward", group_, snapshot.index, applier_.executed());
+void ReplicaImpl::adopt(EntryId snapshot) {
+  QUORATE_ASSERT(snapshot.index > applier_.applied() || QUORATE_INJECTED_BUG(snapshot_lowers_commit),
+                 "a snapshot brings a replica forward", group_, snapshot.index, applier_.applied());
   machine_.adopt_restored();
   account.written = snapshot.index;
   account.flushing = snapshot.index;

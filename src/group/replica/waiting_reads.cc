@@ -41,9 +41,9 @@ bool WaitingReads::on_dropped(RequestId round, std::vector<RequestId>& out) {
   return true;
 }
 
-void WaitingReads::take_served(LogIndex executed, std::vector<RequestId>& out) {
+void WaitingReads::take_served(LogIndex applied, std::vector<RequestId>& out) {
   for (auto round = rounds_.begin(); round != rounds_.end();) {
-    if (!round->index.has_value() || *round->index > executed) {
+    if (!round->index.has_value() || *round->index > applied) {
       ++round;
       continue;
     }

@@ -29,8 +29,8 @@ class WaitingReads {
   /// The core has dropped the round: appends its reads to `out`. False if no such round.
   [[nodiscard]] bool on_dropped(RequestId round, std::vector<RequestId>& out);
 
-  /// Appends to `out` the reads whose index is at or below `executed`, and forgets them.
-  void take_served(LogIndex executed, std::vector<RequestId>& out);
+  /// Appends to `out` the reads whose index is at or below `applied`, and forgets them.
+  void take_served(LogIndex applied, std::vector<RequestId>& out);
 
   /// Forgets all reads, and appends them to `out`.
   void take_all(std::vector<RequestId>& out);

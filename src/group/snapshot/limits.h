@@ -12,7 +12,7 @@ struct SnapshotLimits {
   std::size_t chunk_bytes = 256U << 10;                    ///< of records in one chunk; at least one record
   std::uint32_t window_chunks = 16;                        ///< chunks in the sender's memory and on their way
   Duration repeat_after = std::chrono::milliseconds(500);  ///< without an answer: ask again
-  Duration patience = std::chrono::seconds(10);            ///< without progress: give up
+  Duration stall_timeout = std::chrono::seconds(10);       ///< without progress: give up
   Duration news_every = std::chrono::seconds(10);          ///< interval of progress reports in the log
 };
 

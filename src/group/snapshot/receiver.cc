@@ -178,7 +178,7 @@ void SnapshotReceiver::on_timer(std::uint64_t generation) {
     tell(SnapshotNews::What::receiving);
   }
   if (incoming_->stage == Stage::arriving) {
-    if (now - incoming_->heard > limits_.patience) {
+    if (now - incoming_->heard > limits_.stall_timeout) {
       refuse("no more chunks arrived");
       return;
     }
@@ -218,7 +218,7 @@ void SnapshotReceiver::end(SnapshotEnd::Outcome outcome) {
 void SnapshotReceiver::drop(Generation generation) {
   const RecordSpace space{group_, generation};
   env::RecordBatch batch;
-  batch.erase_range(space.first(), space.behind());
+  batch.erase_range(space.first(), space.end_key());
   if (const Status written = node_.records.write(std::move(batch)); !written) {
     node_.owner.on_fatal(written.error());
   }
@@ -256,7 +256,7 @@ Status SnapshotReceiver::drop_others() {
 Generation highest_generation(env::RecordStore& records, GroupId group, Generation least) {
   const Buffer after_all = RecordSpace::after_all(group);
   while (true) {
-    const auto cursor = records.scan(RecordSpace{group, least}.behind().view(), after_all.view());
+    const auto cursor = records.scan(RecordSpace{group, least}.end_key().view(), after_all.view());
     const std::optional<Generation> next = cursor->valid() ? RecordSpace::generation_of(cursor->key()) : std::nullopt;
     if (!next) {
       return least;
@@ -269,7 +269,7 @@ Status drop_other_generations(env::RecordStore& records, GroupId group, Generati
   const RecordSpace space{group, present};
   env::RecordBatch batch;
   const std::pair<Buffer, Buffer> others[] = {{RecordSpace::first_of(group), space.first()},
-                                              {space.behind(), RecordSpace::after_all(group)}};
+                                              {space.end_key(), RecordSpace::after_all(group)}};
   for (const auto& [from, to] : others) {
     const auto cursor = records.scan(from.view(), to.view());
     if (cursor->valid()) {

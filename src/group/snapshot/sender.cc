@@ -186,7 +186,7 @@ void SnapshotSender::on_timer(std::uint64_t number) {
   }
   session->timer = 0;
   const Instant now = node_.clock.now();
-  if (now - session->progressed > limits_.patience) {
+  if (now - session->progressed > limits_.stall_timeout) {
     node_.traces.trace({"group.snapshot_given_up", group_.value(), session->to.value()});
     send(session->to, SnapshotEnd{.session = number});
     end(*session, false);

@@ -1,11 +1,11 @@
 #include "net/peer/handshake.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string_view>
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
+#include "base/text.h"
 #include "codec/reader.h"
 #include "codec/writer.h"
 
@@ -230,12 +230,6 @@ std::string_view trace_name(RefusalCode code) {
     case RefusalCode::old_program: return "peer.refused_old_program";
     default: return "peer.refused";
   }
-}
-
-std::string hex(std::uint64_t value) {
-  char digits[16];
-  const auto end = std::to_chars(digits, digits + sizeof digits, value, 16);
-  return {digits, end.ptr};
 }
 
 }  // namespace quorate::peer

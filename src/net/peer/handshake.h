@@ -96,7 +96,4 @@ struct Refusal {
 /// The name of the trace for such a refusal.
 [[nodiscard]] std::string_view trace_name(RefusalCode code);
 
-/// Ids in log lines are hexadecimal, as etcd prints member ids.
-[[nodiscard]] std::string hex(std::uint64_t value);
-
 }  // namespace quorate::peer

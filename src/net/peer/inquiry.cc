@@ -12,11 +12,11 @@ Inquiry::Inquiry(env::Loop& loop, const env::Clock& clock, env::Transport& trans
 
 Inquiry::~Inquiry() { loop_.cancel(timer_); }
 
-void Inquiry::ask(std::vector<std::string> addresses, Duration patience) {
-  patience_ = patience;
+void Inquiry::ask(std::vector<std::string> addresses, Duration timeout) {
+  timeout_ = timeout;
   for (std::string& address : addresses) {
     pending_.push_back({std::move(address), std::make_unique<Connection>(static_cast<ConnectionOwner&>(*this)),
-                        clock_.now() + patience});
+                        clock_.now() + timeout});
     pending_.back().connection->allow_messages(kMaxAnswerBytes);
   }
   for (std::size_t i = 0; i < pending_.size(); ++i) {
@@ -28,7 +28,7 @@ void Inquiry::ask(std::vector<std::string> addresses, Duration patience) {
 void Inquiry::on_connected(Connection& connection) {
   for (Pending& one : pending_) {
     if (one.connection.get() == &connection) {
-      one.deadline = clock_.now() + connection.answer_limit(patience_);
+      one.deadline = clock_.now() + connection.answer_limit(timeout_);
     }
   }
   // A node that asks has no instance in the cluster yet; any number but 0 is valid.
@@ -78,7 +78,7 @@ void Inquiry::on_timer(std::uint64_t) {
   std::vector<const Connection*> late;
   for (Pending& one : pending_) {
     if (one.deadline <= clock_.now()) {
-      one.deadline = clock_.now() + patience_;
+      one.deadline = clock_.now() + timeout_;
       if (!one.connection->is_opening_within_limits()) {
         late.push_back(one.connection.get());
       }

@@ -37,9 +37,9 @@ class Inquiry final : private ConnectionOwner {
 
   /// Before ask(): this node wants to be added with these peer URLs.
   void join_as(std::string urls) { joining_ = std::move(urls); }
-  /// Call this once. `done` is called when every address has its outcome. `patience`: the time for an answer. A
+  /// Call this once. `done` is called when every address has its outcome. `timeout`: the time for an answer. A
   /// look-up and TLS do not count if the transport limits them itself.
-  void ask(std::vector<std::string> addresses, Duration patience);
+  void ask(std::vector<std::string> addresses, Duration timeout);
   [[nodiscard]] const std::vector<Outcome>& outcomes() const { return outcomes_; }
 
  private:
@@ -62,7 +62,7 @@ class Inquiry final : private ConnectionOwner {
   env::Transport& transport_;
   std::function<void()> done_;
   std::string joining_;
-  Duration patience_{};
+  Duration timeout_{};
   std::vector<Pending> pending_;
   std::vector<std::unique_ptr<Connection>> ended_;
   std::vector<Outcome> outcomes_;

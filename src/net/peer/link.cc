@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/text.h"
 #include "net/peer/heartbeat.h"
 
 namespace quorate::peer {
@@ -33,7 +34,7 @@ std::uint64_t stamp(Instant now) { return static_cast<std::uint64_t>(now.time_si
 
 }  // namespace
 
-void MeshContext::lay_aside(std::unique_ptr<Connection> connection) {
+void MeshContext::destroy_later(std::unique_ptr<Connection> connection) {
   if (connection != nullptr) {
     connection->close();
     if (ended.empty()) {
@@ -275,9 +276,9 @@ void Link::come_up() {
   context_.events.on_peer_up(peer_.node, peer_instance_.incarnation);
 }
 
-void Link::go_down(std::string why, bool patient) {
+void Link::go_down(std::string why, bool backs_off) {
   const bool was_up = state_ == State::up;
-  context_.lay_aside(std::move(connection_));
+  context_.destroy_later(std::move(connection_));
   batch_.clear();
   state_ = State::waiting;
   status_.up = false;
@@ -287,7 +288,7 @@ void Link::go_down(std::string why, bool patient) {
   if (was_up && context_.clock.now() - up_since_ >= context_.config.reconnect_max) {
     back_off_ = least_back_off();  // the link was stable, so the next attempt may come soon
   }
-  schedule_connect(patient);
+  schedule_connect(backs_off);
   if (was_up) {
     ++status_.losses;
     down_since_ = context_.clock.now();
@@ -296,8 +297,8 @@ void Link::go_down(std::string why, bool patient) {
   }
 }
 
-void Link::schedule_connect(bool patient) {
-  if (patient) {
+void Link::schedule_connect(bool backs_off) {
+  if (backs_off) {
     back_off_ = context_.config.reconnect_max;
   }
   const auto longest = static_cast<std::uint64_t>(back_off_.count());

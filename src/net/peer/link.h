@@ -54,7 +54,7 @@ struct MeshContext {
   Version cluster_version = 0;                     ///< peers that run as an older version are refused
 
   /// Keeps a closed connection, which may be inside its own event, until the end of the loop iteration.
-  void lay_aside(std::unique_ptr<Connection> connection);
+  void destroy_later(std::unique_ptr<Connection> connection);
   void clear_ended(std::uint64_t token);
 };
 
@@ -114,10 +114,10 @@ class Link final : public ConnectionOwner {
   void handle_heartbeat(const Frame& frame);
   void send_heartbeat(FrameType type, Instant now);
   void come_up();
-  /// Closes the connection. `patient`: wait long before the next attempt, because an early one cannot succeed.
-  void go_down(std::string why, bool patient);
+  /// Closes the connection. `backs_off`: wait long before the next attempt, because an early one cannot succeed.
+  void go_down(std::string why, bool backs_off);
   void damaged(std::string_view what);
-  void schedule_connect(bool patient);
+  void schedule_connect(bool backs_off);
   void arm(Instant deadline);
   void on_timer(std::uint64_t token);
   void request_flush();

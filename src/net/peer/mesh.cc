@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.h"
 #include "net/peer/link.h"
 
 namespace quorate::peer {
@@ -151,7 +152,7 @@ env::StreamEvents& NodeMesh::on_accepted(std::unique_ptr<env::Stream> stream, st
   if (arrivals_.size() >= kMaxArrivals) {
     context_.traces.trace({.name = "peer.arrivals_full"});
     // Unidentified connections cannot block peers for long.
-    context_.lay_aside(std::move(arrivals_.front().connection));
+    context_.destroy_later(std::move(arrivals_.front().connection));
     arrivals_.erase(arrivals_.begin());
   }
   arrivals_.push_back(
@@ -300,7 +301,7 @@ void NodeMesh::on_lost(Connection& connection, const Loss& loss) {
   if (loss.by_damage) {
     context_.traces.trace({.name = "peer.damaged_handshake"});
   }
-  context_.lay_aside(remove(connection));
+  context_.destroy_later(remove(connection));
 }
 
 std::unique_ptr<Connection> NodeMesh::remove(const Connection& connection) {
@@ -334,7 +335,7 @@ void NodeMesh::on_timer(std::uint64_t /*token*/) {
   close_links(now);
   for (std::size_t i = 0; i < arrivals_.size();) {
     if (arrivals_[i].deadline <= now) {
-      context_.lay_aside(std::move(arrivals_[i].connection));
+      context_.destroy_later(std::move(arrivals_[i].connection));
       arrivals_.erase(arrivals_.begin() + static_cast<std::ptrdiff_t>(i));
     } else {
       ++i;

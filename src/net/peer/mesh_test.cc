@@ -9,7 +9,7 @@
 
 #include <gtest/gtest.h>
 
-#include "net/peer/fake_network_test.h"
+#include "net/peer/fake_network_for_test.h"
 #include "net/peer/frame.h"
 #include "net/peer/handshake.h"
 #include "net/peer/inquiry.h"

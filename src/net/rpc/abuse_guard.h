@@ -4,7 +4,8 @@
 // The limits depend on what the server sent, because honest clients react to it:
 //   - Clients answer our frames with PING and SETTINGS, to measure the bandwidth. So each frame of a response allows
 //     one control frame.
-//   - Clients cancel calls that we did not answer in time. A call that waited for kPatience may always be cancelled:
+//   - Clients cancel calls that we did not answer in time. A call that waited for kFreeCancelAfter may always be
+//   cancelled:
 //     the limit of concurrent calls bounds their number. Each answered call allows one reset.
 //   - After the process or its loop was suspended, all calls that clients cancelled meanwhile arrive at once.
 //
@@ -26,7 +27,9 @@ class AbuseGuard {
         keepalive_min_time_(limits.keepalive_min_time) {}
 
   /// `waited`: how long the call has been waiting.
-  [[nodiscard]] bool allows_reset(Instant now, Duration waited) { return waited >= kPatience || resets_.take(now); }
+  [[nodiscard]] bool allows_reset(Instant now, Duration waited) {
+    return waited >= kFreeCancelAfter || resets_.take(now);
+  }
   [[nodiscard]] bool allows_control_frame(Instant now) { return control_frames_.take(now); }
 
   /// The server sent a frame of a response. The next ping is allowed, because clients measure the bandwidth after data.
@@ -36,9 +39,9 @@ class AbuseGuard {
   }
   void on_call_answered() { resets_.earn(); }
 
-  /// Nothing was read for `away`. Clients whose calls time out after kPatience may have cancelled all their calls
-  /// several times in it.
-  void on_stall(Duration away) { resets_.allow(kCallsAtATime * static_cast<double>(away / kPatience)); }
+  /// Nothing was read for `away`. Clients whose calls time out after kFreeCancelAfter may have cancelled all their
+  /// calls several times in it.
+  void on_stall(Duration away) { resets_.allow(kCallsAtATime * static_cast<double>(away / kFreeCancelAfter)); }
 
   [[nodiscard]] bool allows_ping(Instant now, bool has_calls) {
     if (is_ping_excused_) {
@@ -53,7 +56,7 @@ class AbuseGuard {
   }
 
  private:
-  static constexpr Duration kPatience = std::chrono::milliseconds(100);
+  static constexpr Duration kFreeCancelAfter = std::chrono::milliseconds(100);
   /// A busy client has this many open calls, all with short time-outs.
   static constexpr double kCallsAtATime = 256;
   static constexpr Duration kIdlePingTime = std::chrono::hours(2);

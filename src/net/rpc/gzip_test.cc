@@ -7,8 +7,8 @@
 
 #include <gtest/gtest.h>
 
-#include "net/rpc/h2_test_client.h"
-#include "net/rpc/test_service.h"
+#include "net/rpc/h2_client_for_test.h"
+#include "net/rpc/service_for_test.h"
 
 namespace quorate::rpc {
 namespace {

@@ -12,8 +12,8 @@
 #include <optional>
 #include <string>
 
-#include "env/posix/file_worker.h"
 #include "env/posix/poster.h"
+#include "env/posix/worker_thread.h"
 #include "net/tls/credentials.h"
 #include "net/tls/session.h"
 
@@ -77,7 +77,7 @@ class Handshakes {
   const std::unique_ptr<Credentials> credentials_;  ///< used only by the worker
   const std::shared_ptr<env_posix::Poster> loop_;
   const std::shared_ptr<const Reports> reports_;
-  std::optional<env_posix::FileWorker> worker_;  ///< begins with the first handshake
+  std::optional<env_posix::WorkerThread> worker_;  ///< begins with the first handshake
 };
 
 }  // namespace quorate::tls

@@ -13,7 +13,7 @@
 #include <openssl/x509v3.h>
 
 #include "net/tls/certificate_rules.h"
-#include "net/tls/certificates_test.h"
+#include "net/tls/certificates_for_test.h"
 
 namespace quorate::tls {
 namespace {

@@ -8,7 +8,7 @@
 #include <gtest/gtest.h>
 
 #include "env/posix/loop.h"
-#include "net/tls/certificates_test.h"
+#include "net/tls/certificates_for_test.h"
 
 namespace quorate::tls {
 namespace {

@@ -10,7 +10,7 @@
 #include <sys/resource.h>
 
 #include "env/posix/tcp_transport.h"
-#include "net/tls/certificates_test.h"
+#include "net/tls/certificates_for_test.h"
 
 namespace quorate::tls {
 namespace {

@@ -24,12 +24,12 @@ Duration age_at_first_sight(const Finding& finding) {
   if (finding.kind == "member_behind") {
     return Trends::kBehind;
   }
-  return finding.kind == "clock_differs" ? Trends::kClockPatience : Duration();
+  return finding.kind == "clock_differs" ? Trends::kClockGracePeriod : Duration();
 }
 
 }  // namespace
 
-Duration Conditions::patience_for(const Finding& finding, const NodeReport& report) const {
+Duration Conditions::grace_period_of(const Finding& finding, const NodeReport& report) const {
   if (finding.kind == "no_leader" || finding.kind == "no_majority") {
     return 2 * election_timeout_;
   }
@@ -56,7 +56,7 @@ std::vector<ConditionEvent> Conditions::observe(Instant now, const NodeReport& r
     state.finding = finding;
     state.since = state.since.value_or(now - age_at_first_sight(finding));
     const bool is_repeated = state.reported && now - *state.reported < kRepeatInterval;
-    if (!state.is_reported && !is_repeated && now - *state.since >= patience_for(finding, report)) {
+    if (!state.is_reported && !is_repeated && now - *state.since >= grace_period_of(finding, report)) {
       state.is_reported = true;
       state.reported = now;
       events.push_back({.finding = finding, .since = *state.since});

@@ -46,7 +46,7 @@ class Conditions {
   };
 
   /// How long a finding must last before it is logged.
-  [[nodiscard]] Duration patience_for(const Finding& finding, const NodeReport& report) const;
+  [[nodiscard]] Duration grace_period_of(const Finding& finding, const NodeReport& report) const;
 
   const Duration election_timeout_;
   std::map<std::string, State> states_;  ///< by Finding::over

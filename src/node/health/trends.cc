@@ -57,7 +57,7 @@ void Trends::complete_clocks(Instant now, NodeReport& report) {
       const auto known = before.find(peer.node);
       since = clocks_apart_[peer.node] = known == before.end() ? now : known->second;
     }
-    if (now - since < kClockPatience) {
+    if (now - since < kClockGracePeriod) {
       peer.clock_offset.reset();
     }
   }

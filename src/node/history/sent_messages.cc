@@ -49,7 +49,7 @@ SentReport SentMessages::watch(std::uint64_t after) {
 
 void SentMessages::keep(const consensus::Send& message) {
   const Instant now = clock_.now();
-  if (now - asked_ > kPatience) {
+  if (now - asked_ > kTimeout) {
     is_watched_ = false;
     messages_.clear();
     kept_.clear();

@@ -43,7 +43,7 @@ class SentMessages {
   /// Of the messages to one member, at most one in this time is kept.
   static constexpr Duration kInterval = std::chrono::milliseconds(20);
   /// After this time without a question, nobody watches any more.
-  static constexpr Duration kPatience = std::chrono::seconds(5);
+  static constexpr Duration kTimeout = std::chrono::seconds(5);
 
   SentMessages(const env::Clock& clock, Words words) : clock_(clock), words_(words) {}
 

@@ -12,7 +12,7 @@ namespace {
 
 using Outcome = service::RegisterAnswer::Outcome;
 
-constexpr Duration kPatience = std::chrono::seconds(5);
+constexpr Duration kTimeout = std::chrono::seconds(5);
 constexpr std::size_t kMaxHealthChecks = 64;
 constexpr ByteView kHealthKey("\0health", 7);
 
@@ -126,7 +126,7 @@ void Api::on_message(rpc::Call& call, Buffer message) {
     return;
   }
   const std::uint64_t token = ++last_token_;
-  const Instant deadline = std::min(call.deadline(), clock_.now() + kPatience);
+  const Instant deadline = std::min(call.deadline(), clock_.now() + kTimeout);
   Waiting& waiting = waiting_[token];
   waiting.call = &call;
   call.owner = &waiting;
@@ -180,8 +180,8 @@ void Api::on_learnt(std::uint64_t token, const service::RegisterAnswer& answer) 
 
 // ---- pages ----------------------------------------------------------------------------------------------
 
-void Api::ask_majority(Duration patience, service::RegisterAnswerTo to) {
-  keys_.learn(Buffer::copy_of(kHealthKey), clock_.now() + patience, to);
+void Api::ask_majority(Duration timeout, service::RegisterAnswerTo to) {
+  keys_.learn(Buffer::copy_of(kHealthKey), clock_.now() + timeout, to);
 }
 
 void Api::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
@@ -199,7 +199,7 @@ void Api::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponde
   } else if ((path == "/health" || path == "/readyz") && health_.size() < kMaxHealthChecks) {
     const std::uint64_t token = ++last_token_;
     health_[token] = std::move(responder);
-    ask_majority(kPatience, service::RegisterAnswerTo::to<&Api::on_health>(this, token));
+    ask_majority(kTimeout, service::RegisterAnswerTo::to<&Api::on_health>(this, token));
   } else if (path == "/health" || path == "/readyz") {
     responder->respond({.status = 503, .body = "too many health checks wait\n"});
   } else {

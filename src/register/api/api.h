@@ -31,7 +31,7 @@ class Api final : public rpc::Handler, public rpc::HttpHandler {
   void serve_description(std::function<std::string()> describe) { description_ = std::move(describe); }
 
   /// Reads a key that is reserved for the server, which needs a majority. Health checks use it. `to` gets the outcome.
-  void ask_majority(Duration patience, service::RegisterAnswerTo to);
+  void ask_majority(Duration timeout, service::RegisterAnswerTo to);
 
   // rpc::Handler
   [[nodiscard]] const rpc::Method* find(std::string_view path) const override;

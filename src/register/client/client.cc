@@ -35,11 +35,11 @@ Result<std::optional<std::string>> RegisterClient::learn(std::string_view key) {
 }
 
 Result<std::string> RegisterClient::ask(std::string_view path, std::string_view message) {
-  const auto patience_ms = std::chrono::duration_cast<std::chrono::milliseconds>(patience_).count();
+  const auto timeout_ms = std::chrono::duration_cast<std::chrono::milliseconds>(timeout_).count();
   Result<std::string> answer = fail(ErrorCode::invalid, "no endpoint given");
   for (std::size_t i = 0; i < endpoints_.size(); ++i) {
     const std::size_t at = (first_ + i) % endpoints_.size();
-    answer = call_node(endpoints_[at], path, message, static_cast<int>(patience_ms));
+    answer = call_node(endpoints_[at], path, message, static_cast<int>(timeout_ms));
     if (answer) {
       first_ = at;
       return answer;

@@ -29,11 +29,11 @@ struct Decision {
 
 class RegisterClient {
  public:
-  static constexpr Duration kPatience = std::chrono::seconds(10);
+  static constexpr Duration kTimeout = std::chrono::seconds(10);
 
-  /// `endpoints`: the nodes' client addresses, "host:port". `patience`: the time-out of each call to one node.
-  explicit RegisterClient(std::vector<std::string> endpoints, Duration patience = kPatience)
-      : endpoints_(std::move(endpoints)), patience_(patience) {}
+  /// `endpoints`: the nodes' client addresses, "host:port". `timeout`: the time-out of each call to one node.
+  explicit RegisterClient(std::vector<std::string> endpoints, Duration timeout = kTimeout)
+      : endpoints_(std::move(endpoints)), timeout_(timeout) {}
 
   /// Proposes `value` for `key` and returns the decided value, which may be another. Key: 1 to 4,096 bytes, the first
   /// not zero. Value: at most the nodes' --max-request-bytes (1.5 MiB). ErrorCode::invalid: no endpoint, or an invalid
@@ -48,7 +48,7 @@ class RegisterClient {
   [[nodiscard]] Result<std::string> ask(std::string_view path, std::string_view message);
 
   std::vector<std::string> endpoints_;
-  Duration patience_;
+  Duration timeout_;
   std::size_t first_ = 0;  ///< the endpoint that is tried first
 };
 

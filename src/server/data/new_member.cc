@@ -14,7 +14,7 @@
 #include "group/host/restored_log.h"
 #include "server/config/protocol_choice.h"
 #include "server/config/quorum_choice.h"
-#include "server/data/log_place.h"
+#include "server/data/log_location.h"
 #include "server/members/join.h"
 #include "wal/log.h"
 
@@ -65,7 +65,8 @@ class NewDirectory final : storage::LogEvents {
     const Result<env_posix::DataDirectory> directory =
         env_posix::DataDirectory::open(path_, who, origin_of(plan.identity));
     QUORATE_TRY(directory);
-    const Result<env_posix::Descriptor> log_lock = settle_log_place(path_, plan.options->wal_dir, directory->birth());
+    const Result<env_posix::Descriptor> log_lock =
+        settle_log_location(path_, plan.options->wal_dir, directory->birth());
     QUORATE_TRY(log_lock);
     QUORATE_TRY(write_records(groups));
     QUORATE_TRY(write_log(plan.identity, groups));

@@ -8,7 +8,7 @@
 
 #include "base/text.h"
 #include "env/posix/entropy.h"
-#include "server/data/log_place.h"
+#include "server/data/log_location.h"
 #include "server/data/unused_directory.h"
 
 namespace quorate::server {
@@ -48,7 +48,8 @@ Result<NodeHome> open_home(const MemberOptions& options, ClusterIdentity& identi
       options.data_dir, who, origin_of(identity), [&options] { return is_unused(options.data_dir); });
   QUORATE_TRY(directory);
   home.directory = std::move(*directory);
-  Result<env_posix::Descriptor> log_lock = settle_log_place(options.data_dir, options.wal_dir, home.directory->birth());
+  Result<env_posix::Descriptor> log_lock =
+      settle_log_location(options.data_dir, options.wal_dir, home.directory->birth());
   QUORATE_TRY(log_lock);
   home.log_lock = std::move(*log_lock);
   identity.cluster = home.directory->cluster();

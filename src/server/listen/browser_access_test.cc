@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "net/rpc/test_service.h"
+#include "net/rpc/service_for_test.h"
 
 namespace quorate::server {
 namespace {

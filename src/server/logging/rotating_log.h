@@ -14,8 +14,8 @@
 #include <spdlog/details/null_mutex.h>
 #include <spdlog/sinks/base_sink.h>
 
-#include "env/posix/file_worker.h"
 #include "env/posix/files.h"
+#include "env/posix/worker_thread.h"
 #include "server/logging/log_outputs.h"
 
 namespace quorate::server {
@@ -40,7 +40,7 @@ class RotatingLog final : public spdlog::sinks::base_sink<spdlog::details::null_
   const LogRotation rotation_;
   env_posix::Descriptor file_;
   std::uint64_t size_ = 0;
-  env_posix::FileWorker worker_{"log-rotation"};
+  env_posix::WorkerThread worker_{"log-rotation"};
 };
 
 }  // namespace quorate::server

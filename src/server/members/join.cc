@@ -13,12 +13,12 @@
 #include "server/listen/tls_setup.h"
 #include "server/members/kept_identity.h"
 #include "server/members/listed_start.h"
-#include "server/members/told_members.h"
+#include "server/members/members_response.h"
 
 namespace quorate::server {
 namespace {
 
-constexpr Duration kPatience = std::chrono::seconds(2);
+constexpr Duration kTimeout = std::chrono::seconds(2);
 constexpr int kAttempts = 3;
 
 std::string describe(const std::vector<MemberIdentity>& members) {
@@ -40,13 +40,13 @@ std::vector<peer::Inquiry::Outcome> ask(const std::vector<std::string>& addresse
     return {{"", std::unexpected(tls.error())}};
   }
   peer::Inquiry inquiry(**loop, **loop, **tls, [&loop] { (*loop)->stop(); });
-  inquiry.ask(addresses, kPatience);
+  inquiry.ask(addresses, kTimeout);
   (*loop)->run();
   return inquiry.outcomes();
 }
 
 /// etcd's rule: --initial-cluster must match the cluster's members. The quorum sizes must match too.
-Status check_told(const ToldMembers& told, const MemberOptions& options, const consensus::Protocol& protocol) {
+Status check_told(const MembersResponse& told, const MemberOptions& options, const consensus::Protocol& protocol) {
   const std::string cluster = hex(told.identity.cluster.value());
   QUORATE_TRY(check_sizes_kept(options, protocol, told.identity.quorum_sizes,
                                "the members at " + told.by + " belong to cluster " + cluster));
@@ -93,7 +93,7 @@ Result<ClusterIdentity> ask_to_join(const MemberOptions& options, const PeerOpti
     std::string silent;
     std::optional<ClusterId> cluster;
     for (const peer::Inquiry::Outcome& outcome : ask(addresses, peers)) {
-      const Result<ToldMembers> told = read_told_members(outcome, options);
+      const Result<MembersResponse> told = read_members_response(outcome, options);
       if (!told) {
         silent += (silent.empty() ? "" : ", ") + host_and_port(outcome.address) + " " + told.error().text;
         continue;

@@ -14,7 +14,7 @@
 #include "server/config/quorum_choice.h"
 #include "server/listen/tls_setup.h"
 #include "server/members/join.h"
-#include "server/members/told_members.h"
+#include "server/members/members_response.h"
 
 namespace quorate::server {
 namespace {
@@ -110,7 +110,7 @@ Result<ClusterIdentity> join_or_found(const ServerOptions& server, const consens
   if (!beginning->told) {
     return node::choose_identity(*founded, std::nullopt, before);
   }
-  const Result<ToldMembers> told = read_told_members(*beginning->told, *listed);
+  const Result<MembersResponse> told = read_members_response(*beginning->told, *listed);
   QUORATE_TRY(told);
   const ClusterIdentity& theirs = told->identity;
   if (theirs.self.is_none()) {  // that server does not run from a zoo.cfg, or its program is older than the question

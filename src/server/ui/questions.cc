@@ -53,7 +53,7 @@ void Questions::ask(Question question, Done done) {
   asked_[id].waiting.push_back(std::move(done));
   const auto worker = std::ranges::min_element(workers_, {}, &Worker::waiting);
   if (worker->thread == nullptr) {
-    worker->thread = std::make_unique<env_posix::FileWorker>("page");
+    worker->thread = std::make_unique<env_posix::WorkerThread>("page");
   }
   ++worker->waiting;
   const auto number = static_cast<std::size_t>(worker - workers_.begin());

@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "base/time.h"
-#include "env/posix/file_worker.h"
 #include "env/posix/loop.h"
+#include "env/posix/worker_thread.h"
 #include "server/ui/question.h"
 
 namespace quorate::ui {
@@ -46,7 +46,7 @@ class Questions {
     Instant since;
   };
   struct Worker {
-    std::unique_ptr<env_posix::FileWorker> thread;  ///< null until it is needed
+    std::unique_ptr<env_posix::WorkerThread> thread;  ///< null until it is needed
     std::size_t waiting = 0;
   };
 

@@ -187,7 +187,7 @@ void Members::plan(Request& request) {
   }
   const std::optional<MemberChange> change = decode_member_change(request.bytes.view());
   QUORATE_ASSERT(change.has_value(), "the request was decoded when it arrived", request.number);
-  if (!change->caller.empty() && parts_.replica->executed() < parts_.replica->committed()) {
+  if (!change->caller.empty() && parts_.replica->applied() < parts_.replica->committed()) {
     wait(request);  // one of these entries may withdraw the caller's right
     return;
   }
@@ -353,7 +353,7 @@ void Members::succeed(Request& request) {
 }
 
 void Members::on_confirmed(Request& request) {
-  if (std::exchange(request.stage, Stage::executed) != Stage::executed) {
+  if (std::exchange(request.stage, Stage::applied) != Stage::applied) {
     done_.push_back(request.number);
   }
   answer_done();

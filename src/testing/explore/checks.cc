@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "consensus/quorum/quorum.h"
-#include "testing/explore/words.h"
+#include "testing/explore/describe.h"
 
 namespace quorate::explore {
 

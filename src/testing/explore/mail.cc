@@ -71,7 +71,7 @@ std::uint32_t MailTable::heard_by(std::uint32_t receiver, std::uint32_t set) {
   }
   std::vector<std::uint32_t> packets;
   std::ranges::copy_if(sets_[set].packets, std::back_inserter(packets),
-                       [&](std::uint32_t packet) { return !steps_.is_deaf_to(receiver, packet); });
+                       [&](std::uint32_t packet) { return !steps_.ignores(receiver, packet); });
   const std::uint32_t number = keep(std::move(packets));
   by_receiver_.at(hasher.value()) = number;
   return number;

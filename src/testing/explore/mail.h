@@ -3,7 +3,7 @@
 // has a number. A packet may arrive at any later moment, any number of times, or never.
 //
 // Invariants: 1. sets never change; a node that is sent more gets another set.
-// 2. if the search is reduced, no set has a packet that the node will always ignore (Protocol::is_deaf_to), because
+// 2. if the search is reduced, no set has a packet that the node will always ignore (Protocol::ignores), because
 // nothing can depend on it.
 // Owned by a search.
 

@@ -5,7 +5,7 @@
 
 #include "base/assert.h"
 #include "consensus/contract/cells.h"
-#include "testing/explore/words.h"
+#include "testing/explore/describe.h"
 
 namespace quorate::explore {
 
@@ -111,7 +111,7 @@ class Step {
   }
 
   /// The election timer also ends the trust in a leader. A timeout that only does this changes nothing that others see.
-  void run_out_of_patience() {
+  void expire_election_timer() {
     say("its election timer runs out");
     const CoreStatus before = replica_.core->status();
     constexpr int kAtMost = 3;
@@ -169,7 +169,7 @@ class Step {
   void on(const Persist& write) {
     replica_.written.apply(write);
     replica_.unconfirmed.push_back(write);
-    say("writes, unsynced: ", model_.protocol.cores.keeps_log() ? words(replica_.written.log) : cell_words(write));
+    say("writes, unsynced: ", model_.protocol.cores.keeps_log() ? words(replica_.written.log) : describe_cell(write));
   }
 
   void on(const Send& send) {
@@ -242,18 +242,18 @@ class Step {
     say("uses the members ", change.membership, change.committed ? ", decided" : "");
   }
 
-  [[nodiscard]] std::string cell_words(const Persist& write) const {
+  [[nodiscard]] std::string describe_cell(const Persist& write) const {
     std::string text;
     for (const PersistOp& op : write.ops) {
-      if (const auto* cell = std::get_if<SetCell>(&op); cell != nullptr && model_.protocol.cell_words != nullptr) {
-        text += (text.empty() ? "" : ", ") + model_.protocol.cell_words(cell->key.view(), cell->blob.view());
+      if (const auto* cell = std::get_if<SetCell>(&op); cell != nullptr && model_.protocol.describe_cell != nullptr) {
+        text += (text.empty() ? "" : ", ") + model_.protocol.describe_cell(cell->key.view(), cell->blob.view());
       }
     }
     return text;
   }
 
   [[nodiscard]] std::string packet_words(const Packet& packet) const {
-    return model_.protocol.message_words(packet.message.view()) +
+    return model_.protocol.describe_message(packet.message.view()) +
            (packet.entries.empty() ? "" : " " + words(packet.entries));
   }
 
@@ -291,7 +291,7 @@ Disk disk_after_crash(const Replica& replica, std::size_t kept) {
 
 void act(const Model& model, const StepInput& input, const Packet* packet, const Replica& replica, Step& step) {
   switch (input.kind) {
-    case InputKind::election: step.run_out_of_patience(); break;
+    case InputKind::election: step.expire_election_timer(); break;
     case InputKind::heartbeat:
       step.say("its heartbeat is due");
       step.fire(TimerKind::heartbeat);

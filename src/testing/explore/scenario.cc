@@ -2,7 +2,7 @@
 
 #include "base/assert.h"
 #include "testing/explore/combined_steps.h"
-#include "testing/explore/words.h"
+#include "testing/explore/describe.h"
 
 namespace quorate::explore {
 

@@ -4,8 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "consensus/prefix_log/describe.h"
 #include "consensus/prefix_log/hard_state.h"
-#include "consensus/prefix_log/words.h"
 #include "consensus/raft/raft.h"
 
 namespace quorate::explore {

@@ -48,7 +48,7 @@ class StepTable {
   }
   [[nodiscard]] const std::vector<Note>& notes(const Row& row) const { return notes_[row.notes]; }
   /// True if the packet has no effect on this replica, now or later.
-  [[nodiscard]] bool is_deaf_to(std::uint32_t replica, std::uint32_t packet);
+  [[nodiscard]] bool ignores(std::uint32_t replica, std::uint32_t packet);
 
   [[nodiscard]] const Replica& replica(std::uint32_t number) const { return replicas_[number]; }
   [[nodiscard]] const Packet& packet(std::uint32_t number) const { return packets_[number]; }

@@ -6,14 +6,14 @@
 
 #include "base/assert.h"
 #include "base/text.h"
-#include "testing/scenarios/words.h"
+#include "testing/scenarios/describe.h"
 
 namespace quorate::play {
 
 using consensus::TimerKind;
 using scenarios::Cluster;
-using scenarios::Happening;
 using scenarios::name_of;
+using scenarios::NodeEvent;
 using std::chrono::milliseconds;
 
 namespace {
@@ -68,11 +68,11 @@ Playground::Playground(const consensus::Protocol& protocol, const EmbeddedText& 
 // ---- every step -------------------------------------------------------------------------------------------
 
 void Playground::begin_step(std::string cause) {
-  step_ = {.cause = std::move(cause), .comment = std::exchange(comment_, {}), .at = now_, .happenings = {}};
+  step_ = {.cause = std::move(cause), .comment = std::exchange(comment_, {}), .at = now_, .node_events = {}};
 }
 
 void Playground::end_step() {
-  std::ranges::move(own_cluster().take_happenings(), std::back_inserter(step_.happenings));
+  std::ranges::move(own_cluster().take_node_events(), std::back_inserter(step_.node_events));
   note_flights();
   if (is_free_) {
     schedule_work();
@@ -80,8 +80,8 @@ void Playground::end_step() {
 }
 
 void Playground::say(NodeId node, std::string text) {
-  std::ranges::move(own_cluster().take_happenings(), std::back_inserter(step_.happenings));
-  step_.happenings.push_back({.node = node, .text = std::move(text)});
+  std::ranges::move(own_cluster().take_node_events(), std::back_inserter(step_.node_events));
+  step_.node_events.push_back({.node = node, .text = std::move(text)});
 }
 
 /// Compares the network with the messages that were under way before this step.
@@ -93,7 +93,7 @@ void Playground::note_flights() {
     if (!flights_.contains(id)) {
       Duration& last = last_due_[{packet.from, packet.to}];
       last = std::max(last + kBetweenMessages, now_ + travel_time(packet.from, packet.to));
-      flights_[id] = {packet.from, packet.to, own_cluster().message_words(packet), now_, last};
+      flights_[id] = {packet.from, packet.to, own_cluster().describe_message(packet), now_, last};
     }
   }
   std::erase_if(flights_, [&](const auto& one) { return one.first < kForwardIds && !present.contains(one.first); });
@@ -146,7 +146,7 @@ bool Playground::step() { return is_free_ ? step_free() : step_scenario(); }
 
 bool Playground::step_scenario() {
   std::string cause = "settle";
-  std::vector<Happening> happened;
+  std::vector<NodeEvent> happened;
   while (!settles_ || !own_cluster().settle_one()) {
     settles_ = false;
     if (!commands_.empty()) {
@@ -168,7 +168,7 @@ bool Playground::step_scenario() {
   }
   now_ += kScenarioStep;
   begin_step(std::move(cause));
-  step_.happenings = std::move(happened);
+  step_.node_events = std::move(happened);
   end_step();
   return true;
 }

@@ -32,7 +32,7 @@ struct Step {
   std::string cause;    ///< a command of testing/scenarios/transcript.h, or a person's action: "fire n1 election"
   std::string comment;  ///< the scenario's text before this step
   Duration at{};        ///< virtual time
-  std::vector<scenarios::Happening> happenings;
+  std::vector<scenarios::NodeEvent> node_events;
 };
 
 /// A message between two nodes.

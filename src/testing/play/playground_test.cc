@@ -12,7 +12,7 @@ namespace quorate::play {
 namespace {
 
 using consensus::Role;
-using scenarios::Happening;
+using scenarios::NodeEvent;
 
 const consensus::Protocol& raft() { return *protocols::find("raft"); }
 
@@ -47,8 +47,8 @@ std::string told(Playground& playground, int steps) {
   std::string text;
   for (int i = 0; i < steps && playground.step(); ++i) {
     text += std::to_string(playground.last_step().at.count()) + " " + playground.last_step().cause + "\n";
-    for (const Happening& happening : playground.last_step().happenings) {
-      text += "  " + line_of(happening) + "\n";
+    for (const NodeEvent& event : playground.last_step().node_events) {
+      text += "  " + line_of(event) + "\n";
     }
   }
   return text;
@@ -167,8 +167,8 @@ TEST(Playground, AnImpossibleActionIsAStepWithoutEffect) {
                              "drop 99999", "write n1", "write n9 x", "go on", "add n4", "remove n9", "remove",
                              "nodes 4", "preload n1 x", "expire n1 n2 n3"}) {
     playground.act(action);
-    ASSERT_EQ(playground.last_step().happenings.size(), 1U) << action;
-    EXPECT_EQ(playground.last_step().happenings.front().text, "This is not possible now.");
+    ASSERT_EQ(playground.last_step().node_events.size(), 1U) << action;
+    EXPECT_EQ(playground.last_step().node_events.front().text, "This is not possible now.");
   }
 }
 

@@ -43,7 +43,7 @@ class CellRun final : public RunFrame {
     }
   }
   void after_step() override {
-    if (!teller_) {
+    if (!timeline_) {
       return;
     }
     for (const auto& [group, field] : fields_) {

@@ -64,7 +64,7 @@ class Run final : public RunFrame {
 
   // ---- calls from the cluster -------------------------------------------------------------------------------
   void on_events(std::uint32_t node, GroupId group, std::int64_t revision, std::span<const kv::Event> events) override {
-    if (histories_[group].executed_at.try_emplace(revision, cluster_.now()).second) {
+    if (histories_[group].applied_at.try_emplace(revision, cluster_.now()).second) {
       note_leases(group, events);
     }
     RunFrame::on_events(node, group, revision, events);
@@ -80,12 +80,12 @@ class Run final : public RunFrame {
     }
   }
   void after_step() override {
-    if (!teller_) {
+    if (!timeline_) {
       return;
     }
     for (const auto& [group, history] : histories_) {
       for (std::size_t& told = told_operations_[group]; told < history.operations.size(); ++told) {
-        teller_->on_operation(group, history.operations[told]);
+        timeline_->on_operation(group, history.operations[told]);
       }
     }
   }
@@ -233,14 +233,14 @@ class Run final : public RunFrame {
   bool all_equal() {
     for (std::uint32_t i = 1; i <= settings_.nodes.group_count; ++i) {
       const GroupId group(i);
-      const LogIndex executed = cluster_.node(1).host().replica(group).executed();
+      const LogIndex applied = cluster_.node(1).host().replica(group).applied();
       for (std::uint32_t node = 2; node <= cluster_.node_count(); ++node) {
-        if (cluster_.node(node).host().replica(group).executed() != executed) {
+        if (cluster_.node(node).host().replica(group).applied() != applied) {
           return false;
         }
       }
       for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
-        if (cluster_.node(node).store(group).is_executing()) {
+        if (cluster_.node(node).store(group).is_applying()) {
           return false;
         }
       }
@@ -351,7 +351,8 @@ RunSettings default_settings(std::uint64_t seed, consensus::CoreFactory factory)
   settings.nodes.snapshots.chunk_bytes = random.between(100, 4000);
   settings.nodes.snapshots.window_chunks = static_cast<std::uint32_t>(random.between(1, 6));
   settings.nodes.snapshots.repeat_after = std::chrono::milliseconds(static_cast<std::int64_t>(random.between(10, 60)));
-  settings.nodes.snapshots.patience = std::chrono::milliseconds(static_cast<std::int64_t>(random.between(100, 400)));
+  settings.nodes.snapshots.stall_timeout =
+      std::chrono::milliseconds(static_cast<std::int64_t>(random.between(100, 400)));
   settings.nodes.snapshot_bytes_per_second = random.chance(1, 2) ? 0 : random.between(100'000, 4'000'000);
   settings.nodes.scrub_interval =
       random.chance(1, 2) ? Duration{} : std::chrono::milliseconds(static_cast<std::int64_t>(random.between(50, 500)));

@@ -14,7 +14,7 @@
 #include <string_view>
 
 #include "etcd/sim/client.h"
-#include "testing/runs/teller.h"
+#include "testing/runs/timeline.h"
 #include "testing/sim/backup_reader.h"
 #include "testing/sim/cluster.h"
 #include "testing/sim/faults/faults.h"

@@ -24,7 +24,7 @@ RunFrame::RunFrame(const RunSettings& settings)
       cluster_(settings_.nodes, random_.split("cluster"), *this, *this),
       faults_(cluster_, random_.split("faults"), settings_.faults, *this) {
   if (settings_.scenario != nullptr) {
-    teller_.emplace(*settings_.scenario, settings_.nodes.node_count, settings_.nodes.group_count);
+    timeline_.emplace(*settings_.scenario, settings_.nodes.node_count, settings_.nodes.group_count);
   }
   invariants_ =
       invariants_of(settings_.nodes.factory, settings_.nodes.core, {cluster_, ledger_, memberships_, histories_});
@@ -52,16 +52,16 @@ void RunFrame::on_role(std::uint32_t node, GroupId group, const consensus::RoleC
 }
 
 void RunFrame::on_core_start(const ReplicaName& replica, const consensus::PersistedState& state) {
-  if (teller_) {
-    teller_->on_core_start(replica, state);
+  if (timeline_) {
+    timeline_->on_core_start(replica, state);
   }
   ledger_.start(replica, state);
   memberships_.start(replica, state);
 }
 
 void RunFrame::on_core_receive(const ReplicaName& replica, const consensus::Receive& receive) {
-  if (teller_) {
-    teller_->on_core_receive(replica, receive);
+  if (timeline_) {
+    timeline_->on_core_receive(replica, receive);
   }
   for (const auto& invariant : invariants_) {
     invariant->on_receive(replica, receive.from);
@@ -70,8 +70,8 @@ void RunFrame::on_core_receive(const ReplicaName& replica, const consensus::Rece
 
 void RunFrame::on_core_effect(const ReplicaName& replica, const consensus::Effect& effect,
                               const consensus::Core& core) {
-  if (teller_) {
-    teller_->on_core_effect(replica, effect);
+  if (timeline_) {
+    timeline_->on_core_effect(replica, effect);
   }
   for (const auto& invariant : invariants_) {
     check(*invariant, invariant->on_effect(replica, effect, core));
@@ -84,8 +84,8 @@ void RunFrame::on_core_effect(const ReplicaName& replica, const consensus::Effec
 
 void RunFrame::on_core_chosen(const ReplicaName& replica, const consensus::Chosen& chosen,
                               const consensus::Core& core) {
-  if (teller_) {
-    teller_->on_core_chosen(replica, chosen);
+  if (timeline_) {
+    timeline_->on_core_chosen(replica, chosen);
   }
   for (const auto& invariant : invariants_) {
     check(*invariant, invariant->on_chosen(replica, chosen, core));
@@ -93,8 +93,8 @@ void RunFrame::on_core_chosen(const ReplicaName& replica, const consensus::Chose
 }
 
 void RunFrame::on_core_durable(const ReplicaName& replica, WriteSeq write_seq) {
-  if (teller_) {
-    teller_->on_core_durable(replica, write_seq);
+  if (timeline_) {
+    timeline_->on_core_durable(replica, write_seq);
   }
   ledger_.confirm(replica, write_seq);
   for (const auto& invariant : invariants_) {
@@ -113,8 +113,8 @@ void RunFrame::on_start_failed(std::uint32_t node, const Error& why) {
 }
 
 void RunFrame::on_fault(Fault fault, std::uint32_t node) {
-  if (teller_) {
-    teller_->on_fault(fault, node);
+  if (timeline_) {
+    timeline_->on_fault(fault, node);
   }
   const bool all = fault == Fault::crash_all || fault == Fault::power_loss_all || fault == Fault::scattered_damage;
   const std::uint64_t incarnations = all ? cluster_.alive_count() : 1;
@@ -148,8 +148,8 @@ std::uint32_t RunFrame::current_leader() const {
 }
 
 void RunFrame::tell(const std::string& what) {
-  if (teller_) {
-    teller_->say(what);
+  if (timeline_) {
+    timeline_->say(what);
   }
 }
 
@@ -181,9 +181,9 @@ void RunFrame::look(std::uint64_t) {
   const bool has_log = settings_.nodes.factory.keeps_log();
   for_each_replica([this, has_log](const ReplicaName& name, group::Host& host) {
     const consensus::CoreStatus status = host.status(name.group);
-    const LogIndex executed = has_log ? host.replica(name.group).executed() : LogIndex();
+    const LogIndex applied = has_log ? host.replica(name.group).applied() : LogIndex();
     for (const auto& invariant : invariants_) {
-      check(*invariant, invariant->on_status(name.node, name.group, status, executed));
+      check(*invariant, invariant->on_status(name.node, name.group, status, applied));
     }
   });
   for_each_replica([this, has_log](const ReplicaName& name, group::Host& host) {
@@ -200,8 +200,8 @@ void RunFrame::look(std::uint64_t) {
 
 bool RunFrame::step(Instant until) {
   const Instant before = cluster_.now();
-  if (teller_) {
-    teller_->set_time(cluster_.next_at());
+  if (timeline_) {
+    timeline_->set_time(cluster_.next_at());
   }
   if (!cluster_.step(until)) {
     return false;
@@ -232,8 +232,8 @@ bool RunFrame::run_until(Instant until, const std::function<bool()>& done) {
 void RunFrame::pause_before_retry() { run_until(cluster_.now() + kPauseAfterRefusal); }
 
 void RunFrame::on_events(std::uint32_t node, GroupId group, std::int64_t revision, std::span<const kv::Event> events) {
-  if (teller_) {
-    teller_->on_events({node, group}, revision, events);
+  if (timeline_) {
+    timeline_->on_events({node, group}, revision, events);
   }
   for (const auto& invariant : invariants_) {
     check(*invariant, invariant->on_events(node, group, revision, events));
@@ -241,8 +241,8 @@ void RunFrame::on_events(std::uint32_t node, GroupId group, std::int64_t revisio
 }
 
 void RunFrame::on_process_ended(std::uint32_t node) {
-  if (teller_) {
-    teller_->on_process_ended(node);
+  if (timeline_) {
+    timeline_->on_process_ended(node);
   }
   for (const auto& invariant : invariants_) {
     invariant->on_process_ended(node);
@@ -269,8 +269,8 @@ void RunFrame::heal() {
 }
 
 void RunFrame::sum_up() {
-  if (teller_) {
-    teller_->tell_disks();
+  if (timeline_) {
+    timeline_->tell_disks();
   }
   for (const auto& invariant : invariants_) {
     result_.invariants.insert(invariant->id());

@@ -1,6 +1,6 @@
 #pragma once
 // The common part of runs with and without a log: the cluster and its faults, invariants that check every step, the
-// teller, a check that virtual time moves, and the result.
+// timeline, a check that virtual time moves, and the result.
 //
 // The first violation ends the run. Owned by sim::run().
 
@@ -77,7 +77,7 @@ class RunFrame : public ReplicaObserver, public TraceSink, public Faults::Listen
   RunResult result_;
   std::map<GroupId, History> histories_;
   std::map<GroupId, std::uint32_t> leaders_;
-  std::optional<Teller> teller_;
+  std::optional<Timeline> timeline_;
   std::optional<Backup> backup_;  ///< the last one that was taken
   bool healed_ = false;
   std::uint64_t events_at_once_ = 0;  ///< since virtual time last moved

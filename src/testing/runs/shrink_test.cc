@@ -128,8 +128,8 @@ TEST_P(RunsOfEachProtocol, AreTheSameWithAPrintedScenario) {
   RunSettings settings = default_settings(7, GetParam()->cores);
   const RunResult quiet = run(settings);
   std::size_t lines = 0;
-  const Scenario scenario{.message_words = [](ByteView) { return std::string("message"); },
-                          .state_words = [](ByteView) { return std::string("state"); },
+  const Scenario scenario{.describe_message = [](ByteView) { return std::string("message"); },
+                          .describe_state = [](ByteView) { return std::string("state"); },
                           .print = [&](std::string_view) { ++lines; }};
   settings.scenario = &scenario;
   EXPECT_EQ(run(settings).trace_hash, quiet.trace_hash);

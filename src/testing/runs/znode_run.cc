@@ -118,7 +118,7 @@ class ZnodeRun final : public RunFrame {
       const state::StateMachine& machine = cluster_.node(node).replicated_service(kGroup).machine();
       Hasher hasher;
       machine.hash_into(hasher);
-      if (hashes.try_emplace(machine.executed(), hasher.value()).first->second != hasher.value() ||
+      if (hashes.try_emplace(machine.applied(), hasher.value()).first->second != hasher.value() ||
           stats_of(node).ephemerals != 0) {
         fail_run("ZK-6: n" + std::to_string(node) + " has another tree than a node before it, or ephemeral nodes " +
                  "without a session");
@@ -158,15 +158,15 @@ RunSettings znode_settings(std::uint64_t seed, consensus::CoreFactory factory) {
 
 RunResult run_znodes(RunSettings settings, ZnodeFigures& figures) {
   settings.nodes.make_service = [random = std::make_shared<Random>(settings.seed),
-                                 mixes = settings.nodes.mix.flags](const service::ServicePlace& place) {
+                                 mixes = settings.nodes.mix.flags](const service::GroupContext& context) {
     service::ZnodeConfig config;
-    static_cast<service::ServiceConfig&>(config) = place.config;
+    static_cast<service::ServiceConfig&>(config) = context.config;
     config.entropy = random.get();
     config.min_session_timeout = std::chrono::milliseconds(100);
     if (mixes) {
       mix_flags(config, *random);
     }
-    return service::ZnodeService::make(config, place);
+    return service::ZnodeService::make(config, context);
   };
   return ZnodeRun(settings).carry_out(figures);
 }

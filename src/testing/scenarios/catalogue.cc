@@ -40,7 +40,7 @@ class Telling {
   }
 
   void command(const std::string& command) {
-    const std::vector<Happening> happened = transcript_.run(command);
+    const std::vector<NodeEvent> happened = transcript_.run(command);
     if (!lanes_ || command.starts_with("nodes ")) {
       flush();
       print_("> " + command);
@@ -51,11 +51,11 @@ class Telling {
       return;
     }
     lanes_->say("> " + command);
-    for (const Happening& happening : happened) {
+    for (const NodeEvent& event : happened) {
       if (is_quiet(command)) {
-        lanes_->note(happening);
+        lanes_->note(event);
       } else {
-        lanes_->draw(happening);
+        lanes_->draw(event);
       }
     }
     lanes_->flush();

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "testing/scenarios/words.h"
+#include "testing/scenarios/describe.h"
 
 namespace quorate::scenarios {
 
@@ -19,7 +19,7 @@ std::string Cluster::status_words(NodeId id) const {
   const CoreStatus status = node.core->status();
   if (!protocol_.keeps_log()) {
     return name_of(id) + " " + std::string(name_of(status.role)) + (status.uncertain_tail ? ", memory uncertain" : "") +
-           std::string(loss_words(status.loss)) + ", " + node.written.cells_words(protocol_.cell_words);
+           std::string(loss_words(status.loss)) + ", " + node.written.cells_words(protocol_.describe_cell);
   }
   return name_of(id) + " " + std::string(name_of(status.role)) + ", term " + words(status.term) + ", leader " +
          (status.leader.is_none() ? "none" : name_of(status.leader)) + ", commit " +
@@ -28,8 +28,8 @@ std::string Cluster::status_words(NodeId id) const {
          node.written.log_words();
 }
 
-std::string Cluster::message_words(const Packet& packet) const {
-  std::string text = protocol_.message_words(packet.message.view());
+std::string Cluster::describe_message(const Packet& packet) const {
+  std::string text = protocol_.describe_message(packet.message.view());
   for (std::size_t i = 0; i < packet.entries.size(); ++i) {
     text += (i == 0 ? ": " : ", ") + words(packet.entries[i]);
   }
@@ -41,9 +41,9 @@ std::string Cluster::request_id_name(RequestId request_id) const {
   return at == request_ids_.end() ? "?" : at->second;
 }
 
-void Cluster::say(NodeId node, std::string text, Happening::Kind kind, NodeId other, Role role) {
+void Cluster::say(NodeId node, std::string text, NodeEvent::Kind kind, NodeId other, Role role) {
   if (records_words_) {
-    happenings_.push_back({.kind = kind, .node = node, .other = other, .role = role, .text = std::move(text)});
+    node_events_.push_back({.kind = kind, .node = node, .other = other, .role = role, .text = std::move(text)});
   }
 }
 
@@ -54,8 +54,8 @@ void Cluster::violation(std::string what) {
 
 std::string Cluster::disk_words(NodeId id) const {
   const Disk& disk = nodes_.at(id).durable;
-  return protocol_.state_words(disk.state.view()) + ", " +
-         (protocol_.keeps_log() ? disk.log_words() : disk.cells_words(protocol_.cell_words));
+  return protocol_.describe_state(disk.state.view()) + ", " +
+         (protocol_.keeps_log() ? disk.log_words() : disk.cells_words(protocol_.describe_cell));
 }
 
 // ---- disks and nodes ------------------------------------------------------------------------------------
@@ -86,8 +86,8 @@ void Cluster::start(NodeId id, bool uncertain_tail) {
   state.uncertain_tail = uncertain_tail;
   state.loss = node.loss;
   node.commit = state.applied;
-  node.executed = state.applied;
-  say(id, "starts; its disk holds " + disk_words(id), Happening::Kind::began);
+  node.applied = state.applied;
+  say(id, "starts; its disk holds " + disk_words(id), NodeEvent::Kind::began);
   node.core = make_core(protocol_.cores, node.options.core, std::move(state));
   run_effects(id, node);
 }
@@ -103,7 +103,7 @@ void Cluster::crash(NodeId id, std::size_t kept) {
   node.written = node.durable;
   node.timers.clear();
   node.core.reset();
-  say(id, "stops; its disk keeps " + disk_words(id), Happening::Kind::ended);
+  say(id, "stops; its disk keeps " + disk_words(id), NodeEvent::Kind::ended);
 }
 
 void Cluster::damage(NodeId id, LogIndex keep, bool forgets) {
@@ -168,7 +168,7 @@ void Cluster::confirm(NodeId id, Node& node, std::size_t count) {
     node.unconfirmed.pop_front();
   }
   if (node.options.manual_disk) {
-    say(id, "write " + std::to_string(write_seq.value()) + " is durable", Happening::Kind::durable);
+    say(id, "write " + std::to_string(write_seq.value()) + " is durable", NodeEvent::Kind::durable);
   }
   std::vector<Effect> ready;
   node.executor.confirm(write_seq, ready);
@@ -210,7 +210,7 @@ void Cluster::send_snapshot(std::size_t index, bool arrives) {
   if (!is_alive(task.from)) {
     return;
   }
-  const EntryId id = snapshot_id(task.from, nodes_.at(task.from).executed);
+  const EntryId id = snapshot_id(task.from, nodes_.at(task.from).applied);
   arrives = arrives && is_alive(task.to) && !cut_links.contains({task.from, task.to});
   if (arrives && offer_snapshot(task.from, task.to, id)) {
     receive_snapshot(task.from, task.to, id);
@@ -283,11 +283,12 @@ void Cluster::deliver(std::size_t index) {
   const Packet packet = std::move(network[index]);
   network.erase(network.begin() + static_cast<std::ptrdiff_t>(index));
   if (!is_alive(packet.to)) {
-    say(packet.to, "is down: lost from " + name_of(packet.from) + " " + protocol_.message_words(packet.message.view()),
-        Happening::Kind::missed, packet.from);
+    say(packet.to,
+        "is down: lost from " + name_of(packet.from) + " " + protocol_.describe_message(packet.message.view()),
+        NodeEvent::Kind::missed, packet.from);
     return;
   }
-  say(packet.to, message_words(packet), Happening::Kind::arrived, packet.from);
+  say(packet.to, describe_message(packet), NodeEvent::Kind::arrived, packet.from);
   step(packet.to, Receive{.from = packet.from, .message = packet.message.view(), .entries = packet.entries});
 }
 

@@ -27,7 +27,7 @@
 #include "consensus/contract/executor.h"
 #include "consensus/contract/protocol.h"
 #include "testing/scenarios/disk.h"
-#include "testing/scenarios/happening.h"
+#include "testing/scenarios/node_event.h"
 
 namespace quorate::scenarios {
 
@@ -128,7 +128,7 @@ class Cluster {
   bool carries_snapshots = false;      ///< true if settle() also sends snapshots
 
   /// Everything since the last call.
-  [[nodiscard]] std::vector<Happening> take_happenings() { return std::exchange(happenings_, {}); }
+  [[nodiscard]] std::vector<NodeEvent> take_node_events() { return std::exchange(node_events_, {}); }
   /// Broken invariants.
   [[nodiscard]] const std::vector<std::string>& violations() const { return violations_; }
   /// For scenarios of what must never happen: removes the violations so far, which are expected.
@@ -144,7 +144,7 @@ class Cluster {
   [[nodiscard]] const std::map<std::string, std::string>& known(NodeId node) const { return nodes_.at(node).known; }
 
   [[nodiscard]] const consensus::Protocol& protocol() const { return protocol_; }
-  [[nodiscard]] std::string message_words(const Packet& packet) const;
+  [[nodiscard]] std::string describe_message(const Packet& packet) const;
   [[nodiscard]] std::string status_words(NodeId node) const;
   /// The content of the node's disk after a crash.
   [[nodiscard]] std::string disk_words(NodeId node) const;
@@ -159,7 +159,7 @@ class Cluster {
     std::deque<consensus::Persist> unconfirmed;
     std::set<consensus::TimerKind> timers;
     LogIndex commit;
-    LogIndex executed;
+    LogIndex applied;
     std::map<std::string, std::string> known;  ///< cells that this incarnation knows as decided
     consensus::Loss loss;
     std::optional<WriteSeq> repaired;  ///< the loss is repaired once this write is durable
@@ -178,7 +178,7 @@ class Cluster {
   void carry_out_read(NodeId id, const consensus::ServeRead& read);
   void carry_out_reset(NodeId id, Node& node, const consensus::ResetTo& reset);
   void confirm(NodeId id, Node& node, std::size_t count);
-  void say(NodeId node, std::string text, Happening::Kind kind = Happening::Kind::said, NodeId other = {},
+  void say(NodeId node, std::string text, NodeEvent::Kind kind = NodeEvent::Kind::said, NodeId other = {},
            consensus::Role role = consensus::Role::follower);
   void violation(std::string what);
   [[nodiscard]] std::string request_id_name(RequestId request_id) const;
@@ -196,7 +196,7 @@ class Cluster {
   std::map<RequestId, LogIndex> committed_at_read_;         ///< for each read, the index that it must include
   std::uint64_t last_request_id_ = 0;
   std::uint64_t last_packet_id_ = 0;
-  std::vector<Happening> happenings_;
+  std::vector<NodeEvent> node_events_;
   std::vector<std::string> violations_;
   std::set<std::string_view> trace_points_;
 };

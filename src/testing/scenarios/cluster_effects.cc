@@ -5,7 +5,7 @@
 
 #include "base/match.h"
 #include "testing/scenarios/cluster.h"
-#include "testing/scenarios/words.h"
+#include "testing/scenarios/describe.h"
 
 namespace quorate::scenarios {
 
@@ -34,9 +34,9 @@ void Cluster::run_effects(NodeId id, Node& node) {
     node.repaired = node.unconfirmed.empty() ? WriteSeq() : node.unconfirmed.back().write_seq;
     settle_loss(node, node.unconfirmed.empty() ? WriteSeq() : node.unconfirmed.front().write_seq.previous());
   }
-  if (node.executed < node.commit) {
-    node.executed = node.commit;
-    step(id, Applied{node.executed});
+  if (node.applied < node.commit) {
+    node.applied = node.commit;
+    step(id, Applied{node.applied});
   }
   if (!node.options.manual_disk) {
     confirm(id, node, node.unconfirmed.size());
@@ -54,8 +54,8 @@ void Cluster::carry_out(NodeId id, Node& node, const Effect& effect) {
               if (node.options.manual_disk) {
                 text += " (" + std::to_string(one.write_seq.value()) + ")";
               }
-              text += ": " + persist_words(one, protocol_.state_words, protocol_.cell_words);
-              say(id, std::move(text), Happening::Kind::wrote);
+              text += ": " + persist_words(one, protocol_.describe_state, protocol_.describe_cell);
+              say(id, std::move(text), NodeEvent::Kind::wrote);
               for (const PersistOp& op : one.ops) {
                 if (const auto* reset = std::get_if<ResetTo>(&op)) {
                   carry_out_reset(id, node, *reset);
@@ -73,7 +73,7 @@ void Cluster::carry_out(NodeId id, Node& node, const Effect& effect) {
             },
             [&](const ServeRead& one) { carry_out_read(id, one); },
             [&](const SendSnapshot& one) {
-              say(id, "a snapshot of at least " + std::to_string(one.at_least.value()), Happening::Kind::sent, one.to);
+              say(id, "a snapshot of at least " + std::to_string(one.at_least.value()), NodeEvent::Kind::sent, one.to);
               snapshots.push_back({id, one.to});
             },
             [&](const InstallSnapshot& one) {
@@ -96,7 +96,7 @@ void Cluster::carry_out(NodeId id, Node& node, const Effect& effect) {
               say(id,
                   std::string(name_of(one.to)) + " in term " + words(one.term) +
                       (one.leader.is_none() ? "" : ", leader " + name_of(one.leader)) + ": " + std::string(one.why),
-                  Happening::Kind::role, {}, one.to);
+                  NodeEvent::Kind::role, {}, one.to);
               if (one.to == Role::leader) {
                 const auto [known, is_new] = leaders_.try_emplace(one.term, id);
                 if (!is_new && known->second != id) {
@@ -108,7 +108,7 @@ void Cluster::carry_out(NodeId id, Node& node, const Effect& effect) {
               trace_points_.insert(one.event.name);
               say(id,
                   std::string(one.event.name) + " " + std::to_string(one.event.a) + " " + std::to_string(one.event.b),
-                  Happening::Kind::trace_pointed);
+                  NodeEvent::Kind::trace_pointed);
             }},
       effect);
 }
@@ -168,7 +168,7 @@ void Cluster::carry_out_send(NodeId id, Node& node, const Send& send) {
     const auto last = node.written.log.find(send.attach->last);
     if (last == node.written.log.end() || last->second.id.term != send.attach->last_term ||
         !node.written.log.contains(send.attach->first)) {
-      say(id, message_words(packet) + " (not sent: replaced)", Happening::Kind::lost, send.to);
+      say(id, describe_message(packet) + " (not sent: replaced)", NodeEvent::Kind::lost, send.to);
       step(id, SendDropped{send.to, send.attach->first, send.attach->last});
       return;
     }
@@ -177,7 +177,7 @@ void Cluster::carry_out_send(NodeId id, Node& node, const Send& send) {
     }
   }
   const bool is_cut = cut_links.contains({id, send.to});
-  say(id, message_words(packet) + (is_cut ? " (lost)" : ""), is_cut ? Happening::Kind::lost : Happening::Kind::sent,
+  say(id, describe_message(packet) + (is_cut ? " (lost)" : ""), is_cut ? NodeEvent::Kind::lost : NodeEvent::Kind::sent,
       send.to);
   if (!is_cut) {
     network.push_back(std::move(packet));
@@ -199,7 +199,7 @@ void Cluster::carry_out_reset(NodeId id, Node& node, const ResetTo& reset) {
     violation(name_of(id) + " deletes a log that has " + words(snapshot) + " and may have been acknowledged");
   }
   node.commit = snapshot.index;
-  node.executed = snapshot.index;
+  node.applied = snapshot.index;
 }
 
 void Cluster::carry_out_commit(NodeId id, Node& node, LogIndex up_to) {

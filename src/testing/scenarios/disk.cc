@@ -1,7 +1,7 @@
 #include "testing/scenarios/disk.h"
 
 #include "base/match.h"
-#include "testing/scenarios/words.h"
+#include "testing/scenarios/describe.h"
 
 namespace quorate::scenarios {
 
@@ -42,10 +42,10 @@ PersistedState Disk::persisted_state() const {
   return persisted;
 }
 
-std::string Disk::cells_words(const CellWords& cell_words) const {
+std::string Disk::cells_words(const CellWords& describe_cell) const {
   std::string text;
   for (const auto& [key, blob] : cells) {
-    text += (text.empty() ? "" : "; ") + cell_words(key, blob.view());
+    text += (text.empty() ? "" : "; ") + describe_cell(key, blob.view());
   }
   return "cells [" + text + "]";
 }

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "consensus/contract/core.h"
-#include "testing/scenarios/words.h"
+#include "testing/scenarios/describe.h"
 
 namespace quorate::scenarios {
 
@@ -21,7 +21,7 @@ struct Disk {
   /// "log [..2@1] 3@1 x<-1, 4@2 y<-2"
   [[nodiscard]] std::string log_words() const;
   /// "cells [k: decided x]"
-  [[nodiscard]] std::string cells_words(const CellWords& cell_words) const;
+  [[nodiscard]] std::string cells_words(const CellWords& describe_cell) const;
 };
 
 }  // namespace quorate::scenarios

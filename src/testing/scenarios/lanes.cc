@@ -42,48 +42,48 @@ void Lanes::draw_legend() {
   print_("marks: o---> a message arrives, o--x a message is lost, * something happens at the node");
 }
 
-void Lanes::note(const Happening& happening) {
-  switch (happening.kind) {
-    case Happening::Kind::began: marks_[happening.node] = mark_of(consensus::Role::follower); break;
-    case Happening::Kind::ended: marks_.erase(happening.node); break;
-    case Happening::Kind::role: marks_[happening.node] = mark_of(happening.role); break;
+void Lanes::note(const NodeEvent& event) {
+  switch (event.kind) {
+    case NodeEvent::Kind::began: marks_[event.node] = mark_of(consensus::Role::follower); break;
+    case NodeEvent::Kind::ended: marks_.erase(event.node); break;
+    case NodeEvent::Kind::role: marks_[event.node] = mark_of(event.role); break;
     default: break;
   }
 }
 
-void Lanes::draw(const Happening& happening, std::string_view when) {
-  using Kind = Happening::Kind;
+void Lanes::draw(const NodeEvent& event, std::string_view when) {
+  using Kind = NodeEvent::Kind;
   const auto& sends = waiting_.sends;
-  const bool joins = !sends.empty() && happening.kind == Kind::sent && sends.front().node == happening.node &&
-                     sends.front().text == happening.text && waiting_.when == when;
+  const bool joins = !sends.empty() && event.kind == Kind::sent && sends.front().node == event.node &&
+                     sends.front().text == event.text && waiting_.when == when;
   if (!joins) {
     flush();
   }
-  note(happening);
-  if (happening.kind == Kind::sent) {
-    waiting_.sends.push_back(happening);
+  note(event);
+  if (event.kind == Kind::sent) {
+    waiting_.sends.push_back(event);
     waiting_.when = when;
     return;
   }
   std::string drawn;
-  switch (happening.kind) {
-    case Kind::lost: drawn = arrow(happening.node, happening.other, false); break;
-    case Kind::missed: drawn = arrow(happening.other, happening.node, false); break;
-    case Kind::arrived: drawn = arrow(happening.other, happening.node, true); break;
+  switch (event.kind) {
+    case Kind::lost: drawn = arrow(event.node, event.other, false); break;
+    case Kind::missed: drawn = arrow(event.other, event.node, false); break;
+    case Kind::arrived: drawn = arrow(event.other, event.node, true); break;
     case Kind::trace_pointed: drawn = lanes(); break;
-    case Kind::role: drawn = marked(happening.node, mark_of(happening.role)); break;
-    default: drawn = marked(happening.node, '*');
+    case Kind::role: drawn = marked(event.node, mark_of(event.role)); break;
+    default: drawn = marked(event.node, '*');
   }
-  print_(std::string(when) + drawn + line_of(happening));
+  print_(std::string(when) + drawn + line_of(event));
 }
 
 void Lanes::flush() {
-  const std::vector<Happening> sends = std::exchange(waiting_.sends, {});
+  const std::vector<NodeEvent> sends = std::exchange(waiting_.sends, {});
   if (sends.empty()) {
     return;
   }
   std::string to;
-  for (const Happening& send : sends) {
+  for (const NodeEvent& send : sends) {
     to += (to.empty() ? "" : " ") + name_of(send.other);
   }
   print_(waiting_.when + marked(sends.front().node, 'o') + name_of(sends.front().node) + " -> " + to + ": " +

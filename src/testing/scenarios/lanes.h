@@ -17,7 +17,7 @@
 #include <string_view>
 #include <vector>
 
-#include "testing/scenarios/happening.h"
+#include "testing/scenarios/node_event.h"
 
 namespace quorate::scenarios {
 
@@ -32,9 +32,9 @@ class Lanes {
   /// Explains the marks in the lanes.
   void draw_legend();
   /// Prints `when` before the lanes. It must have the same width in every call.
-  void draw(const Happening& happening, std::string_view when = {});
+  void draw(const NodeEvent& event, std::string_view when = {});
   /// Updates the role or the end of a node without printing a line.
-  void note(const Happening& happening);
+  void note(const NodeEvent& event);
   /// Prints a line without lanes, for the scenario's own words.
   void say(std::string_view words);
   void flush();
@@ -49,7 +49,7 @@ class Lanes {
   std::map<NodeId, char> marks_;  ///< one mark for each role; none while a node is down
   Print print_;
   struct {
-    std::vector<Happening> sends;  ///< equal except for the receiver
+    std::vector<NodeEvent> sends;  ///< equal except for the receiver
     std::string when;
   } waiting_;
 };

@@ -7,7 +7,7 @@
 #include "base/version.h"
 #include "codec/added_fields.h"
 #include "consensus/contract/membership_codec.h"
-#include "testing/scenarios/words.h"
+#include "testing/scenarios/describe.h"
 
 namespace quorate::scenarios {
 
@@ -62,7 +62,7 @@ consensus::Entry to_entry(EntryId id, const std::string& text) {
 
 }  // namespace
 
-std::vector<Happening> Transcript::run(const std::string& command) {
+std::vector<NodeEvent> Transcript::run(const std::string& command) {
   std::istringstream stream(command);
   Words words;
   for (std::string word; stream >> word;) {
@@ -74,7 +74,7 @@ std::vector<Happening> Transcript::run(const std::string& command) {
   if (words.empty() || !do_command(words)) {
     problems_.push_back("unknown command: " + command);
   }
-  std::vector<Happening> happened = cluster_->take_happenings();
+  std::vector<NodeEvent> happened = cluster_->take_node_events();
   for (std::string& line : std::exchange(looks_, {})) {
     happened.push_back({.text = std::move(line)});
   }
@@ -348,7 +348,7 @@ bool Transcript::do_look(const std::string& verb, const Words& words) {
   } else if (verb == "network") {
     for (const Packet& packet : cluster_->network) {
       look(name_of(packet.from) + " -> " + name_of(packet.to) + ": " +
-           cluster_->protocol().message_words(packet.message.view()) + ", entries " +
+           cluster_->protocol().describe_message(packet.message.view()) + ", entries " +
            std::to_string(packet.entries.size()));
     }
   } else if (verb == "forgive") {
@@ -370,11 +370,11 @@ void Transcript::look(std::string line) { looks_.push_back(std::move(line)); }
 
 bool is_quiet(std::string_view command) { return command.starts_with("quietly "); }
 
-bool is_transcribed(const Happening& happening) {
-  switch (happening.kind) {
-    case Happening::Kind::arrived:
-    case Happening::Kind::began:
-    case Happening::Kind::ended: return false;
+bool is_transcribed(const NodeEvent& event) {
+  switch (event.kind) {
+    case NodeEvent::Kind::arrived:
+    case NodeEvent::Kind::began:
+    case NodeEvent::Kind::ended: return false;
     default: return true;
   }
 }
@@ -392,9 +392,9 @@ Replay replay(const consensus::Protocol& protocol, const std::string& text) {
       continue;
     }
     const std::string command = line.substr(2);
-    for (const Happening& happening : transcript.run(command)) {
-      if (is_transcribed(happening) && !is_quiet(command)) {
-        result.text += "  " + line_of(happening) + "\n";
+    for (const NodeEvent& event : transcript.run(command)) {
+      if (is_transcribed(event) && !is_quiet(command)) {
+        result.text += "  " + line_of(event) + "\n";
       }
     }
   }

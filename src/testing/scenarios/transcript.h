@@ -45,7 +45,7 @@ class Transcript {
   explicit Transcript(const consensus::Protocol& protocol) : cluster_(std::make_unique<Cluster>(protocol)) {}
 
   /// Carries out a command and returns what happened. An unknown command is added to problems().
-  std::vector<Happening> run(const std::string& command);
+  std::vector<NodeEvent> run(const std::string& command);
   /// The scenario is over: checks the rules that the cluster can only check at the end.
   void end();
 
@@ -84,7 +84,7 @@ class Transcript {
 /// True for "quietly ...".
 [[nodiscard]] bool is_quiet(std::string_view command);
 /// False for events that only lanes show: arrivals and incarnations.
-[[nodiscard]] bool is_transcribed(const Happening& happening);
+[[nodiscard]] bool is_transcribed(const NodeEvent& event);
 
 struct Replay {
   std::string text;  ///< the scenario as it should be written

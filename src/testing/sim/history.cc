@@ -25,7 +25,7 @@ History history_until(const History& history, std::int64_t revision) {
   std::ranges::copy_if(history.shown_to_watchers, std::back_inserter(until.shown_to_watchers),
                        [revision](const ShownRevision& shown) { return shown.revision <= revision; });
   until.trail.insert(history.trail.begin(), history.trail.upper_bound(revision));
-  until.executed_at.insert(history.executed_at.begin(), history.executed_at.upper_bound(revision));
+  until.applied_at.insert(history.applied_at.begin(), history.applied_at.upper_bound(revision));
   return until;
 }
 

@@ -101,7 +101,7 @@ struct History {
   std::vector<Operation> operations;
   std::map<std::int64_t, Changes> trail;  ///< by revision; the first write of a store is revision 2
   /// When the first replica executed a revision, in the simulator's time.
-  std::map<std::int64_t, Instant> executed_at;
+  std::map<std::int64_t, Instant> applied_at;
   std::vector<WatchRecord> watches;
   std::vector<ShownRevision> shown_to_watchers;
   Instant ended{};  ///< end of the run

@@ -29,9 +29,9 @@ void erase_at(Versions& versions, LogIndex index) {
 void put(Versions& versions, const consensus::Entry& entry) {
   erase_at(versions, entry.id.index);
   if (entry.kind == consensus::EntryKind::configuration) {
-    const auto behind =
+    const auto later =
         std::ranges::find_if(versions, [&entry](const auto& version) { return version.id.index > entry.id.index; });
-    versions.insert(behind, {entry.id, membership_in(entry.payload.view())});
+    versions.insert(later, {entry.id, membership_in(entry.payload.view())});
   }
 }
 

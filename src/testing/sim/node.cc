@@ -57,7 +57,7 @@ class WatchedGroup : public group::GroupEvents {
   void on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome) override {
     service_.on_dropped(request_id, outcome);
   }
-  void on_term_executed(Term term) override { service_.on_term_executed(term); }
+  void on_term_applied(Term term) override { service_.on_term_applied(term); }
   void on_read_ready(RequestId request_id) override { service_.on_read_ready(request_id); }
   void on_service_message(NodeId from, Buffer message) override {
     service_.on_service_message(from, std::move(message));
@@ -84,20 +84,20 @@ class WatchedMachine : public state::StateMachine {
       : node_(node), group_(group), run_(run), machine_(machine) {}
 
   Result<LogIndex> recover(Generation generation) override { return machine_.recover(generation); }
-  state::Execution execute(const EntryId& id, const Buffer& command, state::Work& work, Callback<> ready) override {
-    if (!machine_.is_executing()) {
+  state::Execution apply(const EntryId& id, const Buffer& command, state::Work& work, Callback<> ready) override {
+    if (!machine_.is_applying()) {
       run_.on_command(node_, group_, id.index, command);
     }
-    return machine_.execute(id, command, work, ready);
+    return machine_.apply(id, command, work, ready);
   }
-  bool is_executing() const override { return machine_.is_executing(); }
+  bool is_applying() const override { return machine_.is_applying(); }
   std::uint64_t additional_writes() const override { return machine_.additional_writes(); }
   void skip(LogIndex index) override { machine_.skip(index); }
   void configure(LogIndex index, std::span<const NodeId> members,
                  std::span<const state::MemberWithUrls> member_urls) override {
     machine_.configure(index, members, member_urls);
   }
-  LogIndex executed() const override { return machine_.executed(); }
+  LogIndex applied() const override { return machine_.applied(); }
   LogIndex collect(LogIndex durable, env::RecordBatch& batch) override { return machine_.collect(durable, batch); }
   void begin_restore(Generation generation) override { machine_.begin_restore(generation); }
   Status restore(ByteView key, ByteView value) override { return machine_.restore(key, value); }
@@ -211,7 +211,7 @@ Status Node::begin_process(NodeDirectory& directory, ReplicaObserver& observer) 
   }
   config.mesh.version = own_settings_.version;
   config.execution_slice_work *= index_;  // other slices on each node
-  config.records_laid_aside = directory.records_laid_aside;
+  config.records_quarantined = directory.records_quarantined;
   const group::Environment environment{process_->env,        process_->env,     process_->env, *directory.disk,
                                        *process_->transport, process_->records, traces_};
   Result<std::unique_ptr<group::Host>> host = group::Host::open(std::move(config), environment, *process_);
@@ -342,10 +342,10 @@ void Node::take_backup(GroupId group, BackupReader::Taker taker) {
       std::make_unique<BackupReader>(index_, group, host().replica(group), store(group), std::move(taker)));
 }
 
-void Node::lay_records_aside() {
+void Node::quarantine_records() {
   QUORATE_ASSERT(!is_alive(), "a damaged record store is found at start", index_);
   directory_.records = std::make_unique<storage::MemoryRecords>();
-  directory_.records_laid_aside = true;
+  directory_.records_quarantined = true;
 }
 
 service::KvService& Node::service(GroupId group) {

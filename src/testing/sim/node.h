@@ -74,8 +74,8 @@ class Node {
   void take_backup(GroupId group, BackupReader::Taker taker);
   /// The records of a stopped node are unreadable. They are moved aside, as `server` does. Incarnations know this until
   /// an operator removes the damaged files.
-  void lay_records_aside();
-  void remove_what_was_laid_aside() { directory_.records_laid_aside = false; }
+  void quarantine_records();
+  void remove_what_was_laid_aside() { directory_.records_quarantined = false; }
 
   /// For a stopped node: a copy of its directory, or a new empty one.
   [[nodiscard]] NodeDirectory copy_directory() { return directory_.copy(queue_, random_.split("copy")); }

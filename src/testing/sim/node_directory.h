@@ -29,7 +29,7 @@ struct NodeDirectory {
     result.records = records->copy();
     result.birth = birth;
     result.incarnation = incarnation;
-    result.records_laid_aside = records_laid_aside;
+    result.records_quarantined = records_quarantined;
     return result;
   }
 
@@ -37,7 +37,7 @@ struct NodeDirectory {
   std::unique_ptr<storage::MemoryRecords> records;  ///< the engine's records, as a crash would leave them
   std::uint64_t birth;
   Incarnation incarnation;  ///< the last one that used this directory
-  bool records_laid_aside = false;
+  bool records_quarantined = false;
 };
 
 }  // namespace quorate::sim

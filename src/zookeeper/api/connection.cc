@@ -209,7 +209,7 @@ void Connection::answer_four_letters(const std::string& word) {
     write_text(std::move(objection));
   } else if (std::optional<Listing> listing = Listing::for_word(word)) {
     state_ = State::listing;
-    listed_.reset(new ListedWord{word, std::move(*listing), QueuePlace(output_, front_end_.listings_)});
+    listed_.reset(new ListedWord{word, std::move(*listing), QueueSlot(output_, front_end_.listings_)});
     listed_->place.ask();
   } else {
     write_text(front_end_.execute_word(word, argument, {}));

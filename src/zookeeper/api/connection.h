@@ -62,7 +62,7 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   struct ListedWord {
     std::string word;
     Listing listing;
-    QueuePlace place;
+    QueueSlot place;
   };
   struct Request {
     std::int32_t xid = 0;

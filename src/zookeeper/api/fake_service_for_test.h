@@ -81,11 +81,11 @@ struct FakeService final : service::ZnodeService {
   }
   [[nodiscard]] std::optional<std::string> data_of(ByteView) const override { return data; }
   [[nodiscard]] std::vector<service::ZnodeSessionReport> report_sessions() const override { return session_reports; }
-  [[nodiscard]] service::ZnodeListSlice list_watches(service::ZnodeListPlace& place) const override {
+  [[nodiscard]] service::ZnodeListSlice list_watches(service::ZnodeListCursor& place) const override {
     const bool is_first = place.next++ == 0;
     return {.entries = watches, .is_first = is_first, .is_last = place.next == watch_slices};
   }
-  [[nodiscard]] service::ZnodeListSlice list_ephemerals(service::ZnodeListPlace&) const override {
+  [[nodiscard]] service::ZnodeListSlice list_ephemerals(service::ZnodeListCursor&) const override {
     return {.entries = ephemerals};
   }
   [[nodiscard]] std::map<std::string, service::QuotaReport> report_quotas() const override { return quotas; }

@@ -22,7 +22,7 @@
 #include "zookeeper/api/connection_throttle.h"
 #include "zookeeper/api/logins/digest_md5.h"
 #include "zookeeper/api/logins/kerberos.h"
-#include "zookeeper/api/queue_place.h"
+#include "zookeeper/api/queue_slot.h"
 #include "zookeeper/api/request_throttle.h"
 #include "zookeeper/api/server_facts.h"
 #include "zookeeper/api/server_report.h"
@@ -126,8 +126,8 @@ class FrontEnd {
   std::size_t held_bytes_ = 0;
   std::size_t outstanding_requests_ = 0;
   std::size_t long_text_bytes_ = 0;  ///< answers to four-letter words whose connections are still open
-  QueuePlace::Queue slices_;         ///< see LongAnswers
-  QueuePlace::Queue listings_;       ///< only the first one collects, because a Listing takes memory
+  QueueSlot::Queue slices_;          ///< see LongAnswers
+  QueueSlot::Queue listings_;        ///< only the first one collects, because a Listing takes memory
   ConnectionThrottle connection_throttle_;
   RequestThrottle request_throttle_;
   std::uint64_t connections_made_ = 0;

@@ -24,7 +24,7 @@ struct Listing {
   [[nodiscard]] bool collect(const service::ZnodeService& service);
 
   Form form = Form::watch_counts;
-  service::ZnodeListPlace place{};
+  service::ZnodeListCursor place{};
   std::map<std::int64_t, std::string> by_session{};  ///< every session; in the forms by session, with lines "\tpath"
   std::string by_path{};                             ///< each path, then lines "\tsession"
   std::size_t entries = 0;

@@ -16,7 +16,7 @@
 
 #include "base/bytes.h"
 #include "net/rpc/server.h"
-#include "zookeeper/api/queue_place.h"
+#include "zookeeper/api/queue_slot.h"
 #include "zookeeper/service/client.h"
 
 namespace quorate::zookeeper {
@@ -24,7 +24,7 @@ namespace quorate::zookeeper {
 class LongAnswers {
  public:
   /// `queue`: the connections of the port that wait to make a slice.
-  LongAnswers(rpc::Output& output, QueuePlace::Queue& queue) : output_(output), place_(output, queue) {}
+  LongAnswers(rpc::Output& output, QueueSlot::Queue& queue) : output_(output), place_(output, queue) {}
 
   [[nodiscard]] bool empty() const { return answers_.empty(); }
   /// Of the output between the answers.
@@ -49,7 +49,7 @@ class LongAnswers {
   void write_before_first();
 
   rpc::Output& output_;
-  QueuePlace place_;
+  QueueSlot place_;
   std::list<Answer> answers_;
   std::size_t waiting_bytes_ = 0;
 };

@@ -1,11 +1,11 @@
 #include "zookeeper/config/java_logins.h"
 
 #include <algorithm>
-#include <cctype>
 #include <fstream>
 #include <iterator>
 #include <utility>
 
+#include "base/text.h"
 #include "zookeeper/config/keys.h"
 
 namespace quorate::server {

@@ -1,10 +1,11 @@
 #include "zookeeper/config/keys.h"
 
 #include <algorithm>
-#include <cctype>
 #include <fstream>
 #include <iterator>
 #include <utility>
+
+#include "base/text.h"
 
 namespace quorate::server {
 
@@ -16,11 +17,6 @@ Result<std::string> read_zookeeper_file(const std::string& path) {
 
 std::unexpected<Error> bad_setting(std::string_view key, std::string_view value, std::string_view why) {
   return fail(ErrorCode::invalid, std::string(key) + "=" + std::string(value) + ": " + std::string(why));
-}
-
-bool is_same_word(std::string_view one, std::string_view other) {
-  const auto small = [](unsigned char c) { return std::tolower(c); };
-  return std::ranges::equal(one, other, {}, small, small);
 }
 
 std::optional<std::string> take(Properties& settings, std::string_view key) {

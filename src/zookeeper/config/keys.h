@@ -24,9 +24,6 @@ inline constexpr std::string_view kContainerPrefix = "znode.container.";
 
 [[nodiscard]] std::unexpected<Error> bad_setting(std::string_view key, std::string_view value, std::string_view why);
 
-/// Java compares most words of settings like this, in small or large letters.
-[[nodiscard]] bool is_same_word(std::string_view one, std::string_view other);
-
 /// None if not set, or set to nothing.
 [[nodiscard]] std::optional<std::string> take(Properties& settings, std::string_view key);
 

@@ -35,9 +35,9 @@ Status take_connection_limits(Properties& settings, const ZookeeperOptions& opti
   take_property(settings, "maxCnxns", of_all, INT32_MIN);
   options.zookeeper.connections_per_address =
       static_cast<std::uint32_t>(std::clamp<std::int64_t>(from_address, 0, INT32_MAX));
-  std::int64_t patience_ms = options.zookeeper.time_to_connect.count();
-  take_property(settings, "nio.sessionlessCnxnTimeout", patience_ms, 1);
-  options.zookeeper.time_to_connect = std::chrono::milliseconds(patience_ms);
+  std::int64_t timeout_ms = options.zookeeper.time_to_connect.count();
+  take_property(settings, "nio.sessionlessCnxnTimeout", timeout_ms, 1);
+  options.zookeeper.time_to_connect = std::chrono::milliseconds(timeout_ms);
   if (of_all > 0) {
     options.zookeeper.max_connections = static_cast<std::uint32_t>(of_all);
   }

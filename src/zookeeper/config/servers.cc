@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/text.h"
 #include "zookeeper/config/keys.h"
 
 namespace quorate::server {

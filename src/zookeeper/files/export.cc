@@ -18,7 +18,7 @@
 #include "env/posix/loop.h"
 #include "env/posix/system_error.h"
 #include "env/rocksdb/store.h"
-#include "server/data/log_place.h"
+#include "server/data/log_location.h"
 #include "server/data/unchanged_files.h"
 #include "wal/log.h"
 #include "zookeeper/config/protocol.h"
@@ -113,12 +113,12 @@ class StoppedTree {
     records_ = std::move(*records);
     store_ = std::make_unique<znode::Store>(log_.group.group, *records_, clients_);
     QUORATE_TRY(store_->recover(log_.group.generation.is_none() ? state::kFirstGeneration : log_.group.generation));
-    if (store_->executed() < log_.group.discarded.index) {
+    if (store_->applied() < log_.group.discarded.index) {
       return fail(ErrorCode::corrupt,
                   "the records in '" + log_.path + "/engine' are older than the beginning of its log");
     }
     for (const storage::LogEntry& entry : log_.group.entries) {
-      if (entry.id.index <= store_->executed()) {
+      if (entry.id.index <= store_->applied()) {
         continue;
       }
       if (entry.kind != std::to_underlying(consensus::EntryKind::command)) {
@@ -126,7 +126,7 @@ class StoppedTree {
         continue;
       }
       state::Work work;
-      while (store_->execute(entry.id, entry.payload, work, {}) != state::Execution::done) {
+      while (store_->apply(entry.id, entry.payload, work, {}) != state::Execution::done) {
       }
     }
     return {};

@@ -1,7 +1,7 @@
 #pragma once
 // Writes the tree of stopped members as a snapshot from which ZooKeeper starts.
 //
-// The members' log is executed up to its end, as after a start. Nothing of it changes. For `quorate export zookeeper`;
+// The members' log is applied up to its end, as after a start. Nothing of it changes. For `quorate export zookeeper`;
 // blocking.
 
 #include <cstdint>

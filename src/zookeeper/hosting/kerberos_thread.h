@@ -10,8 +10,8 @@
 #include <cstddef>
 #include <memory>
 
-#include "env/posix/file_worker.h"
 #include "env/posix/poster.h"
+#include "env/posix/worker_thread.h"
 #include "net/kerberos/login.h"
 #include "zookeeper/api/logins/kerberos.h"
 #include "zookeeper/api/logins/kerberos_names.h"
@@ -34,7 +34,7 @@ class KerberosThread final : public zookeeper::Kerberos {
   const std::shared_ptr<const zookeeper::KerberosNames> names_;
   const std::shared_ptr<env_posix::Poster> loop_;
   const std::shared_ptr<std::size_t> waiting_bytes_ = std::make_shared<std::size_t>(0);  ///< used only on the loop
-  env_posix::FileWorker worker_;
+  env_posix::WorkerThread worker_;
 };
 
 }  // namespace quorate::server

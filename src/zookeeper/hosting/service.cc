@@ -34,7 +34,7 @@ namespace {
 constexpr std::string_view kZookeeperVersion = "3.9.5-quorate, built on 2026-02-11 20:18 UTC";
 
 service::ZnodeConfig znode_config_of(const ServiceContext& context, const ZookeeperSettings& settings,
-                                     const service::ServicePlace& place) {
+                                     const service::GroupContext& place) {
   service::ZnodeConfig config;
   static_cast<service::ServiceConfig&>(config) = place.config;
   constexpr std::size_t kIdentities = 64U << 10;  // go with each write; see zookeeper/api/connection.cc
@@ -125,7 +125,7 @@ Status ZookeeperService::open() {
   QUORATE_TRY(check_weights_fit(**protocol, context_.node.identity()));
   group_ = zookeeper_group_of(**protocol);
   const node::GroupSpec spec{.id = group_, .cores = (*protocol)->cores, .has_weights = true};
-  const service::ServicePlace place = context_.node.place_of(spec);
+  const service::GroupContext place = context_.node.place_of(spec);
   quorum_sizes_ = place.config.quorum_sizes;
   service::ZnodeConfig config = znode_config_of(context_, settings_, place);
   config.entropy = &entropy_;

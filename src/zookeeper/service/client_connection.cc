@@ -202,13 +202,13 @@ void ClientConnection::run() {
   }
 }
 
-void ClientConnection::on_write_done(std::optional<Executed> executed) {
-  if (!executed) {
+void ClientConnection::on_write_done(std::optional<Executed> applied) {
+  if (!applied) {
     end(ZnodeClosed::unavailable);
     return;
   }
-  const Ticket ticket = executed->ticket;
-  znode::Reply& reply = executed->reply;
+  const Ticket ticket = applied->ticket;
+  znode::Reply& reply = applied->reply;
   if (ticket == connecting_) {
     connecting_ = 0;
     on_connected(reply);

@@ -85,7 +85,7 @@ class ClientConnection final : public ZnodeConnection {
     znode::Reply reply;
   };
   /// The end of a write, or of the command that connects. Without a result the connection ends.
-  void on_write_done(std::optional<Executed> executed);
+  void on_write_done(std::optional<Executed> applied);
   /// Tells the client that its session is open.
   void welcome();
   /// The result of the oldest reconfiguration.

@@ -166,7 +166,7 @@ TEST(znode_sessions, a_client_is_not_told_of_a_session_that_may_have_expired_mea
   EXPECT_EQ(client.closed, ZnodeClosed::unavailable);
 }
 
-// The engine reports a time-out at the end of the loop iteration. Entries may be executed before that.
+// The engine reports a time-out at the end of the loop iteration. Entries may be applied before that.
 TEST(znode_writes, a_later_write_is_not_answered_after_an_earlier_one_has_timed_out) {
   test::Cluster cluster;
   test::TestClient client(cluster, 1, {.timeout_ms = 40'000});

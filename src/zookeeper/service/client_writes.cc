@@ -35,7 +35,7 @@ bool ClientWrites::is_busy() const {
   return parts.requests.size() > config.max_pending_requests / 2 ||
          std::cmp_greater(in_log_, config.max_pending_requests / 2) ||
          parts.requests.bytes() > config.max_pending_bytes / 2 ||
-         parts.replica->committed().value() > parts.replica->executed().value() + config.max_unexecuted_entries / 2;
+         parts.replica->committed().value() > parts.replica->applied().value() + config.max_unapplied_entries / 2;
 }
 
 // ---- to the log -----------------------------------------------------------------------------------------------
@@ -123,7 +123,7 @@ bool ClientWrites::take_reply(const state::RequestOrigin& origin, znode::Reply& 
     return false;
   }
   const std::uint64_t connection = reply.is_last ? std::exchange(sent->connection, 0) : sent->connection;
-  Request* const request = tree_.engine().on_executed(origin);
+  Request* const request = tree_.engine().on_applied(origin);
   if (request == nullptr) {
     complete(connection, std::nullopt);  // it has timed out, so the store has made no body for the reply
     return true;
@@ -142,9 +142,9 @@ void ClientWrites::on_answer(std::uint64_t connection, const Answer& answer) {
   }
 }
 
-void ClientWrites::complete(std::uint64_t connection, std::optional<ClientConnection::Executed> executed) const {
+void ClientWrites::complete(std::uint64_t connection, std::optional<ClientConnection::Executed> applied) const {
   if (ClientConnection* const client = table_.find(connection)) {
-    client->on_write_done(std::move(executed));
+    client->on_write_done(std::move(applied));
   }
 }
 

@@ -55,7 +55,7 @@ class ClientWrites {
   [[nodiscard]] Ticket send_batch(const Sender& sender, std::span<ClientRequest* const> writes);
   [[nodiscard]] Ticket submit(std::uint64_t connection, znode::CommandKind kind, Buffer command);
   void on_answer(std::uint64_t connection, const Answer& answer);
-  void complete(std::uint64_t connection, std::optional<ClientConnection::Executed> executed) const;
+  void complete(std::uint64_t connection, std::optional<ClientConnection::Executed> applied) const;
 
   ReplicatedTree& tree_;
   const ConnectionTable& table_;

@@ -2,7 +2,7 @@
 // For the tests of this folder: services of several nodes. Instead of consensus there is a log that the test controls:
 // the leader, the committed entries and the links.
 //
-// Time passes only in pass(). A message between services takes kHop; an entry is executed 2 x kHop after its proposal.
+// Time passes only in pass(). A message between services takes kHop; an entry is applied 2 x kHop after its proposal.
 
 #include <deque>
 #include <memory>
@@ -64,7 +64,7 @@ class Node final : public group::Replica {
   [[nodiscard]] Version cluster_version() const override;
   void set_cluster_version(Version) override {}
   [[nodiscard]] LogIndex committed() const override;
-  [[nodiscard]] LogIndex executed() const override { return LogIndex(next_entry); }
+  [[nodiscard]] LogIndex applied() const override { return LogIndex(next_entry); }
   [[nodiscard]] NodeId self() const override { return id; }
 
   void execute(std::uint64_t = 0);
@@ -161,7 +161,7 @@ class Cluster {
   NodeId leader;
   Term term;
   Version version = kNextVersion - 1;     ///< the cluster's
-  std::uint64_t work_units = UINT64_MAX;  ///< of one call of StateMachine::execute()
+  std::uint64_t work_units = UINT64_MAX;  ///< of one call of StateMachine::apply()
   int pauses = 0;
   bool drops_proposals = false;  ///< as a core that is about to lose its leadership
   std::vector<Flight> flights;
@@ -229,10 +229,10 @@ inline void Node::execute(std::uint64_t) {
     const EntryId entry_id{LogIndex(next_entry + 1), entry.term};
     if (entry.command.empty()) {
       service->machine().skip(entry_id.index);
-      service->events().on_term_executed(entry.term);
+      service->events().on_term_applied(entry.term);
     } else {
       state::Work work{cluster.work_units};
-      if (service->machine().execute(entry_id, entry.command, work, {}) == state::Execution::paused) {
+      if (service->machine().apply(entry_id, entry.command, work, {}) == state::Execution::paused) {
         ++cluster.pauses;
         cluster.loop.arm(cluster.loop.now() + Cluster::kHop, Callback<>::to<&Node::execute>(this));
         return;

@@ -25,12 +25,13 @@ Buffer tool_reply(znode::ErrorCode error, ByteView body) {
 
 }  // namespace
 
-ReplicatedTree::ReplicatedTree(const ZnodeConfig& config, const ServicePlace& place, znode::StoreObserver& observer,
+ReplicatedTree::ReplicatedTree(const ZnodeConfig& config, const GroupContext& context, znode::StoreObserver& observer,
                                Callback<> group_changed)
     : config_(config),
-      parts_(config, place.group, place.self, place.incarnation, place.clock, place.loop, place.traces, *this),
+      parts_(config, context.group, context.self, context.incarnation, context.clock, context.loop, context.traces,
+             *this),
       engine_(parts_),
-      store_(place.group, place.records, observer, config.version, config.hash_key),
+      store_(context.group, context.records, observer, config.version, config.hash_key),
       group_changed_(group_changed) {}
 
 void ReplicatedTree::attach(group::Replica& replica) {
@@ -89,7 +90,7 @@ void ReplicatedTree::on_saved(std::int64_t zxid) {
 // ---- tools ----------------------------------------------------------------------------------------------------
 
 void ReplicatedTree::answer_tool(const state::RequestOrigin& origin, const znode::Reply& reply) {
-  if (Request* const request = engine_.on_executed(origin)) {
+  if (Request* const request = engine_.on_applied(origin)) {
     engine_.complete(*request, Answer{.revision = revision(), .body = tool_reply(reply.error, reply.body.view())});
   }
 }

@@ -18,7 +18,7 @@ namespace quorate::service {
 class ReplicatedTree final : private ServiceState {
  public:
   /// `group_changed`: see ServiceState::on_group_changed().
-  ReplicatedTree(const ZnodeConfig& config, const ServicePlace& place, znode::StoreObserver& observer,
+  ReplicatedTree(const ZnodeConfig& config, const GroupContext& context, znode::StoreObserver& observer,
                  Callback<> group_changed);
 
   void attach(group::Replica& replica);
@@ -51,7 +51,7 @@ class ReplicatedTree final : private ServiceState {
 
  private:
   // ServiceState
-  [[nodiscard]] std::int64_t revision() const override { return static_cast<std::int64_t>(store_.executed().value()); }
+  [[nodiscard]] std::int64_t revision() const override { return static_cast<std::int64_t>(store_.applied().value()); }
   void serve(Request& read) override;
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView /*request*/) const override {
     return znode::first_version_of(kind);

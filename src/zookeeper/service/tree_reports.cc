@@ -11,7 +11,7 @@ namespace {
 
 /// Calls `visit(index, entries)` for the next indexes below `end`, until the slice is full.
 template <class Visit>
-ZnodeListSlice next_slice(ZnodeListPlace& place, std::size_t end, const Visit& visit) {
+ZnodeListSlice next_slice(ZnodeListCursor& place, std::size_t end, const Visit& visit) {
   constexpr std::size_t kSliceBytes = 256U << 10;
   constexpr std::size_t kIndexBytes = 8;  // one index costs as much time as copying this many bytes
   constexpr std::size_t kEntryBytes = 128;
@@ -50,7 +50,7 @@ std::vector<std::string> first_children(const znode::Tree& tree, znode::NodeInde
 
 }  // namespace
 
-ZnodeListSlice list_watches(const WatchTable& watches, const ConnectionTable& table, ZnodeListPlace& place) {
+ZnodeListSlice list_watches(const WatchTable& watches, const ConnectionTable& table, ZnodeListCursor& place) {
   if (place.table_size != watches.buckets()) {
     place = {.next = 0, .table_size = watches.buckets()};
   }
@@ -64,7 +64,7 @@ ZnodeListSlice list_watches(const WatchTable& watches, const ConnectionTable& ta
 }
 
 /// By the indexes of nodes, which stay while the lists of the sessions change.
-ZnodeListSlice list_ephemerals(const znode::NodeTable& nodes, ZnodeListPlace& place) {
+ZnodeListSlice list_ephemerals(const znode::NodeTable& nodes, ZnodeListCursor& place) {
   return next_slice(place, nodes.end_index(), [&nodes](std::size_t index, std::vector<ZnodePathReport>& entries) {
     const auto node = static_cast<znode::NodeIndex>(index);
     const std::int64_t owner = node == znode::kNoNode || nodes.at(node).extra == 0 ? 0 : nodes.extra(node).owner;

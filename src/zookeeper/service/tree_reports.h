@@ -12,8 +12,8 @@
 namespace quorate::service {
 
 [[nodiscard]] ZnodeListSlice list_watches(const WatchTable& watches, const ConnectionTable& table,
-                                          ZnodeListPlace& place);
-[[nodiscard]] ZnodeListSlice list_ephemerals(const znode::NodeTable& nodes, ZnodeListPlace& place);
+                                          ZnodeListCursor& place);
+[[nodiscard]] ZnodeListSlice list_ephemerals(const znode::NodeTable& nodes, ZnodeListCursor& place);
 [[nodiscard]] ZnodeNodeReport report_node(const znode::Tree& tree, bool skips_acl, ByteView path, ByteView after,
                                           std::size_t most);
 

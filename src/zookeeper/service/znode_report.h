@@ -65,7 +65,7 @@ struct ZnodePathReport {
 };
 
 /// Where a walk over a table goes on. Only the service changes it.
-struct ZnodeListPlace {
+struct ZnodeListCursor {
   std::size_t next = 0;
   std::size_t table_size = 0;
 };

@@ -17,10 +17,10 @@
 namespace quorate::service {
 namespace {
 
-class GroupZnodeService final : public ZnodeService, private znode::StoreObserver {
+class ZnodeServiceImpl final : public ZnodeService, private znode::StoreObserver {
  public:
-  GroupZnodeService(const ZnodeConfig& config, const ServicePlace& place);
-  ~GroupZnodeService() override {
+  ZnodeServiceImpl(const ZnodeConfig& config, const GroupContext& context);
+  ~ZnodeServiceImpl() override {
     tree_.parts().is_stopped = true;
     stop_timers();
   }
@@ -50,11 +50,11 @@ class GroupZnodeService final : public ZnodeService, private znode::StoreObserve
   [[nodiscard]] bool has_root(const std::vector<znode::Identity>& identities) const override;
   [[nodiscard]] std::optional<std::string> data_of(ByteView path) const override;
   [[nodiscard]] std::vector<ZnodeSessionReport> report_sessions() const override;
-  ZnodeListSlice list_watches(ZnodeListPlace& place) const override {
-    return service::list_watches(watches_, table_, place);
+  ZnodeListSlice list_watches(ZnodeListCursor& context) const override {
+    return service::list_watches(watches_, table_, context);
   }
-  ZnodeListSlice list_ephemerals(ZnodeListPlace& place) const override {
-    return service::list_ephemerals(store_.tree().nodes(), place);
+  ZnodeListSlice list_ephemerals(ZnodeListCursor& context) const override {
+    return service::list_ephemerals(store_.tree().nodes(), context);
   }
   [[nodiscard]] std::map<std::string, QuotaReport> report_quotas() const override {
     return store_.is_readable() ? service::report_quotas(store_.tree()) : std::map<std::string, QuotaReport>();
@@ -105,8 +105,8 @@ class GroupZnodeService final : public ZnodeService, private znode::StoreObserve
   WatcherCounts watchers_;
 };
 
-GroupZnodeService::GroupZnodeService(const ZnodeConfig& config, const ServicePlace& place)
-    : tree_(config, place, *this, Callback<>::to<&GroupZnodeService::on_group_changed>(this)),
+ZnodeServiceImpl::ZnodeServiceImpl(const ZnodeConfig& config, const GroupContext& context)
+    : tree_(config, context, *this, Callback<>::to<&ZnodeServiceImpl::on_group_changed>(this)),
       reconfiguration_(tree_.parts(), tree_.engine(), store_, config_,
                        [this](std::uint64_t number, const Reconfiguration::Result& result) {
                          if (ClientConnection* const connection = table_.find(number)) {
@@ -114,13 +114,13 @@ GroupZnodeService::GroupZnodeService(const ZnodeConfig& config, const ServicePla
                          }
                        }) {}
 
-void GroupZnodeService::attach(group::Replica& replica) {
+void ZnodeServiceImpl::attach(group::Replica& replica) {
   tree_.attach(replica);
   cleaner_.look();
   config_node_.start();
 }
 
-void GroupZnodeService::on_group_changed(std::uint64_t) {
+void ZnodeServiceImpl::on_group_changed(std::uint64_t) {
   cleaner_.look();
   config_node_.look();
   mark_.look();
@@ -129,13 +129,13 @@ void GroupZnodeService::on_group_changed(std::uint64_t) {
   }
 }
 
-void GroupZnodeService::shut_down() {
+void ZnodeServiceImpl::shut_down() {
   table_.end_all(ZnodeClosed::unavailable);
   stop_timers();
   tree_.engine().shut_down();
 }
 
-void GroupZnodeService::stop_timers() {
+void ZnodeServiceImpl::stop_timers() {
   cleaner_.shut_down();
   config_node_.shut_down();
   reconfiguration_.shut_down();
@@ -143,8 +143,8 @@ void GroupZnodeService::stop_timers() {
 
 // ---- connections ----------------------------------------------------------------------------------------------
 
-ZnodeConnection& GroupZnodeService::connect(const ZnodeConnect& request, std::vector<znode::Identity> identities,
-                                            ZnodeClient& client) {
+ZnodeConnection& ZnodeServiceImpl::connect(const ZnodeConnect& request, std::vector<znode::Identity> identities,
+                                           ZnodeClient& client) {
   if (ZnodeConnection* const reader = connect_read_only(request, identities, client)) {
     return *reader;
   }
@@ -155,9 +155,9 @@ ZnodeConnection& GroupZnodeService::connect(const ZnodeConnect& request, std::ve
       number, std::make_unique<ClientConnection>(shared_, number, request, std::move(password), identities, client));
 }
 
-ZnodeConnection* GroupZnodeService::connect_read_only(const ZnodeConnect& request,
-                                                      const std::vector<znode::Identity>& identities,
-                                                      ZnodeClient& client) {
+ZnodeConnection* ZnodeServiceImpl::connect_read_only(const ZnodeConnect& request,
+                                                     const std::vector<znode::Identity>& identities,
+                                                     ZnodeClient& client) {
   const znode::Session* const known = store_.find_session(request.session);
   const bool is_welcome =
       request.session == 0 || (known != nullptr && std::ranges::equal(known->password, request.password));
@@ -182,7 +182,7 @@ ZnodeConnection* GroupZnodeService::connect_read_only(const ZnodeConnect& reques
 }
 
 /// ZooKeeper computes it from the session's id, which everybody can see.
-std::string GroupZnodeService::new_password() const {
+std::string ZnodeServiceImpl::new_password() const {
   std::string password;
   while (password.size() < znode::kPasswordBytes) {
     password += znode::session_key(static_cast<std::int64_t>(config_.entropy->next()));
@@ -192,7 +192,7 @@ std::string GroupZnodeService::new_password() const {
 
 // ---- reports --------------------------------------------------------------------------------------------------
 
-ZnodeStats GroupZnodeService::stats() const {
+ZnodeStats ZnodeServiceImpl::stats() const {
   ZnodeStats stats = tree_.stats();
   stats.connections = table_.sessions();
   stats.pending = table_.pending();
@@ -202,7 +202,7 @@ ZnodeStats GroupZnodeService::stats() const {
   return stats;
 }
 
-bool GroupZnodeService::has_root(const std::vector<znode::Identity>& identities) const {
+bool ZnodeServiceImpl::has_root(const std::vector<znode::Identity>& identities) const {
   using enum znode::Permission;
   const std::string encoded = znode::Caller::encode(identities);
   const znode::Caller caller(encoded, config_.skips_acl);
@@ -211,14 +211,14 @@ bool GroupZnodeService::has_root(const std::vector<znode::Identity>& identities)
   });
 }
 
-std::optional<std::string> GroupZnodeService::data_of(ByteView path) const {
+std::optional<std::string> ZnodeServiceImpl::data_of(ByteView path) const {
   const znode::NodeTable& nodes = store_.tree().nodes();
   const znode::NodeIndex node = nodes.find(path);
   const std::optional<ByteView> data = node == znode::kNoNode ? std::nullopt : nodes.data(node);
   return data.transform([](ByteView bytes) { return std::string(bytes); });
 }
 
-std::vector<ZnodeSessionReport> GroupZnodeService::report_sessions() const {
+std::vector<ZnodeSessionReport> ZnodeServiceImpl::report_sessions() const {
   std::vector<ZnodeSessionReport> reports;
   reports.reserve(store_.sessions().size());
   for (const auto& [id, session] : store_.sessions()) {
@@ -229,7 +229,7 @@ std::vector<ZnodeSessionReport> GroupZnodeService::report_sessions() const {
 
 // ---- events of the store --------------------------------------------------------------------------------------
 
-void GroupZnodeService::on_changes(std::int64_t zxid, std::span<const znode::Change> changes) {
+void ZnodeServiceImpl::on_changes(std::int64_t zxid, std::span<const znode::Change> changes) {
   for (const znode::Change& change : changes) {
     if (config_.on_ephemeral_deleted && store_.ending_session() != 0 && change.kind == znode::Change::Kind::erased) {
       config_.on_ephemeral_deleted(store_.ending_session(), zxid, change.path);
@@ -246,14 +246,14 @@ void GroupZnodeService::on_changes(std::int64_t zxid, std::span<const znode::Cha
   cleaner_.look();
 }
 
-void GroupZnodeService::on_quota_exceeded(const znode::ExceededQuota& quota) {
+void ZnodeServiceImpl::on_quota_exceeded(const znode::ExceededQuota& quota) {
   if (config_.on_quota_exceeded && tree_.parts().leadership.is_leader()) {
     config_.on_quota_exceeded(quota);
   }
 }
 
 /// Events of one type are neighbours.
-void GroupZnodeService::count_watchers() {
+void ZnodeServiceImpl::count_watchers() {
   for (auto event = fired_.begin(); event != fired_.end();) {
     const auto end =
         std::find_if(event, fired_.end(), [event](const auto& other) { return other.type != event->type; });
@@ -262,14 +262,14 @@ void GroupZnodeService::count_watchers() {
   }
 }
 
-void GroupZnodeService::on_session_connected(std::int64_t id, const znode::Session& session) {
+void ZnodeServiceImpl::on_session_connected(std::int64_t id, const znode::Session& session) {
   tree_.engine().expiry().on_created({id, ClientConnection::time_to_live(session.timeout_ms)});
   if (ClientConnection* const before = table_.find_session(id)) {
     before->end(ZnodeClosed::session_moved);
   }
 }
 
-void GroupZnodeService::on_session_ended(std::int64_t id) {
+void ZnodeServiceImpl::on_session_ended(std::int64_t id) {
   tree_.engine().expiry().on_removed(id);
   if (ClientConnection* const connection = table_.find_session(id);
       connection != nullptr && !connection->is_closing_session()) {
@@ -279,7 +279,7 @@ void GroupZnodeService::on_session_ended(std::int64_t id) {
   tree_.resume_queries();
 }
 
-void GroupZnodeService::on_reply(const state::RequestOrigin& origin, znode::Reply reply) {
+void ZnodeServiceImpl::on_reply(const state::RequestOrigin& origin, znode::Reply reply) {
   tree_.count_reply(reply);
   if (!writes_.take_reply(origin, reply)) {
     tree_.answer_tool(origin, reply);
@@ -287,7 +287,7 @@ void GroupZnodeService::on_reply(const state::RequestOrigin& origin, znode::Repl
 }
 
 /// Clients here may have missed events and answers. They connect again, and their setWatches finds what they missed.
-void GroupZnodeService::on_replaced() {
+void ZnodeServiceImpl::on_replaced() {
   tree_.engine().on_state_replaced();
   table_.end_all(ZnodeClosed::unavailable);
   reads_.resume();
@@ -297,8 +297,8 @@ void GroupZnodeService::on_replaced() {
 
 }  // namespace
 
-std::unique_ptr<ZnodeService> ZnodeService::make(const ZnodeConfig& config, const ServicePlace& place) {
-  return std::make_unique<GroupZnodeService>(config, place);
+std::unique_ptr<ZnodeService> ZnodeService::make(const ZnodeConfig& config, const GroupContext& context) {
+  return std::make_unique<ZnodeServiceImpl>(config, context);
 }
 
 }  // namespace quorate::service

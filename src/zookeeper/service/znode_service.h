@@ -48,7 +48,7 @@ struct ZnodeStats {
 class ZnodeService : public ReplicatedService {
  public:
   /// `place.config` is not used.
-  [[nodiscard]] static std::unique_ptr<ZnodeService> make(const ZnodeConfig& config, const ServicePlace& place);
+  [[nodiscard]] static std::unique_ptr<ZnodeService> make(const ZnodeConfig& config, const GroupContext& context);
 
   /// Opens a session or continues one, for `client`, which must live until on_closed() or close(). Never reports inside
   /// this call. `identities`: see ZnodeConnection::set_identities().
@@ -70,9 +70,9 @@ class ZnodeService : public ReplicatedService {
   /// The quotas by top-level node. Empty while a change is half executed.
   [[nodiscard]] virtual std::map<std::string, QuotaReport> report_quotas() const = 0;
   /// The next slice of this server's watches. As in ZooKeeper, watches that are only for children are left out.
-  [[nodiscard]] virtual ZnodeListSlice list_watches(ZnodeListPlace& place) const = 0;
+  [[nodiscard]] virtual ZnodeListSlice list_watches(ZnodeListCursor& context) const = 0;
   /// The same for the ephemeral nodes of all sessions.
-  [[nodiscard]] virtual ZnodeListSlice list_ephemerals(ZnodeListPlace& place) const = 0;
+  [[nodiscard]] virtual ZnodeListSlice list_ephemerals(ZnodeListCursor& context) const = 0;
   /// The part of a node that every client may read, whatever its address, with the first `most` children after the
   /// name `after`. Nothing if a change is half executed: then ask again.
   [[nodiscard]] virtual std::optional<ZnodeNodeReport> report_node(ByteView path, ByteView after,

@@ -63,7 +63,7 @@ TEST(znode_service, answers_a_refused_request_in_its_order) {
 
 TEST(znode_service, slows_a_client_and_keeps_it_while_execution_is_far_behind) {
   ZnodeConfig config;
-  config.max_unexecuted_entries = 4;
+  config.max_unapplied_entries = 4;
   Cluster cluster(config);
   TestClient other(cluster, 1);
   TestClient client(cluster, 2);
@@ -165,7 +165,7 @@ TEST(znode_service, lists_each_watch_and_ephemeral_node_once_while_more_come) {
   };
   make(20);
   for (const auto list : {&ZnodeService::list_watches, &ZnodeService::list_ephemerals}) {
-    ZnodeListPlace place;
+    ZnodeListCursor place;
     Strings listed;
     for (int slices = 0;; ++slices) {
       const ZnodeListSlice slice = (*cluster[2].service.*list)(place);

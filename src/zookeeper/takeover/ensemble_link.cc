@@ -13,13 +13,13 @@
 namespace quorate::zookeeper_move {
 namespace {
 
-constexpr int kPatienceMs = 2000;  // clients of the relay wait meanwhile
+constexpr int kConnectTimeoutMs = 2000;  // clients of the relay wait meanwhile
 constexpr std::int32_t kSessionTimeoutMs = 10'000;
 
 Result<client::Socket> connect(const std::string& server) {
   const Result<client::Endpoint> endpoint = client::Endpoint::parse(server);
   QUORATE_TRY(endpoint);
-  return client::connect_to(*endpoint, kPatienceMs);
+  return client::connect_to(*endpoint, kConnectTimeoutMs);
 }
 
 std::string receive_all(const client::Socket& socket) {

@@ -11,9 +11,9 @@ namespace quorate::zookeeper_move {
 namespace {
 
 constexpr Duration kBetweenLeaders = std::chrono::milliseconds(300);
-constexpr Duration kAnswerPatience = std::chrono::seconds(2);   // for requests that an old server has
-constexpr Duration kOrderPatience = std::chrono::seconds(10);   // for what follows "stop"
-constexpr Duration kLeaderPatience = std::chrono::seconds(20);  // it sends a ping in each half of a tick
+constexpr Duration kAnswerTimeout = std::chrono::seconds(2);   // for requests that an old server has
+constexpr Duration kOrderTimeout = std::chrono::seconds(10);   // for what follows "stop"
+constexpr Duration kLeaderTimeout = std::chrono::seconds(20);  // it sends a ping in each half of a tick
 constexpr Duration kLookInterval = std::chrono::milliseconds(5);
 
 std::string data_of(const znode::Tree& tree, std::string_view path) {
@@ -171,18 +171,18 @@ void Follower::wait_for_answers(std::uint64_t) {
   if (!order_.starts_with("stop ")) {
     return;
   }
-  if (!relay_.is_quiet() && loop_.now() - stopped_ < kAnswerPatience) {
+  if (!relay_.is_quiet() && loop_.now() - stopped_ < kAnswerTimeout) {
     static_cast<void>(loop_.arm(loop_.now() + kLookInterval, Callback<>::to<&Follower::wait_for_answers>(this)));
     return;
   }
   relay_.leave_servers();
   is_stopped_ = true;
   static_cast<void>(answer("stopped"));
-  static_cast<void>(loop_.arm(stopped_ + kOrderPatience, Callback<>::to<&Follower::give_up>(this)));
+  static_cast<void>(loop_.arm(stopped_ + kOrderTimeout, Callback<>::to<&Follower::give_up>(this)));
 }
 
 void Follower::give_up(std::uint64_t) {
-  if (!order_.starts_with("stop ") || loop_.now() - stopped_ < kOrderPatience) {
+  if (!order_.starts_with("stop ") || loop_.now() - stopped_ < kOrderTimeout) {
     return;
   }
   const std::string go = "go " + order_.substr(order_.find(' ') + 1);
@@ -198,7 +198,7 @@ void Follower::watch_leader(std::uint64_t) {
     learner_.leave();
     on_ended("the leader is silent");
   }
-  static_cast<void>(loop_.arm(loop_.now() + kLeaderPatience, Callback<>::to<&Follower::watch_leader>(this)));
+  static_cast<void>(loop_.arm(loop_.now() + kLeaderTimeout, Callback<>::to<&Follower::watch_leader>(this)));
 }
 
 /// "WORD N MEMBERS SERVER=CONNECTIONS ..."

@@ -12,7 +12,7 @@ namespace quorate::zookeeper_move {
 namespace {
 
 using Clock = std::chrono::steady_clock;
-constexpr auto kPatience = std::chrono::seconds(15);
+constexpr auto kTimeout = std::chrono::seconds(15);
 constexpr auto kPollInterval = std::chrono::milliseconds(5);
 constexpr int kCounts = 5;                                 // connections come and go while they are counted
 constexpr auto kConnectionsEnd = std::chrono::seconds(2);  // those of the members' answers
@@ -30,7 +30,7 @@ class Takeover {
     QUORATE_TRY(link_.put(kRoot, std::string(word) + " " + number_));
     const Clock::time_point begin = Clock::now();
     std::string silent;
-    while (Clock::now() - begin < kPatience) {
+    while (Clock::now() - begin < kTimeout) {
       const Result<std::vector<std::string>> names = link_.children(kRoot);
       QUORATE_TRY(names);
       silent.clear();

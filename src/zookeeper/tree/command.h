@@ -84,7 +84,7 @@ struct ExpireCommand {
   std::uint64_t attachment = 0;  ///< a later one means that the client has come back
 };
 
-/// A request without a client session, from ReplicatedService::execute() or read(). Access lists do not apply.
+/// A request without a client session, from ReplicatedService::apply() or read(). Access lists do not apply.
 struct ToolCommand {
   std::int32_t operation = 0;
   ByteView body;

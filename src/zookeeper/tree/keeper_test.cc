@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "zookeeper/tree/store_test_world.h"
+#include "zookeeper/tree/store_world_for_test.h"
 
 namespace quorate::znode {
 namespace {

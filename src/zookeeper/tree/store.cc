@@ -37,7 +37,7 @@ const Session* Store::find_session(std::int64_t id) const {
 
 // ---- commands -------------------------------------------------------------------------------------------------
 
-state::Execution Store::execute(const EntryId& id, const Buffer& bytes, state::Work& work, Callback<> /*ready*/) {
+state::Execution Store::apply(const EntryId& id, const Buffer& bytes, state::Work& work, Callback<> /*ready*/) {
   QUORATE_ASSERT(id.index > live_->index, "an entry is executed once", id.index, live_->index);
   const LogIndex before = std::exchange(live_->index, id.index);
   do {
@@ -47,11 +47,11 @@ state::Execution Store::execute(const EntryId& id, const Buffer& bytes, state::W
     if (ending_ && erase_ephemerals(work)) {
       finish_ending();
     }
-  } while (is_executing() && !work.is_used_up());
+  } while (is_applying() && !work.is_used_up());
   if (QUORATE_INJECTED_BUG(znode_paused_batch_forgotten)) {
     batch_.reset();
   }
-  if (is_executing()) {
+  if (is_applying()) {
     live_->index = before;
     return state::Execution::paused;
   }
@@ -286,7 +286,7 @@ void Store::end_full_step() {
 
 /// The log is nearly always still writing the latest entries. So a step that ends now may wait here until a later call.
 LogIndex Store::collect(LogIndex durable, env::RecordBatch& batch) {
-  if (!unsaved_.has_step() && step_end_ < live_->index && !is_executing()) {
+  if (!unsaved_.has_step() && step_end_ < live_->index && !is_applying()) {
     end_step();
   }
   if (const std::optional<StateRecord> end = unsaved_.take_step(durable, batch)) {
@@ -310,7 +310,7 @@ void Store::on_saved(LogIndex index) {
 Result<LogIndex> Store::recover(Generation generation) {
   begin_restore(generation);
   const state::RecordSpace space{group_, generation};
-  const auto cursor = records_.scan(space.first().view(), space.behind().view());
+  const auto cursor = records_.scan(space.first().view(), space.end_key().view());
   bool is_empty = true;
   for (; cursor->valid(); cursor->next()) {
     is_empty = false;

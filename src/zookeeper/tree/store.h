@@ -7,9 +7,9 @@
 //   2. A client's write is executed only if it comes from the connection that its session was connected to last, and
 //      directly after the write before it. Otherwise it changes nothing and takes no zxid. So the order of a client's
 //      writes holds even if they were forwarded to different leaders.
-//   3. Ephemeral nodes are deleted by the entry that ends their session. If there are many, several calls of execute()
+//   3. Ephemeral nodes are deleted by the entry that ends their session. If there are many, several calls of apply()
 //      delete them. In between, is_readable() is false.
-//   4. Each write of a batch is a transaction of its own, with its own zxid and reply. execute() may pause between two
+//   4. Each write of a batch is a transaction of its own, with its own zxid and reply. apply() may pause between two
 //      of them, and the tree may be read then. The engine gets only whole entries.
 // Owned by the service, on the loop.
 
@@ -45,7 +45,7 @@ struct Reply {
 };
 
 /// Receives the effects of an executed command, on every replica, in the order of these functions. Called inside
-/// execute(), when a whole transaction is in the tree.
+/// apply(), when a whole transaction is in the tree.
 class StoreObserver {
  public:
   virtual ~StoreObserver() = default;
@@ -62,7 +62,7 @@ class StoreObserver {
   virtual void on_reply(const state::RequestOrigin& origin, Reply reply) = 0;
   /// A snapshot replaced the state.
   virtual void on_replaced() = 0;
-  /// The state of this transaction is durable without the log. Not called inside execute().
+  /// The state of this transaction is durable without the log. Not called inside apply().
   virtual void on_saved(std::int64_t /*zxid*/) {}
 };
 
@@ -84,12 +84,12 @@ class Store final : public state::StateMachine {
 
   // state::StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
-  [[nodiscard]] state::Execution execute(const EntryId& id, const Buffer& command, state::Work& work,
-                                         Callback<> ready) override;
-  [[nodiscard]] bool is_executing() const override { return ending_.has_value() || batch_.has_value(); }
+  [[nodiscard]] state::Execution apply(const EntryId& id, const Buffer& command, state::Work& work,
+                                       Callback<> ready) override;
+  [[nodiscard]] bool is_applying() const override { return ending_.has_value() || batch_.has_value(); }
   [[nodiscard]] std::uint64_t additional_writes() const override { return additional_writes_; }
   void skip(LogIndex index) override { live_->index = index; }
-  [[nodiscard]] LogIndex executed() const override { return live_->index; }
+  [[nodiscard]] LogIndex applied() const override { return live_->index; }
   [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override;
   void on_saved(LogIndex index) override;
   void begin_restore(Generation generation) override;

@@ -7,7 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "zookeeper/tree/path.h"
-#include "zookeeper/tree/store_test_world.h"
+#include "zookeeper/tree/store_world_for_test.h"
 
 namespace quorate::znode {
 namespace {
@@ -201,13 +201,13 @@ class RandomRun {
   }
   /// The state becomes that of a snapshot of itself, as after a transfer from another node.
   void replace() {
-    world_.save(world_.store->executed());
+    world_.save(world_.store->applied());
     const std::uint64_t hash = world_.hash();
     const Generation next = world_.generation.next();
     const state::RecordSpace space{GroupId(1), world_.generation};
     env::RecordBatch copy;
     world_.store->begin_restore(next);
-    for (const auto cursor = world_.records.scan(space.first().view(), space.behind().view()); cursor->valid();
+    for (const auto cursor = world_.records.scan(space.first().view(), space.end_key().view()); cursor->valid();
          cursor->next()) {
       const ByteView key = cursor->key().substr(state::kSpaceBytes);
       ASSERT_TRUE(world_.store->restore(key, cursor->value()).has_value());
@@ -215,7 +215,7 @@ class RandomRun {
       copy.put(Buffer::copy_of(moved), Buffer::copy_of(cursor->value()));
     }
     ASSERT_TRUE(world_.records.write(std::move(copy)).has_value());
-    ASSERT_EQ(world_.store->finish_restore(), world_.store->executed());
+    ASSERT_EQ(world_.store->finish_restore(), world_.store->applied());
     world_.store->adopt_restored();
     world_.generation = next;
     ASSERT_EQ(world_.hash(), hash);

@@ -9,7 +9,7 @@
 #include "codec/writer.h"
 #include "zookeeper/tree/ip_address.h"
 #include "zookeeper/tree/path.h"
-#include "zookeeper/tree/store_test_world.h"
+#include "zookeeper/tree/store_world_for_test.h"
 
 namespace quorate::znode {
 namespace {
@@ -181,7 +181,7 @@ TEST(znode_store, deletes_many_ephemerals_in_steps_with_the_same_result) {
   EXPECT_EQ(in_steps.events, at_once.events);
   EXPECT_EQ(in_steps.hash(), at_once.hash());
   EXPECT_EQ(crashed.hash(), at_once.hash());
-  in_steps.save(in_steps.store->executed());
+  in_steps.save(in_steps.store->applied());
   in_steps.restart();
   EXPECT_EQ(in_steps.hash(), at_once.hash());
 }
@@ -259,11 +259,11 @@ TEST(znode_store, saves_a_node_once_for_each_entry) {
   World world;
   Client client = world.connect();
   world.create(client, {.path = "/a"});
-  world.save(world.store->executed());
+  world.save(world.store->applied());
   const test::MultiOperation write{Operation::set_data, test::set_data_body("/a", "x")};
   world.write(client, Operation::multi, test::multi_body(std::vector(kWrites, write)));
   env::RecordBatch batch;
-  EXPECT_EQ(world.store->collect(world.store->executed(), batch), world.store->executed());
+  EXPECT_EQ(world.store->collect(world.store->applied(), batch), world.store->applied());
   EXPECT_EQ(batch.ops.size(), 3U) << "the node, the session and the state";
 }
 
@@ -299,14 +299,14 @@ TEST(znode_store, tells_which_state_is_durable_without_the_log) {
   Client client = world.connect();
   world.create(client, {.path = "/a"});
   const std::int64_t first = world.store->zxid();
-  const LogIndex index = world.store->executed();
+  const LogIndex index = world.store->applied();
   world.save(index);
   world.create(client, {.path = "/b"});
-  world.save(world.store->executed());
+  world.save(world.store->applied());
   world.store->on_saved(index);
   EXPECT_EQ(world.saved_zxid, first);
   world.restart();
-  world.store->on_saved(world.store->executed());
+  world.store->on_saved(world.store->applied());
   EXPECT_EQ(world.saved_zxid, world.store->zxid());
 }
 
@@ -330,7 +330,7 @@ TEST(znode_store, counts_and_limits_a_subtree_with_a_quota) {
   EXPECT_EQ(world.write(client, Operation::set_data, test::set_data_body("/a/c", "67890"), kEnforced).error,
             ErrorCode::quota_exceeded);
   EXPECT_EQ(usage(), "count=3,bytes=8");
-  world.save(world.store->executed());
+  world.save(world.store->applied());
   world.restart();
   EXPECT_EQ(usage(), "count=3,bytes=8");
   EXPECT_EQ(world.create(client, {.path = "/a/d"}).error, ErrorCode::ok) << "not enforced";
@@ -362,7 +362,7 @@ TEST(znode_store, quotas_within_a_quota_count_the_same_after_a_restart) {
   EXPECT_EQ(usage("/a"), "count=4,bytes=3");
   EXPECT_EQ(usage("/a/b"), "count=2,bytes=3") << "it ended before";
   const std::uint64_t before = world.hash();
-  world.save(world.store->executed());
+  world.save(world.store->applied());
   world.restart();
   EXPECT_EQ(world.hash(), before);
 }
@@ -380,7 +380,7 @@ TEST(znode_store, a_multi_that_fails_leaves_the_text_of_a_quota_as_it_was) {
   EXPECT_FALSE(world.exists(limits.path));
   EXPECT_EQ(world.store->tree().nodes().data_bytes(), before);
   const std::uint64_t hash = world.hash();
-  world.save(world.store->executed());
+  world.save(world.store->applied());
   world.restart();
   EXPECT_EQ(world.hash(), hash);
 }
@@ -389,8 +389,8 @@ TEST(znode_store, the_engine_gets_many_or_large_records_in_several_batches) {
   World world;
   const auto is_one_batch = [&] {
     env::RecordBatch batch;
-    const bool has_all = world.store->collect(world.store->executed(), batch) == world.store->executed();
-    world.save(world.store->executed());
+    const bool has_all = world.store->collect(world.store->applied(), batch) == world.store->applied();
+    world.save(world.store->applied());
     return has_all;
   };
   std::array<Client, 3> ending;
@@ -441,7 +441,7 @@ TEST(znode_store, a_command_of_the_next_version_needs_that_version) {
   const std::int64_t before = world.store->zxid();
   const std::int64_t after = world.execute(CommandKind::next_version_mark, {}).zxid;
   EXPECT_GT(after, before);
-  world.save(world.store->executed());
+  world.save(world.store->applied());
   world.restart();
   EXPECT_EQ(world.store->zxid(), after);
 }

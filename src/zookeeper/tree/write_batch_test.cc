@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "zookeeper/tree/store_test_world.h"
+#include "zookeeper/tree/store_world_for_test.h"
 
 namespace quorate::znode {
 namespace {
@@ -123,11 +123,11 @@ TEST(znode_batch, is_forgotten_when_a_snapshot_replaces_the_state) {
   const Buffer command = state::encode_command({.kind = std::to_underlying(CommandKind::write_batch)},
                                                batch_of(client, {creation_of("/a"), creation_of("/b")}).view());
   state::Work work{1};
-  ASSERT_EQ(world.store->execute({LogIndex(2), Term(1)}, command, work, {}), state::Execution::paused);
+  ASSERT_EQ(world.store->apply({LogIndex(2), Term(1)}, command, work, {}), state::Execution::paused);
   EXPECT_TRUE(world.store->is_readable());
   world.store->begin_restore(Generation(2));
   world.store->adopt_restored();
-  EXPECT_FALSE(world.store->is_executing());
+  EXPECT_FALSE(world.store->is_applying());
 }
 
 TEST(znode_batch, changes_nothing_if_it_is_cut_off_or_empty) {

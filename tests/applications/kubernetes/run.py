@@ -26,7 +26,7 @@ from processes import BINARY, choose_consensus, consensus, wait_for  # noqa: E40
 MANIFEST = programs.ROOT / "packaging" / "kubernetes" / "quorate.yaml"
 CLIENTS = 8
 WRITERS = 4
-PATIENCE = 120
+TIMEOUT = 120
 CALM_SECONDS = 3  # of work after a leader's death, and after its return
 
 
@@ -65,7 +65,7 @@ class Trial:
         status, answer = self.api.call("POST", path, WIDGETS)
         assert status == 201, answer
         kubectl("wait", "--for=condition=Established", f"crd/{WIDGETS['metadata']['name']}")
-        wait_for(lambda: self.api.call("GET", KINDS["widgets"].path)[0] == 200, PATIENCE, "the new resource is served")
+        wait_for(lambda: self.api.call("GET", KINDS["widgets"].path)[0] == 200, TIMEOUT, "the new resource is served")
         kubectl("create", "namespace", "manifest")
         kubectl("label", "namespace", "manifest", "pod-security.kubernetes.io/enforce=restricted")
         for words in (["--dry-run=server"], []):
@@ -75,7 +75,7 @@ class Trial:
     def wait_for_pods(self, namespace, count):
         """The controllers have made them. There is no scheduler, so that they do not run."""
         path = f"/api/v1/namespaces/{namespace}/pods"
-        wait_for(lambda: self.control_plane.check() and len(self.api.get(path)["items"]) == count, PATIENCE,
+        wait_for(lambda: self.control_plane.check() and len(self.api.get(path)["items"]) == count, TIMEOUT,
                  f"{count} pods in the namespace {namespace}")
 
     def term(self):
@@ -113,10 +113,10 @@ class Trial:
         leader = self.store.leader()
         killed = time.monotonic()
         leader.kill()
-        wait_for(lambda: self.ledger.acknowledged[-1] > killed + CALM_SECONDS, PATIENCE, "writes after a leader's death")
+        wait_for(lambda: self.ledger.acknowledged[-1] > killed + CALM_SECONDS, TIMEOUT, "writes after a leader's death")
         gap = self.ledger.longest_gap(killed, time.monotonic())
         leader.start()
-        wait_for(lambda: leader.ready() and leader.healthy(), PATIENCE, f"{leader.name} is back")
+        wait_for(lambda: leader.ready() and leader.healthy(), TIMEOUT, f"{leader.name} is back")
         time.sleep(CALM_SECONDS)
         return gap
 
@@ -149,7 +149,7 @@ class Trial:
             revision = [client.range(b"/registry/health").header.revision for client in clients][0]
             return len({client.hash_kv(revision).hash for client in clients}) == 1
 
-        wait_for(same, PATIENCE, "all members have the same data")
+        wait_for(same, TIMEOUT, "all members have the same data")
         for client in clients:
             client.close()
 
@@ -168,7 +168,7 @@ class Trial:
             follower.check()
             return follower.values == Follower(self.control_plane).values
 
-        wait_for(same, PATIENCE, "the watch has told all changes")
+        wait_for(same, TIMEOUT, "the watch has told all changes")
         follower.stopping.set()
         self.findings += [f"a watch was refused: {refusal}" for refusal in follower.refusals]
 

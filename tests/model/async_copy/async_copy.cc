@@ -167,12 +167,12 @@ class AsyncCopy final : public Core {
   std::vector<Effect> effects_;
 };
 
-std::string message_words(ByteView bytes) {
+std::string describe_message(ByteView bytes) {
   const Message message = decode(bytes);
   const std::string at = std::to_string(message.end.index.value());
   return message.era.is_none() ? "(no message)" : (message.commit.is_none() ? "has " : "copy behind ") + at;
 }
-std::string state_words(ByteView blob) { return "era " + std::to_string(codec::Reader(blob).u64()); }
+std::string describe_state(ByteView blob) { return "era " + std::to_string(codec::Reader(blob).u64()); }
 
 }  // namespace
 
@@ -182,8 +182,8 @@ const Protocol& protocol() {
                 .make = [](const auto& config,
                            const auto& state) { return std::make_unique<AsyncCopy>(config, state); },
                 .commits_by_quorum = false},
-      .message_words = &message_words,
-      .state_words = &state_words};
+      .describe_message = &describe_message,
+      .describe_state = &describe_state};
   return kProtocol;
 }
 

@@ -523,7 +523,7 @@ class SmallService final : public state::ReplyObserver {
     static_cast<void>(machine_.collect(index, batch));
     return text(batch.ops.at(0).value);
   }
-  [[nodiscard]] LogIndex executed() const { return machine_.executed(); }
+  [[nodiscard]] LogIndex applied() const { return machine_.applied(); }
 
   void on_reply(const state::RequestOrigin& /*origin*/, LogIndex /*index*/, Buffer /*reply*/) override {}
   void on_replaced() override {}
@@ -539,7 +539,7 @@ class SmallService final : public state::ReplyObserver {
 void add_small_services(std::vector<Format>& formats) {
   formats.push_back({"small_service.value", SmallService().record(LogIndex(300)), [](const Buffer& bytes) {
                        SmallService service;
-                       return service.restore(bytes.view()) ? service.record(service.executed()) : std::string();
+                       return service.restore(bytes.view()) ? service.record(service.applied()) : std::string();
                      }});
 }
 

@@ -24,7 +24,7 @@ sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "compat" / "fu
 from client_programs import BUILD, CLIENTS, build  # noqa: E402
 
 PAUSE = 0.05
-PATIENCE = 30  # seconds for a call, and for a client to end
+TIMEOUT = 30  # seconds for a call, and for a client to end
 
 
 class KvClient:
@@ -60,7 +60,7 @@ class KvClient:
     def finish(self):
         """Returns the calls that failed."""
         self._ends.set()
-        self._thread.join(timeout=2 * PATIENCE)
+        self._thread.join(timeout=2 * TIMEOUT)
         assert not self._thread.is_alive(), f"{self.name} did not end"
         return self.failures
 
@@ -114,7 +114,7 @@ class Etcdctl(KvClient):
     def finish(self):
         """The watch must also have got everything up to this client's last put."""
         failures = super().finish()
-        wait_for(lambda: self.watch.poll() is not None or self._told() >= self.revision, PATIENCE,
+        wait_for(lambda: self.watch.poll() is not None or self._told() >= self.revision, TIMEOUT,
                  f"`etcdctl watch` told up to revision {self.revision}")
         if self.watch.poll() is not None:
             failures.append(f"watch: ended with {self.watch.returncode}; see {self.watch_log}")
@@ -130,7 +130,7 @@ class Etcdctl(KvClient):
         return self._call(pb.RangeResponse(), "get", self.key.decode())
 
     def _call(self, answer, *words):
-        done = etcdctl(f"--command-timeout={PATIENCE}s", "-w=json", *words, endpoint=self.cluster.endpoints)
+        done = etcdctl(f"--command-timeout={TIMEOUT}s", "-w=json", *words, endpoint=self.cluster.endpoints)
         return json_format.Parse(done.stdout, answer, ignore_unknown_fields=True)
 
     def _answers(self):
@@ -152,7 +152,7 @@ class PythonEtcd3(KvClient):
 
     def start(self):
         host, port = f"ipv4:{self.cluster.endpoints}".rsplit(":", 1)
-        self.client = etcd3.client(host=host, port=int(port), timeout=PATIENCE, grpc_options=[
+        self.client = etcd3.client(host=host, port=int(port), timeout=TIMEOUT, grpc_options=[
             ("grpc.lb_policy_name", "round_robin"), ("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1)])
         return super().start()
 
@@ -166,7 +166,7 @@ class PythonEtcd3(KvClient):
 
     def get(self):
         """Repeats a read that a stopping or starting node refused, as etcd's Go client does by itself."""
-        deadline = time.monotonic() + PATIENCE
+        deadline = time.monotonic() + TIMEOUT
         while True:
             try:
                 return self.client.get_response(self.key)
@@ -202,7 +202,7 @@ class GoClient:
     def finish(self):
         """Returns the calls that failed."""
         try:
-            output, _ = self.process.communicate(timeout=4 * PATIENCE)  # closes its standard input, which ends it
+            output, _ = self.process.communicate(timeout=4 * TIMEOUT)  # closes its standard input, which ends it
         except subprocess.TimeoutExpired:
             self.abandon()
         if self.process.returncode != 0:

@@ -118,7 +118,7 @@ TEST_F(AuthApiTest, a_token_says_who_a_client_is) {
   EXPECT_EQ(outcome(unary(kDefragment, pb::DefragmentRequest(), {{"token", "root.1"}})), "OK");
 }
 
-/// Another member has given out the token, and this one has not executed that entry yet.
+/// Another member has given out the token, and this one has not applied that entry yet.
 TEST_F(AuthApiTest, waits_for_a_token_that_it_may_not_know_yet) {
   const std::int32_t stream = unary(kStatus, pb::StatusRequest(), {{"token", "late.99"}});
   EXPECT_EQ(outcome(stream), "waits");

@@ -124,7 +124,7 @@ void handle::status(Request& request) {
   status.set_leader(core.leader.value());
   status.set_raftindex(core.commit.value());
   status.set_raftterm(core.term.value());
-  status.set_raftappliedindex(store.executed().value());
+  status.set_raftappliedindex(store.applied().value());
   status.set_islearner(group.service->is_learner());
   if (core.leader.is_none()) {
     status.add_errors(std::string(kNoLeader.text));

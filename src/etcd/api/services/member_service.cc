@@ -167,7 +167,7 @@ void describe_node(const ApiConfig& config, service::KvService& service, const q
   out.set_revision(store.revision());
   out.set_database_bytes(store.size_bytes());
   out.set_quota_bytes(static_cast<std::uint64_t>(config.quota_bytes));
-  out.set_applied(store.executed().value());
+  out.set_applied(store.applied().value());
   out.set_keys(store.key_count());
   out.set_watchers(service.watches().watcher_count());
   if (config.history != nullptr) {

@@ -25,7 +25,7 @@ class Journal {
 
   [[nodiscard]] const RecordKeys& keys() const { return keys_; }
   [[nodiscard]] const RecentRecords& recent() const { return recent_; }
-  [[nodiscard]] bool is_collected(LogIndex executed) const { return executed == collected_ && states_.empty(); }
+  [[nodiscard]] bool is_collected(LogIndex applied) const { return applied == collected_ && states_.empty(); }
 
   void add_revision(Revision at, Buffer block) { recent_.append(at, std::move(block)); }
   /// Call it after each command that changed the revision or the compacted revision.

@@ -9,7 +9,7 @@ namespace quorate::rpc {
 namespace {
 
 constexpr Duration kDeadlineGrace = std::chrono::seconds(1);  // time for the handler to answer first
-constexpr Duration kOverfullPatience = std::chrono::seconds(5);
+constexpr Duration kOverfullTimeout = std::chrono::seconds(5);
 constexpr Duration kCheckInterval = std::chrono::seconds(1);  // the interval of check_timeouts()
 // If a check is later than this, the loop was suspended
 constexpr Duration kCheckLateness = std::chrono::milliseconds(100);
@@ -105,7 +105,7 @@ bool Http2Session::check_stall(Instant now) {
     return true;
   }
   const Duration stalled = now - taken_at_;
-  if (queued_total_ + unsent > limits_.max_unsent_bytes && stalled > kOverfullPatience) {
+  if (queued_total_ + unsent > limits_.max_unsent_bytes && stalled > kOverfullTimeout) {
     return false;
   }
   return unsent == 0 || stalled <= limits_.stall_timeout;

@@ -12,7 +12,7 @@ namespace {
 // Limit of bytes that are taken from nghttp2 before the socket accepts them
 constexpr std::size_t kFlushBytes = 256U << 10;
 // For the answer to a PING, and then for the client to close
-constexpr Duration kDrainPatience = std::chrono::seconds(1);
+constexpr Duration kDrainTimeout = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -179,7 +179,7 @@ void Http2Session::go_away(std::uint32_t error, std::string_view text) {
 }
 
 void Http2Session::check_drain(Instant now) {
-  if (!is_draining_ || now - drain_began_ <= kDrainPatience) {
+  if (!is_draining_ || now - drain_began_ <= kDrainTimeout) {
     return;
   }
   if (last_stream_ == std::numeric_limits<std::int32_t>::max()) {

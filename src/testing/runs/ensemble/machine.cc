@@ -55,7 +55,7 @@ class StoreService final : public node::Service {
 class TreeService final : public node::Service {
  public:
   explicit TreeService(node::Node& node) : node_(node) {
-    const service::ServicePlace place = node.place_of({.id = kTreeGroup});
+    const service::GroupContext place = node.place_of({.id = kTreeGroup});
     service::ZnodeConfig config;
     static_cast<service::ServiceConfig&>(config) = place.config;
     config.entropy = &node.environment().entropy;

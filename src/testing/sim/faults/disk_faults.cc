@@ -10,36 +10,36 @@ namespace quorate::sim {
 
 void DiskFaults::fail_writes(std::uint32_t node) {
   cluster_.node(node).disk().behaviour.fail_writes_per_million = 1'000'000;
-  patients_[node - 1].is_ill = true;
-  patients_[node - 1].refused_with = ErrorCode::io;
+  disks_[node - 1].is_ill = true;
+  disks_[node - 1].refused_with = ErrorCode::io;
 }
 
 void DiskFaults::leave_no_space(std::uint32_t node) {
   cluster_.node(node).disk().leave_no_space();
-  patients_[node - 1].is_ill = true;
-  patients_[node - 1].refused_with = ErrorCode::no_space;
+  disks_[node - 1].is_ill = true;
+  disks_[node - 1].refused_with = ErrorCode::no_space;
 }
 
 void DiskFaults::cure(std::uint32_t node) {
   DiskBehaviour& behaviour = cluster_.node(node).disk().behaviour;
   behaviour.fail_writes_per_million = 0;
   behaviour.capacity_bytes = DiskBehaviour{}.capacity_bytes;
-  patients_[node - 1].is_ill = false;
+  disks_[node - 1].is_ill = false;
 }
 
 void DiskFaults::on_started(std::uint32_t node) {
-  patients_[node - 1].refused_with.reset();
-  patients_[node - 1].is_corrupted = false;  // the replicas now report their losses
+  disks_[node - 1].refused_with.reset();
+  disks_[node - 1].is_corrupted = false;  // the replicas now report their losses
 }
 
 bool DiskFaults::lost_without_fault(std::uint32_t node) const {
-  return !patients_[node - 1].was_damaged && cluster_.node(node).host().groups_in_repair() > 0;
+  return !disks_[node - 1].was_damaged && cluster_.node(node).host().groups_in_repair() > 0;
 }
 
 std::uint32_t DiskFaults::well_count() const {
   std::uint32_t count = 0;
   for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
-    count += cluster_.node(node).is_alive() && !patients_[node - 1].is_ill ? 1 : 0;
+    count += cluster_.node(node).is_alive() && !disks_[node - 1].is_ill ? 1 : 0;
   }
   return count;
 }
@@ -55,16 +55,16 @@ bool DiskFaults::all_nodes(const std::function<bool(group::Host&)>& are) const {
 
 void DiskFaults::look() {
   for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
-    if (cluster_.node(node).is_alive() && !patients_[node - 1].is_corrupted &&
+    if (cluster_.node(node).is_alive() && !disks_[node - 1].is_corrupted &&
         cluster_.node(node).host().groups_in_repair() == 0) {
-      patients_[node - 1].is_in_repair = false;
+      disks_[node - 1].is_in_repair = false;
       cluster_.node(node).remove_what_was_laid_aside();
     }
   }
 }
 
 bool DiskFaults::all_whole() const {
-  return std::ranges::none_of(patients_, &Patient::is_in_repair) &&
+  return std::ranges::none_of(disks_, &DiskHealth::is_in_repair) &&
          all_nodes([](const group::Host& host) { return host.groups_in_repair() == 0; });
 }
 
@@ -120,15 +120,15 @@ bool DiskFaults::is_needed(std::uint32_t node, const consensus::Membership& memb
 }
 
 void DiskFaults::note_damage(std::uint32_t node) {
-  patients_[node - 1].was_damaged = true;
-  patients_[node - 1].is_in_repair = true;
+  disks_[node - 1].was_damaged = true;
+  disks_[node - 1].is_in_repair = true;
 }
 
 bool DiskFaults::damage_log(std::uint32_t node, Disk::Corruption how, std::uint64_t place) {
   if (!cluster_.node(node).disk().corrupt(how, place)) {
     return false;
   }
-  patients_[node - 1].is_corrupted = true;
+  disks_[node - 1].is_corrupted = true;
   note_damage(node);
   return true;
 }
@@ -155,7 +155,7 @@ bool DiskFaults::scatter_damage(GroupId group, std::uint32_t first) {
     if (is_command && !(is_batch_lost && here->second.is_in_last_batch) &&
         cluster_.node(node).disk().flip_bit_at(here->second.path, here->second.offset)) {
       is_batch_lost |= here->second.is_in_last_batch;
-      patients_[node - 1].is_corrupted = true;
+      disks_[node - 1].is_corrupted = true;
       note_damage(node);
       any = true;
       ++next;
@@ -165,16 +165,16 @@ bool DiskFaults::scatter_damage(GroupId group, std::uint32_t first) {
 }
 
 void DiskFaults::damage_records(std::uint32_t node) {
-  cluster_.node(node).lay_records_aside();
+  cluster_.node(node).quarantine_records();
   note_damage(node);
 }
 
 bool DiskFaults::restore_log(std::uint32_t node) {
-  if (!patients_[node - 1].is_corrupted) {
+  if (!disks_[node - 1].is_corrupted) {
     return false;
   }
   cluster_.node(node).disk().make_good();
-  patients_[node - 1].is_corrupted = false;
+  disks_[node - 1].is_corrupted = false;
   return true;
 }
 

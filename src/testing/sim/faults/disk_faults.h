@@ -19,7 +19,7 @@ namespace quorate::sim {
 
 class DiskFaults {
  public:
-  explicit DiskFaults(Cluster& cluster) : cluster_(cluster), patients_(cluster.node_count()) {}
+  explicit DiskFaults(Cluster& cluster) : cluster_(cluster), disks_(cluster.node_count()) {}
 
   void fail_writes(std::uint32_t node);
   void leave_no_space(std::uint32_t node);
@@ -31,11 +31,11 @@ class DiskFaults {
   [[nodiscard]] bool lost_without_fault(std::uint32_t node) const;
   /// True if the disk gave, or may have given, this incarnation the error `why`. Then the node may stop itself.
   [[nodiscard]] bool gave_reason(std::uint32_t node, ErrorCode why) const {
-    const Patient& patient = patients_[node - 1];
-    return patient.refused_with == why || (why == ErrorCode::corrupt && patient.is_corrupted);
+    const DiskHealth& disk = disks_[node - 1];
+    return disk.refused_with == why || (why == ErrorCode::corrupt && disk.is_corrupted);
   }
   /// True if the node's disk refuses writes. A disk has at most one such fault at a time.
-  [[nodiscard]] bool is_ill(std::uint32_t node) const { return patients_[node - 1].is_ill; }
+  [[nodiscard]] bool is_ill(std::uint32_t node) const { return disks_[node - 1].is_ill; }
   /// Number of running nodes whose disks accept writes.
   [[nodiscard]] std::uint32_t well_count() const;
 
@@ -58,13 +58,13 @@ class DiskFaults {
   void damage_records(std::uint32_t node);
   /// True if the node runs on a damaged log and has not noticed it.
   [[nodiscard]] bool has_hidden_damage(std::uint32_t node) const {
-    return patients_[node - 1].is_corrupted && cluster_.node(node).is_alive();
+    return disks_[node - 1].is_corrupted && cluster_.node(node).is_alive();
   }
   /// Restores the log, as an operator would from a copy. Returns false if nothing was changed.
   bool restore_log(std::uint32_t node);
 
  private:
-  struct Patient {
+  struct DiskHealth {
     bool is_ill = false;
     std::optional<ErrorCode> refused_with;  ///< since this incarnation began
     bool is_corrupted = false;              ///< true until the node's next start
@@ -80,7 +80,7 @@ class DiskFaults {
   [[nodiscard]] bool is_needed(std::uint32_t node, const consensus::Membership& membership) const;
 
   Cluster& cluster_;
-  std::vector<Patient> patients_;  ///< by node
+  std::vector<DiskHealth> disks_;  ///< by node
 };
 
 }  // namespace quorate::sim

@@ -291,7 +291,7 @@ void Faults::change_membership() {
 void Faults::take_backup(std::uint32_t node) {
   const GroupId group(detail(1, cluster_.group_count()));
   Node& asked = cluster_.node(node);
-  if (asked.is_alive() && asked.has_stores() && !asked.host().replica(group).executed().is_none()) {
+  if (asked.is_alive() && asked.has_stores() && !asked.host().replica(group).applied().is_none()) {
     count(node);
     asked.take_backup(group, [this](Result<Backup> backup) { listener_.on_backup(std::move(backup)); });
   }

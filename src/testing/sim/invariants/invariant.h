@@ -34,7 +34,7 @@ class Invariant {
   }
   /// Called for every live replica at regular times, and after every change of role.
   [[nodiscard]] virtual std::string on_status(std::uint32_t /*node*/, GroupId /*group*/,
-                                              const consensus::CoreStatus& /*status*/, LogIndex /*executed*/) {
+                                              const consensus::CoreStatus& /*status*/, LogIndex /*applied*/) {
     return {};
   }
   /// A leader's knowledge about the other members. Called at the same times, after on_status() for all replicas.

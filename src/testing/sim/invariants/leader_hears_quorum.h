@@ -23,7 +23,7 @@ class LeaderHearsQuorum : public Invariant {
   void on_receive(const ReplicaName& replica, NodeId from) override { heard_[replica][from] = cluster_.now(); }
 
   [[nodiscard]] std::string on_status(std::uint32_t node, GroupId group, const consensus::CoreStatus& status,
-                                      LogIndex /*executed*/) override {
+                                      LogIndex /*applied*/) override {
     const ReplicaName replica{node, group};
     const Instant now = cluster_.now();
     if (status.role != consensus::Role::leader) {

@@ -20,7 +20,7 @@ class LeaderKnowsMatches : public Invariant {
   [[nodiscard]] std::string_view id() const override { return "I-15"; }
 
   [[nodiscard]] std::string on_status(std::uint32_t node, GroupId group, const consensus::CoreStatus& status,
-                                      LogIndex /*executed*/) override {
+                                      LogIndex /*applied*/) override {
     terms_[{node, group}] = status.term;
     return {};
   }

@@ -14,7 +14,7 @@ class MembershipOfLog : public Invariant {
   [[nodiscard]] std::string_view id() const override { return "I-21"; }
 
   [[nodiscard]] std::string on_status(std::uint32_t node, GroupId group, const consensus::CoreStatus& status,
-                                      LogIndex /*executed*/) override {
+                                      LogIndex /*applied*/) override {
     const ReplicaName replica{node, group};
     const MembershipLedger::Version& version =
         uses_uncommitted_ ? memberships_.of(replica).back() : memberships_.in_force_at(replica, status.commit);

@@ -1,5 +1,5 @@
 #pragma once
-// I-01 Term, commit index and executed index never decrease in an incarnation. The term does not decrease over
+// I-01 Term, commit index and applied index never decrease in an incarnation. The term does not decrease over
 // incarnations either, because it was durable before any other node heard of it (Ongaro and Ousterhout 2014, 5.2;
 // thesis 3.8). For every protocol. The exception is a replica whose damaged disk has lost its promises, and which
 // reports that.
@@ -15,7 +15,7 @@ class NothingGoesBack : public Invariant {
   [[nodiscard]] std::string_view id() const override { return "I-01"; }
 
   [[nodiscard]] std::string on_status(std::uint32_t node, GroupId group, const consensus::CoreStatus& status,
-                                      LogIndex executed) override {
+                                      LogIndex applied) override {
     Seen& seen = seen_[{node, group}];
     if (status.loss.kind == consensus::Loss::Kind::promises) {
       seen.announced = Term();
@@ -27,13 +27,13 @@ class NothingGoesBack : public Invariant {
     } else if (status.commit < seen.commit) {
       wrong = "commit went back from " + std::to_string(seen.commit.value()) + " to " +
               std::to_string(status.commit.value());
-    } else if (executed < seen.executed) {
+    } else if (applied < seen.applied) {
       wrong = "executed index went back";
-    } else if (executed > status.commit) {
+    } else if (applied > status.commit) {
       wrong = "executed beyond its commit index";
     }
     seen.commit = status.commit;
-    seen.executed = executed;
+    seen.applied = applied;
     if (status.role == consensus::Role::leader) {
       seen.announced = std::max(seen.announced, status.term);  // others voted for it: the term is durable here
     }
@@ -45,7 +45,7 @@ class NothingGoesBack : public Invariant {
     for (auto& [replica, seen] : seen_) {
       if (replica.first == node) {
         seen.commit = LogIndex();
-        seen.executed = LogIndex();
+        seen.applied = LogIndex();
       }
     }
   }
@@ -54,7 +54,7 @@ class NothingGoesBack : public Invariant {
   struct Seen {
     Term announced;
     LogIndex commit;
-    LogIndex executed;
+    LogIndex applied;
   };
   std::map<std::pair<std::uint32_t, GroupId>, Seen> seen_;
 };

@@ -16,7 +16,7 @@ class OneIncarnationCounts : public Invariant {
   [[nodiscard]] std::string_view id() const override { return "I-24"; }
 
   [[nodiscard]] std::string on_status(std::uint32_t node, GroupId group, const consensus::CoreStatus& /*status*/,
-                                      LogIndex /*executed*/) override {
+                                      LogIndex /*applied*/) override {
     for (std::uint32_t other = 1; group == GroupId(1) && other <= cluster_.node_count(); ++other) {
       if (!cluster_.node(other).has_impostor()) {
         continue;

@@ -108,7 +108,7 @@ void dirs(json::Object& out, const ServerReport& server) {
 std::vector<service::ZnodePathReport> list_all(const ServerReport& server,
                                                decltype(&service::ZnodeService::list_watches) list) {
   std::vector<service::ZnodePathReport> all;
-  service::ZnodeListPlace place;
+  service::ZnodeListCursor place;
   for (bool is_complete = false; !is_complete;) {
     service::ZnodeListSlice slice = (server.service.*list)(place);
     std::ranges::move(slice.entries, std::back_inserter(all));

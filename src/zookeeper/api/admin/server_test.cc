@@ -11,7 +11,7 @@
 #include "zookeeper/api/fake_service_for_test.h"
 #include "zookeeper/api/logins/credentials.h"
 #include "zookeeper/files/format/server_state.h"
-#include "zookeeper/tree/store_test_world.h"
+#include "zookeeper/tree/store_world_for_test.h"
 
 namespace quorate::zookeeper {
 namespace {
@@ -145,7 +145,7 @@ TEST_F(AdminServerTest, AnOldOrEmptyTreeGivesNoRights) {
   world.save(LogIndex(world.log.size()));
   const state::RecordSpace space{GroupId(1), state::kFirstGeneration};
   service_.pins.at(0)(
-      {.first = world.records.scan(space.first().view(), space.behind().view()), .store = &world.records});
+      {.first = world.records.scan(space.first().view(), space.end_key().view()), .store = &world.records});
   world.loop.pass(std::chrono::seconds(1));
   EXPECT_EQ(answer->response.status, 403);
 }
@@ -170,7 +170,7 @@ TEST_F(AdminServerTest, ASnapshotWaitsForASlowClient) {
   answer->reads = false;
   const state::RecordSpace space{GroupId(1), state::kFirstGeneration};
   service_.pins.front()(
-      {.first = world.records.scan(space.first().view(), space.behind().view()), .store = &world.records});
+      {.first = world.records.scan(space.first().view(), space.end_key().view()), .store = &world.records});
   world.loop.pass(std::chrono::seconds(1));
   EXPECT_GT(answer->response.body.size(), 200'000U);
   EXPECT_LT(answer->response.body.size(), 600'000U);
@@ -190,7 +190,7 @@ TEST_F(AdminServerTest, HashComputesTheDigestOfTheTree) {
   EXPECT_EQ(ask("/commands/hash").status, 429) << "one at a time";
   const state::RecordSpace space{GroupId(1), state::kFirstGeneration};
   service_.pins.front()(
-      {.first = world.records.scan(space.first().view(), space.behind().view()), .store = &world.records});
+      {.first = world.records.scan(space.first().view(), space.end_key().view()), .store = &world.records});
   world.loop.pass(std::chrono::seconds(1));
   EXPECT_EQ(answer->response.body,
             "{\"command\":\"hash\",\"error\":null,\"digests\":[{\"zxid\":" + std::to_string(world.store->zxid()) +

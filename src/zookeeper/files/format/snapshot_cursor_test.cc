@@ -6,7 +6,7 @@
 
 #include <gtest/gtest.h>
 
-#include "zookeeper/tree/store_test_world.h"
+#include "zookeeper/tree/store_world_for_test.h"
 
 namespace quorate::zookeeper_data {
 namespace {
@@ -37,7 +37,7 @@ class SnapshotCursorTest : public ::testing::Test {
   [[nodiscard]] SnapshotCursor open() {
     world_.save(LogIndex(world_.log.size()));
     const state::RecordSpace space{GroupId(1), state::kFirstGeneration};
-    return SnapshotCursor(world_.records, world_.records.scan(space.first().view(), space.behind().view()));
+    return SnapshotCursor(world_.records, world_.records.scan(space.first().view(), space.end_key().view()));
   }
   /// Reads the whole file, and then the state in it.
   Summary read(SnapshotCursor file) {

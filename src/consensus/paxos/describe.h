@@ -1,0 +1,23 @@
+#pragma once
+// Messages and durable state as text, for logs and scenarios. Pure functions; one line without line end each.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/bytes.h"
+
+namespace quorate::paxos {
+
+/// "(no message)" if the bytes are none. A ballot is written as round and proposer: 3.n2. After a restart of the
+/// proposer the incarnation follows: 3.n2/2.
+[[nodiscard]] std::string describe_message(ByteView message);
+
+/// "promised nothing in all cells", "promised 65536.n3 in all cells"
+[[nodiscard]] std::string describe_state(ByteView blob);
+/// The reverse of describe_state().
+[[nodiscard]] std::optional<Buffer> state_of_words(std::string_view words);
+/// "k: promised 1.n1, accepted x in 1.n1", "k: decided x"
+[[nodiscard]] std::string describe_cell(ByteView cell, ByteView blob);
+
+}  // namespace quorate::paxos

@@ -1,0 +1,33 @@
+#pragma once
+// The common messages and the small durable state as text, for scenarios. `term` is " in term 3", or " in epoch 3".
+// Pure functions.
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/bytes.h"
+#include "consensus/prefix_log/messages.h"
+
+namespace quorate::consensus {
+
+/// "7@2": index and term.
+[[nodiscard]] std::string entry_words(const EntryId& id);
+/// "granted", "refused if all others do"
+[[nodiscard]] std::string answer_words(bool granted, bool conditional);
+
+[[nodiscard]] std::string words_of(const AppendAccepted& message, const std::string& term);
+[[nodiscard]] std::string words_of(const AppendRejected& message, const std::string& term);
+[[nodiscard]] std::string words_of(const Heartbeat& message, const std::string& term);
+[[nodiscard]] std::string words_of(const HeartbeatResponse& message, const std::string& term);
+[[nodiscard]] std::string words_of(const CommitNotice& message, const std::string& term);
+[[nodiscard]] std::string words_of(const ReadRequest& message, const std::string& term);
+[[nodiscard]] std::string words_of(const ReadResponse& message, const std::string& term);
+[[nodiscard]] std::string words_of(const TimeoutNow& message, const std::string& term);
+
+/// "term 2 vote n3", "term 0 vote none"
+[[nodiscard]] std::string describe_state(ByteView blob);
+/// The reverse; "vote ..." may be missing.
+[[nodiscard]] std::optional<Buffer> state_of_words(std::string_view words);
+
+}  // namespace quorate::consensus

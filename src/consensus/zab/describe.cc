@@ -1,0 +1,43 @@
+#include "consensus/zab/describe.h"
+
+#include "base/match.h"
+#include "consensus/prefix_log/describe.h"
+#include "consensus/zab/wire.h"
+
+namespace quorate::zab {
+
+using consensus::answer_words;
+using consensus::entry_words;
+
+std::string describe_message(ByteView message) {
+  const std::optional<Message> decoded = decode(message);
+  if (!decoded) {
+    return "(no message)";
+  }
+  const std::string number = std::to_string(std::visit([](const auto& one) { return one.term.value(); }, *decoded));
+  const std::string epoch = " in epoch " + number;
+  return std::visit(
+      Match{[&](const Notification& m) {
+              return "leader? history ends at " + entry_words(m.last) + ", accepted epoch " + number;
+            },
+            [&](const NotificationResponse& m) {
+              return "leader " + answer_words(m.granted, m.conditional) + ", accepted epoch " + number;
+            },
+            [&](const NewEpoch& m) { return "new epoch " + number + "?" + (m.by_transfer ? " by transfer" : ""); },
+            [&](const AckEpoch& m) {
+              return "epoch " + number + " " + answer_words(m.promised, m.conditional) + ", history ends at " +
+                     entry_words(m.last);
+            },
+            [&](const Sync& m) {
+              return "history" + epoch + " after " + entry_words(m.previous) + ", commit " +
+                     std::to_string(m.commit.value());
+            },
+            [&](const Broadcast& m) {
+              return "broadcast" + epoch + " after " + std::to_string(m.previous.value()) + ", commit " +
+                     std::to_string(m.commit.value());
+            },
+            [&](const auto& m) { return consensus::words_of(m, epoch); }},
+      *decoded);
+}
+
+}  // namespace quorate::zab

@@ -1,0 +1,48 @@
+#pragma once
+// Decides where the next durable write runs: on the sync thread or on the loop.
+//
+// Giving a write to another thread costs two wake-ups, about as much as a fast write itself. That is worth it while the
+// loop has other work. But if small, fast writes follow each other, the loop would only wait. Then it writes itself
+// (docs/internals/decisions/sync-on-the-loop.md).
+// Invariants:
+// 1. A large write never runs on the loop.
+// 2. After a slow or large write, all writes go to the thread until kCalmWrites in a row were small and fast.
+// A disk that hangs during a write on the loop also stops the node's heartbeats, so the other nodes elect a new leader
+// soon.
+// Owned by PosixFiles, on the loop.
+
+#include <cstddef>
+
+#include "base/time.h"
+
+namespace quorate::env_posix {
+
+class SyncPolicy {
+ public:
+  static constexpr std::size_t kSmallBytes = 4U << 10;
+  static constexpr Duration kQuick = std::chrono::milliseconds(2);
+  static constexpr unsigned kCalmWrites = 16;
+
+  /// `quick`: writes run on the loop only while their average time is at most this.
+  explicit SyncPolicy(Duration quick = kQuick) : quick_(quick) {}
+
+  /// Called before a write of `bytes`. True if it runs on the loop.
+  [[nodiscard]] bool is_loop_for(std::size_t bytes) {
+    if (bytes > kSmallBytes) {
+      calm_ = 0;
+    }
+    return calm_ >= kCalmWrites && average_ <= quick_;
+  }
+  /// Called after the write. `took` includes the sync.
+  void on_written(Duration took) {
+    calm_ += calm_ < kCalmWrites ? 1 : 0;
+    average_ += (took - average_) / 8;
+  }
+
+ private:
+  Duration quick_;
+  Duration average_{};  ///< average time of the last writes
+  unsigned calm_ = 0;   ///< number of small, fast writes in a row
+};
+
+}  // namespace quorate::env_posix

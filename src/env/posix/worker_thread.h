@@ -1,0 +1,41 @@
+#pragma once
+// A thread that runs blocking jobs one after the other, so that the loop never waits for them.
+//
+// Invariants:
+// 1. Jobs run in the order of their calls.
+// 2. The destructor drops waiting jobs and waits for the running one.
+// 3. The thread receives no signals.
+// Any thread may call add().
+
+#include <condition_variable>
+#include <deque>
+#include <functional>
+#include <mutex>
+#include <string>
+#include <thread>
+
+namespace quorate::env_posix {
+
+class WorkerThread {
+ public:
+  /// `name`: shown by system tools; at most 15 characters.
+  explicit WorkerThread(const std::string& name);
+  ~WorkerThread();
+  WorkerThread(const WorkerThread&) = delete;
+  WorkerThread& operator=(const WorkerThread&) = delete;
+
+  void add(std::function<void()> job);
+  /// Waits until all earlier jobs have run.
+  void drain();
+
+ private:
+  void run();
+
+  std::mutex mutex_;
+  std::condition_variable wake_;
+  std::deque<std::function<void()>> jobs_;
+  bool stop_ = false;
+  std::thread thread_;
+};
+
+}  // namespace quorate::env_posix

@@ -1,0 +1,50 @@
+#pragma once
+// The runtime of a replica that decides cells. Its log has only the core's small state and its cells.
+//
+// Invariants: those of core_driver.h and cell_replica.h. Owned by the host, on the node's loop.
+
+#include <string>
+#include <vector>
+
+#include "consensus/contract/cells.h"
+#include "group/machine/cell_machine.h"
+#include "group/replica/cell_replica.h"
+#include "group/replica/core_driver.h"
+
+namespace quorate::group {
+
+class CellReplicaImpl final : public CoreDriver, public CellReplica {
+ public:
+  /// `start.core` is a CellCore.
+  CellReplicaImpl(ReplicaStart start, NodeParts& node, state::CellMachine& machine, CellEvents& events)
+      : CoreDriver(start, node), machine_(machine), events_(events) {}
+
+  void start() override;
+  /// Only of requests that the core has not seen. The others may still be decided, and get no event.
+  void drop_requests() override;
+
+  // CellReplica
+  [[nodiscard]] bool propose(RequestId request_id, Buffer cell, Buffer value) override;
+  void read(RequestId request_id, Buffer cell) override;
+  [[nodiscard]] consensus::CoreStatus status() const override { return core_->status(); }
+
+ private:
+  void carry_out(consensus::Effect& effect) override;
+  void write(consensus::Persist& effect);
+  void send(const consensus::Send& effect);
+  void finish_input() override;
+  void end_iteration() override;
+  [[nodiscard]] consensus::CellCore& cells() { return consensus::cells_of(*core_); }
+
+  state::CellMachine& machine_;
+  CellEvents& events_;
+  std::vector<consensus::CellProposal> proposals_;  ///< of this loop iteration
+  std::vector<consensus::CellRead> reads_;          ///< of this loop iteration
+
+  // Buffers that are used again.
+  std::vector<consensus::CellOutcome> outcomes_;
+  std::vector<Buffer> parts_;
+  std::string scratch_;
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,161 @@
+#include "group/replica/core_driver.h"
+
+#include "base/assert.h"
+#include "group/repair/log_repair.h"
+
+namespace quorate::group {
+
+using namespace consensus;  // this file uses the contract's types throughout
+
+CoreDriver::CoreDriver(ReplicaStart& start, NodeParts& node)
+    : group_(start.group),
+      self_(start.self),
+      node_(node),
+      core_(std::move(start.core)),
+      timers_(node.clock, node.loop, node.entropy, Callback<TimerKind>::to<&CoreDriver::on_timer>(this)),
+      has_loss_(core_->status().loss.kind != Loss::Kind::none),
+      log_repair_(std::move(start.repair_log)),
+      last_generation_(start.last_generation) {}
+
+void CoreDriver::start() {
+  QUORATE_ASSERT(!started_, "a replica starts once", group_);
+  if (stopped_) {
+    return;
+  }
+  started_ = true;
+  handling_ = true;
+  core_->take_effects(effects_);
+  executor_.admit(effects_, ready_);
+  carry_out_ready();
+  finish_input();
+  handling_ = false;
+}
+
+void CoreDriver::stop() {
+  stopped_ = true;
+  timers_.stop();
+}
+
+// ---- inputs ---------------------------------------------------------------------------------------------
+
+void CoreDriver::begin_input() {
+  QUORATE_ASSERT(!handling_, "a core is never entered twice", group_);
+  handling_ = true;
+}
+
+void CoreDriver::end_input() {
+  finish_input();
+  handling_ = false;
+  record_loss_repaired();
+}
+
+void CoreDriver::handle(const Input& input) {
+  if (stopped_ || !started_) {
+    return;
+  }
+  begin_input();
+  step(input);
+  end_input();
+}
+
+void CoreDriver::step(const Input& input) {
+  core_->step(node_.clock.now(), input);
+  carry_out_effects();
+}
+
+void CoreDriver::carry_out_effects() {
+  core_->take_effects(effects_);
+  executor_.admit(effects_, ready_);
+  carry_out_ready();
+  if (QUORATE_INJECTED_BUG(ack_before_sync) && executor_.durable() < executor_.issued()) {
+    const WriteSeq write_seq = executor_.issued();
+    executor_.confirm(write_seq, ready_);
+    carry_out_ready();
+    step(Persisted{write_seq});
+  }
+}
+
+void CoreDriver::carry_out_ready() {
+  for (Effect& effect : ready_) {
+    if (stopped_) {
+      break;
+    }
+    carry_out(effect);
+  }
+  ready_.clear();
+}
+
+void CoreDriver::on_message(NodeId from, ByteView core_bytes, std::span<const Entry> entries) {
+  handle(Receive{from, core_bytes, entries});
+}
+
+void CoreDriver::on_durable(WriteSeq write_seq) {
+  if (!stopped_ && started_) {
+    (void)confirm(write_seq);
+  }
+}
+
+bool CoreDriver::confirm(WriteSeq write_seq) {
+  if (QUORATE_INJECTED_BUG(ack_before_sync)) {
+    return false;  // was confirmed long ago
+  }
+  executor_.confirm(write_seq, ready_);
+  carry_out_ready();
+  handle(Persisted{write_seq});
+  return true;
+}
+
+void CoreDriver::on_peer_up(NodeId node, Incarnation incarnation) { handle(PeerUp{node, incarnation}); }
+
+void CoreDriver::on_peer_down(NodeId node, Incarnation incarnation) { handle(PeerDown{node, incarnation}); }
+
+void CoreDriver::on_timer(std::uint64_t, TimerKind kind) { handle(TimerFired{kind}); }
+
+void CoreDriver::schedule_iteration_end() {
+  if (!iteration_end_scheduled_ && started_ && !stopped_) {
+    iteration_end_scheduled_ = true;
+    node_.loop.defer(Callback<>::to<&CoreDriver::on_iteration_end>(this));
+  }
+}
+
+void CoreDriver::on_iteration_end(std::uint64_t) {
+  iteration_end_scheduled_ = false;
+  end_iteration();
+}
+
+// ---- losses -----------------------------------------------------------------------------------------------
+
+void CoreDriver::write_log_repair() {
+  if (!log_repair_.empty()) {
+    node_.log.append(group_, WriteSeq(0), std::exchange(log_repair_, {}));
+  }
+}
+
+/// Written at once, because other damaged nodes may soon rely on this replica. Later frames of the log become durable
+/// after this one. A crash before that leaves the loss recorded, and it is repaired again.
+void CoreDriver::record_loss_repaired() {
+  if (!has_loss_ || stopped_ || core_->status().loss.kind != Loss::Kind::none) {
+    return;
+  }
+  has_loss_ = false;
+  write_log_repair();
+  node_.log.append(group_, WriteSeq(0), loss_repaired_frame());
+  loss_note_ = node_.log.added_frames();
+}
+
+/// Only when the end of the loss is durable. Until then a crash could bring the loss back, and the old records, in
+/// place or moved aside, would be needed again.
+void CoreDriver::report_loss_repaired() {
+  if (!loss_note_ || stopped_ || node_.log.durable_frames() < *loss_note_) {
+    return;
+  }
+  loss_note_.reset();
+  end_loss();
+}
+
+void CoreDriver::end_loss() {
+  trace("group.loss_made_good", core_->status().last.value());
+  on_loss_repaired();
+}
+
+}  // namespace quorate::group

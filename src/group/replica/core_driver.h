@@ -1,0 +1,140 @@
+#pragma once
+// Drives one core: gives it its inputs, and carries out its effects. This is the part of a replica's runtime that does
+// not depend on what the protocol decides.
+//
+// Invariants:
+// 1. The core is never entered twice: inputs that arise while effects are carried out wait until all effects are done.
+// 2. Effects are carried out in the executor's order.
+// 3. After stop() nothing is sent, written, confirmed or served.
+// 4. Records that recovery needs in the log are written before everything else. The end of a loss is recorded as soon
+//    as the core reports it.
+// Owned by the host, on the node's loop.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/injected_bug.h"
+#include "consensus/contract/core.h"
+#include "consensus/contract/executor.h"
+#include "group/node_parts.h"
+#include "group/replica/core_timers.h"
+
+namespace quorate::group {
+
+/// The state with which a replica starts.
+struct ReplicaStart {
+  GroupId group;
+  NodeId self;
+  Incarnation incarnation;
+  Generation generation;  ///< of the records that the state machine uses
+  std::unique_ptr<consensus::Core> core;
+  LogIndex applied;                  ///< the last index that the recovered state machine contains
+  EntryId discarded;                 ///< the last entry that the log no longer has
+  consensus::Membership membership;  ///< in force at `discarded`
+  std::vector<std::pair<LogIndex, consensus::Membership>> changes;  ///< the later ones that the log holds, by index
+  Generation last_generation;  ///< the highest generation of which the engine may have records
+  /// Written to the log before anything else that this replica writes (group/repair/log_repair.h), in the same frame as
+  /// its first write: until other members answer, the remains of the damaged log stay unchanged.
+  std::vector<storage::LogOp> repair_log;
+  /// Terms never fall along the log: see consensus::CoreFactory::ids_identify_prefix.
+  bool terms_rise = false;
+};
+
+class CoreDriver {
+ public:
+  virtual ~CoreDriver() = default;
+  CoreDriver(const CoreDriver&) = delete;
+  CoreDriver& operator=(const CoreDriver&) = delete;
+
+  /// Carries out the core's first effects. Called once, when the links exist.
+  virtual void start();
+  /// Tells the service that the requests in progress end here. Called before the stop of a replica that is removed.
+  virtual void drop_requests() = 0;
+  virtual void stop();
+
+  void on_message(NodeId from, ByteView core_bytes, std::span<const consensus::Entry> entries);
+  /// The log has everything up to the write `write_seq` durably.
+  virtual void on_durable(WriteSeq write_seq);
+  void on_peer_up(NodeId node, Incarnation incarnation);
+  virtual void on_peer_down(NodeId node, Incarnation incarnation);
+
+  [[nodiscard]] const consensus::Core& core() const { return *core_; }
+  /// The highest generation of which the engine may have records.
+  [[nodiscard]] virtual Generation last_generation() const { return last_generation_; }
+  /// The core has lost data that others must send, or the end of that loss is not durable yet.
+  [[nodiscard]] bool has_loss() const { return has_loss_ || loss_note_.has_value(); }
+  /// Reports that the loss is repaired, once the log says so durably.
+  void report_loss_repaired();
+  /// True if the losses that recovery found, if any, are recorded in the log.
+  [[nodiscard]] bool has_noted_loss() const { return log_repair_.empty(); }
+
+ protected:
+  /// Takes the core and the repair of the log out of `start`.
+  CoreDriver(ReplicaStart& start, NodeParts& node);
+
+  virtual void carry_out(consensus::Effect& effect) = 0;
+  /// Called when all effects of an input were carried out.
+  virtual void finish_input() = 0;
+  /// The end of a loop iteration in which schedule_iteration_end() was called.
+  virtual void end_iteration() = 0;
+  /// The loss is repaired, durably.
+  virtual void on_loss_repaired() {}
+
+  /// Steps the core and does everything that follows from it.
+  void handle(const consensus::Input& input);
+  /// The same for `ask`, which calls one function of the core.
+  template <class Ask>
+  void handle_request(const Ask& ask) {
+    if (stopped_ || !started_) {
+      return;
+    }
+    begin_input();
+    ask();
+    carry_out_effects();
+    end_input();
+  }
+  void step(const consensus::Input& input);
+  /// Tells the core that its writes up to `write_seq` are durable, unless it knows that already.
+  [[nodiscard]] bool confirm(WriteSeq write_seq);
+  void schedule_iteration_end();
+  void write_log_repair();
+  void end_loss();
+  void trace(std::string_view name, std::uint64_t number = 0) { node_.traces.trace({name, group_.value(), number}); }
+
+  const GroupId group_;
+  const NodeId self_;
+  NodeParts& node_;
+  std::unique_ptr<consensus::Core> core_;
+  CoreTimers timers_;
+  bool started_ = false;
+  bool stopped_ = false;
+  bool handling_ = false;                   ///< the core runs, or its effects are carried out
+  bool has_loss_ = false;                   ///< the core has a loss that is not repaired yet
+  std::vector<storage::LogOp> log_repair_;  ///< to be written before everything else
+
+ private:
+  void begin_input();
+  void end_input();
+  void carry_out_effects();
+  void carry_out_ready();
+  /// Called when the core's loss is repaired: records that in the log.
+  void record_loss_repaired();
+  void on_timer(std::uint64_t, consensus::TimerKind kind);
+  void on_iteration_end(std::uint64_t);
+
+  const Generation last_generation_;  ///< when the replica was recovered
+  consensus::Executor executor_;
+  std::optional<std::uint64_t> loss_note_;  ///< frame of the log that ends the loss, until it is durable
+  bool iteration_end_scheduled_ = false;
+
+  // Buffers that every step uses again.
+  std::vector<consensus::Effect> effects_;
+  std::vector<consensus::Effect> ready_;
+};
+
+}  // namespace quorate::group

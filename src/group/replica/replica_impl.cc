@@ -1,0 +1,345 @@
+#include "group/replica/replica_impl.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "base/assert.h"
+#include "base/injected_bug.h"
+
+namespace quorate::group {
+
+using namespace consensus;  // this file uses the contract's types throughout
+
+namespace {
+
+/// How often proposals that wait for a follower are checked again.
+constexpr Duration kThrottleInterval = std::chrono::milliseconds(2);
+
+/// The injected bug `apply_twice_after_restart` applies the last entry again.
+LogIndex first_applied(LogIndex recovered) {
+  return QUORATE_INJECTED_BUG(apply_twice_after_restart) ? recovered.previous() : recovered;
+}
+
+}  // namespace
+
+ReplicaImpl::ReplicaImpl(ReplicaStart start, NodeParts& node, const ReplicaLimits& limits, state::StateMachine& machine,
+                         GroupEvents& events)
+    : CoreDriver(start, node),
+      terms_rise_(start.terms_rise),
+      limits_(limits),
+      machine_(machine),
+      events_(events),
+      proposals_(start.terms_rise, node.proposed_bytes),
+      throttle_(limits.throttle),
+      stages_(node.clock),
+      outbox_(start.group, node, limits, Callback<>::to<&ReplicaImpl::report_unsent>(this)),
+      applier_(start.group, node, limits, machine, proposals_, first_applied(start.applied),
+               Callback<>::to<&ReplicaImpl::resume_apply>(this)),
+      sender_(start.group, start.incarnation, node, limits.snapshots,
+              Callback<const SnapshotSent&>::to<&ReplicaImpl::on_snapshot_sent>(this),
+              Callback<const SnapshotNews&>::to<&ReplicaImpl::on_snapshot_news>(this)),
+      receiver_(start.group, start.generation, start.last_generation, node, limits.snapshots, machine, *this,
+                Callback<const SnapshotNews&>::to<&ReplicaImpl::on_snapshot_news>(this)),
+      pins_(node.records),
+      told_applied_(applier_.applied()),
+      discarded_(start.discarded),
+      base_membership_(std::move(start.membership)),
+      changes_(std::move(start.changes)) {}
+
+void ReplicaImpl::begin_with(ReplicaStart start) {
+  QUORATE_ASSERT(!started_ && start.applied >= applier_.applied(), "nothing has happened yet", group_, start.applied,
+                 applier_.applied());
+  core_ = std::move(start.core);
+  discarded_ = start.discarded;
+  log_repair_ = std::move(start.repair_log);
+  base_membership_ = std::move(start.membership);
+  changes_ = std::move(start.changes);
+  if (start.generation != receiver_.present()) {
+    adopt_before_start();
+  }
+  if (std::exchange(has_loss_, core_->status().loss.kind != Loss::Kind::none) && !has_loss_) {
+    end_loss();
+  }
+}
+
+/// A node with entries of a later leader can be elected with the vote of the requester. The requester may be a deposed
+/// leader that does not know it yet, so its own leadership does not count.
+bool ReplicaImpl::goes_on_without(const EntryId& entry, NodeId asking) const {
+  if (!started_) {
+    return false;
+  }
+  const CoreStatus status = core_->status();
+  if (status.membership.voters == std::vector{asking} && !status.membership.is_joint()) {
+    return false;  // no other leader can ever give the only voter its entries back
+  }
+  const Term latest = std::max(term_at(entry.index), term_at(status.last));
+  return applier_.applied() >= entry.index || latest > entry.term ||
+         (!status.leader.is_none() && status.leader != asking);
+}
+
+/// A leader repairs the requester after it has given up its payloads. But the leader may still have to be elected, and
+/// then the requester must vote with its whole log. One of two voters is needed for every election.
+bool ReplicaImpl::must_replace_payload(const EntryId& entry, NodeId asking) const {
+  const Term here = term_at(entry.index);
+  if (!started_ || applier_.applied() < entry.index || (!here.is_none() && here != entry.term)) {
+    return false;
+  }
+  const CoreStatus status = core_->status();
+  const auto needs_requester = [asking](const std::vector<NodeId>& voters) {
+    return voters.size() <= 2 && std::ranges::binary_search(voters, asking);
+  };
+  return status.leader.is_none() || status.leader == asking || needs_requester(status.membership.voters) ||
+         needs_requester(status.membership.outgoing_voters);
+}
+
+void ReplicaImpl::start() {
+  receiver_.cancel();  // a snapshot for lost payloads
+  CoreDriver::start();
+  if (reads_.size() > 0 || proposals_.has_batch() || !reconfigurations_.empty()) {
+    schedule_iteration_end();
+  }
+}
+
+/// Other members may still commit what was appended.
+void ReplicaImpl::drop_requests() {
+  drop_batch();
+  std::vector<RequestId> appended;
+  proposals_.take_all(appended);
+  for (const RequestId request_id : appended) {
+    events_.on_dropped(request_id, Dropped::Outcome::unknown);
+  }
+  std::vector<RequestId> unheard;
+  reads_.take_all(unheard);
+  for (const Reconfigure& wish : std::exchange(reconfigurations_, {})) {
+    unheard.push_back(wish.request_id);
+  }
+  for (const RequestId request_id : unheard) {
+    events_.on_dropped(request_id, Dropped::Outcome::never);
+  }
+}
+
+void ReplicaImpl::stop() {
+  CoreDriver::stop();
+  node_.loop.cancel(std::exchange(throttle_timer_, 0));
+  outbox_.stop();
+  applier_.stop();
+  sender_.stop();
+  receiver_.stop();
+  pins_.stop();
+}
+
+void ReplicaImpl::tell_applied() {
+  while (!stopped_ && applier_.applied() > told_applied_) {
+    told_applied_ = applier_.applied();
+    step(Applied{told_applied_});
+  }
+}
+
+void ReplicaImpl::on_durable(WriteSeq write_seq) {
+  if (stopped_ || !started_) {
+    return;
+  }
+  durable_.on_durable(write_seq);
+  stages_.on_durable(write_seq);
+  if (confirm(write_seq) && !adopting_.is_none() && write_seq >= adopting_ && !stopped_) {
+    adopting_ = WriteSeq();
+    receiver_.on_adopted_durable();
+    serve_pins(0);
+  }
+}
+
+void ReplicaImpl::on_peer_down(NodeId node, Incarnation incarnation) {
+  CoreDriver::on_peer_down(node, incarnation);
+  if (!stopped_) {
+    events_.on_peer_down(node);
+  }
+}
+
+// ---- requests of callers ----------------------------------------------------------------------------------
+
+bool ReplicaImpl::propose(RequestId request_id, Buffer command, NodeId origin) {
+  QUORATE_ASSERT(!request_id.is_none(), "a proposal has a request id", group_);
+  const bool is_full = proposals_.bytes() > 0 &&
+                       proposals_.bytes() + command.size() > limits_.uncommitted_share_bytes &&
+                       node_.proposed_bytes + command.size() > limits_.max_uncommitted_bytes;
+  if (stopped_ || is_full || node_.owner.pushes_back()) {
+    trace("group.pushed_back", proposals_.bytes());
+    return false;
+  }
+  proposals_.add(request_id, std::move(command), origin);
+  stages_.on_proposed();
+  schedule_iteration_end();
+  return true;
+}
+
+void ReplicaImpl::read(RequestId request_id) {
+  QUORATE_ASSERT(!request_id.is_none(), "a read has a request id", group_);
+  reads_.add(request_id);
+  schedule_iteration_end();
+}
+
+void ReplicaImpl::transfer_leadership(NodeId to) {
+  transfer_to_ = to;
+  schedule_iteration_end();
+}
+
+void ReplicaImpl::reconfigure(RequestId request_id, Membership target, std::vector<MemberUrls> member_urls) {
+  QUORATE_ASSERT(!request_id.is_none(), "a membership change has a request id", group_);
+  reconfigurations_.push_back({request_id, std::move(target), std::move(member_urls)});
+  schedule_iteration_end();
+}
+
+bool ReplicaImpl::send(NodeId to, peer::Channel channel, Buffer message) {
+  if (stopped_ || node_.mesh == nullptr) {
+    return false;
+  }
+  return node_.mesh->send(to, channel, group_, {&message, 1});
+}
+
+void ReplicaImpl::set_cluster_version(Version version) {
+  node_.cluster_version = version;
+  if (node_.mesh != nullptr) {
+    node_.mesh->set_cluster_version(version);
+  }
+}
+
+void ReplicaImpl::end_iteration() {
+  propose_batches();
+  stages_.on_iteration_end();
+  if (const std::optional<RequestId> round = reads_.begin_round()) {
+    handle(Read{*round});
+  }
+  for (const Reconfigure& wish : std::exchange(reconfigurations_, {})) {
+    proposals_.expect(wish.request_id);
+    handle(wish);
+  }
+  if (transfer_to_) {
+    handle(TransferLeadership{*std::exchange(transfer_to_, std::nullopt)});
+  }
+}
+
+void ReplicaImpl::propose_batches() {
+  while (!stopped_ && proposals_.has_batch()) {
+    // A change of the membership must come after everything that was proposed before it.
+    if (throttle_.may_have_to_wait() && reconfigurations_.empty() && must_throttle()) {
+      if (throttle_timer_ == 0) {
+        trace("group.writes_throttled", proposals_.bytes());
+        throttle_timer_ = node_.loop.arm(node_.clock.now() + kThrottleInterval,
+                                         Callback<>::to<&ReplicaImpl::on_throttle_timer>(this));
+      }
+      return;
+    }
+    proposals_.take_batch(limits_.max_attached_bytes, propose_input_);
+    handle(propose_input_);
+    proposals_.reuse(propose_input_);
+  }
+  throttle_.on_none_waiting();
+}
+
+bool ReplicaImpl::must_throttle() {
+  std::vector<WriteThrottle::Follower> followers;
+  for (const MemberProgress& member : core_->progress()) {
+    if (node_.mesh != nullptr && node_.mesh->is_up(member.node)) {
+      const std::optional<LogIndex> snapshot = sender_.index_for(member.node);
+      followers.push_back({member.node, snapshot.value_or(member.match), snapshot.has_value()});
+    }
+  }
+  return throttle_.must_wait(node_.clock.now(), followers);
+}
+
+void ReplicaImpl::on_throttle_timer(std::uint64_t) {
+  throttle_timer_ = 0;
+  schedule_iteration_end();
+}
+
+/// A proposal is meant for the term in which it was made. A core that has left that term does not get it.
+void ReplicaImpl::drop_batch() {
+  std::vector<RequestId> dropped;
+  proposals_.drop_batch(dropped);
+  for (const RequestId request_id : dropped) {
+    events_.on_dropped(request_id, Dropped::Outcome::never);
+  }
+}
+
+// ---- execution ----------------------------------------------------------------------------------------------
+
+void ReplicaImpl::apply() {
+  const LogIndex before = applier_.applied();
+  applier_.run(dropped_);
+  stages_.on_applied(applier_.applied());
+  if (applier_.applied() > before) {
+    node_.owner.on_applied(*this);
+  }
+  for (const Dropped& dropped : std::exchange(dropped_, {})) {
+    const bool is_replaced = dropped.outcome == Dropped::Outcome::never;
+    trace(is_replaced ? "group.proposal_replaced" : "group.proposal_skipped", dropped.request_id.value());
+    events_.on_dropped(dropped.request_id, dropped.outcome);
+  }
+  if (terms_rise_ && applier_.applied_term() > told_term_) {
+    told_term_ = applier_.applied_term();
+    events_.on_term_applied(told_term_);
+  }
+  serve_reads();
+}
+
+void ReplicaImpl::resume_apply(std::uint64_t) {
+  if (stopped_) {
+    return;
+  }
+  QUORATE_ASSERT(!handling_, "execution is resumed by the loop", group_);
+  handling_ = true;
+  apply();
+  tell_applied();
+  handling_ = false;
+}
+
+void ReplicaImpl::serve_reads() {
+  request_ids_.clear();
+  reads_.take_served(applier_.applied(), request_ids_);
+  for (const RequestId request_id : request_ids_) {
+    events_.on_read_ready(request_id);
+  }
+}
+
+void ReplicaImpl::report_unsent(std::uint64_t) {
+  unsent_.clear();
+  outbox_.take_dropped(unsent_);
+  for (const SendDropped& dropped : unsent_) {
+    handle(dropped);
+  }
+}
+
+// ---- the engine ---------------------------------------------------------------------------------------------
+
+LogIndex ReplicaImpl::writable() const {
+  const LogIndex limit = durable_.limit();
+  return limit < applier_.applied() ? limit : applier_.applied();
+}
+
+bool ReplicaImpl::discard(LogIndex durable) {
+  if (stopped_ || !started_) {
+    return true;
+  }
+  machine_.on_saved(durable);
+  const LogIndex target = std::min(durable, discardable());
+  if (target > discarded_.index) {
+    const std::optional<Term> term = node_.log.term_of(group_, target);
+    QUORATE_ASSERT(term.has_value(), "only entries in the log are discarded", group_, target, discarded_.index);
+    trace("group.discards", target.value());
+    handle(SnapshotTaken{{target, *term}, membership_at(target)});
+  }
+  return discarded_.index >= applier_.applied();
+}
+
+const Membership& ReplicaImpl::membership_at(LogIndex index) const {
+  const Membership* found = &base_membership_;
+  for (const auto& [from, membership] : changes_) {
+    if (from <= index) {
+      found = &membership;
+    }
+  }
+  return *found;
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,186 @@
+#pragma once
+// The runtime of a replica with a log.
+//
+// Invariants: those of core_driver.h and replica.h, and
+// 1. Order within a loop iteration: core steps, messages to the links, frame to the log, execution, replies. The links
+//    and the log write at the end of the iteration, the engine later.
+// The leader sends entries before its own disk has them, so that its disk and the followers' disks work at the same
+// time (thesis 10.2.1).
+// Owned by the host, on the node's loop.
+
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "consensus/contract/core.h"
+#include "group/host/engine_writer.h"
+#include "group/host/host.h"
+#include "group/machine/state_machine.h"
+#include "group/node_parts.h"
+#include "group/replica/applier.h"
+#include "group/replica/core_driver.h"
+#include "group/replica/durable_mark.h"
+#include "group/replica/outbox.h"
+#include "group/replica/proposals.h"
+#include "group/replica/put_stages.h"
+#include "group/replica/record_pins.h"
+#include "group/replica/replica.h"
+#include "group/replica/waiting_reads.h"
+#include "group/replica/write_throttle.h"
+#include "group/snapshot/receiver.h"
+#include "group/snapshot/sender.h"
+
+namespace quorate::group {
+
+class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient, private SnapshotTaker {
+ public:
+  ReplicaImpl(ReplicaStart start, NodeParts& node, const ReplicaLimits& limits, state::StateMachine& machine,
+              GroupEvents& events);
+
+  /// Replaces what the replica starts with. Before start(). The records are the same as before, or those of the
+  /// snapshot that has replaced lost payloads.
+  void begin_with(ReplicaStart start);
+  void start() override;
+  void drop_requests() override;
+  void stop() override;
+  [[nodiscard]] Generation last_generation() const override { return receiver_.last_used(); }
+
+  void on_snapshot_message(NodeId from, const SnapshotMessage& message);
+  void on_durable(WriteSeq write_seq) override;
+  void on_peer_down(NodeId node, Incarnation incarnation) override;
+  /// This replica lacks the entry, and needs neither it nor any data of `asking`; see PayloadRepairOwner.
+  [[nodiscard]] bool goes_on_without(const EntryId& entry, NodeId asking) const;
+  /// This replica has applied the entry and lacks its payload, and no leader may come to repair `asking`.
+  [[nodiscard]] bool must_replace_payload(const EntryId& entry, NodeId asking) const;
+  /// Offers a snapshot that contains `index` to a replica that waits for payloads, unless it is being sent one.
+  void offer_snapshot_for_payloads(NodeId to, LogIndex index);
+  /// Sends bytes to this group on another node. False if not sent.
+  bool send(NodeId to, peer::Channel channel, Buffer message);
+  [[nodiscard]] GroupEvents& events() { return events_; }
+  [[nodiscard]] const PutStages& put_stages() const { return stages_; }
+
+  // Replica
+  [[nodiscard]] bool propose(RequestId request_id, Buffer command, NodeId origin) override;
+  void read(RequestId request_id) override;
+  void transfer_leadership(NodeId to) override;
+  void reconfigure(RequestId request_id, consensus::Membership target,
+                   std::vector<consensus::MemberUrls> member_urls) override;
+  bool send_service_message(NodeId to, Buffer message) override {
+    return send(to, peer::Channel::service, std::move(message));
+  }
+  void pin_records(Callback<PinnedRecords> to) override;
+  [[nodiscard]] consensus::CoreStatus status() const override { return core_->status(); }
+  [[nodiscard]] std::vector<consensus::MemberProgress> progress() const override { return core_->progress(); }
+  [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const override { return node_.owner.member_urls(); }
+  [[nodiscard]] std::optional<Instant> linked_since(NodeId node) const override {
+    return node_.mesh == nullptr ? std::nullopt : node_.mesh->up_since(node);
+  }
+  [[nodiscard]] std::optional<Instant> receives_snapshot_since() const override { return receiver_.receives_since(); }
+  [[nodiscard]] Version version() const override { return node_.version; }
+  [[nodiscard]] Version cluster_version() const override { return node_.cluster_version; }
+  void set_cluster_version(Version version) override;
+  [[nodiscard]] LogIndex committed() const override { return applier_.committed(); }
+  [[nodiscard]] LogIndex applied() const override { return applier_.applied(); }
+  [[nodiscard]] NodeId self() const override { return self_; }
+
+  // EngineClient
+  [[nodiscard]] std::uint64_t additional_writes() const override { return machine_.additional_writes(); }
+  [[nodiscard]] LogIndex writable() const override;
+  [[nodiscard]] LogIndex collect(LogIndex limit, env::RecordBatch& batch) override {
+    return machine_.collect(limit, batch);
+  }
+  void on_written() override { serve_pins(0); }
+  [[nodiscard]] bool discard(LogIndex durable) override;
+
+ private:
+  void finish_input() override { tell_applied(); }
+  void tell_applied();
+  /// Also drops the records of the damaged state.
+  void on_loss_repaired() override;
+  void apply();
+  void drop_batch();
+  void serve_reads();
+  void end_iteration() override;
+  /// Gives the core the proposals, unless they must wait for a follower.
+  void propose_batches();
+  /// True if proposals must wait, so that a slow follower can catch up.
+  [[nodiscard]] bool must_throttle();
+  void on_throttle_timer(std::uint64_t);
+  void resume_apply(std::uint64_t);
+  void report_unsent(std::uint64_t);
+
+  // snapshots: snapshots.cc
+  void send_snapshot(NodeId to, bool replaces_payloads);
+  void on_offer(NodeId from, const SnapshotOffer& offer);
+  [[nodiscard]] bool wants(NodeId from, const SnapshotOffer& offer) override;
+  [[nodiscard]] bool adopts(const consensus::SnapshotReceived& snapshot) override;
+  void adopt(EntryId snapshot);
+  void adopt_before_start();
+  void on_snapshot_sent(std::uint64_t, const consensus::SnapshotSent& outcome) { handle(outcome); }
+  void on_snapshot_news(std::uint64_t, const SnapshotNews& news) { events_.on_snapshot_news(news); }
+  /// The term of an entry in the log, or of the last discarded one; else none.
+  [[nodiscard]] Term term_at(LogIndex index) const;
+  /// The last index that no member needs from the log any more.
+  [[nodiscard]] LogIndex discardable() const;
+  /// The part of the log that other members need.
+  struct LogNeeds {
+    LogIndex needless;          ///< no linked member that catches up from the log needs anything up to here
+    bool any_restarts = false;  ///< some member lost its link a short time ago
+  };
+  [[nodiscard]] LogNeeds log_needs(const consensus::CoreStatus& status) const;
+  void serve_pins(std::uint64_t);
+
+  void carry_out(consensus::Effect& effect) override;
+  // One per effect
+  void carry_out(consensus::Persist& effect);
+  void carry_out(consensus::Send& effect);
+  void carry_out(consensus::Commit& effect);
+  void carry_out(consensus::Appended& effect);
+  void carry_out(consensus::Dropped& effect);
+  void carry_out(consensus::ServeRead& effect);
+  void carry_out(consensus::SendSnapshot& effect);
+  void carry_out(consensus::InstallSnapshot& effect);
+  void carry_out(consensus::ConfigurationChanged& effect);
+  void carry_out(consensus::SetTimer& effect);
+  void carry_out(consensus::CancelTimer& effect);
+  void carry_out(consensus::RoleChanged& effect);
+  void carry_out(consensus::Trace& effect);
+
+  [[nodiscard]] storage::LogOp to_log_op(consensus::PersistOp& op, LogIndex& lowest);
+  [[nodiscard]] const consensus::Membership& membership_at(LogIndex index) const;
+
+  const bool terms_rise_;
+  const ReplicaLimits& limits_;
+  state::StateMachine& machine_;
+  GroupEvents& events_;
+  Proposals proposals_;
+  WriteThrottle throttle_;
+  env::TimerId throttle_timer_ = 0;  ///< armed while proposals wait for a follower
+  WaitingReads reads_;
+  DurableMark durable_;
+  PutStages stages_;
+  Outbox outbox_;
+  Applier applier_;
+  SnapshotSender sender_;
+  SnapshotReceiver receiver_;
+  RecordPins pins_;
+
+  LogIndex told_applied_;                                 ///< index of the last Applied that the core got
+  Term told_term_;                                        ///< of the last on_term_applied
+  EntryId discarded_;                                     ///< the last entry that the log no longer has
+  EntryId wanted_;                                        ///< the last snapshot that the core asked for
+  WriteSeq adopting_;                                     ///< the frame that adopts a snapshot; none: no adoption runs
+  std::vector<consensus::Reconfigure> reconfigurations_;  ///< of this loop iteration
+  std::optional<NodeId> transfer_to_;                     ///< asked for in this loop iteration
+  consensus::Membership base_membership_;                 ///< in force where the log begins
+  std::vector<std::pair<LogIndex, consensus::Membership>> changes_;  ///< later memberships, by index
+
+  // Buffers that every step uses again.
+  std::vector<RequestId> request_ids_;
+  std::vector<consensus::Dropped> dropped_;
+  std::vector<consensus::SendDropped> unsent_;
+  consensus::Input propose_input_;
+};
+
+}  // namespace quorate::group

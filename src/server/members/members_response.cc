@@ -1,0 +1,48 @@
+#include "server/members/members_response.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "env/transport.h"
+#include "server/config/same_place.h"
+
+namespace quorate::server {
+namespace {
+
+/// Like name_of(), but it also matches a host name in --initial-cluster with a member's address, and the reverse.
+std::string find_name(const std::vector<std::string>& urls, const MemberOptions& options) {
+  std::string name = name_of(urls, options);
+  for (auto url = urls.begin(); name.empty() && url != urls.end(); ++url) {
+    const Result<Url> told = parse_url("initial-cluster", *url);
+    const auto member = std::ranges::find_if(options.initial_cluster, [&](const InitialMember& initial) {
+      return told && std::ranges::any_of(initial.peer_urls,
+                                         [&](const Url& own) { return is_same_place(own, *told).value_or(false); });
+    });
+    name = member == options.initial_cluster.end() ? "" : member->name;
+  }
+  return name;
+}
+
+}  // namespace
+
+Result<MembersResponse> read_members_response(const peer::Inquiry::Outcome& outcome, const MemberOptions& options) {
+  if (!outcome.answer) {
+    return std::unexpected(outcome.answer.error());
+  }
+  codec::UnknownField unknown;
+  const std::optional<group::MembersAnswer> answer = group::decode_members_answer(outcome.answer->view(), &unknown);
+  if (!answer) {
+    return fail(ErrorCode::io,
+                unknown.is_there() ? "tells its members with " + unknown.text() : "does not answer as a Quorate node");
+  }
+  const auto name_at = [&options](const std::vector<std::string>& urls) { return find_name(urls, options); };
+  return MembersResponse{host_and_port(outcome.address), node::joined_identity(*answer, options.name, name_at),
+                         answer->standing};
+}
+
+std::string host_and_port(std::string_view address) {
+  return std::string(address.substr(address.starts_with(env::kTlsPrefix) ? env::kTlsPrefix.size() : 0));
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,40 @@
+#pragma once
+// One event at a node, in words, with everything that is needed to draw it in the node's lane.
+//
+// All kinds of scenario use these words: transcripts print line_of(), and lanes.h draws them. A value.
+
+#include <cstdint>
+#include <string>
+
+#include "base/ids.h"
+#include "consensus/contract/effect.h"
+
+namespace quorate::scenarios {
+
+struct NodeEvent {
+  enum class Kind : std::uint8_t {
+    sent,           ///< `node` sends `other` a message
+    lost,           ///< the same, but it never arrives
+    arrived,        ///< a message at `node`, from `other`
+    missed,         ///< the same, but `node` is down
+    wrote,          ///< `node` gives a write to its disk
+    durable,        ///< a write of `node` is on its disk for good
+    role,           ///< `node` changes its role to `role`, with the reason
+    trace_pointed,  ///< `node` passed a trace point of the protocol
+    began,          ///< an incarnation of `node` started, with this content of its disk
+    ended,          ///< an incarnation of `node` ended, with what its disk keeps
+    said,           ///< any other text of `node`, or of the whole cluster if there is no node
+  };
+  Kind kind = Kind::said;
+  NodeId node;
+  NodeId other;
+  consensus::Role role = consensus::Role::follower;
+  std::string text;  ///< without the names of nodes that the other members have
+};
+
+[[nodiscard]] std::string name_of(NodeId node);
+
+/// One line without line end: "n1 -> n2: vote granted in term 2", "n2 writes: term 2 vote n1".
+[[nodiscard]] std::string line_of(const NodeEvent& event);
+
+}  // namespace quorate::scenarios

@@ -1,0 +1,49 @@
+#pragma once
+// A connection's place in a queue of connections that work one after the other, each in a loop iteration of its own.
+//
+// Owned by a connection, on the loop. The queue outlives it.
+
+#include <list>
+#include <optional>
+#include <utility>
+
+#include "net/rpc/server.h"
+
+namespace quorate::zookeeper {
+
+class QueueSlot {
+ public:
+  using Queue = std::list<rpc::Output*>;
+
+  QueueSlot(rpc::Output& output, Queue& queue) : output_(output), queue_(queue) {}
+  ~QueueSlot() { end(); }
+  QueueSlot(const QueueSlot&) = delete;
+  QueueSlot& operator=(const QueueSlot&) = delete;
+
+  /// Enters the queue, unless it is there. The connection is flushed when it is the first.
+  void ask() {
+    if (!place_) {
+      place_ = queue_.insert(queue_.end(), &output_);
+    }
+    if (is_first()) {
+      output_.request_later_flush();
+    }
+  }
+  [[nodiscard]] bool is_first() const { return place_ && *place_ == queue_.begin(); }
+  void end() {
+    const bool was_first = is_first();
+    if (place_) {
+      queue_.erase(*std::exchange(place_, std::nullopt));
+    }
+    if (was_first && !queue_.empty()) {
+      queue_.front()->request_later_flush();
+    }
+  }
+
+ private:
+  rpc::Output& output_;
+  Queue& queue_;
+  std::optional<Queue::iterator> place_;
+};
+
+}  // namespace quorate::zookeeper

@@ -1,0 +1,170 @@
+#pragma once
+// The environment of the store's tests: an engine in memory, a log, and an observer that writes everything down.
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "env/memory/record_store.h"
+#include "group/machine/record_space.h"
+#include "testing/fakes/loop.h"
+#include "zookeeper/tree/read.h"
+#include "zookeeper/tree/requests_for_test.h"
+#include "zookeeper/tree/store.h"
+
+namespace quorate::znode::test {
+
+inline const std::string kPassword = "0123456789abcdef";
+inline const std::string kNobody = Caller::encode({{"ip", "127.0.0.1"}});
+
+struct Client {
+  std::int64_t session = 0;
+  std::uint64_t attachment = 0;
+  std::uint64_t sequence = 0;
+  std::string identities = kNobody;
+};
+
+class World final : public StoreObserver {
+ public:
+  explicit World(quorate::Version the_version = kNewestVersion)
+      : version(the_version),
+        records(memory, loop, loop, entropy),
+        store(std::make_unique<Store>(GroupId(1), records, *this, version)) {
+    EXPECT_TRUE(store->recover(state::kFirstGeneration).has_value());
+  }
+
+  Reply execute(CommandKind kind, const Buffer& request, std::uint64_t decided = 1) {
+    const state::CommandHeader header{.kind = std::to_underlying(kind),
+                                      .request = {NodeId(1), Incarnation(1), log.size() + 1},
+                                      .time = {fixed_time_ms.value_or(static_cast<std::int64_t>(1000 + log.size()))},
+                                      .decided = decided};
+    log.push_back({{LogIndex(log.size() + 1), term}, state::encode_command(header, request.view())});
+    state::Work work{work_units};
+    while (store->apply(log.back().id, log.back().command, work, {}) != state::Execution::done) {
+      EXPECT_TRUE(store->is_applying());
+      EXPECT_LT(store->applied(), log.back().id.index) << "a crash must not leave a part of the entry";
+      if (crashes_when_paused) {
+        save(log.back().id.index);
+        restart();
+        return {};
+      }
+      work = {work_units};
+      ++pauses;
+    }
+    spent = work_units - work.left;
+    return std::exchange(reply, {});
+  }
+  Client connect(std::int64_t session = 0) {
+    const Reply opened = execute(
+        CommandKind::connect, encode(ConnectCommand{.session = session, .timeout_ms = 10'000, .password = kPassword}));
+    EXPECT_EQ(opened.error, ErrorCode::ok);
+    return {.session = opened.session, .attachment = log.size()};
+  }
+  Reply write(Client& client, Operation operation, ByteView body, std::uint64_t decided = 1) {
+    return execute(CommandKind::write,
+                   encode(WriteCommand{.session = client.session,
+                                       .attachment = client.attachment,
+                                       .sequence = ++client.sequence,
+                                       .identities = client.identities,
+                                       .operation = std::to_underlying(operation),
+                                       .body = body}),
+                   decided);
+  }
+  Reply create(Client& client, const Creation& creation, std::uint64_t decided = 1) {
+    return write(client, creation.ttl_ms ? Operation::create_ttl : Operation::create_with_stat, create_body(creation),
+                 decided);
+  }
+  /// The name that a create request was answered with, or its error.
+  std::string created(Client& client, const Creation& creation) {
+    const Reply made = create(client, creation);
+    codec::JuteReader in(made.body.view());
+    return made.error == ErrorCode::ok ? std::string(in.string()) : std::to_string(std::to_underlying(made.error));
+  }
+  Reply end(Client& client) { return write(client, Operation::close_session, {}); }
+
+  [[nodiscard]] ReadResult read(const Client& client, Operation operation, ByteView path) const {
+    return execute_read(store->tree(), operation, read_body(path), Caller(client.identities), client.session);
+  }
+  [[nodiscard]] Stat stat(ByteView path) const {
+    const NodeIndex node = store->tree().nodes().find(path);
+    EXPECT_NE(node, kNoNode) << path;
+    return store->tree().stat(node);
+  }
+  [[nodiscard]] bool exists(ByteView path) const { return store->tree().nodes().find(path) != kNoNode; }
+  [[nodiscard]] std::uint64_t hash() const {
+    Hasher hasher;
+    store->hash_into(hasher);
+    return hasher.value();
+  }
+
+  /// Gives the engine everything up to `durable`.
+  void save(LogIndex durable) {
+    for (bool has_more = true; has_more;) {
+      env::RecordBatch batch;
+      static_cast<void>(store->collect(durable, batch));
+      has_more = !batch.empty();
+      EXPECT_TRUE(records.write(std::move(batch)).has_value());
+    }
+  }
+  /// A new store with the engine's records executes the rest of the log.
+  void restart() {
+    store = std::make_unique<Store>(GroupId(1), records, *this, version);
+    const Result<LogIndex> recovered = store->recover(generation);
+    ASSERT_TRUE(recovered.has_value()) << recovered.error().text;
+    for (std::size_t next = recovered->value(); next < log.size(); ++next) {
+      state::Work work;
+      static_cast<void>(store->apply(log[next].id, log[next].command, work, {}));
+    }
+    reply = {};
+    events.clear();
+  }
+
+  // StoreObserver
+  [[nodiscard]] bool wants_reply(const state::RequestOrigin&) const override { return true; }
+  void on_changes(std::int64_t, std::span<const Change> changes) override {
+    for (const Change& change : changes) {
+      constexpr std::string_view kSigns = "+-=!";
+      events.push_back(kSigns[std::to_underlying(change.kind)] + change.path);
+    }
+  }
+  void on_session_connected(std::int64_t id, const Session&) override { connected = id; }
+  void on_session_ended(std::int64_t id) override { ended.push_back(id); }
+  void on_reply(const state::RequestOrigin&, Reply the_reply) override {
+    replies.push_back(the_reply);
+    reply = std::move(the_reply);
+  }
+  void on_replaced() override { ++replaced; }
+  void on_saved(std::int64_t zxid) override { saved_zxid = zxid; }
+
+  struct Entry {
+    EntryId id;
+    Buffer command;
+  };
+  const quorate::Version version;  ///< as which the store runs
+  storage::TestLoop loop;
+  storage::TestEntropy entropy{1};
+  storage::MemoryRecords memory;
+  storage::MemoryRecordStore records;
+  Generation generation = state::kFirstGeneration;
+  std::unique_ptr<Store> store;
+  std::vector<Entry> log;
+  Term term{1};
+  std::optional<std::int64_t> fixed_time_ms;  ///< of all entries; nothing: each has another time
+  std::uint64_t work_units = UINT64_MAX;      ///< of one call of Store::apply()
+  bool crashes_when_paused = false;
+  int pauses = 0;
+  std::uint64_t spent = 0;  ///< units of the last call
+  Reply reply;
+  std::vector<Reply> replies;  ///< all so far
+  std::int64_t saved_zxid = -1;
+  std::vector<std::string> events;
+  std::int64_t connected = 0;
+  std::vector<std::int64_t> ended;
+  int replaced = 0;
+};
+
+}  // namespace quorate::znode::test
