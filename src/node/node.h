@@ -102,7 +102,7 @@ class Node final : private group::HostEvents {
 
   // ---- for services, in Service::open() or at any later time. Errors and lifetimes: see group::Host::add_group().
 
-  /// What a service for start_following_group() is made from.
+  /// The objects from which a service for start_following_group() is made.
   [[nodiscard]] service::GroupContext place_of(const GroupSpec& group);
   /// Starts a group that follows the cluster's members, and attaches `service` to its replica. The group begins with
   /// the cluster's founders. So it gets a leader only if a majority of them start it too.

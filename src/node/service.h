@@ -1,5 +1,5 @@
 #pragma once
-// What a node needs to know of a service. The service brings state machines, and runs them in groups of the node. The
+// A service, as its node sees it. The service brings state machines, and runs them in groups of the node. The
 // node gives all its services one log, one link to each peer, one record store and one loop.
 //
 // The node calls open(), start(), shut_down() and close() in this order. After an error it calls only close().

@@ -18,7 +18,7 @@
 
 namespace quorate::server {
 
-/// What the server gives to its services. All of it outlives them.
+/// The objects that the server gives to its services. They outlive the services.
 struct ServiceContext {
   node::Node& node;
   const consensus::Protocol& protocol;  ///< of the cluster

@@ -15,7 +15,7 @@
 
 namespace quorate::server {
 
-/// What a page shows only about its own member.
+/// The data that a page shows only about its own member.
 struct MemberView {
   ui::Parts parts;
   bool may_write = false;  ///< --ui-write

@@ -17,7 +17,7 @@
 
 namespace quorate::service {
 
-/// What a member tells the cluster about itself at each start.
+/// A member tells this to the cluster at each start.
 struct PublishedMember {
   std::string name;
   std::vector<std::string> client_urls{};

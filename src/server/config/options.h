@@ -33,7 +33,7 @@ struct ServerFile {
   bool clients_change_members = false;  ///< then the file may be out of date
 };
 
-/// Who this member is, and where its data are.
+/// The identity of this member, and the place of its data.
 struct MemberOptions {
   std::string name = "default";
   std::string data_dir;

@@ -6,7 +6,7 @@
 
 namespace quorate::server {
 
-/// Those that say who a member is. Commands that make a data directory have some of them too.
+/// The flags of a member's identity. Commands that make a data directory have some of them too.
 [[nodiscard]] Flags member_flags(MemberOptions& options);
 [[nodiscard]] Flags server_flags(ServerOptions& options);
 
