@@ -336,6 +336,7 @@ int member_command(std::span<const std::string> arguments) {
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }
+  options.peer_urls = join(split_items(options.peer_urls), ",");
   for (const std::string_view url : split_items(options.peer_urls)) {
     if (const Result<server::Url> parsed = server::parse_url("peer-urls", url); !parsed) {
       complain(kMemberCommand, "PEER-URL " + parsed.error().text.substr(std::string_view("--peer-urls=").size()));

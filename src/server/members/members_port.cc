@@ -77,9 +77,10 @@ class MembersPort final : public ServiceFront, private rpc::Handler, private rpc
   }
 
  private:
-  struct Waiting {
-    rpc::Call* call = nullptr;
-    service::Ticket ticket = 0;
+  struct Waiting final : rpc::CallOwner {
+    void on_call_gone(rpc::Call& /*call*/) override { call = nullptr; }
+
+    rpc::Call* call = nullptr;  ///< null: its client is gone
   };
 
   [[nodiscard]] service::ClusterMembers& members() const { return context_.node.roster().members(); }
@@ -108,27 +109,28 @@ class MembersPort final : public ServiceFront, private rpc::Handler, private rpc
     if (call.method().id == kDescribeMethod) {
       succeed(call, describe_cluster(context_.node, cluster_version()));
     } else if (auto change = read_member_change(static_cast<ChangeKind>(call.method().id), message.view())) {
-      const auto to = service::AnswerTo::to<&MembersPort::on_changed>(this, ++last_number_);
-      waiting_[last_number_] = {&call, members().change(std::move(*change), call.deadline(), to)};
+      Waiting& waiting = waiting_[++last_number_];
+      waiting.call = &call;
+      call.owner = &waiting;
+      members().change(std::move(*change), call.deadline(),
+                       service::AnswerTo::to<&MembersPort::on_changed>(this, last_number_));
     } else {
       call.finish(rpc::Code::invalid_argument,
                   "quorate: the request is malformed, or a peer URL is not http(s)://HOST:PORT");
     }
   }
   void on_call_gone(rpc::Call& call) override {
-    const auto found = std::ranges::find(waiting_, &call, [](const auto& entry) { return entry.second.call; });
-    if (found != waiting_.end()) {
-      members().abandon(found->second.ticket);
-      waiting_.erase(found);
+    if (call.owner != nullptr) {
+      call.owner->on_call_gone(call);
     }
   }
   void on_changed(std::uint64_t number, const service::Answer& answer) {
-    rpc::Call& call = *waiting_.extract(number).mapped().call;
-    if (answer.outcome == service::Outcome::ok) {
-      succeed(call, "");
-    } else {
+    rpc::Call* const call = waiting_.extract(number).mapped().call;
+    if (call != nullptr && answer.outcome == service::Outcome::ok) {
+      succeed(*call, "");
+    } else if (call != nullptr) {
       const auto [code, text] = refusal_of(answer.outcome);
-      call.finish(code, "quorate: " + std::string(text));
+      call->finish(code, "quorate: " + std::string(text));
     }
   }
   static void succeed(rpc::Call& call, std::string response) {
