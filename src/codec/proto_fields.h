@@ -38,11 +38,11 @@ class FieldReader {
   [[nodiscard]] bool is_varint(std::uint32_t number) const { return number_ == number && type_ == WireType::varint; }
   [[nodiscard]] bool is_bytes(std::uint32_t number) const { return number_ == number && type_ == WireType::bytes; }
 
-  [[nodiscard]] std::uint64_t value() const { return value_; }  ///< of a varint field
+  [[nodiscard]] std::uint64_t value() const { return value_; }  ///< only for a varint field
   [[nodiscard]] std::int64_t int64() const { return static_cast<std::int64_t>(value_); }
   [[nodiscard]] std::int32_t int32() const { return static_cast<std::int32_t>(static_cast<std::uint32_t>(value_)); }
   [[nodiscard]] bool boolean() const { return value_ != 0; }
-  [[nodiscard]] ByteView bytes() const { return bytes_; }  ///< of a length-delimited field
+  [[nodiscard]] ByteView bytes() const { return bytes_; }  ///< only for a length-delimited field
 
  private:
   bool fail() {

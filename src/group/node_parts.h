@@ -17,9 +17,9 @@
 #include "env/entropy.h"
 #include "env/loop.h"
 #include "env/record_store.h"
-#include "group/rate_limiter.h"
 #include "group/replica/write_throttle.h"
 #include "group/snapshot/limits.h"
+#include "group/snapshot/rate_limiter.h"
 #include "net/peer/mesh.h"
 #include "wal/log.h"
 
@@ -56,13 +56,13 @@ struct NodeParts {
   TraceSink& traces;
   storage::Log& log;
   env::RecordStore& records;
-  RateLimiter& rate_limiter;  ///< of the snapshots that this node sends
+  RateLimiter& rate_limiter;  ///< limits the snapshots that this node sends
   ReplicaOwner& owner;
   Version version = kNewestVersion;  ///< the version that this node runs
   Version cluster_version = 0;
   peer::Mesh* mesh = nullptr;
-  std::size_t proposed_bytes = 0;        ///< of all replicas' proposals that are not executed yet
-  std::uint64_t postponed_appliers = 0;  ///< they go on in the next loop iteration
+  std::size_t proposed_bytes = 0;        ///< size of all replicas' proposals that are not executed yet
+  std::uint64_t postponed_appliers = 0;  ///< appliers that continue in the next loop iteration
   std::vector<storage::LogOp> log_ops;   ///< empty between writes; all replicas use its memory again
 };
 

@@ -90,13 +90,13 @@ class Admission {
   env::Transport& transport_;
   /// Members without a link, in whose place an empty server has asked. Each timeout has a time of its own.
   std::map<std::pair<NodeId, int>, Instant> replaceable_at_;
-  std::set<NodeId> at_listed_address_;  ///< their links use the address of the list, and not the member's own
+  std::set<NodeId> at_listed_address_;  ///< members whose links use the address in the list, not their own
   Instant compare_at_;
   bool has_compared_ = false;
   service::Ticket changing_ = 0;
   std::string changed_;                     ///< describes `changing_`, for notices
   std::string refused_;                     ///< the last change that was refused
-  std::unique_ptr<peer::Inquiry> inquiry_;  ///< of the server that seems to have no data
+  std::unique_ptr<peer::Inquiry> inquiry_;  ///< asks the server that seems to have no data
   bool asks_ = false;                       ///< `inquiry_` is not answered yet
   env::TimerId tick_timer_ = 0;
   env::TimerId rejection_timer_ = 0;

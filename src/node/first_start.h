@@ -56,10 +56,10 @@ class FirstStart final : public env::AcceptEvents, private peer::ConnectionOwner
   struct Told {
     const peer::Inquiry::Outcome* outcome = nullptr;
     group::Standing standing = group::Standing::unknown;
-    NodeId member;            ///< at this server's URLs
+    NodeId member;            ///< the member at this server's URLs
     bool is_founder = false;  ///< `member` has a vote, and did not get it as a learner
     std::size_t voters = 0;
-    std::vector<std::string> other_members{};  ///< their addresses
+    std::vector<std::string> other_members{};  ///< addresses of the other members
   };
 
   void begin_round(std::uint64_t);
@@ -91,10 +91,10 @@ class FirstStart final : public env::AcceptEvents, private peer::ConnectionOwner
   const std::function<void(Beginning)> ended_;
   const Instant began_;
   Instant round_began_;
-  std::vector<std::string> addresses_;  ///< of the other servers
+  std::vector<std::string> addresses_;  ///< the other servers' addresses
   std::string own_urls_;
   bool knows_own_urls_ = false;          ///< another server has answered the question for them
-  std::set<std::string> empty_servers_;  ///< those that have said that they have no data
+  std::set<std::string> empty_servers_;  ///< servers that have said that they have no data
   bool has_data_ = false;                ///< another server has
   std::string silent_;                   ///< the servers without an answer in the last round, and why
   /// For each server's address: the member that it has met at this server's URLs, according to its last answer.

@@ -33,7 +33,7 @@ struct ClusterIdentity {
   NodeId self;
   /// Sorted by id. For a node that has joined: the members at the time when it asked.
   std::vector<MemberIdentity> members;
-  quorum::PhaseSizes quorum_sizes{};  ///< they never change
+  quorum::PhaseSizes quorum_sizes{};  ///< fixed for the cluster's lifetime
   /// Of the first voters, for the groups that use weights. Empty: majorities decide in all groups.
   std::vector<quorum::VoterWeight> weights{};
   bool founded = true;  ///< true: the cluster was created with exactly these members; false: this node joined it later

@@ -53,7 +53,7 @@ class MemberFollower {
   env::TimerId timer_ = 0;
   service::Ticket confirming_ = 0;
   service::Ticket changing_ = 0;
-  consensus::Membership before_;  ///< of the follower, when the change was requested
+  consensus::Membership before_;  ///< the following group's members when the change was requested
 };
 
 }  // namespace quorate::node

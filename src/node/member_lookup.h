@@ -39,7 +39,7 @@ class MemberLookup {
   group::Host& host_;
   env::Transport& transport_;
   const std::function<ServerList()> read_list_;
-  bool had_leader_ = true;  ///< at the last look
+  bool had_leader_ = true;  ///< at the last check
   std::unique_ptr<peer::Inquiry> inquiry_;
   env::TimerId timer_ = 0;
 };

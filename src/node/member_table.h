@@ -39,7 +39,7 @@ class MemberTable {
 
   service::StoredUrls urls_;  ///< empty until the first command
   service::PublishedMembers published_;
-  std::map<NodeId, Version> versions_;  ///< of `published_`
+  std::map<NodeId, Version> versions_;  ///< the versions of the members in `published_`
   Version version_ = 0;
 };
 

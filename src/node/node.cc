@@ -143,7 +143,7 @@ void Node::on_part_ready() {
 group::GroupConfig Node::config_of(const GroupSpec& group) const {
   group::GroupConfig config{group.id, group.cores.value_or(options_.cores), options_.core};
   if (!config.factory.takes_quorum_sizes) {
-    config.core.quorum_sizes = {};  // they belong to the cluster's protocol, and this group runs another one
+    config.core.quorum_sizes = {};  // the sizes belong to the cluster's protocol, and this group runs another one
   }
   if (group.has_weights) {
     config.core.initial_membership.weights = identity().weights;

@@ -73,7 +73,7 @@ class NodeEvents {
 struct GroupSpec {
   GroupId id;
   std::optional<consensus::CoreFactory> cores{};  ///< none: the cluster's protocol
-  bool has_weights = false;                       ///< its first voters have ClusterIdentity::weights
+  bool has_weights = false;                       ///< the group's first voters have ClusterIdentity::weights
   bool is_quiet = true;                           ///< no notices of roles and members: many groups would flood the log
   /// Only for the group that decides about the cluster's members. It outlives the group.
   service::ClusterMembers* members = nullptr;
@@ -137,6 +137,7 @@ class Node final : private group::HostEvents {
   /// The name that the member has published. Otherwise that in the identity, otherwise its id.
   [[nodiscard]] std::string name_of(NodeId member) const;
 
+  /// True once the roster and every service have reported that they are ready, until the node stops.
   [[nodiscard]] bool is_ready() const { return waits_for_ == 0 && !is_stopping_; }
   [[nodiscard]] bool is_stopping() const { return is_stopping_ || is_removed_; }
   /// After start().

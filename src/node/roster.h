@@ -62,7 +62,7 @@ class Roster final : public service::NodeGroups {
   const Surroundings around_;
   service::ClusterMembers* members_ = nullptr;
   std::vector<std::unique_ptr<MemberFollower>> followers_;
-  std::function<void()> joined_;  ///< until it was called
+  std::function<void()> joined_;  ///< empty after it was called
   bool lacks_votes_ = false;
   bool is_new_ = false;
   Instant next_notice_;

@@ -21,14 +21,14 @@ namespace quorate::server {
 /// The objects that the server gives to its services. They outlive the services.
 struct ServiceContext {
   node::Node& node;
-  const consensus::Protocol& protocol;  ///< of the cluster
+  const consensus::Protocol& protocol;  ///< the cluster's protocol
   const MemberOptions& member;
   const PeerOptions& peers;
   const ClientOptions& clients;
   NodeHome& home;
   EventLog& log;
   std::function<std::string()> metrics;   ///< the text of /metrics
-  std::function<ui::Parts()> page_parts;  ///< of all services
+  std::function<ui::Parts()> page_parts;  ///< what all services add to the page
 };
 
 /// The side of a service that its clients see.

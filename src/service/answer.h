@@ -31,7 +31,7 @@ enum class Outcome : std::uint8_t {
   bad_transferee = 12,      ///< the transfer's target has no vote
   timed_out_transfer = 13,  ///< the transfer may still happen
   stopped = 14,
-  bad_member_change = 15,  ///< its bytes cannot be decoded
+  bad_member_change = 15,  ///< the change cannot be decoded
   member_not_found = 16,
   peer_url_exists = 17,     ///< another member uses it
   too_many_members = 18,    ///< consensus::kMaxMembers
@@ -39,7 +39,7 @@ enum class Outcome : std::uint8_t {
   not_enough_started = 20,  ///< too few started members would remain, or would be needed
   unhealthy_cluster = 21,   ///< too many members are unreachable: the change might stop the group
   not_a_learner = 22,
-  learner_not_ready = 23,   ///< it has not caught up
+  learner_not_ready = 23,   ///< the learner has not caught up
   quorums_do_not_fit = 24,  ///< ServiceConfig::quorum_sizes do not fit this number of voters
   waits_for_leader = 25,    ///< this member has not caught up since its start (catch_up.h), and there is no leader
   catching_up = 26,         ///< not caught up either, but there is a leader: it fetches or applies committed entries
@@ -71,7 +71,7 @@ class FailureCode {
 struct Answer {
   Outcome outcome = Outcome::ok;
   FailureCode failure;
-  std::int64_t revision = 0;  ///< of the state that answered, if the service counts them
+  std::int64_t revision = 0;  ///< the revision of the state that answered, if the service has revisions
   Term term;                  ///< for the response header
   Buffer body;                ///< the encoded response, without its header
   Duration took{};            ///< since the request came; the clock is read once for all answers of a loop iteration

@@ -83,10 +83,10 @@ ExpiryTimes::Thing* ExpiryTimes::pop_due(Instant now, std::int64_t& id) {
     heap_.pop_back();
     const auto found = things_.find(top.id);
     if (found == things_.end() || found->second.is_expiring) {
-      continue;  // it was removed, or created again and has a second entry
+      continue;  // this id was removed, or created again and has a second entry
     }
     if (found->second.due > now) {
-      push(found->second.due, top.id);  // it was renewed
+      push(found->second.due, top.id);  // this id was renewed
       continue;
     }
     id = top.id;

@@ -54,13 +54,13 @@ class Forwarder {
 
  private:
   struct Session {
-    Incarnation incarnation;          ///< of the other node; none: unknown
+    Incarnation incarnation;          ///< the other node's incarnation; none: unknown
     bool knows_terms = false;         ///< that incarnation accepts propose_in_term
     std::uint64_t next_sequence = 1;  ///< never used twice in this incarnation
     SequenceWindow seen;              ///< the sequence numbers of its messages to this incarnation
     Incarnation seen_of;              ///< the incarnation to which `seen` belongs
     codec::Writer batch;
-    std::vector<Item> items;  ///< in `batch`, without their bytes
+    std::vector<Item> items;  ///< the items in `batch`, without their bytes
     bool is_queued = false;
     Instant greeted;         ///< time of the last greeting, which is not repeated at once
     std::vector<Item> held;  ///< refusals for the incarnation `held_for`

@@ -39,7 +39,7 @@ void LeadershipTransfer::on_role_changed() {
       parts_.finish(*request, Outcome::ok);
       return true;
     }
-    return request == nullptr;  // it was answered at its deadline, or abandoned
+    return request == nullptr;  // the request was answered at its deadline, or abandoned
   });
 }
 

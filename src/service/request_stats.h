@@ -12,8 +12,8 @@ struct RequestStats {
   std::uint64_t failed_writes = 0;  ///< not appended, or their outcome is unknown
   std::uint64_t failed_reads = 0;   ///< linearizable reads that no majority confirmed
   std::uint64_t slow_reads = 0;     ///< linearizable reads that took longer than kSlowRead, or failed
-  std::uint64_t renewals = 0;       ///< of things that expire; on the leader
-  std::uint64_t expired = 0;        ///< on the leader
+  std::uint64_t renewals = 0;       ///< renewals of leases or sessions; counted on the leader
+  std::uint64_t expired = 0;        ///< leases or sessions that expired; counted on the leader
   std::uint64_t sent_snapshots = 0;
 
   static constexpr Duration kSlowRead = std::chrono::milliseconds(500);  ///< after which etcd asks again

@@ -29,7 +29,7 @@ enum class RequestKind : std::uint8_t {
   barrier,              ///< a read round without a read
   renew,                ///< gives something that expires its full time again; on the leader
   look,                 ///< asks when something expires; on the leader
-  transfer_leadership,  ///< to node `asked`
+  transfer_leadership,  ///< the target is the node `asked`
   member_change,        ///< on the leader
 };
 
@@ -38,8 +38,8 @@ enum class Stage : std::uint8_t {
   waiting,    ///< for a leader, a link or room; nothing was appended
   proposed,   ///< given to this replica's core
   forwarded,  ///< sent to the leader's service; it may be appended
-  unknown,    ///< it may have been appended; only its execution or the deadline ends the wait
-  reading,    ///< in a read round
+  unknown,    ///< the command may have been appended; only its execution or the deadline ends the wait
+  reading,    ///< waits for a read round
   fetching,   ///< the state machine reads records from the engine
   walking,    ///< a large read that takes several loop iterations
   applied,    ///< a write or a change of members that the service answers later
@@ -50,7 +50,7 @@ struct Request {
   Ticket number = 0;  ///< 0: the slot is free
   RequestKind kind = RequestKind::write;
   Stage stage = Stage::free;
-  std::uint8_t operation = 0;  ///< of a write or read: the service's own kind
+  std::uint8_t operation = 0;  ///< the kind of write or read, as the service defines it
   bool local_only = false;     ///< a write that only this leader may propose (the end of what has expired)
   bool is_own = false;         ///< a write of the service itself, which has checked the cluster's version
   bool was_busy = false;       ///< the last refusal was `busy`
@@ -62,7 +62,7 @@ struct Request {
   Instant began;
   Instant deadline;
   std::int64_t revision = 0;  ///< the revision at which work of several steps began
-  RequestId request_id;       ///< of the current proposal
+  RequestId request_id;       ///< identifies the current proposal
   std::uint64_t attempt = 0;  ///< number of the forwarding attempt; answers to earlier ones are ignored
   NodeId asked;               ///< the leader to which it was forwarded; `tried` says when
   Instant tried;
@@ -73,7 +73,7 @@ struct Request {
   Incarnation origin_incarnation;
   std::uint64_t origin_number = 0;
   std::uint64_t origin_attempt = 0;
-  Answer result;  ///< in stages executed and answered
+  Answer result;  ///< set in stages executed and answered
 
  private:
   friend class RequestTable;

@@ -26,7 +26,7 @@ class LogBatch {
     WriteSeq write_seq;
     std::uint64_t serial = 0;
     std::size_t head_at = 0;   ///< an offset in bytes_
-    std::uint64_t offset = 0;  ///< from the batch's first byte
+    std::uint64_t offset = 0;  ///< counted from the batch's first byte
     std::uint32_t size = 0;
     std::uint32_t meta_size = 0;
   };

@@ -96,7 +96,7 @@ void append_group_meta(std::string& out, GroupId group, WriteSeq write_seq, cons
 struct Frame {
   struct Payload {
     std::size_t op = 0;        ///< index in `ops`
-    std::uint32_t offset = 0;  ///< from the frame's first byte
+    std::uint32_t offset = 0;  ///< counted from the frame's first byte
     std::uint32_t size = 0;
     std::uint32_t checksum = 0;
     bool damaged = false;  ///< set by the segment scan

@@ -29,7 +29,7 @@ struct FetchPlan {
   struct Item {
     LogIndex index;
     std::uint64_t serial = 0;
-    std::uint32_t offset = 0;  ///< from the beginning of the range
+    std::uint32_t offset = 0;  ///< counted from the beginning of the range
     std::uint32_t size = 0;
     std::uint32_t checksum = 0;
   };

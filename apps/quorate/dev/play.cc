@@ -32,7 +32,7 @@ std::string address_in(const std::string& log_file) {
   return {};
 }
 
-/// A text that only the command line of this folder's page contains: its port, which no other process can use.
+/// A text that identifies the command line of this folder's page server. It has the port, which is unique.
 std::string mark_in(const std::string& log_file) {
   const std::string address = address_in(log_file);
   constexpr std::string_view kScheme = "http://";

@@ -32,7 +32,7 @@ struct CoreConfig {
   /// This incarnation of the node. A core may put it into requests, to recognise answers to an earlier incarnation
   /// (L-03).
   Incarnation incarnation;
-  Version version = kNewestVersion;  ///< of this node; tests of upgrades run older ones too
+  Version version = kNewestVersion;  ///< this node's version; tests of upgrades also run older ones
   Membership initial_membership;     ///< used only if nothing was persisted
   Duration heartbeat_interval = std::chrono::milliseconds(100);
   /// A follower campaigns when it has not heard a leader for a random time in [election_timeout, 2 x election_timeout].
@@ -141,9 +141,10 @@ struct ImpliedPromise {
   };
   Kind kind = Kind::promised;
   Term term;
-  ByteView cell{};            ///< the cell that it is about, a part of the message; empty: all cells
-  ByteView value{};           ///< only of kind proposed
-  Incarnation incarnation{};  ///< which incarnation uses `term`, if two of a node may use the same one; else none
+  ByteView cell{};   ///< the cell that it is about, a part of the message; empty: all cells
+  ByteView value{};  ///< only of kind proposed
+  /// The incarnation that uses `term`, if two incarnations of a node may use the same term; else none.
+  Incarnation incarnation{};
 };
 
 /// The meaning of a message for votes, in protocols that elect a leader by comparing logs.

@@ -33,7 +33,7 @@ struct TruncateFrom {
 /// The log no longer needs anything up to and including `id`: a snapshot or the engine has it.
 struct DiscardBelow {
   EntryId id;
-  Membership membership;  ///< in force at `id`
+  Membership membership;  ///< the membership in force at `id`
 };
 /// Empties the log and starts it after a snapshot, in a new generation of the group's records. Everything in the
 /// snapshot is committed. The state machine switches to that generation; the switch is final when this write is
@@ -93,7 +93,7 @@ struct Appended {
 /// Why a core refuses a change of the membership.
 enum class ReconfigureRefusal : std::uint8_t {
   none,
-  not_leader,              ///< or it is transferring leadership
+  not_leader,              ///< the node is not the leader, or is transferring leadership
   invalid_target,          ///< no voter, a node in both lists, lists not sorted, or weights that cannot follow
   no_own_entry_committed,  ///< the leader has committed no entry of its own term yet (M-01)
   change_under_way,        ///< the last change is not committed, or the group is in the joint state (M-03)

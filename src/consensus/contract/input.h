@@ -51,7 +51,7 @@ struct Propose {
 struct Reconfigure {
   RequestId request_id;
   Membership target;
-  std::vector<MemberUrls> member_urls;  ///< of all members of `target`, sorted by node; may be empty
+  std::vector<MemberUrls> member_urls;  ///< the URLs of all members of `target`, sorted by node; may be empty
 };
 
 struct TransferLeadership {

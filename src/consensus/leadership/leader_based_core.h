@@ -149,7 +149,7 @@ class LeaderBasedCore : public Core {
   Role role_ = Role::follower;
   NodeId leader_;
   LeaderSign leader_sign_ = LeaderSign::none;
-  bool heard_any_leader_ = false;  ///< in this incarnation
+  bool heard_any_leader_ = false;  ///< since this incarnation began
   LogIndex commit_;
   LogIndex min_match_;
   /// The log's end was damaged, and may have been confirmed (PersistedState::uncertain_tail).

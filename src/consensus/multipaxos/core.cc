@@ -218,7 +218,7 @@ bool MultiPaxosCore::admit(NodeId from, const Message& message) {
       trace(TracePoint::unexpected_proposer, from.value(), Ballot::of(ballot).round);
       return false;
     }
-    return true;  // their handlers decide about the ballot: a request alone must not depose a live leader
+    return true;  // the handlers of these messages check the ballot: a request alone must not depose a live leader
   }
   if (std::holds_alternative<Accept>(message) || std::holds_alternative<Decide>(message) ||
       std::holds_alternative<Heartbeat>(message) || std::holds_alternative<CampaignNow>(message)) {

@@ -82,7 +82,7 @@ void MultiPaxosCore::set_commit(LogIndex index) {
     for (const Follower& follower : lead_->followers) {
       if (!coming_membership().contains(follower.node()) && follower.decided_sent < commit_) {
         send(follower.node(),
-             Decide{.ballot = state_.promised, .decided = commit_});  // its last message from this leader
+             Decide{.ballot = state_.promised, .decided = commit_});  // this leader's last message to the follower
       }
     }
   }

@@ -24,8 +24,8 @@ struct Promiser {
   explicit Promiser(NodeId whom) : node(whom) {}
 
   NodeId node;
-  bool has_told = false;     ///< its Promise has come, with the fields below except `reported`
-  bool conditional = false;  ///< its log's end is uncertain
+  bool has_told = false;     ///< the node's Promise has come, with the fields below except `reported`
+  bool conditional = false;  ///< the end of the node's log is uncertain
   LogIndex decided;
   LogIndex last;
   TermRuns reported;  ///< slots whose accepted value is known, or known to be missing
@@ -82,7 +82,7 @@ struct Learning {
   NodeId from;
   LogIndex target;          ///< the index that it wants to reach
   LogIndex asked;           ///< the end of the last request
-  LogIndex chosen_at_tick;  ///< to detect that no answer comes
+  LogIndex chosen_at_tick;  ///< detects that no answer comes
 };
 
 /// A change of the membership that is accepted and not committed.

@@ -65,7 +65,7 @@ QUORATE_TRACE_POINTS(TracePoint,
                      snapshot_delivered,       ///< to a, up to slot b
                      snapshot_not_delivered,   ///< to a
                      snapshot_offer_declined,  ///< for slot a; own decided index b
-                     snapshot_asked_for,       ///< from a, up to slot b
+                     snapshot_asked_for,       ///< a: the other node, b: the snapshot's slot
                      snapshot_adopted,         ///< up to slot a; the log ended at b
                      // reads
                      read_round_started,    ///< a: round, b: index

@@ -67,7 +67,7 @@ struct Refused {
 /// Phase 2a for the attached slots. There may be a gap before them.
 struct Accept {
   Term ballot;
-  Term term;  ///< of all attached entries; below `ballot` for values found in phase 1
+  Term term;  ///< the term of all attached entries; below `ballot` for values found in phase 1
   LogIndex decided;
 };
 /// Phase 2b: the slots are durable.
@@ -90,7 +90,8 @@ struct LearnRequest {
   Term ballot;
   LogIndex first;
   LogIndex last;
-  Term term;  ///< of the value that the sender has accepted at `first`: if it is the decided one, it is not sent
+  /// The term of the value that the sender has accepted at `first`; if that value was decided, it is not sent.
+  Term term;
 };
 /// The decided values from `first` to `last`, attached; maybe not all. The values up to `until` answer one request.
 struct Learned {
@@ -136,7 +137,8 @@ struct Noted {
 
 struct ReadRequest {
   Term ballot;
-  Incarnation incarnation;   ///< of the sender, to ignore answers to an earlier incarnation (L-03)
+  /// Identifies the sender's incarnation, so that it can ignore answers to an earlier one (L-03).
+  Incarnation incarnation;
   std::uint64_t number = 0;  ///< rises with each read of that incarnation; an answer serves all reads up to it
 };
 struct ReadAnswer {

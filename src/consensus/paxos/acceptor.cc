@@ -49,7 +49,7 @@ void PaxosCore::on(NodeId from, const Prepare& message) {
     trace(TracePoint::promise_given, from.value(), message.ballot.round);
     cell.promised = message.ballot;
     if (QUORATE_INJECTED_BUG(promise_forgotten)) {
-      highest_round_ = std::max(highest_round_, message.ballot.round);  // it was sent, and is not written
+      highest_round_ = std::max(highest_round_, message.ballot.round);  // the promise is sent, but not written to disk
     } else {
       write(cells_.find(message.cell)->first, cell);
     }

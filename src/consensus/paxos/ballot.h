@@ -20,7 +20,7 @@ struct Ballot {
 
   std::uint64_t round = 0;  ///< 0: no ballot
   NodeId proposer;
-  Incarnation incarnation;  ///< of the proposer
+  Incarnation incarnation;  ///< the proposer's incarnation
 
   [[nodiscard]] constexpr bool is_none() const { return round == 0; }
   /// For people and observers: without the incarnation, and with only the low half of the proposer's id.

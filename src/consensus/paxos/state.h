@@ -48,7 +48,7 @@ struct Attempt {
   Buffer value;                  ///< the value of `found`; in phase 2, the proposed value
   quorum::Tally answers;         ///< the answers in this phase
   Ballot refused_for;            ///< the highest ballot of a refusal
-  bool is_old = false;           ///< it was already waiting for answers when the timer last fired
+  bool is_old = false;           ///< the attempt was already waiting for answers when the timer last fired
   std::vector<RequestId> reads;  ///< reads that arrived before the round began: this round can serve them
   std::vector<RequestId> late_reads;
 };

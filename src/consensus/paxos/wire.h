@@ -21,8 +21,8 @@
 
 namespace quorate::paxos {
 
-inline constexpr std::size_t kMaxCellBytes = 4096;            ///< of a cell's name; at least 1
-inline constexpr std::size_t kMaxValueBytes = 1536U * 1024U;  ///< of a value; may be empty
+inline constexpr std::size_t kMaxCellBytes = 4096;            ///< longest name of a cell; a name must not be empty
+inline constexpr std::size_t kMaxValueBytes = 1536U * 1024U;  ///< largest value; a value may be empty
 
 /// Phase 1a.
 struct Prepare {
@@ -35,7 +35,7 @@ struct Promise {
   ByteView cell;
   Ballot ballot;
   Ballot accepted;  ///< the highest ballot in which the sender accepted a value; none: it has accepted nothing
-  ByteView value;   ///< that value
+  ByteView value;   ///< the value accepted in that ballot
 };
 /// Phase 2a.
 struct Accept {

@@ -76,7 +76,7 @@ void PrefixLogCore<Types>::on(NodeId from, const AppendAccepted& message) {
     return;  // ZOOKEEPER-4685: the acknowledgement of the term's first entry must come before all others
   }
   if (follower->mode() == Progress::Mode::snapshot && message.match >= log_.discarded().index) {
-    follower->probe_from(std::max(follower->match(), message.match).next());  // it needs no snapshot any more
+    follower->probe_from(std::max(follower->match(), message.match).next());  // the follower needs no snapshot any more
   }
   if (follower->mode() == Progress::Mode::probe) {
     trace(Point::probe_to_replicate, from.value(), message.match.value());

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "base/bytes.h"
-#include "consensus/prefix_log/messages.h"
+#include "consensus/prefix_log/common_messages.h"
 
 namespace quorate::consensus {
 

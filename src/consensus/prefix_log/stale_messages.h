@@ -3,7 +3,7 @@
 
 #include "base/injected_bug.h"
 #include "consensus/contract/core.h"
-#include "consensus/prefix_log/messages.h"
+#include "consensus/prefix_log/common_messages.h"
 
 namespace quorate::consensus {
 

@@ -49,7 +49,7 @@ QUORATE_TRACE_POINTS(PrefixLogPoint,
                      snapshot_delivered,       ///< leader: to a, up to index b
                      snapshot_not_delivered,   ///< leader: to a
                      snapshot_offer_declined,  ///< of index a; own commit b
-                     snapshot_asked_for,       ///< from a, up to index b
+                     snapshot_asked_for,       ///< a: the other node, b: the snapshot's index
                      snapshot_adopted,         ///< up to index a; the log ended at b
                      // reads
                      read_round_started,    ///< a: round, b: index

@@ -23,7 +23,7 @@ namespace quorate::quorum {
 struct Voters {
   std::span<const NodeId> incoming;
   std::span<const NodeId> outgoing;
-  std::span<const VoterWeight> weights{};  ///< of the voters of both halves; empty: majorities decide
+  std::span<const VoterWeight> weights{};  ///< the weights of old and new voters; empty: majorities decide
 
   /// True while both sets must agree.
   [[nodiscard]] bool is_joint() const { return !outgoing.empty(); }

@@ -1,6 +1,6 @@
 #pragma once
-// The messages between two replicas of a Raft group, one struct each, and their encoding. ../prefix_log/messages.h has
-// those that ZAB has too.
+// The messages between two replicas of a Raft group, one struct each, and their encoding.
+// ../prefix_log/common_messages.h has those that ZAB has too.
 //
 // Layout: layout (1 byte), type (1 byte), then the struct's fields as varints in their order. Flags are one byte; the
 // rare flag `uncounted` is the last field, and is only there if true. Later versions add fields after these
@@ -16,14 +16,14 @@
 #include "base/ids.h"
 #include "base/version.h"
 #include "codec/added_fields.h"
-#include "consensus/prefix_log/messages.h"
+#include "consensus/prefix_log/common_messages.h"
 
 namespace quorate::raft {
 
 /// Asks for a vote without a campaign. Changes nothing durable on either side (thesis 9.6).
 struct PreVoteRequest {
   Term term;     ///< the term that the sender would campaign in
-  EntryId last;  ///< of the sender's log
+  EntryId last;  ///< the last entry in the sender's log
 };
 struct PreVoteResponse {
   Term term;       ///< the responder's term

@@ -1,6 +1,6 @@
 #pragma once
-// The messages between two replicas of a ZAB group, one struct each, and their encoding. ../prefix_log/messages.h has
-// those that Raft has too. `term` is the epoch.
+// The messages between two replicas of a ZAB group, one struct each, and their encoding.
+// ../prefix_log/common_messages.h has those that Raft has too. `term` is the epoch.
 //
 // Layout: layout (1 byte), type (1 byte), then the struct's fields as varints in their order. Flags are one byte. Later
 // versions add fields after these (contract/message_fields.h).
@@ -15,7 +15,7 @@
 #include "base/ids.h"
 #include "base/version.h"
 #include "codec/added_fields.h"
-#include "consensus/prefix_log/messages.h"
+#include "consensus/prefix_log/common_messages.h"
 
 namespace quorate::zab {
 

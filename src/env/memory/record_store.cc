@@ -44,7 +44,7 @@ void MemoryRecordStore::on_fetched(std::uint64_t token) {
   auto node = fetches_.extract(token);
   QUORATE_ASSERT(!node.empty(), "a fetch ends once", token);
   if (fetched_.size() >= kMostFetchedKeys) {
-    fetched_.erase(fetched_.begin());  // its caller never asked again; a later caller waits once more
+    fetched_.erase(fetched_.begin());  // this key's caller never asked again; a later caller must wait for a new fetch
   }
   fetched_.insert(std::move(node.mapped().key));
   node.mapped().ready();

@@ -16,7 +16,7 @@ struct Admission {
   };
 
   service::Client client;
-  RpcStatus refusal;  ///< of an invalid token
+  RpcStatus refusal;  ///< the error for an invalid token
   /// After the wait, the client must be identified again.
   Wait wait = Wait::none;
 };

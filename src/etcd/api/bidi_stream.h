@@ -46,7 +46,7 @@ class BidiStream : public rpc::CallOwner {
   void on_state(std::uint64_t, const service::Answer& answer);
 
   const bool needs_leader_;
-  service::Ticket ticket_ = 0;  ///< of the wait for a newer state
+  service::Ticket ticket_ = 0;  ///< identifies the wait for a newer state
 };
 
 class BidiStreams {

@@ -37,7 +37,7 @@ struct NodeReport {
   std::uint64_t disk_free_bytes = 0;
   std::uint64_t disk_bytes = 0;  ///< 0: not known
   std::vector<std::string> warnings;
-  consensus::Membership tree;  ///< of ZooKeeper's tree; empty: there is none
+  consensus::Membership tree;  ///< the members of ZooKeeper's tree; empty: there is none
   std::string health;          ///< encoded
 };
 
@@ -70,7 +70,7 @@ struct Group {
   std::unique_ptr<service::Authorizer> authorizer;
   Headers headers;
   std::int64_t events_revision = -1;  ///< the revision of events_header
-  Buffer events_header;               ///< of watch responses
+  Buffer events_header;               ///< the header for watch responses
 };
 
 struct ApiContext {

@@ -69,8 +69,8 @@ struct MethodStats {
   std::uint64_t received = 0;
   std::uint64_t sent = 0;
   std::array<std::uint64_t, 17> handled{};
-  Histogram times{kHandlingBounds};         ///< of all calls, from their headers to their end
-  TimesBySuccess requests{kLatencyBounds};  ///< of requests that the service answered
+  Histogram times{kHandlingBounds};         ///< durations of all calls, from the headers to the end
+  TimesBySuccess requests{kLatencyBounds};  ///< latencies of requests that the service answered
 };
 
 class Methods {
@@ -87,7 +87,7 @@ class Methods {
 
  private:
   std::vector<rpc::Method> methods_;  ///< Method::id is the row's index
-  std::vector<MethodStats> stats_;    ///< by row
+  std::vector<MethodStats> stats_;    ///< indexed like methods_
   std::unordered_map<std::string_view, const rpc::Method*> by_path_;
 };
 

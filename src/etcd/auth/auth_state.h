@@ -53,7 +53,7 @@ enum class Operation : std::uint8_t {
 struct ChangedRecord {
   enum class Kind : std::uint8_t { status, user, role };
   Kind kind = Kind::status;
-  std::string name;             ///< of the user or role
+  std::string name;             ///< the user's or role's name
   std::optional<Buffer> value;  ///< nothing: it was removed
 };
 

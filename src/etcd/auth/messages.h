@@ -44,7 +44,7 @@ struct Role {
 
 /// The fields of all requests of the Auth service. Each request has some of them.
 struct Request {
-  std::string name;  ///< of the user or role
+  std::string name;  ///< the user's or role's name
   std::string role;  ///< the other role of UserGrantRole and UserRevokeRole
   bool no_password = false;
   std::string password;  ///< a bcrypt hash

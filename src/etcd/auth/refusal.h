@@ -24,7 +24,7 @@ enum class Refusal : std::uint8_t {
   role_not_granted,
   permission_not_granted,
   not_enabled,
-  invalid_management,  ///< it would lock everybody out, or the key range is impossible
+  invalid_management,  ///< the change would lock everybody out, or the key range is impossible
   malformed,
   members_too_old,  ///< a member has not started yet, or runs a version without authentication
   password_too_long,

@@ -18,8 +18,8 @@ struct EtcdDirectory {
   std::string path;              ///< as the user named it
   std::string database;          ///< path of member/snap/db
   std::vector<Buffer> later;     ///< commands to execute after the database's state, in order
-  std::uint64_t last_index = 0;  ///< of etcd's newest log entry,
-  std::uint64_t last_term = 0;   ///< and its term
+  std::uint64_t last_index = 0;  ///< the index of etcd's newest log entry
+  std::uint64_t last_term = 0;   ///< the term of that entry
 };
 
 /// `wal_dir` empty: the log is in the directory itself. invalid: etcd still runs on it, or it is not etcd's.
@@ -33,7 +33,7 @@ struct EtcdDirectory {
 struct EtcdRestore {
   std::string database;
   ClusterIdentity identity;        ///< from the flags of that command; the members have no names
-  std::uint32_t content_hash = 0;  ///< of keys, leases and users: the same with every version of that command
+  std::uint32_t content_hash = 0;  ///< covers keys, leases and users; the same with every version of that command
 };
 
 /// `member`: the folder with snap/db. foreign: etcd has run on it. not_found: there is no log in `wal_dir`.

@@ -75,7 +75,7 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   const Route& route_;
   const rpc::Method& method_;
   rpc::HttpRequest request_;
-  std::string_view rest_;  ///< of the request's body
+  std::string_view rest_;  ///< the remaining part of the request's body
   const std::shared_ptr<rpc::HttpResponder> responder_;
   rpc::WebSocket* socket_ = nullptr;  ///< responder_, if that is a WebSocket
   const Instant deadline_;
@@ -88,7 +88,7 @@ class GatewayCall final : public rpc::Call, public rpc::HttpProducer, public std
   bool is_paused_ = false;
   bool has_head_ = false;   ///< a part of the answer was sent
   bool is_broken_ = false;  ///< the answer could not be translated
-  std::string answer_;      ///< of a unary call
+  std::string answer_;      ///< the answer of a unary call
   std::optional<LongMessage> long_answer_;
 };
 

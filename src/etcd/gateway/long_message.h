@@ -31,14 +31,14 @@ class LongMessage {
   /// A message that has begun and not ended.
   struct Open {
     const google::protobuf::Descriptor* type = nullptr;
-    std::size_t left = std::numeric_limits<std::size_t>::max();  ///< its bytes that have no text yet
+    std::size_t left = std::numeric_limits<std::size_t>::max();  ///< bytes of the message that are not translated yet
     bool has_fields = false;
     std::uint32_t list = 0;  ///< number of the repeated field whose list the text has not closed
   };
   struct Fields {
-    std::size_t size = 0;  ///< of the complete fields at the front
+    std::size_t size = 0;  ///< bytes of the complete fields at the front
     std::uint32_t first = 0;
-    std::uint32_t last = 0;  ///< their numbers
+    std::uint32_t last = 0;  ///< `first` and `last` are field numbers
   };
   [[nodiscard]] static Fields complete_fields(ByteView bytes);
   [[nodiscard]] static std::string end_of(const Open& message);

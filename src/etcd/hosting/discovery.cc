@@ -64,7 +64,7 @@ Result<std::string> discover_by_token(const DiscoveryOptions& discovery, const M
   const std::string registry = std::string(kRegistry) + discovery.token;
   const Result<std::size_t> size = read_size(discovery, registry);
   QUORATE_TRY(size);
-  const Result<ClusterIdentity> identity = identify(options);  // of this member alone, as in etcd
+  const Result<ClusterIdentity> identity = identify(options);  // only this member's identity, as in etcd
   QUORATE_TRY(identity);
   const std::string own_key = registry + "/members/" + hex(identity->self.value());
   std::string own_value;

@@ -45,8 +45,8 @@ class Jwt final : public etcd::SignedTokens {
   struct Method {
     Family family = Family::rsa;
     std::string_view digest;     ///< empty: the algorithm has its own
-    int key_bits = 0;            ///< of the curve
-    std::size_t part_bytes = 0;  ///< of an ECDSA signature's two numbers
+    int key_bits = 0;            ///< size of the curve
+    std::size_t part_bytes = 0;  ///< size of each of the two numbers in an ECDSA signature
   };
   struct Known {
     Claims claims;
@@ -62,7 +62,7 @@ class Jwt final : public etcd::SignedTokens {
   [[nodiscard]] bool is_signed(std::string_view text, std::string signature) const;
   [[nodiscard]] std::optional<Known> read_claims(std::string_view head, std::string_view payload) const;
 
-  const std::string name_;  ///< of the method
+  const std::string name_;  ///< the signing method's name
   const Duration time_to_live_;
   const env::Clock& clock_;
   Method method_;

@@ -30,7 +30,7 @@ struct TracingOptions {
   std::string address = "localhost:4317";
   std::string service_name = "etcd";
   std::string instance_id;
-  std::uint32_t samples_per_million = 0;  ///< of calls whose client does not decide
+  std::uint32_t samples_per_million = 0;  ///< sampling rate for calls whose client does not decide about tracing
 };
 
 struct TraceParent {

@@ -60,7 +60,7 @@ bool PasswordThread::check(std::string password, std::string hash, Callback<bool
         return;
       }
       --present->waiting;
-      const auto sharers = present->checks.extract(key);  // they may ask again in their calls
+      const auto sharers = present->checks.extract(key);  // the callbacks may ask for a new check
       for (const Callback<bool>& each : sharers.mapped()) {
         each(fits);
       }

@@ -17,7 +17,7 @@ namespace quorate::server {
 
 struct SlowLimits {
   Duration apply = std::chrono::milliseconds(100);  ///< a whole read, or the execution of a write
-  Duration unary = std::chrono::milliseconds(300);  ///< from the call to its answer
+  Duration unary = std::chrono::milliseconds(300);  ///< time from the call to its answer
 };
 
 class SlowRequests {

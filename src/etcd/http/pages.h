@@ -38,9 +38,9 @@ struct HealthCounts {
     std::uint64_t failures = 0;
     bool is_ok = true;  ///< the last result
   };
-  std::uint64_t successes = 0;  ///< of /health
+  std::uint64_t successes = 0;  ///< successful checks of /health
   std::uint64_t failures = 0;
-  std::uint64_t metrics_reads = 0;                                   ///< of /metrics, with the one in progress
+  std::uint64_t metrics_reads = 0;  ///< requests for /metrics, including the one in progress
   std::map<std::pair<std::string_view, std::string>, Check> checks;  ///< by "livez" or "readyz", and name
 };
 

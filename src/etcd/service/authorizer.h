@@ -59,7 +59,7 @@ class Authorizer {
   struct Call {
     Client client;
     AnswerTo to;
-    Ticket ticket = 0;  ///< of the request that the service works on; 0: none
+    Ticket ticket = 0;  ///< identifies the request that the service works on; 0: none
     Subject subject = Subject::maintenance;
     std::function<Ticket(AnswerTo)> change;  ///< begins the change, when it is allowed
     Callback<group::PinnedRecords> pinned;   ///< set for a backup

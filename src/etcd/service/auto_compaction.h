@@ -63,7 +63,7 @@ class AutoCompaction {
   Instant last_success_;            ///< at first, the time when this object was made
   std::int64_t compacted_ = 0;      ///< the last revision that this object compacted
   std::int64_t asked_ = 0;          ///< the revision of the compaction in progress
-  Ticket ticket_ = 0;               ///< of that compaction; 0: none
+  Ticket ticket_ = 0;               ///< identifies the compaction in progress; 0: none
   env::TimerId timer_ = 0;
 };
 

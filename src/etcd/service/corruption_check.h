@@ -25,8 +25,8 @@
 namespace quorate::service {
 
 struct CorruptionCheckConfig {
-  Duration interval{};            ///< of periodic comparisons; 0: none
-  Duration compacted_interval{};  ///< of comparisons at the compacted revision; 0: none
+  Duration interval{};            ///< time between periodic comparisons; 0: none
+  Duration compacted_interval{};  ///< time between comparisons at the compacted revision; 0: none
 };
 
 class CorruptionCheck {
@@ -36,7 +36,7 @@ class CorruptionCheck {
     std::int64_t revision = 0;
     std::size_t compared = 0;     ///< members with a hash that can be compared, this one included
     std::size_t members = 0;      ///< all members of the group
-    std::vector<NodeId> differs;  ///< they differ from a majority; `kWholeCluster` if no majority agrees
+    std::vector<NodeId> differs;  ///< members that differ from a majority; `kWholeCluster` if no majority agrees
     bool is_alarmed = false;      ///< the alarm is raised now
     /// This member's data differ from the others'.
     bool is_own_data_bad = false;
@@ -67,7 +67,7 @@ class CorruptionCheck {
     std::map<NodeId, std::optional<Hash>> others;
     std::vector<Ticket> tickets;
     std::size_t waiting = 0;
-    std::vector<NodeId> unreached;  ///< to be asked again
+    std::vector<NodeId> unreached;  ///< members to ask again
     Instant asked;
   };
 

@@ -13,7 +13,7 @@ struct KvConfig : ServiceConfig {
   std::uint64_t quota_bytes = 2ULL << 30;  ///< 0: none
   std::int64_t min_lease_ttl = 2;          ///< seconds; the leader gives this to leases that ask for less
   Duration progress_interval = std::chrono::minutes(10);
-  Duration auth_token_ttl = std::chrono::minutes(5);  ///< of a simple token that is not used
+  Duration auth_token_ttl = std::chrono::minutes(5);  ///< how long an unused simple token stays valid
 };
 
 }  // namespace quorate::service

@@ -59,7 +59,7 @@ void KvReads::serve(Request& request) {
     parts_.trace(TracePoint::read_fetches, request.number);
     request.stage = Stage::fetching;
     if (kind == ReadKind::hash_kv) {
-      parts_.requests.forget_deadline(request);  // it reads every record, however many there are
+      parts_.requests.forget_deadline(request);  // hash_kv reads every record, however many there are
     }
     return;
   }

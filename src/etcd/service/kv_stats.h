@@ -26,7 +26,7 @@ struct KvStats : RequestStats {
   Histogram index_pauses{kIndexPauseBounds};
   Histogram compaction_pauses{kCompactionPauseBounds};
   Histogram compactions{kCompactionBounds};  ///< from the command to the last removed record
-  std::int64_t last_compaction_ms = 0;       ///< since 1970; 0: none yet
+  std::int64_t last_compaction_ms = 0;       ///< Unix time; 0: none yet
 };
 
 }  // namespace quorate::service

@@ -8,7 +8,7 @@ namespace quorate::service {
 
 void LargeReads::add(Request& request) {
   request.stage = Stage::walking;
-  parts_.requests.forget_deadline(request);  // it ends when it is answered, or when its client disconnects
+  parts_.requests.forget_deadline(request);  // the read ends when it is answered, or when its client disconnects
   reads_.push_back({.number = request.number});
   schedule(Duration());
 }

@@ -74,7 +74,7 @@ class Watchers final : public WatchHub {
   struct Watcher {
     WatcherId id = 0;  ///< 0: the slot is free
     bool is_synced = false;
-    bool is_queued = false;    ///< in queue_
+    bool is_queued = false;    ///< true if the watcher is in queue_
     bool is_fetching = false;  ///< waits for records
     bool had_events = false;   ///< since the last progress notification was due
     bool prev_kv = false;
@@ -94,7 +94,7 @@ class Watchers final : public WatchHub {
   };
 
   struct Hit {
-    std::uint32_t event = 0;  ///< in new_events_
+    std::uint32_t event = 0;  ///< index in new_events_
     std::uint32_t next = kNone;
   };
 

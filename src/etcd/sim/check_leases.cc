@@ -14,7 +14,7 @@ struct Lease {
   bool granted = false;
   bool revoke_asked = false;  ///< by a client, acknowledged or unknown
   Instant revoke_invoked = Instant::max();
-  Instant revoke_returned = Instant::max();  ///< of an acknowledged revoke
+  Instant revoke_returned = Instant::max();  ///< when an acknowledged revoke returned
 };
 
 std::string name_of(std::int64_t lease) { return "lease " + std::to_string(lease); }

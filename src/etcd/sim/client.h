@@ -70,7 +70,7 @@ class Client {
   std::map<GroupId, History>& histories_;
   std::uint32_t groups_;
   std::optional<Operation> current_;
-  GroupId group_;               ///< of the current operation
+  GroupId group_;               ///< the group of the current operation
   std::uint64_t sequence_ = 0;  ///< number of the current operation; answers with another number are late
   std::map<std::pair<GroupId, std::string>, std::int64_t> seen_revision_;  ///< last read mod_revision, for compares
   std::map<GroupId, std::int64_t> lease_;                                  ///< granted to this client, 0: none

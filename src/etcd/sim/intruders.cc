@@ -16,7 +16,7 @@ enum class Intruders::Step : std::uint8_t {
   make_guest_root,
   grant_lease,
   write_secret,
-  look_for_traces,  ///< of writes whose answers were lost
+  look_for_traces,  ///< looks for effects of writes whose answers were lost
   lock_out,
 };
 
@@ -322,7 +322,7 @@ void Intruders::begin(FrontEnd& front_end, const Call& call, std::uint64_t numbe
 void Intruders::on_answer(std::uint64_t number, const service::Answer& answer) {
   const auto entry = calls_.extract(number);
   if (!entry) {
-    return;  // its process is ending
+    return;  // the process is ending
   }
   const Call& call = entry.mapped();
   check_bytes(call, answer.body.view());

@@ -87,11 +87,11 @@ class Intruders {
 
   Step step_{};
   std::uint32_t owner_waits_at_ = 0;     ///< a node; 0: none
-  std::array<Instant, 2> due_{};         ///< of the lock-outs
+  std::array<Instant, 2> due_{};         ///< when the lock-outs are due
   std::vector<std::int64_t> lock_outs_;  ///< by intruder: the store's revision when it was locked out
   std::uint64_t secrets_ = 0;
 
-  std::map<std::uint64_t, Call> calls_;  ///< that wait for an answer
+  std::map<std::uint64_t, Call> calls_;  ///< calls that wait for an answer
   std::uint64_t last_call_ = 0;
   /// By intruder: the successful call with the highest revision. It may be answered before the owner's lock-out is.
   std::array<std::optional<std::pair<std::int64_t, Call>>, 2> newest_;

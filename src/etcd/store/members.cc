@@ -53,7 +53,8 @@ void Members::set_version(LogIndex index, VersionRecord record) {
   journal_.put(index, journal_.keys().version(), encode_version_record(record));
 }
 
-/// A member that is missing in `members` was removed, and its id is never used again. A space before its URLs says so.
+/// A member that is missing in `members` was removed, and its id is never used again. A leading space in its URLs marks
+/// it.
 void Members::configure(LogIndex index, std::span<const NodeId> members,
                         std::span<const state::MemberWithUrls> member_urls) {
   const auto keep = [this, index](NodeId node, ByteView text) {

@@ -80,7 +80,7 @@ class RangeWalker final : public RangeWalk, public std::enable_shared_from_this<
     std::size_t begin = 0;
     std::size_t end = 0;
     std::vector<Buffer> records;
-    std::vector<std::pair<Revision, std::size_t>> missing;  ///< with their indexes in the batch
+    std::vector<std::pair<Revision, std::size_t>> missing;  ///< each revision with its index in the batch
     bool is_fetching = false;
   };
 
@@ -99,7 +99,7 @@ class RangeWalker final : public RangeWalk, public std::enable_shared_from_this<
   void on_records(std::uint64_t, Result<env::RecordPage> page);
 
   const Source source_;
-  const Buffer bytes_;  ///< of the request; request_ points into them
+  const Buffer bytes_;  ///< the encoded request; request_ points into it
   codec::RangeRequest request_;
   const std::int64_t revision_;
   Stage stage_ = Stage::choose;

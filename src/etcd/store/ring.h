@@ -50,7 +50,7 @@ class Ring {
     head_ = 0;
   }
 
-  std::vector<T> slots_;  ///< their number is a power of two
+  std::vector<T> slots_;  ///< the size is a power of two
   std::size_t head_ = 0;
   std::size_t size_ = 0;
 };

@@ -18,7 +18,7 @@ struct StoreStats {
   std::uint64_t ranges = 0;
   std::uint64_t puts = 0;
   std::uint64_t deletes = 0;
-  std::uint64_t txns = 0;  ///< with at least two operations
+  std::uint64_t txns = 0;  ///< transactions with at least two operations
   std::uint64_t put_bytes = 0;
   std::uint64_t compacted_records = 0;
   std::uint64_t slow_commands = 0;  ///< took longer than StoreLimits::slow_command

@@ -35,13 +35,13 @@ class TxnWalk final : public RangeWalk {
   struct Message {
     std::string bytes;
     std::vector<std::size_t> ranges;  ///< where in `bytes` the fields of the next range belong
-    std::uint64_t size = 0;           ///< with the ranges
+    std::uint64_t size = 0;           ///< total size, including the ranges
   };
 
   void begin_ranges(const codec::TxnRequest& txn, std::size_t& transaction, const BeginWalk& begin_walk);
   [[nodiscard]] Message encode(const codec::TxnRequest& txn, std::size_t& transaction, std::size_t& range) const;
 
-  const Buffer bytes_;  ///< of the request; request_ points into them
+  const Buffer bytes_;  ///< the encoded request; request_ points into it
   codec::TxnRequest request_;
   const std::vector<bool> branches_;
   const std::int64_t revision_;
@@ -51,7 +51,7 @@ class TxnWalk final : public RangeWalk {
 
   std::size_t sent_ = 0;          ///< how many of response_.bytes were sent
   std::size_t range_ = 0;         ///< the next range to send, or the one being sent
-  std::uint64_t range_sent_ = 0;  ///< its bytes that were sent
+  std::uint64_t range_sent_ = 0;  ///< bytes of range_ that were sent
 };
 
 }  // namespace quorate::kv

@@ -98,7 +98,8 @@ void EngineWriter::write() {
     }
     client->account.waits_write = client->account.written < client->applied();
     if (client->account.waits_write) {
-      to_write_.push_back(client);  // its log is still being synced, or it has more than one iteration may write
+      // The client's log is still being synced, or it has more records than one iteration may write.
+      to_write_.push_back(client);
     }
   }
   if (entries > 0) {

@@ -46,8 +46,8 @@ class EngineClient {
     LogIndex flushing;  ///< `written` when the running flush began
     LogIndex durable;
     std::uint64_t additional_writes = 0;  ///< how many the writer has counted so far
-    bool waits_write = false;             ///< it is in the list of clients with records to write
-    bool waits_flush = false;             ///< it is in the list of clients with records to flush, or a log to discard
+    bool waits_write = false;             ///< this client is in the list of those with records to write
+    bool waits_flush = false;  ///< this client is in the list of those with records to flush, or a log to discard
   } account;
 };
 

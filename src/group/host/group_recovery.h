@@ -57,7 +57,7 @@ class GroupRecovery final : private PayloadRepairOwner {
  private:
   /// The records that the engine has of a group.
   struct Records {
-    LogIndex applied;  ///< they contain everything up to this index
+    LogIndex applied;  ///< the records contain everything up to this index
     Generation generation;
     Generation highest;  ///< the highest generation of which there may be records
   };

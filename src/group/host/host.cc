@@ -135,7 +135,7 @@ class HostImpl final : public Host, private ReplicaOwner, private storage::LogEv
   Router router_;
   GroupRecovery recovery_;
   std::map<GroupId, Callback<>> leaving_;  ///< to be removed in the next loop iteration
-  bool found_damaged_records_ = false;     ///< they have stopped this host
+  bool found_damaged_records_ = false;     ///< damaged records have stopped this host
 };
 
 HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& events, std::unique_ptr<storage::Log> log,

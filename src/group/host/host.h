@@ -67,10 +67,11 @@ struct HostConfig {
   /// Longest delay before executed records are written to the engine.
   Duration engine_write_interval = std::chrono::milliseconds(10);
   Duration engine_flush_interval =
-      std::chrono::milliseconds(5000);            ///< longest delay before they are durable there, under load
-  std::size_t max_uncommitted_bytes = 64U << 20;  ///< of all groups' proposals; above it a proposal is `busy`
-  std::size_t max_unsynced_bytes = 64U << 20;     ///< waiting for the log's sync; above it a proposal is `busy`
-  std::uint64_t execution_slice_work = 2048;      ///< first estimate of the work of one slice; see ReplicaLimits
+      std::chrono::milliseconds(5000);  ///< longest delay before they are durable there, under load
+  /// Limit for the proposals of all groups together; above it a proposal is `busy`.
+  std::size_t max_uncommitted_bytes = 64U << 20;
+  std::size_t max_unsynced_bytes = 64U << 20;  ///< waiting for the log's sync; above it a proposal is `busy`
+  std::uint64_t execution_slice_work = 2048;   ///< first estimate of the work of one slice; see ReplicaLimits
   /// Entries that each group's log keeps for members that are away, though the engine has them. A member that needs
   /// more gets a snapshot. The groups share the bytes evenly.
   std::uint64_t log_tail_entries = 250'000;

@@ -62,7 +62,7 @@ class MemberLinks {
   HostEvents& events_;
   MemberUrlBook book_;
   std::vector<consensus::MemberUrls> logged_;           ///< in the order of the log
-  std::vector<NodeId> former_members_;                  ///< their links are not retired yet
+  std::vector<NodeId> former_members_;                  ///< former members whose links are not retired yet
   std::map<GroupId, consensus::Membership> committed_;  ///< the latest committed membership of each group
 };
 

@@ -36,8 +36,8 @@ class MemberUrlBook {
 enum class Standing : std::uint8_t {
   unknown = 0,     ///< the asked node does not add others, or its program is older than this field
   no_data = 1,     ///< this cluster has no data yet
-  member = 2,      ///< it is a member, and has never started
-  awaited = 3,     ///< it will be added, or replaced if it was a member, as soon as the cluster can do it
+  member = 2,      ///< the server is a member, and has never started
+  awaited = 3,     ///< the cluster will add the server as soon as it can, or replace it if it was a member
   not_listed = 4,  ///< the asked node's configuration lacks it
 };
 

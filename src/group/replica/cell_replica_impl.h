@@ -38,8 +38,8 @@ class CellReplicaImpl final : public CoreDriver, public CellReplica {
 
   state::CellMachine& machine_;
   CellEvents& events_;
-  std::vector<consensus::CellProposal> proposals_;  ///< of this loop iteration
-  std::vector<consensus::CellRead> reads_;          ///< of this loop iteration
+  std::vector<consensus::CellProposal> proposals_;  ///< collected in this loop iteration
+  std::vector<consensus::CellRead> reads_;          ///< collected in this loop iteration
 
   // Buffers that are used again.
   std::vector<consensus::CellOutcome> outcomes_;

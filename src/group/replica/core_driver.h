@@ -31,7 +31,7 @@ struct ReplicaStart {
   GroupId group;
   NodeId self;
   Incarnation incarnation;
-  Generation generation;  ///< of the records that the state machine uses
+  Generation generation;  ///< the generation of the records that the state machine uses
   std::unique_ptr<consensus::Core> core;
   LogIndex applied;                  ///< the last index that the recovered state machine contains
   EntryId discarded;                 ///< the last entry that the log no longer has

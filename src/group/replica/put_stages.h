@@ -59,7 +59,7 @@ class PutStages {
 
   const env::Clock& clock_;
   Phase phase_ = Phase::idle;
-  LogIndex index_;  ///< of the batch's first entry, once it is appended
+  LogIndex index_;  ///< index of the batch's first entry, once it is appended
   Instant since_;   ///< when the current stage began
   WriteSeq write_;  ///< none: no write is measured
   Instant write_began_;

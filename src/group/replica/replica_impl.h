@@ -167,11 +167,11 @@ class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient
   RecordPins pins_;
 
   LogIndex told_applied_;                                 ///< index of the last Applied that the core got
-  Term told_term_;                                        ///< of the last on_term_applied
+  Term told_term_;                                        ///< the term passed to the last on_term_applied
   EntryId discarded_;                                     ///< the last entry that the log no longer has
   EntryId wanted_;                                        ///< the last snapshot that the core asked for
   WriteSeq adopting_;                                     ///< the frame that adopts a snapshot; none: no adoption runs
-  std::vector<consensus::Reconfigure> reconfigurations_;  ///< of this loop iteration
+  std::vector<consensus::Reconfigure> reconfigurations_;  ///< collected in this loop iteration
   std::optional<NodeId> transfer_to_;                     ///< asked for in this loop iteration
   consensus::Membership base_membership_;                 ///< in force where the log begins
   std::vector<std::pair<LogIndex, consensus::Membership>> changes_;  ///< later memberships, by index

@@ -12,7 +12,7 @@ constexpr std::uint64_t kSparePart = 8;       // the goal is above the lag by th
 
 void WriteThrottle::on_appended(LogIndex index, std::size_t bytes) {
   while (!marks_.empty() && marks_.back().index >= index) {
-    marks_.pop_back();  // its entries are being replaced
+    marks_.pop_back();  // this mark's entries are being replaced
     total_ = marks_.empty() ? base_ : marks_.back().total;
     lowest_ = std::min(lowest_, total_);
   }

@@ -1,5 +1,5 @@
 #pragma once
-// Limits for the transfer of a snapshot. Part of the host's configuration.
+// Limits for the transfer of a snapshot. Part of the host's configuration. rate_limiter.h limits the bytes per second.
 
 #include <cstddef>
 #include <cstdint>
@@ -9,7 +9,7 @@
 namespace quorate::group {
 
 struct SnapshotLimits {
-  std::size_t chunk_bytes = 256U << 10;                    ///< of records in one chunk; at least one record
+  std::size_t chunk_bytes = 256U << 10;                    ///< bytes of records in one chunk; at least one record
   std::uint32_t window_chunks = 16;                        ///< chunks in the sender's memory and on their way
   Duration repeat_after = std::chrono::milliseconds(500);  ///< without an answer: ask again
   Duration stall_timeout = std::chrono::seconds(10);       ///< without progress: give up

@@ -48,7 +48,7 @@ void OutputBlocks::next_block() {
   for (std::size_t tries = 0; tries < std::min<std::size_t>(blocks_.size(), 4); ++tries) {
     at_ = (at_ + 1) % blocks_.size();
     if (blocks_[at_].use_count() == 1) {
-      std::atomic_thread_fence(std::memory_order_acquire);  // its last reader may have been on another thread
+      std::atomic_thread_fence(std::memory_order_acquire);  // the block's last reader may have been on another thread
       block_ = blocks_[at_];
       break;
     }

@@ -71,7 +71,7 @@ class ServerCall final : public Call {
 
   Http2Session* session_ = nullptr;
   std::int32_t stream_ = 0;
-  std::size_t index_ = 0;  ///< its index in the session's list of calls
+  std::size_t index_ = 0;  ///< this call's index in the session's list of calls
   const Method* method_ = nullptr;
   Instant deadline_ = Instant::max();
   Instant began_;

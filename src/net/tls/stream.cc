@@ -243,7 +243,7 @@ void TlsStream::end(env::CloseReason reason, std::string why) {
   if (handshake_ != nullptr) {
     std::exchange(handshake_, nullptr)->abandon();
   }
-  const std::unique_ptr<env::Stream> below = std::move(below_);  // its destructor sends an alert that waits
+  const std::unique_ptr<env::Stream> below = std::move(below_);  // the destructor of `below` sends any pending alert
   if (accepting_ != nullptr) {
     accepting_->on_failed(*this, why);
   } else {

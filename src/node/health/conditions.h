@@ -42,7 +42,7 @@ class Conditions {
     Finding finding;
     std::optional<Instant> since;     ///< since when the condition holds
     std::optional<Instant> reported;  ///< when its begin was last reported
-    bool is_reported = false;         ///< its begin was reported, and its end was not
+    bool is_reported = false;         ///< the condition's start was reported, but not yet its end
   };
 
   /// How long a finding must last before it is logged.

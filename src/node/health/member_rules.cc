@@ -62,7 +62,7 @@ Finding explain_absence(const Survey& survey, NodeId member) {
       finding.means += ". It has a leader of its own, and answers clients from the wrong data";
       finding.advice = "stop it now. Then " + finding.advice;
     }
-    finding.urgency = Urgency::now;  // it does not end by itself, and the member's clients are refused
+    finding.urgency = Urgency::now;  // the problem does not end by itself, and the member's clients are refused
   } else if (peer != nullptr && !peer->has_started && first.is_available()) {  // else the data may be too old to tell
     finding.kind = "never_started";
     finding.headline = "member " + name + " has never started, or never reached the others" + cause_of(peer);

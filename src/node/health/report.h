@@ -21,12 +21,12 @@ namespace quorate::health {
 /// Another member, as the reporting node sees it.
 struct PeerReport {
   NodeId node{};
-  std::string name{};  ///< its id if it has none
+  std::string name{};  ///< the peer's id if it has no name
   std::string urls{};  ///< for peers, separated by commas
   bool has_started = true;
   bool is_linked = true;
   std::string link_error{};                ///< why it is not linked: "refused", "wrong cluster: ..."
-  std::optional<Duration> clock_offset{};  ///< its wall clock minus ours; Trends keeps only large ones that last
+  std::optional<Duration> clock_offset{};  ///< the peer's wall clock minus ours; Trends keeps only large ones that last
 
   friend bool operator==(const PeerReport&, const PeerReport&) = default;
 };
@@ -59,7 +59,7 @@ struct ServiceReport {
   quorum::PhaseSizes quorum_sizes{};
   std::vector<ReachedLimit> limits{};
   std::vector<Finding> alarms{};  ///< problems that only this service has; all its members may report the same
-  std::uint64_t revision = 0;     ///< of its data here; 0: it counts none
+  std::uint64_t revision = 0;     ///< the revision of the service's data on this node; 0: the service has no revisions
   /// Advice for a majority that is lost for good. The word ENDPOINT stands for the survivor with the newest data.
   std::string way_back = "see \"When a service has lost its majority\" in docs/operating/operations.md";
 

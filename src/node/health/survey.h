@@ -20,12 +20,12 @@ namespace quorate::health {
 
 /// One service in the whole cluster.
 struct ServiceState {
-  const ServiceReport* report = nullptr;  ///< of the member that knows most about it
+  const ServiceReport* report = nullptr;  ///< from the member that knows most about the service
   std::vector<NodeId> working{};          ///< the voters that count
   std::vector<NodeId> down{};             ///< the voters that are not up
   std::vector<NodeId> idle{};             ///< members that are up and do not run it, or with another setup
   bool has_quorum = false;
-  bool survives_failure = false;  ///< it keeps a quorum whichever voter fails next
+  bool survives_failure = false;  ///< the service keeps a quorum whichever voter fails next
 
   [[nodiscard]] bool is_available() const {
     return report->is_hosted && (report->needs_leader ? !report->leader.is_none() : has_quorum);

@@ -43,7 +43,7 @@ class Trends {
 
   const Duration election_timeout_;
   std::map<std::pair<GroupId, NodeId>, Target> targets_;
-  std::map<NodeId, Instant> clocks_apart_;  ///< since when
+  std::map<NodeId, Instant> clocks_apart_;  ///< since when each node's clock has differed from ours
   std::optional<Instant> slow_sync_;        ///< time of the last one
   bool is_nearly_full_ = false;
 };

@@ -43,16 +43,16 @@ struct RoundTrip {
 
 /// Read once a second.
 struct Reading {
-  std::uint64_t syncs = 0;  ///< of the log, since the node started
-  Duration sync_time{};     ///< of all of them together
+  std::uint64_t syncs = 0;  ///< log syncs since the node started
+  Duration sync_time{};     ///< total time of those syncs
   Duration longest_sync{};  ///< since the last reading
   LogIndex commit;
-  std::vector<RoundTrip> round_trips;  ///< of the last heartbeats
+  std::vector<RoundTrip> round_trips;  ///< measured by the last heartbeats
 };
 
 /// The measurements of one kSampleInterval.
 struct Sample {
-  std::int64_t unix_ms = 0;  ///< its end
+  std::int64_t unix_ms = 0;  ///< the end of the sample
   Duration mean_sync{};      ///< 0: there was none
   Duration longest_sync{};
   std::uint64_t committed = 0;         ///< log entries
@@ -91,7 +91,7 @@ class NodeHistory {
   std::deque<Event> events_;
   std::deque<Sample> samples_;
   Leadership leadership_;
-  Term term_;                               ///< of leadership_
+  Term term_;                               ///< the term of leadership_
   std::string_view cause_;                  ///< why this node began to ask for votes
   NodeId last_leader_;                      ///< stays while none is known
   std::optional<Instant> leader_unlinked_;  ///< when the link to it ended

@@ -27,11 +27,11 @@ struct SentMessage {
   std::uint64_t number = 0;  ///< rises; also over those that were not kept
   std::int64_t unix_ms = 0;
   NodeId to;
-  std::string text;  ///< in the protocol's words
+  std::string text;  ///< the message as the protocol describes it
 };
 
 struct SentReport {
-  std::uint64_t count = 0;  ///< of all messages while somebody watched
+  std::uint64_t count = 0;  ///< all messages sent while somebody watched
   std::int64_t unix_ms = 0;
   std::vector<SentMessage> messages;
 };

@@ -26,7 +26,7 @@ namespace quorate::server {
 
 /// The effect of a value that is not the default.
 enum class FlagEffect : std::uint8_t {
-  acts,       ///< it does what `meaning` says
+  acts,       ///< the flag does what `meaning` says
   no_effect,  ///< accepted but ignored, because it only tunes etcd; `meaning` says what replaces it
   refused,    ///< an error, because ignoring it would cost security or data; `meaning` says what to do instead
 };
@@ -48,7 +48,7 @@ struct Flag {
   FlagForm form = FlagForm::text;
   FlagEffect effect = FlagEffect::acts;
   bool is_common = false;    ///< the short help shows it
-  bool comes_first = false;  ///< it sets many options, and all other flags have priority
+  bool comes_first = false;  ///< the flag sets many options, and all other flags have priority
 
   /// The same flag, which also refuses a value unless `holds` afterwards. `expected` ends the error.
   [[nodiscard]] Flag require(std::function<bool()> holds, std::string expected) &&;

@@ -30,14 +30,14 @@ struct InitialMember {
 struct ServerFile {
   /// The servers that the file has now; nothing while it is not readable.
   std::function<std::optional<std::vector<InitialMember>>()> read;
-  bool clients_change_members = false;  ///< then the file may be out of date
+  bool clients_change_members = false;  ///< if true, the file may be out of date
 };
 
 /// The identity of this member, and the place of its data.
 struct MemberOptions {
   std::string name = "default";
   std::string data_dir;
-  std::string wal_dir;  ///< of the write-ahead log; empty: where it is, or in the data directory
+  std::string wal_dir;  ///< the write-ahead log's directory; empty: the log's present place, or the data directory
   std::vector<Url> advertise_peer_urls;
   std::vector<InitialMember> initial_cluster;
   std::string initial_cluster_token = "etcd-cluster";
@@ -90,10 +90,10 @@ struct ReplicationOptions {
   bool strict_reconfiguration = true;
   std::uint32_t max_inflight_appends = 64;
   std::uint32_t max_entries_per_append = 1024;
-  std::uint64_t snapshot_catchup_entries = 250'000;  ///< of each group's log, kept for members that are away
+  std::uint64_t snapshot_catchup_entries = 250'000;  ///< log entries that each group keeps for members that are away
   std::uint64_t log_catch_up_bytes = 2ULL << 30;     ///< see group::HostConfig
   std::chrono::nanoseconds scrub_interval = std::chrono::hours(24);  ///< 0: never
-  std::uint64_t snapshot_bytes_per_second = 0;  ///< of all snapshots that the node sends; 0: no limit
+  std::uint64_t snapshot_bytes_per_second = 0;  ///< limit for all snapshots that the node sends; 0: no limit
   std::uint64_t log_segment_bytes = 64U << 20;
   std::string engine = "rocksdb";           ///< or "memory", where only the log is durable; for tests
   Version run_as_version = kNewestVersion;  ///< an older one only in tests of upgrades

@@ -38,7 +38,7 @@ struct NewGroup {
   std::function<Status(state::RecordSink&)> write_records;
   /// Commands that the group executes after that state, in order.
   std::vector<Buffer> later{};
-  std::vector<quorum::VoterWeight> weights{};  ///< of the group's voters; empty: majorities decide
+  std::vector<quorum::VoterWeight> weights{};  ///< the weights of the group's voters; empty: majorities decide
 };
 
 /// ErrorCode::already_exists: the directory is not empty. `options` must outlive the plan. `given`: the members, if

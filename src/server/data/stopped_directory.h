@@ -25,10 +25,10 @@ struct StoppedDirectory {
   bool is_empty = false;                              ///< no member has ever used it
   Status log;                                         ///< the error with which a node would refuse to start
   std::vector<std::string> log_damage;                ///< places below the durable end; other members can repair them
-  EntryId last_entry;                                 ///< of the first group's log; none: empty
-  Status records;                                     ///< the record store; an error names the damaged file
-  std::vector<std::string> old_records;               ///< damaged record stores that earlier starts have put aside
-  std::vector<std::string> foreign_files;             ///< which the owner of the directory does not own
+  EntryId last_entry;                      ///< the last entry in the first group's log; none: the log is empty
+  Status records;                          ///< the record store; an error names the damaged file
+  std::vector<std::string> old_records;    ///< damaged record stores that earlier starts have put aside
+  std::vector<std::string> foreign_files;  ///< files that do not belong to the directory's owner
   health::DiskReport space;
 };
 

@@ -79,7 +79,7 @@ BrowserAccess::BrowserAccess(const ClientOptions& options, rpc::HttpHandler& nex
     : options_(options), next_(next), log_(log) {}
 
 void BrowserAccess::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
-  if (http::is_for_cluster_page(request.target)) {  // it has its own, stricter rules
+  if (http::is_for_cluster_page(request.target)) {  // the cluster page has its own, stricter rules
     next_.on_request(std::move(request), std::move(responder));
     return;
   }

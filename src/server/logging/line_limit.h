@@ -32,7 +32,7 @@ class LineLimit {
  private:
   std::uint32_t per_second_;
   std::optional<Instant> second_began_;
-  std::uint32_t lines_ = 0;  ///< in this second
+  std::uint32_t lines_ = 0;  ///< lines written in this second
   std::uint64_t left_out_ = 0;
 };
 

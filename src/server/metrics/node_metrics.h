@@ -26,8 +26,8 @@ struct NodeFigures {
   std::vector<peer::LinkStatus> links;
   storage::LogStats log;
   const env_posix::FileStats& files;
-  const env_posix::WriteTimes& write_times;  ///< of the log
-  const Histogram& flush_times;              ///< of the record store
+  const env_posix::WriteTimes& write_times;  ///< write times of the log
+  const Histogram& flush_times;              ///< flush times of the record store
   Duration heartbeat_interval{};
   Duration election_timeout{};
   std::uint64_t damaged_places = 0;    ///< in the log, found at start

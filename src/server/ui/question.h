@@ -13,8 +13,8 @@ namespace quorate::ui {
 struct Question {
   std::string name;                                             ///< "cluster", "keys"
   std::vector<std::pair<std::string, std::string>> parameters;  ///< decoded
-  std::string token;                                            ///< of a user who has logged in; empty: nobody has
-  bool is_change = false;                                       ///< asks to change something
+  std::string token;       ///< the token of the logged-in user; empty: nobody has logged in
+  bool is_change = false;  ///< asks to change something
 
   /// Empty if it was not given.
   [[nodiscard]] std::string_view parameter(std::string_view name) const;

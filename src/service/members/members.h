@@ -58,7 +58,7 @@ class Members {
     Ticket ticket = 0;     ///< 0: no request waits for it
     RequestId request_id;  ///< none: no change is in the core
     consensus::Membership target;
-    LogIndex appended;  ///< its index; none: not appended yet
+    LogIndex appended;  ///< the log index of the change; none: not appended yet
     Term term;          ///< the leader's term when the change was proposed
   };
 

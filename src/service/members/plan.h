@@ -38,7 +38,7 @@ struct MemberPlan {
   Outcome refusal = Outcome::ok;
   bool is_unsafe_for_other_group = false;  ///< the only reason for the refusal; that group may be ready in a moment
   consensus::Membership target;
-  std::vector<consensus::MemberUrls> member_urls;  ///< of all members before or after the change, ascending
+  std::vector<consensus::MemberUrls> member_urls;  ///< the URLs of all members before or after the change, ascending
 };
 
 /// True if the members of `group` are those of the group that it follows, as far as it can have them. With weights it

@@ -53,8 +53,8 @@ struct Action {
 
 /// The world in which every node is alive and nothing was sent yet.
 [[nodiscard]] World first_incarnations(const Model& model);
-/// The first world of every history. `how` gets the steps from the first incarnations to it; none unless
-/// Bounds::begins_with_change.
+/// The first world of every history. `how` receives the steps that lead there from first_incarnations(). There are
+/// no steps unless Bounds::begins_with_change is set.
 [[nodiscard]] World beginning(Tables& tables, std::vector<Action>& how);
 
 /// Lists everything that may happen next at the node with this index and has an effect. The order depends only on the

@@ -102,8 +102,8 @@ class Disk : public env::FileSystem {
     std::vector<Write> unsynced;  ///< in order
   };
   struct NameChange {
-    std::string remove;             ///< empty: none
-    std::string add;                ///< empty: none
+    std::string remove;             ///< the name to remove; empty: none
+    std::string add;                ///< the name to add; empty: none
     std::shared_ptr<Content> file;  ///< set only for `add`
   };
   using Names = std::map<std::string, std::shared_ptr<Content>, std::less<>>;

@@ -76,7 +76,7 @@ class Network {
   struct Side {
     Owner owner;
     env::StreamEvents* events = nullptr;  ///< null: not accepted yet, closed or dead
-    bool closed = false;                  ///< its user has closed it, or the incarnation has ended
+    bool closed = false;                  ///< the user has closed this side, or the incarnation has ended
     Instant last_arrival{};               ///< when the last data arrives at this side; later data arrives after it
   };
   struct Link {

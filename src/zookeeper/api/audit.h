@@ -17,7 +17,7 @@ namespace quorate::zookeeper {
 struct AuditEvent {
   std::string_view operation;
   std::string path{};       ///< empty: a multi that failed, or a change of the members
-  std::string_view type{};  ///< of a created node
+  std::string_view type{};  ///< the type of a created node
   std::string access{};     ///< the access list that `setAcl` sets
   bool has_failed = false;
 };

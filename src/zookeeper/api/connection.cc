@@ -519,7 +519,7 @@ bool Connection::flush() {
     } else if (state_ == State::open && takes_answers()) {
       service_->resume();
     }
-    read_frames();  // those that waited for the answers of this loop iteration
+    read_frames();  // these frames waited for the answers of this loop iteration
     is_calling_ = false;
   }
   if (is_draining_ && state_ != State::closing && in_flight_.empty()) {

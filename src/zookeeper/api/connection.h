@@ -166,12 +166,12 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   service::ZnodeConnection* service_ = nullptr;  ///< from the ConnectRequest to the last report
   std::vector<znode::Identity> identities_;
   std::unique_ptr<DigestMd5> sasl_;           ///< while the client authenticates with it
-  std::unique_ptr<KerberosLogin> kerberos_;   ///< the same
-  std::optional<std::int32_t> kerberos_xid_;  ///< of the request on which Kerberos works
+  std::unique_ptr<KerberosLogin> kerberos_;   ///< set while the client authenticates with Kerberos
+  std::optional<std::int32_t> kerberos_xid_;  ///< the request that Kerberos is working on
   Fifo<InFlight> in_flight_;                  ///< in the order of their answers
   std::size_t in_flight_bytes_ = 0;
   Instant last_heard_;
-  Instant state_since_;  ///< of `fresh` and `closing`, or the last slice of a long answer
+  Instant state_since_;  ///< when `fresh` or `closing` began, or the time of the last slice of a long answer
 
   Traffic traffic_;
   std::int64_t session_ = 0;

@@ -32,7 +32,7 @@ namespace quorate::zookeeper {
 
 /// A connection that ended because of the bytes that its client sent, or did not read.
 struct BrokenConnection {
-  std::string_view client;  ///< its address and port
+  std::string_view client;  ///< the client's address and port
   std::string_view reason;  ///< a constant, for operators
   std::int64_t bytes = 0;
   std::size_t limit = 0;
@@ -57,7 +57,7 @@ struct FrontEndConfig {
   /// If none, clients that try SASL continue without it.
   std::optional<SaslUsers> sasl_users;
   std::unique_ptr<Kerberos> kerberos;      ///< instead of `sasl_users`; null: clients cannot log in with it
-  bool keeps_failed_sasl_clients = false;  ///< they go on without an identity
+  bool keeps_failed_sasl_clients = false;  ///< such clients go on without an identity
   /// Clients must prove an identity with one of these schemes before their first request. Empty: none.
   std::vector<std::string> required_schemes;
   /// A client that asks for another ensemble is sent away. Empty: any name will do. None: the scheme is unknown.

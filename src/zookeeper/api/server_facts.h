@@ -37,9 +37,9 @@ struct DescriptorCounts {
 /// How long work of the node took since its start, in nanoseconds.
 struct NodeTimes {
   Histogram log_syncs{kLatencyBounds};
-  Histogram flushes{kLatencyBounds};       ///< of the record store, which stand for ZooKeeper's snapshots
+  Histogram flushes{kLatencyBounds};       ///< flushes of the record store; they stand for ZooKeeper's snapshots
   Histogram commits{kFineLatencyBounds};   ///< on the leader, from a proposal to its commit; samples
-  Histogram recovery{kFineLatencyBounds};  ///< of the tree from the disk: one value
+  Histogram recovery{kFineLatencyBounds};  ///< time to load the tree from disk; has one value
 };
 
 /// Facts that only the admin server shows.
@@ -54,9 +54,9 @@ struct AdminFacts {
   /// An observer that is connected to this server, which leads.
   struct Observer {
     std::uint64_t id = 0;
-    std::string address;                ///< of the server, not of its connection
+    std::string address;                ///< the server's own address, not that of its connection
     std::int64_t connected_ms = 0;      ///< Unix time
-    std::uint64_t missing_entries = 0;  ///< of the log
+    std::uint64_t missing_entries = 0;  ///< log entries that the observer lacks
   };
   std::uint64_t own_id = 0;
   bool votes = true;
@@ -64,7 +64,7 @@ struct AdminFacts {
   std::string leader_ip;
   std::vector<Server> servers;
   std::vector<Observer> observers;
-  std::string server_lines;  ///< of zoo.cfg
+  std::string server_lines;  ///< the server lines, as in zoo.cfg
 };
 
 class ServerFacts {

@@ -20,14 +20,14 @@ inline constexpr std::int32_t kConnectOperation = -10;
 /// The last answer of a connection. The values are those that ZooKeeper shows before the first one.
 struct LastAnswer {
   std::int32_t operation = 0;  ///< 0: none yet
-  std::int32_t xid = -1;       ///< of the last request; pings do not count
+  std::int32_t xid = -1;       ///< the xid of the last request; pings do not count
   std::int64_t zxid = -1;
   Instant at{};
   Duration latency{};
 };
 
 struct ConnectionReport {
-  std::uint64_t number = 0;  ///< in the order in which they came
+  std::uint64_t number = 0;  ///< connections are numbered in the order in which they came
   std::string remote;
   Traffic traffic{};
   std::size_t pending = 0;
@@ -46,7 +46,7 @@ struct ServerReport {
   std::string version;
   service::ZnodeStats tree;
   ServerTraffic traffic;
-  double refused_share = 0;  ///< of new connections: see ConnectionThrottle
+  double refused_share = 0;  ///< the refused share of new connections: see ConnectionThrottle
   std::size_t connection_count = 0;
   std::vector<ConnectionReport> connections;
   WallTime now;

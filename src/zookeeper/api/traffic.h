@@ -55,15 +55,15 @@ struct ServerTraffic : Traffic {
   std::uint64_t plain_remote_connections = 0;  ///< without TLS, from other machines
   std::uint64_t plain_local_connections = 0;   ///< without TLS, from this one
   std::uint64_t connect_requests = 0;
-  std::uint64_t continued_sessions = 0;    ///< those of them that named a session
+  std::uint64_t continued_sessions = 0;    ///< connect requests that named a session
   std::uint64_t rejected_connections = 0;  ///< above a limit
   std::uint64_t dropped_connections = 0;   ///< the client closed them without ending its session
-  std::uint64_t rejected_requests = 0;     ///< they were too large, alone or together
+  std::uint64_t rejected_requests = 0;     ///< requests that were too large, alone or together
   std::uint64_t throttle_waits = 0;        ///< requests that had to wait in the request throttle
-  std::uint64_t throttled_requests = 0;    ///< they waited too long in the throttle, and failed
-  std::uint64_t dropped_requests = 0;      ///< their connection ended while they waited in the throttle
+  std::uint64_t throttled_requests = 0;    ///< requests that waited too long in the throttle, and failed
+  std::uint64_t dropped_requests = 0;      ///< requests whose connection ended while they waited in the throttle
   std::uint64_t failed_authentications = 0;
-  std::uint64_t failed_handshakes = 0;        ///< of TLS
+  std::uint64_t failed_handshakes = 0;        ///< failed TLS handshakes
   std::uint64_t expired_without_session = 0;  ///< connections whose client did not say anything
 };
 

@@ -305,7 +305,7 @@ class ZookeeperConfig {
     zookeeper.tick_time = std::chrono::milliseconds(tick);
     zookeeper.min_session_timeout = std::chrono::milliseconds(shortest);
     zookeeper.max_session_timeout = std::chrono::milliseconds(longest);
-    for (const auto& [key, shown] : {std::pair("initLimit", &zookeeper.init_limit),  // these stay without effect
+    for (const auto& [key, shown] : {std::pair("initLimit", &zookeeper.init_limit),  // these keys have no effect
                                      std::pair("syncLimit", &zookeeper.sync_limit)}) {
       const auto found = settings_.find(key);
       *shown = found == settings_.end() ? "" : found->second;
@@ -516,7 +516,7 @@ Result<std::string> read_java_flags(const std::string& config_file) {
     }
     variables = before;
   }
-  return all(variables);  // of two equal flags the last one counts
+  return all(variables);  // if a flag is given twice, the last one counts
 }
 
 Status make_zookeeper_directories(const ZookeeperSettings& zookeeper) {

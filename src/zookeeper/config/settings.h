@@ -17,9 +17,9 @@ namespace quorate::server {
 struct ZookeeperSettings {
   std::optional<Url> listen;         ///< only its host and port; not set: no such port
   std::optional<Url> secure_listen;  ///< the same with TLS
-  tls::Settings tls;                 ///< of that port; without a certificate: those of the server's client port
-  std::optional<Url> admin_listen;   ///< of ZooKeeper's admin server
-  std::string consensus;             ///< empty: that of the existing tree, or the default
+  tls::Settings tls;  ///< for secure_listen; if it has no certificate, the settings of the server's client port apply
+  std::optional<Url> admin_listen;  ///< where ZooKeeper's admin server listens
+  std::string consensus;            ///< empty: that of the existing tree, or the default
   std::vector<std::string> words = {"srvr"};
   std::uint32_t connections_per_address = 60;  ///< 0: no limit
   bool linearizable_reads = false;

@@ -92,7 +92,7 @@ Status take_weights(Properties& settings, std::span<ZookeeperServer> servers) {
     return setting.first.starts_with(kGroup) || setting.first.starts_with(kWeight);
   });
   std::vector<quorum::VoterWeight> voters;
-  std::vector<std::string> names;  // of the voters
+  std::vector<std::string> names;  // the voters' names
   for (ZookeeperServer& server : servers) {
     const std::string id = std::to_string(server.id);
     const auto weight = weights.find(id);

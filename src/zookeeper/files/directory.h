@@ -18,7 +18,7 @@ namespace quorate::server {
 struct ZookeeperDirectory {
   std::string path;                                    ///< as the user named it
   std::unique_ptr<zookeeper_data::ServerState> state;  ///< after the last transaction
-  std::string snapshot;                                ///< its file; empty: the log has everything
+  std::string snapshot;                                ///< the snapshot's file; empty: the log has everything
   bool has_log = true;                                 ///< false: a backup
   std::uint64_t transactions = 0;                      ///< behind the snapshot
   std::int64_t epoch = 0;                              ///< the last one in which the server took part

@@ -43,7 +43,7 @@ class NoClients final : public znode::StoreObserver {
 };
 
 struct TreeLog {
-  std::string path;  ///< of the data directory
+  std::string path;  ///< the data directory
   ClusterId cluster;
   storage::RecoveredGroup group;
   [[nodiscard]] EntryId last() const { return group.entries.empty() ? group.discarded : group.entries.back().id; }

@@ -19,7 +19,7 @@ class ZookeeperMetrics {
   void add(Metrics& metrics, const std::vector<zookeeper::ServerMetric>& values, Instant now);
 
  private:
-  std::map<std::string_view, RecentValues> recent_;  ///< of each summary
+  std::map<std::string_view, RecentValues> recent_;  ///< the recent values of each summary
 };
 
 }  // namespace quorate::server

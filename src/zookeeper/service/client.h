@@ -48,7 +48,7 @@ struct ZnodeSession {
 
 struct ZnodeAnswer {
   std::int32_t xid = 0;   ///< as submitted
-  std::int64_t zxid = 0;  ///< of the write, or of the state that was read
+  std::int64_t zxid = 0;  ///< the zxid of the write, or of the state that was read
   znode::ErrorCode error = znode::ErrorCode::ok;
   Buffer body;  ///< empty if there is an error
   /// In place of `body`, if that is long. It has the error, and shows the state of `zxid` whenever it is read.
@@ -56,7 +56,7 @@ struct ZnodeAnswer {
 };
 
 struct ZnodeEvent {
-  std::int64_t zxid = 0;  ///< of the change; -1: reported because of setWatches
+  std::int64_t zxid = 0;  ///< the zxid of the change; -1: the event was caused by setWatches
   znode::EventType type{};
   std::string_view path;  ///< valid only during the call
 };

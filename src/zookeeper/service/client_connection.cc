@@ -320,7 +320,7 @@ void ClientConnection::report(EventType type, std::int64_t zxid, ByteView path) 
 }
 
 std::size_t ClientConnection::Held::bytes() const {
-  constexpr std::size_t kLongAnswerBytes = 1U << 20;  // it may keep so much of the tree's old state
+  constexpr std::size_t kLongAnswerBytes = 1U << 20;  // a long answer may keep this much of the tree's old state
   return (answer.long_body ? kLongAnswerBytes : answer.body.size()) + path.size() + sizeof(Held);
 }
 

@@ -47,10 +47,10 @@ struct ClientRequest {
   std::int32_t operation = 0;
   Kind kind = Kind::local;
   bool is_done = false;        ///< a sync or a reconfiguration that has ended
-  std::uint64_t sequence = 0;  ///< of a write
+  std::uint64_t sequence = 0;  ///< only for a write
   Ticket ticket = 0;           ///< 0: not submitted, or ended; the writes of a batch have the same
   Buffer body;
-  znode::ErrorCode error = znode::ErrorCode::ok;  ///< of a refused request, or a reconfiguration that has ended
+  znode::ErrorCode error = znode::ErrorCode::ok;  ///< set for a refused request, or a reconfiguration that has ended
   std::shared_ptr<const std::string> identities;  ///< the client's identities when this write was checked
 
   [[nodiscard]] bool changes_members() const { return kind == Kind::reconfiguration && !is_done; }
@@ -81,7 +81,7 @@ class ClientConnection final : public ZnodeConnection {
 
   // ---- events of the service
   struct Executed {
-    Ticket ticket = 0;  ///< of the write's command
+    Ticket ticket = 0;  ///< identifies the write's command
     znode::Reply reply;
   };
   /// The end of a write, or of the command that connects. Without a result the connection ends.
@@ -168,7 +168,7 @@ class ClientConnection final : public ZnodeConnection {
   bool is_waiting_ = false;  ///< the first request is a read that must_wait()
   bool is_running_ = false;
 
-  Instant heard_;      ///< the client's last message
+  Instant heard_;      ///< when the client's last message came
   Instant asked_;      ///< the last renewal began
   Instant confirmed_;  ///< the last successful renewal began
   Ticket renewal_ = 0;

@@ -125,7 +125,7 @@ bool ClientWrites::take_reply(const state::RequestOrigin& origin, znode::Reply& 
   const std::uint64_t connection = reply.is_last ? std::exchange(sent->connection, 0) : sent->connection;
   Request* const request = tree_.engine().on_applied(origin);
   if (request == nullptr) {
-    complete(connection, std::nullopt);  // it has timed out, so the store has made no body for the reply
+    complete(connection, std::nullopt);  // the request has timed out, so the store has made no body for the reply
     return true;
   }
   if (reply.is_last) {

@@ -22,7 +22,7 @@ namespace quorate::service {
 
 struct EnsembleServer {
   std::uint64_t id = 0;  ///< small, as in ZooKeeper
-  std::string address;   ///< of the member for other members: host:port
+  std::string address;   ///< host:port at which other members reach this one
   bool is_voter = true;
   std::string clients{};      ///< where it serves clients: host:port; empty: not known yet
   std::string second_port{};  ///< empty: the next one

@@ -21,7 +21,7 @@ struct ReconfigRequest {
   std::string joining{};      ///< "server.5=host:2888:3888:participant;2181,..."
   std::string leaving{};      ///< "3,4"
   std::string all{};          ///< instead of both: the whole list, separated by commas or new lines
-  std::int64_t version = -1;  ///< of the list that the client wants to change; -1: any
+  std::int64_t version = -1;  ///< the version of the list that the client wants to change; -1: any
 
   /// None if malformed.
   [[nodiscard]] static std::optional<ReconfigRequest> decode(ByteView body);
@@ -37,7 +37,7 @@ struct ReconfigRequest {
 struct PresentMember {
   NodeId node;
   std::string urls;
-  bool will_vote = true;   ///< it votes, or it will as soon as it has caught up
+  bool will_vote = true;   ///< the member votes, or will vote as soon as it has caught up
   bool is_running = true;  ///< there is a connection
 };
 

@@ -61,7 +61,7 @@ void Reconfiguration::begin() {
 
 void Reconfiguration::on_fresh(std::uint64_t, const Answer& answer) {
   if (waiting_.empty()) {
-    return;  // shut down
+    return;  // the service was shut down
   }
   if (answer.outcome != Outcome::ok) {
     finish(std::nullopt);

@@ -78,7 +78,7 @@ class Reconfiguration {
   std::vector<EnsembleServer> wanted_;
   std::deque<MemberChange> changes_;  ///< not done yet
   bool has_changed_ = false;          ///< the first of them is done
-  std::vector<NodeId> promoted_;      ///< these get a vote for the tree soon after the one for the cluster
+  std::vector<NodeId> promoted_;  ///< members that get a vote in the tree's group soon after their vote in the cluster
   Ticket changing_ = 0;
   env::TimerId timer_ = 0;
 };

@@ -42,7 +42,7 @@ class WatchTable {
   struct Event {
     Watcher watcher = 0;
     znode::EventType type{};
-    ByteView path;               ///< in the change
+    ByteView path;               ///< points into the change
     znode::AccessId access = 0;  ///< a client that may not read this node does not get the event
   };
 

@@ -19,7 +19,8 @@ namespace quorate::service {
 
 struct ZnodeConfig : ServiceConfig {
   env::Entropy* entropy = nullptr;  ///< needed; makes the passwords of sessions, which nobody may guess
-  HashKey hash_key{};               ///< for tables of names and paths, which clients choose; random in a server
+  /// Key for hashing names and paths; a server uses a random one, because clients choose the names.
+  HashKey hash_key{};
   /// Clients get a session timeout between these two.
   std::chrono::milliseconds min_session_timeout = std::chrono::seconds(4);
   std::chrono::milliseconds max_session_timeout = std::chrono::seconds(40);

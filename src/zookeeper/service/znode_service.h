@@ -22,22 +22,22 @@ namespace quorate::service {
 
 /// Figures for ZooKeeper's four-letter words and metrics.
 struct ZnodeStats {
-  std::int64_t zxid = 0;  ///< of the last change that was executed here
+  std::int64_t zxid = 0;  ///< the zxid of the last change that was executed here
   std::uint64_t nodes = 0;
   std::uint64_t ephemerals = 0;
-  std::uint64_t sessions = 0;  ///< of all servers
+  std::uint64_t sessions = 0;  ///< sessions on all servers
   std::uint64_t data_bytes = 0;
-  std::uint64_t connections = 0;  ///< with an open session
+  std::uint64_t connections = 0;  ///< connections with an open session
   std::uint64_t watches = 0;
   std::uint64_t watched_paths = 0;
   std::uint64_t pending = 0;           ///< requests without an answer
   SizeRange proposals;                 ///< the commands that this node has proposed as leader; of a batch, its writes
-  std::uint64_t proposed = 0;          ///< their number
+  std::uint64_t proposed = 0;          ///< the number of those proposals
   std::uint64_t expired_sessions = 0;  ///< sessions that this node has ended as leader
-  std::uint64_t sent_snapshots = 0;    ///< to members that were far behind
+  std::uint64_t sent_snapshots = 0;    ///< snapshots sent to members that were far behind
   LeadershipStats leadership;
   SavedState saved;
-  WatcherCounts watchers;  ///< of the events for this node's clients
+  WatcherCounts watchers;  ///< counts the events for this node's clients
   bool is_leader = false;
   bool has_leader = false;
   bool is_serving = false;    ///< false also while this member catches up and sends new clients away

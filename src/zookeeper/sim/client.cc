@@ -14,8 +14,8 @@ namespace {
 constexpr std::string_view kLock = "/lock";
 constexpr std::string_view kQueue = "/queue";
 constexpr std::string_view kPairs = "/pairs";
-constexpr std::string_view kGuarded = "/guarded";  ///< its access list lets no client write
-constexpr std::string_view kLimited = "/limited";  ///< it has a quota
+constexpr std::string_view kGuarded = "/guarded";  ///< this node's access list lets no client write
+constexpr std::string_view kLimited = "/limited";  ///< this node has a quota
 constexpr std::string_view kQuota = "/zookeeper/quota/limited";
 
 /// A multi that creates two ephemeral nodes.

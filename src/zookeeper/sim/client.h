@@ -22,7 +22,7 @@ namespace quorate::sim {
 /// Everything that the clients of a run have seen, taken together.
 struct ZnodeWitness {
   std::int64_t newest_zxid = 0;
-  std::map<std::int64_t, std::int64_t> zxid_of_number;  ///< of the sequential nodes
+  std::map<std::int64_t, std::int64_t> zxid_of_number;  ///< for sequential nodes: the zxid of each number
 };
 
 class ZnodeTestClient final : public service::ZnodeClient {
@@ -72,7 +72,7 @@ class ZnodeTestClient final : public service::ZnodeClient {
     number,  ///< a sequential node
     pair,    ///< two ephemeral nodes at once
     pairs,
-    watched,  ///< of the watcher
+    watched,  ///< a request of the watcher
     lock,
     unlock,
     lock_owner,
@@ -82,7 +82,7 @@ class ZnodeTestClient final : public service::ZnodeClient {
 
   struct Request {
     Asked what = Asked::other;
-    std::int64_t newest_zxid = 0;  ///< that any client had seen before
+    std::int64_t newest_zxid = 0;  ///< the newest zxid that any client had seen before
   };
 
   void wait(Duration time);
@@ -110,7 +110,7 @@ class ZnodeTestClient final : public service::ZnodeClient {
   const std::uint32_t number_;
   Random random_;
   const std::chrono::milliseconds timeout_;
-  std::uint64_t generation_ = 0;  ///< of the next step; earlier ones are void
+  std::uint64_t generation_ = 0;  ///< identifies the next step; steps of earlier generations are ignored
   bool is_calm_ = false;
   bool is_stopped_ = false;
 
@@ -119,14 +119,14 @@ class ZnodeTestClient final : public service::ZnodeClient {
   bool is_connected_ = false;
   bool is_deaf_ = false;       ///< the connection is breaking: what the server sends is lost
   bool is_read_only_ = false;  ///< the server has no leader
-  bool is_slow_ = false;       ///< it reads no answers for a moment
+  bool is_slow_ = false;       ///< the client reads no answers for a moment
   service::ZnodeSession session_;
-  Instant heard_;  ///< the connection began, or brought something
+  Instant heard_;  ///< when the connection began or last received something
   Instant told_;   ///< a server told it something
   Instant sent_;
   std::deque<Request> asked_;
-  std::int64_t zxid_ = 0;        ///< of the last answer
-  std::int64_t event_zxid_ = 0;  ///< of the last event on this connection
+  std::int64_t zxid_ = 0;        ///< the zxid of the last answer
+  std::int64_t event_zxid_ = 0;  ///< the zxid of the last event on this connection
 
   // Its own node has as data the number of writes, which is also its version.
   bool has_own_node_ = false;

@@ -69,7 +69,7 @@ class ZnodeWatcher {
     znode::Operation operation{};
     std::string path;
     bool watches = false;
-    std::int32_t kind = 0;  ///< of the watch to add or remove
+    std::int32_t kind = 0;  ///< the kind of the watch to add or remove
   };
 
   [[nodiscard]] bool covers(std::string_view path, Part part) const;

@@ -186,7 +186,7 @@ Status EnsembleLink::replace(std::string_view path, std::string_view before, std
   codec::JuteWriter change;
   change.string(path);
   change.buffer(data);
-  change.int32(in.int32());  // its version
+  change.int32(in.int32());  // the znode's version
   const Result<Answer> changed = ask(std::to_underlying(znode::Operation::set_data), change.view());
   QUORATE_TRY(changed);
   return changed->error == 0 ? Status() : fail(ErrorCode::busy, std::string(path) + " has changed");

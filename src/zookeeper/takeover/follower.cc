@@ -13,7 +13,7 @@ namespace {
 constexpr Duration kBetweenLeaders = std::chrono::milliseconds(300);
 constexpr Duration kAnswerTimeout = std::chrono::seconds(2);   // for requests that an old server has
 constexpr Duration kOrderTimeout = std::chrono::seconds(10);   // for what follows "stop"
-constexpr Duration kLeaderTimeout = std::chrono::seconds(20);  // it sends a ping in each half of a tick
+constexpr Duration kLeaderTimeout = std::chrono::seconds(20);  // the leader sends a ping twice in each tick
 constexpr Duration kLookInterval = std::chrono::milliseconds(5);
 
 std::string data_of(const znode::Tree& tree, std::string_view path) {

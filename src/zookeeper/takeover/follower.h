@@ -33,14 +33,14 @@ inline constexpr std::string_view kRoot = "/quorate-move";
 struct FollowerOptions {
   std::vector<std::string> servers;  ///< client ports of the old ensemble, "HOST:PORT"
   std::string listen;                ///< where clients connect already; empty: nowhere
-  std::string name;                  ///< of this member
-  std::size_t members = 1;           ///< of the new cluster
+  std::string name;                  ///< this member's name
+  std::size_t members = 1;           ///< the size of the new cluster
   std::function<void(const std::string&)> say;
 };
 
 struct TakenOver {
   std::unique_ptr<zookeeper_data::ServerState> state;
-  Instant stopped;  ///< since then clients wait
+  Instant stopped;  ///< clients have waited since this time
 };
 
 class Follower final : private zookeeper_data::LearnerEvents {
@@ -73,8 +73,8 @@ class Follower final : private zookeeper_data::LearnerEvents {
   zookeeper_data::Learner learner_;
   std::vector<std::string> servers_;  ///< the last one that answered first
   std::vector<std::string> leaders_;  ///< addresses to try; the last is next
-  std::uint64_t heard_ = 0;           ///< Learner::received() at the last look
-  std::string why_;                   ///< the last connection ended
+  std::uint64_t heard_ = 0;           ///< Learner::received() at the last check
+  std::string why_;                   ///< the last error, kept so that it is reported only once
   std::string order_;                 ///< the operator's last word
   bool is_listening_ = false;
   bool is_stopped_ = false;  ///< all clients wait

@@ -9,7 +9,7 @@ namespace quorate::zookeeper_move {
 namespace {
 
 constexpr std::size_t kMaxUnsentBytes = 8U << 20;
-constexpr std::int32_t kEventXid = -1;         // of a message that answers no request
+constexpr std::int32_t kEventXid = -1;         // marks a message that answers no request
 constexpr std::int32_t kLetters = 0x41000000;  // from here on, the first four bytes are a word and no length
 
 struct Frames {

@@ -14,8 +14,9 @@ namespace {
 using Clock = std::chrono::steady_clock;
 constexpr auto kTimeout = std::chrono::seconds(15);
 constexpr auto kPollInterval = std::chrono::milliseconds(5);
-constexpr int kCounts = 5;                                 // connections come and go while they are counted
-constexpr auto kConnectionsEnd = std::chrono::seconds(2);  // those of the members' answers
+constexpr int kCounts = 5;  // connections come and go while they are counted
+// Time for the connections that carried the members' answers to end.
+constexpr auto kConnectionsEnd = std::chrono::seconds(2);
 
 /// The command's side of the agreement in follower.h.
 class Takeover {

@@ -16,7 +16,7 @@ constexpr std::string_view kIp = "ip";
 constexpr std::string_view kDigest = "digest";
 constexpr std::string_view kSasl = "sasl";
 constexpr std::string_view kAuth = "auth";  ///< in a request: all identities of the caller
-constexpr std::size_t kMinEntryBytes = 12;  ///< of an encoded entry
+constexpr std::size_t kMinEntryBytes = 12;  ///< the smallest encoded entry
 
 bool is_well_formed(const Identity& who) {
   if (who.scheme == kWorld) {

@@ -68,7 +68,7 @@ struct WriteCommand {
 struct WriteBatchCommand {
   std::int64_t session = 0;
   std::uint64_t attachment = 0;
-  std::uint64_t sequence = 0;  ///< of the first write
+  std::uint64_t sequence = 0;  ///< the sequence number of the first write
   ByteView identities;
   ByteView writes;  ///< made with append_write(); at least one
 

@@ -27,14 +27,14 @@ namespace quorate::znode {
 class FrozenNodes {
  public:
   enum class Part : std::uint8_t {
-    content,         ///< of one node
-    child_names,     ///< of a parent
-    child_contents,  ///< of a parent
-    owned_paths,     ///< of a session; a reader has either these or names
+    content,         ///< the content of one node
+    child_names,     ///< the names of a parent's children
+    child_contents,  ///< the contents of a parent's children
+    owned_paths,     ///< the paths that a session owns; a reader has either these or names
   };
   /// An element of a list. The view is valid until the next call.
   struct Link {
-    ByteView name;  ///< or path
+    ByteView name;  ///< a name or a path
     NodeIndex next = kNoNode;
   };
   struct Content {
@@ -86,7 +86,7 @@ class FrozenNodes {
   std::vector<Key> keys_;  ///< in readers_
   std::unordered_map<NodeIndex, SavedLink> links_;
   std::unordered_map<NodeIndex, SavedContent> contents_;
-  std::string path_;  ///< of the last owned()
+  std::string path_;  ///< the path from the last call of owned()
   std::size_t bytes_ = 0;
   bool is_lost_ = false;
 };

@@ -60,7 +60,7 @@ class LongAnswer {
   std::vector<Gap> gaps_;
   const std::uint64_t most_visited_;  ///< while it is measured
   // The place of the walk.
-  std::size_t offset_ = 0;  ///< in bytes_
+  std::size_t offset_ = 0;  ///< position in bytes_
   std::size_t gap_ = 0;
   std::optional<NodeIndex> next_;  ///< in that gap; none before it
 

@@ -48,14 +48,14 @@ enum class Operation : std::int32_t {
   create_if_not_exists = 502,
   erase_recursive = 503,
   check_stat = 504,
-  try_erase = 505,  ///< it is no error if nothing can be deleted
+  try_erase = 505,  ///< succeeds even if nothing can be deleted
   list_with_data = 506,
   list_recursive = 507,
 };
 
 enum class ErrorCode : std::int32_t {
   ok = 0,
-  runtime_inconsistency = -2,  ///< of the operations in a multi after the failed one
+  runtime_inconsistency = -2,  ///< the result of each operation in a multi after the failed one
   marshalling_error = -5,
   unimplemented = -6,
   bad_arguments = -8,

@@ -24,9 +24,9 @@ inline constexpr std::size_t kMaxReadBytes = 16U << 20;
 
 /// A part of an answer that may be long. A LongAnswer fills it.
 struct Gap {
-  static constexpr std::size_t kBytes = 256;  ///< of memory, with its entries in tables
+  static constexpr std::size_t kBytes = 256;  ///< memory for one gap, including its entries in tables
   enum class Kind : std::uint8_t {
-    data,   ///< of one node
+    data,   ///< the data of one node
     names,  ///< a vector with an element for each child, like the next two
     stats,
     child_data,
@@ -35,12 +35,12 @@ struct Gap {
             ///< fails.
   };
   Kind kind = Kind::data;
-  std::size_t at = 0;                  ///< in the body
+  std::size_t at = 0;                  ///< offset in the body
   std::int64_t id = 0;                 ///< the node, the parent or the session
-  NodeIndex first = kNoNode;           ///< of its nodes
+  NodeIndex first = kNoNode;           ///< the first of the gap's nodes
   std::optional<bool> is_ephemeral{};  ///< only such children; none: all
   std::string text{};
-  std::size_t checked_bytes = 0;  ///< of the body, from `at` on
+  std::size_t checked_bytes = 0;  ///< checked bytes of the body, from `at` on
   std::size_t checked_gaps = 0;   ///< after this one
   // Known when the answer is measured.
   std::uint32_t count = 0;
@@ -50,7 +50,7 @@ struct Gap {
 struct ReadResult {
   ErrorCode error = ErrorCode::ok;
   std::string body{};  ///< as on the wire, after the header
-  ByteView path{};     ///< in the request
+  ByteView path{};     ///< points into the request
   bool wants_watch = false;
   std::uint64_t visited = 0;                ///< nodes that were looked at and are not in the body
   std::vector<Gap> gaps{};                  ///< in `body`; none in a result of execute_read()

@@ -25,7 +25,7 @@ enum class RecordKind : char { state = 1, node = 2, children = 3, session = 4 };
 
 struct Session {
   std::uint64_t attachment = 0;  ///< log index of its last connect command
-  std::uint64_t sequence = 0;    ///< of the last write that was executed since then
+  std::uint64_t sequence = 0;    ///< the sequence number of the last write that was executed since then
   std::int32_t timeout_ms = 0;
   std::array<char, kPasswordBytes> password{};
   friend bool operator==(const Session&, const Session&) = default;

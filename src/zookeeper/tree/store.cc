@@ -231,7 +231,7 @@ Reply Store::change(Operation operation, ByteView body, const Caller& caller, st
 }
 
 bool Store::erase_ephemerals(state::Work& work) {
-  constexpr std::uint64_t kUnitsANode = 4;  // its record, the lists that it is in, and its watches
+  constexpr std::uint64_t kUnitsANode = 4;  // cost of a node: its record, the lists that it is in, and its watches
   NodeIndex next = live_->tree.first_owned(ending_->session);
   while (next != kNoNode) {
     live_->tree.erase(next, ending_->stamp);

@@ -37,10 +37,10 @@ namespace quorate::znode {
 
 struct Reply {
   ErrorCode error = ErrorCode::ok;
-  std::int64_t zxid = 0;         ///< of the last change
+  std::int64_t zxid = 0;         ///< the zxid of the last change
   bool is_out_of_order = false;  ///< an earlier write of the client is missing: nothing was done
   Buffer body{};                 ///< as on the wire, after the header
-  std::int64_t session = 0;      ///< of a connect command that succeeded
+  std::int64_t session = 0;      ///< set by a connect command that succeeded
   bool is_last = true;           ///< false: the command is a batch, and further replies follow
 };
 
@@ -164,8 +164,8 @@ class Store final : public state::StateMachine {
   std::uint64_t additional_writes_ = 0;
   ReplyWriter replies_;
   UnsavedRecords unsaved_;
-  LogIndex step_end_;                    ///< of the last step in unsaved_
-  LogIndex collected_;                   ///< of the last step that the engine got
+  LogIndex step_end_;                    ///< log index of the last step in unsaved_
+  LogIndex collected_;                   ///< log index of the last step that the engine got
   std::deque<StateRecord> unconfirmed_;  ///< the ends of steps that it may not have durably
 };
 

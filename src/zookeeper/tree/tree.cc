@@ -284,7 +284,8 @@ void Tree::unlink(NodeIndex node, ByteView path) {
   if (const ByteView target = Quotas::target_of_limits(path); !target.empty()) {
     quotas_.remove(target);
     if (const NodeIndex usage = nodes_.find(Quotas::usage_path(target)); usage != kNoNode) {
-      note(Change::Kind::data_set, usage, Quotas::usage_path(target));  // its text stays from now on, so it is saved
+      // The usage node's text stays from now on, so it is saved.
+      note(Change::Kind::data_set, usage, Quotas::usage_path(target));
     }
   }
   if (nodes_.extra(node).owner != 0) {

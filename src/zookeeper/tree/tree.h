@@ -68,7 +68,8 @@ class Tree {
  public:
   // Owners that are not sessions (ZooKeeper's EphemeralType).
   static constexpr std::int64_t kContainer = INT64_MIN;
-  static constexpr std::int64_t kTimeToLive = static_cast<std::int64_t>(0xFF00000000000000ULL);  ///< | milliseconds
+  /// The low bits of such an owner hold the time to live in milliseconds.
+  static constexpr std::int64_t kTimeToLive = static_cast<std::int64_t>(0xFF00000000000000ULL);
   static constexpr std::int64_t kMaxTimeToLive = (std::int64_t{1} << 40) - 1;
   [[nodiscard]] static bool is_session(std::int64_t owner);
 
@@ -141,7 +142,7 @@ class Tree {
     ChildrenImage children{};
     ChildrenImage siblings{};              ///< the children of the parent
     std::optional<Quotas::Quota> quota{};  ///< the quota that began at an erased node
-    std::optional<NodeImage> usage{};      ///< whose text a created node has replaced, because it began a quota
+    std::optional<NodeImage> usage{};  ///< the usage node whose text was replaced because a created node began a quota
   };
 
   /// `quota`: that the node began when it was there before.

@@ -43,7 +43,7 @@ void UnsavedRecords::note(const Tree& tree, std::span<const Change> changes) {
 
 void UnsavedRecords::note_node(NodeIndex node, std::size_t bytes) {
   if (!nodes_.empty() && nodes_.back() == node) {
-    bytes_ -= last_node_bytes_;  // it gets only one record
+    bytes_ -= last_node_bytes_;  // the node gets only one record
   } else {
     nodes_.push_back(node);
   }

@@ -56,7 +56,7 @@ class UnsavedRecords {
 
   // Noted. Nodes and sessions may be there several times, and may have been deleted since.
   std::vector<NodeIndex> nodes_;
-  std::vector<NodeIndex> parents_;  ///< whose counters of children have changed
+  std::vector<NodeIndex> parents_;  ///< nodes whose counters of children have changed
   std::vector<Erased> erased_;
   std::vector<std::int64_t> sessions_;
   std::size_t bytes_ = 0;            ///< about the size of their records

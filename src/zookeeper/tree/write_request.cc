@@ -5,7 +5,7 @@
 namespace quorate::znode {
 namespace {
 
-constexpr std::size_t kMinAclBytes = 12;  ///< of an ACL record
+constexpr std::size_t kMinAclBytes = 12;  ///< the smallest ACL record
 
 ByteView read_access(codec::JuteReader& in) {
   const ByteView from_here = in.rest();

@@ -33,8 +33,8 @@ struct WriteRequest {
   std::int32_t flags = 0;     ///< a CreateMode, if it is known
   std::int64_t ttl_ms = -1;   ///< -1: the request has none
   std::int32_t version = -1;  ///< -1: any
-  std::uint32_t limit = 0;    ///< of `erase_recursive`: the most nodes
-  Stat stat{};                ///< of `check_stat`: the wanted one; -1 in a field: any
+  std::uint32_t limit = 0;    ///< for `erase_recursive`: the most nodes to erase
+  Stat stat{};                ///< for `check_stat`: the expected stat; -1 in a field: any value
 
   [[nodiscard]] bool is_create() const;
 };

@@ -183,7 +183,7 @@ void Contender::leave(rpc::Code code, std::string_view text) {
   stage_ = Stage::leaving;
   failure_ = code;
   failure_text_ = text;
-  has_deadline_ = false;  // it may have passed
+  has_deadline_ = false;  // the deadline may have passed
   pb::TxnRequest txn = if_created_at(key_, revision_);
   txn.add_success()->mutable_request_delete_range()->set_key(key_);
   ask("/etcdserverpb.KV/Txn", txn);

@@ -32,10 +32,10 @@ class Contender final : public Recipe {
   enum class Stage : std::uint8_t {
     granting,    ///< a lease, if the client has none
     entering,    ///< creates the key, or finds it
-    changing,    ///< its value, if the key existed with another one
+    changing,    ///< changes the key's value, if the key existed with another value
     looking,     ///< for the newest older key
     waiting,     ///< for that key's deletion
-    confirming,  ///< that its own key still exists
+    confirming,  ///< checks that the contender's own key still exists
     leaving,     ///< deletes the key, then fails
   };
 

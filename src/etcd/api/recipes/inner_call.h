@@ -29,7 +29,7 @@ struct Caller {
 
   static constexpr std::array<std::string_view, 4> kKeys = {"token", "authorization", "grpcgateway-accept",
                                                             "quorate-group"};
-  std::array<std::string, kKeys.size()> values;  ///< of kKeys
+  std::array<std::string, kKeys.size()> values;  ///< one value for each of kKeys
   std::string common_name;
 };
 

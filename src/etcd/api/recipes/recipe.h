@@ -51,7 +51,7 @@ class Recipe : public rpc::CallOwner {
   void fail(rpc::Code code, std::string_view text);
 
   RecipeService& service_;
-  const Instant deadline_;    ///< of the client's call
+  const Instant deadline_;    ///< the deadline of the client's call
   bool has_deadline_ = true;  ///< inner calls end with the client's deadline
 
  private:

@@ -37,7 +37,7 @@ class KeepAliveStream final : public BidiStream {
   void on_answer(std::uint64_t number, const service::Answer& answer);
 
   std::deque<Waiting> waiting_;
-  std::uint64_t first_number_ = 0;  ///< of waiting_.front()
+  std::uint64_t first_number_ = 0;  ///< the number of waiting_.front()
   bool is_half_closed_ = false;
 };
 

@@ -29,7 +29,7 @@ constexpr RpcStatus kAnswerStalled = {rpc::Code::deadline_exceeded,
 RpcStatus check_range_stream(ByteView request) {
   codec::RangeRequest range;
   if (kv::validate_range(request) != kv::Failure::none || !codec::read_request(request, range)) {
-    return {};  // the service refuses it as it does for Range
+    return {};  // the service will refuse this invalid request, with the same error as for Range
   }
   const bool is_in_order =
       range.sort_order == codec::RangeRequest::none ||

@@ -77,7 +77,8 @@ std::vector<pb::Member> members_of(const service::KvService& service) {
     bool will_vote = false;
     if (found != member_urls.end()) {
       add_urls(member, found->urls);
-      will_vote = found->will_vote;  // it was added as a voter; clients need not know that it must catch up first
+      // The member was added as a voter; clients need not know that it must catch up first.
+      will_vote = found->will_vote;
     }
     member.set_islearner(!membership.is_voter(node) && !will_vote);
   }

@@ -42,7 +42,7 @@ class SnapshotService final : public rpc::CallOwner {
     std::uint64_t number = 0;
     rpc::Call* call = nullptr;
     Group* group = nullptr;
-    service::Ticket ticket = 0;  ///< until the records are pinned
+    service::Ticket ticket = 0;  ///< set until the records are pinned
     env::RecordStore* store = nullptr;
     std::shared_ptr<backup::FileCursor> file;
     std::uint64_t sent_bytes = 0;

@@ -40,7 +40,7 @@ class WatchStream final : public BidiStream, public service::WatchSink {
   struct Watcher {
     std::int64_t id = 0;
     service::WatcherId hub_id = 0;
-    std::size_t index = 0;  ///< in hub_ids_
+    std::size_t index = 0;  ///< position in hub_ids_
     std::int64_t start_revision = 0;
     bool fragments = false;
   };

@@ -18,7 +18,7 @@ using HashPassword = std::string (*)(const std::string& password, ByteView salt)
 struct AuthConversion {
   enum class Outcome : std::uint8_t { command, no_effect, unknown, malformed };
   Outcome outcome = Outcome::command;
-  Buffer request;  ///< of a command of the kind `auth`
+  Buffer request;  ///< the request for a command of the kind `auth`
 };
 
 /// `number`: of the field in etcdserverpb.InternalRaftRequest, 1000 to 1299. `salt` must be unique to the entry.

@@ -118,7 +118,7 @@ Status Exporter::add_revision(ByteView key, ByteView value) {
   const kv::Revision at{static_cast<std::int64_t>(number(key.substr(0, kMainBytes))),
                         static_cast<std::int64_t>(number(key.substr(kMainBytes)))};
   if (at.main > meta_.revision) {
-    return {};  // the first part of a large revision, whose command is not complete in the records
+    return {};  // skip this version: the records contain only the first part of this large revision
   }
   enter(kKeyBucket);
   writer_.add(kv::EtcdRevisionKey(at, view->tombstone).view(), view->key_value);

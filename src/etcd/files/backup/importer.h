@@ -24,7 +24,7 @@ struct Figures {
   std::uint32_t hash = 0;  ///< CRC-32C over the buckets' names, keys and values
   std::int64_t revision = 1;
   std::int64_t compact_revision = -1;
-  std::uint64_t items = 0;  ///< of all buckets: `etcdctl` calls it the total of keys
+  std::uint64_t items = 0;  ///< items in all buckets; `etcdctl` shows this as the total of keys
   std::uint64_t revisions = 0;
   std::uint64_t leases = 0;
   std::uint64_t alarms = 0;

@@ -51,7 +51,7 @@ class EtcdLog {
   std::uint64_t cluster_id_ = 0;
   std::uint64_t current_term_ = 0;
   std::uint64_t snapshot_index_ = 0;
-  std::uint32_t checksum_ = 0;  ///< of all data since the last checksum record, and that record's
+  std::uint32_t checksum_ = 0;  ///< covers the last checksum record's value and all data since that record
   std::vector<EtcdEntry> entries_;
 };
 

@@ -27,8 +27,8 @@ struct Revision {
 struct Version {
   std::int64_t main = 0;
   std::uint32_t sub = 0;
-  std::uint32_t size_bytes = 0;  ///< of the record in the store
-  std::uint32_t checksum = 0;    ///< of the record's value, so that state hashes cover values without reading them
+  std::uint32_t size_bytes = 0;  ///< size of the record in the store
+  std::uint32_t checksum = 0;  ///< covers the record's value, so that state hashes include values without reading them
   bool tombstone = false;
 
   [[nodiscard]] Revision revision() const { return {main, sub}; }
@@ -83,7 +83,7 @@ class KeyEntry {
  private:
   struct Generation {
     std::int64_t create_revision = 0;
-    std::int64_t version = 0;  ///< of its last put
+    std::int64_t version = 0;  ///< the key's version after the last put of this generation
     std::uint64_t end = 0;     ///< number of the tombstone, counting all versions that the key ever had
   };
   struct History {

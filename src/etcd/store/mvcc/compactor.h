@@ -37,7 +37,7 @@ class Compactor {
 
   Mvcc& mvcc_;
   bool is_active_ = false;
-  LogIndex command_index_;           ///< of the last Compact command
+  LogIndex command_index_;           ///< log index of the last Compact command
   std::int64_t pass_revision_ = -1;  ///< the compacted revision when the current pass began
   std::string pass_key_;             ///< where the pass continues
   LastCompaction last_;

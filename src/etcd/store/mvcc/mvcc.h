@@ -74,10 +74,10 @@ class Mvcc {
   std::uint64_t size_bytes_ = 0;
 
   // ---- the changes in progress
-  std::int64_t changes_ = 0;  ///< their number is the next sub-revision
+  std::int64_t changes_ = 0;  ///< the number of changes so far, which is also the next sub-revision
   NewRecord last_record_;
   std::vector<Event> events_;
-  std::vector<std::pair<const KeyEntry*, std::int64_t>> leases_before_;  ///< of the changed keys
+  std::vector<std::pair<const KeyEntry*, std::int64_t>> leases_before_;  ///< the earlier leases of the changed keys
 };
 
 }  // namespace quorate::kv

@@ -72,10 +72,10 @@ class Txn {
   std::vector<Frame> frames_;  ///< empty until the checks have passed
   codec::RequestOp op_;
   bool has_op_ = false;  ///< op_ is not finished
-  Deletion deletion_;    ///< of op_
+  Deletion deletion_;    ///< the deletion that op_ performs
   std::uint32_t ranges_ = 0;
   std::uint32_t deletes_ = 0;
-  std::uint32_t ops_ = 0;  ///< of all kinds but nested transactions
+  std::uint32_t ops_ = 0;  ///< operations of all kinds but nested transactions
 };
 
 }  // namespace quorate::kv

@@ -128,7 +128,7 @@ class EnsembleRun {
   std::set<std::string> keys_;    ///< acknowledged
   std::set<std::string> znodes_;  ///< acknowledged
   std::uint64_t writes_ = 0;
-  Instant end_;  ///< of writes and faults
+  Instant end_;  ///< when writes and faults end
   Ensemble ensemble_;
   Operator operator_;
 };

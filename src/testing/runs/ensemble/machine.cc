@@ -112,7 +112,8 @@ struct Machine::Process final : node::NodeEvents {
     machine.removed_ = machine.member();
     machine.old_ids_ = node->roster().members().all_ids();
     machine.shared_.tell(machine.name_ + " was removed: " + std::string(why));
-    env.arm(env.now() + machine.shared_.settings.core.election_timeout / 20,  // it answers its last requests
+    // Time for the server to answer its last requests.
+    env.arm(env.now() + machine.shared_.settings.core.election_timeout / 20,
             Callback<>::to<&Machine::on_begin_again>(&machine, 0));
   }
 
@@ -123,7 +124,7 @@ struct Machine::Process final : node::NodeEvents {
   storage::MemoryRecordStore records;
   std::unique_ptr<node::FirstStart> first_start;
   std::unique_ptr<node::Node> node;
-  service::KvService* store = nullptr;  ///< of `node`, like the next
+  service::KvService* store = nullptr;  ///< belongs to `node`, like the next field
   service::ZnodeService* tree = nullptr;
 };
 

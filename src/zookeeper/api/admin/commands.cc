@@ -311,7 +311,7 @@ constexpr Command kCommands[] = {
     {"environment", "env envi", environment, false},
     {"get_trace_mask", "gtmk",
      [](json::Object& out, const ServerReport& server) { out.number("tracemask", server.trace_mask); }, false},
-    {"hash", "", nothing},  // this one and those that change something or send a file: see AdminServer
+    {"hash", "", nothing},  // AdminServer handles `hash` and the commands that change something or send a file
     {"initial_configuration", "icfg",
      [](json::Object& out, const ServerReport& server) {
        out.text("initial_configuration", server.facts.admin().server_lines);

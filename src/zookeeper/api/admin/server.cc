@@ -139,7 +139,8 @@ rpc::HttpResponse AdminServer::shed_connections(const rpc::HttpRequest& request)
     return refuse(405, "shed_connections needs the method POST");
   }
   if (const service::ZnodeStats tree = service_.stats(); !tree.is_serving && !tree.is_read_only) {
-    return refuse(503, "This ZooKeeper instance is not currently serving requests");  // its access lists may be old
+    // The tree's access lists may be old.
+    return refuse(503, "This ZooKeeper instance is not currently serving requests");
   }
   if (std::optional<rpc::HttpResponse> refusal = refuse_stranger(kCommand, request)) {
     return std::move(*refusal);

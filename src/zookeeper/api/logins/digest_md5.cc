@@ -15,7 +15,7 @@ namespace quorate::zookeeper {
 namespace {
 
 constexpr std::string_view kRealm = "zk-sasl-md5";  // ZooKeeper's clients expect it
-constexpr std::string_view kFirstUse = "00000001";  // of a nonce: `nc` in the RFC
+constexpr std::string_view kFirstUse = "00000001";  // `nc` in the RFC, for the first use of a nonce
 constexpr std::size_t kMaxResponseBytes = 4096;     // the RFC's limit
 constexpr std::size_t kNonceBytes = 24;
 

@@ -77,7 +77,7 @@ class Learner final : private env::StreamEvents {
   Reads reads_ = Reads::packets;
   std::int64_t leader_zxid_ = 0;  ///< names the leader in acknowledgements
   std::string rest_;
-  std::size_t used_ = 0;              ///< of rest_
+  std::size_t used_ = 0;              ///< bytes of rest_ that are used
   std::deque<std::string> proposed_;  ///< transactions whose commit did not come yet
   bool is_synced_ = false;
   std::uint64_t received_ = 0;

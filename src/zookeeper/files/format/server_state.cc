@@ -57,7 +57,7 @@ void visit_nodes(const znode::Tree& tree,
                  const std::function<void(const std::string& path, znode::NodeIndex node)>& visit) {
   struct Waiting {
     znode::NodeIndex node = znode::kNoNode;
-    std::size_t parent_bytes = 0;  ///< of the path
+    std::size_t parent_bytes = 0;  ///< length of the parent's path
   };
   std::vector<Waiting> left{{znode::kRoot, 0}};
   std::string path;

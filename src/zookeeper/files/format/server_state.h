@@ -23,7 +23,7 @@ namespace quorate::zookeeper_data {
 
 struct ServerState {
   znode::Tree tree;
-  std::map<std::int64_t, std::int32_t> sessions;  ///< their timeouts in ms
+  std::map<std::int64_t, std::int32_t> sessions;  ///< session id to timeout in ms
   std::int64_t zxid = 0;
   /// Nodes whose access list the snapshot does not have: a later transaction of the same server set it.
   std::vector<std::string> without_access;

@@ -73,7 +73,7 @@ class SnapshotWriter {
 
 struct SnapshotContent {
   const znode::Tree& tree;
-  std::map<std::int64_t, std::int32_t> sessions;  ///< their timeouts in ms
+  std::map<std::int64_t, std::int32_t> sessions;  ///< session id to timeout in ms
   std::int64_t zxid = 0;
 };
 

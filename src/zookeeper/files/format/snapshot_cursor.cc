@@ -34,7 +34,7 @@ SnapshotCursor::SnapshotCursor(env::RecordStore& store, std::shared_ptr<env::Rec
       children_(scan(store, *all_, RecordKind::children)) {
   const znode::Tree new_tree;
   visit_nodes(new_tree, [&](const std::string& path, znode::NodeIndex node) {
-    lists_.insert(new_tree.nodes().at(node).access);  // it has the same id in all tables
+    lists_.insert(new_tree.nodes().at(node).access);  // these access lists have the same ids in all tables
     permanent_.emplace(path, Node{new_tree.image(node), new_tree.children(node)});
   });
 }

@@ -62,7 +62,7 @@ struct NodeExtra {
   std::int32_t access_version = 0;
   NodeIndex first_child = kNoNode;
   std::uint32_t child_count = 0;
-  NodeIndex next_owned = kNoNode;  ///< of the same owner
+  NodeIndex next_owned = kNoNode;  ///< the next node with the same owner
   NodeIndex previous_owned = kNoNode;
 };
 static_assert(sizeof(NodeExtra) == 40);

@@ -53,7 +53,8 @@ struct CommitNotice {
 /// A follower asks which index its reads must include.
 struct ReadRequest {
   Term term;
-  Incarnation incarnation;   ///< of the sender, to ignore answers to an earlier incarnation (L-03)
+  /// Identifies the sender's incarnation, so that it can ignore answers to an earlier one (L-03).
+  Incarnation incarnation;
   std::uint64_t number = 0;  ///< rises with each read of that incarnation; an answer serves all reads up to it
 };
 struct ReadResponse {
