@@ -4,7 +4,13 @@ file(GLOB scenarios CONFIGURE_DEPENDS consensus/*/testdata/*.txt ${CMAKE_SOURCE_
 quorate_embed_texts(quorate_testing_scenarios FUNCTION scenarios::scenario_texts FILES ${scenarios})
 
 if(NOT QUORATE_PURE_ONLY)
-  target_compile_definitions(quorate_server PRIVATE "QUORATE_VERSION=\"${PROJECT_VERSION}\"")
+  # In a bundle the server is a part of the library of its page.
+  foreach(library quorate_server_ui quorate_server)
+    get_target_property(whole ${library} ALIASED_TARGET)
+    if(NOT whole)
+      target_compile_definitions(${library} PRIVATE "QUORATE_VERSION=\"${PROJECT_VERSION}\"")
+    endif()
+  endforeach()
 
   # Each product brings its own files of the page. All have different names without their extensions.
   # The page shares some with `quorate sim --serve`.

@@ -16,10 +16,11 @@ int serve_command(std::span<const std::string> arguments, std::string_view data_
       {.products = {etcd.get(), zookeeper.get(), write_once.get()},
        .variable_prefix = "ETCD_",
        .data_suffix = data_suffix,
-       .help_head = "quorate serve: one member of a cluster that speaks etcd's v3 API\n\n"
+       .help_head = "quorate serve: one member of a cluster, with the APIs of etcd and ZooKeeper\n\n"
                     "Without flags: a cluster of one on localhost:2379, data in default.quorate/.\n"
                     "Flags, ETCD_* variables and the YAML file (--config-file) are etcd's.\n\n",
-       .help_foot = "\nThree nodes on this machine, ready to try: quorate dev\n"},
+       .help_foot = "\nIn place of a ZooKeeper server: quorate serve --zookeeper-config=zoo.cfg\n"
+                    "Three nodes on this machine, ready to try: quorate dev\n"},
       arguments);
 }
 

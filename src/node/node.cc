@@ -39,6 +39,8 @@ Node::Node(NodeOptions options, const group::Environment& environment, NodeEvent
       history_(environment.clock),
       roster_(around_) {
   options_.service.node_groups = &roster_;
+  request_budget_.limit_bytes = options_.service.max_pending_bytes;
+  options_.service.request_budget = &request_budget_;
 }
 
 Node::~Node() {
@@ -60,15 +62,16 @@ Node::~Node() {
 
 Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   services_ = std::move(services);
+  const bool needs_own_group = options_.cores.keeps_log() && (services_.empty() || !services_.front()->keeps_members());
+  if (needs_own_group) {
+    options_.host.mesh.consensus += "+members";  // so the links refuse a node whose members another group keeps
+  }
   Result<std::unique_ptr<group::Host>> host = group::Host::open(options_.host, environment_, *this);
   QUORATE_TRY(host);
   host_ = std::move(*host);
-  if (options_.cores.keeps_log()) {
-    const bool needs_own_group = services_.empty() || !services_.front()->keeps_members();
-    QUORATE_TRY(check_keeper_of_members(needs_own_group));
-    if (needs_own_group) {
-      services_.insert(services_.begin(), std::make_unique<MemberGroup>(*this));
-    }
+  QUORATE_TRY(check_keeper_of_members(needs_own_group));
+  if (needs_own_group) {
+    services_.insert(services_.begin(), std::make_unique<MemberGroup>(*this));
   }
   for (const auto& service : services_) {
     QUORATE_TRY(service->open());

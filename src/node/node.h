@@ -33,6 +33,7 @@
 #include "node/roster.h"
 #include "node/service.h"
 #include "service/replicated_service.h"
+#include "service/request_budget.h"
 
 namespace quorate::node {
 
@@ -179,6 +180,7 @@ class Node final : private group::HostEvents {
   const Surroundings around_;
   history::NodeHistory history_;
   Roster roster_;
+  service::RequestBudget request_budget_;
   std::vector<std::unique_ptr<Service>> services_;
   std::map<GroupId, Group> groups_;
   GroupId deciding_group_;  ///< none: the members are fixed

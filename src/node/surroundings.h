@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <source_location>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -21,6 +22,7 @@ struct Notice {
   Severity severity = Severity::info;
   std::string_view message;
   std::vector<std::pair<std::string_view, std::string>> fields{};  ///< "next" says what the operator should do
+  std::source_location where = std::source_location::current();
 };
 
 using Notify = std::function<void(const Notice&)>;

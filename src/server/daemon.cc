@@ -253,7 +253,7 @@ void Daemon::on_removed(std::string_view why) {
              {"error", "the member has been permanently removed from the cluster"},
              {"why", std::string(why)},
              {"next", "to use this machine again, remove '" + member.data_dir +
-                          "' and add it as a new member (etcdctl member add)"}});
+                          "' and add it as a new member (etcdctl member add, or quorate member add)"}});
   if (asks_before_founding(member) && (member.server_file->clients_change_members || !was_ready_)) {
     sequel_ = Sequel::wait_until_added;
   }
@@ -278,6 +278,12 @@ std::string Daemon::metrics_text() const {
   Metrics metrics;
   for (const ServiceFront* front : fronts_) {
     front->add_metrics(metrics);
+  }
+  for (const health::ServiceReport& service : node_->health().report().services) {
+    if (service.is_hosted && service.needs_leader) {
+      metrics.gauge("quorate_service_has_leader", "1 if this member knows a leader for each group of the service.",
+                    service.leader.is_none() ? 0 : 1, {{"service", service.name}});
+    }
   }
   const group::Host& host = node_->host();
   const consensus::CoreConfig& core = node_->options().core;

@@ -36,7 +36,7 @@ struct Parts {
         loop(the_loop),
         traces(the_traces),
         state(the_state),
-        requests(the_config.max_pending_requests, the_config.max_pending_bytes),
+        requests(the_config.max_pending_requests, the_config.max_pending_bytes, the_config.request_budget),
         answers(the_clock, the_loop, requests, stats),
         leadership(the_self, the_config.election_timeout),
         catch_up(the_clock.now() + kCatchUpTimeouts * the_config.election_timeout) {}

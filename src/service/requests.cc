@@ -6,8 +6,30 @@
 
 namespace quorate::service {
 
+RequestTable::RequestTable(std::size_t max_requests, std::size_t max_bytes, RequestBudget* budget)
+    : max_requests_(max_requests), max_bytes_(max_bytes), budget_(budget) {
+  if (budget_ != nullptr) {
+    ++budget_->groups;
+  }
+}
+
+RequestTable::~RequestTable() {
+  if (budget_ != nullptr) {
+    --budget_->groups;
+    give_back(memory());
+  }
+}
+
+void RequestTable::give_back(std::size_t bytes) {
+  if (budget_ != nullptr) {
+    budget_->bytes -= bytes;
+  }
+}
+
 Request* RequestTable::add(RequestKind kind, Buffer bytes, Instant began, Instant deadline, bool is_internal) {
-  if (!is_internal && (live_ >= max_requests_ || bytes_ + bytes.size() > max_bytes_)) {
+  const std::size_t cost = bytes.size() + sizeof(Request);
+  if (!is_internal && (live_ >= max_requests_ || bytes_ + bytes.size() > max_bytes_ ||
+                       (budget_ != nullptr && !budget_->admits(memory(), cost)))) {
     return nullptr;
   }
   std::uint32_t slot = free_;
@@ -30,6 +52,9 @@ Request* RequestTable::add(RequestKind kind, Buffer bytes, Instant began, Instan
   request.deadline = deadline;
   ++live_;
   bytes_ += request.bytes.size();
+  if (budget_ != nullptr) {
+    budget_->bytes += cost;
+  }
   if (deadline != Instant::max()) {
     link(slot);
   }
@@ -64,6 +89,7 @@ void RequestTable::settle(Request& request) {
   unlink(slot_of(request.number));
   request.stage = Stage::answered;
   bytes_ -= request.bytes.size();
+  give_back(request.bytes.size());
   request.bytes = Buffer();
 }
 
@@ -73,6 +99,7 @@ void RequestTable::release(Request& request) {
   unlink(slot);
   --live_;
   bytes_ -= request.bytes.size();
+  give_back(request.bytes.size() + sizeof(Request));
   request = Request{};
   request.next = free_;
   free_ = slot;

@@ -19,6 +19,7 @@
 #include "base/ids.h"
 #include "base/time.h"
 #include "service/answer.h"
+#include "service/request_budget.h"
 
 namespace quorate::service {
 
@@ -88,7 +89,11 @@ class RequestTable {
   static constexpr std::uint32_t kBuckets = 512;
   static constexpr std::uint32_t kSlotBits = 20;  ///< a number is an ascending sequence, then the slot
 
-  RequestTable(std::size_t max_requests, std::size_t max_bytes) : max_requests_(max_requests), max_bytes_(max_bytes) {}
+  /// `budget`: null if the group is alone on its node.
+  RequestTable(std::size_t max_requests, std::size_t max_bytes, RequestBudget* budget = nullptr);
+  ~RequestTable();
+  RequestTable(const RequestTable&) = delete;
+  RequestTable& operator=(const RequestTable&) = delete;
 
   /// Takes a slot; null if there is no room. `is_internal`: a request of the service itself, which is always accepted.
   /// With the deadline Instant::max() it never times out. The pointer stays valid until release().
@@ -127,11 +132,15 @@ class RequestTable {
   [[nodiscard]] std::uint32_t slot_of(std::uint64_t number) const { return number & ((1U << kSlotBits) - 1); }
   [[nodiscard]] static std::int64_t tick_of(Instant time) { return time.time_since_epoch() / kBucket; }
   [[nodiscard]] Instant first_bucket_end() const;
+  /// The bytes that count for the budget.
+  [[nodiscard]] std::size_t memory() const { return bytes_ + live_ * sizeof(Request); }
+  void give_back(std::size_t bytes);
   void link(std::uint32_t slot);
   void unlink(std::uint32_t slot);
 
   const std::size_t max_requests_;
   const std::size_t max_bytes_;
+  RequestBudget* const budget_;
   std::deque<Request> slots_{1};  ///< slot 0 is never used
   std::uint32_t free_ = 0;
   std::size_t live_ = 0;

@@ -84,5 +84,29 @@ TEST(Requests, DeadlinesMatchAModel) {
   EXPECT_EQ(table.size(), model.size());
 }
 
+TEST(RequestTable, TheGroupsOfANodeShareOneBudget) {
+  const Buffer large = Buffer::adopt(std::string(10'000, 'x'));
+  RequestBudget budget{.limit_bytes = 45'000};
+  {
+    RequestTable flooded(100, 1'000'000, &budget);
+    RequestTable other(100, 1'000'000, &budget);
+    const auto add = [&](RequestTable& table) {
+      return table.add(RequestKind::write, large, Instant(), Instant::max(), false);
+    };
+    while (add(flooded) != nullptr) {
+    }
+    EXPECT_EQ(flooded.size(), 4U);
+    Request* const first = add(other);
+    ASSERT_NE(first, nullptr) << "it is below its share";
+    EXPECT_NE(add(other), nullptr);
+    EXPECT_EQ(add(other), nullptr);
+    other.settle(*first);
+    other.release(*first);
+    EXPECT_NE(add(other), nullptr);
+  }
+  EXPECT_EQ(budget.bytes, 0U);
+  EXPECT_EQ(budget.groups, 0U);
+}
+
 }  // namespace
 }  // namespace quorate::service

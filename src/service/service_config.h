@@ -11,7 +11,8 @@
 
 namespace quorate::service {
 
-class NodeGroups;  // service/node_groups.h
+class NodeGroups;      // service/node_groups.h
+struct RequestBudget;  // service/request_budget.h
 
 struct ServiceConfig {
   Version version = kNewestVersion;                    ///< the version that this node runs
@@ -19,6 +20,7 @@ struct ServiceConfig {
   std::size_t max_request_bytes = 1'572'864;
   std::size_t max_pending_requests = 20'000;
   std::size_t max_pending_bytes = 256U << 20;
+  RequestBudget* request_budget = nullptr;      ///< of all groups of the node; null: this group is alone
   std::uint64_t max_unapplied_entries = 5'000;  ///< committed here and not executed: more slows or refuses writes
   quorum::PhaseSizes quorum_sizes;              ///< must equal those of CoreConfig
   /// Refuse a membership change that could leave the group without a quorum (etcd's --strict-reconfig-check).

@@ -46,6 +46,7 @@ def test_the_counter_has_a_flag_and_a_metric(tmp_path):
         except urllib.error.HTTPError as refused:
             assert refused.code == 400
         assert cluster.nodes[0].metric("counter_requests_total") == 1
+        assert 'quorate_service_has_leader{service="counter"} 1' in cluster.nodes[0].get("/metrics")[1]
     for flag, error in [("--counter-limit=none", "--counter-limit=none: must be a whole number"),
                         ("--counter-url=8080", "--counter-url=8080: "),
                         ("--counter-limits=7", "did you mean --counter-limit?")]:
@@ -103,6 +104,16 @@ def test_a_program_refuses_data_whose_members_another_group_keeps(tmp_path):
             node.binary, node.extra_flags = opened_by, flags[opened_by]
             node.start()
             wait_for(lambda: "use the program that made these data" in node.log(), 60, "the refusal")
+
+
+def test_the_members_refuse_a_program_of_the_other_kind(tmp_path):
+    with Cluster(tmp_path, binary=COUNTER) as cluster:
+        for node, port in zip(cluster.nodes[:2], free_ports(2)):
+            node.extra_flags = [f"--counter-url=http://127.0.0.1:{port}"]
+        cluster.nodes[2].binary = BINARY
+        for node in cluster.nodes:
+            node.start()
+        wait_for(lambda: "has another --consensus or program" in quorate(cluster.nodes[0], "status").stdout, 60, "status says why")
 
 
 def test_the_tickets_have_a_protocol_of_their_own(tmp_path):

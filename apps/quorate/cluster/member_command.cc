@@ -119,14 +119,15 @@ int add(ClusterClient& cluster, const MemberOptions& options) {
     print_json(*view, id);
     return 0;
   }
+  const bool has_etcd = !view->node.health || view->node.health->services.front().name == "etcd";
   std::printf(
       "added %s (%s) as a learner: it gets the data and does not vote yet. Start it with:\n"
-      "  quorate serve --name=%s --initial-cluster-state=existing \\\n"
+      "  %s serve --name=%s --initial-cluster-state=existing \\\n"
       "    --initial-cluster=%s \\\n    --initial-advertise-peer-urls=%s --listen-peer-urls=%s \\\n"
       "    --listen-client-urls=... --advertise-client-urls=...\n"
       "When it is up to date, let it vote: quorate member promote %s\n",
-      options.name.c_str(), hex(id).c_str(), options.name.c_str(), all.c_str(), options.peer_urls.c_str(),
-      options.peer_urls.c_str(), options.name.c_str());
+      options.name.c_str(), hex(id).c_str(), has_etcd ? "quorate" : "PROGRAM", options.name.c_str(), all.c_str(),
+      options.peer_urls.c_str(), options.peer_urls.c_str(), options.name.c_str());
   return 0;
 }
 

@@ -15,6 +15,7 @@
 #include "server/command_line/command_line.h"
 #include "server/members/identity.h"
 #include "zookeeper/config/config.h"
+#include "zookeeper/config/protocol.h"
 #include "zookeeper/files/directory.h"
 #include "zookeeper/files/import.h"
 
@@ -92,6 +93,9 @@ void print_tree(const server::ZookeeperDirectory& source) {
 int import_zookeeper(ImportOptions& options) {
   server::MemberOptions& member = options.server.member;
   const server::ImportTarget target{member, options.zookeeper.consensus, server::write_empty_store};
+  if (const auto protocol = server::choose_zookeeper_protocol(target.consensus, {}); !protocol) {
+    return refuse_import(protocol.error(), 2);
+  }
   if (options.live.takes_over) {
     return take_over_ensemble(options.live);
   }

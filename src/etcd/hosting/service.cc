@@ -38,9 +38,6 @@ std::int64_t min_lease_ttl(const consensus::CoreConfig& timing) {
 service::KvConfig kv_config_of(const EtcdOptions& options, const node::NodeOptions& node) {
   service::KvConfig config;
   static_cast<service::ServiceConfig&>(config) = node.service;
-  // The stores share the memory for waiting requests. Each has room for a few of the largest.
-  config.max_pending_bytes = std::max(config.max_pending_bytes / options.groups,
-                                      std::min(config.max_pending_bytes, 4 * config.max_request_bytes));
   config.max_txn_ops = options.max_txn_ops;
   config.quota_bytes = options.quota_bytes();
   config.min_lease_ttl = min_lease_ttl(node.core);

@@ -17,9 +17,9 @@ std::uint64_t SliceWork::share_of(std::uint64_t replicas) const {
 }
 
 /// Changes by at most a factor of two per slice: a single slice may have been slow for other reasons.
-void SliceWork::on_slice(std::uint64_t used, Duration took) {
+void SliceWork::on_slice(std::uint64_t used, Duration took, std::uint64_t replicas) {
   constexpr std::uint64_t kMost = 1U << 18;
-  if (used < units_ / 2 || took <= Duration()) {
+  if (used < share_of(replicas) / 2 || took <= Duration()) {
     return;
   }
   const auto fitting = used * static_cast<std::uint64_t>(time_.count()) / static_cast<std::uint64_t>(took.count());
@@ -51,12 +51,13 @@ void Applier::run(std::vector<consensus::Dropped>& dropped) {
   if (waiting_ != Waiting::nothing || stopped_ || applied_ >= committed_) {
     return;
   }
-  const std::uint64_t units = slice_work_.share_of(node_.postponed_appliers + 1);
+  const std::uint64_t replicas = node_.postponed_appliers + 1;
+  const std::uint64_t units = slice_work_.share_of(replicas);
   state::Work work{units};
   const Instant began = node_.clock.now();
   run_slice(work, dropped);
   const Duration took = node_.clock.now() - began;
-  slice_work_.on_slice(units - work.left, took);
+  slice_work_.on_slice(units - work.left, took, replicas);
   machine_.on_time_spent(took);
 }
 

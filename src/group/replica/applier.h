@@ -30,7 +30,7 @@ class SliceWork {
   [[nodiscard]] std::uint64_t units() const { return units_; }
   /// The units of one replica, if so many share the slice.
   [[nodiscard]] std::uint64_t share_of(std::uint64_t replicas) const;
-  void on_slice(std::uint64_t used, Duration took);
+  void on_slice(std::uint64_t used, Duration took, std::uint64_t replicas = 1);
 
  private:
   static constexpr std::uint64_t kLeastUnits = 64;

@@ -221,6 +221,12 @@ TEST_F(ReplicaImplTest, ALargeEntryIsExecutedInSeveralIterationsAndNothingOverta
   EXPECT_EQ(happened(), (Events{"execute 1 a", "execute 2 b"}));
 }
 
+TEST(SliceWork, adapts_while_it_is_shared) {
+  SliceWork work(4000, 4ms);
+  work.on_slice(work.share_of(4), 4ms, 4);
+  EXPECT_EQ(work.share_of(4), 500U);
+}
+
 TEST(SliceWork, fits_the_time_of_a_slice) {
   SliceWork work(1000, 4ms);
   work.on_slice(1000, 40ms);

@@ -156,7 +156,7 @@ std::optional<Refusal> judge_hello(const Hello& hello, const Hello& self, bool i
                                                      hex(second.from.value()) + " runs " +
                                                      std::string(consensus_of(second)) +
                                                      "; start the one that is new with an empty data directory "
-                                                     "and the other's --consensus"};
+                                                     "and the other's --consensus and program"};
   }
   if (hello.quorum_sizes != self.quorum_sizes) {
     const Hello& first = hello.from < self.from ? hello : self;

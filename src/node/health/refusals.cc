@@ -20,7 +20,7 @@ constexpr RefusalCause kRefusalCauses[] = {
      "belongs to another cluster: it has another --initial-cluster-token, --initial-cluster or backup",
      "compare these on all members, and find out which have the right data. Stop the others, move their data "
      "directories away, and start them with the right values"},
-    {"wrong consensus protocol", false, "member_other_protocol", "has another --consensus",
+    {"wrong consensus protocol", false, "member_other_protocol", "has another --consensus or program",
      "stop the member that differs, move its data directory away, and start it with the value of the others"},
     {"wrong quorum sizes", false, "member_other_quorums", "has another --phase-1-quorum or --phase-2-quorum",
      "stop the member that differs, move its data directory away, and start it with the values of the others"},

@@ -49,7 +49,7 @@ class Api final : public rpc::Handler, public rpc::HttpHandler {
     void on_call_gone(rpc::Call& /*call*/) override { call = nullptr; }
 
     rpc::Call* call = nullptr;  ///< null: its client is gone
-    Buffer wish;  ///< the proposed value
+    Buffer wish;                ///< the proposed value
   };
 
   void on_proposed(std::uint64_t token, const service::RegisterAnswer& answer);

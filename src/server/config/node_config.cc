@@ -29,8 +29,8 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   const ReplicationOptions& options = server.replication;
   node::NodeOptions node;
   node.published = {server.member.name, url_texts(server.clients.advertise_urls)};
-  node.advice_after_removal =
-      "remove '" + server.member.data_dir + "' and add the node as a new member (etcdctl member add)";
+  node.advice_after_removal = "remove '" + server.member.data_dir +
+                              "' and add the node as a new member (etcdctl member add, or quorate member add)";
 
   consensus::CoreConfig& core = node.core;
   core.version = options.run_as_version;

@@ -238,9 +238,8 @@ Flags member_flags(MemberOptions& options) {
            "only with Raft and ZAB",
            options.force_new_cluster),
       flag("consensus", protocols::default_protocol().name(),
-           "the consensus protocol of a new cluster, which cannot be changed later: " + protocols::names() +
-               "; Quorate's own flag",
-           options.consensus),
+           "of a new cluster, for good: " + protocols::names() + "; Quorate's own flag", options.consensus)
+          .common(),
       Flag{
           "phase-1-quorum", "a majority",
           "how many members must agree to a new leader (in Paxos: answer phase 1); fixed when the cluster begins; "

@@ -63,7 +63,7 @@ class EventLog {
     write_line(severity == Severity::error     ? Level::error
                : severity == Severity::warning ? Level::warn
                                                : Level::info,
-               notice.message, notice.fields);
+               notice.message, notice.fields, notice.where);
   }
 
  private:

@@ -54,7 +54,8 @@ Status check_told(const MembersResponse& told, const MemberOptions& options, con
     return fail(ErrorCode::foreign, "cluster " + cluster + " (asked at " + told.by + ") has no member at " +
                                         urls_text(options.advertise_peer_urls) + "; its members are " +
                                         describe(told.identity.members) + ". Add this one first: etcdctl member add " +
-                                        options.name + " --peer-urls=" + urls_text(options.advertise_peer_urls));
+                                        options.name + " --peer-urls=" + urls_text(options.advertise_peer_urls) +
+                                        " (or: quorate member add)");
   }
   for (const MemberIdentity& member : told.identity.members) {
     if (member.name.empty()) {

@@ -24,6 +24,10 @@ bool is_zookeeper_group(GroupId group) {
 }
 
 Result<const consensus::Protocol*> choose_zookeeper_protocol(std::string_view wanted, std::span<const GroupId> stored) {
+  if (!wanted.empty() && protocols::find(wanted, protocols::ordered()) == nullptr) {
+    return fail(ErrorCode::invalid, "--zookeeper-consensus=" + std::string(wanted) + ": a tree runs on " +
+                                        protocols::names(protocols::ordered()));
+  }
   const auto existing = std::ranges::find_if(stored, is_zookeeper_group);
   if (existing == stored.end()) {
     return protocols::find(wanted.empty() ? kDefaultTreeProtocol : wanted, protocols::ordered());

@@ -22,6 +22,7 @@ namespace quorate::server {
 
 /// `wanted`: the value of --zookeeper-consensus, or empty. `stored`: the groups of which this member has data. Without
 /// a wish it is the protocol of the existing tree, or ZooKeeper's own. ErrorCode::foreign: the tree has another one.
+/// ErrorCode::invalid: no protocol with a log has that name.
 [[nodiscard]] Result<const consensus::Protocol*> choose_zookeeper_protocol(std::string_view wanted,
                                                                            std::span<const GroupId> stored);
 

@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "base/text.h"
-#include "consensus/protocols/protocols.h"
 #include "zookeeper/config/config.h"
 #include "zookeeper/config/protocol.h"
 #include "zookeeper/hosting/service.h"
@@ -42,7 +41,6 @@ class ZookeeperProduct final : public Product {
 };
 
 Flags ZookeeperProduct::flags(ServerOptions& server) {
-  const auto is_protocol = [this] { return protocols::find(settings_.consensus, protocols::ordered()) != nullptr; };
   const auto set_reads = [this](std::string_view /*flag*/, std::string_view value) {
     settings_.linearizable_reads = value == "linearizable";
     return Status();
@@ -67,8 +65,7 @@ Flags ZookeeperProduct::flags(ServerOptions& server) {
            "HOST:PORT for ZooKeeper's admin server, which answers everybody; Quorate's own flag",
            set_address("http", settings_.admin_listen)},
       flag("zookeeper-consensus", "zab",
-           "the protocol of ZooKeeper's tree, which cannot be changed later; Quorate's own flag", settings_.consensus)
-          .require(is_protocol, "a tree runs on " + protocols::names(protocols::ordered())),
+           "the protocol of ZooKeeper's tree, which cannot be changed later; Quorate's own flag", settings_.consensus),
       flag("zookeeper-4lw-whitelist", "srvr",
            "four-letter words that its clients may send, separated by commas; `*`: all; Quorate's own flag",
            settings_.words),
@@ -92,6 +89,7 @@ Flags ZookeeperProduct::flags(ServerOptions& server) {
 }
 
 Status ZookeeperProduct::complete(ServerOptions& server, EventLog& /*log*/) {
+  QUORATE_TRY(choose_zookeeper_protocol(settings_.consensus, {}));
   ClientOptions& clients = server.clients;
   clients.skips_long_sockets = !settings_.data_dir.empty();
   if (clients.listen_urls.empty() && !settings_.data_dir.empty()) {  // see zookeeper/config/config.h

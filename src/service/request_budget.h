@@ -1,0 +1,23 @@
+#pragma once
+// The memory of the waiting requests of all groups of a node.
+//
+// A group is refused only if the node is over the limit and the group has more than an even share. So a flooded group
+// does not lock out the others, and all together stay below twice the limit.
+// Owned by the node, on its loop. It outlives the request tables.
+
+#include <cstddef>
+
+namespace quorate::service {
+
+struct RequestBudget {
+  std::size_t limit_bytes = 256U << 20;
+  std::size_t bytes = 0;   ///< in use
+  std::size_t groups = 0;  ///< that share the budget
+
+  /// `own`: the bytes that the group has already.
+  [[nodiscard]] bool admits(std::size_t own, std::size_t more) const {
+    return bytes + more <= limit_bytes || own + more <= limit_bytes / groups;
+  }
+};
+
+}  // namespace quorate::service
