@@ -1,6 +1,6 @@
 #pragma once
-// The steps of a playground run as JSON, for the page of `quorate sim --serve`, also without its server. A link says
-// everything about a run, so each question can be answered without those before.
+// The steps of a playground run as JSON, for the page of `quorate sim --serve`. The page can also run without
+// a server. A link describes a whole run, so no request depends on an earlier one.
 //
 // A link is PROTOCOL/BEGIN/ACTIONS. BEGIN is a seed, SEED-NODES, or the name of a scenario. ACTIONS are separated by
 // commas: "12:crash.n1,30:write.n2.x" crashes n1 after step 12.

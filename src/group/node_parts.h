@@ -75,16 +75,16 @@ struct ReplicaLimits {
   std::size_t max_attached_bytes = 1U << 20;  ///< payload bytes in one message; at least one entry is sent
   std::size_t max_parked_sends = 256;         ///< per destination, while entries are read from the disk
   std::size_t slice_entries = 1024;           ///< executed in one loop iteration, so that heartbeats are not delayed
-  std::size_t slice_bytes = 4U << 20;         ///< the same, in payload bytes
-  std::uint64_t slice_work = 2048;            ///< the same, in units of state::Work; SliceWork adjusts it
+  std::size_t slice_bytes = 4U << 20;         ///< most payload bytes executed in one loop iteration
+  std::uint64_t slice_work = 2048;            ///< most state::Work in one loop iteration; SliceWork adjusts it
   Duration slice_time = std::chrono::milliseconds(4);  ///< the time that a slice should take
   /// From so many committed entries on, they are executed in the next loop iteration. So the messages and the log write
   /// of this one leave first, and the other nodes and the disk work at the same time.
   std::uint64_t postponed_entries = 8;
   std::uint64_t tail_entries = 250'000;        ///< entries kept in the log for members that are away
-  std::uint64_t tail_bytes = 64U << 20;        ///< the same, in payload bytes
+  std::uint64_t tail_bytes = 64U << 20;        ///< limit of those entries in payload bytes
   std::uint64_t catch_up_entries = 1'000'000;  ///< entries kept for members that catch up, while the node's log is full
-  std::uint64_t catch_up_bytes = 2ULL << 30;   ///< the same, in payload bytes
+  std::uint64_t catch_up_bytes = 2ULL << 30;   ///< limit of those entries in payload bytes
   WriteThrottleLimits throttle;
   SnapshotLimits snapshots;
 };

@@ -36,8 +36,8 @@
 namespace quorate::node {
 
 struct AdmissionConfig {
-  std::string own_urls;                   ///< as this server's configuration has them
-  std::function<ServerList()> read_list;  ///< as the file is now
+  std::string own_urls;                   ///< this server's URLs in its own configuration
+  std::function<ServerList()> read_list;  ///< reads the current list from the file
   /// The members get the addresses of the list. False if clients change the members: then the file may be old.
   bool list_decides_addresses = true;
   std::string member_command;  ///< for notices: the command that changes members, without its last words
@@ -65,7 +65,7 @@ class Admission {
   [[nodiscard]] NodeId predecessor_of(const ListedServer& server, const ServerList& list) const;
   /// The entry of a member: by its name if it has published one, otherwise by its URLs.
   [[nodiscard]] const ListedServer* entry_of(const consensus::MemberUrls& member, const ServerList& list) const;
-  /// `timeout`: in election timeouts, from the first question in the place of `member`.
+  /// `timeout` counts election timeouts since a server first asked to take the place of `member`.
   void consider_replacing(NodeId member, const ListedServer& server, int timeout);
   void on_told(NodeId member, const ListedServer& server);
   /// True if this server is alone and its change has begun.

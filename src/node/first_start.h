@@ -35,7 +35,7 @@ namespace quorate::node {
 
 /// The end of a first start.
 struct Beginning {
-  std::string own_urls;  ///< as the other servers list this one
+  std::string own_urls;  ///< this server's URLs in the lists of the other servers
   /// The answer of a member of the cluster that this server joins. None: it founds a cluster.
   /// With Standing::unknown that cluster adds no servers by itself, and may lack this one.
   std::optional<peer::Inquiry::Outcome> told;

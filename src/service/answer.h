@@ -74,7 +74,7 @@ struct Answer {
   std::int64_t revision = 0;  ///< the revision of the state that answered, if the service has revisions
   Term term;                  ///< for the response header
   Buffer body;                ///< the encoded response, without its header
-  Duration took{};            ///< since the request came; the clock is read once for all answers of a loop iteration
+  Duration took{};            ///< time since the request came; the clock is read once per loop iteration
   bool is_read = false;       ///< nothing went through the log
   /// Only for a large response: it makes the response piece by piece, and `body` is empty
   std::shared_ptr<state::LongReply> long_reply;

@@ -39,7 +39,7 @@ class ClusterMembers {
   virtual Ticket change(MemberChange wanted, Instant deadline, AnswerTo to) = 0;
   /// A read round. After its success status() has every change that was committed before this call.
   virtual Ticket confirm(Instant deadline, AnswerTo to) = 0;
-  /// Stores `member` for this node, with the version as which it runs. The cluster's version rises when all members
+  /// Stores `member` for this node, with its running version. The cluster's version rises when all members
   /// have published a newer one (base/version.h).
   virtual Ticket publish(const PublishedMember& member, Instant deadline, AnswerTo to) = 0;
   /// No answer will be given.

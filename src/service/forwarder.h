@@ -43,7 +43,7 @@ class Forwarder {
   /// Adds an item to the message of this loop iteration. Only if can_send().
   void send(NodeId to, const Item& item);
   /// Answers a node that asked in its incarnation `incarnation`. The answer is dropped if the node has restarted since.
-  /// A refusal waits while the link is down, because the asking node may then send the request to another node.
+  /// While that node's incarnation is unknown, a refusal is kept: it lets the node send the request elsewhere.
   void reply(NodeId to, Incarnation incarnation, const Item& item);
   /// Tries again to reach the nodes for which refusals are held.
   void retry();

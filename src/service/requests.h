@@ -36,7 +36,7 @@ enum class RequestKind : std::uint8_t {
 
 enum class Stage : std::uint8_t {
   free,
-  waiting,    ///< for a leader, a link or room; nothing was appended
+  waiting,    ///< waits for a leader, a link or room; nothing was appended
   proposed,   ///< given to this replica's core
   forwarded,  ///< sent to the leader's service; it may be appended
   unknown,    ///< the command may have been appended; only its execution or the deadline ends the wait

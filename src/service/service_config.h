@@ -25,7 +25,7 @@ struct ServiceConfig {
   quorum::PhaseSizes quorum_sizes;              ///< must equal those of CoreConfig
   /// Refuse a membership change that could leave the group without a quorum (etcd's --strict-reconfig-check).
   bool strict_reconfiguration = true;
-  Duration steady_link_after = std::chrono::seconds(5);  ///< for that check, a younger link does not count as connected
+  Duration steady_link_after = std::chrono::seconds(5);  ///< that check counts a link only after this time
   /// The members are those of another group (MemberChange::Kind::follow), which alone decides who gets a vote.
   bool follows_members = false;
   const NodeGroups* node_groups = nullptr;  ///< null: this group is alone on its node, and no member waits for a vote

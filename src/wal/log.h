@@ -98,7 +98,7 @@ struct LogOptions {
   std::uint64_t segment_bytes = 64ULL << 20;
   std::uint32_t spare_segments = 1;            ///< prepared in advance
   std::uint32_t kept_segments = 4;             ///< most spares that are kept for later segments; others are deleted
-  std::uint64_t kept_bytes = 256ULL << 20;     ///< the same in bytes; but one spare more than prepared may always stay
+  std::uint64_t kept_bytes = 256ULL << 20;     ///< most bytes of kept spares; spare_segments + 1 may always stay
   std::uint64_t max_batch_bytes = 8ULL << 20;  ///< limits one write; further frames wait for the next
   std::uint64_t cache_bytes = 64ULL << 20;     ///< payloads kept in memory; older ones are read from the segments
   /// Recovery returns all payloads of this kind, and others only as far as the cache holds them, because the log may be

@@ -53,7 +53,7 @@ struct SegmentIdentity {
 enum class FrameKind : std::uint8_t {
   group = 1,        ///< one Persist of a group
   batch_end = 2,    ///< the last frame of a write
-  segment_end = 3,  ///< the same, and the log continues in the next segment
+  segment_end = 3,  ///< the last frame of a write; the log continues in the next segment
 };
 
 inline constexpr std::size_t kFrameHeadBytes = 16;

@@ -14,50 +14,50 @@ QUORATE_TRACE_POINTS(
     TracePoint,
     // proposers
     prepare_started,     ///< a: round
-    promise_late,        ///< from a; b: round
+    promise_late,        ///< a: the sender, b: round
     value_adopted,       ///< a: own round, b: round in which it was accepted
     own_value_proposed,  ///< a: round
-    acceptance_late,     ///< from a; b: round
+    acceptance_late,     ///< a: the sender, b: round
     chosen,              ///< a: round
-    refusal_heard,       ///< from a; b: round of the higher ballot
+    refusal_heard,       ///< a: the sender, b: round of the higher ballot
     backed_off,          ///< a: round of the higher ballot; too many voters refused (P-04)
     round_repeated,      ///< a: round; no answer in time
     round_overtaken,     ///< a: round; one voter refused, and too few answered in time
     proposal_joins,      ///< another proposal for the same cell waits here
     proposal_too_late,   ///< the cell is decided
     // acceptors
-    promise_given,          ///< to a; b: round
-    promise_repeated,       ///< to a; b: round
-    prepare_refused,        ///< to a; b: round
-    accepted,               ///< from a; b: round
-    accepted_replaced,      ///< from a; b: round; another value was accepted before
-    acceptance_repeated,    ///< to a; b: round
-    accept_refused,         ///< to a; b: round (P-05)
+    promise_given,          ///< a: the requester, b: round
+    promise_repeated,       ///< a: the requester, b: round
+    prepare_refused,        ///< a: the requester, b: round
+    accepted,               ///< a: the sender, b: round
+    accepted_replaced,      ///< a: the sender, b: round; another value was accepted before
+    acceptance_repeated,    ///< a: the requester, b: round
+    accept_refused,         ///< a: the requester, b: round (P-05)
     own_promise_overtaken,  ///< a: round; this node's acceptor has promised a higher one since
     decision_told,          ///< to a, which sent a message about a decided cell
     // learners
-    learnt,          ///< from a
-    decision_known,  ///< from a
+    learnt,          ///< a: the sender
+    decision_known,  ///< a: the sender
     read_of_decided,
     read_finds_nothing,    ///< a: round
     read_finishes,         ///< a: own round, b: round of the unfinished proposal
     read_waits_for_round,  ///< a: round; it began before the read
 
     // The following need a malformed message, a damaged disk, overload, or requests that clients do not send.
-    malformed_message,              ///< from a, of b bytes
-    critical_field_unknown,         ///< from a, number b: a later version sent the message
-    unexpected_proposer,            ///< a; b: round; the ballot belongs to another node, or the sender has no vote
+    malformed_message,              ///< a: the sender, b: size in bytes
+    critical_field_unknown,         ///< a: the sender, which runs a later version, b: field number
+    unexpected_proposer,            ///< a: the sender, b: round; it does not own the ballot, or has no vote
     proposal_refused,               ///< too large, or too many cells are open
     read_refused,                   ///< too many reads wait
-    disputed_decision,              ///< from a: another value than the one that is decided here
+    disputed_decision,              ///< a: the sender; its value differs from the one decided here
     damaged_votes_not,              ///< a is the sender; b: round (P-06)
     survey_started,                 ///< a: round
-    survey_refused,                 ///< to a; b: round
-    survey_refusal_heard,           ///< from a; b: round
-    survey_answered,                ///< to a; b: how many cells
-    survey_answered_conditionally,  ///< to a; b: how many cells
+    survey_refused,                 ///< a: the requester, b: round
+    survey_refusal_heard,           ///< a: the sender, b: round
+    survey_answered,                ///< a: the requester, b: how many cells
+    survey_answered_conditionally,  ///< a: the requester, b: how many cells
     survey_ignored,                 ///< from a; this node has lost its state too
-    survey_page,                    ///< from a; b: how many cells
+    survey_page,                    ///< a: the sender, b: how many cells
     memory_regained,                ///< a: round
     membership_is_fixed)
 

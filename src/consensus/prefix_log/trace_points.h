@@ -15,7 +15,7 @@ QUORATE_TRACE_POINTS(PrefixLogPoint,
                      // elections
                      pre_vote_lost,               ///< a: term
                      campaign_started,            ///< a: new term
-                     stale_vote_ignored,          ///< from a, of its term b
+                     stale_vote_ignored,          ///< a: the sender, b: term of the vote
                      split_vote_retried,          ///< a: term
                      leader_elected,              ///< a: term
                      higher_term_adopted,         ///< a: the old term, b: the new one
@@ -29,50 +29,50 @@ QUORATE_TRACE_POINTS(PrefixLogPoint,
                      append_rejected_conflict,  ///< follower: a: the leader's previous index, b: own term there
                      entries_already_there,     ///< follower: a: how many entries it had already (R-10)
                      conflict_truncated,        ///< follower: from index a on; b: its last index
-                     reject_repairs,            ///< leader: follower a, whose next is now b
+                     reject_repairs,            ///< leader: a: the follower, b: its new next index
                      late_reject_ignored,       ///< leader: from follower a, for index b (R-19)
                      late_ack_ignored,          ///< leader: from follower a, for index b (R-07)
                      probe_to_replicate,        ///< leader: follower a, match b
                      window_full,               ///< leader: follower a, next b
                      stalled_follower_probed,   ///< leader: follower a, next b
                      send_dropped,              ///< leader: follower a, from index b on
-                     follower_restarted,        ///< leader: follower a, match before b
+                     follower_restarted,        ///< leader: a: the follower, b: its match index before the restart
                      commit_notice_sent,        ///< leader: index a
                      commit_notice_delayed,     ///< leader: index a; another message may carry it
                      commit_before_own_write,   ///< leader: index a, own durable index b
                      older_term_not_committed,  ///< leader: index a of term b is on a majority and waits (figure 8)
-                     stale_message_ignored,     ///< from a, of its term b
+                     stale_message_ignored,     ///< a: the sender, b: its term
                      proposals_refused,         ///< a: how many; not leader, or transferring leadership
                      // snapshots
                      log_discarded,            ///< up to index a
                      follower_needs_snapshot,  ///< leader: follower a needs entries before b, where the log begins
-                     snapshot_delivered,       ///< leader: to a, up to index b
-                     snapshot_not_delivered,   ///< leader: to a
-                     snapshot_offer_declined,  ///< of index a; own commit b
+                     snapshot_delivered,       ///< a: the receiver, b: the snapshot's index
+                     snapshot_not_delivered,   ///< a: the receiver
+                     snapshot_offer_declined,  ///< a: the snapshot's index, b: own commit index
                      snapshot_asked_for,       ///< a: the other node, b: the snapshot's index
                      snapshot_adopted,         ///< up to index a; the log ended at b
                      // reads
                      read_round_started,    ///< a: round, b: index
                      read_waits_for_round,  ///< a: the round in progress
-                     read_forwarded,        ///< to leader a, number b
-                     read_resent,           ///< to leader a, number b
+                     read_forwarded,        ///< a: the leader, b: number of the read request
+                     read_resent,           ///< a: the leader, b: number of the read request
                      reads_dropped,         ///< a: how many; the leader or the role changed
                      // transfer of leadership
-                     transfer_started,    ///< to a
-                     transfer_waits,      ///< for a to catch up from match b
-                     transfer_given_up,   ///< to a
+                     transfer_started,    ///< a: the target of the leadership transfer
+                     transfer_waits,      ///< a: the target, which must catch up, b: its match index
+                     transfer_given_up,   ///< a: the target of the leadership transfer
                      timeout_now_obeyed,  ///< a: term
                      // membership
                      reconfiguration_refused,  ///< a: ReconfigureRefusal
                      joint_state_entered,      ///< leader: at index a
                      joint_state_left,         ///< leader: at index a
-                     member_left,              ///< leader: a, with match b; it gets no more messages
+                     member_left,              ///< leader: a: the member, b: its match index; it gets no more messages
                      removed_leader_retires,   ///< a: term
                      membership_adopted,       ///< a: index
                      membership_rolled_back,   ///< a: index of the truncated change
                      // a damaged disk
                      damaged_waits_for_leader,  ///< in term a: it does not campaign
-                     vote_refused_damaged,      ///< to a, in term b: this node has lost its promises
+                     vote_refused_damaged,      ///< a: the candidate, b: term; this node has lost its promises
                      terms_asked,               ///< a: how many voters
                      term_told,                 ///< a: the node, b: its term
                      damage_repaired,           ///< up to index a
@@ -81,16 +81,16 @@ QUORATE_TRACE_POINTS(PrefixLogPoint,
 
                      // The following need a malformed message, an uncertain tail, a runtime that wants to discard
                      // uncommitted entries, or a log and a snapshot that reach a follower at the same time.
-                     late_snapshot_outcome_ignored,  ///< leader: from a
-                     snapshot_outrun_by_log,         ///< of index a; own commit b
-                     malformed_message,              ///< from a, of b bytes
-                     critical_field_unknown,         ///< from a, number b: a later version sent the message
+                     late_snapshot_outcome_ignored,  ///< a: the receiver of the snapshot
+                     snapshot_outrun_by_log,         ///< a: the snapshot's index, b: own commit index
+                     malformed_message,              ///< a: the sender, b: size in bytes
+                     critical_field_unknown,         ///< a: the sender, which runs a later version, b: field number
                      unexpected_leader,              ///< a claims to lead term b, but that term has another leader
                      append_conflicts_with_commit,   ///< index a
                      uncertain_tail_settled,         ///< a: last index
                      elected_unanimously,            ///< a: term; some voters' log ends are uncertain
                      too_many_reads,                 ///< a: how many wait
-                     stale_read_answer,              ///< from a, number b
+                     stale_read_answer,              ///< a: the sender, b: number of the read request
                      membership_from_snapshot,       ///< a: index
                      own_disk_hangs,                 ///< leader: write a is not durable; it transfers leadership (R-29)
                      discard_refused                 ///< up to index a: not committed, or not in the log

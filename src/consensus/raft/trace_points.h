@@ -12,17 +12,17 @@ inline constexpr std::string_view kTracePrefix = "raft.";
 /// The comments say what the event's numbers a and b mean. "Term" is the node's own unless said otherwise.
 QUORATE_TRACE_POINTS(TracePoint,
                      pre_vote_started,               ///< a: term
-                     pre_vote_granted,               ///< to a; b: the term asked for
-                     pre_vote_refused_leader_alive,  ///< to a
-                     pre_vote_refused_log_behind,    ///< to a
-                     pre_vote_refused_old_term,      ///< to a, asking for term b
-                     vote_granted,                   ///< to a, in term b
-                     vote_repeated,                  ///< to a again, in term b (R-20)
-                     vote_refused_already_voted,     ///< to a, in term b
-                     vote_refused_log_behind,        ///< to a, in term b
-                     vote_ignored_leader_alive,      ///< of a, in its term b
+                     pre_vote_granted,               ///< a: the requester, b: the term asked for
+                     pre_vote_refused_leader_alive,  ///< a: the requester
+                     pre_vote_refused_log_behind,    ///< a: the requester
+                     pre_vote_refused_old_term,      ///< a: the requester, b: the term asked for
+                     vote_granted,                   ///< a: the candidate, b: term
+                     vote_repeated,                  ///< a: the candidate, b: term (R-20)
+                     vote_refused_already_voted,     ///< a: the candidate, b: term
+                     vote_refused_log_behind,        ///< a: the candidate, b: term
+                     vote_ignored_leader_alive,      ///< a: the candidate, b: its term
                      read_waits_for_own_term,        ///< a: term (L-02)
-                     vote_granted_conditionally      ///< to a, in term b: the end of the own log is uncertain
+                     vote_granted_conditionally      ///< a: the candidate, b: term; the end of the own log is uncertain
 )
 
 inline constexpr TracePoint kFirstRareTracePoint = TracePoint::vote_granted_conditionally;

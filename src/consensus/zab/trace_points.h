@@ -13,16 +13,16 @@ inline constexpr std::string_view kTracePrefix = "zab.";
 QUORATE_TRACE_POINTS(TracePoint,
                      looks_for_leader,                     ///< phase 0; a: accepted epoch
                      notification_granted,                 ///< to a, whose history ends at b
-                     notification_refused_leader_alive,    ///< to a
-                     notification_refused_history_behind,  ///< to a
+                     notification_refused_leader_alive,    ///< a: the requester
+                     notification_refused_history_behind,  ///< a: the requester
                      notification_refused_lower_id,        ///< to a: both look for a leader, with equal histories
-                     epoch_promised,                       ///< to a, epoch b
-                     promise_repeated,                     ///< to a, epoch b
-                     epoch_refused_already_promised,       ///< to a, epoch b
-                     epoch_ignored_leader_alive,           ///< of a, epoch b
-                     newer_history_found,                  ///< at a, up to index b: its promise does not count
-                     read_waits_for_own_epoch,             ///< a: epoch (L-02)
-                     epoch_promised_conditionally          ///< to a, in epoch b: the end of the own log is uncertain
+                     epoch_promised,                       ///< a: the candidate, b: epoch
+                     promise_repeated,                     ///< a: the candidate, b: epoch
+                     epoch_refused_already_promised,       ///< a: the candidate, b: epoch
+                     epoch_ignored_leader_alive,           ///< a: the sender, b: its epoch
+                     newer_history_found,          ///< a: the node, b: its last index; its promise does not count
+                     read_waits_for_own_epoch,     ///< a: epoch (L-02)
+                     epoch_promised_conditionally  ///< a: the candidate, b: epoch; the end of the own log is uncertain
 )
 
 inline constexpr TracePoint kFirstRareTracePoint = TracePoint::epoch_promised_conditionally;

@@ -80,7 +80,7 @@ Error why_not_listening(std::string_view text, const SocketAddress& address, int
 
 class TcpTransport::Listener final : private Source {
  public:
-  /// `path`: of a unix socket; its file is removed with the listener.
+  /// `path` is the path of a unix socket. Its file is removed with the listener.
   Listener(EventLoop& loop, std::shared_ptr<ReceiveBlocks> blocks, Descriptor descriptor, std::string path,
            env::AcceptEvents& events)
       : loop_(loop),

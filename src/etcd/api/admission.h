@@ -12,7 +12,7 @@ struct Admission {
   enum class Wait : std::uint8_t {
     none,
     catch_up,  ///< this member does not know the users yet
-    newest,    ///< for a read round: this member may not know that the token was given out, or has ended
+    newest,    ///< waits for a read round: this member may not know that the token was issued or has ended
   };
 
   service::Client client;

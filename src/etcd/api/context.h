@@ -80,7 +80,7 @@ struct ApiContext {
   const std::deque<Group>& groups;
   Responder& responder;
   Requests& requests;
-  Services* services = nullptr;  ///< for the table of methods
+  Services* services = nullptr;  ///< the table of methods calls these
 };
 
 }  // namespace quorate::etcd

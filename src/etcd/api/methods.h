@@ -23,7 +23,7 @@ struct Request;
 enum class Rights : std::uint8_t {
   /// The service checks the request when it executes it. It refuses a request whose auth revision is old.
   service,
-  /// The service or the Authorizer checks on the newest state. So the token must be valid in that state too.
+  /// The service or the Authorizer checks rights against the newest state. The token must be valid in that state too.
   newest,
   /// The service checks each watcher, and checks it again whenever rights change.
   watch,

@@ -75,7 +75,7 @@ Flags monitoring_flags(EtcdOptions& options) {
   const auto set_gates = [&options](std::string_view /*flag*/, std::string_view value) {
     return options.features.parse(value);
   };
-  const auto set_gate = [&options](std::string_view gate) {  // for its name before etcd 3.6
+  const auto set_gate = [&options](std::string_view gate) {  // sets a gate by the flag that it had before etcd 3.6
     return [&options, gate](std::string_view flag, std::string_view value) {
       bool is_on = false;
       const Status read = read_value(flag, value, is_on);

@@ -8,7 +8,7 @@
 
 namespace quorate::server {
 
-/// `make_page`: for /ui; may be null.
+/// `make_page` makes the page at /ui. It may be null.
 [[nodiscard]] std::unique_ptr<Product> make_etcd_product(PageMaker make_page = {});
 
 }  // namespace quorate::server

@@ -25,10 +25,10 @@ class Authorizer {
  public:
   /// The answers that a front end makes from this member's own state.
   enum class Subject : std::uint8_t {
-    status,          ///< for any user, when this member has caught up
-    members,         ///< for any user, also without a leader
-    newest_members,  ///< for any user, after a read round
-    maintenance,     ///< for root, also without a leader
+    status,          ///< any user may ask; answered when this member has caught up
+    members,         ///< any user may ask; answered even without a leader
+    newest_members,  ///< any user may ask; answered after a read round
+    maintenance,     ///< only root may ask; answered even without a leader
   };
 
   explicit Authorizer(KvService& service) : service_(service) {}

@@ -55,8 +55,8 @@ class AutoCompaction {
   env::Loop& loop_;
   const env::Clock& clock_;
   const Callback<const Report&> reports_;
-  Duration interval_;  ///< between two checks
-  Duration pause_;     ///< between two compactions, periodic mode
+  Duration interval_;  ///< time between two checks
+  Duration pause_;     ///< time between two compactions in periodic mode
   std::size_t kept_;   ///< the most revisions that are noted
 
   std::deque<std::int64_t> noted_;  ///< the store's revisions, one for each check, oldest first

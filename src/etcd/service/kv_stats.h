@@ -25,7 +25,7 @@ struct KvStats : RequestStats {
   /// Slices of compactions, in which this group does nothing else. They remove from index and records together.
   Histogram index_pauses{kIndexPauseBounds};
   Histogram compaction_pauses{kCompactionPauseBounds};
-  Histogram compactions{kCompactionBounds};  ///< from the command to the last removed record
+  Histogram compactions{kCompactionBounds};  ///< time from the command to the last removed record
   std::int64_t last_compaction_ms = 0;       ///< Unix time; 0: none yet
 };
 

@@ -11,7 +11,7 @@ namespace {
 
 using kv::Failure;
 
-constexpr std::uint8_t kHasCaller = 0x80;  ///< in the operation: the bytes begin with the caller
+constexpr std::uint8_t kHasCaller = 0x80;  ///< a bit of the operation: the bytes begin with the caller
 
 constexpr std::uint8_t kOfNode = 0x40;  ///< the caller is another node
 

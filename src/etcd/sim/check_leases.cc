@@ -12,7 +12,7 @@ struct Lease {
   Instant kept_alive{};  ///< start of the last acknowledged grant or keep-alive
   Instant last_asked{};  ///< end of the last renewal that may have worked; the TTL counts from here at most
   bool granted = false;
-  bool revoke_asked = false;  ///< by a client, acknowledged or unknown
+  bool revoke_asked = false;  ///< a client asked to revoke it; the outcome is success or unknown
   Instant revoke_invoked = Instant::max();
   Instant revoke_returned = Instant::max();  ///< when an acknowledged revoke returned
 };

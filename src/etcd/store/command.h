@@ -21,7 +21,7 @@ enum class CommandKind : std::uint8_t {
   lease_grant = 5,     ///< etcdserverpb.LeaseGrantRequest with its ID filled in; decided: the TTL in seconds
   lease_revoke = 6,    ///< etcdserverpb.LeaseRevokeRequest; decided: see expired_in()
   alarm = 7,           ///< etcdserverpb.AlarmRequest (ACTIVATE or DEACTIVATE)
-  publish_member = 8,  ///< etcdserverpb.Member: the origin's own name and client URLs, and as which version it runs
+  publish_member = 8,  ///< etcdserverpb.Member: the origin's own name and client URLs, and its running version
   // since version 1
   raise_version = 9,  ///< VersionRaise (records/version_record.h): the cluster has a new version
   // since kNextVersion
@@ -63,7 +63,7 @@ struct Command : state::Command {
 [[nodiscard]] inline Term expired_in(const state::CommandHeader& lease_revoke) { return Term(lease_revoke.decided); }
 
 /// As state::decode_command; also fails on an unknown kind. A command with a caller is returned with its own kind.
-/// `runs_as`: as which version this node runs.
+/// `runs_as`: the version that this node runs as.
 [[nodiscard]] Result<Command> decode_command(ByteView bytes, quorate::Version runs_as = kNewestVersion);
 
 }  // namespace quorate::kv

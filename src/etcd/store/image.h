@@ -25,7 +25,7 @@ namespace quorate::kv {
 
 class Image {
  public:
-  /// `runs_as`: as which version this node runs. Records that need a newer one are refused.
+  /// `runs_as`: the version that this node runs as. Records that need a newer one are refused.
   explicit Image(quorate::Version runs_as) : runs_as_(runs_as) {}
 
   /// `key` is without group and generation.

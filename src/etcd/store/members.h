@@ -14,7 +14,7 @@ namespace quorate::kv {
 
 class Members {
  public:
-  /// `runs_as`: as which version this node runs.
+  /// `runs_as`: the version that this node runs as.
   Members(Journal& journal, StoreObserver& observer, quorate::Version runs_as)
       : journal_(journal), observer_(observer), runs_as_(runs_as) {}
   void adopt(Image& image);

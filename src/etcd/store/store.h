@@ -99,7 +99,7 @@ class StoreObserver {
   virtual void on_lease_granted(const LeaseInfo& lease) = 0;
   virtual void on_lease_revoked(std::int64_t lease) = 0;
   virtual void on_compacted(std::int64_t revision) = 0;
-  /// A member has published as which version it runs, or the cluster's version was raised.
+  /// A member has published its running version, or the cluster's version was raised.
   virtual void on_versions_changed() {}
   /// Users, roles, permissions have changed, or authentication is on or off now. `logged_out`: a user whose tokens end;
   /// may be empty.

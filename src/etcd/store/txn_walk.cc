@@ -14,7 +14,7 @@ using codec::RequestOp;
 // Protobuf: number and type of a field
 constexpr char kSucceeded = 0x10;      // TxnResponse
 constexpr char kResponses = 0x1A;      // TxnResponse
-constexpr char kHeader = 0x0A;         // the same in every response
+constexpr char kHeader = 0x0A;         // every response has its header in this field
 constexpr char kRevision = 0x18;       // ResponseHeader
 constexpr char kRangeResponse = 0x0A;  // ResponseOp
 constexpr char kTxnResponse = 0x22;    // ResponseOp

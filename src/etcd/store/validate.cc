@@ -119,7 +119,7 @@ class Intervals {
     to_.emplace(from, to);
   }
 
-  std::map<ByteView, End> to_;  ///< from the begin of each interval to its end
+  std::map<ByteView, End> to_;  ///< maps the start of each interval to its end
 };
 
 /// The keys that a list of operations puts and deletes.

@@ -101,7 +101,7 @@ class EngineWriter {
   std::vector<EngineClient*> to_write_;
   std::vector<EngineClient*> to_flush_;
   std::vector<EngineClient*> round_;  ///< a member only to reuse its memory
-  Duration write_interval_;           ///< before the next batch
+  Duration write_interval_;           ///< delay before the next batch
   env::TimerId write_timer_ = 0;
   env::TimerId flush_timer_ = 0;
   bool flush_runs_ = false;

@@ -111,8 +111,8 @@ class GroupEvents {
   virtual void on_role_changed(const consensus::RoleChanged& change) = 0;
   /// See consensus::Dropped; for proposals and for reads.
   virtual void on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome) = 0;
-  /// The first entry of this term was executed here. An entry of an earlier term that was neither executed nor in a
-  /// snapshot never will be. Protocols that cannot guarantee this do not call it (ids_identify_prefix).
+  /// The first entry of this term was executed here. So an entry of an earlier term is now executed, in a snapshot,
+  /// or lost for good. Only protocols that guarantee this make this call (ids_identify_prefix).
   virtual void on_term_applied(Term /*term*/) {}
   /// The read may be served now: everything up to its index was applied here.
   virtual void on_read_ready(RequestId request_id) = 0;

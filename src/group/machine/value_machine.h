@@ -35,7 +35,7 @@ namespace quorate::state {
 class ReplyObserver {
  public:
   virtual ~ReplyObserver() = default;
-  /// `index`: of the command's log entry.
+  /// `index` is the log index of the command.
   virtual void on_reply(const RequestOrigin& origin, LogIndex index, Buffer reply) = 0;
   /// A snapshot replaced the value.
   virtual void on_replaced() = 0;
@@ -130,7 +130,7 @@ class ValueMachine final : public StateMachine {
   };
   static constexpr char kKind = '\1';
   static constexpr std::uint8_t kFormat = 1;
-  static constexpr std::uint8_t kFormatWithAddedFields = 2;  ///< before the value; only later programs write it
+  static constexpr std::uint8_t kFormatWithAddedFields = 2;  ///< they precede the value; only later versions write it
 
   [[nodiscard]] Buffer key() const {
     std::string bytes(RecordSpace{group_, generation_}.first().view());

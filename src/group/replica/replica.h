@@ -60,7 +60,7 @@ class Replica {
   /// When this replica began to receive the present snapshot; none: it receives none. Until it has the whole snapshot,
   /// it applies no committed entry.
   [[nodiscard]] virtual std::optional<Instant> receives_snapshot_since() const { return std::nullopt; }
-  /// The version as which this node runs.
+  /// The version that this node runs as.
   [[nodiscard]] virtual Version version() const { return kNewestVersion; }
   /// The cluster's version as this node knows it, the same for all its groups. Features of later versions must not be
   /// used yet.

@@ -49,7 +49,7 @@ class WaitingReads {
   void erase(std::deque<Round>::iterator round);
 
   std::vector<RequestId> next_;
-  std::deque<Round> rounds_;      ///< in the order of their beginning
+  std::deque<Round> rounds_;      ///< oldest first
   std::vector<RequestId> spare_;  ///< memory of a finished round, for the next
 };
 

@@ -41,7 +41,7 @@ struct Hello {
   /// one protocol only.
   std::string consensus;
   quorum::PhaseSizes quorum_sizes{};  ///< of that protocol, in those groups
-  /// As which version the sender runs (base/version.h). 0 also if the hello does not have this field.
+  /// The version that the sender runs as (base/version.h). 0 also if the hello does not have this field.
   Version runs_as = 0;
   /// The sender has opened this connection, and takes it as the link whichever id is greater.
   bool offers_link = false;

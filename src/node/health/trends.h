@@ -20,7 +20,7 @@ namespace quorate::health {
 class Trends {
  public:
   static constexpr Duration kBehind = std::chrono::seconds(15);      ///< time to get the entries that were committed
-  static constexpr Duration kClockOffset = std::chrono::seconds(1);  ///< as etcd
+  static constexpr Duration kClockOffset = std::chrono::seconds(1);  ///< the same limit as in etcd
   static constexpr Duration kClockGracePeriod = std::chrono::seconds(3);  ///< one late heartbeat looks like an offset
   static constexpr Duration kSlowDiskMemory = std::chrono::minutes(1);
 

@@ -70,7 +70,7 @@ class ClientListener : public env::AcceptEvents {
   const env::Clock& clock_;
   std::size_t max_connections_;
   std::vector<std::unique_ptr<ClientConnection>> connections_;
-  std::vector<ClientConnection*> flush_;  ///< with output of this loop iteration
+  std::vector<ClientConnection*> flush_;  ///< connections that have output in this loop iteration
   bool flush_deferred_ = false;
   env::TimerId timer_ = 0;
   std::uint64_t received_bytes_ = 0;

@@ -23,7 +23,7 @@ struct LogRotation {
   std::uint64_t max_megabytes = 100;
   std::uint32_t max_age_days = 0;
   std::uint32_t max_backups = 0;
-  bool has_local_time = false;  ///< in the names of old files; else UTC
+  bool has_local_time = false;  ///< names of old files use local time, not UTC
   bool compresses = false;      ///< old files with gzip
 };
 

@@ -22,7 +22,7 @@ inline constexpr std::string_view kClusterVersionHelp =
 /// The figures of every node.
 struct NodeFigures {
   NodeId self;
-  Version version = 0;  ///< as which this node runs
+  Version version = 0;  ///< the version that this node runs as
   std::vector<peer::LinkStatus> links;
   storage::LogStats log;
   const env_posix::FileStats& files;
@@ -30,7 +30,7 @@ struct NodeFigures {
   const Histogram& flush_times;              ///< flush times of the record store
   Duration heartbeat_interval{};
   Duration election_timeout{};
-  std::uint64_t damaged_places = 0;    ///< in the log, found at start
+  std::uint64_t damaged_places = 0;    ///< damaged places found in the log at start
   std::uint64_t groups_in_repair = 0;  ///< groups whose replica on this node waits for others to repair its log
   const TraceCounts& traces;
 };

@@ -49,7 +49,7 @@ class CombinedSteps {
   Tables& tables_;
   World world_;
   std::uint8_t node_ = 0;
-  std::vector<Quiet> quiet_;  ///< of this node; the first is that of the world itself
+  std::vector<Quiet> quiet_;  ///< states of this node; the first is its state in `world_`
   std::size_t at_ = 0;
   std::vector<Action> actions_;  ///< the actions of quiet_[at_]
   std::size_t action_ = 0;       ///< the next one

@@ -14,9 +14,9 @@ namespace quorate::scenarios {
 struct NodeEvent {
   enum class Kind : std::uint8_t {
     sent,           ///< `node` sends `other` a message
-    lost,           ///< the same, but it never arrives
+    lost,           ///< `node` sends `other` a message that never arrives
     arrived,        ///< a message at `node`, from `other`
-    missed,         ///< the same, but `node` is down
+    missed,         ///< a message from `other` arrives while `node` is down
     wrote,          ///< `node` gives a write to its disk
     durable,        ///< a write of `node` is on its disk for good
     role,           ///< `node` changes its role to `role`, with the reason

@@ -159,11 +159,11 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   codec::JuteWriter small_;           ///< the end of the output, after `chunks_`
   std::vector<Buffer> chunks_;
   std::size_t unwritten_bytes_ = 0;
-  LongAnswers long_answers_{output_, front_end_.slices_};  ///< before `chunks_`
+  LongAnswers long_answers_{output_, front_end_.slices_};  ///< their output is sent before `chunks_`
   std::unique_ptr<ListedWord> listed_;                     ///< not null in the state `listing`
   std::size_t long_text_bytes_ = 0;                        ///< this connection's share of FrontEnd::long_text_bytes_
 
-  service::ZnodeConnection* service_ = nullptr;  ///< from the ConnectRequest to the last report
+  service::ZnodeConnection* service_ = nullptr;  ///< set from the ConnectRequest until the last report
   std::vector<znode::Identity> identities_;
   std::unique_ptr<DigestMd5> sasl_;           ///< while the client authenticates with it
   std::unique_ptr<KerberosLogin> kerberos_;   ///< set while the client authenticates with Kerberos

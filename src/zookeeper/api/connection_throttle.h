@@ -18,7 +18,7 @@ struct ConnectionThrottleConfig {
   std::int64_t tokens = 0;  ///< size of the bucket; 0: no limit
   std::int64_t fill_count = 1;
   std::chrono::milliseconds fill_time{1};     ///< `fill_count` tokens return in this time
-  std::chrono::milliseconds freeze_time{-1};  ///< between two changes of the refused share; -1: there is none
+  std::chrono::milliseconds freeze_time{-1};  ///< least time between changes of the refused share; -1: no share
   double drop_increase = 0.02;
   double drop_decrease = 0.002;
   double decrease_ratio = 0;               ///< the bucket counts as full if at most this part of it is missing

@@ -47,7 +47,7 @@ struct FrontEndConfig {
   /// A client that does not read is disconnected above it. Also the limit for long texts of all four-letter words.
   std::size_t max_unsent_bytes = 64U << 20;
   std::size_t max_connections_per_address = 60;         ///< 0: no limit
-  Duration time_to_connect = std::chrono::seconds(10);  ///< for a new connection to send its ConnectRequest
+  Duration time_to_connect = std::chrono::seconds(10);  ///< a new connection must send its ConnectRequest in this time
   ConnectionThrottleConfig connection_throttle;
   RequestThrottleConfig request_throttle;
   /// While more requests than that have no answer, a client that waits for one may not send another one. 0: no limit

@@ -38,7 +38,7 @@ struct DescriptorCounts {
 struct NodeTimes {
   Histogram log_syncs{kLatencyBounds};
   Histogram flushes{kLatencyBounds};       ///< flushes of the record store; they stand for ZooKeeper's snapshots
-  Histogram commits{kFineLatencyBounds};   ///< on the leader, from a proposal to its commit; samples
+  Histogram commits{kFineLatencyBounds};   ///< sampled times from a proposal to its commit, on the leader
   Histogram recovery{kFineLatencyBounds};  ///< time to load the tree from disk; has one value
 };
 

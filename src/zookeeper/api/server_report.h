@@ -37,7 +37,7 @@ struct ConnectionReport {
   std::int32_t timeout_ms = 0;
   WallTime established{};
   LastAnswer last{};
-  Duration remaining{};  ///< until it is closed, if the client stays silent
+  Duration remaining{};  ///< time until it is closed, if the client stays silent
 };
 
 struct ServerReport {

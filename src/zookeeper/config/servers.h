@@ -21,7 +21,7 @@ struct ZookeeperServer {
   std::uint64_t weight_group = 0;
   std::uint32_t weight = 0;           ///< 0: majorities decide
   std::optional<Url> clients;         ///< where its clients connect, if the line has it
-  std::optional<Url> secure_clients;  ///< the same with TLS
+  std::optional<Url> secure_clients;  ///< where its clients connect with TLS
 };
 
 /// `key`: "server.N".

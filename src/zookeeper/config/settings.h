@@ -16,7 +16,7 @@ namespace quorate::server {
 
 struct ZookeeperSettings {
   std::optional<Url> listen;         ///< only its host and port; not set: no such port
-  std::optional<Url> secure_listen;  ///< the same with TLS
+  std::optional<Url> secure_listen;  ///< like `listen`, for the client port with TLS
   tls::Settings tls;  ///< for secure_listen; if it has no certificate, the settings of the server's client port apply
   std::optional<Url> admin_listen;  ///< where ZooKeeper's admin server listens
   std::string consensus;            ///< empty: that of the existing tree, or the default
@@ -44,7 +44,7 @@ struct ZookeeperSettings {
   bool removes_kerberos_realm = false;     ///< `kerberos.removeRealmFromPrincipal`
   std::string kerberos_rules = "DEFAULT";  ///< `security.auth_to_local`
   std::vector<std::string> required_schemes;  ///< `enforce.auth.schemes`: clients must authenticate with one of them
-  bool has_ensemble_provider = false;         ///< in `authProvider.N`, like the next one
+  bool has_ensemble_provider = false;         ///< an `authProvider.N` names it; likewise the next field
   bool has_key_provider = false;
   std::vector<std::string> ensemble_names;  ///< `ensembleAuthName`
   bool allows_ttl = true;                   ///< `extendedTypesEnabled`
@@ -72,7 +72,7 @@ struct ZookeeperSettings {
   bool unifies_ports = false;     ///< `client.portUnification`: the port without TLS takes clients with TLS, too
   bool makes_directories = true;  ///< `datadir.autocreate`
   std::string data_dir;           ///< where ZooKeeper has its data; ours is below it
-  std::string log_dir;            ///< the same of its transaction logs; empty: there, too
+  std::string log_dir;            ///< like `data_dir`, for transaction logs; empty: use `data_dir`
   std::uint64_t own_id = 0;       ///< `myid`
   std::string dynamic_file;       ///< `dynamicConfigFile`; empty: there is none
   std::string init_limit;         ///< shown by `conf`, like the next two

@@ -22,7 +22,7 @@ constexpr std::int64_t kCounterMask = 0xFFFF'FFFF;
 constexpr int kEpochShift = 32;
 
 struct DataFile {
-  std::int64_t zxid = 0;  ///< from its name
+  std::int64_t zxid = 0;  ///< taken from the file's name
   std::string path;
 };
 
@@ -30,7 +30,7 @@ struct DataFile {
 struct Unusable {
   DataFile file;
   Error why;
-  bool is_covered = false;  ///< by an older snapshot and the log
+  bool is_covered = false;  ///< an older snapshot and the log reach this snapshot's zxid
 };
 
 std::string shown_zxid(std::int64_t zxid) { return "0x" + hex(static_cast<std::uint64_t>(zxid)); }

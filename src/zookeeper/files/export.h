@@ -23,7 +23,7 @@ struct ExportedTree {
   std::int64_t digest = 0;  ///< see zookeeper_data::digest_of()
 };
 
-/// `directories`: of one cluster's members. Only the one with the newest log is sure to have every acknowledged write.
+/// `directories` belong to members of one cluster. Only the newest log is sure to have every acknowledged write.
 /// `target`: ZooKeeper's new dataDir. ErrorCode::already_exists: it has data.
 [[nodiscard]] Result<ExportedTree> export_zookeeper(std::span<const std::string> directories,
                                                     const std::string& target);

@@ -16,7 +16,7 @@ namespace quorate::service {
 struct LeadershipStats {
   std::uint64_t losses = 1;                   ///< how often no leader was known; the start is one of them
   Histogram elections{kFineLatencyBounds};    ///< how long that lasted; 0: the next leader was known at once
-  Histogram outages{kFineLatencyBounds};      ///< the same without the start
+  Histogram outages{kFineLatencyBounds};      ///< like `elections`, without the one at the start
   Histogram own_outages{kFineLatencyBounds};  ///< the outages that ended because this server became leader
   std::uint64_t commits = 0;  ///< log entries that this server proposed as leader, and that are committed
   Duration leads_for{};       ///< 0: it does not lead

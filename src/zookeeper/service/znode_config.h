@@ -42,7 +42,7 @@ struct ZnodeConfig : ServiceConfig {
   /// it.
   bool lists_single_server = false;
   std::size_t max_pending_per_connection = 1000;      ///< see ZnodeConnection::is_full()
-  Duration clean_interval = std::chrono::minutes(1);  ///< between two searches for containers without children
+  Duration clean_interval = std::chrono::minutes(1);  ///< time between searches for containers without children
   std::size_t max_cleaned = 10'000;                   ///< deleted by one search
   std::chrono::milliseconds unused_container_time{};  ///< lifetime of one that never had a child; 0: no limit
   /// Each read of a client waits for a read round, as `sync` does. So it sees every write that was answered before.

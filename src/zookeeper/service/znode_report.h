@@ -55,7 +55,7 @@ struct WatcherCounts {
 struct ZnodeSessionReport {
   std::int64_t id = 0;
   std::int32_t timeout_ms = 0;
-  std::optional<std::chrono::milliseconds> remaining;  ///< until it expires; only the leader knows it
+  std::optional<std::chrono::milliseconds> remaining;  ///< time until it expires; only the leader knows it
 };
 
 /// A watch, or an ephemeral node.

@@ -73,8 +73,8 @@ class Caller {
 
   [[nodiscard]] const std::vector<Identity>& identities() const;
   [[nodiscard]] bool may(Permission permission, const AccessList& list) const;
-  /// The same for a list in `table`. Remembers the answer, because one request may ask thousands of times. So the
-  /// caller must not outlive the next sweep().
+  /// Checks a list in `table`. Caches the answer, because one request may ask thousands of times. So this Caller
+  /// must not be used after the table's next sweep().
   [[nodiscard]] bool may(Permission permission, AccessId list, const AccessTable& table) const;
   [[nodiscard]] ByteView encoded() const { return encoded_; }
   [[nodiscard]] bool skips_checks() const { return skips_checks_; }
@@ -95,7 +95,7 @@ class Caller {
 
 /// A jute vector of ACL records from the front of `in`. The caller checks in.ok().
 [[nodiscard]] AccessList take_access(codec::JuteReader& in);
-/// The same. Nothing if malformed.
+/// Decodes a jute vector of ACL records. Returns nothing if it is malformed.
 [[nodiscard]] std::optional<AccessList> decode_access(ByteView bytes);
 [[nodiscard]] std::string encode_access(const AccessList& list);
 

@@ -41,7 +41,7 @@ enum class CommandKind : std::uint8_t {
   return std::nullopt;
 }
 
-/// As state::decode_command; also fails on an unknown kind. `runs_as`: as which version this node runs.
+/// As state::decode_command; also fails on an unknown kind. `runs_as`: the version that this node runs as.
 [[nodiscard]] Result<state::Command> decode_command(ByteView bytes, quorate::Version runs_as);
 
 inline constexpr std::size_t kPasswordBytes = 16;

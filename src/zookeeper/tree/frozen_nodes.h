@@ -83,7 +83,7 @@ class FrozenNodes {
   const bool skips_checks_;
   std::weak_ptr<FrozenReaders> readers_;
   std::uint64_t number_ = 0;
-  std::vector<Key> keys_;  ///< in readers_
+  std::vector<Key> keys_;  ///< the keys of this object in readers_
   std::unordered_map<NodeIndex, SavedLink> links_;
   std::unordered_map<NodeIndex, SavedContent> contents_;
   std::string path_;  ///< the path from the last call of owned()

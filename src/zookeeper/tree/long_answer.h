@@ -25,7 +25,7 @@ class LongAnswer {
  public:
   static constexpr std::size_t kSliceBytes = 512U << 10;
 
-  /// `gaps`: in `bytes`, in order. Call freeze() before the tree changes.
+  /// `gaps` are places in `bytes`, in order. Call freeze() before the tree changes.
   LongAnswer(const Tree& tree, const Caller& caller, std::string bytes, std::vector<Gap> gaps);
   void freeze();
 
@@ -62,7 +62,7 @@ class LongAnswer {
   // The place of the walk.
   std::size_t offset_ = 0;  ///< position in bytes_
   std::size_t gap_ = 0;
-  std::optional<NodeIndex> next_;  ///< in that gap; none before it
+  std::optional<NodeIndex> next_;  ///< the next node in that gap; none before the gap begins
 
   bool is_measured_ = false;
   ErrorCode error_ = ErrorCode::ok;

@@ -41,7 +41,7 @@ struct Gap {
   std::optional<bool> is_ephemeral{};  ///< only such children; none: all
   std::string text{};
   std::size_t checked_bytes = 0;  ///< checked bytes of the body, from `at` on
-  std::size_t checked_gaps = 0;   ///< after this one
+  std::size_t checked_gaps = 0;   ///< how many of the following gaps are in the checked part
   // Known when the answer is measured.
   std::uint32_t count = 0;
   bool is_refused = false;

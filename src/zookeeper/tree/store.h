@@ -68,7 +68,7 @@ class StoreObserver {
 
 class Store final : public state::StateMachine {
  public:
-  /// `runs_as`: as which version this node runs.
+  /// `runs_as`: the version that this node runs as.
   Store(GroupId group, env::RecordStore& records, StoreObserver& observer, quorate::Version runs_as = kNewestVersion,
         HashKey hash_key = {});
 

@@ -138,7 +138,7 @@ class Tree {
     Change::Kind kind = Change::Kind::created;
     NodeIndex node = kNoNode;
     std::string path;
-    NodeImage image{};  ///< before the change; not of a created node
+    NodeImage image{};  ///< the node before the change; unused for a created node
     ChildrenImage children{};
     ChildrenImage siblings{};              ///< the children of the parent
     std::optional<Quotas::Quota> quota{};  ///< the quota that began at an erased node

@@ -33,7 +33,7 @@ class Contender final : public Recipe {
     granting,    ///< a lease, if the client has none
     entering,    ///< creates the key, or finds it
     changing,    ///< changes the key's value, if the key existed with another value
-    looking,     ///< for the newest older key
+    looking,     ///< looks for the newest older key
     waiting,     ///< for that key's deletion
     confirming,  ///< checks that the contender's own key still exists
     leaving,     ///< deletes the key, then fails

@@ -21,7 +21,7 @@ struct AuthConversion {
   Buffer request;  ///< the request for a command of the kind `auth`
 };
 
-/// `number`: of the field in etcdserverpb.InternalRaftRequest, 1000 to 1299. `salt` must be unique to the entry.
+/// `number` is a field number of etcdserverpb.InternalRaftRequest, 1000 to 1299. `salt` must be unique to the entry.
 [[nodiscard]] AuthConversion convert_auth_request(std::uint32_t number, ByteView request, ByteView salt,
                                                   HashPassword hash);
 

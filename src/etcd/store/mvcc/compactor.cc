@@ -7,7 +7,7 @@
 namespace quorate::kv {
 namespace {
 
-constexpr std::size_t kMostRemembered = 1U << 20;  ///< so many versions take 24 MiB
+constexpr std::size_t kMostRemembered = 1U << 20;  ///< this many versions take 24 MiB
 
 }  // namespace
 

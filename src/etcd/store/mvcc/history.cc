@@ -7,7 +7,7 @@ namespace quorate::kv {
 namespace {
 
 constexpr std::int64_t kRevisionsAPage = 4096;  ///< most revisions that one call checks
-constexpr std::int64_t kRecordsAPage = 4096;    ///< the same for records, because a revision may have very many
+constexpr std::int64_t kRecordsAPage = 4096;    ///< most records that one call checks; a revision may have very many
 /// Revisions that are requested together when the first is not in memory
 constexpr std::int64_t kRevisionsAhead = 256;
 

@@ -66,7 +66,7 @@ class Txn {
   Mvcc& mvcc_;
   View& view_;
   StoreStats& stats_;
-  Bound bound_;  ///< what the remaining ranges may read
+  Bound bound_;  ///< limits how much the remaining ranges may read
   std::vector<bool> branches_;
   std::size_t next_branch_ = 0;
   std::vector<Frame> frames_;  ///< empty until the checks have passed

@@ -63,7 +63,7 @@ class RecordKeys {
   [[nodiscard]] Buffer member(NodeId member) const;
   [[nodiscard]] Buffer member_urls(NodeId member) const;
   [[nodiscard]] Buffer version() const { return make(RecordKind::version, {}); }
-  /// `name`: of the user or role.
+  /// `name` is the name of the user or role.
   [[nodiscard]] Buffer auth(auth::ChangedRecord::Kind kind, ByteView name) const;
   [[nodiscard]] RevisionKey revision(Revision at) const;
 
@@ -102,7 +102,7 @@ struct RecordView {
   bool tombstone = false;
   bool last = false;
   ByteView key_value;  ///< marshalled
-  codec::KeyValue kv;  ///< the same, decoded
+  codec::KeyValue kv;  ///< `key_value`, decoded
 };
 [[nodiscard]] Result<RecordView> read_record(ByteView value);
 /// The same for a record that recovery or a command has checked.

@@ -1,7 +1,7 @@
 #pragma once
 // The bytes by which the cluster's version (base/version.h) is replicated and stored.
 //
-// Each member publishes at every start as which version it runs: a field of its etcdserverpb.Member that clients never
+// Each member publishes its running version at every start: a field of its etcdserverpb.Member that clients never
 // see. When all members have a newer version than the cluster, the leader appends a VersionRaise.
 // docs/internals/formats/command.md and docs/internals/formats/records.md describe them. Pure.
 

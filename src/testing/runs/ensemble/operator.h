@@ -52,7 +52,7 @@ class Operator {
   Random random_;
   std::uint32_t servers_named_ = 0;
   std::uint64_t calls_ = 0;
-  std::optional<service::Answer> answer_;  ///< to the last call
+  std::optional<service::Answer> answer_;  ///< the answer to the last call
 };
 
 }  // namespace quorate::sim

@@ -53,7 +53,7 @@ class LeaderHearsQuorum : public Invariant {
  private:
   struct Lead {
     consensus::Membership membership;
-    Instant since;  ///< as seen
+    Instant since;  ///< when this invariant first saw it
   };
 
   const Cluster& cluster_;
