@@ -159,6 +159,24 @@ TEST_F(HostTest, AnEngineThatLostItsRecordsIsRefused) {
   EXPECT_NE(started.error().text.find("the log begins after index 2"), std::string::npos) << started.error().text;
 }
 
+TEST_F(HostTest, ARemovedMemberKeepsItsLinkUntilEveryGroupHasCommittedTheRemoval) {
+  start_both();
+  const Membership rest{.voters = {NodeId(1)}};
+  const auto remove = [&](std::uint64_t group, bool committed) {
+    effects(1, group - 1, group, [&](FakeCore::Script& core) {
+      core.status.membership = rest;
+      core.status.is_changing_members = !committed;
+      core.emit(ConfigurationChanged{.membership = rest, .id = {LogIndex(1), Term(1)}, .committed = committed});
+    });
+    cluster_.run(30s);
+  };
+  remove(2, false);
+  remove(1, true);
+  EXPECT_EQ(cluster_.process(1).host->links().size(), 1U) << "group 2 may need its vote";
+  remove(2, true);
+  EXPECT_TRUE(cluster_.process(1).host->links().empty());
+}
+
 // C-04: the first failure ends the log. G-13: this stops every group of the node at once.
 TEST_F(HostTest, AFailedLogStopsEveryReplica) {
   start_both();

@@ -50,8 +50,15 @@ void MemberLinks::remove_peer(NodeId node) {
   if (is_member_anywhere(node)) {
     return;
   }
-  // The former member may be the only node that can send its data to a group that has none yet.
-  if (groups_.any([](const CoreDriver& one) { return one.core().status().membership.all_nodes().empty(); })) {
+  // The former member may be the only node that can send its data to a group that has none yet. And a group may need
+  // its vote to commit its removal.
+  const auto may_need_it = [&](const auto& one) {
+    const consensus::CoreStatus status = one.second.runtime->core().status();
+    const consensus::Membership& committed = committed_[one.first];
+    const bool may_be_member = committed.voters.empty() || committed.contains(node);
+    return status.membership.all_nodes().empty() || (status.is_changing_members && may_be_member);
+  };
+  if (std::ranges::any_of(groups_.all(), may_need_it)) {
     former_members_.push_back(node);
     return;
   }
