@@ -34,7 +34,7 @@ struct AssertValue {
   AssertValue(const char* value) : text(value) {}       // NOLINT(google-explicit-constructor)
 };
 
-/// Called with the failure's text before the process ends; `server` and `sim` add what they know.
+/// Called with the text of the failure before the process ends. `server` and `sim` use it to print their own state.
 using AssertHook = void (*)(std::string_view report);
 void set_assert_hook(AssertHook hook);
 

@@ -7,7 +7,7 @@
 namespace quorate {
 
 struct EmbeddedText {
-  std::string_view folder;  ///< the one above the file's: "page" of page/pictures/x.svg
+  std::string_view folder;  ///< the folder two levels above the file: "page" for page/pictures/x.svg
   std::string_view name;    ///< the file's name without its extension
   std::string_view text;
 };

@@ -1,6 +1,6 @@
 #pragma once
-// A queue that needs no memory while it is empty: thousands of idle groups have a dozen each, and the explorer keeps
-// millions of them. (An empty std::deque of libstdc++ takes 576 bytes.)
+// A queue that needs no memory while it is empty. (An empty std::deque of libstdc++ takes 576 bytes.) A node may have
+// thousands of idle groups with a dozen queues each, and the explorer keeps millions of queues.
 //
 // Invariants: 1. removed elements hold no resources. 2. a copy has only the elements that are in the queue.
 // Removing the front is constant time on average. Iterators are those of a vector: any change invalidates them. Not

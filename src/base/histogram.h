@@ -1,8 +1,8 @@
 #pragma once
 // Counts how many values lie in each of a few ranges, for the histograms of /metrics.
 //
-// Adding a value costs a few comparisons: they begin with the lowest bound, because most times are short. There is no
-// lock and no allocation: one thread writes and reads.
+// Adding a value costs a few comparisons. The search begins with the lowest bound, because most durations are short.
+// There is no lock and no allocation: one thread writes and reads.
 
 #include <array>
 #include <cstddef>
@@ -27,16 +27,17 @@ consteval std::array<std::int64_t, kCount> doubling_bounds(std::int64_t first) {
 
 /// Nanoseconds, 1 ms to 8.192 s: what etcd uses for disks and requests.
 inline constexpr auto kLatencyBounds = doubling_bounds<14>(1'000'000);
-/// Nanoseconds, 62.5 us to 262 s: also for times that are mostly below 1 ms.
+/// Nanoseconds, 62.5 us to 262 s: for durations that are often below 1 ms.
 inline constexpr auto kFineLatencyBounds = doubling_bounds<23>(62'500);
-/// 1 to 8 million: for numbers of things.
+/// Bounds from 1 to 8 million, for histograms of counts.
 inline constexpr auto kCountBounds = doubling_bounds<24>(1);
 
 class Histogram {
  public:
   static constexpr std::size_t kMostBounds = 24;
 
-  /// `bounds` are ascending upper bounds, each in its range, and must be a constant. A last range has no bound.
+  /// `bounds` are the inclusive upper bounds of the ranges, in ascending order. The array must be a constant. One more
+  /// range counts the values above the last bound.
   explicit constexpr Histogram(std::span<const std::int64_t> bounds) : bounds_(bounds) {}
 
   void add(std::int64_t value, std::uint64_t times = 1) {
@@ -50,7 +51,7 @@ class Histogram {
   void add(Duration time, std::uint64_t times = 1) { add(time.count(), times); }
 
   [[nodiscard]] std::span<const std::int64_t> bounds() const { return bounds_; }
-  /// One more than there are bounds.
+  /// The count of each range. The last count is for the values above the highest bound.
   [[nodiscard]] std::span<const std::uint64_t> counts() const { return {counts_.data(), bounds_.size() + 1}; }
   [[nodiscard]] std::int64_t sum() const { return sum_; }
   [[nodiscard]] std::uint64_t count() const {

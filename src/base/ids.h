@@ -19,7 +19,7 @@ class StrongId {
   [[nodiscard]] constexpr std::uint64_t value() const { return value_; }
   [[nodiscard]] constexpr bool is_none() const { return value_ == 0; }
   [[nodiscard]] constexpr StrongId next() const { return StrongId(value_ + 1); }
-  /// The id before this one; none stays none.
+  /// The id before this one. For "none" (zero), the result is "none".
   [[nodiscard]] constexpr StrongId previous() const { return StrongId(value_ == 0 ? 0 : value_ - 1); }
 
   friend constexpr auto operator<=>(StrongId, StrongId) = default;
@@ -41,9 +41,9 @@ using WriteSeq = StrongId<struct WriteSeqKind>;
 /// Identifies a proposal or a read until it is answered. The caller chooses it; it is unique per replica and
 /// incarnation.
 using RequestId = StrongId<struct RequestIdKind>;
-/// The same for all members of a cluster; links refuse a node with another one.
+/// Identifies a cluster. A node refuses connections from nodes with a different cluster id.
 using ClusterId = StrongId<struct ClusterIdKind>;
-/// One run of a node's process. It is greater than that of every earlier run of the same node.
+/// Numbers the runs of a node's process. Each restart gets a higher number.
 using Incarnation = StrongId<struct IncarnationKind>;
 /// One version of a group's records in the record store. Installing a snapshot starts the next.
 using Generation = StrongId<struct GenerationKind>;

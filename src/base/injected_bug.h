@@ -1,6 +1,6 @@
 #pragma once
-// Injected bugs: a test build can make production code do the wrong thing at these places. So the simulator and the
-// explorer prove that they find such bugs. In every other build the condition is the constant false.
+// Injected bugs: a test build can make production code do the wrong thing at marked places. This proves that the
+// simulator and the explorer find such bugs. In every other build the condition is the constant false.
 //
 // if (!QUORATE_INJECTED_BUG(vote_not_persisted)) { ... the correct code ... }
 

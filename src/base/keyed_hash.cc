@@ -6,7 +6,7 @@
 namespace quorate {
 namespace {
 
-/// The four words of the paper, section 2.
+/// The four state words of SipHash (section 2 of the paper).
 struct SipState {
   std::uint64_t v0;
   std::uint64_t v1;

@@ -10,7 +10,7 @@
 
 namespace quorate {
 
-/// Random in a server. Tests and the simulator keep the fixed one.
+/// The secret key of the hash. A server chooses it at random; tests and the simulator use the default.
 struct HashKey {
   std::uint64_t first = 0;
   std::uint64_t second = 0;

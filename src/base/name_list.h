@@ -1,5 +1,5 @@
 #pragma once
-// Lists of names in sentences.
+// Formats a list of names for use in a sentence.
 
 #include <algorithm>
 #include <string>
@@ -16,7 +16,7 @@ namespace quorate {
   return text;
 }
 
-/// The same for members, which a cluster keeps in the order of their ids.
+/// Like list_of_names(), but sorts the names first, because a cluster orders its members by id, not by name.
 [[nodiscard]] inline std::string list_of_members(std::vector<std::string> names) {
   std::ranges::sort(names);
   return list_of_names(names);

@@ -36,7 +36,7 @@ using Status = std::expected<void, Error>;
 
 }  // namespace quorate
 
-/// Returns the error of `expression` from the enclosing function, if it has one. A variable keeps its value.
+/// If `expression` holds an error, the enclosing function returns that error. `expression` is not moved from.
 #define QUORATE_TRY(expression)                                          \
   do {                                                                   \
     if (const auto& quorate_status_ = (expression); !quorate_status_)    \

@@ -12,16 +12,16 @@
 
 namespace quorate {
 
-/// The parts point into `text`. An empty text has none, and a separator at the end begins none.
+/// The parts point into `text`. An empty text gives no parts. A separator at the end adds no empty part.
 [[nodiscard]] std::vector<std::string_view> split(std::string_view text, char separator);
-/// The same parts without the spaces and tabs around them. Empty ones are left out.
+/// Like split(), but trims spaces and tabs from each part, and leaves out empty parts.
 [[nodiscard]] std::vector<std::string_view> split_items(std::string_view list, char separator = ',');
 [[nodiscard]] inline std::vector<std::string> copies_of(const std::vector<std::string_view>& parts) {
   return {parts.begin(), parts.end()};
 }
 [[nodiscard]] std::string_view trim(std::string_view text, std::string_view spaces = " \t");
 [[nodiscard]] std::string lower_case(std::string_view text);
-/// Capital and small letters are the same.
+/// Compares two texts, ignoring case.
 [[nodiscard]] bool is_same_word(std::string_view one, std::string_view other);
 
 /// `text_of` turns an item into text.
@@ -35,7 +35,7 @@ template <class Items, class TextOf = std::identity>
   return text;
 }
 
-/// Nothing unless the whole text is a number that fits into the type.
+/// Returns nullopt unless the whole text is a number that fits into the type.
 template <std::integral Number = std::uint64_t>
 [[nodiscard]] std::optional<Number> parse_number(std::string_view text, int base = 10) {
   Number number = 0;
@@ -43,7 +43,7 @@ template <std::integral Number = std::uint64_t>
   return error == std::errc() && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
 }
 
-/// Hexadecimal in small letters, without "0x" and leading zeros: as etcd writes ids.
+/// Lower-case hexadecimal without "0x" and without leading zeros, as etcd writes ids.
 [[nodiscard]] std::string hex(std::uint64_t number);
 /// Two hexadecimal digits for each byte.
 [[nodiscard]] std::string bytes_to_hex(std::string_view bytes);

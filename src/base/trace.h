@@ -9,7 +9,7 @@ namespace quorate {
 
 struct TraceEvent {
   std::string_view name;  ///< a literal such as "peer.refused": folder, dot, event
-  std::uint64_t a = 0;    ///< the meaning is stated where the event is emitted
+  std::uint64_t a = 0;    ///< `a` and `b` are the event's numbers; each trace point defines their meaning
   std::uint64_t b = 0;
 };
 

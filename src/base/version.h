@@ -11,11 +11,11 @@ namespace quorate {
 
 using Version = std::uint32_t;
 
-/// Stands for the next version in tests of upgrades: it has one more field and one more command. Only programs with the
-/// build option QUORATE_NEXT_VERSION know it. They can run as either version.
+/// A made-up future version for tests of upgrades: it has one more field and one more command. It exists only in
+/// programs built with QUORATE_NEXT_VERSION. Such a program can run as the current version or as this one.
 inline constexpr Version kNextVersion = 3;
 
-/// The newest version that this program can be. 0 is every program from before versions were counted.
+/// The newest version that this program supports. Version 0 means a program from before versions had numbers.
 #ifdef QUORATE_NEXT_VERSION
 inline constexpr Version kNewestVersion = kNextVersion;
 #else

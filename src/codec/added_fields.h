@@ -1,12 +1,12 @@
 #pragma once
-// Fields that a later version adds at the end of a message or a record. An older reader skips them. If a field is
-// critical, it refuses the whole message or record instead, and names the field. docs/internals/formats/README.md has
-// the rules.
+// Fields that a later version adds at the end of a message or a record. An older reader skips them. But if such a field
+// is critical, the older reader refuses the whole message or record, and names the field.
+// docs/internals/formats/README.md has the rules.
 //
-// Layout of one field: varint number * 2, plus 1 if it is critical; varint size; so many bytes. The bytes of a critical
-// field begin with the version that added it, as a varint.
+// Layout of one field: a varint (field number * 2, plus 1 if it is critical), a varint size, then the content. The
+// content of a critical field begins with the version that added it, as a varint.
 // Invariants: 1. numbers begin with 1 and rise, so no list begins with the byte 0 or 1.
-//             2. no fields are no bytes: the first version of a format needs no change for them.
+//             2. an empty list takes no bytes, so the first version of a format is valid as it is.
 //             3. reading allocates nothing.
 // Pure functions.
 
@@ -22,7 +22,7 @@ namespace quorate::codec {
 
 /// A critical field that this program does not know.
 struct UnknownField {
-  std::uint64_t number = 0;   ///< 0: there is none
+  std::uint64_t number = 0;   ///< the field's number; 0: no unknown critical field was found
   std::uint64_t version = 0;  ///< the version that added it
 
   [[nodiscard]] bool is_there() const { return number != 0; }
@@ -33,8 +33,8 @@ struct UnknownField {
 /// Reads the added fields of one message or record, which end where the reader ends.
 class AddedFields {
  public:
-  /// The bytes of a known field; nothing if it is not there. Call it for each known field, with rising numbers: the
-  /// fields before `number` are unknown.
+  /// Returns the bytes of field `number`, or nullopt if it is absent. Call it for each known field, in rising order.
+  /// The fields that it passes on the way count as unknown.
   [[nodiscard]] std::optional<ByteView> find(Reader& reader, std::uint64_t number);
   /// Skips the remaining fields. False if they do not follow the layout, or one of them is critical.
   [[nodiscard]] bool finish(Reader& reader) {
@@ -43,7 +43,7 @@ class AddedFields {
     }
     return reader.ok();
   }
-  /// Why find() or finish() has failed, if it was a critical field.
+  /// The unknown critical field that made find() or finish() fail, if any.
   [[nodiscard]] const UnknownField& unknown() const { return unknown_; }
 
  private:
@@ -51,9 +51,10 @@ class AddedFields {
   UnknownField unknown_;
 };
 
-/// finish() for readers that know no added field. `unknown`, if given, is set to a critical field.
+/// Skips all added fields, for readers that know none. If one is critical, it fails and stores that field in `unknown`.
 [[nodiscard]] bool skip_added_fields(Reader& reader, UnknownField* unknown = nullptr);
-/// For formats that end in free bytes: the fields are before these, and begin with their size as a varint.
+/// Like skip_added_fields(), for formats that end in bytes of any length. There the added fields come before those
+/// bytes, and begin with their total size as a varint.
 [[nodiscard]] bool skip_sized_added_fields(Reader& reader, UnknownField* unknown = nullptr);
 
 void write_added_field(Writer& writer, std::uint64_t number, ByteView bytes);

@@ -12,7 +12,7 @@ enum class Base64 {
   url,       ///< the alphabet for URLs, without padding
 };
 
-/// Nothing if a character does not belong to the alphabet.
+/// Returns nullopt if a character does not belong to the alphabet.
 [[nodiscard]] std::optional<std::string> from_base64(std::string_view text, Base64 alphabet = Base64::standard);
 
 }  // namespace quorate::codec

@@ -54,7 +54,8 @@ constexpr std::array<std::uint32_t, 32> make_shifts() {
 constexpr std::array<std::uint32_t, 32> kShifts = make_shifts();
 
 #if defined(__x86_64__)
-// The processor's instruction takes three cycles, but one can begin in each cycle. So three parts are computed at once.
+// The CRC instruction takes three cycles, but the processor can start one in each cycle. So the code computes the
+// checksums of three parts in parallel.
 constexpr std::size_t kPartLog2 = 7;
 constexpr std::size_t kPartBytes = std::size_t{1} << kPartLog2;
 using ShiftTables = std::array<std::array<std::uint32_t, 256>, 4>;

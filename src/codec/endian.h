@@ -1,6 +1,6 @@
 #pragma once
-// Integers of a fixed size in memory, in a given byte order. Each call becomes one or two instructions; gcc does not
-// find them for a loop over the bytes.
+// Loads and stores fixed-size integers in a given byte order. Each call compiles to one or two instructions; gcc does
+// not optimise a loop over the bytes that well.
 //
 // The caller makes sure that there are sizeof(Integer) bytes. They need no alignment. Pure; any thread.
 

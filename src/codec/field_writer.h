@@ -20,7 +20,7 @@ class FieldWriter {
     return *this;
   }
   FieldWriter& flag(std::uint32_t field, bool value) { return number(field, value ? 1U : 0U); }
-  /// A text, or a message inside this one.
+  /// Writes a length-delimited field: a string or a nested message.
   FieldWriter& bytes(std::uint32_t field, ByteView value) {
     append_varint(message_, field << 3 | 2U);
     append_varint(message_, value.size());

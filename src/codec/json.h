@@ -38,7 +38,7 @@ template <class Items, class AsJson>
 
 [[nodiscard]] inline std::string texts(const std::vector<std::string>& values) { return list(values, text); }
 
-/// Its fields stay in the order of the calls.
+/// Builds a JSON object. The fields appear in the order in which they were added.
 class Object {
  public:
   /// `value` must be JSON.

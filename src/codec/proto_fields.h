@@ -16,7 +16,7 @@
 
 namespace quorate::codec {
 
-/// Deeper nested messages and groups are malformed. This limits the stack that an attacker can use.
+/// Messages and groups that are nested deeper count as malformed. This limits the stack that an attacker can use.
 inline constexpr int kMaxMessageDepth = 64;
 
 enum class WireType : std::uint8_t { varint = 0, fixed64 = 1, bytes = 2, group = 3, end_group = 4, fixed32 = 5 };
@@ -107,7 +107,7 @@ inline bool FieldReader::read_length(std::size_t& length) {
   for (unsigned shift = 0; shift < 35 && offset_ < message_.size(); shift += 7) {
     const auto byte = static_cast<unsigned char>(message_[offset_++]);
     if (shift == 28 && byte >= 8) {
-      return false;  // 2 GiB or more, or a sixth byte
+      return false;  // the length is 2 GiB or more, or its varint has more than five bytes
     }
     length |= static_cast<std::size_t>(byte & 0x7FU) << shift;
     if (byte < 0x80) {
@@ -159,8 +159,8 @@ bool read_field(const FieldReader& field, Value& out) {
   return true;
 }
 
-/// Reads scalar fields: `read_fields<1, 3>(message, key, lease)`. The last occurrence of a field counts, and a missing
-/// field keeps its value. False if the message is malformed.
+/// Reads scalar fields: `read_fields<1, 3>(message, key, lease)`. The last occurrence of a field counts. If a field is
+/// missing, its variable keeps its value. False if the message is malformed.
 template <std::uint32_t... kNumbers, class... Values>
 [[nodiscard]] bool read_fields(ByteView message, Values&... out) {
   FieldReader field(message);

@@ -34,7 +34,7 @@ class Reader {
     offset_ = bytes_.size();
   }
 
-  /// Takes the next byte if it is this one.
+  /// Consumes the next byte if it equals `byte`.
   [[nodiscard]] bool take_if(char byte) {
     const bool is_next = offset_ < bytes_.size() && bytes_[offset_] == byte;
     offset_ += is_next ? 1 : 0;

@@ -55,8 +55,8 @@ class FileSystem {
   /// Makes created, renamed and removed names of `directory` durable.
   [[nodiscard]] virtual Status sync_directory(std::string_view directory) = 0;
 
-  /// Creates `path` with `size` zero bytes on another thread, durable with its name, so that later writes change no
-  /// metadata. Then calls `done` on the loop.
+  /// On another thread, creates `path` with `size` zero bytes, and makes the file and its name durable. Then calls
+  /// `done` on the loop. Later writes to the file change no metadata.
   virtual void prepare_async(std::string path, std::uint64_t size, Callback<Status> done) = 0;
 };
 

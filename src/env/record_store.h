@@ -24,8 +24,8 @@ struct RecordBatch {
   struct Op {
     enum class Kind : std::uint8_t { put, erase, erase_range };
     Kind kind = Kind::put;
-    Buffer key;    ///< erase_range: its first key
-    Buffer value;  ///< erase_range: the end, not included
+    Buffer key;    ///< for erase_range: the first key of the range
+    Buffer value;  ///< for erase_range: the end of the range, not included
   };
   std::vector<Op> ops;
 
@@ -98,8 +98,8 @@ class RecordStore {
   virtual void read_page_async(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
                                Callback<Result<RecordPage>> done) = 0;
 
-  /// Reads the records with these keys on another thread, then calls `done` on the loop, or at once if it did not have
-  /// to wait. The keys must rise and exist. Fewer records come back if one is missing.
+  /// Reads the records with these keys on another thread, then calls `done` on the loop. If no waiting is needed, it
+  /// calls `done` at once. The keys must be in ascending order, and should exist: a missing key shortens the result.
   virtual void read_async(std::vector<Buffer> keys, Callback<Result<RecordPage>> done);
 
   /// Applies the batch in memory; a later flush makes it durable. Fails only if the engine cannot continue.
@@ -109,8 +109,8 @@ class RecordStore {
   /// Reads all data on the disk again, slowly and on another thread, and compares checksums. Then calls `done` on the
   /// loop; ErrorCode::corrupt says where they differ. One call at a time. A store without a disk has nothing to read.
   virtual void verify(Callback<Status> done) { done(Status()); }
-  /// Calls `done` on the loop when no callback of an earlier call is left, except verify(). Then the objects that gave
-  /// them may be destroyed. A store that always answers at once has nothing to wait for.
+  /// Calls `done` on the loop once the callbacks of all earlier calls have run, except that of verify(). The owners of
+  /// those callbacks may then be destroyed. A store that always answers at once has nothing to wait for.
   virtual void drain(Callback<> done) { done(); }
   /// True while the engine cannot keep up: callers delay new proposals.
   [[nodiscard]] virtual bool stalled() const = 0;

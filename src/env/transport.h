@@ -48,7 +48,8 @@ class Stream {
   /// The common name in the other side's verified certificate. Empty if it showed none, or none was asked for.
   [[nodiscard]] virtual std::string_view peer_common_name() const { return {}; }
   [[nodiscard]] virtual bool is_encrypted() const { return false; }
-  /// True if each step of opening (look-up, connection, TLS) has a time limit here. The user then needs none.
+  /// True if the stream itself limits the time of each step of opening (lookup, connection, TLS). The caller then needs
+  /// no time-out of its own.
   [[nodiscard]] virtual bool limits_opening() const { return false; }
 };
 
@@ -60,7 +61,7 @@ class AcceptEvents {
   virtual StreamEvents& on_accepted(std::unique_ptr<Stream> stream, std::string_view remote) = 0;
 };
 
-/// Before an address: the stream is encrypted. Only a transport with TLS knows it.
+/// An address with this prefix asks for an encrypted stream. Only a transport with TLS understands it.
 inline constexpr std::string_view kTlsPrefix = "tls:";
 
 class Transport {

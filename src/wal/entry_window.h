@@ -5,7 +5,7 @@
 // 1. Lookups by index take constant time. An empty window allocates nothing, so idle groups are cheap.
 // 2. A slot without a serial is a hole.
 // 3. The first and the last slot are never holes.
-// 4. A slot never moves: a busy group has hundreds of thousands.
+// 4. A slot never moves in memory, because a busy group has hundreds of thousands of slots.
 // Owned by the log's table (log_table.h).
 
 #include <cstddef>
@@ -33,8 +33,8 @@ struct EntrySlot {
 
 class EntryWindow {
  public:
-  /// No protocol leaves so large a hole. Smaller ones exist during recovery: old entries were moved, so they are read
-  /// long before or after their neighbours.
+  /// Maximum gap between entries; no protocol leaves a larger one. Smaller gaps occur during recovery: entries that
+  /// were moved to a newer segment are read long before or after their neighbours.
   static constexpr std::uint64_t kLargestGap = 1ULL << 22;
 
   [[nodiscard]] bool empty() const { return slots_ == nullptr; }
@@ -61,8 +61,8 @@ class EntryWindow {
     return !empty() && index < first_ && first_.value() - index.value() > kLargestGap;
   }
 
-  /// The slot of `index`, which must be neither far above nor far below. Outside the window it is made first, as a
-  /// hole; the caller must fill it at once.
+  /// Returns the slot of `index`, for which is_far_above() and is_far_below() must be false. If `index` is outside the
+  /// window, the window grows. The new slot is a hole, and the caller must fill it at once.
   [[nodiscard]] EntrySlot& at(LogIndex index) {
     if (empty()) {
       slots_ = std::make_unique<std::deque<EntrySlot>>(1);
@@ -115,7 +115,7 @@ class EntryWindow {
   }
 
   LogIndex first_{1};
-  std::unique_ptr<std::deque<EntrySlot>> slots_;  ///< none while empty, because a deque always has memory
+  std::unique_ptr<std::deque<EntrySlot>> slots_;  ///< null while empty, because even an empty deque allocates memory
 };
 
 }  // namespace quorate::storage

@@ -5,7 +5,7 @@
 namespace quorate::storage {
 
 std::size_t Liveness::index_of(std::uint64_t serial) const {
-  // It is nearly always one of the newest: search from the end.
+  // The wanted segment is nearly always one of the newest, so search from the end.
   for (std::size_t i = segments_.size(); i > 0; --i) {
     if (segments_[i - 1].first_serial <= serial) {
       return i - 1;

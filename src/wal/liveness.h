@@ -55,7 +55,7 @@ class Liveness {
   [[nodiscard]] std::uint64_t live_records() const;
   /// The serial of the newest frame; 0 before the first.
   [[nodiscard]] std::uint64_t last_serial() const { return next_serial_ - 1; }
-  /// The segment of a frame that has its place; 0 if that segment was dropped.
+  /// The segment of a frame that was already placed in one; 0 if that segment was dropped.
   [[nodiscard]] std::uint64_t segment_of(std::uint64_t serial) const;
   [[nodiscard]] bool is_appended(std::uint64_t serial) const { return serial < first_unappended(); }
 

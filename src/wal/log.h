@@ -36,23 +36,26 @@ struct LogEntry {
   Buffer payload;
 };
 
-/// One operation of a frame. It matches the contract's PersistOp, which storage does not include.
+/// One operation of a frame. It mirrors consensus::PersistOp, because storage must not include the consensus headers.
 struct LogOp {
   enum class Kind : std::uint8_t {
-    set_state = 1,      ///< blob
-    put = 2,            ///< entry
-    truncate_from = 3,  ///< id.index
-    /// id: the log starts after it; blob: caller's bytes (membership); no generation: it stays.
+    set_state = 1,      ///< uses `blob`
+    put = 2,            ///< uses `entry`
+    truncate_from = 3,  ///< uses `entry.id.index`
+    /// The log starts after `entry.id`. `blob` has the caller's bytes (the membership). If `generation` is none, the
+    /// group keeps its generation.
     discard_below = 4,
-    reset_to = 5,  ///< id, generation; blob: caller's bytes (membership)
-    set_cell = 6,  ///< key, blob
+    reset_to = 5,  ///< uses `entry.id`, `generation`, and `blob` (the caller's bytes: the membership)
+    set_cell = 6,  ///< uses `key` and `blob`
     /// Like reset_to, but keeps the entries; only the log writes it, when it moves old records.
     restore_base = 7,
-    // 8 is the place of later versions' operations
-    remove_group = 9,  ///< everything of the group; alone in its frame. generation: see RecoveredGroup::is_removed
+    // 8 is reserved for the operations of later versions.
+    /// Removes everything of the group, and must be alone in its frame. For `generation`, see
+    /// RecoveredGroup::is_removed.
+    remove_group = 9,
   };
   Kind kind = Kind::set_state;
-  LogEntry entry;  ///< put: all of it; truncate, discard, reset: only entry.id
+  LogEntry entry;  ///< put uses the whole entry; truncate, discard and reset use only entry.id
   Generation generation;
   Buffer key;
   Buffer blob;
@@ -73,8 +76,8 @@ struct RecoveredGroup {
   bool log_lost = false;
   bool state_lost = false;  ///< a later state and later cells may be lost
   EntryId lost_end;         ///< if log_lost is set: the latest entry that is known to have existed
-  /// The group was removed with a `generation`: records of earlier ones may be left. Everything else is empty. A group
-  /// that was removed without a generation is not in the log any more.
+  /// The group was removed with a `generation`, so records of earlier generations may still exist. All other fields are
+  /// empty. A group that was removed without a generation is not reported at all.
   bool is_removed = false;
 };
 
@@ -88,26 +91,27 @@ struct Recovery {
   /// Damage below the durable end, as text for log lines: file, offset, what is wrong. The damaged groups are marked
   /// too.
   std::vector<std::string> damage;
-  /// Nothing that a group needs is missing because of `damage`: an earlier run of this node has repaired it.
+  /// True if an earlier run of this node has repaired `damage`, so no group lacks anything that it needs.
   bool damage_is_repaired = false;
-  /// Everything of a group that is missing in `groups` may be lost.
+  /// Some frames could not be read. So a group that is missing in `groups` may have been lost completely.
   bool lost_frames = false;
 };
 
 struct LogOptions {
   std::uint64_t segment_bytes = 64ULL << 20;
-  std::uint32_t spare_segments = 1;            ///< prepared in advance
-  std::uint32_t kept_segments = 4;             ///< most spares that are kept for later segments; others are deleted
-  std::uint64_t kept_bytes = 256ULL << 20;     ///< most bytes of kept spares; spare_segments + 1 may always stay
+  std::uint32_t spare_segments = 1;            ///< number of spare segments that are prepared in advance
+  std::uint32_t kept_segments = 4;             ///< maximum number of spares kept for reuse; others are deleted
+  std::uint64_t kept_bytes = 256ULL << 20;     ///< maximum size of all spares; spare_segments + 1 may always stay
   std::uint64_t max_batch_bytes = 8ULL << 20;  ///< limits one write; further frames wait for the next
   std::uint64_t cache_bytes = 64ULL << 20;     ///< payloads kept in memory; older ones are read from the segments
-  /// Recovery returns all payloads of this kind, and others only as far as the cache holds them, because the log may be
-  /// larger than memory. If none, it returns all payloads.
+  /// Recovery returns all payloads of this kind. It returns other payloads only as far as they fit into the cache,
+  /// because the log may be larger than memory. If not set, recovery returns all payloads.
   std::optional<std::uint8_t> recovered_kind;
-  /// From so many live segments on, the last few records of the oldest are moved to the end of the log. Very few
-  /// are moved one segment earlier.
+  /// With at least this many live segments, the log moves the last few records of the oldest segment to its end. If
+  /// that segment is almost empty, the log starts one segment earlier.
   std::uint32_t rewrite_from_segments = 4;
-  /// Idle time after which a mark confirms the last batch on disk.
+  /// After this idle time the log writes a mark: an empty batch, which proves to recovery that the last batch was
+  /// durable.
   Duration idle_mark_after = std::chrono::milliseconds(200);
   /// Open a log that is damaged below its durable end, because replicas can be repaired from other members. If false,
   /// opening fails.
@@ -148,21 +152,21 @@ class Log {
 
   virtual void set_events(LogEvents* events) = 0;
 
-  /// Adds one frame. It is written at the end of this loop iteration or, while a sync runs, in the next batch. The
-  /// frame that removes a group ends all its fetches: their callbacks are called in the next loop iteration. The log
-  /// takes over the content of the operations, but the memory of `ops` stays with the caller.
+  /// Adds one frame. It is written at the end of this loop iteration or, while a sync runs, in the next batch. A frame
+  /// that removes a group ends all fetches of that group; their callbacks run in the next loop iteration. The log moves
+  /// the content out of the operations, but the caller keeps the vector's memory.
   virtual void append(GroupId group, WriteSeq write_seq, std::vector<LogOp>&& ops) = 0;
 
   /// The term at an index, if the log has an entry there, durable or not.
   [[nodiscard]] virtual std::optional<Term> term_of(GroupId group, LogIndex index) const = 0;
 
-  /// The first index of the longest tail with at most `max_entries` entries and about `max_bytes` of payload; the index
-  /// after the last entry if none fits.
+  /// Returns the first index of the longest tail with at most `max_entries` entries and about `max_bytes` of payload.
+  /// If no entry fits, returns the index after the last entry.
   [[nodiscard]] virtual LogIndex tail_begin(GroupId group, std::uint64_t max_entries,
                                             std::uint64_t max_bytes) const = 0;
 
-  /// Appends to `out` the entries from `first` to `last` up to the first that is not in memory: at most `max_bytes` of
-  /// payload, but at least one entry. False if `first` is not in memory; use fetch().
+  /// Appends the entries from `first` to `last` to `out`, and stops at the first one that is not in memory. It takes at
+  /// most `max_bytes` of payload, but at least one entry. False if `first` is not in memory; use fetch() then.
   [[nodiscard]] virtual bool cached(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes,
                                     std::vector<LogEntry>& out) const = 0;
   /// Reads entries from `first` on (at most `max_bytes`) back into memory, then calls `done` on the loop.
@@ -175,7 +179,8 @@ class Log {
   /// ErrorCode::corrupt names the damaged place. Only one call at a time.
   virtual void verify(Callback<Status> done) = 0;
 
-  /// Every replica has asked the other members about an uncertain tail: later recoveries do not report it again.
+  /// Call it when every replica has resolved the uncertain tail with the other members. Later recoveries do not report
+  /// the tail again.
   virtual void tail_settled() = 0;
   /// The losses that recovery reported are recorded in the log, so the damaged segments may be deleted. Until this call
   /// every segment from the first damaged one on stays unchanged: after a crash the next recovery must find the same

@@ -25,7 +25,7 @@ class LogBatch {
     GroupId group;
     WriteSeq write_seq;
     std::uint64_t serial = 0;
-    std::size_t head_at = 0;   ///< an offset in bytes_
+    std::size_t head_at = 0;   ///< the offset of the frame's head in bytes_
     std::uint64_t offset = 0;  ///< counted from the batch's first byte
     std::uint32_t size = 0;
     std::uint32_t meta_size = 0;
@@ -59,7 +59,7 @@ class LogBatch {
   // After place():
   [[nodiscard]] std::span<const ByteView> parts() const { return parts_; }
   [[nodiscard]] std::uint64_t start() const { return start_; }
-  /// Where the next batch begins: after the end frame, on the terminator.
+  /// Where the next batch begins: directly after the end frame. It overwrites the terminator.
   [[nodiscard]] std::uint64_t end_offset() const { return start_ + size_; }
   [[nodiscard]] const EndFrame& end() const { return end_; }
   [[nodiscard]] FrameKind end_kind() const { return end_kind_; }

@@ -29,7 +29,7 @@ std::vector<RecoveredGroup> LogDamage::judge(const LogTable& index) const {
     group.state_lost = !whole.state;
     group.log_lost |= !whole.log;
     if (group.log_lost) {
-      group.is_removed = false;  // a lost frame may have begun the group again
+      group.is_removed = false;  // a lost frame may have created the group again
       group.lost_end = latest_of(group);
       group.entries.clear();
       group.unreadable.clear();

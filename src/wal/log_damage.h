@@ -34,7 +34,7 @@ class LogDamage {
   [[nodiscard]] std::uint64_t first_segment() const { return first_segment_; }
   [[nodiscard]] bool lost_frames() const { return behind_serial_ != 0; }
 
-  /// Returns the groups, marked with what they have lost. `index` has all readable frames.
+  /// Returns the groups, marked with what they have lost. `index` is the table built from all readable frames.
   [[nodiscard]] std::vector<RecoveredGroup> judge(const LogTable& index) const;
 
  private:

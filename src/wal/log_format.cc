@@ -13,8 +13,8 @@ namespace {
 
 constexpr ByteView kMagic = "quorlog\n";
 constexpr std::uint8_t kUncertainTail = 1;
-constexpr std::size_t kChecksumAt = 12;  // an offset in each copy of the header
-constexpr char kAddedOperation = 8;      // the operations of later versions are its fields
+constexpr std::size_t kChecksumAt = 12;  // the offset of the checksum in each copy of the header
+constexpr char kAddedOperation = 8;      // this operation carries later versions' operations as added fields
 
 std::string encode_copy(const SegmentHeader& header) {
   codec::Writer out;
@@ -32,8 +32,8 @@ std::string encode_copy(const SegmentHeader& header) {
   return out.take();
 }
 
-/// Returns the copy, ErrorCode::newer_format or ErrorCode::corrupt. Magic, version and checksum have the same offsets
-/// in every version, so that a later one is recognised.
+/// Decodes one copy of the header. Fails with ErrorCode::newer_format or ErrorCode::corrupt. Magic, version and
+/// checksum have the same offsets in every version, so that a later version is recognised.
 Result<SegmentHeader> decode_copy(ByteView copy) {
   codec::Reader in(copy);
   const bool magic = in.bytes(kMagic.size()) == kMagic;
@@ -170,7 +170,7 @@ Result<SegmentHeader> decode_segment_header(ByteView block) {
   if (!first.has_value()) {
     return first.error().code == ErrorCode::newer_format ? first : second;
   }
-  // They differ only if the last header write was incomplete; then the newer segment was not in use yet.
+  // The copies differ only if the last header write was incomplete. Then the newer segment was not in use yet.
   return second.has_value() && second->sequence > first->sequence ? second : first;
 }
 

@@ -44,7 +44,7 @@ struct SegmentHeader {
 /// versions.
 [[nodiscard]] Result<SegmentHeader> decode_segment_header(ByteView block);
 
-/// Part of every frame checksum, with the frame's offset.
+/// Identifies a segment in checksums: every frame checksum covers this identity and the frame's offset.
 struct SegmentIdentity {
   std::uint64_t log_id = 0;
   std::uint64_t sequence = 0;
@@ -109,8 +109,8 @@ struct Frame {
   EndFrame end;
 };
 
-/// Decodes a frame whose head is valid. Nothing if the description is invalid, or the payloads do not have the frame's
-/// size, or there is a critical field that this program does not know; then `unknown` names it.
+/// Decodes a frame whose head is valid. Returns nullopt if the description is invalid, or the payloads do not match the
+/// frame's size. It also fails for an unknown critical field, which it stores in `unknown`.
 [[nodiscard]] std::optional<Frame> decode_frame(ByteView frame, codec::UnknownField* unknown = nullptr);
 
 }  // namespace quorate::storage

@@ -16,7 +16,7 @@ namespace {
 
 /// A new log starts with a small segment, so that the first start does not wait for a large one.
 constexpr std::uint64_t kFirstSegmentBytes = 4U << 20;
-/// How much of a file after the log's end is searched for a frame that should not be there.
+/// Recovery searches this many bytes of an unused file for frames, which would show that the log continues there.
 constexpr std::uint64_t kFirstFrameBytes = 1U << 20;
 constexpr std::string_view kAdvice =
     ". This node must not go on with it: remove its data directory and let it rejoin as a new member, or restore the "
@@ -350,7 +350,7 @@ Status LogRecovery::replay_segments() {
     QUORATE_TRY(judge(sequence, end));
     QUORATE_TRY(make_durable(segment, *bytes, end));
   }
-  // After a loss, a lost frame may have said that the segment is not needed.
+  // If frames were lost, a missing segment is no error: a lost frame may have said that it is not needed.
   if (first_live_ < start_ && !damage_.lost_frames()) {
     return damaged(directory_, 0, "segment " + std::to_string(start_ - 1) + " is missing or its header is damaged");
   }
@@ -369,7 +369,7 @@ Status LogRecovery::make_durable(SegmentFile& segment, ByteView bytes, const Sca
   return segment.file->sync();
 }
 
-/// Decides what the end of a segment means, from the later segments.
+/// Decides what the end of a segment means, by looking at the later segments.
 Status LogRecovery::judge(std::uint64_t sequence, const ScanEnd& end) {
   SegmentFile& segment = by_sequence_.at(sequence);
   const std::string path = segments_.path_of(segment.number);
@@ -435,7 +435,7 @@ Status LogRecovery::continue_tail() {
     if (sequence <= tail_) {
       segments_.adopt_live(std::move(segment));
     } else {
-      // Its header is older than a cut, so it must be written again.
+      // This segment lies after the end of the log. Its header is out of date, and must be written again before use.
       unused_.insert(unused_.begin(), std::move(segment));
     }
   }
@@ -447,8 +447,8 @@ Status LogRecovery::continue_tail() {
   return start_behind_cut(tail_end_.offset);
 }
 
-/// A group may have lost entries although every frame is readable: they are missing between others. Where they were is
-/// unknown, so all segments stay until this is recorded.
+/// A group may have a gap in its entries although every frame is readable. It is unknown which segment held the missing
+/// entries, so all segments are kept until the loss is recorded.
 void LogRecovery::note_missing_entries() {
   for (const RecoveredGroup& group : recovery_.groups) {
     if (group.log_lost && !damage_.lost_frames()) {
@@ -480,7 +480,7 @@ Status LogRecovery::start_behind_cut(std::uint64_t cut_at) {
                   .uncertain_tail = uncertain_};
   next->end = kSegmentHeaderBytes;
   QUORATE_TRY(segments_.write_header_blocking(*next));
-  kept_from_ = first_live_;  // with this header, damage to the batches before it is noticed
+  kept_from_ = first_live_;  // the new header lets recovery detect damage to all earlier batches
   liveness_.open_segment(tail_ + 1);
   segments_.adopt_live(std::move(*next));
   return {};

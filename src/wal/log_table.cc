@@ -37,7 +37,7 @@ void LogTable::apply(GroupId id, std::vector<LogOp>& ops, std::uint64_t serial,
         break;
       case Kind::discard_below:
         if (op.entry.id.index >= group.base_id.index) {
-          set_base(group, op, serial);  // with the generation, so that it is in the newest base's frame
+          set_base(group, op, serial);  // the base record includes the generation, so no older frame is needed
           group.entries.discard_up_to(op.entry.id.index, [this](const EntrySlot& slot) { forget(slot); });
         }
         break;
@@ -96,8 +96,9 @@ void LogTable::set_base(Group& group, const LogOp& op, std::uint64_t serial) {
   set_record(group.base, op.blob, kBaseOverhead, serial);
 }
 
-/// Entries that are very far apart are never needed together. Recovery still reads them together if a lost frame had
-/// emptied the log between them, or if the older one was moved and a later frame discards it.
+/// Entries that are very far apart are never needed together, so the lower ones are dropped. Recovery can meet such
+/// entries in two cases. A lost frame had emptied the log between them, or the older entry was moved and a later frame
+/// discards it.
 void LogTable::put(GroupId id, Group& group, LogEntry& entry, std::uint64_t serial, std::uint32_t checksum) {
   if (group.entries.is_far_above(entry.id.index)) {
     group.left_out = std::max(group.left_out, group.entries.end().previous());
@@ -253,7 +254,7 @@ bool LogTable::add_to(FetchPlan& plan, std::uint64_t& high, LogIndex index, cons
   const std::uint64_t sequence = liveness_.segment_of(slot.serial);
   const std::uint64_t low = plan.items.empty() ? slot.offset : std::min<std::uint64_t>(plan.offset, slot.offset);
   const std::uint64_t end = std::max<std::uint64_t>(high, std::uint64_t{slot.offset} + slot.size);
-  plan.size += slot.size;  // size of the payloads until close_plan(), then size of the read
+  plan.size += slot.size;  // until close_plan(), this is the size of the payloads, not of the whole read
   if (!plan.items.empty() && (sequence != plan.sequence || plan.size > max_bytes || end - low > kLargestFetch)) {
     return false;
   }
@@ -351,8 +352,8 @@ std::optional<RewritePlan> LogTable::plan_rewrite(std::pair<GroupId, LogIndex> f
   return std::nullopt;
 }
 
-/// Everything but entries and cells is in the first plan. A crash between two frames does no harm: the old segment
-/// stays until all its records are written again.
+/// The group's first plan contains all its records except entries and cells. A crash between two plans does no harm:
+/// the old segment stays until all its records are written again.
 RewritePlan LogTable::plan_group(GroupId id, const Group& group, LogIndex from, std::uint64_t serial,
                                  std::uint64_t max_bytes) {
   using Kind = LogOp::Kind;

@@ -1,5 +1,5 @@
 #pragma once
-// The content of the log for every group, in memory. It is the same after appending and after recovery.
+// The content of the log for every group, in memory. Recovery rebuilds the same table that appending has built.
 //
 // Invariants:
 // 1. Applying all frames of the log in order gives this table.
@@ -72,9 +72,9 @@ class LogTable {
   /// Plans one read for the first run of entries from `first` on that are not in memory: about `max_bytes` at most, but
   /// at least one entry.
   [[nodiscard]] FetchPlan plan_fetch(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes) const;
-  /// Plans one read of about `max_bytes` for the payloads after `last_checked`, of that group or the next ones, whether
-  /// they are in memory or not. Only frames up to `durable` count. The next read continues after `last`; none: there
-  /// are no more.
+  /// Plans one read of about `max_bytes` for verifying payloads, whether they are in memory or not. It begins after
+  /// `last_checked`, in that group or a later one, and covers only frames up to `durable`. The next read continues
+  /// after `last`. If `last` is none, no payloads are left.
   struct CheckPlan {
     FetchPlan read;
     std::optional<std::pair<GroupId, LogIndex>> last;
@@ -84,16 +84,16 @@ class LogTable {
   /// Stores a payload that was read. Ignored if the entry was replaced in the meantime.
   void install(GroupId group, LogIndex index, std::uint64_t serial, Buffer payload);
 
-  /// Plans to move records in frames with serials below `serial`, for the first group from `from` on that has any:
-  /// about `max_bytes` at most, but at least one record.
+  /// Plans to move the records of frames with serials below `serial`. It takes the first group from `from` on that has
+  /// such records. A plan has about `max_bytes` at most, but at least one record.
   [[nodiscard]] std::optional<RewritePlan> plan_rewrite(std::pair<GroupId, LogIndex> from, std::uint64_t serial,
                                                         std::uint64_t max_bytes) const;
 
-  /// Which parts of a group cannot depend on any frame before `serial`.
+  /// Says which parts of a group were completely rewritten since frame `serial`, and so depend on no earlier frame.
   struct Behind {
-    /// The state was written since, and so was the cell without a key, where the runtime records losses.
+    /// The state was rewritten, and so was the cell with the empty key, where the runtime records losses.
     bool state = false;
-    bool log = false;  ///< the log was emptied since; entries written later say nothing about lost ones
+    bool log = false;  ///< the log was emptied; appending alone does not replace lost entries
   };
   [[nodiscard]] Behind stands_behind(GroupId group, std::uint64_t serial) const;
 
@@ -111,9 +111,9 @@ class LogTable {
     /// The serial of the last frame that emptied the log, if that is still in effect; else 0.
     std::uint64_t reset_serial = 0;
     Generation generation;
-    bool is_removed = false;  ///< nothing but `generation` is left, in `base`
+    bool is_removed = false;  ///< the group was removed; only its `generation` is kept, in the `base` record
     EntryWindow entries;
-    LogIndex left_out;  ///< the last entry that is missing in `entries` because it is too far from others; often none
+    LogIndex left_out;  ///< the last entry dropped from `entries` for being too far from the others; usually none
     std::map<std::string, Record, std::less<>> cells;
   };
   struct Cached {
@@ -139,7 +139,7 @@ class LogTable {
   Liveness& liveness_;
   const std::uint64_t cache_bytes_;
   std::map<GroupId, Group> groups_;
-  std::deque<Cached> cached_;  ///< payloads in memory, oldest first; some were removed since
+  std::deque<Cached> cached_;  ///< payloads in memory, oldest first; may also list removed ones
   std::uint64_t cached_bytes_ = 0;
   std::uint64_t cached_count_ = 0;
 };

@@ -105,8 +105,9 @@ void SegmentFiles::prepare(std::uint64_t first_live, bool needed) {
   }
 }
 
-/// A log of steady size releases its oldest segment soon after it has begun a new one. Waiting for that saves a file
-/// and the writing of its zeros. A log with more segments grows, and needs all the time for its next file.
+/// True if an old segment will probably become free in time to be the next one. A log of steady size frees its oldest
+/// segment soon after it begins a new one. Waiting for that saves creating a file and filling it with zeros. A log with
+/// more segments is growing, so it must prepare its next file at once.
 bool SegmentFiles::expects_spare() const {
   constexpr std::size_t kLeastSegments = 3;
   const SegmentFile& active = *live_.back();

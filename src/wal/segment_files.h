@@ -60,9 +60,9 @@ class SegmentFiles {
   /// True if a header could not be written: the file cannot be used, and the log cannot continue.
   [[nodiscard]] bool header_failed() const { return header_failed_; }
 
-  /// Prepares a next segment and the spares if they are missing. `first_live` goes into new headers, and must already
-  /// be durable. After a failure (disk full) it tries again only if the next segment is `needed` now. Unless it is
-  /// needed, it also makes no file while an old one is likely to become free soon.
+  /// Prepares the next segment and the spares if they are missing. `first_live` goes into new headers, and must already
+  /// be durable. `needed` means that the log is waiting for the next segment. Without it, the call does not retry after
+  /// a failure (disk full), and creates no file if an old one will probably be free soon.
   void prepare(std::uint64_t first_live, bool needed = false);
   /// The next segment, which must be ready, becomes the active one.
   void activate_next();
@@ -79,7 +79,7 @@ class SegmentFiles {
   const std::string directory_;
   const LogOptions& options_;
   const Callback<Status> changed_;
-  /// Of the running header write; declared before the files, whose destructors wait for that write.
+  /// The bytes of the running header write. Declared before the files, whose destructors wait for that write.
   std::string header_bytes_;
   ByteView header_part_;
   std::deque<std::unique_ptr<SegmentFile>> live_;  ///< oldest first; the last is active

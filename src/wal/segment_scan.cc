@@ -15,8 +15,8 @@ bool all_zero(ByteView bytes) {
   return bytes.empty() || (bytes[0] == '\0' && std::memcmp(bytes.data(), bytes.data() + 1, bytes.size() - 1) == 0);
 }
 
-/// The next offset from `from` on with a valid head of this segment; the segment's size if there is none. `budget`
-/// limits the bytes that are summed on the way; it becomes 0 if it is not enough.
+/// Returns the offset of the next valid frame head from `from` on, or the segment's size if there is none. `budget`
+/// limits how many bytes are checksummed during the search. It is set to 0 if it runs out.
 std::uint64_t next_valid_head(ByteView segment, const SegmentIdentity& identity, std::uint64_t from,
                               std::uint64_t& budget) {
   for (std::uint64_t at = from; at + kFrameHeadBytes < segment.size();) {
@@ -44,7 +44,7 @@ std::uint64_t next_valid_head(ByteView segment, const SegmentIdentity& identity,
   return segment.size();
 }
 
-/// Marks the payloads that do not match their checksums. True if there are none.
+/// Marks the payloads that do not match their checksums. True if all payloads are intact.
 bool check_payloads(Frame& frame, ByteView bytes) {
   if (QUORATE_INJECTED_BUG(torn_tail_accepted) || QUORATE_INJECTED_BUG(skip_crc_check)) {
     return true;
@@ -57,9 +57,9 @@ bool check_payloads(Frame& frame, ByteView bytes) {
   return whole;
 }
 
-/// Decides what the end at `end.offset` means, where no valid frame begins. `in_batch`: there are frames of its batch
-/// before it. Returns 0, or the offset of a later frame which proves that these bytes were durable: then this is
-/// damage, not the end.
+/// No valid frame begins at `end.offset`; this function decides why. `in_batch` means that frames of the same batch
+/// come before it. Returns 0 if the segment's frames end here. If a later frame proves that these bytes were durable,
+/// they are damaged, and that frame's offset is returned.
 std::uint64_t judge_end(ByteView segment, const SegmentIdentity& identity, bool in_batch, ScanEnd& end) {
   std::uint64_t budget = 16 * segment.size();
   std::uint64_t reach = end.offset;
@@ -109,7 +109,7 @@ class Scan {
   }
 
  private:
-  /// There is a valid head here. False if the scan is over.
+  /// Reads the frame at the current offset, whose head is valid. False if the scan is over.
   bool read_frame() {
     const FrameHead head = read_frame_head(segment_.substr(end_.offset));
     const ByteView bytes = segment_.substr(end_.offset, head.size);
@@ -136,7 +136,7 @@ class Scan {
     return true;
   }
 
-  /// There is no valid head here. False if the scan is over.
+  /// Called when there is no valid head at the current offset. Skips the damaged bytes. False if the scan is over.
   bool skip_unreadable() {
     if (!is_damage()) {
       return false;
@@ -154,7 +154,7 @@ class Scan {
     return false;
   }
 
-  /// True if these bytes were complete once, so this is damage. False if the kind of end is decided.
+  /// True if these bytes were once written completely, so they are damaged. Otherwise the scan ends, and end_ says how.
   bool is_damage() {
     if (bounds_.cut_at != 0 || bounds_.log_goes_on) {
       return true;

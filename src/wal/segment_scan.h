@@ -43,8 +43,8 @@ class FrameVisitor {
   virtual ~FrameVisitor() = default;
   /// `bytes` is the frame at `offset` of the segment. Its damaged payloads are marked.
   virtual void visit(std::uint64_t offset, Frame& frame, ByteView bytes) = 0;
-  /// Durable frames stood here, and cannot be read. `proof`: the offset of the later frame that shows they were
-  /// durable.
+  /// The bytes from `from` to `to` held durable frames, and cannot be read. `proof` is the offset of a later frame that
+  /// shows that they were durable.
   virtual void lost(std::uint64_t from, std::uint64_t to, std::uint64_t proof) = 0;
 };
 

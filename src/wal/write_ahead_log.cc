@@ -10,19 +10,19 @@
 namespace quorate::storage {
 namespace {
 
-/// A batch takes at most this part of a segment, so that little space is wasted at a segment's end.
+/// A batch takes at most 1/4 of a segment, so that little space is wasted at a segment's end.
 constexpr std::uint64_t kBatchesPerSegment = 4;
-/// A segment with less free space than this part is closed together with a batch, which saves a write.
+/// If less than 1/16 of a segment is free after a batch, that batch also closes the segment. This saves a write.
 constexpr std::uint64_t kNearlyFull = 16;
-/// The oldest segment is emptied by moving its records, if they are at most this part of it.
+/// The live records of the oldest segment are moved if they fill at most 1/8 of a segment.
 constexpr std::uint64_t kFewRecords = 8;
-/// The same, if they are at most this part of the space that the log wastes. So it wastes at most so many segments.
+/// They are also moved if their size is at most 1/24 of the log's wasted space. So the log wastes at most 24 segments.
 constexpr std::uint64_t kMostWasted = 24;
-/// Records of at most this part of a segment, such as the vote of an idle group, are moved one segment earlier.
+/// Records that fill at most 1/256 of a segment, such as the vote of an idle group, are moved one segment earlier.
 constexpr std::uint64_t kVeryFewRecords = 256;
-/// Records are moved in frames of at most this part of a batch, so that other writes do not wait long.
+/// Records are moved in frames of at most 1/4 of a batch, so that other writes do not wait long.
 constexpr std::uint64_t kMovesPerBatch = 4;
-/// A written batch gives its memory to a later one, unless it has more than this.
+/// The memory of a written batch is reused for a later batch, unless it is larger than this.
 constexpr std::size_t kKeptMemory = 1U << 20;
 /// Under load one batch is being written, and the next one is being filled.
 constexpr std::size_t kKeptBatches = 2;
@@ -89,7 +89,7 @@ void WriteAheadLog::append(GroupId group, WriteSeq write_seq, std::vector<LogOp>
   Generation generation = index_.generation_of(group);
   for (LogOp& op : ops) {
     if (op.kind == LogOp::Kind::discard_below && op.generation.is_none()) {
-      op.generation = generation;  // the base record is complete, so the frame of the last reset may be deleted
+      op.generation = generation;  // the base record repeats the generation, so the last reset's frame may be deleted
     } else if (op.kind == LogOp::Kind::discard_below || op.kind == LogOp::Kind::reset_to ||
                op.kind == LogOp::Kind::restore_base) {
       generation = op.generation;
@@ -142,8 +142,8 @@ void WriteAheadLog::schedule(bool gives_way) {
   }
 }
 
-/// Messages that are sent in the same loop iteration leave before the disk write starts, because the followers' disks
-/// take longer to reach (thesis 10.2.1). So this function defers itself once, after other deferred work.
+/// With `gives_way`, this function defers itself once more, so that the iteration's messages leave before the disk
+/// write starts. The followers' disks take longer to reach than the local one (thesis 10.2.1).
 void WriteAheadLog::on_iteration_end(std::uint64_t gives_way) {
   if (gives_way != 0) {
     loop_.defer(Callback<>::to<&WriteAheadLog::on_iteration_end>(this, 0));
@@ -155,7 +155,7 @@ void WriteAheadLog::on_iteration_end(std::uint64_t gives_way) {
 
 bool WriteAheadLog::fits(std::uint64_t bytes) {
   const SegmentFile& active = segments_.active();
-  return active.end + bytes + 2 * kEndRoom <= active.size;  // the second one is for closing the segment
+  return active.end + bytes + 2 * kEndRoom <= active.size;  // the second kEndRoom is for closing the segment
 }
 
 void WriteAheadLog::try_write() {
@@ -165,7 +165,7 @@ void WriteAheadLog::try_write() {
   const bool segment_empty = segments_.active().end == kSegmentHeaderBytes;
   if (!fits(queue_.front().frame_bytes()) && !segment_empty) {
     if (!segments_.next_ready()) {
-      waiting_ = true;  // on_segments_changed() continues
+      waiting_ = true;  // on_segments_changed() resumes writing
       segments_.prepare(kept_from_, true);
       return;
     }
@@ -220,7 +220,7 @@ void WriteAheadLog::on_written(std::uint64_t, Status status) {
     durable_serial_ = batch->last_serial();
     index_.evict(durable_serial_);
   }
-  // A batch without frames only records what is durable. After it there is nothing left to record.
+  // A batch without frames is a mark: it only records what is durable. So it needs no mark of its own.
   marked_ = !batch->has_frames() && batch->end().uncertain_tail == uncertain_;
   if (batch->end_kind() == FrameKind::segment_end) {
     segments_.activate_next();
@@ -275,7 +275,7 @@ void WriteAheadLog::on_tell_failure(std::uint64_t) {
 
 void WriteAheadLog::on_segments_changed(std::uint64_t, Status status) {
   if (!status.has_value() && waiting_ && !segments_.header_failed() && kept_from_ < first_live_) {
-    release_segments();  // better than to stop because the disk is full
+    release_segments();  // release them early, rather than stop because the disk is full
     segments_.prepare(kept_from_, true);
     return;
   }
@@ -354,7 +354,7 @@ void WriteAheadLog::start_fetch(GroupId group, FetchPlan plan, Callback<Status> 
   segment->file->read_async(offset, size, callback);
 }
 
-/// The reads go on, but their callers need not wait for them.
+/// Ends the fetches of a removed group. The disk reads continue, but the callers no longer wait for them.
 void WriteAheadLog::end_fetches(GroupId group) {
   std::vector<Callback<Status>> callers;
   for (auto& [token, fetch] : fetches_) {
@@ -388,7 +388,7 @@ void WriteAheadLog::on_fetched(std::uint64_t token, Result<Buffer> bytes) {
   }
   if (fetch.done) {
     index_.evict(durable_serial_);  // before the new payloads are added, so that they stay
-  }  // otherwise they are moved at once
+  }  // without a caller, the payloads are moved at once and need not stay in the cache
   const Status status = install(fetch, bytes);
   if (fetch.done) {
     fetch.done(status);
@@ -398,7 +398,7 @@ void WriteAheadLog::on_fetched(std::uint64_t token, Result<Buffer> bytes) {
   if (status.has_value()) {
     move_old_records();
   } else if (status.error().code == ErrorCode::corrupt) {
-    fail_log(status.error());  // a restart repairs it
+    fail_log(status.error());  // recovery handles the damage after a restart
   } else {
     move_budget_ = 0;  // tried again when the next segment begins
   }
@@ -475,8 +475,8 @@ void WriteAheadLog::end_verification(const Status& status) {
 
 // ---- segments that are not needed any more ------------------------------------------------------------------
 
-/// Releases a segment only once a later batch is durable than the one that replaced its last records. Otherwise damage
-/// to the last batch would destroy the only copy of old records, and recovery could not see that.
+/// When a batch replaces a segment's last records, the segment is released only after one more batch is durable.
+/// Otherwise damage to the last batch would destroy the only copy of old records, and recovery could not detect that.
 void WriteAheadLog::release_segments() {
   kept_from_ = first_live_;
   liveness_.drop_below(kept_from_);
@@ -486,8 +486,8 @@ void WriteAheadLog::release_segments() {
   segments_.prepare(kept_from_);
 }
 
-/// The number in segments_ of the oldest segment that is needed, if there are many segments and it is needed only for a
-/// few records. The more space the log wastes, the more records are few: so the log's size has a limit.
+/// Returns the position of the oldest needed segment, if there are many segments and it has only a few live records.
+/// The limit for "a few" rises with the space that the log wastes. This bounds the size of the log.
 std::optional<std::size_t> WriteAheadLog::oldest_to_empty() const {
   if (pinned_from_ != kNoSegment) {
     return std::nullopt;
@@ -509,7 +509,7 @@ std::optional<std::size_t> WriteAheadLog::oldest_to_empty() const {
 }
 
 /// Writes live records of the oldest segments again, so that idle groups do not keep old segments alive. Each write
-/// takes some of them, until the active segment has its part.
+/// moves some of them, until move_budget_ for the active segment is used up.
 void WriteAheadLog::move_old_records() {
   const std::uint64_t at_once = std::max<std::uint64_t>(batch_bytes_ / kMovesPerBatch, 1);
   while (!failure_.has_value() && !moving_ && move_budget_ > 0 && moved_ < at_once) {

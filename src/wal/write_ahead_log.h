@@ -114,8 +114,8 @@ class WriteAheadLog final : public Log {
   LogTable index_;
   LogStats stats_;
 
-  std::deque<LogBatch> queue_;         ///< waiting; the last one takes new frames
-  std::unique_ptr<LogBatch> writing_;  ///< being written
+  std::deque<LogBatch> queue_;         ///< batches that wait to be written; the last one takes new frames
+  std::unique_ptr<LogBatch> writing_;  ///< the batch that is being written
   std::vector<LogBatch> unused_;       ///< written batches, whose memory is reused
   /// Must be declared after `writing_`: a file's destructor waits for the write that reads from it.
   SegmentFiles segments_;
@@ -129,7 +129,7 @@ class WriteAheadLog final : public Log {
   std::uint64_t durable_serial_ = 0;
   std::size_t unsynced_bytes_ = 0;
 
-  bool marked_ = true;  ///< a later batch on disk shows that the last durable one is durable, or there was none
+  bool marked_ = true;  ///< false while no later batch on disk proves that the last batch is durable
   env::TimerId quiet_timer_ = 0;
   Instant last_activity_{};
 
@@ -139,9 +139,9 @@ class WriteAheadLog final : public Log {
 
   // Moving old records.
   std::uint64_t move_budget_ = 0;           ///< the bytes that may still be moved into the active segment
-  std::uint64_t moved_ = 0;                 ///< bytes since the last write ended
+  std::uint64_t moved_ = 0;                 ///< bytes moved since the last write ended
   std::uint64_t emptied_ = 0;               ///< the segment whose records are moved
-  std::pair<GroupId, LogIndex> move_from_;  ///< everything of that segment below this was moved
+  std::pair<GroupId, LogIndex> move_from_;  ///< the records of that segment before this group and index were moved
   bool moving_ = false;                     ///< payloads that must be moved are being read
 };
 

@@ -1,9 +1,9 @@
 #pragma once
-// Protocols without a log. They decide cells, each on its own: a cell gets one value, for ever.
+// The interface of protocols without a log. They decide independent cells: each cell gets one value, for ever.
 //
-// For messages, timers, writes and damage a CellCore is a Core like any other. Only here are the requests of its
-// clients, and the outcomes.
-// Invariants: 1. outcomes are taken after every step, when its effects were carried out, and are handled in order.
+// A CellCore handles messages, timers, writes and damage like any other Core. This file adds the requests of its
+// clients and their outcomes.
+// Invariants: 1. after every step, the runtime carries out the effects, then handles the outcomes in order.
 //             2. a CellReadServed comes after the Chosen of every value that the read must see.
 //             3. a CellCore ignores the inputs Propose and Read. It emits no effect about a log, a leader or a client.
 
@@ -30,8 +30,8 @@ struct CellRead {
   Buffer cell;
 };
 
-/// The value of a cell is decided. It may be reported again: for a proposal that came too late, and after a restart.
-/// The value is always the same.
+/// The value of a cell is decided. The core may report it again, for a late proposal or after a restart. The value
+/// never changes.
 struct Chosen {
   Buffer cell;
   Buffer value;
@@ -61,7 +61,7 @@ class CellCore : public Core {
                                                      PersistedState state) {
   return factory.keeps_log() ? factory.make(config, std::move(state)) : factory.make_cells(config, std::move(state));
 }
-/// `core` was made by a factory without a log.
+/// Casts `core` to a CellCore. It must have been made by the factory of a protocol without a log.
 [[nodiscard]] inline CellCore& cells_of(Core& core) { return static_cast<CellCore&>(core); }
 
 }  // namespace quorate::consensus

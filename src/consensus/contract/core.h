@@ -25,7 +25,7 @@
 
 namespace quorate::consensus {
 
-/// The configuration of a core, the same for every protocol. The default times are etcd's: heartbeat 100 ms, election
+/// The configuration of a core; all protocols use this struct. The default times are etcd's: heartbeat 100 ms, election
 /// 1000 ms.
 struct CoreConfig {
   NodeId self;
@@ -49,8 +49,8 @@ struct CoreConfig {
   Duration commit_notice_delay{};
 };
 
-/// Data that a replica has lost because its disk was damaged: more than a crash may lose. Restarts keep this record
-/// until CoreStatus::loss is none.
+/// Describes data that a replica has lost through disk damage, beyond what a crash may lose. This record survives
+/// restarts until CoreStatus::loss is none.
 struct Loss {
   enum class Kind : std::uint8_t {
     none,
@@ -83,10 +83,10 @@ struct PersistedState {
   std::vector<Slot> log;  ///< rising indexes after `discarded`; gaps only in protocols that allow them
   LogIndex applied;       ///< the state machine has applied up to here, so this is committed
   std::vector<std::pair<Buffer, Buffer>> cells;
-  /// The last frame of the log was complete but damaged. The replica must not vote or claim its log until others
-  /// confirmed it.
+  /// The last frame of the log was complete but damaged, so it may have been acknowledged. The replica's vote and log
+  /// do not count fully until other members have confirmed the log.
   bool uncertain_tail = false;
-  /// The log is damaged below what was durable. The replica must not count as one that still has what it acknowledged.
+  /// Set if durable parts of the log are damaged. The replica may then lack entries that it has acknowledged.
   Loss loss;
 };
 
@@ -105,7 +105,7 @@ struct CoreStatus {
   LogIndex min_match;
   /// True until PersistedState::uncertain_tail is settled: committed entries may be missing at the log's end.
   bool uncertain_tail = false;
-  /// PersistedState::loss, until the other members have repaired it.
+  /// The loss from PersistedState::loss. It is cleared when the other members have repaired this replica.
   Loss loss;
 };
 
@@ -126,8 +126,8 @@ class Core {
   [[nodiscard]] virtual CoreStatus status() const = 0;
   /// On the leader: every other member, sorted by node. Empty on other nodes, and in protocols that do not track it.
   [[nodiscard]] virtual std::vector<MemberProgress> progress() const { return {}; }
-  /// For the explorer: an equal core, and a hash in normal form (no times, no pointers, write sequence numbers
-  /// relative).
+  /// For the explorer: a copy of the core, and a hash of its state. The hash leaves out times and pointers, and uses
+  /// relative write sequence numbers.
   [[nodiscard]] virtual std::unique_ptr<Core> clone() const = 0;
   virtual void hash_into(Hasher& hasher) const = 0;
 };
@@ -141,8 +141,8 @@ struct ImpliedPromise {
   };
   Kind kind = Kind::promised;
   Term term;
-  ByteView cell{};   ///< the cell that it is about, a part of the message; empty: all cells
-  ByteView value{};  ///< only of kind proposed
+  ByteView cell{};   ///< the cell that the promise is about (points into the message); empty: all cells
+  ByteView value{};  ///< set only if `kind` is `proposed`
   /// The incarnation that uses `term`, if two incarnations of a node may use the same term; else none.
   Incarnation incarnation{};
 };
@@ -156,7 +156,7 @@ struct Vote {
   };
   Kind kind = Kind::asked;
   Term term;
-  EntryId last;  ///< only of kind asked
+  EntryId last;  ///< set only if `kind` is `asked`
 };
 
 class CellCore;
@@ -177,18 +177,18 @@ struct CoreFactory {
   /// An entry's id identifies the whole log before it, and a leader counts replicas only for entries of its own term.
   /// All other logs come to equal the leader's log. For observers that check this.
   bool ids_identify_prefix = false;
-  /// A replica uses the latest membership in its log, committed or not. Only then can an entry at the end of its log
-  /// make it the only member.
+  /// True if a replica uses the latest membership in its log, committed or not. Only in such a protocol can an
+  /// uncommitted entry make a replica the only member.
   bool uses_members_before_commit = false;
-  /// An entry that a leader commits is durable on a quorum. False for protocols that acknowledge earlier: they are no
-  /// consensus.
+  /// True if an entry is durable on a quorum when the leader commits it. False for protocols that acknowledge earlier;
+  /// those are not consensus protocols.
   bool commits_by_quorum = true;
-  /// The small durable state (SetState) of a replica that got `snapshot` and has done nothing since. The members of a
-  /// restored cluster start with it.
+  /// Returns the small durable state (SetState) of a replica that has just received `snapshot`. The members of a
+  /// restored cluster start with this state.
   Buffer (*state_behind)(EntryId snapshot) = nullptr;
-  /// For observers that check whether promises are kept. Nothing if the message implies no promise.
+  /// Returns the promise that a message implies, if any. Observers use it to check that promises are kept.
   std::optional<ImpliedPromise> (*promise_in)(ByteView message) = nullptr;
-  /// For observers that check votes. Nothing if the message is not about votes.
+  /// Returns the vote or vote request in a message, if any. Observers use it to check elections.
   std::optional<Vote> (*vote_of)(ByteView message) = nullptr;
 };
 

@@ -94,16 +94,16 @@ struct Appended {
 enum class ReconfigureRefusal : std::uint8_t {
   none,
   not_leader,              ///< the node is not the leader, or is transferring leadership
-  invalid_target,          ///< no voter, a node in both lists, lists not sorted, or weights that cannot follow
+  invalid_target,          ///< no voter, a node in both lists, unsorted lists, or a forbidden change of weights
   no_own_entry_committed,  ///< the leader has committed no entry of its own term yet (M-01)
   change_under_way,        ///< the last change is not committed, or the group is in the joint state (M-03)
-  learner_behind,          ///< a learner that is to vote has not caught up (M-12)
-  voters_in_repair,        ///< too many of the new voters have lost their promises: the others are no majority
+  learner_behind,          ///< a learner that would become a voter has not caught up (M-12)
+  voters_in_repair,        ///< so many new voters have lost their promises that the rest is not a majority
   fixed,                   ///< the protocol cannot change its members
   quorums_do_not_fit,      ///< CoreConfig::quorum_sizes do not fit that number of voters
 };
-/// The proposal or read ended here. `never`: it had no effect and can be tried elsewhere. `unknown`: it may still take
-/// effect.
+/// The proposal or read has ended without a result. With the outcome `never` it had no effect, and can be tried
+/// elsewhere. With `unknown` it may still take effect.
 struct Dropped {
   enum class Outcome : std::uint8_t { never, unknown };
   RequestId request_id;
@@ -118,7 +118,7 @@ struct ServeRead {
 
 // ---- snapshots, membership, timers, roles ---------------------------------------------------------------
 
-/// Sends `to` a snapshot of everything up to `at_least` or later. The runtime answers with one SnapshotSent.
+/// Sends node `to` a snapshot that reaches at least index `at_least`. The runtime answers with one SnapshotSent.
 struct SendSnapshot {
   NodeId to;
   LogIndex at_least;
@@ -134,7 +134,7 @@ struct ConfigurationChanged {
   Membership membership;
   EntryId id;
   bool committed = false;
-  std::vector<MemberUrls> member_urls;  ///< the URLs in the entry, when it is appended; else empty
+  std::vector<MemberUrls> member_urls;  ///< the URLs from the entry; set only when the entry is appended
 };
 /// Starts or restarts the timer of this kind. The runtime draws the delay uniformly from [min, max].
 struct SetTimer {
@@ -149,7 +149,7 @@ struct CancelTimer {
 enum class Role : std::uint8_t { follower, pre_candidate, candidate, leader, learner };
 [[nodiscard]] std::string_view name_of(Role role);
 
-/// `why` is a string literal for people: the reason of the change.
+/// The role or the leader has changed. `why` is a string literal that gives the reason, for people.
 struct RoleChanged {
   Role from = Role::follower;
   Role to = Role::follower;

@@ -30,7 +30,7 @@ struct Entry {
 /// no duplicates.
 struct Membership {
   std::vector<NodeId> voters;
-  std::vector<NodeId> outgoing_voters;  ///< not empty: joint state, these are the old voters
+  std::vector<NodeId> outgoing_voters;  ///< the old voters during a joint change; otherwise empty
   std::vector<NodeId> learners;
   /// Every voter has a weight, or the list is empty and majorities decide. The weights of other nodes have no effect.
   /// Only for protocols with CoreFactory::takes_weights.

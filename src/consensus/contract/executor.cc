@@ -26,7 +26,7 @@ void Executor::admit(std::vector<Effect>& effects, std::vector<Effect>& ready) {
 void Executor::confirm(WriteSeq write_seq, std::vector<Effect>& ready) {
   QUORATE_ASSERT(write_seq <= issued_, "only writes that were handed out become durable", write_seq, issued_);
   if (write_seq <= durable_) {
-    return;  // a later confirmation covered it
+    return;  // an earlier call has already confirmed this write
   }
   durable_ = write_seq;
   std::size_t kept = 0;

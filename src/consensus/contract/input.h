@@ -27,8 +27,9 @@ struct TimerFired {
 };
 
 /// A message from the same group's core on another node. It may be late, repeated or from an earlier incarnation.
-/// `entries` are the attached entries, with consecutive indexes. They may be fewer than the sender attached (a prefix).
-/// In protocols whose terms do not identify a prefix, all but the last entry may be newer than the message.
+/// `entries` are the attached entries, with consecutive indexes. They may be only a prefix of what the sender attached.
+/// If a protocol's terms do not identify a prefix, the sender may have replaced entries after it made the message. Only
+/// the last entry is checked for that.
 struct Receive {
   NodeId from;
   ByteView message;

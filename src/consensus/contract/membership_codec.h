@@ -2,12 +2,15 @@
 // The bytes of a Membership, which the log stores with its first index, and of a Configuration, the payload of
 // configuration entries.
 //
-// Layout: layout (1 byte, 1), then voters, outgoing voters, learners: each a varint count and varint node ids, rising.
-// With URLs the layout is 2, and after the lists follow a varint count and for each member: varint node id, rising, 1
-// byte (1: the leader will promote it, else 0), varint length, URLs. Then the added fields (codec/added_fields.h):
-//   1, critical: the weights, for each a varint group, node id and weight, sorted. Not there if majorities decide.
-// Invariants: 1. decode reads what encode wrote. 2. decode accepts only what encode, of this or a later version, can
-//                write, with at most kMaxMembers nodes a list, and allocates memory only for bytes that are there.
+// Layout: a layout byte (1), then the voters, outgoing voters and learners. Each list is a varint count and rising
+// varint node ids.
+// With URLs the layout byte is 2, and a varint count of members follows the lists. Each member has: its varint node id
+// (rising), one byte (1: the leader will promote it, else 0), a varint length, and the URLs.
+// The added fields (codec/added_fields.h) come last. Field 1 is critical and holds the sorted weights, each as varint
+// group, node id and weight. It is absent if majorities decide.
+// Invariants: 1. decode reads what encode wrote.
+//             2. decode accepts only what this or a later version can encode, with at most kMaxMembers nodes per list.
+//             3. decode allocates memory only for bytes that are present.
 // Pure functions.
 
 #include <cstddef>
@@ -22,18 +25,18 @@
 
 namespace quorate::consensus {
 
-/// Limit for one list. No protocol here needs nearly as many.
+/// Maximum number of nodes in one list. No protocol here needs nearly as many.
 inline constexpr std::size_t kMaxMembers = 128;
 
-/// One list: a varint count and varint node ids, rising.
+/// Writes a list of nodes: a varint count, then rising varint node ids.
 void write_nodes(codec::Writer& writer, const std::vector<NodeId>& nodes);
-/// False if the bytes are not such a list.
+/// Reads what write_nodes() wrote. False if the bytes are invalid.
 [[nodiscard]] bool read_nodes(codec::Reader& reader, std::vector<NodeId>& nodes);
 
 [[nodiscard]] Buffer encode_membership(const Membership& membership);
 
-/// Nothing if the bytes do not follow the layout, or have a critical field that this program does not know; then
-/// `unknown` names it.
+/// Returns nullopt if the bytes are invalid, or have a critical field that this program does not know. Such a field is
+/// stored in `unknown`.
 [[nodiscard]] std::optional<Membership> decode_membership(ByteView bytes, codec::UnknownField* unknown = nullptr);
 
 inline constexpr std::size_t kMaxMemberUrls = 3 * kMaxMembers;
@@ -45,7 +48,7 @@ inline constexpr std::size_t kMaxMemberUrlsBytes = 2048;
 [[nodiscard]] MemberUrls member_urls_from_text(NodeId node, std::string_view text);
 
 [[nodiscard]] Buffer encode_configuration(const Configuration& configuration);
-/// As decode_membership().
+/// Fails in the same cases as decode_membership().
 [[nodiscard]] std::optional<Configuration> decode_configuration(ByteView bytes, codec::UnknownField* unknown = nullptr);
 
 }  // namespace quorate::consensus

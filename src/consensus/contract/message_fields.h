@@ -30,7 +30,7 @@ namespace quorate::consensus {
 /// Terms, indexes, rounds and numbers above this are refused, so sums cannot overflow. No run reaches them.
 inline constexpr std::uint64_t kLargestNumber = 1ULL << 62;
 
-/// The field that stands for one of the next version, in tests of upgrades. No released version uses this number.
+/// The number of a made-up field of the next version, for tests of upgrades. No released version uses this number.
 inline constexpr std::uint64_t kNextVersionField = 63;
 /// The value that a core of `version` sends in this field; 0: it does not send the field.
 [[nodiscard]] constexpr std::uint64_t next_version_field(Version version) {
@@ -67,14 +67,14 @@ class FieldWriter {
     number(id.term);
   }
   void flag(bool value) { byte(value ? 1 : 0); }
-  /// A flag that is rarely true: one more byte if true, nothing if false. Only added fields may follow. No list of them
-  /// begins with the byte 1.
+  /// Writes a flag that is rarely true: the byte 1 if true, nothing if false. Only added fields may follow. That is
+  /// unambiguous, because a list of added fields never begins with the byte 1.
   void rare_flag(bool value) {
     if (value) {
       byte(1);
     }
   }
-  /// A field that version `since` has added. 0 is not written. Numbers rise in a message.
+  /// Writes a field that version `since` added. The value 0 is left out. Field numbers must rise within a message.
   void added(std::uint64_t field, Version /*since*/, std::uint64_t value) {
     if (value != 0) {
       number(field * 2);
@@ -113,7 +113,8 @@ class MessageReader {
       }
     }
   }
-  /// Skips unknown fields. False if the bytes are no message, or `unknown` must be known.
+  /// Skips the remaining fields. False if the message is malformed or has an unknown critical field, which is then
+  /// stored in `unknown`.
   [[nodiscard]] bool finish(codec::UnknownField& unknown) {
     const bool is_message = added_.finish(reader_);
     unknown = added_.unknown();
@@ -144,7 +145,7 @@ class FieldReader : public MessageReader {
     number(value);
     id = StrongId<Kind>(value);
   }
-  /// A number without an upper limit.
+  /// Reads an id that may exceed kLargestNumber.
   template <class Kind>
   void any(StrongId<Kind>& id) {
     id = StrongId<Kind>(reader_.varint());
@@ -192,9 +193,9 @@ template <class Message, class Reader, class Fields, std::size_t Index = 0>
   }
 }
 
-/// Reads a message as a program of `version`. Nothing if the bytes are no message, or if it has a critical field that
-/// such a program does not know; then `unknown` names it. A protocol with other fields than numbers and flags passes a
-/// reader of its own.
+/// Decodes a message as a program of `version` would. Returns nullopt if it is malformed, or has a critical field that
+/// this version does not know. Such a field is stored in `unknown`. A protocol whose fields are not only numbers and
+/// flags passes its own Reader.
 template <class Message, class Reader = FieldReader, class Fields>
 [[nodiscard]] std::optional<Message> decode_message(ByteView bytes, Fields fields, Version version,
                                                     codec::UnknownField* unknown) {

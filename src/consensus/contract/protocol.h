@@ -19,26 +19,26 @@ struct Protocol {
   [[nodiscard]] bool keeps_log() const { return cores.keeps_log(); }
   [[nodiscard]] bool takes_quorum_sizes() const { return cores.takes_quorum_sizes; }
 
-  /// The trace points that the simulator must reach over many runs. One that no run emits is not tested.
+  /// The trace points that the simulator must reach over many runs. A point that no run emits shows untested code.
   std::span<const std::string_view> trace_points;
   /// All trace points, with those that need a malformed message or a damaged disk. The scenarios reach each of them.
   std::span<const std::string_view> all_trace_points;
 
-  /// A message in one line without line end; "(no message)" if the bytes are none. Routine messages begin with
-  /// "heartbeat": the report of a whole run leaves them out.
+  /// Describes a message in one line, without a newline. Returns "(no message)" for invalid bytes. The text of a
+  /// routine message begins with "heartbeat"; the report of a whole run leaves those out.
   std::string (*describe_message)(ByteView message) = nullptr;
   /// For the explorer; null if unknown. True if the message can no longer have an effect: a replica with this status,
   /// whose writes are all durable, will neither change nor answer because of it. This holds for every later role and
   /// incarnation. False is always safe.
   bool (*ignores)(const CoreStatus& replica, ByteView message) = nullptr;
-  /// For the explorer: the number of elections until `term`. null: the term itself is that number. In a ballot it is
-  /// the round.
+  /// For the explorer: returns how many elections it takes to reach `term`. For a ballot, that is its round. If the
+  /// function is null, the term itself is used.
   std::uint64_t (*round_of)(Term term) = nullptr;
   /// The small durable state (SetState) as text: "term 2 vote n3". Empty bytes mean a new replica.
   std::string (*describe_state)(ByteView blob) = nullptr;
   /// The reverse of describe_state, for scenarios that begin with a disk. Nothing if the text is invalid.
   std::optional<Buffer> (*state_of_words)(std::string_view words) = nullptr;
-  /// A durable cell (SetCell) as text, with its name first. null if no one needs it.
+  /// Describes a durable cell (SetCell) as text, beginning with its name. May be null.
   std::string (*describe_cell)(ByteView cell, ByteView blob) = nullptr;
 };
 

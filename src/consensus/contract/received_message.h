@@ -8,8 +8,8 @@
 
 namespace quorate::consensus {
 
-/// The message in `input`, which `decode` reads. Nothing if it is no message of another node, or if it has a critical
-/// field of a later version. `Point` has the protocol's trace points.
+/// Decodes the message in `input` with `decode`. Returns nullopt if it is not a valid message from another node, or has
+/// an unknown critical field. `Point` is the enumeration of the protocol's trace points.
 template <const std::string_view& kPrefix, class Point, class Decode>
 [[nodiscard]] auto received_message(const Receive& input, const CoreConfig& config, StepOutput& output,
                                     const Decode& decode) {

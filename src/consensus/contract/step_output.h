@@ -2,7 +2,7 @@
 // Collects the effects of a core's steps, and knows which of its writes are durable.
 //
 // Invariants: 1. at most one Persist per step; write_seq rises by one.
-//             2. a message waits for the last write of the small state: it must not reveal what a crash may take back.
+//             2. a message waits for the last write of the small state, so it reveals nothing that a crash can lose.
 //             3. one step writes the small state at most once, with its last value.
 // Owned by a core.
 
@@ -22,7 +22,7 @@ class StepOutput {
   void set_timer(TimerKind kind, Duration min, Duration max);
   /// Sends the message once `after` and the small state are durable.
   void send(NodeId to, Buffer message, std::optional<Attach> attach = std::nullopt, WriteSeq after = {});
-  /// The one Persist of this step. Further calls in the same step return the same one.
+  /// Returns the operations of this step's Persist. The first call in a step creates that Persist.
   [[nodiscard]] std::vector<PersistOp>& write();
   void write_state(Buffer blob);
 

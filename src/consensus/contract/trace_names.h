@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <string_view>
 
-/// The enumerators must not have values, and the last one has no comma.
+/// The enumerators must not have explicit values, and no comma may follow the last one.
 #define QUORATE_TRACE_POINTS(Enum, ...)           \
   enum class Enum : std::uint8_t { __VA_ARGS__ }; \
   [[nodiscard]] constexpr std::string_view enumerators_of(Enum) { return #__VA_ARGS__ ","; }
@@ -37,7 +37,7 @@ inline constexpr auto kTraceText = [] {
   return text;
 }();
 
-/// In the order of the enumerators.
+/// The names of the trace points, in the order of the enumerators.
 template <const std::string_view& kPrefix, class Enum>
 inline constexpr auto kTraceNames = [] {
   std::array<std::string_view, kTracePointCount<Enum>> names{};

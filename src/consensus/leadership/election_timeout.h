@@ -5,14 +5,15 @@
 
 namespace quorate::consensus {
 
-/// Silence is measured in two steps. After one time-out a voter no longer refuses other candidates; after a random part
-/// of another one it campaigns itself. So the random delay does not lengthen the time for which voters protect a dead
-/// leader. A learner then only forgets the leader, so that it does not send clients and operators to a dead one.
+/// The timer runs in two steps. After one time-out without a leader, a voter stops refusing other candidates. After a
+/// further random delay, it campaigns itself. So the random delay does not lengthen the time for which voters protect a
+/// dead leader. In the second step a learner only forgets the leader, so that it does not send clients to a dead node.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::on_election_timer() {
   const bool stands_by_leader = leader_sign_ == LeaderSign::fresh;
   if ((role_ == Role::follower || role_ == Role::learner) && stands_by_leader) {
-    // A learner, too, may have become a voter without knowing it: then it must not refuse others forever (M-05).
+    // This applies to learners too. A learner may be a voter without knowing it, and must not refuse candidates forever
+    // (M-05).
     trace(Point::leader_silent, leader_.value());
     leader_sign_ = LeaderSign::silent;
     output_.set_timer(TimerKind::election, Duration(), config_.election_timeout);
@@ -40,8 +41,8 @@ void LeaderBasedCore<Self, Point, Leadership>::expect_leader(LeaderSign sign) {
   }
 }
 
-/// A broken link to the leader is a hint. The follower no longer refuses other candidates, and soon asks whether it
-/// would be elected. If the others still hear the leader they refuse, and nothing has changed.
+/// A broken link to the leader suggests that the leader is down. The follower stops refusing other candidates, and soon
+/// starts a pre-vote. If the others still hear the leader, they refuse, and nothing changes.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::shorten_timeout_after_peer_down(NodeId node) {
   if (role_ == Role::learner && node == leader_) {

@@ -3,9 +3,9 @@
 // leader's own disk is silent. It transfers leadership, appends commands, and serves linearizable reads (Ongaro's
 // thesis, 6.4).
 //
-// A protocol derives its core from this class. It names itself, its trace points, and its leader's state, which extends
-// LeaderState and has `followers`, sorted by node, and `own_writes`. This class calls the protocol's own functions as
-// self().function(). The trace points have the same names in each protocol.
+// A protocol derives its core from this class. The template arguments are the derived class, its trace points, and its
+// leader state. The leader state extends LeaderState, and has `followers` (sorted by node) and `own_writes`. This class
+// calls the protocol's own functions as self().function(). The trace points have the same names in each protocol.
 // Invariants: 1. at most one read round runs; reads that arrive meanwhile share the next one.
 //             2. a follower that hears its leader helps no other candidate (thesis 4.2.3).
 // Part of a core. The definitions are in election_timeout.h, leader_timeouts.h, reads_of_core.h and here.
@@ -70,7 +70,7 @@ class LeaderBasedCore : public Core {
     }
   }
 
-  /// Says why the entries of a message are refused.
+  /// Traces why the entries of a message are refused.
   void trace_refused(NodeId from, std::span<const Entry> entries) {
     for (const Entry& entry : entries) {
       codec::UnknownField unknown;
@@ -85,9 +85,9 @@ class LeaderBasedCore : public Core {
 
   // ---- election_timeout.h
   void on_election_timer();
-  /// The leader that this node follows sent a message.
+  /// Called when a message from this node's leader arrives.
   void hear_leader();
-  /// Waits a whole random time-out for a leader.
+  /// Restarts the election timer with a full random time-out.
   void expect_leader(LeaderSign sign);
   void shorten_timeout_after_peer_down(NodeId node);
   void shorten_timeout_when_connected();
@@ -101,14 +101,14 @@ class LeaderBasedCore : public Core {
   [[nodiscard]] bool check_quorum();
   void watch_own_disk();
   void on_transfer_tick();
-  /// The voter with the longest log whose link is not known to be down; if there is none, any other voter; none if
-  /// alone.
+  /// Returns the voter with the longest log among those whose link is not known to be down. If all links are down, it
+  /// returns any other voter. It returns none if there is no other voter.
   [[nodiscard]] NodeId furthest_voter() const;
 
   // ---- the log
   /// Writes the commands as entries from `first` on, and reports them as appended. Returns the last index.
   LogIndex write_commands(std::span<const Proposal> batch, LogIndex first, Term term);
-  /// A commit index waits for a message that carries it, at most for the configured delay.
+  /// Delays a commit notification, so that another message can carry the index. The configured delay is the limit.
   void delay_notice(Point point, LogIndex index);
 
   // ---- reads
@@ -136,7 +136,7 @@ class LeaderBasedCore : public Core {
   [[nodiscard]] Follower* find_follower(NodeId node) {
     return const_cast<Follower*>(std::as_const(*this).find_follower(node));  // NOLINT: the object is not const
   }
-  /// For Core::hash_into(): everything below but the protocol's own parts.
+  /// For Core::hash_into(): hashes the members below, except the parts that the protocol defines.
   void hash_shared(Hasher& hasher) const;
   [[nodiscard]] Self& self() { return static_cast<Self&>(*this); }
   [[nodiscard]] const Self& self() const { return static_cast<const Self&>(*this); }
@@ -149,10 +149,10 @@ class LeaderBasedCore : public Core {
   Role role_ = Role::follower;
   NodeId leader_;
   LeaderSign leader_sign_ = LeaderSign::none;
-  bool heard_any_leader_ = false;  ///< since this incarnation began
+  bool heard_any_leader_ = false;  ///< true if this incarnation has heard from any leader
   LogIndex commit_;
   LogIndex min_match_;
-  /// The log's end was damaged, and may have been confirmed (PersistedState::uncertain_tail).
+  /// The last frame of the log was damaged, and may have been acknowledged (PersistedState::uncertain_tail).
   bool uncertain_tail_ = false;
   Links links_;
 
@@ -174,7 +174,7 @@ void LeaderBasedCore<Self, Point, Leadership>::handle(const TimerFired& input) {
     case TimerKind::heartbeat: self().on_heartbeat_timer(); break;
     case TimerKind::notice:
       if (lead_ && !lead_->notice_for.is_none()) {
-        // Later commits wait again: under steady load another message always carries them.
+        // The next commits are delayed again, because under steady load another message always carries them.
         self().send_notices(std::exchange(lead_->notice_for, LogIndex()));
       }
       break;

@@ -29,7 +29,8 @@ struct LeaderState {
   std::uint64_t silent_ticks = 0;       ///< regular heartbeats in a row without a confirmed round
   ReadQueue reads;
   std::optional<Transfer> transfer;
-  LogIndex notice_for;  ///< a commit index that some follower has not been sent yet; none: the notice timer is off
+  /// A commit index that has not been sent to some follower yet. If it is none, the notice timer is off.
+  LogIndex notice_for;
 
   void hash_into(Hasher& hasher, WriteSeq durable) const {
     hasher.add(oldest_write > durable ? oldest_write.value() - durable.value() : 0);

@@ -6,7 +6,7 @@
 namespace quorate::consensus {
 
 /// A leader that is cut off steps down within one election time-out after the last round that a quorum answered.
-/// Its clients learn it, and it no longer refuses other candidates.
+/// Then its clients get an answer, and it stops refusing other candidates.
 template <class Self, class Point, class Leadership>
 bool LeaderBasedCore<Self, Point, Leadership>::check_quorum() {
   const bool answered = lead_->confirmed_round > lead_->confirmed_at_tick;
@@ -36,8 +36,8 @@ NodeId LeaderBasedCore<Self, Point, Leadership>::furthest_voter() const {
   return best == nullptr ? NodeId() : best->node();
 }
 
-/// A leader whose disk has been writing for a whole election time-out delays every client, so it transfers leadership
-/// . It does no harm if the write ends later.
+/// If one write of the leader takes a whole election time-out, every client is delayed. So the leader transfers
+/// leadership. It does no harm if the write completes later.
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::watch_own_disk() {
   if (!is_leader()) {

@@ -1,6 +1,6 @@
 #pragma once
-// The memberships in a log, by index. The protocol decides which one is in force: the latest in its log, committed or
-// not, or the latest committed one. After a truncation the one before is the latest again (M-10).
+// The memberships in a log, by index. The protocol decides which one is in force: the latest in the log, or the latest
+// committed one. If a truncation removes the latest, the previous one becomes the latest again (M-10).
 //
 // Invariants: 1. never empty; the first is in force where the log begins. 2. indexes rise.
 // Owned by the core.
@@ -16,7 +16,7 @@ class MembershipHistory {
  public:
   struct Version {
     Membership membership;
-    EntryId id;  ///< the entry that contains it
+    EntryId id;  ///< the entry that contains this membership
   };
 
   MembershipHistory(Membership base, EntryId id) : versions_{{std::move(base), id}} {}

@@ -1,7 +1,7 @@
 #pragma once
-// Linearizable reads with heartbeat rounds (Ongaro's thesis, 6.4), as two queues. In the leader's queue a read waits
-// until a round that began after it is confirmed. The queue of every other replica has the reads that it forwarded to
-// the leader.
+// Two queues for linearizable reads with heartbeat rounds (Ongaro's thesis, 6.4). In the leader's queue, a read waits
+// until a quorum confirms a round that began after the read arrived. The queue of every other replica holds the reads
+// that it forwarded to the leader.
 //
 // Invariants: 1. a read's index is taken when its round begins, never before the read arrived. 2. reads that arrive
 //                during a round share the next one. 3. an answer serves every earlier read of the same incarnation.
@@ -17,7 +17,8 @@
 
 namespace quorate::consensus {
 
-/// Limit per replica. One read stands for all reads of a loop iteration, so this many means overload.
+/// Maximum number of waiting reads per replica. Each stands for all reads of a loop iteration, so reaching the limit
+/// means overload.
 inline constexpr std::size_t kMaxWaitingReads = 4096;
 
 /// On the leader: its own reads and the forwarded reads of other replicas.
@@ -25,11 +26,11 @@ class ReadQueue {
  public:
   struct Read {
     NodeId from;
-    RequestId request_id;      ///< only of an own read
-    Incarnation incarnation;   ///< only of a forwarded read
-    std::uint64_t number = 0;  ///< only of a forwarded read
-    std::uint64_t round = 0;   ///< the round that confirms it; 0: not begun
-    LogIndex index;            ///< the result must include it; set when the round begins
+    RequestId request_id;      ///< set only for the leader's own reads
+    Incarnation incarnation;   ///< set only for forwarded reads
+    std::uint64_t number = 0;  ///< set only for forwarded reads
+    std::uint64_t round = 0;   ///< the heartbeat round that the read waits for; 0: not begun yet
+    LogIndex index;            ///< the read must see the log up to here; set when the round begins
   };
 
   [[nodiscard]] bool is_full() const { return reads_.size() >= kMaxWaitingReads; }
@@ -40,7 +41,7 @@ class ReadQueue {
   void add(Read read) { reads_.push_back(read); }
   /// Every waiting read joins `round`, which starts now.
   void begin(std::uint64_t round, LogIndex index);
-  /// The oldest read, if `confirmed` covers its round.
+  /// Removes and returns the oldest read, if its round is at most `confirmed`.
   [[nodiscard]] std::optional<Read> take_confirmed(std::uint64_t confirmed);
   [[nodiscard]] std::vector<Read> take_all();
   void hash_into(Hasher& hasher) const;
@@ -59,8 +60,8 @@ class ForwardedReads {
   /// Removes and returns the reads that an answer with `number` serves.
   [[nodiscard]] std::vector<RequestId> take_up_to(std::uint64_t number);
   [[nodiscard]] std::vector<RequestId> take_all() { return take_up_to(last_number_); }
-  /// Call it at regular intervals. True if the oldest read already waited at the last call: the request or its answer
-  /// may be lost. One request with last_number() then serves all reads.
+  /// Call it at regular intervals. True if the oldest read was already waiting at the previous call, so the request or
+  /// its answer may be lost. One new request with last_number() then serves all reads.
   [[nodiscard]] bool must_ask_again();
   void hash_into(Hasher& hasher) const;
 

@@ -1,6 +1,6 @@
 #pragma once
-// Part of leader_based_core.h: linearizable reads. The leader answers with an index that it knows to be committed,
-// after a heartbeat round that began after the read has confirmed that it still leads. Many reads share a round. Other
+// Part of leader_based_core.h: linearizable reads. After a read arrives, the leader starts a heartbeat round to confirm
+// that it still leads. Then it answers with an index that it knows to be committed. Many reads share a round. Other
 // nodes ask the leader.
 
 #include "consensus/leadership/leader_based_core.h"
@@ -53,8 +53,8 @@ void LeaderBasedCore<Self, Point, Leadership>::read_at_leader(ReadQueue::Read re
   begin_read_round();
 }
 
-/// One round at a time. A new leader begins none until something of its own is committed: before that it does not know
-/// what earlier leaders have committed (L-02).
+/// Only one round runs at a time. A new leader starts no round until it has committed an entry of its own. Before that,
+/// it does not know what earlier leaders have committed (L-02).
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::begin_read_round() {
   if (lead_->reads.is_empty() || lead_->reads.round() != 0 || !self().has_committed_own()) {
@@ -118,7 +118,7 @@ void LeaderBasedCore<Self, Point, Leadership>::resend_reads() {
   }
 }
 
-/// The leader or the role changed: the asked node will not answer any more (L-04).
+/// Called when the leader or the role has changed. The waiting reads would get no answer any more (L-04).
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::drop_reads() {
   std::vector<RequestId> dropped = forwarded_.take_all();

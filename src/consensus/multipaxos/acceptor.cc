@@ -17,8 +17,8 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 void MultiPaxosCore::on(NodeId from, const Prepare& message) {
   const std::uint64_t asked = Ballot::of(message.ballot).round;
   if (is_damaged()) {
-    // This node does not know what it has accepted. Promises of all voters would not be enough either: others may be
-    // damaged too.
+    // This node does not know what it has accepted, so it promises nothing. Even a conditional promise would be unsafe,
+    // because other voters may be damaged too.
     trace(TracePoint::damaged_promises_nothing, from.value(), asked);
     return;
   }
@@ -33,7 +33,7 @@ void MultiPaxosCore::on(NodeId from, const Prepare& message) {
     write_state();
     trace(is_uncertain() ? TracePoint::promise_given_conditionally : TracePoint::promise_given, from.value(), asked);
     if (QUORATE_INJECTED_BUG(promise_forgotten)) {
-      // The promise is sent, but the write has the earlier one.
+      // The injected bug sends the new promise, but leaves the old one on disk.
       std::erase_if(output_.write(), [](const PersistOp& op) { return std::holds_alternative<SetState>(op); });
       output_.injected_bug_state_write(written);
     }
@@ -50,9 +50,9 @@ void MultiPaxosCore::on(NodeId from, const Prepare& message) {
   send(from, Refused{.ballot = state_.promised, .asked = message.ballot});
 }
 
-/// Sends the slots accepted from `first` on. Slots known to be decided are not sent: the candidate can ask for them. If
-/// this node must not say yet that a slot is decided, it reports the value as accepted in the highest ballot, because
-/// no other value can be proposed any more.
+/// Sends a Promise and the slots accepted from `first` on. It leaves out decided slots, because the candidate can ask
+/// for them. Sometimes this node must not reveal yet that a slot is decided (see decided_told_to()). It then reports
+/// the value as accepted in the highest ballot, because no other value may be proposed any more.
 void MultiPaxosCore::promise(NodeId to, LogIndex first) {
   const LogIndex decided = decided_told_to(to);
   QUORATE_ASSERT(decided >= log_.discarded().index || QUORATE_INJECTED_BUG(cut_slots_told_open),
@@ -138,7 +138,7 @@ bool MultiPaxosCore::are_plausible(LogIndex first, Entries entries, Term highest
   return true;
 }
 
-/// Decided slots need no acceptance: every later ballot has the same value.
+/// Skips slots that are already decided: every later ballot proposes the decided value there.
 bool MultiPaxosCore::accept(Entries entries, Term term) {
   while (!entries.empty() && entries.front().id.index <= chosen_) {
     entries = entries.subspan(1);
@@ -193,10 +193,10 @@ void MultiPaxosCore::put(const Entry& entry) {
   }
 }
 
-/// The lost end of the log may have contained promises or acceptances that others know. After the restart this node
-/// took a ballot as promised that is above all of those. So this leader ran phase 1 later, and did not count on this
-/// replica. Everything that earlier leaders decided or began is before the leader's first own slot. Once that slot is
-/// committed here, nothing is missing (P-06).
+/// Ends the uncertainty about a damaged log tail (P-06). The tail may have held promises or acceptances that others
+/// rely on. At its restart, this node raised its promised ballot above all of those. So the current leader ran phase 1
+/// later, and did not rely on this replica. Everything that earlier leaders proposed lies before the leader's first own
+/// slot. Once that slot is committed here, nothing is missing.
 void MultiPaxosCore::settle_tail(LogIndex own_from) {
   if (is_uncertain() && !own_from.is_none() && commit_ >= own_from) {
     trust_own_log();

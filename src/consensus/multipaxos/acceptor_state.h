@@ -2,12 +2,12 @@
 // The acceptor's durable state besides its slots: the blob of SetState. The promised ballot and the ballots of accepted
 // slots are different values (P-02).
 //
-// Layout: layout (1 byte, 1); promised and proposer as varints; a varint count of votes; first, last and ballot of
-// each as varints, rising; added fields (codec/added_fields.h). It is durable before any message that reveals it
-// leaves.
+// Layout: a layout byte (1), then varints: promised, proposer, the number of votes, and for each vote its first slot,
+// last slot and ballot. The votes are sorted by slot. Added fields follow (codec/added_fields.h).
+// The state is durable before any message that reveals it is sent.
 //
-// The cell kDecidedCell (a varint, then added fields) has the index up to which the replica knows the slots to be
-// decided. No message waits for it, because a replica can learn it again.
+// The cell kDecidedCell (a varint, then added fields) stores the index up to which the slots are known to be decided.
+// No message waits for that write, because a replica can learn the index again.
 
 #include <optional>
 #include <string_view>
@@ -23,13 +23,13 @@ namespace quorate::multipaxos {
 struct AcceptorState {
   Term promised;
   NodeId proposer;  ///< the promise was made to this node; none: the ballot is known, but not promised to anyone
-  std::vector<TermRuns::Run> votes;  ///< slots whose value was accepted again in a later ballot than its own
+  std::vector<TermRuns::Run> votes;  ///< slots whose value was accepted again after the ballot that first proposed it
   friend bool operator==(const AcceptorState&, const AcceptorState&) = default;
 };
 
 [[nodiscard]] Buffer encode(const AcceptorState& state);
-/// Nothing if the bytes are not what encode writes, or have a critical field that this program does not know; then
-/// `unknown` names it. Empty bytes are a new replica's state.
+/// Returns nullopt if the bytes are invalid, or have a critical field that this program does not know. Such a field is
+/// stored in `unknown`. Empty bytes give the state of a new replica.
 [[nodiscard]] std::optional<AcceptorState> decode_acceptor_state(ByteView bytes,
                                                                  codec::UnknownField* unknown = nullptr);
 

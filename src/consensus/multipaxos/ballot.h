@@ -30,8 +30,8 @@ struct Ballot {
   friend constexpr auto operator<=>(const Ballot&, const Ballot&) = default;
 };
 
-/// The two halves of the node id, combined by XOR: small ids do not change. Two members of a group never have the same
-/// number, because such a change of the membership is refused.
+/// A member's number is the XOR of the two halves of its node id, so a small id is its own number. Two members of a
+/// group never have the same number, because such a membership change is refused.
 [[nodiscard]] constexpr std::uint32_t number_of(NodeId node) {
   return static_cast<std::uint32_t>(node.value() ^ (node.value() >> 32));
 }

@@ -17,8 +17,8 @@ using namespace consensus;  // NOLINT(google-build-using-namespace): these files
 
 namespace {
 
-/// After damage to the log the replica takes a ballot as promised that is this many rounds above every ballot left in
-/// the log. It is assumed that no lost promise was for a higher one.
+/// After damage to the log, the replica raises its promised ballot this many rounds above every ballot left in the log.
+/// We assume that no lost promise was higher.
 constexpr std::uint64_t kRoundsLostAtMost = 1ULL << 16;
 
 LogIndex noted_in(const PersistedState& state) {
@@ -59,7 +59,7 @@ MultiPaxosCore::MultiPaxosCore(const CoreConfig& config, PersistedState&& state)
   }
   log_.forget_votes(state.discarded.index);
   if (state.discarded.term > state_.promised && !is_uncertain()) {
-    // The runtime has adopted a snapshot before the start. As in handle(SnapshotReceived), its ballot is known now.
+    // The runtime adopted a snapshot before this start. Adopt the snapshot's ballot, as handle(SnapshotReceived) does.
     state_.promised = state.discarded.term;
     state_.proposer = NodeId();
     write_state();
@@ -239,8 +239,8 @@ bool MultiPaxosCore::admit(NodeId from, const Message& message) {
   return true;
 }
 
-/// A leader of an old ballot must learn the new ballot even if no other node proposes. Otherwise a node that has once
-/// promised a higher one could never follow it again.
+/// The leader of an old ballot must be told the new ballot, even if no other node proposes. Otherwise a node that has
+/// promised a higher ballot could never follow that leader again.
 bool MultiPaxosCore::admit_from_leader(NodeId from, const Message& message) {
   const Term ballot = std::visit([](const auto& one) { return one.ballot; }, message);
   if (Ballot::of(ballot).member != number_of(from)) {
@@ -273,8 +273,8 @@ void MultiPaxosCore::write_state() {
   state_.votes.clear();
 }
 
-/// A leader that removes itself notes that change last: until the others have noted it, it must remember that it is a
-/// voter.
+/// A leader that removes itself is the last to record that change as decided. Until the others have recorded it, the
+/// leader must remain a voter after a restart.
 void MultiPaxosCore::write_note() {
   const LogIndex decided = lead_ && lead_->change && !coming_membership().is_voter(config_.self) ? commit_ : chosen_;
   if (noted_written_ >= decided) {

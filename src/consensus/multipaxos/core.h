@@ -7,9 +7,9 @@
 //             3. for each slot a proposer proposes the value that phase 1 found accepted in the highest ballot. It
 //                proposes a value of its own only where phase 1 found none (P-03). There is one value per slot and
 //                ballot.
-//             4. slots are chosen in any order. All slots up to `chosen_` are known to be chosen. `commit_` follows it,
-//                but waits at a change of the membership until enough voters have noted that change. Neither index
-//                falls.
+//             4. slots are chosen in any order. All slots up to `chosen_` are known to be chosen. `commit_` follows
+//                `chosen_`, but stops before a membership change until enough voters have durably recorded ("noted") it
+//                as decided. Neither index decreases.
 //             5. nothing is proposed after a change of the membership until that change is committed (P-07).
 //             6. at most one Persist per step.
 // Lamport, "Paxos Made Simple"; Chandra and others, "Paxos Made Live". Runs on its group's loop. Files: core.cc (inputs
@@ -188,7 +188,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   /// True if enough voters for phase 1 have links that are not known to be down, so that one of them can be elected.
   [[nodiscard]] bool can_be_succeeded() const;
   [[nodiscard]] static bool counts(const Follower& /*follower*/) { return true; }
-  /// A leader that has lost its vote steps down when it has transferred leadership, or could not.
+  /// A leader that is no longer a voter steps down once its leadership transfer has succeeded or failed.
   void retire_if_removed();
   void try_transfer();
   void on(NodeId from, const CampaignNow& message);
@@ -207,10 +207,10 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   [[nodiscard]] std::size_t needed(Phase phase, std::size_t voters) const;
   [[nodiscard]] std::uint64_t round() const { return Ballot::of(state_.promised).round; }
 
-  // ---- durable, as far as written (see output_ and log_write_seq_)
+  // ---- durable state; the latest writes may still be in flight (see output_ and log_write_seq_)
   AcceptorState state_;                        ///< without the votes, which are in log_
-  SlotLog log_;                                ///< memberships_ has only committed ones
-  std::map<LogIndex, PendingChange> changes_;  ///< accepted, after commit_
+  SlotLog log_;                                ///< its committed memberships are in memberships_
+  std::map<LogIndex, PendingChange> changes_;  ///< accepted membership changes after commit_
   LogIndex noted_;                             ///< the decided index that is durable here
   LogIndex noted_written_;
   Fifo<OwnNote> notes_;

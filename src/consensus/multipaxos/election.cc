@@ -1,4 +1,4 @@
-// Elections: inquiries, and every change of role. Their timers are in leadership/election_timeout.h.
+// Elections: inquiries (Raft's pre-votes), and every change of role. The timers are in leadership/election_timeout.h.
 
 #include <algorithm>
 #include <utility>
@@ -23,9 +23,10 @@ void MultiPaxosCore::change_role(Role role, NodeId leader, RoleCause cause) {
   if (role != Role::leader && lead_) {
     emit(CancelTimer{TimerKind::heartbeat});
     drop(lead_->waiting);
-    snapshots_to_.clear();  // the runtime ends them when the leader steps down
+    snapshots_to_.clear();  // the runtime cancels these transfers when the leader steps down
     if (noted_written_ < chosen_) {
-      chosen_ = commit_;  // this node may still be needed for the change that removes it, until a leader says otherwise
+      // This node may still be needed to decide its own removal, until a leader tells it that the change is decided.
+      chosen_ = commit_;
     }
   }
   if (from != role || is_new_leader) {
@@ -43,7 +44,7 @@ void MultiPaxosCore::change_role(Role role, NodeId leader, RoleCause cause) {
   }
 }
 
-/// Stays in the promised ballot. `leader` none: unknown.
+/// Keeps the promised ballot. `leader` is none if the leader is unknown.
 void MultiPaxosCore::become_follower(NodeId leader, RoleCause cause) {
   change_role(is_voter() ? Role::follower : Role::learner, leader, cause);
 }
@@ -65,7 +66,8 @@ void MultiPaxosCore::adopt_ballot(Term ballot, NodeId leader, RoleCause cause) {
 
 // ---- inquiries ------------------------------------------------------------------------------------------
 
-/// Asks first whether others would promise: so a node that comes back does not depose a leader.
+/// First asks whether the others would promise, like Raft's pre-vote. So a node that rejoins does not depose the
+/// leader.
 void MultiPaxosCore::campaign() {
   if (is_damaged()) {
     trace(TracePoint::damaged_waits_for_leader, round());
@@ -107,7 +109,7 @@ void MultiPaxosCore::on(NodeId from, const Inquiry& message) {
     trace(TracePoint::inquiry_granted, from.value(), Ballot::of(message.ballot).round);
     granted = true;
   }
-  // The answer has the own ballot, so that a node that fell behind can ask with one that wins.
+  // The answer carries this node's ballot, so that a node that fell behind can retry with a higher one.
   send(from,
        InquiryAnswer{
            .ballot = state_.promised, .asked = message.ballot, .granted = granted, .conditional = is_uncertain()});

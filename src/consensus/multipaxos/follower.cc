@@ -5,7 +5,7 @@
 namespace quorate::multipaxos {
 namespace {
 
-/// The term of every run in a Follower's set of slots.
+/// A Follower uses TermRuns as a plain set of slots, so every run has this dummy term.
 constexpr Term kAccepted{1};
 
 std::uint64_t slots_of(LogIndex first, LogIndex last) { return last.value() - first.value() + 1; }

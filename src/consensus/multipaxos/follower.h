@@ -25,8 +25,8 @@ struct Window {
 
 class Follower {
  public:
-  /// The leader sends no slot that is further ahead of the follower's decided index, and the follower accepts none.
-  /// This bounds the gaps in a log.
+  /// Maximum distance between the follower's decided index and a slot that the leader sends or the follower accepts.
+  /// This limits the gaps in a log.
   static constexpr std::uint64_t kMaxAhead = 1ULL << 16;
 
   Follower(NodeId node, LogIndex next) : node_(node), next_(next) {}
@@ -35,14 +35,14 @@ class Follower {
   /// Up to here every slot is durable at the follower, or the follower knows that it is decided.
   [[nodiscard]] LogIndex match() const { return accepted_.end_from(decided_.next()); }
   [[nodiscard]] bool has(LogIndex slot) const { return slot <= decided_ || accepted_.at(slot).has_value(); }
-  /// The last slot up to which the follower has all slots from `slot` on; the one before `slot` if it lacks that one.
+  /// Returns the end of the run of slots that the follower has from `slot` on. If it lacks `slot`, returns `slot` - 1.
   [[nodiscard]] LogIndex end_from(LogIndex slot) const {
     return accepted_.end_from(slot <= decided_ ? decided_.next() : slot);
   }
   [[nodiscard]] bool has_in_flight() const { return !in_flight_.empty(); }
   [[nodiscard]] bool has_told() const { return has_told_; }
 
-  /// The first slot to send, not below `lowest`: sending continues there, and the follower is not known to have it.
+  /// Returns the next slot to send: not below `lowest`, and not one that the follower is known to have.
   [[nodiscard]] LogIndex next_to_send(LogIndex lowest);
   /// True if a message that begins with `slot` may be sent now.
   [[nodiscard]] bool may_send(LogIndex slot, const Window& window) const;
@@ -58,18 +58,19 @@ class Follower {
   void on_send_dropped(LogIndex first, LogIndex last);
   /// The follower lost its volatile state: it must confirm again what is not known to be decided.
   void on_restarted(LogIndex chosen);
-  /// The follower answered something.
+  /// Called on any answer from the follower: sending may continue.
   void resume() { paused_ = false; }
 
-  /// Called with every regular heartbeat, to detect that nothing in flight is answered any more.
+  /// Called with every regular heartbeat, to detect that the messages in flight get no answers.
   void on_heartbeat_tick();
-  /// True once after two heartbeats without any answer to what is in flight: all of it may be sent again.
+  /// Returns true, once, after two heartbeats without an answer to the messages in flight. They may then all be sent
+  /// again.
   [[nodiscard]] bool take_stalled();
 
   std::uint64_t acknowledged_round = 0;  ///< the last heartbeat round that the follower answered
-  LogIndex noted;                        ///< up to here it knows the slots to be decided, durably
-  LogIndex decided_sent;                 ///< the last decided index that was sent to it
-  LogIndex awaited;                      ///< the last index for which one of its own clients waits
+  LogIndex noted;                        ///< the decided index that the follower has recorded durably
+  LogIndex decided_sent;                 ///< the last decided index that was sent to the follower
+  LogIndex awaited;                      ///< the last index for which a client of the follower waits
 
   void hash_into(Hasher& hasher) const;
 
@@ -81,8 +82,8 @@ class Follower {
 
   NodeId node_;
   LogIndex next_;
-  LogIndex decided_;   ///< the decided index that it sent last
-  TermRuns accepted_;  ///< after decided_
+  LogIndex decided_;   ///< the last decided index that the follower reported
+  TermRuns accepted_;  ///< the slots after decided_ that the follower has accepted
   Fifo<Range> in_flight_;
   std::uint64_t entries_in_flight_ = 0;
   bool has_told_ = false;

@@ -33,8 +33,8 @@ void MultiPaxosCore::handle(const Propose& input) {
   }
 }
 
-/// How many more slots the leader may propose: within a window after the commit index, and none after an uncommitted
-/// change of the membership (P-07).
+/// Returns how many more slots the leader may propose. They must lie within a window after the commit index. The result
+/// is 0 while a membership change is uncommitted (P-07).
 std::size_t MultiPaxosCore::room_ahead() const {
   if (lead_->change || lead_->own_from.is_none()) {
     return 0;
@@ -139,8 +139,8 @@ void MultiPaxosCore::on(NodeId from, const Accepted& message) {
 
 // ---- what is chosen -------------------------------------------------------------------------------------
 
-/// The last slot up to which a phase-2 quorum of `voters` has accepted every slot from `slot` on in this ballot; the
-/// one before `slot` if there is none.
+/// Returns the last slot up to which a phase-2 quorum of `voters` has accepted all slots from `slot` on, in this
+/// ballot. If `slot` itself has no quorum, returns `slot` - 1.
 LogIndex MultiPaxosCore::chosen_until(LogIndex slot, std::span<const NodeId> voters) const {
   const auto end_of = [&](NodeId node) {
     if (node == config_.self) {
@@ -153,8 +153,8 @@ LogIndex MultiPaxosCore::chosen_until(LogIndex slot, std::span<const NodeId> vot
                   slot.previous());
 }
 
-/// Each slot may have another quorum: the result is the prefix in which every slot has one. A change of the membership
-/// needs a quorum of the old voters and one of the new voters (docs/internals/decisions/multipaxos.md).
+/// Advances chosen_ over all consecutive slots that have a quorum; each slot may have a different one. A membership
+/// change needs a quorum of the old voters and one of the new voters (docs/internals/decisions/multipaxos.md).
 void MultiPaxosCore::advance_chosen() {
   const LogIndex before = chosen_;
   const LogIndex limit = lead_->change ? lead_->change->previous() : lead_->last;
@@ -189,14 +189,14 @@ void MultiPaxosCore::trace_out_of_order(LogIndex first) {
   }
 }
 
-/// A removed voter learns of its removal last, when the new voters have noted it.
+/// A removed voter learns of its removal last, after the new voters have recorded it durably.
 LogIndex MultiPaxosCore::decided_for(const Follower& follower) const {
   return coming_membership().is_voter(follower.node()) ? chosen_ : commit_;
 }
 
-/// A follower answers its own clients after it has applied the entry. While one waits, a decided index that no Accept
-/// carries is sent at once. Otherwise it waits for `commit_notice_delay`, because another message may carry it. Indexes
-/// up to `due` have waited long enough.
+/// A follower answers its own clients only after it has applied the entry. So if such a client waits and no Accept
+/// carries the decided index, the leader sends the index at once. Otherwise the leader waits for `commit_notice_delay`,
+/// because another message may carry it. Indexes up to `due` have waited long enough.
 void MultiPaxosCore::send_notices(LogIndex due) {
   if (!lead_) {
     return;
@@ -269,7 +269,7 @@ void MultiPaxosCore::on(NodeId from, const HeartbeatAnswer& message) {
   }
   confirm_round();
   if (!message.regular) {
-    return;  // rounds of reads are frequent: the rest runs once per heartbeat
+    return;  // heartbeats for reads are frequent, so the code below runs only for regular ones
   }
   if (follower = find_follower(from); follower == nullptr) {
     return;

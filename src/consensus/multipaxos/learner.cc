@@ -41,7 +41,8 @@ void MultiPaxosCore::on(NodeId from, const Heartbeat& message) {
                              .regular = message.regular});
 }
 
-/// The values that were accepted in the leader's ballot are the decided ones: it proposes one value for each slot.
+/// Up to `decided`, a value accepted in the leader's ballot is the decided value, because a leader proposes only one
+/// value per slot.
 void MultiPaxosCore::learn_watermark(LogIndex decided) {
   watermark_ = std::max(watermark_, decided);
   if (watermark_ <= chosen_) {
@@ -56,8 +57,8 @@ void MultiPaxosCore::learn_watermark(LogIndex decided) {
 
 // ---- what is known to be decided ------------------------------------------------------------------------
 
-/// All chosen slots without a gap are committed. A change of the membership is committed only when enough new voters
-/// have noted that it is chosen, so that the removed voters are not needed any more.
+/// Commits the chosen slots up to the first gap. A membership change is committed only when enough new voters have
+/// recorded it as chosen. From then on the removed voters are not needed.
 void MultiPaxosCore::advance_commit() {
   LogIndex target = chosen_;
   for (auto change = changes_.upper_bound(commit_); change != changes_.end() && change->first <= chosen_; ++change) {
@@ -94,8 +95,8 @@ void MultiPaxosCore::set_commit(LogIndex index) {
   }
 }
 
-/// Runs once per heartbeat, if nothing was decided since the last one. So a node that restarts while the group is idle
-/// has to ask for nothing.
+/// Runs once per heartbeat, and writes the decided index if it has not changed since the last one. So a node that
+/// restarts while the group is idle need not ask for any slots.
 void MultiPaxosCore::note_when_idle() {
   if (idle_at_ == chosen_) {
     write_note();
@@ -145,9 +146,10 @@ void MultiPaxosCore::keep_learning() {
 
 // ---- answers to requests --------------------------------------------------------------------------------
 
-/// Only a leader tells a member that it was removed, because only the leader knows who has noted the change. There are
-/// two exceptions: once a later slot is decided, enough voters have noted it, since nothing is proposed there before;
-/// and slots that were discarded from the log cannot be reported as undecided any more.
+/// Returns the decided index that this node may reveal to `node`. Only the leader tells a member that it was removed,
+/// because only the leader knows who has recorded the change. There are two exceptions:
+/// - A later slot is decided. That slot was proposed only after enough voters had recorded the change.
+/// - The change was discarded from the log, so it cannot be reported as undecided any more.
 LogIndex MultiPaxosCore::decided_told_to(NodeId node) const {
   const LogIndex change = memberships_.latest().id.index;
   const bool may_have_left = !lead_ && !membership().is_voter(node);
@@ -161,7 +163,7 @@ void MultiPaxosCore::on(NodeId from, const LearnRequest& message) {
     send_snapshot(from, message.first);
     return;
   }
-  // A change that is chosen waits for the notes of the new voters. One of them may have missed its Accept.
+  // A chosen membership change waits until the new voters have recorded it. One of them may have missed the Accept.
   const Follower* const follower = lead_ ? find_follower(from) : nullptr;
   const LogIndex end = std::min(message.last, follower != nullptr ? decided_for(*follower) : decided_told_to(from));
   if (message.first > end) {
@@ -215,8 +217,8 @@ void MultiPaxosCore::on(NodeId from, const Learned& message, Entries entries) {
   check_phase_1();
 }
 
-/// A slot and the term of its first proposal identify a value: if this node accepted it with that term, it has the
-/// decided value.
+/// A slot and the term of its first proposal identify a value. So if this node's value has that term, it is the decided
+/// value.
 void MultiPaxosCore::on(NodeId from, const Confirmed& message) {
   LogIndex last = chosen_;
   while (last < message.last && log_.term_at(last.next()) == message.term) {

@@ -55,8 +55,8 @@ ReconfigureRefusal MultiPaxosCore::why_not_reconfigure(const Membership& target)
   return ReconfigureRefusal::none;
 }
 
-/// True if the quorums of the two phases share a voter (P-12). It is enough to check each membership alone: only the
-/// slot of a change has two, and each must accept it with its own phase-2 quorum.
+/// True if the quorums of the two phases share a voter (P-12). It is enough to check each membership alone. Only the
+/// slot of a change has two memberships, and each must accept it with its own phase-2 quorum.
 bool MultiPaxosCore::quorums_fit(const Membership& membership) const {
   return config_.quorum_sizes.fit(membership.voters.size()) || QUORATE_INJECTED_BUG(quorums_do_not_intersect);
 }
@@ -76,7 +76,7 @@ bool MultiPaxosCore::are_numbers_distinct(const Membership& target) const {
   return std::ranges::adjacent_find(numbers) == numbers.end();
 }
 
-/// A learner becomes a voter only when one window of entries is enough to catch up. Otherwise a quorum might have to
+/// A learner may become a voter only when it is at most one window of entries behind. Otherwise a quorum might have to
 /// wait for it (M-12).
 bool MultiPaxosCore::is_ready_to_vote(NodeId node) const {
   if (!std::ranges::binary_search(membership().learners, node) || membership().is_voter(node)) {
@@ -89,7 +89,7 @@ bool MultiPaxosCore::is_ready_to_vote(NodeId node) const {
 
 // ---- in the log -----------------------------------------------------------------------------------------
 
-/// The slot has a new value: it may be a change of the membership, and may have replaced one.
+/// Called when a slot gets a new value. The new value, or the value that it replaces, may be a membership change.
 void MultiPaxosCore::take_change(const Entry& entry) {
   const LogIndex slot = entry.id.index;
   if (entry.kind == EntryKind::configuration) {
@@ -113,8 +113,8 @@ const Membership& MultiPaxosCore::coming_membership() const {
 
 // ---- committed ------------------------------------------------------------------------------------------
 
-/// The change must be noted on this node. A leader also waits until enough new voters have noted it, so that every
-/// later phase 1 among them finds it. Only then the removed voters may leave.
+/// This node must have recorded the change as decided. A leader also waits until enough new voters have recorded it, so
+/// that every later phase 1 among them finds it. Only then may the removed voters leave.
 bool MultiPaxosCore::may_commit_change(LogIndex slot) const {
   if (!lead_) {
     return noted_ >= slot;
@@ -173,14 +173,15 @@ void MultiPaxosCore::use_membership() {
     }
   } else if (role_ == Role::learner) {
     become_follower(leader_, RoleCause::members_changed);
-    expect_leader(leader_sign_);  // until now it had no reason to campaign (M-05)
+    expect_leader(leader_sign_);  // the node has just become a voter, so it may campaign from now on (M-05)
   } else if (is_preparing()) {
     trace(TracePoint::prepared_again, round());
     begin_phase_1();
   }
 }
 
-/// A new member gets everything from now on. A removed one gets it until the change is committed.
+/// Updates the leader's list of followers. A new member is added at once. A removed member stays until the change is
+/// committed.
 void MultiPaxosCore::follow_members() {
   std::vector<Follower>& followers = lead_->followers;
   for (const Membership* members : {&membership(), &coming_membership()}) {

@@ -1,5 +1,5 @@
-// Phase 1: a candidate chooses a ballot and collects the promises of a quorum, for all slots from the first that it
-// does not know to be decided. Then it proposes what the promises require ("Paxos Made Simple", sections 2.2 and 3).
+// Phase 1: a candidate chooses a ballot and collects the promises of a quorum. The promises cover all slots that it
+// does not know to be decided. Then it proposes what they require ("Paxos Made Simple", sections 2.2 and 3).
 
 #include <algorithm>
 #include <utility>
@@ -14,7 +14,7 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 
 namespace {
 
-/// The term of every run in a Promiser's set of reported slots.
+/// A Promiser uses TermRuns as a plain set of slots, so every run has this dummy term.
 constexpr Term kReported{1};
 
 }  // namespace
@@ -36,7 +36,7 @@ void MultiPaxosCore::prepare(bool by_transfer) {
   begin_phase_1();
 }
 
-/// Asks the voters of the first open slot. If these change, phase 1 starts again in the same ballot.
+/// Asks the voters of the first undecided slot. If the voters change, phase 1 starts again in the same ballot.
 void MultiPaxosCore::begin_phase_1() {
   campaign_->first = commit_.next();
   campaign_->promisers.clear();
@@ -52,7 +52,7 @@ void MultiPaxosCore::begin_phase_1() {
   output_.set_timer(TimerKind::retry, config_.heartbeat_interval, config_.heartbeat_interval);
 }
 
-/// `again`: asks only the acceptors whose report is incomplete, and only for the rest.
+/// With `again`, it asks only the acceptors whose report is incomplete, and only for the missing slots.
 void MultiPaxosCore::ask_promises(bool again) {
   for (const Promiser& promiser : campaign_->promisers) {
     if (again && is_complete(promiser)) {
@@ -79,7 +79,7 @@ void MultiPaxosCore::on_retry_timer() {
 
 // ---- answers --------------------------------------------------------------------------------------------
 
-/// Sorted by node. A node without a vote may answer too; it does not count.
+/// Finds or adds the entry of `node` in the sorted list. A non-voter may answer too, but its answer does not count.
 Promiser& MultiPaxosCore::promiser_of(NodeId node) {
   std::vector<Promiser>& all = campaign_->promisers;
   const auto at = std::ranges::lower_bound(all, node, {}, &Promiser::node);
@@ -100,7 +100,7 @@ void MultiPaxosCore::on(NodeId from, const Promise& message) {
   promiser.decided = std::max(promiser.decided, message.decided);
   promiser.last = std::max(promiser.last, message.last);
   if (message.decided >= campaign_->first) {
-    // These slots are not in the runs, but the candidate can ask for them.
+    // The acceptor does not report decided slots. They count as reported, because the candidate can ask for them.
     promiser.reported.set(campaign_->first, message.decided, kReported);
   }
   check_phase_1();
@@ -136,8 +136,8 @@ void MultiPaxosCore::on(NodeId from, const PromisedRun& message, Entries entries
   check_phase_1();
 }
 
-/// The higher ballot was adopted when the message arrived. A candidate that lost a duel waits a random time-out before
-/// it tries again, so that one of the two succeeds (P-04).
+/// This node has already adopted the higher ballot, when the message arrived. A candidate that lost to another one
+/// waits a random time-out before it retries, so that one of the two succeeds (P-04).
 void MultiPaxosCore::on(NodeId from, const Refused& message) {
   trace(TracePoint::refusal_heard, from.value(), Ballot::of(message.asked).round);
 }
@@ -159,7 +159,7 @@ bool MultiPaxosCore::has_promised(NodeId node, bool firmly) const {
 
 void MultiPaxosCore::check_phase_1() {
   if (is_preparing() && commit_ < chosen_ && !QUORATE_INJECTED_BUG(led_by_promises_of_before)) {
-    advance_commit();  // first: it may change the voters, and then earlier promises do not count
+    advance_commit();  // this comes first: it may change the voters, and then earlier promises do not count
   }
   if (!is_preparing()) {
     return;
@@ -184,7 +184,8 @@ void MultiPaxosCore::check_phase_1() {
   lead();
 }
 
-/// True while slots are missing. Slots that an acceptor knows to be decided are not proposed again, but learned.
+/// Fetches the slots that an acceptor knows to be decided, instead of proposing them again. True while some are
+/// missing.
 bool MultiPaxosCore::learn_what_promisers_know() {
   const Promiser* furthest = nullptr;
   for (const Promiser& promiser : campaign_->promisers) {
@@ -227,7 +228,7 @@ void MultiPaxosCore::lead() {
   learning_.reset();
   campaign_.reset();
   if (!lead_->change) {
-    trust_own_log();  // everything that a quorum knows is here now
+    trust_own_log();  // this node now has every value that a quorum knows
     change_role(Role::leader, config_.self, RoleCause::promised);
     leader_sign_ = LeaderSign::none;
     lead_->own_from = lead_->last.next();
@@ -240,8 +241,8 @@ void MultiPaxosCore::lead() {
 }
 
 /// For each open slot the leader proposes the value that was accepted in the highest ballot, or a no-op if there is
-/// none (P-03). It accepts all of them itself, in its own ballot, with one write. Other voters decide the slots after a
-/// change of the membership: until the change is committed and phase 1 has run again, this node does not lead.
+/// none (P-03). It accepts all of them itself, in its own ballot, with one write. It stops at a membership change,
+/// because the new voters decide the later slots. It must first commit the change and run phase 1 again.
 void MultiPaxosCore::propose_found() {
   const LogIndex end = lead_->last;
   for (LogIndex slot = lead_->first; slot <= end; slot = slot.next()) {

@@ -23,7 +23,7 @@ Buffer state_behind(EntryId snapshot) {
   return encode(AcceptorState{.promised = snapshot.term, .proposer = {}, .votes = {}});
 }
 
-/// A promise of phase 1, or an acceptance of phase 2.
+/// Returns the promise that a phase-1 Promise or a phase-2 acceptance implies.
 std::optional<consensus::ImpliedPromise> promise_in(ByteView message) {
   const std::optional<Message> decoded = decode(message);
   if (!decoded) {
@@ -54,7 +54,8 @@ bool ignores(const consensus::CoreStatus& replica, ByteView message) {
         constexpr bool is_promise = is_one_of<One, Promise, PromisedRun>;
         constexpr bool is_acceptance = is_one_of<One, Accepted>;
         constexpr bool is_for_leader = is_one_of<One, HeartbeatAnswer, Noted>;
-        constexpr bool is_for_follower = is_one_of<One, Decide, CampaignNow>;  // an Accept gets a Refused
+        // Accept is not listed, because an old Accept is answered with Refused.
+        constexpr bool is_for_follower = is_one_of<One, Decide, CampaignNow>;
         if (one.ballot < replica.term) {
           return is_promise || (is_acceptance && !QUORATE_INJECTED_BUG(ack_of_older_ballot_counted)) || is_for_leader ||
                  is_for_follower || is_one_of<One, Refused>;

@@ -14,9 +14,10 @@ bool MultiPaxosCore::has_committed_own() const {
   return (!lead_->own_from.is_none() && commit_ >= lead_->own_from) || QUORATE_INJECTED_BUG(read_before_own_slot);
 }
 
-/// Every phase-1 quorum shares a voter with those that answered, and that voter had promised nothing higher yet. Once a
-/// change of the membership is decided, the same must hold for the new voters. They may know the change before this
-/// leader does, and elect another leader among themselves (testdata/reads_during_change.txt).
+/// A phase-2 quorum confirms a round. Every phase-1 quorum includes one of its voters, and that voter had promised no
+/// higher ballot. So there was no newer leader. Once a membership change is chosen, enough of the new voters must
+/// answer too. They may learn the change before this leader does, and elect another leader
+/// (testdata/reads_during_change.txt).
 void MultiPaxosCore::confirm_round() {
   const auto round_of = [this](NodeId node) {
     if (node == config_.self) {

@@ -2,10 +2,9 @@
 // An acceptor's record of its slots, without payloads: the term in which each value was first proposed, and the ballot
 // in which it was accepted last.
 //
-// Invariants: 1. the accepted ballot of a slot is that of its vote, if it has one, and never below the term of its
-//                value.
-//             2. a slot has a vote only if its value was accepted again in a later ballot than its own. Votes are few,
-//                and are removed once the slot is durably known to be decided.
+// Invariants: 1. if a slot has a vote, the vote gives its accepted ballot. That ballot is never below the value's term.
+//             2. a slot has a vote only if its value was accepted again after the ballot that first proposed it. Votes
+//                are few, and are removed once the slot is durably known to be decided.
 // Owned by the core. The log contains every slot that was written, durable or not.
 
 #include <optional>
@@ -22,15 +21,15 @@ class SlotLog {
   explicit SlotLog(EntryId discarded = {}) : discarded_(discarded) {}
 
   [[nodiscard]] EntryId discarded() const { return discarded_; }
-  /// The last slot with a value; if there is none, the index before the log's begin.
+  /// The last slot with a value. For an empty log, the last discarded index.
   [[nodiscard]] LogIndex last() const { return slots_.is_empty() ? discarded_.index : slots_.last(); }
 
-  /// The term at `index`; nothing for a gap, after last() and below discarded(). LogIndex 0 has term 0.
+  /// The term at `index`. Returns nullopt in a gap, after last(), and below discarded(). Index 0 has term 0.
   [[nodiscard]] std::optional<Term> term_at(LogIndex index) const;
   [[nodiscard]] bool has(EntryId id) const { return term_at(id.index) == id.term; }
   /// The ballot in which the value at `index` was accepted; none if there is no value.
   [[nodiscard]] Term accepted_at(LogIndex index) const;
-  /// The last index up to which all slots from `from` on were accepted in `ballot`; the one before `from` if none.
+  /// Returns the end of the run of slots from `from` on that were accepted in `ballot`; `from` - 1 if there are none.
   [[nodiscard]] LogIndex accepted_until(LogIndex from, Term ballot) const;
   /// The last index up to which there is no gap from `from` on.
   [[nodiscard]] LogIndex end_from(LogIndex from) const { return slots_.end_from(from); }

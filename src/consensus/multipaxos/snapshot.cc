@@ -1,7 +1,7 @@
 // Discarding the log, and snapshots for members that need discarded slots.
 //
-// The runtime reads, sends and stores the snapshot. It has only committed slots, so a replica can accept it from any
-// node and in any ballot. It says nothing about later slots: accepted values stay there, undecided as before (P-10).
+// The runtime reads, sends and stores the snapshot. A snapshot has only committed slots, so a replica can accept it
+// from any node and in any ballot. Accepted values in later slots are kept, and stay undecided (P-10).
 
 #include <algorithm>
 #include <utility>

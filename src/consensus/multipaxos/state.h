@@ -24,11 +24,11 @@ struct Promiser {
   explicit Promiser(NodeId whom) : node(whom) {}
 
   NodeId node;
-  bool has_told = false;     ///< the node's Promise has come, with the fields below except `reported`
+  bool has_told = false;     ///< the node's Promise has arrived; it sets the next three fields
   bool conditional = false;  ///< the end of the node's log is uncertain
   LogIndex decided;
   LogIndex last;
-  TermRuns reported;  ///< slots whose accepted value is known, or known to be missing
+  TermRuns reported;  ///< slots for which the node has reported a value, or that it has none
 };
 
 /// A value found in phase 1, with the highest ballot in which it was accepted.
@@ -59,14 +59,15 @@ struct OwnWrite {
 
 /// The state that only a leader has (leader.cc, reads.cc).
 struct Leadership : consensus::LeaderState {
-  LogIndex first;     ///< all slots from here on are proposed in this leader's ballot
-  LogIndex last;      ///< the last proposed slot
-  LogIndex own_from;  ///< the first slot with a value of its own; none: phase 1 found a change of the membership
+  LogIndex first;  ///< all slots from here on are proposed in this leader's ballot
+  LogIndex last;   ///< the last proposed slot
+  /// The first slot with a value of the leader's own. It is none if phase 1 found a membership change.
+  LogIndex own_from;
   /// A change of the membership that is proposed and not committed: nothing is proposed after it.
   std::optional<LogIndex> change;
-  std::vector<consensus::Proposal> waiting;  ///< until the change is committed, or until the window has room
+  std::vector<consensus::Proposal> waiting;  ///< proposals that wait for `change` or for room in the window
   std::vector<Follower> followers;           ///< sorted by node, without self
-  TermRuns own_accepted;                     ///< durable here in this leader's ballot
+  TermRuns own_accepted;                     ///< slots that the leader has accepted durably in its ballot
   Fifo<OwnWrite> own_writes;
 
   /// The last Accept encoded: all followers get the same bytes.
@@ -80,9 +81,9 @@ struct Leadership : consensus::LeaderState {
 /// The slots that this replica has requested from another node (learner.cc).
 struct Learning {
   NodeId from;
-  LogIndex target;          ///< the index that it wants to reach
+  LogIndex target;          ///< the index that this replica wants to reach
   LogIndex asked;           ///< the end of the last request
-  LogIndex chosen_at_tick;  ///< detects that no answer comes
+  LogIndex chosen_at_tick;  ///< chosen_ at the last check; if it is unchanged, no answer has come
 };
 
 /// A change of the membership that is accepted and not committed.

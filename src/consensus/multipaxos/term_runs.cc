@@ -11,7 +11,7 @@ const TermRuns::Run* TermRuns::run_from(LogIndex index) const {
     return nullptr;
   }
   if (runs_.back().first <= index) {
-    return &runs_.back();  // nearly every question is about the newest slots
+    return &runs_.back();  // nearly every lookup is for the newest slots
   }
   return &*std::ranges::lower_bound(runs_, index, {}, &Run::last);
 }

@@ -1,6 +1,6 @@
 #pragma once
-// A map from indexes to terms, stored as runs. It has the ballot of each slot; with one term for all it is a set of
-// slots. Gaps are allowed.
+// A map from indexes to terms, stored as runs. It stores the ballot of each slot. With one term for all slots, it
+// serves as a set of slots. Gaps are allowed.
 //
 // Invariants: 1. runs rise, are never empty, and neighbours without a gap have different terms. 2. appending to the
 //                last run takes no memory: without leader changes a log is one run.
@@ -28,7 +28,7 @@ class TermRuns {
   /// The first run that ends at or after `index`, or null.
   [[nodiscard]] const Run* run_from(LogIndex index) const;
   [[nodiscard]] std::optional<Term> at(LogIndex index) const;
-  /// The last index up to which there is no gap from `index` on; the one before `index` if that is in a gap.
+  /// Returns the last index before the next gap, starting at `index`. If `index` is in a gap, returns `index` - 1.
   [[nodiscard]] LogIndex end_from(LogIndex index) const;
   /// The last index; none if empty.
   [[nodiscard]] LogIndex last() const { return runs_.empty() ? LogIndex() : runs_.back().last; }

@@ -9,10 +9,11 @@ namespace quorate::multipaxos {
 
 inline constexpr std::string_view kTracePrefix = "multipaxos.";
 
-/// The comments say what the event's numbers a and b mean. "Round" is the ballot's round.
+/// Each event has up to two numbers, a and b; the comments say what they mean. "Round" is the ballot's round. A prefix
+/// such as "leader:" names the role that emits the event.
 QUORATE_TRACE_POINTS(TracePoint,
                      // elections
-                     inquiry_started,               ///< a: the round that it would use
+                     inquiry_started,               ///< a: the round that the node would use
                      inquiry_granted,               ///< a: the requester, b: round
                      inquiry_refused_leader_alive,  ///< a: the requester
                      inquiry_refused_old_ballot,    ///< a: the requester, b: round
@@ -26,47 +27,47 @@ QUORATE_TRACE_POINTS(TracePoint,
                      promise_asked_again,           ///< a: the acceptor, b: first slot
                      promise_lacks_decided,         ///< a: the node to learn from, b: last slot
                      refusal_heard,                 ///< a: the sender, b: round of the refused ballot
-                     duel_lost,         ///< a higher ballot was seen during phase 1; a: own round, b: the other (P-04)
+                     duel_lost,         ///< a: own round, b: the higher round that was seen during phase 1 (P-04)
                      proposer_elected,  ///< a: round, b: first slot
-                     value_adopted,     ///< at slot a; b: round in which it was accepted (P-03)
-                     gap_filled,        ///< at slot a, with a no-op
+                     value_adopted,     ///< a: slot, b: the round in which its value was accepted (P-03)
+                     gap_filled,        ///< a: the slot that gets a no-op
                      ballot_adopted,    ///< a: old round, b: new round
-                     pre_empted,        ///< the leader has seen a higher ballot; a: own round, b: the other
+                     pre_empted,        ///< leader: a: own round, b: the higher round that it has seen
                      leader_silent,     ///< a: the leader
                      peer_down_hastens_election,  ///< a: the leader
                      connected_hastens_election,  ///< a: round
                      quorum_lost,                 ///< the leader steps down; a: round
                      // values
-                     slots_already_accepted,   ///< acceptor: from slot a on (P-05)
-                     accepted_behind_hole,     ///< acceptor: slot a; b: the last slot before the gap
-                     accept_refused,           ///< acceptor: from a; b: round (P-05)
-                     accepted_value_replaced,  ///< acceptor: at slot a
-                     chosen_out_of_order,      ///< leader: slot a, while slot b is open
-                     chosen_before_own_write,  ///< leader: up to slot a
+                     slots_already_accepted,   ///< acceptor: a: first slot (P-05)
+                     accepted_behind_hole,     ///< acceptor: a: slot, b: the last slot before the gap
+                     accept_refused,           ///< acceptor: a: the sender, b: round (P-05)
+                     accepted_value_replaced,  ///< acceptor: a: slot
+                     chosen_out_of_order,      ///< leader: a: the chosen slot, b: an earlier slot that is still open
+                     chosen_before_own_write,  ///< leader: a: last chosen slot
                      late_acceptance_ignored,  ///< leader: a: the acceptor, b: first slot
-                     window_full,              ///< leader: follower a, next slot b
-                     stalled_follower_resent,  ///< leader: follower a, from slot b on
-                     send_dropped,             ///< leader: follower a, from slot b on
-                     follower_restarted,       ///< leader: follower a
-                     decide_sent,              ///< leader: up to slot a
-                     decide_delayed,           ///< leader: up to slot a; another message may carry it
+                     window_full,              ///< leader: a: the follower, b: next slot
+                     stalled_follower_resent,  ///< leader: a: the follower, b: first slot
+                     send_dropped,             ///< leader: a: the follower, b: first slot
+                     follower_restarted,       ///< leader: a: the follower
+                     decide_sent,              ///< leader: a: decided index
+                     decide_delayed,           ///< leader: a: decided index; another message may carry it
                      stale_message_ignored,    ///< a: the sender, b: round
                      proposals_refused,        ///< a: how many
                      // catching up
                      learn_requested,      ///< a: the node that is asked, b: first slot
                      learn_repeated,       ///< a: the node that is asked, b: first slot
-                     learned,              ///< up to slot a
-                     learnt_by_term,       ///< up to slot a: the accepted value has the term of the decided one
-                     learn_not_continued,  ///< a: the sender, b: its first slot, which is not the next one
+                     learned,              ///< a: last learned slot
+                     learnt_by_term,       ///< a: last learned slot; the value accepted here is the decided one
+                     learn_not_continued,  ///< a: the sender, b: its first slot, which is not the slot needed next
                      decided_noted,        ///< a: the last decided slot
                      // snapshots
-                     log_discarded,            ///< up to slot a
+                     log_discarded,            ///< a: last discarded slot
                      member_needs_snapshot,    ///< a: the member, b: first slot that it asked for
                      snapshot_delivered,       ///< a: the receiver, b: the snapshot's index
                      snapshot_not_delivered,   ///< a: the receiver
                      snapshot_offer_declined,  ///< a: the snapshot's index, b: own commit index
                      snapshot_asked_for,       ///< a: the other node, b: the snapshot's slot
-                     snapshot_adopted,         ///< up to slot a; the log ended at b
+                     snapshot_adopted,         ///< a: the snapshot's index, b: last slot of the log
                      // reads
                      read_round_started,    ///< a: round, b: index
                      read_waits_for_own,    ///< a: round of the ballot (L-02)
@@ -82,7 +83,7 @@ QUORATE_TRACE_POINTS(TracePoint,
 
                      // The following need a malformed message, a damaged disk, a membership change, a runtime that
                      // wants to discard uncommitted entries, or a rare race.
-                     ahead_limit_reached,            ///< leader: last slot a; decided index b (P-07)
+                     ahead_limit_reached,            ///< leader: a: last slot, b: commit index (P-07)
                      slots_kept_behind_snapshot,     ///< a: slot of the snapshot, b: last slot of the log (P-10)
                      late_snapshot_outcome_ignored,  ///< a: the receiver of the snapshot
                      snapshot_outrun_by_log,         ///< a: the snapshot's index, b: own commit index
@@ -100,14 +101,14 @@ QUORATE_TRACE_POINTS(TracePoint,
                      reconfiguration_refused,        ///< a: ReconfigureRefusal
                      change_accepted,                ///< a: slot
                      change_replaced,                ///< a: slot
-                     change_waits_for_notes,         ///< leader: slot a
-                     change_found,                   ///< new leader: slot a; it runs phase 1 again after it
+                     change_waits_for_notes,         ///< leader: a: slot of the change
+                     change_found,                   ///< new leader: a: slot of the change; phase 1 will run again
                      proposals_wait_for_change,      ///< leader: a: how many, b: slot of the change
                      prepared_again,                 ///< a: round; the membership changed during phase 1
                      member_left,                    ///< leader: a: the member
                      removed_leader_retires,         ///< a: round
-                     own_disk_hangs,                 ///< leader: write a (R-29)
-                     discard_refused,                ///< up to slot a
+                     own_disk_hangs,                 ///< leader: a: sequence number of the write (R-29)
+                     discard_refused,                ///< a: the slot up to which the runtime wanted to discard
                      transfer_refused                ///< a: the target; too few voters are reachable to elect a leader
 )
 

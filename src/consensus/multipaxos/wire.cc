@@ -7,7 +7,7 @@
 namespace quorate::multipaxos {
 namespace {
 
-/// The fields of each message, once for both directions: the first parameter writes or reads them.
+/// Lists the fields of a message for both encoding and decoding: `io` is a writer or a reader.
 constexpr auto kFields = [](auto& io, auto& m) {
   using M = std::remove_cvref_t<decltype(m)>;
   io.number(m.ballot);
@@ -72,7 +72,7 @@ constexpr auto kFields = [](auto& io, auto& m) {
   }
 };
 
-/// Only a node that has never promised anything has no ballot. It can send no other message than this answer.
+/// Only a node that has never promised anything has no ballot. Such a node sends only InquiryAnswer.
 bool may_lack_ballot(const Message& message) { return std::holds_alternative<InquiryAnswer>(message); }
 
 }  // namespace

@@ -4,9 +4,9 @@
 //
 // Invariants: 1. `ballot` is the first field of each message. If the message is not about a ballot, it is the highest
 //                that the sender has promised.
-//             2. values are attached entries, each with the term in which it was first proposed. A message has one run
-//                of slots with equal terms, without a gap. Slot and term together identify a value: a receiver accepts
-//                no entry with another term than the message has.
+//             2. values travel as attached entries, each with the term in which it was first proposed. A message has
+//                one run of consecutive slots with equal terms. Slot and term identify a value, so a receiver refuses
+//                an entry whose term differs from the term in the message.
 // README.md describes what a receiver does. Pure functions.
 
 #include <cstdint>
@@ -28,7 +28,7 @@ struct Inquiry {
   LogIndex decided;  ///< the sender knows all slots up to here to be decided
 };
 struct InquiryAnswer {
-  Term ballot;  ///< the highest that the sender has promised; may be none
+  Term ballot;  ///< the highest ballot that the sender has promised; may be none
   Term asked;
   bool granted = false;
   bool conditional = false;  ///< the sender's log end is uncertain: the grant counts only if all voters grant
@@ -39,8 +39,8 @@ struct Prepare {
   LogIndex first;
   bool by_transfer = false;  ///< sent after CampaignNow: an acceptor that hears the leader answers anyway
 };
-/// Phase 1b: the sender will accept nothing below `ballot`. PromisedRuns follow with the values that it has accepted
-/// from the Prepare's first slot on and does not know to be decided.
+/// Phase 1b: the sender will accept nothing below `ballot`. PromisedRun messages follow. They carry the sender's
+/// accepted values from `first` on, except those that it knows to be decided.
 struct Promise {
   Term ballot;
   LogIndex first;    ///< the first slot of the Prepare
@@ -48,8 +48,8 @@ struct Promise {
   LogIndex last;     ///< the last accepted slot
   bool conditional = false;
 };
-/// Accepted slots, attached. If fewer are attached, the candidate asks for the rest with another Prepare of this
-/// ballot.
+/// Reports a run of accepted slots, which are attached. If some are missing, the candidate asks for the rest with
+/// another Prepare of this ballot.
 struct PromisedRun {
   Term ballot;
   LogIndex after;  ///< the sender has accepted nothing between this slot and the first attached one
@@ -58,7 +58,7 @@ struct PromisedRun {
 };
 /// The answer to a Prepare or an Accept below the promised ballot.
 struct Refused {
-  Term ballot;  ///< promised
+  Term ballot;  ///< the ballot that the sender has promised
   Term asked;
 };
 
@@ -90,10 +90,12 @@ struct LearnRequest {
   Term ballot;
   LogIndex first;
   LogIndex last;
-  /// The term of the value that the sender has accepted at `first`; if that value was decided, it is not sent.
+  /// The term of the value that the sender has accepted at `first`. If that is the decided value, the answer is
+  /// Confirmed and carries no entries.
   Term term;
 };
-/// The decided values from `first` to `last`, attached; maybe not all. The values up to `until` answer one request.
+/// Carries the decided values from `first` to `last`, or a prefix of them, as attached entries. The answer to one
+/// request may take several messages, and ends at `until`.
 struct Learned {
   Term ballot;
   LogIndex first;
@@ -114,20 +116,20 @@ struct Heartbeat {
   Term ballot;
   std::uint64_t round = 0;
   LogIndex decided;
-  LogIndex own_from;  ///< the first slot with a value of the leader's own: earlier slots were decided or proposed
-                      ///< before it led
+  /// The first slot with a value of the leader's own. Earlier slots were decided or proposed before its election.
+  LogIndex own_from;
   LogIndex min_match;
   bool regular = false;            ///< sent by the timer, not for a read
-  std::uint64_t next_version = 0;  ///< stands for a field that the next version adds (kNextVersion); 0: not sent
+  std::uint64_t next_version = 0;  ///< a made-up field for tests of upgrades (kNextVersion); 0: not sent
 };
 struct HeartbeatAnswer {
   Term ballot;
   std::uint64_t round = 0;
   LogIndex decided;
-  LogIndex noted;  ///< the sender durably knows all slots up to here to be decided: it will not ask for them
+  LogIndex noted;  ///< the decided index that the sender has recorded durably; it will not ask for these slots
   bool regular = false;
 };
-/// `noted` has reached a change of the membership.
+/// Tells the leader that the sender has durably recorded a membership change as decided.
 struct Noted {
   Term ballot;
   LogIndex noted;
@@ -146,7 +148,7 @@ struct ReadAnswer {
   Incarnation incarnation;
   std::uint64_t number = 0;
   LogIndex index;
-  bool served = false;  ///< false: this node cannot serve it
+  bool served = false;  ///< false: the sender cannot serve the read
 };
 /// The leader transfers leadership: the receiver starts phase 1 at once.
 struct CampaignNow {
@@ -159,8 +161,8 @@ using Message =
 
 [[nodiscard]] Buffer encode(const Message& message);
 
-/// Reads as a program of `version`. Nothing if the bytes are no message, or have a critical field that such a program
-/// does not know; then `unknown` names it.
+/// Decodes a message as a program of `version` would. Returns nullopt if it is malformed, or has a critical field that
+/// this version does not know. Such a field is stored in `unknown`.
 [[nodiscard]] std::optional<Message> decode(ByteView bytes, Version version = kNewestVersion,
                                             codec::UnknownField* unknown = nullptr);
 

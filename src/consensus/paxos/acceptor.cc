@@ -18,7 +18,7 @@ bool PaxosCore::may_vote(NodeId from, ByteView name, const Ballot& ballot) {
   }
   if (const auto cell = cells_.find(name); cell != cells_.end() && cell->second.decided) {
     trace(TracePoint::decision_told, from.value());
-    send(from, Decided{name, cell->second.value.view()});  // true whether or not it is durable here
+    send(from, Decided{name, cell->second.value.view()});  // a decision holds even if it is not durable here yet
     return false;
   }
   if (!is_voter(config_.self)) {

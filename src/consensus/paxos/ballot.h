@@ -2,8 +2,8 @@
 // Ballots ("Paxos Made Simple", section 2.2: "different proposers choose their numbers from disjoint sets").
 //
 // Invariants: 1. a ballot contains its proposer and the proposer's incarnation. So no two proposers use the same
-//                ballot, and a restarted proposer does not use one again, although nothing is written before a ballot
-//                is used (P-11).
+//                ballot. A restarted proposer never reuses a ballot either, although ballots are not written before use
+//                (P-11).
 //             2. ballots are ordered by round first: a proposer whose node was restarted less often can still choose a
 //                higher one.
 // A value.
@@ -23,7 +23,7 @@ struct Ballot {
   Incarnation incarnation;  ///< the proposer's incarnation
 
   [[nodiscard]] constexpr bool is_none() const { return round == 0; }
-  /// For people and observers: without the incarnation, and with only the low half of the proposer's id.
+  /// A short form for people and observers. It omits the incarnation and the high half of the proposer's id.
   [[nodiscard]] constexpr Term term() const { return Term(round << 32 | (proposer.value() & 0xFFFF'FFFF)); }
 
   friend constexpr auto operator<=>(const Ballot&, const Ballot&) = default;

@@ -1,9 +1,9 @@
 #pragma once
 // The acceptor's durable state: the blob of SetCell for one cell, and the blob of SetState for all cells.
 //
-// Layout of a cell: layout (1 byte, 1), flags (1 byte: 1 decided, 2 with added fields), the promised ballot and the
-// ballot of the accepted value as three varints each (zeros: none), with flag 2 the varint size of the added fields and
-// these (codec/added_fields.h), the value.
+// Layout of a cell: a layout byte (1), a flags byte (1: decided, 2: has added fields), the promised ballot, the
+// accepted ballot, then the value. A ballot is three varints; zeros mean none. With flag 2, a varint size and the added
+// fields (codec/added_fields.h) come before the value.
 // Layout for all cells: layout (1 byte, 1), the ballot below which nothing is accepted in any cell, added fields.
 // The promised and the accepted ballot are different values (P-02).
 
@@ -25,12 +25,12 @@ struct AcceptorCell {
 };
 
 [[nodiscard]] Buffer encode(const AcceptorCell& cell);
-/// Nothing if the bytes are not what encode writes, or have a critical field that this program does not know; then
-/// `unknown` names it.
+/// Returns nullopt if the bytes are invalid, or have a critical field that this program does not know. Such a field is
+/// stored in `unknown`.
 [[nodiscard]] std::optional<AcceptorCell> decode_cell(const Buffer& blob, codec::UnknownField* unknown = nullptr);
 
 [[nodiscard]] Buffer encode_floor(const Ballot& floor);
-/// As decode_cell(). Empty bytes mean a new replica.
+/// Decodes the ballot that is promised for all cells. Fails like decode_cell(). Empty bytes mean a new replica.
 [[nodiscard]] std::optional<Ballot> decode_floor(ByteView blob, codec::UnknownField* unknown = nullptr);
 
 }  // namespace quorate::paxos

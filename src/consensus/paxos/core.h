@@ -27,7 +27,7 @@
 namespace quorate::paxos {
 
 inline constexpr std::size_t kMaxOpenCells = 16384;
-/// Limit for one cell.
+/// Maximum number of reads that wait for one cell.
 inline constexpr std::size_t kMaxWaitingReads = 4096;
 
 class PaxosCore final : public consensus::CellCore {
@@ -52,7 +52,7 @@ class PaxosCore final : public consensus::CellCore {
   void handle(const consensus::Reconfigure& input);
   void handle(const consensus::Persisted& input);
   void handle(const consensus::PeerUp& input);
-  /// All other inputs are about logs, snapshots and leaders.
+  /// Ignores all other inputs: they are about logs, snapshots and leaders.
   template <class Other>
   void handle(const Other& /*input*/) {}
   void end_step();
@@ -127,10 +127,10 @@ class PaxosCore final : public consensus::CellCore {
 
   // ---- configuration
   consensus::CoreConfig config_;
-  consensus::Membership membership_;  ///< fixed
+  consensus::Membership membership_;  ///< never changes
 
-  // ---- durable, as far as written
-  Ballot floor_;  ///< promised for every cell
+  // ---- durable state; the latest writes may still be in flight
+  Ballot floor_;  ///< the ballot that is promised for every cell
   ByCell<Cell> cells_;
 
   // ---- volatile

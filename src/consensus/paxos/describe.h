@@ -1,5 +1,5 @@
 #pragma once
-// Messages and durable state as text, for logs and scenarios. Pure functions; one line without line end each.
+// Messages and durable state as text, for logs and scenarios. Pure functions; each returns one line without a newline.
 
 #include <optional>
 #include <string>
@@ -9,8 +9,8 @@
 
 namespace quorate::paxos {
 
-/// "(no message)" if the bytes are none. A ballot is written as round and proposer: 3.n2. After a restart of the
-/// proposer the incarnation follows: 3.n2/2.
+/// Returns "(no message)" for invalid bytes. A ballot is written as round and proposer: 3.n2. If the proposer has
+/// restarted, its incarnation follows: 3.n2/2.
 [[nodiscard]] std::string describe_message(ByteView message);
 
 /// "promised nothing in all cells", "promised 65536.n3 in all cells"

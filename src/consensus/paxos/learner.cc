@@ -9,9 +9,9 @@ namespace quorate::paxos {
 
 using namespace consensus;  // NOLINT(google-build-using-namespace)
 
-/// A cell that is decided here is read here, because it never changes. For any other cell the replica asks a quorum, in
-/// a ballot that began after the read. If it finds an unfinished proposal, it finishes that proposal before it answers
-/// (section 2.3: "have a proposer issue a proposal").
+/// If this replica knows the cell's decided value, it serves the read locally, because that value never changes.
+/// Otherwise it asks a quorum, in a ballot that began after the read. If it finds an unfinished proposal, it finishes
+/// that proposal before it answers (section 2.3: "have a proposer issue a proposal").
 void PaxosCore::begin(const CellRead& read) {
   const ByteView name = read.cell.view();
   if (const auto cell = cells_.find(name); cell != cells_.end() && cell->second.decided) {

@@ -1,4 +1,4 @@
-// The proposer: phase 1, phase 2, and back-off after a lost duel ("Paxos Made Simple", section 2.2).
+// The proposer: phase 1, phase 2, and back-off after losing to another proposer ("Paxos Made Simple", section 2.2).
 
 #include <algorithm>
 #include <utility>
@@ -39,7 +39,7 @@ void PaxosCore::begin(const CellProposal& proposal) {
     return;
   }
   if (known != attempts_.end()) {
-    // At most one value of this node takes part in a round. Other clients that propose here learn the chosen value.
+    // This node proposes at most one value per round. Its other clients for this cell just learn the chosen value.
     trace(TracePoint::proposal_joins);
     if (!known->second.wish) {
       known->second.wish = proposal.value;
@@ -102,7 +102,9 @@ void PaxosCore::check_phase_1(const Buffer& name, Attempt& attempt) {
     if (attempt.late_reads.empty()) {
       attempts_.erase(attempts_.find(name));
     } else {
-      begin_round(name, attempt);  // this round cannot serve them: it may have been overtaken before they arrived
+      // Reads that arrived during this round need a new one: a higher ballot may have chosen a value before they
+      // arrived.
+      begin_round(name, attempt);
     }
     return;
   }
@@ -225,7 +227,7 @@ void PaxosCore::on(NodeId from, const Refused& message) {
   count(from, at->first, at->second, false);
 }
 
-/// The votes of the own acceptor count once they are durable, like any others.
+/// The votes of this replica's own acceptor count only once they are durable, like all other votes.
 void PaxosCore::count_own_votes() {
   while (!own_votes_.empty() && own_votes_.front().write_seq <= output_.durable()) {
     const OwnVote vote = std::move(own_votes_.front());

@@ -43,7 +43,7 @@ struct Attempt {
   };
   Phase phase = Phase::waiting;
   Ballot ballot;
-  std::optional<Buffer> wish;    ///< the client's value, proposed if nothing was accepted; none: only a read
+  std::optional<Buffer> wish;    ///< the client's value, proposed if nothing was accepted; none for a pure read
   Ballot found;                  ///< phase 1: the highest ballot with an accepted value
   Buffer value;                  ///< the value of `found`; in phase 2, the proposed value
   quorum::Tally answers;         ///< the answers in this phase
@@ -61,7 +61,7 @@ struct OwnVote {
   Attempt::Phase phase = Attempt::Phase::preparing;
 };
 
-/// How an acceptor that lost its state asks the others what it may have promised and accepted (survey.cc).
+/// The progress of a survey, in which an acceptor that lost its state asks the others for theirs (survey.cc).
 struct SurveyUnderWay {
   struct Told {
     Buffer after;  ///< the node has reported all cells up to this one

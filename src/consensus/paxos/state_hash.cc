@@ -1,5 +1,5 @@
-// The hash of a replica's state in normal form, for the explorer: replicas that behave alike have equal hashes. It
-// leaves out times and pointers. Writes are relative to the last durable one.
+// Hashes a replica's state for the explorer, so that replicas that behave alike have equal hashes. Times and pointers
+// are left out. Writes are counted from the last durable one.
 
 #include "consensus/paxos/core.h"
 

@@ -1,11 +1,12 @@
 // How an acceptor that lost its state recovers (P-06; "Paxos Made Live", section 5.1).
 //
-// It may have promised and accepted anything in any cell, and others may know. So it does not vote. It runs phase 1 of
-// one ballot for all cells at once: the others promise that ballot in every cell and report what they have accepted.
+// The acceptor may have promised and accepted anything in any cell, and others may rely on that. So it does not vote.
+// Instead it runs a survey: phase 1 of one ballot for all cells at once. The others promise that ballot in every cell,
+// and report what they have accepted.
 //
-// After enough answers nothing can be chosen below that ballot with votes that were lost here, because every quorum has
-// a voter that refuses. Every value that can have been chosen was reported, or is stored here. The acceptor accepts
-// these values in the new ballot, as any proposer may after phase 1. Then its earlier acceptances hold again.
+// After enough answers, every quorum has a voter that refuses lower ballots. So the lost votes cannot help to choose a
+// value any more. Every value that may have been chosen was reported, or is stored here. The acceptor accepts these
+// values in the new ballot, as any proposer may after phase 1. This restores its earlier acceptances.
 //
 // The ballot is kRoundsLostAtMost rounds above everything that this node and the others have promised. It is assumed
 // that no lost promise was for a higher one.
@@ -31,7 +32,7 @@ constexpr std::size_t kBytesPerAnswer = 256U << 10;
 
 // ---- the asking node --------------------------------------------------------------------------------------
 
-/// `round`: the highest that is known to be promised.
+/// `round` is the highest round that any node is known to have promised.
 void PaxosCore::begin_survey(std::uint64_t round) {
   survey_.emplace();
   survey_->ballot = {.round = round + kRoundsLostAtMost, .proposer = config_.self, .incarnation = config_.incarnation};
@@ -50,7 +51,8 @@ void PaxosCore::repeat_survey() {
     return;
   }
   if (survey_->refused_for >= survey_->ballot.round) {
-    begin_survey(survey_->refused_for);  // not at once: other nodes may ask too, and each would choose a higher ballot
+    // A refused survey restarts only here, after a delay. Otherwise two recovering nodes would keep raising the ballot.
+    begin_survey(survey_->refused_for);
     return;
   }
   for (const NodeId voter : voters()) {
@@ -108,8 +110,8 @@ void PaxosCore::check_survey() {
     all += told.complete ? 1U : 0U;
     sure += told.complete && !told.conditional ? 1U : 0U;
   }
-  // If no node is sure of its state, all together are enough: one of them has the chosen value (damaged nodes are not
-  // asked).
+  // Even if every node has an uncertain tail, the answers of all voters are enough: one of them has the chosen value.
+  // This does not apply if this node is damaged.
   const bool is_unanimous = !is_damaged() && all + 1 == voters().size();
   if (sure >= needed(Phase::preparing) || is_unanimous || QUORATE_INJECTED_BUG(memory_regained_unasked)) {
     regain_memory();

@@ -9,7 +9,7 @@ namespace quorate::paxos {
 
 inline constexpr std::string_view kTracePrefix = "paxos.";
 
-/// The comments say what the event's numbers a and b mean. "Round" is the ballot's round.
+/// Each event has up to two numbers, a and b; the comments say what they mean. "Round" is the ballot's round.
 QUORATE_TRACE_POINTS(
     TracePoint,
     // proposers
@@ -34,7 +34,7 @@ QUORATE_TRACE_POINTS(
     acceptance_repeated,    ///< a: the requester, b: round
     accept_refused,         ///< a: the requester, b: round (P-05)
     own_promise_overtaken,  ///< a: round; this node's acceptor has promised a higher one since
-    decision_told,          ///< to a, which sent a message about a decided cell
+    decision_told,          ///< a: the node that sent a message about a decided cell
     // learners
     learnt,          ///< a: the sender
     decision_known,  ///< a: the sender
@@ -46,17 +46,17 @@ QUORATE_TRACE_POINTS(
     // The following need a malformed message, a damaged disk, overload, or requests that clients do not send.
     malformed_message,              ///< a: the sender, b: size in bytes
     critical_field_unknown,         ///< a: the sender, which runs a later version, b: field number
-    unexpected_proposer,            ///< a: the sender, b: round; it does not own the ballot, or has no vote
+    unexpected_proposer,            ///< a: the sender, b: round; the sender does not own the ballot, or has no vote
     proposal_refused,               ///< too large, or too many cells are open
     read_refused,                   ///< too many reads wait
     disputed_decision,              ///< a: the sender; its value differs from the one decided here
-    damaged_votes_not,              ///< a is the sender; b: round (P-06)
+    damaged_votes_not,              ///< a: the sender, b: round (P-06)
     survey_started,                 ///< a: round
     survey_refused,                 ///< a: the requester, b: round
     survey_refusal_heard,           ///< a: the sender, b: round
     survey_answered,                ///< a: the requester, b: how many cells
     survey_answered_conditionally,  ///< a: the requester, b: how many cells
-    survey_ignored,                 ///< from a; this node has lost its state too
+    survey_ignored,                 ///< a: the sender; this node has lost its state too
     survey_page,                    ///< a: the sender, b: how many cells
     memory_regained,                ///< a: round
     membership_is_fixed)

@@ -51,7 +51,7 @@ class FieldReader : public consensus::MessageReader {
  public:
   using MessageReader::MessageReader;
 
-  /// The ballot may be none; then all its fields must be zero.
+  /// Reads a ballot that may be none. In that case all its fields must be zero.
   void any_ballot(Ballot& ballot) {
     ballot.round = reader_.varint();
     ballot.proposer = NodeId(reader_.varint());
@@ -94,7 +94,7 @@ class FieldReader : public consensus::MessageReader {
   }
 };
 
-/// The fields of each message, once for both directions: the first parameter writes or reads them.
+/// Lists the fields of a message for both encoding and decoding: `io` is a writer or a reader.
 constexpr auto kFields = [](auto& io, auto& m) {
   using M = std::remove_cvref_t<decltype(m)>;
   if constexpr (std::is_same_v<M, Survey>) {

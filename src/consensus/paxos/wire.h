@@ -1,8 +1,8 @@
 #pragma once
 // The messages of Basic Paxos, one struct each ("Paxos Made Simple", section 2.2), and their encoding.
 //
-// Layout: layout (1 byte, 1), type (1 byte, index in the variant + 1), then the fields in order: numbers as varints, a
-// ballot as three of them (round, proposer, incarnation), bytes as a varint length and the bytes, flags as one byte.
+// Layout: a layout byte (1), a type byte (index in the variant + 1), then the fields in order. A number is a varint. A
+// ballot is three varints (round, proposer, incarnation). Bytes follow their varint length. A flag is one byte.
 // Later versions add fields after these (contract/message_fields.h).
 // Invariants: 1. decode reads what encode wrote. 2. decode accepts only what encode, of this or a later version, can
 //                write, with cells and values within their limits. 3. views of a decoded message point into its bytes.
@@ -28,7 +28,7 @@ inline constexpr std::size_t kMaxValueBytes = 1536U * 1024U;  ///< largest value
 struct Prepare {
   ByteView cell;
   Ballot ballot;
-  std::uint64_t next_version = 0;  ///< stands for a field that the next version adds (kNextVersion); 0: not sent
+  std::uint64_t next_version = 0;  ///< a made-up field for tests of upgrades (kNextVersion); 0: not sent
 };
 /// Phase 1b: the sender will accept nothing below `ballot`.
 struct Promise {
@@ -52,7 +52,7 @@ struct Accepted {
 struct Refused {
   ByteView cell;
   Ballot ballot;    ///< the refused ballot
-  Ballot promised;  ///< the next one must be above it
+  Ballot promised;  ///< the sender's promised ballot; a retry must use a higher one
 };
 /// `value` is chosen.
 struct Decided {
@@ -72,11 +72,11 @@ struct ToldCell {
   ByteView value;
   bool decided = false;
 };
-/// Phase 1b for all cells: the sender will accept nothing below `ballot` in any cell. Has its accepted values, sorted
-/// by name.
+/// Phase 1b for all cells: the sender will accept nothing below `ballot` in any cell. The message carries the sender's
+/// accepted values, sorted by cell name.
 struct SurveyAnswer {
   Ballot ballot;
-  ByteView after;            ///< the field of the Survey
+  ByteView after;            ///< copied from the Survey
   bool conditional = false;  ///< the sender may have lost state itself: the answer counts only if all voters answer
   bool last = false;         ///< there are no accepted values in later cells
   std::vector<ToldCell> cells;
@@ -86,8 +86,8 @@ using Message = std::variant<Prepare, Promise, Accept, Accepted, Refused, Decide
 
 [[nodiscard]] Buffer encode(const Message& message);
 
-/// Reads as a program of `version`. Nothing if the bytes are no message, or have a critical field that such a program
-/// does not know; then `unknown` names it.
+/// Decodes a message as a program of `version` would. Returns nullopt if it is malformed, or has a critical field that
+/// this version does not know. Such a field is stored in `unknown`.
 [[nodiscard]] std::optional<Message> decode(ByteView bytes, Version version = kNewestVersion,
                                             codec::UnknownField* unknown = nullptr);
 

@@ -73,7 +73,7 @@ void PrefixLogCore<Types>::on(NodeId from, const AppendAccepted& message) {
   }
   if (QUORATE_INJECTED_BUG(early_ack_refused) && follower->match().is_none() &&
       log_.term_at(message.match.previous()) == hard_.term) {
-    return;  // ZOOKEEPER-4685: the acknowledgement of the term's first entry must come before all others
+    return;  // the bug ZOOKEEPER-4685: acknowledgements are ignored until the term's first entry has its own
   }
   if (follower->mode() == Progress::Mode::snapshot && message.match >= log_.discarded().index) {
     follower->probe_from(std::max(follower->match(), message.match).next());  // the follower needs no snapshot any more
@@ -149,7 +149,8 @@ void PrefixLogCore<Types>::take_entries(NodeId from, EntryId previous, LogIndex 
        is_early ? WriteSeq() : log_write_seq_);
 }
 
-/// One rejection for each term that differs: the hint names the last index where the logs can agree (paper 5.3, end).
+/// The hint names the last index where the logs can agree. So one rejection skips a whole conflicting term (paper, end
+/// of 5.3).
 template <class Types>
 void PrefixLogCore<Types>::reject_append(NodeId from, EntryId previous) {
   if (previous.index > log_.last_index()) {

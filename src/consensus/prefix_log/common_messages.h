@@ -14,7 +14,7 @@
 
 namespace quorate::consensus {
 
-/// Up to `match` the sender's log equals the log of the leader of `term` and is durable. One message covers one append.
+/// Acknowledges one append. Up to `match`, the sender's log is durable and equals the log of the leader of `term`.
 struct AppendAccepted {
   Term term;
   LogIndex match;
@@ -23,8 +23,8 @@ struct AppendAccepted {
 struct AppendRejected {
   Term term;
   LogIndex rejected;  ///< the index of the append's previous entry
-  /// The last entry of the sender's log up to `rejected` whose term is not above that of the append's previous entry.
-  /// The logs cannot agree after it.
+  /// The logs cannot agree after this entry. It is the sender's last entry up to `rejected` whose term is at most that
+  /// of the append's previous entry.
   EntryId hint;
 };
 
@@ -35,14 +35,14 @@ struct Heartbeat {
   LogIndex commit;                 ///< the receiver commits only up to where its log equals the leader's
   LogIndex min_match;              ///< the minimum match index: every member has everything up to here
   bool regular = false;            ///< sent by the timer, not for a read
-  std::uint64_t next_version = 0;  ///< stands for a field that the next version adds (kNextVersion); 0: not sent
+  std::uint64_t next_version = 0;  ///< a made-up field for tests of upgrades (kNextVersion); 0: not sent
 };
 struct HeartbeatResponse {
   Term term;
   std::uint64_t round = 0;
   LogIndex verified;       ///< up to here the sender's log equals the leader's
-  bool regular = false;    ///< as in the heartbeat
-  bool uncounted = false;  ///< as in AppendAccepted
+  bool regular = false;    ///< copied from the heartbeat
+  bool uncounted = false;  ///< the sender has lost promises, and counts for no majority
 };
 /// A commit index in a message of its own, so that a follower with waiting clients need not wait for a heartbeat.
 struct CommitNotice {
@@ -62,7 +62,7 @@ struct ReadResponse {
   Incarnation incarnation;
   std::uint64_t number = 0;
   LogIndex index;
-  bool served = false;  ///< false: this node cannot serve it
+  bool served = false;  ///< false: the sender cannot serve the read
 };
 
 /// The leader transfers leadership: the receiver campaigns at once (thesis 3.10).
@@ -70,7 +70,7 @@ struct TimeoutNow {
   Term term;
 };
 
-/// The fields of a common message after its term, for both directions: `io` writes or reads them.
+/// Lists the fields of a common message after its term, for both encoding and decoding: `io` is a writer or a reader.
 template <class Fields, class M>
 void common_fields(Fields& io, M& m) {
   using One = std::remove_cvref_t<M>;

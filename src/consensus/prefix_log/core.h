@@ -8,7 +8,7 @@
 // protocol's own functions as self().function().
 // Invariants: 1. term and vote are durable before a message reveals them: every Send waits for them (StepOutput).
 //             2. a follower acknowledges only entries of one append, and only when they are durable.
-//             3. entries that equal the leader's are never truncated; nothing up to `verified_` is.
+//             3. entries that equal the leader's are never truncated. This includes all up to `verified_`.
 //             4. a leader counts itself only for writes that Persisted has confirmed. By counting replicas it
 //                commits only entries of its own term (Raft paper, 5.4.2).
 //             5. `commit_` never falls.
@@ -114,7 +114,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   [[nodiscard]] const Buffer& encoded_append(EntryId previous);
   void on(NodeId from, const AppendAccepted& message);
   void on(NodeId from, const AppendRejected& message);
-  /// The entries after `previous`, from the leader of this term.
+  /// Handles the entries that the leader of this term sent to follow `previous`.
   void take_entries(NodeId from, EntryId previous, LogIndex leader_commit, Entries entries);
   void reject_append(NodeId from, EntryId previous);
   [[nodiscard]] bool are_plausible(EntryId previous, Entries entries) const;
@@ -168,21 +168,22 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
 
   // ---- snapshot.h
   void send_snapshot(Progress& follower);
-  /// True if the log needs no snapshot of everything up to `id`: that is committed here, or can be at once.
+  /// True if a snapshot up to `id` is not needed: that entry is committed here, or is in the log and can be committed
+  /// now.
   [[nodiscard]] bool has_all_of(const EntryId& id);
 
   // ---- transfer.h
   void begin_transfer(NodeId to);
   [[nodiscard]] static bool can_be_succeeded() { return true; }
   [[nodiscard]] static bool counts(const Progress& follower) { return follower.counts; }
-  /// A leader that has lost its vote steps down when it has transferred leadership, or could not.
+  /// A leader that is no longer a voter steps down once its leadership transfer has succeeded or failed.
   void retire_if_removed();
   void try_transfer();
   void on(NodeId from, const TimeoutNow& message);
 
   // ---- repair.h
   [[nodiscard]] bool is_damaged() const { return loss_.kind != Loss::Kind::none; }
-  /// False: the replica has lost promises. It makes no new ones and counts for no majority.
+  /// False if the replica has lost promises. It then makes no new ones and counts for no majority.
   [[nodiscard]] bool may_vote() const;
   void take_loss(const Loss& loss);
   void ask_for_terms();
@@ -192,7 +193,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   [[nodiscard]] bool knows_all_terms() const;
   [[nodiscard]] std::vector<NodeId> possible_voters() const;
   void check_repaired();
-  /// Leader: a follower says whether it counts for majorities. True: it counts from now on.
+  /// On the leader: records whether a follower counts for majorities. True if it has just begun to count again.
   [[nodiscard]] bool update_counts_for_quorum(Progress& follower, bool uncounted);
 
   // ---- small questions
@@ -202,7 +203,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   }
   [[nodiscard]] bool is_sole_voter() const;
 
-  // ---- what the base class has
+  // ---- members of the base class
   using Base::begin_read_round;
   using Base::check_quorum;
   using Base::commit_;
@@ -245,7 +246,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   using Base::watch_own_disk;
   using Base::write_commands;
 
-  // ---- durable, as far as written (see output_ and log_write_seq_)
+  // ---- durable state; the latest writes may still be in flight (see output_ and log_write_seq_)
   HardState hard_;
   LogView log_;
 
@@ -437,8 +438,8 @@ bool PrefixLogCore<Types>::admit(NodeId from, const One& message) {
   return false;
 }
 
-/// A leader of an old term must learn the new term even if no one campaigns. Otherwise a node that has once seen a
-/// higher term could never follow it again.
+/// The leader of an old term must be told the new term, even if no node campaigns. Otherwise a node that has seen a
+/// higher term could never follow that leader again.
 template <class Types>
 template <class One>
 void PrefixLogCore<Types>::tell_deposed_leader(NodeId from, const One& message) {

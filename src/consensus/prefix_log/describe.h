@@ -27,7 +27,7 @@ namespace quorate::consensus {
 
 /// "term 2 vote n3", "term 0 vote none"
 [[nodiscard]] std::string describe_state(ByteView blob);
-/// The reverse; "vote ..." may be missing.
+/// The reverse of describe_state(). The part "vote ..." is optional.
 [[nodiscard]] std::optional<Buffer> state_of_words(std::string_view words);
 
 }  // namespace quorate::consensus

@@ -1,6 +1,6 @@
 #pragma once
-// Part of core.h: every change of role, and how the votes of an election are counted. A protocol says what is asked and
-// answered. The timers of elections are in ../leadership/election_timeout.h.
+// Part of core.h: every change of role, and how the votes of an election are counted. Each protocol defines its own
+// election messages. The election timers are in ../leadership/election_timeout.h.
 
 #include "consensus/prefix_log/core.h"
 
@@ -35,7 +35,7 @@ void PrefixLogCore<Types>::change_role(Role role, NodeId leader, RoleCause cause
   }
 }
 
-/// Stays in the current term. `leader` none: unknown.
+/// Keeps the current term. `leader` is none if the leader is unknown.
 template <class Types>
 void PrefixLogCore<Types>::become_follower(NodeId leader, RoleCause cause) {
   change_role(may_campaign() ? Role::follower : Role::learner, leader, cause);

@@ -5,7 +5,7 @@
 
 namespace quorate::consensus {
 
-/// Accepts `from` as the leader of the current term. False: that is impossible.
+/// Accepts `from` as the leader of the current term. False if `from` cannot be that leader.
 template <class Types>
 bool PrefixLogCore<Types>::follow(NodeId from) {
   if (is_leader() || (!leader_.is_none() && leader_ != from)) {
@@ -47,15 +47,15 @@ void PrefixLogCore<Types>::on(NodeId from, const CommitNotice& message) {
 }
 
 /// An uncertain tail may have lost entries that this node had acknowledged. It is settled when the whole log equals the
-/// leader's and no committed entry can be missing. That is so if the leader has committed an entry of its own term
-/// (then it has and counts all earlier commits, paper 5.4.3) and this log reaches the leader's commit index.
+/// leader's and no committed entry can be missing. For that, this log must reach the leader's commit index, and the
+/// entry there must be of the leader's term. That index then covers all earlier commits (paper 5.4.3).
 template <class Types>
 void PrefixLogCore<Types>::settle_tail(LogIndex leader_commit) {
   if (!uncertain_tail_ || verified_ != log_.last_index() || leader_commit > verified_ ||
       log_.term_at(leader_commit) != hard_.term) {
     return;
   }
-  // The tail may have contained a vote in this term. It can only have been for this leader, so the leader gets it now.
+  // The lost tail may have held a vote in this term. To avoid a second vote, this node records a vote for this leader.
   uncertain_tail_ = false;
   trace(Point::uncertain_tail_settled, verified_.value());
   if (hard_.vote.is_none()) {

@@ -2,8 +2,8 @@
 // The durable state besides the log: term and vote (Raft paper, figure 2). In ZAB these are the accepted epoch, and the
 // node to which it was promised.
 //
-// Layout: layout (1 byte, 1), term and vote as varints, added fields (codec/added_fields.h). It is durable before any
-// message that reveals it leaves.
+// Layout: a layout byte (1), term and vote as varints, added fields (codec/added_fields.h). The state is durable before
+// any message that reveals it is sent.
 
 #include <optional>
 
@@ -20,8 +20,8 @@ struct HardState {
 };
 
 [[nodiscard]] Buffer encode(const HardState& state);
-/// Nothing if the bytes are not what encode writes, or have a critical field that this program does not know; then
-/// `unknown` names it. Empty bytes are a new replica's state.
+/// Returns nullopt if the bytes are invalid, or have a critical field that this program does not know. Such a field is
+/// stored in `unknown`. Empty bytes give the state of a new replica.
 [[nodiscard]] std::optional<HardState> decode_hard_state(ByteView bytes, codec::UnknownField* unknown = nullptr);
 
 /// See CoreFactory::state_behind.

@@ -18,7 +18,7 @@ std::optional<Term> LogView::term_at(LogIndex index) const {
     return discarded_.term;
   }
   if (index >= runs_.back().first) {
-    return runs_.back().term;  // nearly every question is about the newest term
+    return runs_.back().term;  // nearly every lookup is for the newest term
   }
   return std::prev(run_after(index))->term;
 }

@@ -26,7 +26,8 @@ class LogView {
   [[nodiscard]] std::optional<Term> term_at(LogIndex index) const;
   [[nodiscard]] bool has(EntryId id) const { return term_at(id.index) == id.term; }
 
-  /// The last entry up to `index` with a term up to `term`; discarded() if there is none after it.
+  /// Returns the last entry with an index of at most `index` and a term of at most `term`; discarded() if there is
+  /// none.
   [[nodiscard]] EntryId last_at_or_below(LogIndex index, Term term) const;
 
   /// Appends `count` entries of `term`.

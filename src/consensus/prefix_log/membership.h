@@ -1,6 +1,6 @@
 #pragma once
-// Part of core.h: membership changes (thesis 4): one voter by a single entry, several through the joint state, which
-// the leader leaves by itself. A change is in force as soon as it is in the log (I-21).
+// Part of core.h: membership changes (thesis 4). A change of one voter takes a single entry. A change of several goes
+// through the joint state, which the leader ends by itself. A change is in force as soon as it is in the log (I-21).
 
 #include "consensus/leadership/membership_rules.h"
 #include "consensus/prefix_log/core.h"
@@ -16,7 +16,8 @@ void PrefixLogCore<Types>::handle(const Reconfigure& input) {
     return;
   }
   Membership next = input.target;
-  // Majorities of two sets that differ by one voter share a node (thesis 4.1). With weights, quorums need not.
+  // Majorities of two sets that differ by one voter share a node (thesis 4.1). Weighted quorums may not, so they always
+  // go through the joint state.
   if (voters_changed(membership(), next) > (next.weights.empty() ? 1U : 0U)) {
     trace(Point::joint_state_entered, log_.last_index().next().value());
     next.outgoing_voters = membership().voters;
@@ -33,9 +34,9 @@ ReconfigureRefusal PrefixLogCore<Types>::why_not_reconfigure(const Membership& t
   if (!is_valid_target(target) || !keeps_weights(membership(), target)) {
     return ReconfigureRefusal::invalid_target;
   }
-  // A leader of an earlier term may have appended another change that this leader does not know. Two changes, each one
-  // voter away from the same membership, can have majorities without a common node (M-01). A committed entry of the own
-  // term rules that out.
+  // A leader of an earlier term may have appended another change that this leader does not know. Two different changes
+  // of the same membership can have majorities without a common node (M-01). This is ruled out once the leader has
+  // committed an entry of its own term.
   if (log_.term_at(commit_) != hard_.term && !QUORATE_INJECTED_BUG(membership_before_own_term)) {
     return ReconfigureRefusal::no_own_entry_committed;
   }
@@ -51,7 +52,7 @@ ReconfigureRefusal PrefixLogCore<Types>::why_not_reconfigure(const Membership& t
   return ReconfigureRefusal::none;
 }
 
-/// True if a quorum of the voters of `target` counts, as far as this leader knows (repair.h).
+/// True if the voters of `target` that have not lost promises form a quorum, as far as this leader knows (repair.h).
 template <class Types>
 bool PrefixLogCore<Types>::can_commit_among(const Membership& target) const {
   const auto answer_of = [this](NodeId node) {
@@ -61,8 +62,8 @@ bool PrefixLogCore<Types>::can_commit_among(const Membership& target) const {
   return quorum::outcome_of({target.voters, {}, target.weights}, answer_of) == quorum::Outcome::won;
 }
 
-/// A learner becomes a voter only when one window of entries is enough to catch up. Otherwise a majority might have to
-/// wait for it (M-12).
+/// A learner may become a voter only when it is at most one window of entries behind. Otherwise a majority might have
+/// to wait for it (M-12).
 template <class Types>
 bool PrefixLogCore<Types>::is_ready_to_vote(NodeId node) const {
   if (!std::ranges::binary_search(membership().learners, node) || membership().is_voter(node)) {
@@ -86,7 +87,8 @@ void PrefixLogCore<Types>::append_membership(Membership next, std::vector<Member
   finish_own_append();
 }
 
-/// A new member gets the log from now on. A removed one gets it until the change is committed, so that it learns of it.
+/// Adds new members to the followers. A removed member stays a follower until the change is committed, so that it
+/// learns of its removal.
 template <class Types>
 void PrefixLogCore<Types>::follow_new_members() {
   std::vector<Progress>& followers = lead_->followers;
@@ -103,8 +105,8 @@ void PrefixLogCore<Types>::follow_new_members() {
   }
 }
 
-/// The vote of a removed member may still be needed to commit its removal. Until then it campaigns, without a vote of
-/// its own (thesis 4.2.2). All changes before the last one in a log are committed.
+/// A removed member may still be needed to commit its removal. Until then it may campaign, but its own vote does not
+/// count (thesis 4.2.2). Only the last change in a log can be uncommitted.
 template <class Types>
 bool PrefixLogCore<Types>::may_campaign() const {
   const EntryId& latest = memberships_.latest().id;
@@ -124,7 +126,7 @@ void PrefixLogCore<Types>::follow_up_on_membership() {
     return;
   }
   if (log_.term_at(commit_) != hard_.term) {
-    return;  // an earlier leader appended it: this leader acts when it has committed an entry of its own
+    return;  // an earlier leader appended the change: wait until this leader has committed an entry of its own
   }
   lead_->settled_membership = memberships_.latest().id.index;
   forget_removed_members();
@@ -165,7 +167,7 @@ void PrefixLogCore<Types>::use_membership(RoleCause cause) {
   const bool had_no_vote = role_ == Role::learner;
   become_follower(leader_, cause);
   if (had_no_vote && may_campaign()) {
-    expect_leader(leader_sign_);  // until now it had no reason to campaign (M-05)
+    expect_leader(leader_sign_);  // the node was a learner, and must be ready to campaign from now on (M-05)
   }
 }
 

@@ -74,7 +74,7 @@ void Progress::await_snapshot() {
 
 void Progress::on_send_dropped(LogIndex first) {
   if (mode_ != Mode::replicate || first <= match_ || first >= next_) {
-    return;  // a probe waits anyway, and everything else is settled
+    return;  // nothing to undo: no appends are pipelined, or `first` is not in flight
   }
   next_ = first;
   while (!in_flight_.empty() && in_flight_.back().first >= first) {
@@ -82,7 +82,7 @@ void Progress::on_send_dropped(LogIndex first) {
     paused_ = true;
   }
   if (!in_flight_.empty() && in_flight_.back().last >= first) {
-    paused_ = false;  // only shortened: the link works
+    paused_ = false;  // the message was only shortened, so the link works
     in_flight_.back().last = first.previous();
     if (in_flight_.back().last <= match_) {
       in_flight_.pop_back();

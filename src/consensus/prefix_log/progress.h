@@ -1,6 +1,6 @@
 #pragma once
-// A leader's knowledge about one follower, and how much it may send: probe until the logs agree somewhere, then a
-// window.
+// A leader's knowledge about one follower, and how much it may send. The leader probes until it finds where the logs
+// agree. Then it sends a window of appends without waiting for answers.
 //
 //                accepted                                    rejected, before the own log begins
 //     probe ------------------> replicate          probe ------------------------------------------> snapshot
@@ -50,7 +50,7 @@ class Progress {
 
   /// An append up to `last` was sent. Without entries `last` is next - 1.
   void on_sent(LogIndex last);
-  /// The follower has everything up to `match`. False: it had already confirmed that.
+  /// Records that the follower has everything up to `match`. False if that was already known.
   bool on_accepted(LogIndex match);
   /// True if a rejection of `rejected` is new information; false if it is late.
   [[nodiscard]] bool is_news(LogIndex rejected) const;
@@ -71,18 +71,18 @@ class Progress {
 
   /// Called with every regular heartbeat, to detect appends in flight that are no longer answered.
   void on_heartbeat_tick();
-  /// True once after two heartbeats without progress, with appends in flight.
+  /// Returns true, once, after two heartbeats in which the appends in flight made no progress.
   [[nodiscard]] bool take_stalled();
 
   bool counts = true;                    ///< false: the follower has lost promises and counts for no majority
   std::uint64_t acknowledged_round = 0;  ///< the last heartbeat round that the follower answered
-  LogIndex commit_sent;                  ///< the last commit index that was sent to it
-  LogIndex awaited;                      ///< the last index for which one of its own clients waits
+  LogIndex commit_sent;                  ///< the last commit index that was sent to the follower
+  LogIndex awaited;                      ///< the last index for which a client of the follower waits
 
   void hash_into(Hasher& hasher) const;
 
  private:
-  /// A new leader has no confirmation yet, but has chosen where it begins.
+  /// The index after the last confirmed one. If a probed follower has confirmed nothing yet, the index being probed.
   [[nodiscard]] LogIndex first_unconfirmed() const {
     return mode_ == Mode::probe && match_.is_none() ? next_ : match_.next();
   }

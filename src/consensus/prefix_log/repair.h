@@ -1,15 +1,15 @@
 #pragma once
-// Part of core.h: a replica whose disk has lost durable data: what it may still do, and when it is repaired.
+// Part of core.h: log repair. It defines what a replica may do after losing durable data, and when it is repaired.
 //
 // The replica never claims entries that it does not have, and it does not campaign. If it lost only the log's end and
 // knows where the log ended (Loss::tail), it still votes, for logs that reach that far. If it may have lost promises
 // (Loss::promises), it grants no vote and counts for no majority, because each answer could contradict a lost promise.
 // So a majority without this replica decides whether a lost entry was committed.
 //
-// It is repaired when it has everything that the leader of its term knows to be committed, with an entry of that term.
+// The replica is repaired when it has all entries up to its leader's commit index, including one of the leader's term.
 //  - Such a leader has all commits of earlier terms (paper 5.4.3).
-//  - It also knows the commits of its own term that counted this replica's earlier acknowledgements. It resets these
-//    when it hears of the new incarnation.
+//  - The leader also knows the commits of its own term that counted this replica's earlier acknowledgements. It forgets
+//    those acknowledgements when it hears of the new incarnation.
 //
 // After lost promises one more thing must be certain: no candidate of a later term still holds a vote of the earlier
 // incarnation. Only that candidate knows, so the replica asks every other voter for its term. Scenarios C-01, C-02,
@@ -32,7 +32,7 @@ void PrefixLogCore<Types>::take_loss(const Loss& loss) {
   loss_ = loss;
   const Term seen = std::max(log_.last().term, loss_.end.term);
   if (loss_.kind == Loss::Kind::promises && seen > hard_.term) {
-    hard_ = {seen, NodeId()};  // the state that had this term was lost
+    hard_ = {seen, NodeId()};  // the write of this term to the hard state was lost
     write_state();
   }
   ask_for_terms();

@@ -27,8 +27,8 @@ void PrefixLogCore<Types>::append_own(std::span<const Proposal> batch) {
   finish_own_append();
 }
 
-/// An entry of the leader's own term. Earlier entries can be committed (paper 5.4.2) and reads served (L-02) only after
-/// it.
+/// Appends an entry of the leader's own term. Until it is committed, the leader can neither commit earlier entries
+/// (paper 5.4.2) nor serve reads (L-02).
 template <class Types>
 void PrefixLogCore<Types>::append_noop() {
   output_.write().emplace_back(
@@ -73,8 +73,8 @@ void PrefixLogCore<Types>::advance_commit() {
   }
   const Term term = log_.term_at(reached).value_or(Term());
   if (term != hard_.term && !QUORATE_INJECTED_BUG(commit_older_term_by_counting)) {
-    // A quorum may have an entry of an older term, and it can still be replaced (paper, figure 8). It waits for an
-    // entry of this term.
+    // An entry of an older term can still be replaced, even if a quorum has it (paper, figure 8). So it is committed
+    // only together with an entry of this term.
     trace(Point::older_term_not_committed, reached.value(), term.value());
     return;
   }
@@ -85,9 +85,9 @@ void PrefixLogCore<Types>::advance_commit() {
   begin_read_round();
 }
 
-/// A follower answers its own clients after it has applied the entry. While one waits, a commit index that no append
-/// carries is sent at once. Otherwise it waits for `commit_notice_delay`, because another message may carry it. Commit
-/// indexes up to `due` have waited long enough.
+/// A follower answers its own clients only after it has applied the entry. So if such a client waits and no append
+/// carries the commit index, the leader sends the index at once. Otherwise the leader waits for `commit_notice_delay`,
+/// because another message may carry it. Indexes up to `due` have waited long enough.
 template <class Types>
 void PrefixLogCore<Types>::send_notices(LogIndex due) {
   const bool at_once = config_.commit_notice_delay == Duration::zero();
@@ -167,7 +167,7 @@ void PrefixLogCore<Types>::on(NodeId from, const HeartbeatResponse& message) {
   }
   confirm_round();
   if (!message.regular) {
-    return;  // rounds of reads are frequent: the rest runs once per heartbeat
+    return;  // heartbeats for reads are frequent, so the code below runs only for regular ones
   }
   follower->resume();
   bool must_ask = follower->mode() == Progress::Mode::probe;

@@ -11,8 +11,8 @@ namespace quorate::consensus {
 
 // ---- the leader -----------------------------------------------------------------------------------------
 
-/// The follower's log ends, or differs, before the leader's log begins. Nothing is appended until the
-/// runtime reports the result of the snapshot.
+/// Called when the follower needs entries that the leader has discarded. The leader sends it no appends
+/// until the runtime reports the result of the snapshot.
 template <class Types>
 void PrefixLogCore<Types>::send_snapshot(Progress& follower) {
   trace(Point::follower_needs_snapshot, follower.node().value(), log_.discarded().index.value());
@@ -52,8 +52,8 @@ bool PrefixLogCore<Types>::has_all_of(const EntryId& id) {
   if (!log_.has(id)) {
     return false;
   }
-  // Entries that others have executed are committed, and an entry with the same index and term has the same log before
-  // it. The later entries may be acknowledged: they must stay.
+  // The snapshot's last entry is committed, and this log has that entry, so it also has all earlier ones. The later
+  // entries must stay, because this node may have acknowledged them.
   set_commit(id.index);
   return true;
 }

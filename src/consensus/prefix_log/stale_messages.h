@@ -7,8 +7,8 @@
 
 namespace quorate::consensus {
 
-/// These are answers of an old term, and answers in a term that this replica does not lead and never will. Requests of
-/// an old term are answered, so they do have an effect. `Vote`: the answer to a candidate.
+/// True for answers of an old term, and for answers in a term that this replica can never lead. Requests of an old term
+/// are answered, so they do have an effect. `Vote` is the type of the answer to a candidate.
 template <class Vote, class One>
 [[nodiscard]] bool is_stale(const CoreStatus& replica, const One& message) {
   constexpr bool is_vote = is_one_of<One, Vote>;

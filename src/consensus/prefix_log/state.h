@@ -20,7 +20,7 @@ namespace quorate::consensus {
 struct Campaign {
   quorum::Tally votes;       ///< all answers
   quorum::Tally firm_votes;  ///< all answers except conditional grants
-  WriteSeq own_vote;         ///< the own vote counts once this write is durable
+  WriteSeq own_vote;         ///< this node's own vote counts once this write is durable
   bool by_transfer = false;
 };
 

@@ -1,7 +1,7 @@
 #pragma once
-// Part of core.h: the hash of a replica's state in normal form, for the explorer: replicas that behave alike have equal
-// hashes. It leaves out times and pointers. Writes, rounds, read numbers and request ids are relative to the oldest
-// that matters.
+// Part of core.h: hashes a replica's state for the explorer, so that replicas that behave alike have equal hashes.
+// Times and pointers are left out. Writes, rounds, read numbers and request ids are counted from the oldest one still
+// in use.
 
 #include "consensus/prefix_log/core.h"
 

@@ -10,7 +10,8 @@
 
 namespace quorate::consensus {
 
-/// The comments say what the event's numbers a and b mean. "Term" is the node's own unless said otherwise.
+/// Each event has up to two numbers, a and b; the comments say what they mean. "Term" is the node's own unless said
+/// otherwise. A prefix such as "leader:" names the role that emits the event.
 QUORATE_TRACE_POINTS(PrefixLogPoint,
                      // elections
                      pre_vote_lost,               ///< a: term
@@ -23,34 +24,34 @@ QUORATE_TRACE_POINTS(PrefixLogPoint,
                      peer_down_hastens_election,  ///< a: the leader
                      connected_hastens_election,  ///< a: term
                      quorum_lost,                 ///< the leader steps down; a: term
-                     deposed_leader_told,         ///< a: the sender of an old term, b: its term
+                     deposed_leader_told,         ///< a: the deposed leader, b: its term
                      // replication
-                     append_rejected_missing,   ///< follower: a: the leader's previous index, b: own last one
-                     append_rejected_conflict,  ///< follower: a: the leader's previous index, b: own term there
+                     append_rejected_missing,   ///< follower: a: the append's previous index, b: own last index
+                     append_rejected_conflict,  ///< follower: a: the append's previous index, b: own term there
                      entries_already_there,     ///< follower: a: how many entries it had already (R-10)
-                     conflict_truncated,        ///< follower: from index a on; b: its last index
+                     conflict_truncated,        ///< follower: a: first truncated index, b: its last index
                      reject_repairs,            ///< leader: a: the follower, b: its new next index
-                     late_reject_ignored,       ///< leader: from follower a, for index b (R-19)
-                     late_ack_ignored,          ///< leader: from follower a, for index b (R-07)
-                     probe_to_replicate,        ///< leader: follower a, match b
-                     window_full,               ///< leader: follower a, next b
-                     stalled_follower_probed,   ///< leader: follower a, next b
-                     send_dropped,              ///< leader: follower a, from index b on
+                     late_reject_ignored,       ///< leader: a: the follower, b: the rejected index (R-19)
+                     late_ack_ignored,          ///< leader: a: the follower, b: the acknowledged index (R-07)
+                     probe_to_replicate,        ///< leader: a: the follower, b: its match index
+                     window_full,               ///< leader: a: the follower, b: its next index
+                     stalled_follower_probed,   ///< leader: a: the follower, b: its next index
+                     send_dropped,              ///< leader: a: the follower, b: first index that was not sent
                      follower_restarted,        ///< leader: a: the follower, b: its match index before the restart
-                     commit_notice_sent,        ///< leader: index a
-                     commit_notice_delayed,     ///< leader: index a; another message may carry it
-                     commit_before_own_write,   ///< leader: index a, own durable index b
-                     older_term_not_committed,  ///< leader: index a of term b is on a majority and waits (figure 8)
+                     commit_notice_sent,        ///< leader: a: commit index
+                     commit_notice_delayed,     ///< leader: a: commit index; another message may carry it
+                     commit_before_own_write,   ///< leader: a: commit index, b: the leader's durable index
+                     older_term_not_committed,  ///< leader: a: the index that a majority has, b: its term (figure 8)
                      stale_message_ignored,     ///< a: the sender, b: its term
                      proposals_refused,         ///< a: how many; not leader, or transferring leadership
                      // snapshots
-                     log_discarded,            ///< up to index a
-                     follower_needs_snapshot,  ///< leader: follower a needs entries before b, where the log begins
+                     log_discarded,            ///< a: last discarded index
+                     follower_needs_snapshot,  ///< leader: a: the follower, b: last discarded index
                      snapshot_delivered,       ///< a: the receiver, b: the snapshot's index
                      snapshot_not_delivered,   ///< a: the receiver
                      snapshot_offer_declined,  ///< a: the snapshot's index, b: own commit index
                      snapshot_asked_for,       ///< a: the other node, b: the snapshot's index
-                     snapshot_adopted,         ///< up to index a; the log ended at b
+                     snapshot_adopted,         ///< a: the snapshot's index, b: last index of the old log
                      // reads
                      read_round_started,    ///< a: round, b: index
                      read_waits_for_round,  ///< a: the round in progress
@@ -64,20 +65,20 @@ QUORATE_TRACE_POINTS(PrefixLogPoint,
                      timeout_now_obeyed,  ///< a: term
                      // membership
                      reconfiguration_refused,  ///< a: ReconfigureRefusal
-                     joint_state_entered,      ///< leader: at index a
-                     joint_state_left,         ///< leader: at index a
+                     joint_state_entered,      ///< leader: a: index
+                     joint_state_left,         ///< leader: a: index
                      member_left,              ///< leader: a: the member, b: its match index; it gets no more messages
                      removed_leader_retires,   ///< a: term
                      membership_adopted,       ///< a: index
                      membership_rolled_back,   ///< a: index of the truncated change
                      // a damaged disk
-                     damaged_waits_for_leader,  ///< in term a: it does not campaign
+                     damaged_waits_for_leader,  ///< a: term; this node does not campaign
                      vote_refused_damaged,      ///< a: the candidate, b: term; this node has lost its promises
                      terms_asked,               ///< a: how many voters
                      term_told,                 ///< a: the node, b: its term
-                     damage_repaired,           ///< up to index a
-                     follower_uncounted,        ///< leader: a has lost its promises
-                     follower_counts_again,     ///< leader: a, with match b
+                     damage_repaired,           ///< a: the index up to which the log is repaired
+                     follower_uncounted,        ///< leader: a: the follower that has lost its promises
+                     follower_counts_again,     ///< leader: a: the follower, b: its match index
 
                      // The following need a malformed message, an uncertain tail, a runtime that wants to discard
                      // uncommitted entries, or a log and a snapshot that reach a follower at the same time.
@@ -85,20 +86,20 @@ QUORATE_TRACE_POINTS(PrefixLogPoint,
                      snapshot_outrun_by_log,         ///< a: the snapshot's index, b: own commit index
                      malformed_message,              ///< a: the sender, b: size in bytes
                      critical_field_unknown,         ///< a: the sender, which runs a later version, b: field number
-                     unexpected_leader,              ///< a claims to lead term b, but that term has another leader
-                     append_conflicts_with_commit,   ///< index a
+                     unexpected_leader,              ///< a: the sender, b: the term, which has another leader
+                     append_conflicts_with_commit,   ///< a: index of the conflict
                      uncertain_tail_settled,         ///< a: last index
                      elected_unanimously,            ///< a: term; some voters' log ends are uncertain
                      too_many_reads,                 ///< a: how many wait
                      stale_read_answer,              ///< a: the sender, b: number of the read request
                      membership_from_snapshot,       ///< a: index
-                     own_disk_hangs,                 ///< leader: write a is not durable; it transfers leadership (R-29)
-                     discard_refused                 ///< up to index a: not committed, or not in the log
+                     own_disk_hangs,                 ///< leader: a: sequence number of the write (R-29)
+                     discard_refused                 ///< a: the index, which is not committed or not in the log
 )
 
 inline constexpr auto kCommonPrefixLogPoints = static_cast<std::size_t>(PrefixLogPoint::late_snapshot_outcome_ignored);
 
-/// The common shared points, the protocol's own, then the rare shared ones. So all rare points are at the end.
+/// All names, in this order: frequent shared points, the protocol's own points, rare shared points.
 template <const std::string_view& kPrefix, class Own>
 inline constexpr auto kSharedAndOwnNames = [] {
   std::array<std::string_view, kTracePointCount<PrefixLogPoint> + kTracePointCount<Own>> names{};

@@ -16,8 +16,8 @@ namespace quorate::protocols {
 /// All protocols that a cluster can run. The first one is the default for a new cluster.
 [[nodiscard]] std::span<const consensus::Protocol* const> all();
 
-/// The protocols that keep a log. Whatever needs indexes, leaders, snapshots or a state machine over a log uses these,
-/// like etcd's API. Clusters with the other protocols serve a register.
+/// The protocols that keep a log. Features that need indexes, leaders, snapshots or a state machine, such as etcd's
+/// API, require one of these. Clusters with the other protocols serve a register.
 [[nodiscard]] std::span<const consensus::Protocol* const> ordered();
 
 [[nodiscard]] const consensus::Protocol& default_protocol();
@@ -26,7 +26,7 @@ namespace quorate::protocols {
 [[nodiscard]] const consensus::Protocol* find(std::string_view name,
                                               std::span<const consensus::Protocol* const> list = all());
 
-/// Why no cluster can run the protocol with that name. Empty if there is one.
+/// Returns an error text if no cluster can run a protocol with that name; otherwise an empty string.
 [[nodiscard]] std::string objection_to(std::string_view name);
 
 /// "a, b and c", for help and error texts.

@@ -29,7 +29,7 @@ struct PhaseSizes {
   [[nodiscard]] constexpr std::size_t larger_of(std::size_t voters) const {
     return std::max(phase_1_of(voters), phase_2_of(voters));
   }
-  /// True if the sizes are possible with this number of voters, and the quorums of the two phases always share one.
+  /// True if the sizes are possible with this number of voters, and the quorums of the two phases always share a voter.
   [[nodiscard]] constexpr bool fit(std::size_t voters) const {
     return larger_of(voters) <= voters && phase_1_of(voters) + phase_2_of(voters) > voters;
   }

@@ -29,7 +29,7 @@ struct Voters {
   [[nodiscard]] bool is_joint() const { return !outgoing.empty(); }
 };
 
-/// The outcome among one set. `answer_of(NodeId)` gives each voter's Answer.
+/// The outcome among one set of voters (old or new). `answer_of(NodeId)` gives each voter's Answer.
 template <class AnswerOf>
 [[nodiscard]] Outcome outcome_of_half(std::span<const NodeId> voters, std::span<const VoterWeight> weights,
                                       const AnswerOf& answer_of) {
@@ -50,7 +50,7 @@ template <class AnswerOf>
   return granted + missing >= needed ? Outcome::pending : Outcome::lost;
 }
 
-/// The outcome among both halves: won if both are won, lost if one is lost.
+/// The outcome among the old and the new voters: won if both sets are won, lost if either is lost.
 template <class AnswerOf>
 [[nodiscard]] Outcome outcome_of(const Voters& voters, const AnswerOf& answer_of) {
   const Outcome incoming = outcome_of_half(voters.incoming, voters.weights, answer_of);

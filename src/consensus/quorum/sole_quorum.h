@@ -1,6 +1,6 @@
 #pragma once
-// Finds a voter that is a quorum alone. Such weights are not used: with the disk of that voter all data could be lost,
-// and an old copy of its directory would found another history.
+// Finds a voter that forms a quorum alone. Such weights must not be used. Losing that voter's disk could lose all data,
+// and starting it from an old copy of its directory would fork the history.
 //
 // A pure function.
 
@@ -8,7 +8,7 @@
 
 namespace quorate::quorum {
 
-/// None if there is no such voter. `voters` and `weights` are sorted.
+/// Returns none if there is no such voter. `voters` and `weights` must be sorted.
 [[nodiscard]] inline NodeId find_sole_quorum(std::span<const NodeId> voters, std::span<const VoterWeight> weights) {
   const auto decides_alone = [&](NodeId voter) {
     const auto answer_of = [voter](NodeId node) { return node == voter ? Answer::granted : Answer::rejected; };

@@ -4,7 +4,7 @@
 //
 // Invariants: 1. any two quorums share a voter. They share a group, and each has more than half of its weight.
 //             2. only voters with a weight count. A group without such voters does not count.
-// These groups are not those that a node hosts (GroupId). Pure arithmetic on any thread; allocates nothing.
+// These groups have nothing to do with consensus groups (GroupId). Pure arithmetic on any thread; allocates nothing.
 
 #include <algorithm>
 #include <compare>
@@ -17,7 +17,7 @@
 
 namespace quorate::quorum {
 
-/// Lists of them are sorted.
+/// The group and the weight of one voter. Lists of VoterWeight are sorted.
 struct VoterWeight {
   std::uint64_t group = 0;
   NodeId node;
@@ -26,7 +26,7 @@ struct VoterWeight {
   friend auto operator<=>(const VoterWeight&, const VoterWeight&) = default;
 };
 
-/// Null: the node has no weight.
+/// Returns null if the node has no weight.
 [[nodiscard]] inline const VoterWeight* find_weight(std::span<const VoterWeight> weights, NodeId node) {
   const auto found = std::ranges::find(weights, node, &VoterWeight::node);
   return found == weights.end() ? nullptr : &*found;

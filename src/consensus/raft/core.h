@@ -1,8 +1,8 @@
 #pragma once
 // One replica of one Raft group.
 //
-// The log, its followers and its leader are in ../prefix_log/core.h, with the invariants. Here is how Raft elects a
-// leader: pre-votes (thesis 9.6) and votes (paper, figure 2).
+// Log replication and the invariants are in ../prefix_log/core.h. This class adds Raft's leader election: pre-votes
+// (thesis 9.6) and votes (paper, figure 2).
 // Runs on its group's loop. Files: core.cc, election.cc.
 
 #include <memory>
@@ -20,7 +20,8 @@ struct Types {
   using Core = RaftCore;
   using Message = raft::Message;
   static constexpr auto* kDecode = &raft::decode;
-  /// Messages whose handlers decide about the term: a request alone must not depose a live leader.
+  /// The handlers of these messages decide whether to adopt a higher term: a request alone must not depose a live
+  /// leader.
   template <class One>
   static constexpr bool kHandlesTerm = consensus::is_one_of<One, PreVoteRequest, VoteRequest>;
   /// Answers to a candidate. The candidate itself decides whether they are stale.
@@ -45,7 +46,7 @@ class RaftCore final : public consensus::PrefixLogCore<Types> {
   [[nodiscard]] AppendEntries append_after(EntryId previous) const {
     return {.term = hard_.term, .previous = previous, .commit = commit_};
   }
-  /// A new leader probes each log from its own end.
+  /// A new leader starts to probe each follower at the end of the leader's log.
   [[nodiscard]] LogIndex first_to_send(NodeId /*node*/) const { return log_.last_index().next(); }
 
   // ---- election.cc

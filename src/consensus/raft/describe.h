@@ -7,7 +7,7 @@
 
 namespace quorate::raft {
 
-/// One line without line end; "(no message)" if the bytes are none.
+/// Describes a message in one line, without a newline. Returns "(no message)" for invalid bytes.
 [[nodiscard]] std::string describe_message(ByteView message);
 
 }  // namespace quorate::raft

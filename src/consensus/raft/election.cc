@@ -1,5 +1,5 @@
-// Elections: what is asked and answered. How votes are counted, and every change of role, is in
-// ../prefix_log/election.h. When an election begins is in ../leadership/election_timeout.h.
+// Raft's election messages and their handlers. ../prefix_log/election.h counts the votes and changes roles.
+// ../leadership/election_timeout.h decides when an election begins.
 
 #include "base/injected_bug.h"
 #include "consensus/raft/core.h"
@@ -24,8 +24,8 @@ void RaftCore::become_candidate(bool by_transfer) {
 
 // ---- voting ---------------------------------------------------------------------------------------------
 
-/// True if a log that ends at `last` may lead this node's log (paper 5.4.1). A damaged log counts with the end that it
-/// once had.
+/// True if a log that ends at `last` is at least as up-to-date as this node's log (paper 5.4.1). If this node's log is
+/// damaged, its end before the damage counts too.
 bool RaftCore::is_up_to_date(const EntryId& last) const {
   const auto covers = [&last](const EntryId& own) {
     return last.term > own.term || (last.term == own.term && last.index >= own.index);
@@ -47,7 +47,7 @@ void RaftCore::on(NodeId from, const PreVoteRequest& message) {
     trace(TracePoint::pre_vote_granted, from.value(), message.term.value());
     granted = true;
   }
-  // The response has the own term, so that a node that fell behind can campaign with a term that wins.
+  // The response carries this node's term, so that a node that fell behind can campaign with a higher one.
   send(from, PreVoteResponse{
                  .term = hard_.term, .requested = message.term, .granted = granted, .conditional = uncertain_tail_});
 }

@@ -9,7 +9,7 @@
 namespace quorate::raft {
 namespace {
 
-/// A granted vote or an acknowledgement, with its term.
+/// Returns the promise that a granted vote or an acknowledgement implies.
 std::optional<consensus::ImpliedPromise> promise_in(ByteView message) {
   const std::optional<Message> decoded = decode(message);
   if (!decoded) {

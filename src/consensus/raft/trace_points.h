@@ -9,7 +9,8 @@ namespace quorate::raft {
 
 inline constexpr std::string_view kTracePrefix = "raft.";
 
-/// The comments say what the event's numbers a and b mean. "Term" is the node's own unless said otherwise.
+/// Each event has up to two numbers, a and b; the comments say what they mean. "Term" is the node's own unless said
+/// otherwise.
 QUORATE_TRACE_POINTS(TracePoint,
                      pre_vote_started,               ///< a: term
                      pre_vote_granted,               ///< a: the requester, b: the term asked for

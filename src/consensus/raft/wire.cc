@@ -31,7 +31,7 @@ constexpr auto kFields = [](auto& io, auto& m) {
   }
 };
 
-/// Only a node that was never in an election has no term. It can send no other message than this answer.
+/// Only a node that was never in an election has no term. Such a node sends only PreVoteResponse.
 bool may_lack_term(const Message& message) { return std::holds_alternative<PreVoteResponse>(message); }
 
 }  // namespace

@@ -20,7 +20,7 @@
 
 namespace quorate::raft {
 
-/// Asks for a vote without a campaign. Changes nothing durable on either side (thesis 9.6).
+/// Asks whether the receiver would vote for the sender. Changes nothing durable on either side (thesis 9.6).
 struct PreVoteRequest {
   Term term;     ///< the term that the sender would campaign in
   EntryId last;  ///< the last entry in the sender's log
@@ -68,8 +68,8 @@ using Message =
 
 [[nodiscard]] Buffer encode(const Message& message);
 
-/// Reads as a program of `version`. Nothing if the bytes are no message, or have a critical field that such a program
-/// does not know; then `unknown` names it.
+/// Decodes a message as a program of `version` would. Returns nullopt if it is malformed, or has a critical field that
+/// this version does not know. Such a field is stored in `unknown`.
 [[nodiscard]] std::optional<Message> decode(ByteView bytes, Version version = kNewestVersion,
                                             codec::UnknownField* unknown = nullptr);
 

@@ -2,11 +2,10 @@
 // One replica of one ZAB group (Junqueira, Reed, Serafini: "Zab: High-performance broadcast for primary-backup
 // systems").
 //
-// The history, its followers and the leader's broadcast are in ../prefix_log/core.h, with the invariants. Here is how a
-// leader is found: phase 0 (election.cc) and phase 1 (discovery.cc). PrefixLogCore's term is the accepted epoch, its
-// vote the node to which that epoch was promised. The current epoch is that of the last transaction in the history:
-// each epoch begins with a no-op, the paper's NEWLEADER. So the current epoch and the adopted history cannot differ,
-// whatever a crash leaves (Z-02, Z-05).
+// Replication of the history and the invariants are in ../prefix_log/core.h. This class adds how a leader is found:
+// phase 0 (election.cc) and phase 1 (discovery.cc). PrefixLogCore's term is the accepted epoch; its vote is the node to
+// which that epoch was promised. Each epoch begins with a no-op, the paper's NEWLEADER, so the current epoch is that of
+// the last transaction. Therefore no crash can make the current epoch and the history disagree (Z-02, Z-05).
 // Runs on its group's loop.
 
 #include <map>
@@ -20,15 +19,16 @@ namespace quorate::zab {
 
 class ZabCore;
 
-/// The parts of PrefixLogCore that ZAB brings.
+/// The types that ZAB gives to PrefixLogCore.
 struct Types {
   using Core = ZabCore;
   using Message = zab::Message;
   static constexpr auto* kDecode = &zab::decode;
-  /// Messages whose handlers decide about the epoch: a request alone must not depose a live leader.
+  /// The handlers of these messages decide whether to adopt a higher epoch: a request alone must not depose a live
+  /// leader.
   template <class One>
   static constexpr bool kHandlesTerm = consensus::is_one_of<One, Notification, NotificationResponse, NewEpoch>;
-  /// Answers to a prospective leader, which says itself whether they are stale.
+  /// Answers to a prospective leader. The prospective leader itself decides whether they are stale.
   template <class One>
   static constexpr bool kAnswersVoters = consensus::is_one_of<One, AckEpoch>;
   template <class One>
@@ -53,7 +53,7 @@ class ZabCore final : public consensus::PrefixLogCore<Types> {
   void become_pre_candidate();
   void on(NodeId from, const Notification& message);
   void on(NodeId from, const NotificationResponse& message);
-  /// The end of the history. A damaged one counts with the end that it once had.
+  /// The last entry of the history. For a damaged history, the last entry before the damage happened.
   [[nodiscard]] EntryId history_end() const;
 
   // ---- discovery.cc: phase 1, and where phase 2 begins
@@ -63,9 +63,9 @@ class ZabCore final : public consensus::PrefixLogCore<Types> {
   [[nodiscard]] LogIndex first_to_send(NodeId node) const;
   [[nodiscard]] Message append_after(EntryId previous) const;
 
-  bool looks_again_ = false;             ///< phase 0: too few have answered for a whole time-out
-  Term highest_epoch_;                   ///< phase 0: the highest epoch that another node said to have accepted
-  std::map<NodeId, EntryId> histories_;  ///< phase 1: the ends of the histories of those that promised the new epoch
+  bool looks_again_ = false;             ///< phase 0: a whole time-out has passed with too few answers
+  Term highest_epoch_;                   ///< phase 0: the highest accepted epoch that another node has reported
+  std::map<NodeId, EntryId> histories_;  ///< phase 1: the last entry of each node that promised the new epoch
 };
 
 /// True if a history that ends at `a` is newer than one that ends at `b`: by epoch, then by index. This is the order of

@@ -1,6 +1,6 @@
 // Phase 1: the prospective leader chooses an epoch above all that a quorum has accepted. A quorum promises to accept
-// nothing from lower epochs, and tells how far its histories reach. Then the leader's history is the newest of a
-// quorum, so it has everything that was committed.
+// nothing from lower epochs, and each node reports where its history ends. The leader's history is then the newest in
+// that quorum, so it has everything that was committed.
 //
 // Phase 2 begins for each follower where its history and the leader's can agree.
 
@@ -78,7 +78,7 @@ void ZabCore::on(NodeId from, const NewEpoch& message) {
 
 // ---- phase 2 --------------------------------------------------------------------------------------------
 
-/// Nothing is known of a node that did not promise: it is asked about the end of the leader's own history.
+/// If a node did not promise, its history is unknown. The leader then probes it at the end of the leader's history.
 LogIndex ZabCore::first_to_send(NodeId node) const {
   const auto told = histories_.find(node);
   const EntryId last = told == histories_.end() ? log_.last() : told->second;

@@ -2,9 +2,9 @@
 // histories again.
 //
 // Nodes are compared by the end of their history, then by id (Z-08). The id decides only between nodes that look for a
-// leader at the same time. Any other node follows the first that asks, if its own history is not newer. So a node with
-// a high id does not stop an election that has nearly ended. And if nobody has answered enough to a node with a high id
-// for a whole time-out, it follows a lower one: perhaps only that one reaches a majority.
+// leader at the same time. Any other node supports the first node that asks, unless its own history is newer. So a node
+// with a high id does not disturb an election that has nearly ended. If a node gets too few answers for a whole
+// time-out, it supports a lower id too. That other node may be the only one that reaches a majority.
 
 #include <algorithm>
 #include <tuple>

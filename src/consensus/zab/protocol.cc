@@ -7,7 +7,7 @@
 namespace quorate::zab {
 namespace {
 
-/// A promised epoch, or an acknowledgement, with its epoch.
+/// Returns the promise that an AckEpoch or an acknowledgement implies.
 std::optional<consensus::ImpliedPromise> promise_in(ByteView message) {
   const std::optional<Message> decoded = decode(message);
   if (!decoded) {

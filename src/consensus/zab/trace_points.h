@@ -9,19 +9,19 @@ namespace quorate::zab {
 
 inline constexpr std::string_view kTracePrefix = "zab.";
 
-/// The comments say what the event's numbers a and b mean. "Epoch" is the accepted one.
+/// Each event has up to two numbers, a and b; the comments say what they mean. "Epoch" is the accepted epoch.
 QUORATE_TRACE_POINTS(TracePoint,
                      looks_for_leader,                     ///< phase 0; a: accepted epoch
-                     notification_granted,                 ///< to a, whose history ends at b
+                     notification_granted,                 ///< a: the requester, b: its last index
                      notification_refused_leader_alive,    ///< a: the requester
                      notification_refused_history_behind,  ///< a: the requester
-                     notification_refused_lower_id,        ///< to a: both look for a leader, with equal histories
-                     epoch_promised,                       ///< a: the candidate, b: epoch
-                     promise_repeated,                     ///< a: the candidate, b: epoch
-                     epoch_refused_already_promised,       ///< a: the candidate, b: epoch
-                     epoch_ignored_leader_alive,           ///< a: the sender, b: its epoch
-                     newer_history_found,          ///< a: the node, b: its last index; its promise does not count
-                     read_waits_for_own_epoch,     ///< a: epoch (L-02)
+                     notification_refused_lower_id,   ///< a: the requester; both want to lead, with equal histories
+                     epoch_promised,                  ///< a: the candidate, b: epoch
+                     promise_repeated,                ///< a: the candidate, b: epoch
+                     epoch_refused_already_promised,  ///< a: the candidate, b: epoch
+                     epoch_ignored_leader_alive,      ///< a: the sender, b: its epoch
+                     newer_history_found,             ///< a: the node, b: its last index; its promise does not count
+                     read_waits_for_own_epoch,        ///< a: epoch (L-02)
                      epoch_promised_conditionally  ///< a: the candidate, b: epoch; the end of the own log is uncertain
 )
 

@@ -7,7 +7,7 @@
 namespace quorate::zab {
 namespace {
 
-/// The fields of each message, once for both directions: the first parameter writes or reads them.
+/// Lists the fields of a message for both encoding and decoding: `io` is a writer or a reader.
 constexpr auto kFields = [](auto& io, auto& m) {
   using M = std::remove_cvref_t<decltype(m)>;
   io.number(m.term);
@@ -34,7 +34,7 @@ constexpr auto kFields = [](auto& io, auto& m) {
   }
 };
 
-/// Only in phase 0 a node may have accepted no epoch yet.
+/// Only the messages of phase 0 can come from a node that has not accepted any epoch yet.
 bool may_lack_epoch(const Message& message) {
   return std::holds_alternative<Notification>(message) || std::holds_alternative<NotificationResponse>(message);
 }

@@ -22,13 +22,13 @@ namespace quorate::zab {
 /// Phase 0: the sender looks for a leader and proposes itself. Changes nothing durable on either side.
 struct Notification {
   Term term;     ///< the epoch that the sender has accepted
-  EntryId last;  ///< the end of its history
+  EntryId last;  ///< the last entry of the sender's history
 };
 struct NotificationResponse {
   Term term;   ///< the epoch that the responder has accepted: the new one will be higher
   Term asked;  ///< the notification's epoch
   bool granted = false;
-  bool conditional = false;  ///< the end of the responder's history is uncertain: it counts only if all voters grant
+  bool conditional = false;  ///< the responder's log end is uncertain: the grant counts only if all voters grant
 };
 
 /// Phase 1, discovery (the paper's NEWEPOCH): asks for the promise to accept nothing from lower epochs.
@@ -39,13 +39,13 @@ struct NewEpoch {
 /// The paper's ACK-E.
 struct AckEpoch {
   Term term;     ///< the epoch that the responder has accepted
-  EntryId last;  ///< the end of its history. The entry's epoch is the responder's current epoch
+  EntryId last;  ///< the last entry of the responder's history; its epoch is the responder's current epoch
   bool promised = false;
   bool conditional = false;  ///< as in NotificationResponse
 };
 
-/// Phase 2, synchronisation: the history after `previous`. Whatever the receiver has instead is removed. The first
-/// transaction of epoch `term` is the paper's NEWLEADER.
+/// Phase 2, synchronisation: carries the history after `previous`. The receiver removes its own conflicting entries.
+/// The first transaction of epoch `term` is the paper's NEWLEADER.
 struct Sync {
   Term term;
   EntryId previous;
@@ -59,7 +59,7 @@ struct Broadcast {
 };
 
 [[nodiscard]] inline EntryId previous_of(const Sync& message) { return message.previous; }
-/// The first transaction of an epoch is sent in a Sync. So the one before a Broadcast is of the same epoch.
+/// The first transaction of an epoch is sent in a Sync. So the transaction before a Broadcast is in the same epoch.
 [[nodiscard]] inline EntryId previous_of(const Broadcast& message) { return {message.previous, message.term}; }
 
 using consensus::AppendAccepted;
@@ -77,8 +77,8 @@ using Message =
 
 [[nodiscard]] Buffer encode(const Message& message);
 
-/// Reads as a program of `version`. Nothing if the bytes are no message, or have a critical field that such a program
-/// does not know; then `unknown` names it.
+/// Decodes a message as a program of `version` would. Returns nullopt if it is malformed, or has a critical field that
+/// this version does not know. Such a field is stored in `unknown`.
 [[nodiscard]] std::optional<Message> decode(ByteView bytes, Version version = kNewestVersion,
                                             codec::UnknownField* unknown = nullptr);
 

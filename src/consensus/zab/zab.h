@@ -10,7 +10,7 @@
 
 namespace quorate::zab {
 
-/// A replica that continues from `state`. It has effects at once: take them before the first step.
+/// Makes a replica that continues from `state`. It emits effects at once: take them before the first step.
 [[nodiscard]] std::unique_ptr<consensus::Core> make_zab(const consensus::CoreConfig& config,
                                                         consensus::PersistedState state);
 

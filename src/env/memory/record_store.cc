@@ -44,7 +44,8 @@ void MemoryRecordStore::on_fetched(std::uint64_t token) {
   auto node = fetches_.extract(token);
   QUORATE_ASSERT(!node.empty(), "a fetch ends once", token);
   if (fetched_.size() >= kMostFetchedKeys) {
-    fetched_.erase(fetched_.begin());  // this key's caller never asked again; a later caller must wait for a new fetch
+    // Drop a fetched key that was never asked for again. A later lookup of it must wait for a new fetch.
+    fetched_.erase(fetched_.begin());
   }
   fetched_.insert(std::move(node.mapped().key));
   node.mapped().ready();

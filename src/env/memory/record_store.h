@@ -2,7 +2,7 @@
 // The record store of the simulator and of tests: a RecordStore over MemoryRecords, for one incarnation of a node.
 //
 // Invariants: those of env/record_store.h; flushes complete in order. The owner of the MemoryRecords chooses what
-// survives a crash (crash()). Behaviour may change at any time; zero means "always at once".
+// survives a crash (crash()). The MemoryStoreBehaviour may change at any time; zeros mean no delays.
 // Owned by the simulated node or the test, on the node's loop. Destroyed with the incarnation, without calling any
 // callback.
 
@@ -79,7 +79,7 @@ class MemoryRecordStore final : public env::RecordStore {
   };
 
   struct Drain {
-    std::uint64_t last_token = 0;  ///< the token of the last call that it waits for
+    std::uint64_t last_token = 0;  ///< the token of the last call that the drain waits for
     Callback<> done;
   };
 

@@ -5,7 +5,7 @@
 // 1. crash(n) leaves exactly the flushed batches and the first n batches after them.
 // 2. An open cursor sees the records as they were when it was opened.
 // 3. One map holds everything. An unflushed batch costs only what it overwrote, so thousands of stores are cheap.
-// Single-threaded. Owned by the simulator or a test; MemoryRecordStore is the store of one incarnation over it.
+// Single-threaded. Owned by the simulator or a test. Each incarnation accesses it through a MemoryRecordStore.
 
 #include <cstddef>
 #include <cstdint>

@@ -46,8 +46,8 @@ enum class Lookup : std::uint8_t {
   full,          ///< may block for seconds: not on the loop
 };
 
-/// The addresses of `to`, at least one, IPv4 first. ErrorCode::not_found: the name has no address, or with numeric_only
-/// it is a name. The text names the host and the reason.
+/// Returns at least one address of `to`, IPv4 first. Fails with ErrorCode::not_found if the name has no address, or if
+/// `how` is numeric_only and the host is a name. The error text names the host and the reason.
 [[nodiscard]] Result<std::vector<SocketAddress>> look_up(const HostPort& to, Lookup how);
 
 }  // namespace quorate::env_posix

@@ -24,7 +24,7 @@ namespace {
 
 constexpr std::string_view kMagic = "quorate-data";
 constexpr std::size_t kLargestIdentity = 1U << 20;
-constexpr std::uint64_t kVersionWithSizes = 3;  // without quorum sizes, version 2 was written
+constexpr std::uint64_t kVersionWithSizes = 3;  // the first format version that stores quorum sizes
 constexpr std::uint64_t kVersionWithBirth = 4;
 
 std::unexpected<Error> refused(const std::string& what, int number) {
@@ -44,21 +44,21 @@ struct Identity {
   std::uint64_t version = 0;
   DataIdentity who;
   DataOrigin origin;
-  std::uint64_t birth = 0;  ///< 0: written by a version without it
+  std::uint64_t birth = 0;  ///< 0: the file is from a version that did not store it
   std::uint64_t incarnation = 0;
-  std::string later_lines{};    ///< lines of a later version, which this one keeps
-  std::string critical_line{};  ///< the first of them that this version must know
+  std::string later_lines{};    ///< lines that a later version added; this version keeps them
+  std::string critical_line{};  ///< the first of those lines that is critical and unknown here
 };
 
-/// An older program would count the vote of a member that has none. So the line is critical.
+/// The line is critical ("!"), because an older program would treat the learner as a voter.
 std::string line_of_learner(const DataOrigin::Member& member) { return "!learner " + hex(member.node.value()) + "\n"; }
 
-/// Critical as well: an older program would let majorities decide.
+/// The line is critical ("!"), because an older program would ignore the weights and use majorities.
 std::string line_of_weight(const quorum::VoterWeight& one) {
   return "!weight " + hex(one.node.value()) + " " + hex(one.group) + " " + hex(one.weight) + "\n";
 }
 
-/// Nothing if it is another line.
+/// Returns nullopt if `line` is not a weight line.
 std::optional<quorum::VoterWeight> read_weight(std::string_view line) {
   std::array<std::uint64_t, 3> numbers{};
   std::size_t at = line.find(' ');
@@ -170,7 +170,7 @@ void take_added_lines(std::string_view& text, Identity& identity) {
   }
 }
 
-/// nullopt: damaged. For a later version, only the version is set.
+/// Returns nullopt if the text is damaged. If a later format version wrote it, only the result's version is set.
 std::optional<Identity> decode(std::string_view text) {
   const std::string_view whole = text;
   Identity identity;
@@ -355,7 +355,8 @@ Status DataDirectory::make_or_check() {
   if (::access(path_.c_str(), W_OK | X_OK) != 0) {
     return refused("write to data directory '" + path_ + "'", errno);
   }
-  // Checked before the lock, so that a refusal leaves no file. Another process writes the identity before any data.
+  // This is checked before taking the lock, so that a refusal leaves no lock file. A concurrent start cannot cause a
+  // false error, because it writes the identity before any data.
   if (holds_data(path_) && ::faccessat(directory_.get(), "identity", F_OK, 0) != 0) {
     return fail(ErrorCode::corrupt, "data directory '" + path_ +
                                         "' holds files but no identity: it is not Quorate's, or its identity file "

@@ -32,8 +32,8 @@ struct DataIdentity {
   ClusterId cluster;  ///< the id that was computed from the flags; see seen_cluster()
   NodeId member;
   std::string protocol;  ///< "raft", ...: lower-case letters and digits
-  /// Identifies the backup that the cluster was restored from; 0: it was not restored. An existing directory has its
-  /// own value, and this one is ignored.
+  /// Identifies the backup that the cluster was restored from; 0: it was not restored. For an existing directory,
+  /// open() ignores this field and uses the stored value.
   std::uint64_t restored = 0;
   quorum::PhaseSizes quorum_sizes{};  ///< the cluster's quorum sizes, which never change
   friend bool operator==(const DataIdentity&, const DataIdentity&) = default;
@@ -42,7 +42,7 @@ struct DataIdentity {
   [[nodiscard]] ClusterId seen_cluster() const;
 };
 
-/// The members when the directory was created: all that a node knows of them before it has read its log.
+/// The members at the time when the directory was created. A node knows only these until it has read its log.
 struct DataOrigin {
   enum class Kind : std::uint8_t {
     founded,  ///< the cluster began with these members
@@ -51,12 +51,12 @@ struct DataOrigin {
   struct Member {
     NodeId node;
     std::string urls;   ///< separated by commas, without spaces
-    bool votes = true;  ///< only false in a founded cluster
+    bool votes = true;  ///< can be false only if the kind is `founded`
     friend bool operator==(const Member&, const Member&) = default;
   };
   Kind kind = Kind::founded;
   std::vector<Member> members;  ///< empty: written by a version that did not store them
-  /// The first voters of ZooKeeper's tree had these weights. Empty: majorities decide there.
+  /// The weights of the first voters of the ZooKeeper service. Empty: majorities decide.
   std::vector<quorum::VoterWeight> weights{};
 };
 
@@ -72,30 +72,34 @@ class DataDirectory {
   /// Reads the identity; nothing if the directory is new. Takes no lock and changes nothing. Errors as for open().
   [[nodiscard]] static Result<std::optional<StoredIdentity>> look(const std::string& path);
 
-  /// The id of the process that uses the directory, as text; empty: none. Locks it for a moment, with a lock that
-  /// open() may meet: it then says that the directory is in use.
+  /// Returns the id of the process that uses the directory, as text; empty if there is none. It locks the directory for
+  /// a moment, so a concurrent open() may report that the directory is in use.
   [[nodiscard]] static Result<std::string> process_using(const std::string& path);
 
   /// Creates the directory if it is missing (its parent must exist), locks it, and checks or writes its identity. Each
-  /// error names the path and what to do. busy: another process (with its pid) uses it. invalid: it is a data directory
-  /// of etcd. foreign: it belongs to another member, cluster or protocol, or has other quorum sizes. newer_format: a
-  /// later version wrote it; the text names both versions. corrupt: its identity is damaged, or missing although there
-  /// is data. io, no_space: it cannot be written.
-  /// `is_unused` is called, with the lock held, if the directory belongs to another member. True if that member has
-  /// never taken part in anything. Then this member takes the directory, with its birth and incarnation.
+  /// error names the path and what to do:
+  /// - busy: another process uses the directory; the text has its pid.
+  /// - invalid: it is a data directory of etcd.
+  /// - foreign: it belongs to another member, cluster or protocol, or has other quorum sizes.
+  /// - newer_format: a later version wrote it; the text names both versions.
+  /// - corrupt: its identity is damaged, or missing although there is data.
+  /// - io, no_space: it cannot be written.
+  /// If the directory belongs to another member, `is_unused` is called with the lock held. It returns true if that
+  /// member has never taken part in anything. This member then takes over the directory, and keeps its birth and
+  /// incarnation.
   [[nodiscard]] static Result<DataDirectory> open(
       const std::string& path, const DataIdentity& identity, const DataOrigin& origin,
       const std::function<bool()>& is_unused = [] { return false; });
 
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] const DataIdentity& identity() const { return identity_; }
-  /// The cluster id that this member's links require. Members that began with another restored state, or with none,
-  /// have another id, even with the same configuration.
+  /// The cluster id that this member requires of its peers. Members that were not restored from the same backup have
+  /// different ids, even with the same configuration.
   [[nodiscard]] ClusterId cluster() const { return identity_.seen_cluster(); }
   [[nodiscard]] Incarnation incarnation() const { return incarnation_; }
-  /// Drawn at random when the directory was created, so that another directory of the same member differs. Not 0.
+  /// A random number, never 0, drawn when the directory was created. It tells two directories of the same member apart.
   [[nodiscard]] std::uint64_t birth() const { return birth_; }
-  /// As given to the first open().
+  /// The origin that was passed to the first open().
   [[nodiscard]] const DataOrigin& origin() const { return origin_; }
   /// The directory's permission bits if other users have access, as with most container volumes; else 0.
   [[nodiscard]] std::uint32_t open_to_others() const { return open_to_others_; }

@@ -20,7 +20,7 @@ class SystemEntropy final : public env::Entropy {
  private:
   void refill();
 
-  std::array<std::uint64_t, 32> words_{};  // 256 bytes: getrandom() returns so many without interruption
+  std::array<std::uint64_t, 32> words_{};  // getrandom() returns up to 256 bytes without interruption
   std::size_t used_ = 32;
 };
 

@@ -18,7 +18,7 @@
 namespace quorate::env_posix {
 namespace {
 
-/// The disk gets this many bytes of zeros at once. A write of the log waits for them.
+/// Zeros are written in chunks of this size. A write of the log may have to wait for one chunk.
 constexpr std::size_t kZeroChunk = 256U << 10;
 /// Zeros are synced in steps, so that the log's syncs do not wait for a whole segment of them.
 constexpr std::uint64_t kZeroStep = 4U << 20;
@@ -105,9 +105,9 @@ int write_back(int descriptor, std::uint64_t offset, std::size_t size) {
   return errno == ENOSYS || errno == EPERM || errno == EOPNOTSUPP ? 0 : errno;
 }
 
-/// Fills a file with zeros. Waiting for the disk after each chunk lets the log's writes pass, but takes longer. So it
-/// is left out if the log grows nearly as fast as the zeros, or stands still and may be waiting for this file.
-/// Returns 0 or an errno value.
+/// Fills a file with zeros. It waits for the disk after each chunk, so that the log's writes are not delayed. That is
+/// slower, so it stops waiting when the file may be needed soon. This is the case if the log grows nearly as fast as
+/// the zeros, or does not grow at all. Returns 0 or an errno value.
 int write_zeros(int descriptor, std::uint64_t size, const FileStats& stats) {
   const std::string zeros(static_cast<std::size_t>(std::min<std::uint64_t>(kZeroChunk, size)), '\0');
   std::uint64_t logged_before = stats.written_bytes;

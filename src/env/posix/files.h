@@ -26,18 +26,18 @@
 
 namespace quorate::env_posix {
 
-/// Of all durable writes, for metrics. Any thread may read it.
+/// Statistics of all durable writes, for metrics. Any thread may read them.
 struct FileStats {
   std::atomic<std::uint64_t> written_bytes{0};  ///< passed to write_durably()
   std::atomic<std::uint64_t> syncs{0};
-  std::atomic<std::uint64_t> syncs_on_loop{0};             ///< the part of them that ran on the loop
-  std::atomic<std::uint64_t> sync_nanoseconds{0};          ///< writes and syncs together
+  std::atomic<std::uint64_t> syncs_on_loop{0};             ///< the syncs that ran on the loop
+  std::atomic<std::uint64_t> sync_nanoseconds{0};          ///< total time of writes and syncs
   std::atomic<std::uint64_t> longest_sync_nanoseconds{0};  ///< since PosixFiles::take_longest_sync()
   /// When the running write began, in nanoseconds of the monotonic clock; 0: none is running.
   std::atomic<std::int64_t> writing_since{0};
 };
 
-/// How long the parts of all durable writes took. Only for the loop.
+/// How long the steps of the durable writes took. Use it only on the loop.
 struct WriteTimes {
   Histogram writes{kLatencyBounds};
   Histogram syncs{kLatencyBounds};

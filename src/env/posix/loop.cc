@@ -25,12 +25,13 @@ constexpr int kEventsPerWait = 256;
 constexpr SourceId kWakeSource = 0;  // no attached source has this id
 constexpr std::uint32_t kNoSlot = 0xFFFFFFFF;
 constexpr Duration kForever = Duration::max();
-constexpr Duration kSuspended = std::chrono::milliseconds(10);  // timers are later than this only after a suspension
+// If a timer is later than this, the process was suspended.
+constexpr Duration kSuspended = std::chrono::milliseconds(10);
 
 /// One entry of the table of sources.
 struct Slot {
   Source* source = nullptr;
-  std::uint32_t use = 0;  // odd while attached
+  std::uint32_t use = 0;  // counts attaches and detaches: odd while attached
   std::uint32_t next_free = kNoSlot;
 };
 
@@ -94,7 +95,7 @@ struct EventLoop::State {
   std::array<epoll_event, kEventsPerWait> events;
   int event_count = 0;
   std::vector<Callback<>> deferred;
-  std::vector<SourceId> requested, requested_now;  // on_ready wanted without an event
+  std::vector<SourceId> requested, requested_now;  // sources that called request_ready()
   std::vector<SourceId> flushes, flushes_now;      // sources that requested on_iteration_end()
   std::vector<std::function<void()>> behind_writes, behind_writes_now;
   std::vector<std::function<void()>> posted_now;
@@ -140,12 +141,12 @@ void EventLoop::run_once(Duration longest) {
   state.run_posted();
   if (!state.timers.empty()) {
     if (now() - state.timers.earliest() > kSuspended) {
-      // The process was suspended, and events may have come since it asked for them. Sockets are read before timers, or
-      // a node would close connections as silent although their bytes are there.
+      // The process was suspended, and events may have arrived since epoll_wait returned. Read the sockets before
+      // firing timers. Otherwise the node would close connections as silent although their bytes have arrived.
       state.wait(Duration::zero());
       state.dispatch();
     }
-    state.fire_timers(began);  // so a timer that is armed for now waits for the writes of this iteration
+    state.fire_timers(began);  // a timer that was armed in this iteration fires only after the iteration's writes
   }
   state.end_iteration();
 }
@@ -231,7 +232,7 @@ void EventLoop::State::end_iteration() {
 }
 
 void EventLoop::State::run_deferred() {
-  for (std::size_t i = 0; i < deferred.size(); ++i) {  // grows while it runs
+  for (std::size_t i = 0; i < deferred.size(); ++i) {  // the deferred work may append to this list
     const Callback<> work = deferred[i];
     work();
   }

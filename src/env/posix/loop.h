@@ -67,8 +67,8 @@ class EventLoop final : public env::Loop, public env::Clock, public Poster {
   void cancel(env::TimerId timer) override;
   void defer(Callback<> work) override;
 
-  /// Runs `work` after everything that this loop iteration sends has left. If called from such work, it runs in the
-  /// next one.
+  /// Runs `work` after this loop iteration has written to its streams. If it is called from such work, the new work
+  /// runs in the next iteration.
   void after_writes(std::function<void()> work);
 
   void post(std::function<void()> work) override;
@@ -88,7 +88,7 @@ class EventLoop final : public env::Loop, public env::Clock, public Poster {
   [[nodiscard]] Source* find(SourceId source) const;
   /// Calls on_ready(readable) in the next loop iteration: for a source that stopped reading early.
   void request_ready(SourceId source);
-  /// Calls on_iteration_end() after this iteration's deferred work. If called inside on_iteration_end(), it runs later,
+  /// Calls on_iteration_end() after this iteration's deferred work. A request from inside on_iteration_end() is served
   /// in the next iteration at the latest.
   void request_flush(SourceId source);
 

@@ -7,7 +7,7 @@
 
 namespace quorate::env_posix {
 
-/// Free blocks, up to a limit; further ones are returned to the system.
+/// Keeps a limited number of free blocks. Further blocks are returned to the system.
 class ReceiveBlocks::Pool : public std::enable_shared_from_this<ReceiveBlocks::Pool> {
  public:
   static constexpr std::size_t kKept = 64;

@@ -21,7 +21,7 @@ class ReceiveBlocks {
  public:
   static constexpr std::size_t kBlockBytes = 64U << 10;
   static constexpr std::size_t kShareFrom = 4U << 10;    ///< smaller pieces are copied
-  static constexpr std::size_t kLeastSpace = 16U << 10;  ///< least space for a receive call
+  static constexpr std::size_t kLeastSpace = 16U << 10;  ///< minimum space for a receive call
 
   ReceiveBlocks();
   ~ReceiveBlocks();

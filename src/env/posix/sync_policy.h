@@ -2,8 +2,8 @@
 // Decides where the next durable write runs: on the sync thread or on the loop.
 //
 // Giving a write to another thread costs two wake-ups, about as much as a fast write itself. That is worth it while the
-// loop has other work. But if small, fast writes follow each other, the loop would only wait. Then it writes itself
-// (docs/internals/decisions/sync-on-the-loop.md).
+// loop has other work. But if small, fast writes follow each other, the loop would only wait. Then the loop does the
+// write itself (docs/internals/decisions/sync-on-the-loop.md).
 // Invariants:
 // 1. A large write never runs on the loop.
 // 2. After a slow or large write, all writes go to the thread until kCalmWrites in a row were small and fast.

@@ -78,7 +78,7 @@ void TcpStream::give_up(env::CloseReason reason, std::string detail) {
 
 // Connecting.
 
-/// Zero: no limit any more.
+/// Sets the time limit of the current step of opening. Zero cancels the limit.
 void TcpStream::arm_limit(Duration limit) {
   if (limit_timer_ != 0) {
     loop_.cancel(std::exchange(limit_timer_, 0));
@@ -136,7 +136,7 @@ void TcpStream::try_next_address() {
     if (descriptor_ >= 0 && ::setsockopt(descriptor_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on) == 0 &&
         (::connect(descriptor_, address.get(), address.size) == 0 || errno == EINPROGRESS)) {
       arm_limit(connect_limit_);
-      // Watched only from here on: a socket that never tried to connect reports a hang-up.
+      // Watch the socket only now, because epoll reports a hang-up for a socket that never tried to connect.
       if (const Status watched = loop_.watch(id_, descriptor_); !watched) {
         give_up(env::CloseReason::unreachable, watched.error().text);
       }
@@ -229,7 +229,7 @@ void TcpStream::receive() {
       }
       taken += size;
       if (paused_ || (size < space.size() && !hung_up_)) {
-        return;  // a stream that reads has nothing left, and the next byte causes a new event
+        return;  // the stream is paused, or the socket is empty and the next byte causes a new event
       }
       if (taken >= kReceiveBudget) {
         loop.request_ready(id);
@@ -238,11 +238,11 @@ void TcpStream::receive() {
     } else if (got < 0 && errno == EINTR) {
       continue;
     } else if (write_error_ != 0) {
-      fail_with(write_error_);  // everything before the end was read
+      fail_with(write_error_);  // all received bytes were delivered, so report the write error now
       return;
     } else if (got == 0) {
       if (unsent_bytes_ > 0 && !blocked_) {
-        (void)write_some();  // the other side may have closed only its half, and wait for the answer
+        (void)write_some();  // the other side may have closed only its sending half, and may still wait for the answer
       }
       close(env::CloseReason::remote, name_ + ": closed by the other side");
       return;

@@ -27,9 +27,9 @@ namespace quorate::env_posix {
 class TcpStream final : public env::Stream, private Source {
  public:
   static constexpr std::size_t kReceiveBudget = 256U << 10;
-  /// Longer than the system waits for two silent name servers.
+  /// Time limit for a name lookup. It is longer than the system waits for two name servers that do not answer.
   static constexpr Duration kLookUpLimit = std::chrono::seconds(30);
-  /// After this time, the addresses that the name had before are tried.
+  /// If a lookup takes longer than this, the stream tries the name's last known addresses.
   static constexpr Duration kLookUpTimeout = std::chrono::milliseconds(250);
 
   /// A stream that waits for connect_to() or give_up(). `name`: the other side's address as the user wrote it.
@@ -52,7 +52,7 @@ class TcpStream final : public env::Stream, private Source {
 
   /// Waits for on_resolved(). `earlier`: the name's last known addresses; may be empty.
   void await_addresses(std::vector<SocketAddress> earlier);
-  /// Ignored if the stream waits no longer.
+  /// Delivers the result of the name lookup. Ignored if the stream no longer waits for it.
   void on_resolved(Result<std::vector<SocketAddress>> found);
   /// Tries the addresses one after the other; on_opened or on_closed follows in a later loop iteration.
   void connect_to(std::vector<SocketAddress> addresses);
@@ -91,11 +91,12 @@ class TcpStream final : public env::Stream, private Source {
   bool flush_requested_ = false;
   bool blocked_ = false;  ///< the system's buffer is full: wait until writable
   bool paused_ = false;   ///< see set_reading()
-  bool hung_up_ = false;  ///< end of stream or an error was reported: read until it comes
+  bool hung_up_ = false;  ///< epoll reported a hang-up or an error: read until recv() reports it too
   int write_error_ = 0;   ///< writing failed: nothing more is sent
   env::CloseReason pending_reason_ = env::CloseReason::local;  ///< while closing
 
-  std::vector<Buffer> out_;  ///< valid from first_out_ on; sent_of_first_ bytes of that one were sent
+  /// The chunks to send, from index first_out_ on. sent_of_first_ bytes of the first such chunk are already sent.
+  std::vector<Buffer> out_;
   std::size_t first_out_ = 0;
   std::size_t sent_of_first_ = 0;
   std::size_t unsent_bytes_ = 0;

@@ -24,8 +24,8 @@ void set_option(int descriptor, int level, int option, int value) {
   ::setsockopt(descriptor, level, option, &value, sizeof value);  // if this fails, only speed suffers
 }
 
-/// A listening socket on `address`; if the system refuses, it is not open and errno is set. Accepted sockets inherit
-/// its options.
+/// Opens a listening socket on `address`. On failure the descriptor is not open, and errno is set. Accepted sockets
+/// inherit the listener's options.
 Descriptor open_listener(const SocketAddress& address) {
   Descriptor descriptor(::socket(address.family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!descriptor.is_open()) {
@@ -138,8 +138,8 @@ class TcpTransport::Listener final : private Source {
     }
   }
 
-  /// No descriptor is left: closes the reserved one, then accepts and closes a connection, so that its client gets an
-  /// error at once.
+  /// Called when no descriptor is left. Closes the reserved descriptor, then accepts and closes a connection, so that
+  /// the client gets an error at once.
   bool shed_one() {
     if (reserve_ < 0) {
       return false;

@@ -6,7 +6,7 @@
 // 1. Accepted streams are already open: on_opened is only for connecting ones.
 // 2. If descriptors run out, new connections are refused at once, and existing ones are not affected.
 // 3. Names are resolved off the loop, except by listen(), which is for start-up. Each connection looks its name up
-//    again. If the answer is slow, it uses the one before, and the late answer serves the next connection.
+//    again. If the lookup is slow, the connection uses the previous answer; the late answer serves the next connection.
 // Sockets have TCP_NODELAY. Accepted ones also have TCP keep-alive, which detects a lost client within 90 s.
 // Owned by `server`, on the loop. The loop outlives transport and streams; streams may outlive the transport.
 

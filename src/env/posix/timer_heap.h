@@ -23,9 +23,9 @@ class TimerHeap {
   void cancel(env::TimerId timer);
 
   [[nodiscard]] bool empty() const { return heap_.empty(); }
-  /// The earliest deadline. Not for an empty heap.
+  /// The earliest deadline. The heap must not be empty.
   [[nodiscard]] Instant earliest() const { return heap_.front().deadline; }
-  /// Timers are numbered as they are armed: one with a number at or above a mark was armed after it.
+  /// Returns the number that the next armed timer will get. take_due() uses it to skip timers that were armed later.
   [[nodiscard]] std::uint64_t mark() const { return next_order_; }
   /// Removes the earliest timer that is due at `now` and was armed before `mark`. Empty callback: there is none.
   [[nodiscard]] Callback<> take_due(Instant now, std::uint64_t mark);
@@ -38,8 +38,8 @@ class TimerHeap {
   };
   struct Slot {
     Callback<> fired;
-    std::uint32_t use = 0;         ///< odd while armed
-    std::uint32_t heap_index = 0;  ///< while armed; otherwise the next free slot
+    std::uint32_t use = 0;         ///< changes with each use of the slot; odd while armed
+    std::uint32_t heap_index = 0;  ///< the position in the heap while armed; otherwise the next free slot
   };
 
   static bool before(const Item& a, const Item& b) {

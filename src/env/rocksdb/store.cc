@@ -129,7 +129,7 @@ rocksdb::Status verify_file(const rocksdb::DB& db, const rocksdb::LiveFileMetaDa
   return opened.ok() ? reader.VerifyChecksum(rocksdb::ReadOptions()) : opened;
 }
 
-/// Without it, RocksDB writes a log file even if it opens a store only to read.
+/// A logger that drops everything. Without it, RocksDB writes a log file even if it opens a store only to read.
 class NoLog final : public rocksdb::Logger {
  public:
   using rocksdb::Logger::Logv;
@@ -193,10 +193,10 @@ class RocksDbStore final : public env::RecordStore {
   [[nodiscard]] std::uint64_t size_bytes() const override { return watcher_->file_bytes() + unflushed_bytes_; }
 
  private:
-  /// A record that is read from the disk, or was.
+  /// A running or finished read of one record from the disk.
   struct Fetch {
-    std::vector<Callback<>> waiting;  ///< empty once it is there
-    bool stale = false;               ///< written in the meantime: ignore what was read
+    std::vector<Callback<>> waiting;  ///< empty once the record has been read
+    bool stale = false;               ///< the key was written during the read: ignore the result
     std::optional<Buffer> value;
   };
 
@@ -231,7 +231,7 @@ env::Lookup RocksDbStore::get(ByteView key, Callback<> ready) {
   if (status.IsNotFound()) {
     return {env::Lookup::State::absent, {}};
   }
-  // Not in memory, or not readable: the reader thread finds out which.
+  // The record is not in memory, or cannot be read. The reader thread finds out which is the case.
   const auto [fetch, inserted] = fetches_.try_emplace(std::string(key));
   if (!inserted && fetch->second.waiting.empty() && !fetch->second.stale) {
     std::optional<Buffer> found = std::move(fetch->second.value);
@@ -384,7 +384,7 @@ void RocksDbStore::flush(Callback<Status> done) {
   flusher_->add([this, done, covered = unflushed_bytes_, alive = alive_] {
     rocksdb::FlushOptions options;
     options.wait = true;
-    options.allow_write_stall = true;  // otherwise it would wait until the stall is over
+    options.allow_write_stall = true;  // otherwise Flush() would wait until it can run without stalling writes
     const rocksdb::Status status = db_->Flush(options);
     hooks_.post([this, done, covered, alive, status] {
       if (*alive) {
