@@ -100,7 +100,7 @@ bool decode_message(const Buffer& message, GroupMessage& out, codec::UnknownFiel
   out.core_bytes = reader.sized_bytes();
   const std::uint64_t count = reader.varint();
   if (!reader.ok() || count > reader.remaining() / kMinEntryBytes) {
-    return false;  // before any memory is reserved for them
+    return false;  // checked before any memory is reserved for the entries
   }
   out.entries.reserve(static_cast<std::size_t>(count));
   const bool has_entries = count == 0 || (read_ids(reader, count, out) && read_payloads(reader, message, out));

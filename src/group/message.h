@@ -31,8 +31,8 @@ struct GroupMessage {
 void encode_message(ByteView core_bytes, std::span<const storage::LogEntry> entries, std::string& scratch,
                     std::vector<Buffer>& parts);
 
-/// Decodes a received message into `out`, whose memory is used again. False if the bytes break the format, or have a
-/// critical field that this program does not know (then `unknown` names it); the content of `out` is undefined.
+/// Decodes a received message into `out`, whose memory is used again. Returns false if the bytes break the format, or
+/// have an unknown critical field, which `unknown` then names. After a failure the content of `out` is undefined.
 [[nodiscard]] bool decode_message(const Buffer& message, GroupMessage& out, codec::UnknownField* unknown = nullptr);
 
 }  // namespace quorate::group

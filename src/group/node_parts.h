@@ -68,8 +68,8 @@ struct NodeParts {
 
 /// Limits for the work and the memory of one replica.
 struct ReplicaLimits {
-  /// Of proposals that are not executed yet; more are refused. All replicas of the node share this limit. A replica
-  /// that uses less than an even share is not refused because of the others.
+  /// Limit for the bytes of proposals that are not executed yet; more are refused. All replicas of the node share this
+  /// limit. A replica that uses less than an even share is not refused because of the others.
   std::size_t max_uncommitted_bytes = 64U << 20;
   std::size_t uncommitted_share_bytes = 64U << 20;
   std::size_t max_attached_bytes = 1U << 20;  ///< payload bytes in one message; at least one entry is sent
@@ -78,8 +78,8 @@ struct ReplicaLimits {
   std::size_t slice_bytes = 4U << 20;         ///< most payload bytes executed in one loop iteration
   std::uint64_t slice_work = 2048;            ///< most state::Work in one loop iteration; SliceWork adjusts it
   Duration slice_time = std::chrono::milliseconds(4);  ///< the time that a slice should take
-  /// From so many committed entries on, they are executed in the next loop iteration. So the messages and the log write
-  /// of this one leave first, and the other nodes and the disk work at the same time.
+  /// If at least this many committed entries wait, they are executed in the next loop iteration. So the messages and
+  /// the log write of the current iteration leave first, and the other nodes and the disk work in parallel.
   std::uint64_t postponed_entries = 8;
   std::uint64_t tail_entries = 250'000;        ///< entries kept in the log for members that are away
   std::uint64_t tail_bytes = 64U << 20;        ///< limit of those entries in payload bytes

@@ -68,7 +68,7 @@ Standing Admission::standing_of(std::string_view urls) {
   const bool has_not_started = known != members.end() && !members_.published_name(known->node);
   const ServerList list = config_.read_list();
   const ListedServer* const server = find_by_url(list, urls);
-  // This node would refuse a new directory of a member that it has met. The leader may not have met that member.
+  // This node would refuse a member's new data directory if it knows the old one. The leader may not know the old one.
   if (has_not_started &&
       (server == nullptr || !host_.has_met(known->node) || QUORATE_INJECTED_BUG(lost_member_gets_its_old_id))) {
     if (server != nullptr && status.role == consensus::Role::leader && !status.membership.is_voter(known->node)) {
@@ -103,7 +103,7 @@ Standing Admission::standing_of(std::string_view urls) {
   return Standing::awaited;
 }
 
-/// A member that has never started has no name. If no entry has its address, it will never start.
+/// A member that has never started has no name. If no list entry has its address, it never will, so it may be replaced.
 NodeId Admission::predecessor_of(const ListedServer& server, const ServerList& list) const {
   NodeId nameless;
   for (const MemberUrls& member : members_.urls()) {
@@ -188,7 +188,7 @@ void Admission::on_tick(std::uint64_t) {
   }
 }
 
-/// The cluster may have the newer address of a member, or the list. A link that is down tries both in turn.
+/// Either the cluster or the list may have a member's newer address. So a link that is down tries both in turn.
 void Admission::try_listed_addresses() {
   std::vector<MemberUrls> absent = members_.urls();
   std::erase_if(absent, [this](const MemberUrls& member) { return members_.is_linked(member.node); });
@@ -204,7 +204,7 @@ void Admission::try_listed_addresses() {
   }
 }
 
-/// A server alone needs no address. It gets the one of its new entry before others join.
+/// A single server needs no valid address. Before others join, its member gets the address from its own list entry.
 bool Admission::corrects_own_address() {
   const std::vector<MemberUrls> members = members_.urls();
   if (members.size() != 1 || members.front().node != around_.self || is_wildcard(config_.own_urls) ||
@@ -225,7 +225,7 @@ bool Admission::corrects_other_address(const ServerList& list) {
     if (member.node == around_.self || server == nullptr || has_common_url(server->urls, member.urls)) {
       continue;
     }
-    // Servers may exchange their addresses. Then one of them gives its own up first.
+    // Two servers may swap their addresses. Then one of them first gets a placeholder address.
     const bool is_taken =
         std::ranges::any_of(members, [server](const auto& one) { return has_common_url(one.urls, server->urls); });
     const ListedServer next{server->name, is_taken ? "http://" + server->name + ".invalid:1" : server->urls};
@@ -278,8 +278,8 @@ bool Admission::compare() {
 
 // ---- a wrong beginning --------------------------------------------------------------------------------------
 
-/// A server that found nobody at its first start has founded a cluster. The others may have data, or another name for
-/// it.
+/// A server that found no others at its first start has founded a cluster. The others may refuse it because they have
+/// data or another cluster id. If its log stays empty, it begins its first start again.
 void Admission::on_peer_rejected() {
   if (rejection_timer_ == 0 && members_.status().last.is_none()) {
     rejection_timer_ = around_.loop.arm(after(kTimeToConnect), Callback<>::to<&Admission::on_rejected_for_long>(this));

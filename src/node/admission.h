@@ -1,12 +1,12 @@
 #pragma once
-// Lets empty servers join this cluster if they are in this server's list, as ZooKeeper does. They ask for it
-// (first_start.h). It also follows servers to the addresses that the list gives them.
+// Lets empty servers join this cluster if they are in this server's list, as ZooKeeper does. The empty servers ask to
+// be added (first_start.h). This class also updates the members' addresses when the list changes them.
 //
 // The leader adds a new server, with a vote unless it is an observer. A server that has lost its data has lost its
 // votes too: one change removes its member and adds a new one. That is safe, because a majority decides about it.
 //
-// An empty server does not take an id that an earlier disk may have used. So a learner whose server only keeps asking
-// is replaced too.
+// An empty server does not take an id that an earlier disk may have used, and keeps asking instead. So the learner with
+// that id is replaced too.
 //
 // Invariants:
 //   1. Only a server at an address of this server's list is added.
@@ -38,10 +38,10 @@ namespace quorate::node {
 struct AdmissionConfig {
   std::string own_urls;                   ///< this server's URLs in its own configuration
   std::function<ServerList()> read_list;  ///< reads the current list from the file
-  /// The members get the addresses of the list. False if clients change the members: then the file may be old.
+  /// If true, members get their addresses from the list. False if clients change the members: the file may then be old.
   bool list_decides_addresses = true;
   std::string member_command;  ///< for notices: the command that changes members, without its last words
-  /// This server has no data, and the others refuse it. It must ask them again who it is. Called on the loop.
+  /// Called on the loop if this server has no data and the others refuse it. It must then repeat its first start.
   std::function<void()> begin_again;
 };
 
@@ -61,14 +61,14 @@ class Admission {
 
  private:
   [[nodiscard]] group::Standing standing_of(std::string_view urls);
-  /// The member whose place `server` takes, although its address is another one. None if there is none.
+  /// The member that `server` replaces although their addresses differ. None if there is no such member.
   [[nodiscard]] NodeId predecessor_of(const ListedServer& server, const ServerList& list) const;
   /// The entry of a member: by its name if it has published one, otherwise by its URLs.
   [[nodiscard]] const ListedServer* entry_of(const consensus::MemberUrls& member, const ServerList& list) const;
-  /// `timeout` counts election timeouts since a server first asked to take the place of `member`.
+  /// `timeout`: how many election timeouts to wait after a server first asked to replace `member`.
   void consider_replacing(NodeId member, const ListedServer& server, int timeout);
   void on_told(NodeId member, const ListedServer& server);
-  /// True if this server is alone and its change has begun.
+  /// True if this server is the only member, and has begun to change its own address.
   bool corrects_own_address();
   /// True while the address of another member differs from the list. Begins one change.
   bool corrects_other_address(const ServerList& list);
@@ -88,7 +88,7 @@ class Admission {
   service::ClusterMembers& members_;
   group::Host& host_;
   env::Transport& transport_;
-  /// Members without a link, in whose place an empty server has asked. Each timeout has a time of its own.
+  /// When each member without a link may be replaced by an empty server. The key is the member and the timeout.
   std::map<std::pair<NodeId, int>, Instant> replaceable_at_;
   std::set<NodeId> at_listed_address_;  ///< members whose links use the address in the list, not their own
   Instant compare_at_;

@@ -61,7 +61,7 @@ void FirstStart::ask(const std::string& question, Callback<> answered) {
   inquiry_->ask(addresses_, kTimeToAnswer * around_.election_timeout);
 }
 
-/// While an operator edits the files, they differ. Then this server's own entry wins if another file has it too.
+/// The servers' files may differ while an operator edits them. This server's own entry wins if another file agrees.
 void FirstStart::on_urls_told(std::uint64_t) {
   const std::string own = urls_of(servers_, name_);
   std::set<std::string> listed;
@@ -158,7 +158,7 @@ std::optional<Beginning> FirstStart::decide_as_removed(const std::vector<Told>& 
   return added == answers.end() ? std::nullopt : std::optional(Beginning{own_urls_, *added->outcome});
 }
 
-/// A single server may be behind, and learn of an old member later.
+/// Collects ids until a majority has answered in one round. A single server may be behind, and lack an old member.
 void FirstStart::note_old_ids(const std::vector<Told>& answers) {
   if (knows_old_ids_) {
     return;
@@ -173,8 +173,8 @@ void FirstStart::note_old_ids(const std::vector<Told>& answers) {
   knows_old_ids_ = voters > 0 && 2 * with_data > voters;
 }
 
-/// No earlier disk can have used a new id. For an old id, each member must say that it has not met it. A founder is the
-/// exception: the cluster may need its vote to make a new id.
+/// No earlier disk can have used a new id. For an old id, each member must confirm that it never had a link to it. A
+/// founder's id is accepted after a wait instead, because the cluster may need its vote to make a new id.
 bool FirstStart::is_unused(const Told& offer, const std::vector<Told>& answers) const {
   const auto has_met_it = [&](const auto& server) { return !server.second.is_none() && server.second == offer.member; };
   const auto has_answered = [&](const std::string& address) {

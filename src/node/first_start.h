@@ -9,8 +9,8 @@
 // Each round first asks for the URLs under which the others list this server. All founders need the same ones.
 // While it asks, this server answers the same questions of the others. Otherwise all would wait for each other.
 //
-// A server that has met an earlier disk under some id refuses this disk under that id for ever. So the offered id must
-// be unused (is_unused()). If that cannot be known, this server waits, and the leader makes a new id.
+// A server that had a link to an earlier disk with some id refuses every other disk with that id forever. So the
+// offered id must be unused (is_unused()). If that cannot be known, this server waits, and the leader makes a new id.
 //
 // A server whose member was removed asks too, but not to be added: it waits until somebody has added it again.
 // Owned by `server` or `sim`, on a loop.
@@ -43,8 +43,9 @@ struct Beginning {
 
 class FirstStart final : public env::AcceptEvents, private peer::ConnectionOwner {
  public:
-  /// `servers` has this one, `name`, too. `around.self`: the member that was removed; none if this server has no data.
-  /// `old_ids`: the members that the removed one knew. A server that is behind may still list one of them here.
+  /// `name`: this server, which is in `servers` too. `around.self`: the removed member; none if this server has no
+  /// data.
+  /// `old_ids`: the members that the removed one knew. A server that is behind may still report one of these ids.
   /// `ended` is called once, on the loop. The caller lets this object accept the connections of other servers.
   FirstStart(Surroundings around, std::string name, ServerList servers, std::set<NodeId> old_ids,
              env::Transport& transport, std::function<void(Beginning)> ended);
@@ -67,7 +68,7 @@ class FirstStart final : public env::AcceptEvents, private peer::ConnectionOwner
   void on_urls_told(std::uint64_t);
   void on_members_told(std::uint64_t);
   [[nodiscard]] std::vector<Told> read_answers();
-  /// Nothing: ask again.
+  /// Returns nothing if the servers must be asked again.
   [[nodiscard]] std::optional<Beginning> decide(const std::vector<Told>& answers);
   [[nodiscard]] std::optional<Beginning> decide_as_removed(const std::vector<Told>& answers) const;
   void note_old_ids(const std::vector<Told>& answers);
@@ -93,16 +94,16 @@ class FirstStart final : public env::AcceptEvents, private peer::ConnectionOwner
   Instant round_began_;
   std::vector<std::string> addresses_;  ///< the other servers' addresses
   std::string own_urls_;
-  bool knows_own_urls_ = false;          ///< another server has answered the question for them
+  bool knows_own_urls_ = false;          ///< another server has answered the question for this server's URLs
   std::set<std::string> empty_servers_;  ///< servers that have said that they have no data
-  bool has_data_ = false;                ///< another server has
+  bool has_data_ = false;                ///< another server has data
   std::string silent_;                   ///< the servers without an answer in the last round, and why
-  /// For each server's address: the member that it has met at this server's URLs, according to its last answer.
+  /// By server address: the member that had a link to that server from this server's URLs, as last reported.
   std::map<std::string, NodeId> met_;
   std::string reported_;
   std::unique_ptr<peer::Inquiry> inquiry_;
   env::TimerId timer_ = 0;
-  /// Accepted in this round and in the one before. Then they are closed.
+  /// Connections accepted in this round and in the one before. Older ones are closed.
   std::vector<std::unique_ptr<peer::Connection>> connections_;
   std::vector<std::unique_ptr<peer::Connection>> old_connections_;
 };

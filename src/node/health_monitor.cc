@@ -137,7 +137,7 @@ void HealthMonitor::add_peers(health::NodeReport& report) const {
   const std::vector<consensus::MemberUrls> urls = node_.host().member_urls();
   for (const peer::LinkStatus& link : node_.host().links()) {
     const auto is_member = [&link](const auto& service) { return service.membership.contains(link.node); };
-    // A link exists a little longer than its membership. A node that joins knows no membership yet.
+    // Skip former members, whose links stay for a short time. But a joining node knows no members yet, and lists all.
     if (std::ranges::none_of(report.services, is_member) && !report.services.front().membership.voters.empty()) {
       continue;
     }

@@ -93,7 +93,7 @@ ClusterIdentity choose_identity(const ClusterIdentity& as_founder, const std::op
   if (!told) {
     return before && !before->founded ? *before : as_founder;  // a node that has joined never founds another cluster
   }
-  // A late founder knows the first members, as the others do.
+  // A founder that starts late keeps its founder identity, so it has the same first members as the others.
   return told->cluster == as_founder.cluster && told->self == as_founder.self ? as_founder : *told;
 }
 

@@ -34,7 +34,7 @@ struct ClusterIdentity {
   /// Sorted by id. For a node that has joined: the members at the time when it asked.
   std::vector<MemberIdentity> members;
   quorum::PhaseSizes quorum_sizes{};  ///< fixed for the cluster's lifetime
-  /// Of the first voters, for the groups that use weights. Empty: majorities decide in all groups.
+  /// The weights of the first voters, for the groups that use weights. Empty: majorities decide in all groups.
   std::vector<quorum::VoterWeight> weights{};
   bool founded = true;  ///< true: the cluster was created with exactly these members; false: this node joined it later
 
@@ -68,8 +68,9 @@ using NameAt = std::function<std::string(const std::vector<std::string>& peer_ur
 [[nodiscard]] ClusterIdentity joined_identity(const group::MembersAnswer& answer, std::string_view own_name,
                                               const NameAt& name_at);
 
-/// Decides at the end of a first start (first_start.h). `as_founder`: the identity that the operator's list gives.
-/// `told`: that of a cluster with data, if one has answered. `before`: that of an earlier start that got no data.
+/// Chooses the identity at the end of a first start (first_start.h). `as_founder`: the identity from the operator's
+/// list. `told`: the identity from a cluster with data, if one has answered. `before`: the identity from an earlier
+/// start that got no data.
 [[nodiscard]] ClusterIdentity choose_identity(const ClusterIdentity& as_founder,
                                               const std::optional<ClusterIdentity>& told,
                                               const std::optional<ClusterIdentity>& before);

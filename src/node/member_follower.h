@@ -1,13 +1,12 @@
 #pragma once
-// Gives the members of the cluster to another group. A member that joins, gets a vote or leaves in the group that
-// decides does so in the other group too.
+// Keeps the members of a following group equal to the cluster's members. When a member joins, gets a vote or leaves in
+// the deciding group, the following group makes the same change.
 //
-// Each change is one of the other group, planned by its leader (MemberChange::Kind::follow). This class asks for it,
-// again and again until the memberships are equal. So it needs no memory of its own, and a new leader or a restart
-// simply goes on.
+// The leader of the following group plans each change (MemberChange::Kind::follow). This class requests changes until
+// the memberships are equal. So it needs no stored state, and the work continues after a restart or under a new leader.
 //
-// The leaders of both groups ask. That of the other group may have been removed, and then it cannot know the present
-// members. That of the group that decides may not be a member of the other group yet.
+// The leaders of both groups send requests, because either may be unable to. The following group's leader may have been
+// removed, and then cannot know the present members. The deciding group's leader may not be in the following group yet.
 //
 // Invariant: a member asks only for a membership that a read round has confirmed. So a node that is behind never brings
 // back a former member.

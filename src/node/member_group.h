@@ -1,5 +1,5 @@
 #pragma once
-// The group that decides about the cluster's members and version, on a node whose services have none for that.
+// The group that decides about the cluster's members and version, on a node where no service's group does that.
 //
 // Invariant: a node asks for a change of the members only after it has published itself. So the table knows the
 // founders before the first change. Owned by the node, on its loop.

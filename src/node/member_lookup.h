@@ -1,6 +1,6 @@
 #pragma once
-// Finds members that were added while this node was away. It refuses the links of nodes that it does not know, and it
-// learns of new ones only from the leader. So if a new one leads, or must be elected, this node would wait for ever.
+// Finds members that were added while this node was away. A node refuses links from unknown nodes, and learns of new
+// members only from the leader. So if a new member leads, or must be elected, this node would wait forever.
 //
 // While it has no leader, it asks the nodes that it knows for their members. The answers only add links. Votes and
 // members still come from the log alone.

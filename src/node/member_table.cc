@@ -135,7 +135,7 @@ Buffer MemberTable::save() const {
   return Buffer::adopt(out.number(kClusterVersionField, version_).take());
 }
 
-/// The saved table is a command that makes it from an empty one, with the version after it.
+/// The saved table is a command that rebuilds it from an empty table, followed by the version.
 bool MemberTable::load(ByteView saved) {
   *this = {};
   execute(saved);

@@ -64,7 +64,7 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   services_ = std::move(services);
   const bool needs_own_group = options_.cores.keeps_log() && (services_.empty() || !services_.front()->keeps_members());
   if (needs_own_group) {
-    options_.host.mesh.consensus += "+members";  // so the links refuse a node whose members another group keeps
+    options_.host.mesh.consensus += "+members";  // so links refuse a node that keeps the members in another group
   }
   Result<std::unique_ptr<group::Host>> host = group::Host::open(options_.host, environment_, *this);
   QUORATE_TRY(host);
@@ -96,7 +96,8 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   return {};
 }
 
-/// A second deciding group would begin with the founders, and so bring back former members.
+/// Refuses data in which another group decided about the members. A second deciding group would begin with the
+/// founders, and so bring back former members.
 Status Node::check_keeper_of_members(bool is_own_group) const {
   const std::vector<GroupId> stored = host_->absent_groups();
   const GroupId other = is_own_group ? kFirstGroup : MemberGroup::kGroup;
@@ -231,8 +232,8 @@ bool Node::any_group(const std::function<bool(const consensus::CoreStatus&)>& is
 
 // ---- members --------------------------------------------------------------------------------------------
 
-/// Another group may need the vote of a removed member until the new members have caught up. A removal that is not
-/// committed there may be in this member's log alone. The host reports the removal when the last group has it.
+/// A removed member stays until all groups have removed it; the host reports that. Another group may need its vote
+/// until the new members have caught up. Also, an uncommitted removal may exist only in this member's log.
 bool Node::learn_members() {
   const auto counts_self = [this](const consensus::CoreStatus& status) {
     return status.membership.contains(around_.self) || status.is_changing_members;
@@ -241,7 +242,7 @@ bool Node::learn_members() {
 }
 
 void Node::on_members_restored() {
-  if (health_ != nullptr && !learn_members()) {  // before start(), open() does it with all groups
+  if (health_ != nullptr && !learn_members()) {  // before start(), open() makes this check for all groups
     on_removed(removal_error().text);
   }
 }

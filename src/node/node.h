@@ -41,7 +41,7 @@ struct NodeOptions {
   ClusterIdentity identity;
   service::PublishedMember published;  ///< this member's name and the URLs for its clients
   consensus::CoreFactory cores;        ///< the cluster's protocol
-  /// The node fills in what follows from `identity`, in this and the next two.
+  /// In `host`, `core` and `service`, the node fills in the fields that follow from `identity`.
   group::HostConfig host;
   consensus::CoreConfig core;
   service::ServiceConfig service;
@@ -112,7 +112,7 @@ class Node final : private group::HostEvents {
   /// Starts a group that changes its members itself, or never.
   [[nodiscard]] Status start_group(const Service& owner, const GroupSpec& group, state::StateMachine& machine,
                                    group::GroupEvents& events);
-  /// The same for a protocol without a log.
+  /// Like start_group(), for a protocol without a log.
   [[nodiscard]] Status start_cells(const Service& owner, GroupId group, state::CellMachine& machine,
                                    group::CellEvents& events);
   /// Stops this node's replica and deletes its data; see group::Host::remove_group(). ErrorCode::invalid: the group
@@ -133,9 +133,9 @@ class Node final : private group::HostEvents {
   [[nodiscard]] const std::vector<std::unique_ptr<Service>>& services() const { return services_; }
   /// Ascending.
   [[nodiscard]] std::vector<GroupId> groups_of(const Service& service) const;
-  /// Only of a group with a log.
+  /// `group` must have a log.
   [[nodiscard]] const GroupObserver& observer_of(GroupId group) const { return *groups_.at(group).observer; }
-  /// The name that the member has published. Otherwise that in the identity, otherwise its id.
+  /// The name that the member has published. If there is none: its name in the identity, or else its id.
   [[nodiscard]] std::string name_of(NodeId member) const;
 
   /// True once the roster and every service have reported that they are ready, until the node stops.
@@ -163,7 +163,7 @@ class Node final : private group::HostEvents {
 
   [[nodiscard]] group::GroupConfig config_of(const GroupSpec& group) const;
   [[nodiscard]] Status check_keeper_of_members(bool is_own_group) const;
-  /// Gives the host the members that the deciding group has stored. False if this one has left all groups.
+  /// Gives the host the members that the deciding group has stored. False if this node has left all groups.
   [[nodiscard]] bool learn_members();
   void on_members_restored();
   [[nodiscard]] Error removal_error() const;
@@ -186,10 +186,10 @@ class Node final : private group::HostEvents {
   GroupId deciding_group_;  ///< none: the members are fixed
   std::unique_ptr<group::Host> host_;
   std::unique_ptr<Admission> admission_;  ///< null: only operators add members
-  std::unique_ptr<MemberLookup> lookup_;  ///< null if the members are fixed, like the next
+  std::unique_ptr<MemberLookup> lookup_;  ///< null if the members are fixed
   std::unique_ptr<Publisher> publisher_;
   std::unique_ptr<HealthMonitor> health_;
-  std::size_t waits_for_ = 1;  ///< the roster and the services that are not ready
+  std::size_t waits_for_ = 1;  ///< number of parts (roster, services) that are not ready yet
   bool is_stopping_ = false;
   bool is_removed_ = false;
 };

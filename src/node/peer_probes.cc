@@ -14,7 +14,7 @@ class PeerProbes::Probe : public env::StreamEvents {
   void on_bytes(Buffer) override {}
   void on_drained() override {}
   void on_closed(env::CloseReason reason, std::string_view detail) override {
-    if (!opened_) {  // after it was open, its end means nothing: the peer closed it because no hello came
+    if (!opened_) {  // a close after the connection was open is no error: the peer closes it because no hello came
       found_ = reason == env::CloseReason::refused ? "refused" : detail;
     }
   }

@@ -63,8 +63,8 @@ bool Roster::is_observer() const {
   return own != urls.end() && !own->will_vote && !members_->status().membership.is_voter(around_.self);
 }
 
-/// A group with weights has a fixed number of voters, so a member may never get a vote there. A removed member may
-/// still have one.
+/// A group with weights has a fixed number of voters, so a member needs no vote there. A removed member may still have
+/// a vote in a following group.
 bool Roster::had_votes_at_start() const {
   const bool is_voter = members_->status().membership.is_voter(around_.self);
   const auto has_vote = [&](const service::FollowingGroup& group) {

@@ -1,12 +1,12 @@
 #pragma once
 // The members of all groups of a node. One group decides about them (service/cluster_members.h), and the others follow.
 //
-// A script that replaces servers goes on to the next one as soon as the new one says that it serves. A member without
-// its votes must not say so: the loss of the next disk would take the majority of a group for good.
+// A script that replaces servers moves to the next one as soon as the new server reports that it is ready. So a member
+// must not report that before it has its votes. Otherwise a group could lose its majority forever with the next disk.
 //
 // Invariants:
-//   1. A new member lacks votes until every group has committed its vote, and needs no former member that is gone.
-//      A learner that is not to be promoted lacks none.
+//   1. A new member lacks votes until every group has committed its vote and no longer depends on a former member that
+//      is gone. A learner that will not be promoted never lacks votes.
 //   2. A member that starts with its votes never lacks them. So a restart waits for no change of members.
 // Owned by the node, on its loop. It outlives the services; call close() before they end.
 

@@ -1,7 +1,8 @@
 #pragma once
 // The servers that an operator has listed in a file, such as the lines server.N of a zoo.cfg.
 //
-// A server is its name. Files may give it different addresses: its own file often has 0.0.0.0, and others may be old.
+// A server is identified by its name. Its address may differ between files: its own file often has 0.0.0.0, and other
+// files may be old.
 // Pure functions.
 
 #include <string>
@@ -22,7 +23,7 @@ using ServerList = std::vector<ListedServer>;
 [[nodiscard]] bool has_common_url(std::string_view one, std::string_view other);
 /// True if the first URL means all addresses of a machine. Nobody can connect to it.
 [[nodiscard]] bool is_wildcard(std::string_view urls);
-/// A server without data asks with its name, to learn its URLs, or with its URLs, to be added.
+/// True if the question is a name. An empty server asks with its name to learn its URLs, or with its URLs to be added.
 [[nodiscard]] bool is_name(std::string_view question);
 
 /// Null if there is none.

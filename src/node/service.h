@@ -27,7 +27,7 @@ class Service {
   [[nodiscard]] virtual bool keeps_members() const { return false; }
   /// Starts its first groups with Node::start_group(). Blocking: that recovers them.
   [[nodiscard]] virtual Status open() = 0;
-  /// The cluster knows that this member runs. The service calls `ready` once, when it serves requests.
+  /// Called when the cluster knows that this member runs. The service calls `ready` once, when it serves requests.
   virtual void start(const std::function<void()>& ready) { ready(); }
 
   /// The part of its report that only the service knows. The node adds the name, and the state of its groups.
@@ -36,7 +36,7 @@ class Service {
   [[nodiscard]] virtual bool is_answering() const = 0;
   /// Answers the remaining requests with `stopped`.
   virtual void shut_down() = 0;
-  /// Destroys the parts that use its replicas. The replicas end next, and then the service.
+  /// Destroys the parts that use the service's replicas. The replicas are destroyed next, and then the service.
   virtual void close() {}
 };
 

@@ -19,15 +19,15 @@ namespace quorate::server {
 namespace {
 
 constexpr const char* kEngineDirectory = "engine";
-// Followed by the number of the start that found the damage
+// The name of a damaged record store. The number of the start that found the damage is appended.
 const std::string kQuarantined = "engine.damaged-";
-constexpr Duration kConnectTime = std::chrono::seconds(1);  // for a peer, beyond an election timeout; as in etcd
+constexpr Duration kConnectTime = std::chrono::seconds(1);              // added to an election timeout, as in etcd
 constexpr Duration kStopCheckInterval = std::chrono::milliseconds(50);  // how often a node checks whether to stop
 constexpr Duration kStopStep = std::chrono::milliseconds(10);           // between two checks during an orderly stop
 constexpr Duration kTransferTimeout = std::chrono::seconds(2);          // time for another member to become leader
 constexpr Duration kAnswerTimeout = std::chrono::seconds(5);            // time for requests that have begun
 constexpr Duration kCloseTimeout = std::chrono::seconds(1);  // time for clients without requests to close connections
-constexpr Duration kLastAnswers = std::chrono::milliseconds(100);  // time to write them, before the loop ends
+constexpr Duration kLastAnswers = std::chrono::milliseconds(100);  // time to write the last answers
 
 }  // namespace
 
@@ -171,7 +171,7 @@ Status Daemon::open_services() {
   return node_->open(std::move(services));
 }
 
-/// Members without a vote cannot restore the state of the only voter: nobody would lead them.
+/// The only voter cannot replace its records: members without a vote cannot elect a leader to restore its state.
 bool Daemon::can_replace_records() const {
   return (read_damaged_records_ || (node_ != nullptr && node_->found_damaged_records())) &&
          identity_.first_membership().voters != std::vector<NodeId>{identity_.self};
@@ -242,8 +242,8 @@ void Daemon::on_link_news(NodeId peer, peer::LinkNews news) {
   }
 }
 
-/// A listed server does not end if clients may add it again, as in ZooKeeper. Nor does it end if somebody has started
-/// it after its removal.
+/// A listed server keeps running if clients may add it again, as in ZooKeeper. It also keeps running if it was started
+/// after its removal.
 void Daemon::on_removed(std::string_view why) {
   const MemberOptions& member = options_.member;
   is_removed_ = true;

@@ -45,7 +45,7 @@ struct ExtraService {
   std::string protocol{};
   service::ServiceMaker make;
   std::function<std::unique_ptr<FrontEnd>(service::ReplicatedService& service, const env::Clock& clock)> make_front_end;
-  /// Their names begin with the service's name. They are set before anything is made.
+  /// The names of these flags begin with the service's name. They are parsed before the service is created.
   Flags flags{};
 };
 

@@ -1,6 +1,6 @@
 #pragma once
-// The page of a running cluster at /ui. The program brings it (src/server/ui), because it asks all members as a client
-// does.
+// The page of a running cluster at /ui. The program provides it (src/server/ui), because the page asks all members as a
+// client does.
 
 #include <functional>
 #include <memory>

@@ -20,12 +20,12 @@ class Product {
  public:
   virtual ~Product() = default;
 
-  /// They may also set options of the server, which outlives them.
+  /// The product's flags. They may also set options in `server`, which outlives them.
   [[nodiscard]] virtual Flags flags(ServerOptions& /*server*/) { return {}; }
-  /// All flags are read: checks them, and adds what follows for the server. The data directory has its name already.
-  /// After ErrorCode::not_found it is called again.
+  /// Called when all flags are read. Checks them, and sets the server options that follow from them. The data
+  /// directory's name is already set. After ErrorCode::not_found it is called again.
   [[nodiscard]] virtual Status complete(ServerOptions& /*server*/, EventLog& /*log*/) { return {}; }
-  /// For the warning about flags without effect: the settings that only the product knows as such.
+  /// The product's own settings that have no effect, for the warning about such flags.
   [[nodiscard]] virtual std::vector<std::string> without_effect() const { return {}; }
   /// Blocking work before the data directory is opened. `all`: the program's products, with this one.
   [[nodiscard]] virtual Status prepare(const ServerOptions& /*server*/, std::span<Product* const> /*all*/,

@@ -21,13 +21,13 @@
 namespace quorate::server {
 namespace {
 
-std::atomic<Daemon*> g_daemon{nullptr};  // the one that signals stop
+std::atomic<Daemon*> g_daemon{nullptr};  // the daemon that a signal stops
 
 void on_signal(int) {
   if (Daemon* daemon = g_daemon.load(); daemon != nullptr) {
     daemon->stop();
   } else {
-    std::_Exit(0);  // between two nodes of one process
+    std::_Exit(0);  // no node is running at the moment
   }
 }
 
@@ -113,7 +113,7 @@ int serve(const Program& program, const ServerOptions& options, EventLog& log) {
   if (::getpid() == 1) {  // in a container: without a handler the kernel ignores the signal, and opening may take long
     std::signal(SIGTERM, [](int) { std::_Exit(0); });
   }
-  // The first product may replace the data directory. So the others may refuse the start before that.
+  // The first product may replace the data directory. So it comes last, after the others could refuse the start.
   for (Product* product : std::views::reverse(program.products)) {
     if (const Status prepared = product->prepare(options, program.products, log); !prepared) {
       return end_with(prepared.error(), log);

@@ -19,10 +19,10 @@ enum class Outcome : std::uint8_t {
   ok = 0,
   failed = 1,                 ///< refused by the state machine or by validation; see Answer::failure
   no_leader = 2,              ///< nothing was proposed
-  leader_changed = 3,         ///< a read was in flight
-  timed_out = 4,              ///< unknown for writes
-  timed_out_leader_lost = 5,  ///< unknown; the request began just before the present leader was elected
-  timed_out_connection = 6,   ///< unknown; no connection to the leader
+  leader_changed = 3,         ///< the leader changed during a read
+  timed_out = 4,              ///< a write may or may not take effect
+  timed_out_leader_lost = 5,  ///< like timed_out; the request began just before this leader was elected
+  timed_out_connection = 6,   ///< like timed_out; no connection to the leader
   too_many_requests = 7,
   request_too_large = 8,
   no_space = 9,             ///< the service's quota is used up
@@ -42,7 +42,7 @@ enum class Outcome : std::uint8_t {
   learner_not_ready = 23,   ///< the learner has not caught up
   quorums_do_not_fit = 24,  ///< ServiceConfig::quorum_sizes do not fit this number of voters
   waits_for_leader = 25,    ///< this member has not caught up since its start (catch_up.h), and there is no leader
-  catching_up = 26,         ///< not caught up either, but there is a leader: it fetches or applies committed entries
+  catching_up = 26,         ///< this member has a leader, but still fetches or applies committed entries
 };
 inline constexpr Outcome kLastOutcome = Outcome::catching_up;
 

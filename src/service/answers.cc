@@ -22,7 +22,7 @@ void AnswerQueue::deliver(std::uint64_t) {
     if (request == nullptr) {
       continue;  // abandoned
     }
-    const Duration took = request->began == Instant() ? Duration() : now - request->began;  // refused: in no time
+    const Duration took = request->began == Instant() ? Duration() : now - request->began;  // 0 if refused at once
     stats_.on_answer(*request, took);
     const AnswerTo to = request->to;
     Answer answer = std::move(request->result);

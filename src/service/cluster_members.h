@@ -45,11 +45,11 @@ class ClusterMembers {
   /// No answer will be given.
   virtual void abandon(Ticket ticket) = 0;
 
-  /// Of this node's replica of the group that decides.
+  /// The status of this node's replica of the deciding group.
   [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
   /// The URLs of the present members.
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> urls() const = 0;
-  /// As far as this node has executed the changes, like the next.
+  /// Like published(), this shows only the changes that this node has executed.
   [[nodiscard]] virtual const StoredUrls& stored_urls() const = 0;
   /// The present members that have started.
   [[nodiscard]] virtual PublishedMembers published() const = 0;

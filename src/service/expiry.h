@@ -1,13 +1,13 @@
 #pragma once
-// Things of one group that expire unless their clients renew them: leases, sessions. Renewals and questions go to the
+// Handles a group's leases or sessions, which expire unless their clients renew them. Renewals and questions go to the
 // leader. It answers from memory after a read round has confirmed that it still leads. A command in the log ends each
 // lease or session that has expired.
 //
 // Invariants:
 //   1. A renewal succeeds only on a node that a majority accepted as leader after the renewal came. Any later leader
 //      gives the full TTL again (E-03 to E-05 in docs/internals/scenarios.md).
-//   2. For each id at most one command that ends it is in progress. It has no effect in any term but that of the leader
-//      that saw the id expire.
+//   2. For each id at most one command that ends it is in progress. That command has an effect only in the term of the
+//      leader that saw the id expire.
 //   3. The number of these commands in progress is bounded.
 // Owned by the group's request engine, on the loop.
 

@@ -1,6 +1,6 @@
 #pragma once
-// When things expire that a client must renew: leases, sessions. Only the leader knows the times. They are in memory
-// only, so a renewal writes nothing to the log.
+// The expiry times of leases or sessions. Only the leader knows them. They are in memory only, so a renewal writes
+// nothing to the log.
 //
 // Invariants:
 //   1. Nothing expires before its whole time to live has passed since it was created or renewed, or since this node
@@ -37,21 +37,21 @@ class ExpiryTimes {
     std::chrono::milliseconds remaining{};  ///< not negative
   };
 
-  /// This node became leader: everything gets its full TTL and `grace`. If there are many, at most kExpiriesPerSecond
-  /// expire in any second. Otherwise all that were created together would expire together.
+  /// Call it when this node becomes leader: everything gets its full TTL plus `grace`. The times are spread so that at
+  /// most kExpiriesPerSecond expire in any second. Otherwise all that were created together would expire together.
   void start(std::span<const Expiring> things, Instant now, Duration grace);
   void stop();
 
   void add(const Expiring& thing, Instant now);
   void remove(std::int64_t id) { things_.erase(id); }
 
-  /// Gives its full TTL again, unless it has expired.
+  /// Gives `id` its full TTL again, unless it has expired.
   View renew(std::int64_t id, Instant now);
   [[nodiscard]] View look(std::int64_t id, Instant now) const;
 
   /// Appends up to `max` expired ids and marks them as expiring, the longest overdue first.
   void take_expired(Instant now, std::size_t max, std::vector<std::int64_t>& ids);
-  /// It did not end: take_expired() may return it again.
+  /// The attempt to end `id` failed, so take_expired() may return it again.
   void give_back(std::int64_t id);
   /// This process was suspended for `lost`, and has not read the renewals that clients sent meanwhile. Ids that expired
   /// in that time get that time again.

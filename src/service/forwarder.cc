@@ -33,7 +33,7 @@ void Forwarder::greet(NodeId node, Session& session) {
   }
 }
 
-/// Tells a node this incarnation, with a message that has no requests.
+/// Sends this node's incarnation to `node`, in a message without requests.
 void Forwarder::welcome(NodeId node, Session& session) {
   codec::Writer writer;
   write_head(writer, {.from = parts_.incarnation, .to = session.incarnation, .sequence = session.next_sequence++});

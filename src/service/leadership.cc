@@ -41,7 +41,7 @@ bool Leadership::lost_quorum_since(Instant since) const {
 }
 
 Outcome Leadership::choose_time_out(Instant began) const {
-  // Only the newly elected leader reports this outcome. Other members stayed linked to the present leader all the time.
+  // Only a newly elected leader reports this outcome. The other members never lost their links to it.
   if (leader_ == self_ && began > elected_ - 2 * election_timeout_ && began < elected_) {
     return Outcome::timed_out_leader_lost;
   }

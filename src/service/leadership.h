@@ -34,7 +34,7 @@ class Leadership {
   [[nodiscard]] Term term() const { return term_; }
   /// True if this node has no vote.
   [[nodiscard]] bool is_learner() const { return role_ == consensus::Role::learner; }
-  /// No link to `node` has ended since then, and no leader was elected.
+  /// True if no link to `node` has ended and no leader was elected after `since`.
   [[nodiscard]] bool is_quiet_since(NodeId node, Instant since) const {
     return elected_ <= since && !was_down_since(node, since);
   }

@@ -25,7 +25,7 @@ void Parts::finish(Request& request, Answer answer) {
   answers.add(request);
 }
 
-/// A node whose question is refused asks again. Before that it checks its own state, which soon has the reason too.
+/// A node whose forwarded question is refused tries again. First it checks its own state, which will soon refuse too.
 bool Parts::refuse_without_right(Request& request) {
   const std::optional<FailureCode> failure = state.check_caller(request);
   if (failure) {

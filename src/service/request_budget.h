@@ -12,7 +12,7 @@ namespace quorate::service {
 struct RequestBudget {
   std::size_t limit_bytes = 256U << 20;
   std::size_t bytes = 0;   ///< in use
-  std::size_t groups = 0;  ///< that share the budget
+  std::size_t groups = 0;  ///< number of groups that share the budget
 
   /// `own`: the bytes that the group has already.
   [[nodiscard]] bool admits(std::size_t own, std::size_t more) const {

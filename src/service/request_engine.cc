@@ -102,8 +102,8 @@ Ticket RequestEngine::add_read(RequestKind kind, std::uint8_t operation, Buffer 
   return ticket;
 }
 
-/// Checks of health are linearizable reads. After a success an operator may take the next member down, so a new member
-/// serves none before it votes.
+/// A new member serves no linearizable read before it has its votes. Health checks are such reads, and after a
+/// successful one an operator may stop the next member.
 Ticket RequestEngine::read(std::uint8_t kind, Buffer request, ReadFrom from, Instant deadline, AnswerTo to) {
   if (from == ReadFrom::newest && parts_.config.node_groups != nullptr && parts_.config.node_groups->is_joining()) {
     return refuse(Outcome::catching_up, {}, to);

@@ -4,7 +4,7 @@
 //   - Writes go to the leader: proposed here if this node leads, otherwise forwarded once. They are answered when THIS
 //     node has executed them.
 //   - Linearizable reads take a read-index round. Local reads are answered at once.
-//   - What expires is renewed at the leader, without a log entry.
+//   - Leases and sessions are renewed at the leader, without a log entry.
 //   - Membership changes are planned and appended by the leader.
 // A write that may have been appended is never sent again. Its outcome is unknown, and the client is told so.
 //

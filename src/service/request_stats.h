@@ -27,7 +27,7 @@ struct RequestStats {
       slow_reads += is_lost || took > kSlowRead ? 1 : 0;
     }
   }
-  /// Its client did not wait longer.
+  /// The client stopped waiting for `request`.
   void on_abandoned(const Request& request) {
     failed_writes += request.kind == RequestKind::write && request.stage != Stage::answered ? 1 : 0;
   }

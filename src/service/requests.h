@@ -28,8 +28,8 @@ enum class RequestKind : std::uint8_t {
   write,                ///< goes through the log
   read,                 ///< answered from the state after a read round, or at once if it is local
   barrier,              ///< a read round without a read
-  renew,                ///< gives something that expires its full time again; on the leader
-  look,                 ///< asks when something expires; on the leader
+  renew,                ///< renews a lease or session; on the leader
+  look,                 ///< asks when a lease or session expires; on the leader
   transfer_leadership,  ///< the target is the node `asked`
   member_change,        ///< on the leader
 };
@@ -52,11 +52,11 @@ struct Request {
   RequestKind kind = RequestKind::write;
   Stage stage = Stage::free;
   std::uint8_t operation = 0;  ///< the kind of write or read, as the service defines it
-  bool local_only = false;     ///< a write that only this leader may propose (the end of what has expired)
+  bool local_only = false;     ///< a write that only this leader may propose: it ends an expired lease or session
   bool is_own = false;         ///< a write of the service itself, which has checked the cluster's version
   bool was_busy = false;       ///< the last refusal was `busy`
   bool is_local = false;       ///< a read that needs no leader once this member has caught up
-  bool had_happened = false;   ///< a member change: the membership was already so before it was forwarded
+  bool had_happened = false;   ///< a member change: the membership already matched it before it was forwarded
   bool is_queued = false;      ///< in a list of waiting requests, where it stays until that list is checked
   Buffer bytes;                ///< the client's message
   AnswerTo to;                 ///< none for another node's request
@@ -74,20 +74,20 @@ struct Request {
   Incarnation origin_incarnation;
   std::uint64_t origin_number = 0;
   std::uint64_t origin_attempt = 0;
-  Answer result;  ///< set in stages executed and answered
+  Answer result;  ///< set in the stages `applied` and `answered`
 
  private:
   friend class RequestTable;
   std::uint32_t next = 0;  ///< next slot in its bucket, or in the list of free slots; 0: none
   std::uint32_t previous = 0;
-  std::uint32_t bucket = 0;  ///< plus one; 0: in no bucket
+  std::uint32_t bucket = 0;  ///< the bucket's index plus one; 0: in no bucket
 };
 
 class RequestTable {
  public:
   static constexpr Duration kBucket = std::chrono::milliseconds(16);
   static constexpr std::uint32_t kBuckets = 512;
-  static constexpr std::uint32_t kSlotBits = 20;  ///< a number is an ascending sequence, then the slot
+  static constexpr std::uint32_t kSlotBits = 20;  ///< a number has the slot in its low bits, and a counter above them
 
   /// `budget`: null if the group is alone on its node.
   RequestTable(std::size_t max_requests, std::size_t max_bytes, RequestBudget* budget = nullptr);
@@ -100,7 +100,7 @@ class RequestTable {
   [[nodiscard]] Request* add(RequestKind kind, Buffer bytes, Instant began, Instant deadline, bool is_internal);
   [[nodiscard]] Request* find(Ticket number);
   [[nodiscard]] const Request* find(Ticket number) const;
-  /// The same, but null if the request has its answer already.
+  /// Like find(), but null if the request has its answer already.
   [[nodiscard]] Request* find_waiting(Ticket number);
   /// The request whose current proposal has this id.
   [[nodiscard]] Request* find_proposal(RequestId request_id);

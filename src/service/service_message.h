@@ -41,7 +41,7 @@ enum class Question : std::uint8_t { renew = 1, look = 2, member_change = 3, own
 /// One item. `kind` decides which fields are used.
 struct Item {
   ItemKind kind = ItemKind::propose;
-  std::uint8_t detail = 0;  ///< the command's kind of a write, Refusal of refuse, Question of ask; else 0
+  std::uint8_t detail = 0;  ///< a write: the command's kind; refuse: the Refusal; ask: the Question; else 0
   bool is_unknown = false;  ///< the kind, the detail or a critical field comes from a later version: ignore the item
   std::uint64_t unknown_field = 0;  ///< the number of that field; 0: there is none
   std::uint64_t number = 0;         ///< the request's number on the node that the client asked

@@ -40,19 +40,20 @@ class ServiceState {
   /// The first version that can execute this command (base/version.h). Nothing: no version that this program knows. A
   /// client's write waits until the cluster has that version.
   [[nodiscard]] virtual std::optional<Version> first_version_of(std::uint8_t kind, ByteView request) const = 0;
-  /// How a client's write fails if its deadline comes before that.
+  /// The failure of a client's write whose deadline passes before the cluster has the needed version.
   [[nodiscard]] virtual FailureCode members_too_old() const { return {}; }
   /// `ok`, or the reason why a client's write must not be appended now, such as a quota.
   [[nodiscard]] virtual Outcome check_write(std::uint8_t /*kind*/, ByteView /*request*/) { return Outcome::ok; }
   /// True if the service takes fewer requests from its clients while execution is far behind the commit index.
   /// If false, RequestEngine refuses writes in that state (ServiceConfig::max_unapplied_entries).
   [[nodiscard]] virtual bool slows_clients() const { return false; }
-  /// Called on the leader as it appends a command: what all replicas must use in place of a setting of their own
-  /// (CommandHeader::decided).
+  /// Called on the leader when it appends a command. Returns a value that all replicas use instead of their own
+  /// settings (CommandHeader::decided).
   [[nodiscard]] virtual std::uint64_t decide(std::uint8_t /*kind*/, ByteView /*request*/) const { return 0; }
 
-  /// Why the client of a membership change, a renewal or a look has no right to it in the executed state. The node that
-  /// was asked calls it before it forwards the request, and the leader before it acts.
+  /// Checks the client's rights for a membership change, a renewal or an expiry question, in the executed state.
+  /// Returns the failure, if any. The asked node calls it before it forwards the request, and the leader before it
+  /// acts.
   [[nodiscard]] virtual std::optional<FailureCode> check_caller(const Request& /*request*/) const {
     return std::nullopt;
   }
@@ -72,7 +73,7 @@ class ServiceState {
                                         const ExpiryTimes::View& /*times*/) const {
     QUORATE_UNREACHABLE("nothing expires here", question.number);
   }
-  /// The command that ends what has expired.
+  /// The command that ends an expired lease or session.
   [[nodiscard]] virtual OwnCommand end_of(std::int64_t id) const { QUORATE_UNREACHABLE("nothing expires here", id); }
 };
 

@@ -236,7 +236,7 @@ void Writes::on_forwarded(NodeId from, Incarnation incarnation, const Item& item
   }
   if (!parts_.knows_command(item.detail, item.bytes, parts_.replica->version())) {
     refuse(from, incarnation, item,
-           Refusal::busy);  // a newer member asks; it waits for a leader that knows the command
+           Refusal::busy);  // the sender is newer, and waits for a leader that knows the command
     return;
   }
   const state::CommandHeader header{.kind = item.detail,
@@ -255,7 +255,7 @@ void Writes::on_forwarded(NodeId from, Incarnation incarnation, const Item& item
 }
 
 void Writes::drop_old_foreign(Instant now) {
-  // Removes old notes. If such a write is dropped later, no refusal is sent. By then its origin has answered the
+  // Forgets old forwarded writes. If one is dropped later, no refusal is sent. By then its origin has answered the
   // client.
   const Instant old = now - parts_.config.request_timeout;
   while (!foreign_.empty() && (foreign_.size() >= kMaxForeign || foreign_.front().proposed < old)) {

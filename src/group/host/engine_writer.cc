@@ -8,8 +8,8 @@
 namespace quorate::group {
 namespace {
 
-/// The time until the next batch. The last one had `records` from `entries`. If many entries have changed the
-/// same few records, a longer wait saves work and makes the next batch hardly larger.
+/// The time until the next batch. In the last batch, `entries` log entries changed `records` records. If many entries
+/// change the same few records, a longer wait saves work and makes the next batch hardly larger.
 Duration interval_after(std::uint64_t entries, std::size_t records, Duration usual) {
   constexpr std::uint64_t kManyEntries = 256;
   constexpr std::uint64_t kEntriesPerRecord = 4;

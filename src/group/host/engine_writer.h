@@ -34,7 +34,7 @@ class EngineClient {
   /// Moves the records up to `limit` to `batch`, but no more than one loop iteration can write. Returns the last index
   /// whose records were moved.
   [[nodiscard]] virtual LogIndex collect(LogIndex limit, env::RecordBatch& batch) = 0;
-  /// The engine has got everything up to `account.written`.
+  /// Called when the engine has received all records up to `account.written`.
   virtual void on_written() = 0;
   /// The engine has everything up to `durable` durably, so the log may be discarded up to there. Returns true when
   /// nothing is left to discard.
@@ -45,7 +45,7 @@ class EngineClient {
     LogIndex written;
     LogIndex flushing;  ///< `written` when the running flush began
     LogIndex durable;
-    std::uint64_t additional_writes = 0;  ///< how many the writer has counted so far
+    std::uint64_t additional_writes = 0;  ///< the value of additional_writes() that the writer has counted
     bool waits_write = false;             ///< this client is in the list of those with records to write
     bool waits_flush = false;  ///< this client is in the list of those with records to flush, or a log to discard
   } account;
@@ -56,8 +56,8 @@ struct EngineWriterConfig {
   Duration flush_interval = std::chrono::milliseconds(5000);
   /// Flush early when the log has grown by this much since the last flush.
   std::uint64_t flush_after_log_bytes = 256U << 20;
-  /// The same in entries, or in their writes. Each takes memory in the log and in the engine until the flush, however
-  /// small it is.
+  /// Flush early also after this many entries or writes. Each takes memory in the log and in the engine until the
+  /// flush, however small it is.
   std::uint64_t flush_after_entries = 65'536;
 };
 
@@ -71,7 +71,7 @@ class EngineWriter {
 
   /// The engine has the client's records up to `recovered` durably. Call this before anything else.
   void add(EngineClient& client, LogIndex recovered);
-  /// Forgets the client. Never called from one of its functions.
+  /// Forgets the client. Must not be called from a method of that client.
   void remove(EngineClient& client);
   /// The client has executed something: the next round writes it.
   void on_applied(EngineClient& client);

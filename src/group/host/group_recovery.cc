@@ -45,7 +45,7 @@ void forget_commands(storage::RecoveredGroup& group) {
   }
 }
 
-/// The entries with damaged payloads that the records do not contain.
+/// The entries whose payloads are damaged and that are not applied yet.
 std::vector<storage::LogEntry> lacking(const storage::RecoveredGroup& group, LogIndex applied) {
   std::vector<storage::LogEntry> entries;
   for (const storage::LogEntry& entry : group.entries) {
@@ -132,7 +132,7 @@ Result<ReplicaStart> GroupRecovery::recover(const GroupConfig& config, state::St
   return make_start(config, recovered, std::move(rest), records);
 }
 
-/// `recovered`: null for a group that is new on this node; otherwise what group/repair/log_repair.h has left of it.
+/// `recovered`: the group's log after repair_log(); null for a group that is new on this node.
 Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, storage::RecoveredGroup* recovered, LogRepair rest,
                                                const Records& records) {
   Result<consensus::PersistedState> state =
@@ -174,7 +174,7 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, storage::Reco
   return start;
 }
 
-/// The group's records in the log; null if it is new on this node. Lost frames may have had all of its records.
+/// The group's data in the log; null if the group is new on this node. All its data may have been in lost frames.
 storage::RecoveredGroup* GroupRecovery::find_recovered(GroupId group) {
   const auto found = std::ranges::find(found_.groups, group, &storage::RecoveredGroup::group);
   if (found != found_.groups.end()) {
@@ -333,7 +333,7 @@ void GroupRecovery::check_recovered(std::uint64_t) {
   if (groups_.is_stopped() || (!is_tail_open_ && !is_damage_open_ && groups_in_repair() == 0)) {
     return;
   }
-  // An absent group can neither ask others about its end nor record its losses.
+  // An absent group has no replica. So it cannot ask other members where its log ends, or record its losses.
   const bool is_any_absent = !absent_groups().empty();
   const auto is_uncertain = [](const CoreDriver& one) { return one.core().status().uncertain_tail; };
   if (is_tail_open_ && !is_any_absent && !groups_.any(is_uncertain)) {

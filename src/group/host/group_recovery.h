@@ -35,17 +35,17 @@ class GroupRecovery final : private PayloadRepairOwner {
   [[nodiscard]] Result<ReplicaStart> recover(const GroupConfig& config, state::StateMachine* machine);
   /// Call it when the links exist. `is_alone`: there is no other node that could send payloads.
   void start_all(bool is_alone);
-  /// The same for one group that was added later.
+  /// Like start_all(), for one group that was added later.
   void start_added(std::uint64_t number);
   void cancel_repair(GroupId group);
 
   /// Continues the removals that the last incarnation has not finished.
   void resume_removals();
-  /// If the group is added again, it is new, whatever the log has recovered or lost of it.
+  /// Forgets what the log has recovered or lost of the group. If the group is added again, it starts as a new one.
   void on_removal_ended(std::uint64_t, GroupId group);
   /// See Host::absent_groups().
   [[nodiscard]] std::vector<GroupId> absent_groups() const;
-  /// The highest generation of which the engine may have records.
+  /// For an absent group: the highest generation of which the engine may have records.
   [[nodiscard]] Generation last_generation_of_absent(GroupId group);
 
   [[nodiscard]] PayloadRepair& payload_repair() { return payload_repair_; }
@@ -83,8 +83,8 @@ class GroupRecovery final : private PayloadRepairOwner {
   storage::RecoveredGroup& note_lost_log(GroupId group);
   /// The groups in the log that have neither a replica nor a running removal.
   [[nodiscard]] std::vector<GroupId> unclaimed(bool is_removed) const;
-  /// Runs at intervals until all damage is repaired. Tells the log when every replica has settled its uncertain end,
-  /// and when every replica has recorded its losses. Reports each loss whose repair is durable.
+  /// Runs at intervals until all damage is repaired. Tells the log when every replica knows where its log ends, and
+  /// when every replica has recorded its losses. Reports each loss whose repair is durable.
   void check_recovered(std::uint64_t);
 
   const HostConfig& config_;
@@ -97,7 +97,7 @@ class GroupRecovery final : private PayloadRepairOwner {
   PayloadRepair payload_repair_;
   std::map<GroupId, Repairing> repairing_;
   env::TimerId timer_ = 0;
-  bool is_tail_open_ = false;    ///< the log reports an uncertain end until it is told that this is settled
+  bool is_tail_open_ = false;    ///< the log's end is uncertain, and Log::tail_settled() was not called yet
   bool is_damage_open_ = false;  ///< the log keeps damaged segments until it is told that the losses are recorded
   bool found_damaged_records_ = false;
 };

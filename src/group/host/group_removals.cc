@@ -9,7 +9,7 @@ namespace quorate::group {
 using storage::LogOp;
 
 void GroupRemovals::begin(GroupId group, std::unique_ptr<CoreDriver> replica, Generation next, Callback<> removed) {
-  // The log confirms only numbered frames. No replica waits for this number any more.
+  // The log confirms only frames that have a write sequence number. No replica waits for this one.
   node_.log.append(group, WriteSeq(1), {{.kind = LogOp::Kind::remove_group, .generation = next}});
   removals_.insert_or_assign(
       group, Removal{.replica = std::move(replica), .removed = removed, .noted_by = node_.log.added_frames()});

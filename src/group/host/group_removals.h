@@ -1,8 +1,8 @@
 #pragma once
 // Deletes groups from this node's log and record store, in steps between which the node may crash.
 //
-//  log: removed; a new group with this id begins with generation g    (a crash before that is durable: it is whole)
-//    -> record store: all records are deleted, durably                (a crash from here on: the next start goes on)
+//  log: records the removal, and the generation for a new group with this id  (a crash before: the group stays whole)
+//    -> record store: all records are deleted, durably                      (a crash here: the next start continues)
 //    -> log: forgets the group
 //    -> the replica is destroyed, and the caller is told
 //
@@ -31,17 +31,17 @@ class GroupRemovals {
   void begin(GroupId group, std::unique_ptr<CoreDriver> replica, Generation next, Callback<> removed);
   /// The log says that the group was removed before this node started.
   void resume(GroupId group);
-  /// The log has a frame of the group durably.
+  /// Called when a log frame of the group has become durable.
   void on_durable(GroupId group);
   [[nodiscard]] bool contains(GroupId group) const { return removals_.contains(group); }
-  /// The node cannot go on. The next start finishes what has begun.
+  /// Called when the node must stop. The next start finishes the removals in progress.
   void stop() { is_stopped_ = true; }
 
  private:
   struct Removal {
     std::unique_ptr<CoreDriver> replica;
     Callback<> removed;
-    std::uint64_t noted_by = 0;  ///< the log's frame; 0: it is durable
+    std::uint64_t noted_by = 0;  ///< the log frame that records the removal; 0: that frame is durable
   };
 
   void delete_records(GroupId group);

@@ -3,8 +3,8 @@
 //
 // Invariants:
 // 1. No replica knows the host's other replicas.
-// 2. Each group's log is discarded only up to what the engine has durable; of that a tail is kept for members that lack
-//    it.
+// 2. Each group's log is discarded only up to the index that is durable in the engine. A tail of older entries is kept
+//    for members that lack them.
 // 3. If the log or the engine fails, every replica stops. Nothing is acknowledged any more, and `on_stopped` says why.
 // Recovery order: log, known incarnations, engine, then per group the state machine and the core, replay, and last the
 // links.
@@ -67,24 +67,24 @@ struct HostConfig {
   /// Longest delay before executed records are written to the engine.
   Duration engine_write_interval = std::chrono::milliseconds(10);
   Duration engine_flush_interval =
-      std::chrono::milliseconds(5000);  ///< longest delay before they are durable there, under load
+      std::chrono::milliseconds(5000);  ///< longest delay until written records are durable, under load
   /// Limit for the proposals of all groups together; above it a proposal is `busy`.
   std::size_t max_uncommitted_bytes = 64U << 20;
   std::size_t max_unsynced_bytes = 64U << 20;  ///< waiting for the log's sync; above it a proposal is `busy`
   std::uint64_t execution_slice_work = 2048;   ///< first estimate of the work of one slice; see ReplicaLimits
-  /// Entries that each group's log keeps for members that are away, though the engine has them. A member that needs
-  /// more gets a snapshot. The groups share the bytes evenly.
+  /// Number of entries that each group's log keeps for absent members, although the engine has them. A member that
+  /// needs older entries gets a snapshot. The groups share the byte limit evenly.
   std::uint64_t log_tail_entries = 250'000;
   std::uint64_t log_tail_bytes = 64U << 20;
   /// A member may catch up from the log or from a snapshot. The log keeps everything that it still needs, until the
   /// node's log reaches one of these limits. Each entry also takes about 64 bytes of memory.
   std::uint64_t log_catch_up_entries = 1'000'000;
   std::uint64_t log_catch_up_bytes = 2ULL << 30;
-  /// For a member that lost its link less than this ago, the tail may grow to log_catch_up_bytes, so that a restart
+  /// For this time after a member lost its link, the tail may grow to log_catch_up_bytes. So a member that restarts
   /// needs no snapshot.
   Duration away_after = std::chrono::seconds(60);
-  /// The records were damaged and moved aside. A replica whose log has discarded entries then starts empty, and other
-  /// members send its state. If false, such a log is refused.
+  /// True if the records were damaged and moved aside. A replica whose log has discarded entries then starts empty, and
+  /// other members send its state. If false, such a log is refused.
   bool records_quarantined = false;
   bool forgets_other_members = false;  ///< this node becomes the only member of its groups: sole_member.h
   Duration scrub_interval{};           ///< interval at which log and records are read again to find damage; 0: never
@@ -111,8 +111,8 @@ class GroupEvents {
   virtual void on_role_changed(const consensus::RoleChanged& change) = 0;
   /// See consensus::Dropped; for proposals and for reads.
   virtual void on_dropped(RequestId request_id, consensus::Dropped::Outcome outcome) = 0;
-  /// The first entry of this term was executed here. So an entry of an earlier term is now executed, in a snapshot,
-  /// or lost for good. Only protocols that guarantee this make this call (ids_identify_prefix).
+  /// The first entry of this term was executed here. So every entry of an earlier term is now executed, in a snapshot,
+  /// or lost forever. Called only for protocols that guarantee this (ids_identify_prefix).
   virtual void on_term_applied(Term /*term*/) {}
   /// The read may be served now: everything up to its index was applied here.
   virtual void on_read_ready(RequestId request_id) = 0;
@@ -128,8 +128,8 @@ class GroupEvents {
   virtual void on_loss_repaired() {}
 };
 
-/// Called when the node must stop: what failed, what it means and what to do. The host is still running when it calls
-/// this: destroy it later.
+/// Called when the node must stop. The error says what failed, what it means and what to do. The host is still running
+/// during the call: destroy it later.
 class HostEvents {
  public:
   virtual ~HostEvents() = default;
@@ -154,7 +154,7 @@ class Host {
   /// the next loop iteration, so that its service can be attached before. ErrorCode::busy: the group is still being
   /// removed.
   [[nodiscard]] virtual Status add_group(GroupConfig config, state::StateMachine& machine, GroupEvents& events) = 0;
-  /// The same for a protocol without a log.
+  /// Like add_group(), for a protocol without a log.
   [[nodiscard]] virtual Status add_cells(GroupConfig config, state::CellMachine& machine, CellEvents& events) = 0;
   /// Stops this node's replica of a group, and deletes its data from the log and the record store. Other members are
   /// not asked: for them this node has failed, until they remove it from the membership. Do not use the id again:
@@ -163,15 +163,15 @@ class Host {
   /// when everything is deleted, durably; then state machine and service may be destroyed. After a crash before that,
   /// the next start finds the group either whole or removed.
   [[nodiscard]] virtual Status remove_group(GroupId group, Callback<> removed) = 0;
-  /// The groups of which the log has data, but which were not added. The log keeps their data, and with it old
-  /// segments, until they are added or removed. Meanwhile damage that recovery found is reported by each start.
+  /// The groups that have data in the log but were not added. The log keeps their data, and so old segments, until they
+  /// are added or removed. Until then, each start reports the damage that recovery found.
   [[nodiscard]] virtual std::vector<GroupId> absent_groups() const = 0;
   /// The member URLs that the state machine has stored; a member without URLs was removed. Called before start(), and
   /// after a snapshot brought a newer state. URLs in the log are newer and win.
   virtual void learn_member_urls(std::span<const consensus::MemberUrls> member_urls) = 0;
   /// The URLs of the members and of other nodes that were linked, ordered by node.
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
-  /// After start(): the link to this member connects to other URLs than the cluster has for it, until these change.
+  /// Makes the link to this member use the given URLs, until the cluster's URLs for it change. Call it after start().
   virtual void try_address(const consensus::MemberUrls& member) = 0;
   /// True if this node has ever accepted a link of `member`. It then refuses every other directory with that id.
   [[nodiscard]] virtual bool has_met(NodeId member) const = 0;
@@ -191,7 +191,7 @@ class Host {
   [[nodiscard]] virtual const storage::Recovery& recovery() const = 0;
   /// True if damaged records are the reason why add_group() failed or this host stopped.
   [[nodiscard]] virtual bool found_damaged_records() const = 0;
-  /// Number of groups whose replica here lost data that others must send. Settled losses are recorded in the log.
+  /// Number of groups whose replica here has lost data and waits for other members to send it.
   [[nodiscard]] virtual std::size_t groups_in_repair() const = 0;
 };
 

@@ -13,7 +13,7 @@ MemberLinks::MemberLinks(const HostConfig& config, NodeParts& node, const Hosted
   }
 }
 
-/// A former member of one group may still vote in another one, which may not even be added before the start.
+/// Before the start no former member is removed yet: it may still vote in a group that is added later.
 void MemberLinks::learn(std::span<const MemberUrls> member_urls) {
   for (const MemberUrls& member : member_urls) {
     if (!member.urls.empty()) {
@@ -97,7 +97,7 @@ void MemberLinks::on_configuration_changed(GroupId group, const consensus::Confi
     if (node != mesh_config_.self) {
       remove_peer(node);
     } else if (std::ranges::none_of(committed_, [node](const auto& one) { return one.second.contains(node); })) {
-      // Not earlier: this node's log may have the only copy of its removal from another group.
+      // Only now that all groups have removed this node. Before, its log could have the only copy of a removal.
       on_removed("the cluster committed its removal");
     }
   }

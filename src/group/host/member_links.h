@@ -36,7 +36,7 @@ class MemberLinks {
   /// The settings with which the mesh starts: they name all present and former members.
   [[nodiscard]] peer::MeshConfig prepare_mesh();
 
-  /// Ignored for a known group: after a repair, its replica reports the changes.
+  /// Ignored for a known group. After a repair, that group's replica reports the membership changes itself.
   void add_group(GroupId group, consensus::Membership committed) {
     committed_.try_emplace(group, std::move(committed));
   }

@@ -35,9 +35,9 @@ namespace {
 
 /// Marks that quorum sizes follow. A configuration cannot begin with this byte.
 constexpr char kSizesFollow = 's';
-/// The same for the standing. Only nodes that know this byte ask to be added.
+/// Marks that the standing follows. It is sent only to nodes that ask to be added, and those all know this byte.
 constexpr char kStandingFollows = 'j';
-/// The same for the listed URLs. Only nodes that know this byte ask with a name.
+/// Marks that the listed URLs follow. They are sent only to nodes that ask by name, and those all know this byte.
 constexpr char kUrlsFollow = 'u';
 
 }  // namespace

@@ -32,13 +32,13 @@ class MemberUrlBook {
 /// The first URL as an address for env::Transport: "host:port", after env::kTlsPrefix for https.
 [[nodiscard]] std::string address_of(const consensus::MemberUrls& member);
 
-/// Whether a node that asks to be added is a member. If several nodes answer, the greatest value says most.
+/// The status of a server that asks to be added. If several nodes answer, the greatest value is the most informative.
 enum class Standing : std::uint8_t {
   unknown = 0,     ///< the asked node does not add others, or its program is older than this field
   no_data = 1,     ///< this cluster has no data yet
   member = 2,      ///< the server is a member, and has never started
   awaited = 3,     ///< the cluster will add the server as soon as it can, or replace it if it was a member
-  not_listed = 4,  ///< the asked node's configuration lacks it
+  not_listed = 4,  ///< the asked node's configuration does not list the server
 };
 
 /// A node's part of the answer to a server without data.

@@ -29,8 +29,8 @@ inline constexpr EntryId kRestoredEntry{LogIndex(1), Term(1)};
   return ops;
 }
 
-/// The entry of a command that comes after the backup, and is committed again in the new cluster. `number`: 1 for the
-/// first.
+/// The log entry for a command that comes after the backup. The new cluster commits it again. `number` counts these
+/// commands from 1.
 [[nodiscard]] inline storage::LogOp restored_command(std::uint64_t number, Buffer command) {
   return {.kind = storage::LogOp::Kind::put,
           .entry = {.id = {LogIndex(kRestoredEntry.index.value() + number), kRestoredEntry.term},

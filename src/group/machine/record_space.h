@@ -35,7 +35,7 @@ struct RecordSpace {
     }
     return Buffer::copy_of({bytes.data(), bytes.size()});
   }
-  /// The first key after all of them.
+  /// The first key after all keys of this space.
   [[nodiscard]] Buffer end_key() const { return RecordSpace{group, generation.next()}.first(); }
   /// The generation in a record's key; nothing if the key is too short.
   [[nodiscard]] static std::optional<Generation> generation_of(ByteView key) {
@@ -48,7 +48,7 @@ struct RecordSpace {
     }
     return Generation(value);
   }
-  /// The same, for all generations of a group.
+  /// The prefix of the group's first key, over all generations.
   [[nodiscard]] static Buffer first_of(GroupId group) { return RecordSpace{group, Generation()}.first(); }
   [[nodiscard]] static Buffer after_all(GroupId group) { return first_of(group.next()); }
 };

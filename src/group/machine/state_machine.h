@@ -59,14 +59,14 @@ class StateMachine {
   [[nodiscard]] virtual Execution apply(const EntryId& id, const Buffer& command, Work& work, Callback<> ready) = 0;
   /// True between two calls for the same entry.
   [[nodiscard]] virtual bool is_applying() const { return false; }
-  /// For machines whose entries can hold several writes: how many writes were executed beyond one for each entry. It
-  /// never falls. The runtime counts them like entries when it decides to save records.
+  /// For machines whose entries can hold several writes: the number of executed writes, not counting the first of each
+  /// entry. It never falls. The runtime counts these writes like entries when it decides to save records.
   [[nodiscard]] virtual std::uint64_t additional_writes() const { return 0; }
 
   /// The calls of apply() in this loop iteration took this long together. Only for metrics.
   virtual void on_time_spent(Duration /*took*/) {}
 
-  /// The index of the last applied entry; the runtime also calls skip() for entries without a command.
+  /// Called instead of apply() for an entry without a command. `index` becomes the applied index.
   virtual void skip(LogIndex index) = 0;
   /// Called instead of skip() for an entry that changes the membership. `members` has all members from this entry on,
   /// ascending. `member_urls` may have only some of them, or none. A machine that serves membership requests stores
@@ -78,13 +78,13 @@ class StateMachine {
   }
   [[nodiscard]] virtual LogIndex applied() const = 0;
 
-  /// Moves records to `batch`: those of entries up to `durable` that were not collected yet, with the applied index
-  /// that they cover. One call moves about as many as a loop iteration can write. Returns that index; if it is below
-  /// `durable`, there may be more. A call that moves nothing then waits until more is durable. Applied entries above
-  /// `durable` stay in memory.
+  /// Moves to `batch` the records of entries up to `durable` that were not collected yet, with the applied index that
+  /// they cover. Returns that index. One call moves about as many records as a loop iteration can write. So if the
+  /// result is below `durable`, there may be more. If a call moves nothing, call again when more entries are durable.
+  /// Applied entries above `durable` stay in memory.
   [[nodiscard]] virtual LogIndex collect(LogIndex durable, env::RecordBatch& batch) = 0;
 
-  /// The engine has everything up to `index`, which collect() has returned, durably.
+  /// Everything up to `index` is durable in the engine. `index` is an earlier result of collect().
   virtual void on_saved(LogIndex index) { static_cast<void>(index); }
 
   // ---- replacement by a snapshot: a second state is built beside the current one, then replaces it ----

@@ -10,7 +10,7 @@
 // record every few milliseconds, so they should not be larger than some hundred KiB.
 //
 // Invariants:
-//   1. The record holds the value as of the index beside it, never a later one.
+//   1. The saved record holds an index and the value at that index, never a later value.
 //   2. A command whose bytes cannot be decoded changes nothing on any replica.
 // Owned by the service, on the loop.
 
@@ -76,7 +76,7 @@ class ValueMachine final : public StateMachine {
     return Execution::done;
   }
   void skip(LogIndex index) override { live_.index = index; }
-  /// A value that keeps the members turns each change of them into a command of its own.
+  /// If the value stores the members, each membership change becomes one of its commands.
   void configure(LogIndex index, std::span<const NodeId> members, std::span<const MemberWithUrls> urls) override {
     skip(index);
     if constexpr (requires { Value::command_of(members, urls); }) {
@@ -85,7 +85,7 @@ class ValueMachine final : public StateMachine {
     }
   }
 
-  /// The value at `durable` is made again by a second copy, which executes the same commands later.
+  /// A second copy of the value executes the same commands later. This gives the value at `durable`.
   [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override {
     for (; !unsaved_.empty() && unsaved_.front().first <= durable; unsaved_.pop_front()) {
       static_cast<void>(saved_.value.execute(unsaved_.front().second.view()));
@@ -130,7 +130,8 @@ class ValueMachine final : public StateMachine {
   };
   static constexpr char kKind = '\1';
   static constexpr std::uint8_t kFormat = 1;
-  static constexpr std::uint8_t kFormatWithAddedFields = 2;  ///< they precede the value; only later versions write it
+  /// In this format, added fields precede the value. Only later versions write it.
+  static constexpr std::uint8_t kFormatWithAddedFields = 2;
 
   [[nodiscard]] Buffer key() const {
     std::string bytes(RecordSpace{group_, generation_}.first().view());
@@ -164,7 +165,7 @@ class ValueMachine final : public StateMachine {
   ReplyObserver& observer_;
   Generation generation_ = kFirstGeneration;
   State live_;
-  State saved_;                                      ///< as of the last record
+  State saved_;                                      ///< the state in the last saved record
   std::deque<std::pair<LogIndex, Buffer>> unsaved_;  ///< commands that `saved_` has not executed
   std::pair<Generation, std::optional<State>> restored_;
 };

@@ -21,7 +21,7 @@ using storage::RecoveredGroup;
 
 constexpr std::uint8_t kNoteVersion = 1;
 
-/// The runtime keeps its own record in the cell without a key.
+/// The log operation that records a loss. It uses the cell with the empty key, which belongs to the runtime.
 LogOp note_of(const Loss& loss) {
   codec::Writer writer;
   writer.u8(kNoteVersion);
@@ -60,7 +60,7 @@ bool is_configuration(const LogEntry& entry) {
   return entry.kind == static_cast<std::uint8_t>(EntryKind::configuration);
 }
 
-/// Lets the log begin after the last index that the records contain. Returns nothing if the membership there is
+/// Makes the log begin after `applied`. Returns false if the log lacks that entry, or if a membership up to there is
 /// unreadable.
 bool begin_after(RecoveredGroup& group, LogIndex applied) {
   while (!group.entries.empty() && group.entries.front().id.index <= applied) {
@@ -82,8 +82,7 @@ EntryId end_of(const RecoveredGroup& group) {
   return group.entries.empty() ? group.discarded : group.entries.back().id;
 }
 
-/// True if the log lacks an entry that the records contain. Protocols whose logs may have gaps can still have later
-/// ones.
+/// True if the log lacks an entry up to `applied`. If the protocol allows gaps, the log can still have later entries.
 bool lacks_applied(const RecoveredGroup& group, LogIndex applied) {
   const auto index_of = [](const LogEntry& entry) { return entry.id.index; };
   const auto later = std::ranges::upper_bound(group.entries, applied, {}, index_of);
@@ -91,7 +90,7 @@ bool lacks_applied(const RecoveredGroup& group, LogIndex applied) {
   return applied.value() > group.discarded.index.value() + present;
 }
 
-/// For damaged payloads of known entries.
+/// Repairs a log in which the ids of all entries are known, but some payloads are damaged.
 void log_repair_around_payloads(RecoveredGroup& group, LogIndex applied, LogRepair& result) {
   const EntryId end = end_of(group);
   if (group.unreadable.front() <= applied) {

@@ -111,8 +111,9 @@ bool PayloadRepair::Gap::ends_by(LogIndex index) const {
   return false;
 }
 
-/// If this log lacks the snapshot's last entry, the sender is ahead of it, and can be elected with this replica's vote.
-/// That is not so if a protocol accepts each index on its own. There a loss forbids a vote, and any snapshot fits.
+/// If this log lacks the snapshot's last entry, the offer is refused: the sender is ahead, and can be elected with this
+/// replica's vote. Protocols that accept each index separately are different. There a replica with a loss must not
+/// vote, so it accepts any snapshot that covers the missing payloads.
 bool PayloadRepair::on_snapshot_offered(GroupId group, EntryId id) {
   const auto gap = gaps_.find(group);
   if (gap == gaps_.end() || !gap->second.ends_by(id.index)) {
@@ -172,12 +173,12 @@ void PayloadRepair::note_needless(GroupId group) {
   }
 }
 
-/// No other node sends the payloads any more, and one can do without them. So the other members have enough to restore
-/// this replica.
+/// Gives up missing payloads if a node has answered PayloadNeedless and no payload has arrived within the timeout. The
+/// other members then have enough data to restore this replica.
 void PayloadRepair::end_needless() {
   for (auto& [group, gap] : gaps_) {
     if (owner_.receives_snapshot(group)) {
-      gap.needless_since.reset();  // the answer may have come from a node that has not yet missed its leader
+      gap.needless_since.reset();  // the sender of PayloadNeedless may not have noticed yet that its leader is gone
     }
   }
   const auto is_given_up = [this](const Gap& gap) {
@@ -221,7 +222,7 @@ void PayloadRepair::answer(NodeId from, GroupId group, const PayloadQuestion& qu
   pay_debts();
 }
 
-/// A snapshot is offered for the last entry of a question. So the other node first gets the payloads that are here.
+/// A snapshot is offered only for the last entry of a question. So the other node first gets all available payloads.
 bool PayloadRepair::answer_without_payload(const Debt& debt) {
   if (debt.takes_snapshot && owner_.must_replace_payload(debt.group, debt.entry, debt.to)) {
     if (debt.is_last) {

@@ -11,10 +11,10 @@
 //
 // Invariants:
 // 1. A payload is accepted only if it has the size and checksum that the log has recorded.
-// 2. on_repaired() is called when all missing payloads of a group are durable, or a snapshot in their place. The log
-//    keeps its entries after the snapshot.
-// 3. A question is repeated until the payloads are repaired or needless, however long that takes. While no other node
-//    can do without the entry, it may be committed.
+// 2. on_repaired() is called when all missing payloads of a group are durable, or a snapshot that replaces them is. The
+//    log keeps its entries after the snapshot.
+// 3. A question is repeated until the payloads are repaired or needless, however long that takes. As long as every
+//    other node needs the entry, it may be a committed one.
 // 4. At most kMostAskedAtOnce answers wait to be sent, over all nodes.
 // Owned by a host, on its loop. docs/internals/decisions/damaged-logs.md shows why this is safe.
 
@@ -37,9 +37,11 @@ namespace quorate::group {
 class PayloadRepairOwner {
  public:
   virtual ~PayloadRepairOwner() = default;
-  /// True if this node's replica needs neither the entry nor the node `asking`: it has applied that index, or has an
-  /// entry of a later term there or at its log's end, or knows a leader other than `asking`. Never true if `asking` is
-  /// the only voter.
+  /// True if this node's replica needs neither the entry nor the node `asking`. One of these must hold:
+  /// - The replica has applied that index.
+  /// - It has an entry of a later term at that index or at the end of its log.
+  /// - It knows a leader other than `asking`.
+  /// Never true if `asking` is the only voter.
   [[nodiscard]] virtual bool goes_on_without(GroupId group, const EntryId& entry, NodeId asking) const = 0;
   /// True if `asking` needs a snapshot of this node's replica in place of the entry.
   [[nodiscard]] virtual bool must_replace_payload(GroupId group, const EntryId& entry, NodeId asking) const = 0;
@@ -79,7 +81,8 @@ class PayloadRepair {
   void on_message(NodeId from, GroupId group, const PayloadRepairMessage& message);
   /// True if the snapshot up to `id` should be received in place of the group's missing payloads.
   [[nodiscard]] bool on_snapshot_offered(GroupId group, EntryId id);
-  /// The snapshot's records are durable. Lets the log begin after it; false if it is not needed any more.
+  /// Call it when the snapshot's records are durable. Makes the log begin after the snapshot. Returns false if the
+  /// snapshot is not needed any more.
   [[nodiscard]] bool replace_payloads(GroupId group, const consensus::SnapshotReceived& snapshot);
 
  private:
@@ -93,7 +96,7 @@ class PayloadRepair {
     std::optional<Instant> needless_since;  ///< a node has answered PayloadNeedless, and no payload has come since
     std::optional<consensus::SnapshotReceived> snapshot;  ///< has replaced the first entries
 
-    /// Some payloads are missing, and none after `index`.
+    /// True if some payloads are missing, but none after `index`.
     [[nodiscard]] bool ends_by(LogIndex index) const;
   };
   /// One entry that another node has asked for.
@@ -108,7 +111,7 @@ class PayloadRepair {
   void ask_again(std::uint64_t);
   void ask(NodeId node, GroupId group, const Gap& gap);
   void answer(NodeId from, GroupId group, const PayloadQuestion& question);
-  /// This node lacks the payload. True if it has answered PayloadNeedless.
+  /// For an entry whose payload this node lacks. Returns true if it has sent PayloadNeedless.
   bool answer_without_payload(const Debt& debt);
   void take(NodeId from, GroupId group, const PayloadAnswer& answer);
   void note_needless(GroupId group);

@@ -10,7 +10,7 @@
 namespace quorate::group {
 namespace {
 
-/// Only later versions write the last one: an answer whose added fields are before its payload.
+/// Only later versions write `answer_with_added_fields`. In it, the added fields come before the payload.
 enum class RepairKind : std::uint8_t { question = 1, answer = 2, needless = 3, answer_with_added_fields = 4 };
 
 constexpr std::uint64_t kTakesSnapshotField = 1;

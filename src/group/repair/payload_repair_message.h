@@ -16,7 +16,7 @@
 
 namespace quorate::group {
 
-/// Entries of one question; a longer question is refused.
+/// The most entries in one question; a longer question is refused.
 inline constexpr std::size_t kMostAskedAtOnce = 64;
 
 /// Asks for the payloads of these entries.

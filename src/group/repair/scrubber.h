@@ -46,7 +46,7 @@ class Scrubber {
   void begin(std::uint64_t);
   void on_log_read(std::uint64_t, Status status);
   void on_records_read(std::uint64_t, Status status);
-  /// If false, the pass ends here.
+  /// Handles the result of a read. Returns false if the pass must end.
   [[nodiscard]] bool judge(const Status& status, bool in_records);
 
   const Duration interval_;

@@ -16,7 +16,7 @@ std::uint64_t SliceWork::share_of(std::uint64_t replicas) const {
   return std::max(units_ / replicas, std::min(units_, kLeastUnits));
 }
 
-/// Changes by at most a factor of two per slice: a single slice may have been slow for other reasons.
+/// The work of a slice changes by at most a factor of two each time: one slice may be slow for other reasons.
 void SliceWork::on_slice(std::uint64_t used, Duration took, std::uint64_t replicas) {
   constexpr std::uint64_t kMost = 1U << 18;
   if (used < share_of(replicas) / 2 || took <= Duration()) {

@@ -28,7 +28,7 @@ class SliceWork {
  public:
   SliceWork(std::uint64_t units, Duration time) : units_(units), time_(time) {}
   [[nodiscard]] std::uint64_t units() const { return units_; }
-  /// The units of one replica, if so many share the slice.
+  /// The units of work for one replica, if `replicas` replicas share the slice.
   [[nodiscard]] std::uint64_t share_of(std::uint64_t replicas) const;
   void on_slice(std::uint64_t used, Duration took, std::uint64_t replicas = 1);
 
@@ -47,7 +47,7 @@ class Applier {
   Applier(const Applier&) = delete;
   Applier& operator=(const Applier&) = delete;
 
-  /// Everything up to `up_to` is committed. Many entries wait for the next loop iteration: see ReplicaLimits.
+  /// Everything up to `up_to` is committed. A large batch waits for the next loop iteration: see ReplicaLimits.
   void commit(LogIndex up_to);
   /// Executes until nothing committed is left, the slice is used up, or an entry must wait. Appends to `dropped` the
   /// proposals that this replica will not execute any more.

@@ -20,7 +20,7 @@ class CellReplicaImpl final : public CoreDriver, public CellReplica {
       : CoreDriver(start, node), machine_(machine), events_(events) {}
 
   void start() override;
-  /// Only of requests that the core has not seen. The others may still be decided, and get no event.
+  /// Drops only requests that the core has not seen. The others may still be decided, and get no event.
   void drop_requests() override;
 
   // CellReplica

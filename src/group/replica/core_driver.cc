@@ -97,7 +97,7 @@ void CoreDriver::on_durable(WriteSeq write_seq) {
 
 bool CoreDriver::confirm(WriteSeq write_seq) {
   if (QUORATE_INJECTED_BUG(ack_before_sync)) {
-    return false;  // was confirmed long ago
+    return false;  // this write was confirmed before
   }
   executor_.confirm(write_seq, ready_);
   carry_out_ready();
@@ -143,8 +143,8 @@ void CoreDriver::record_loss_repaired() {
   loss_note_ = node_.log.added_frames();
 }
 
-/// Only when the end of the loss is durable. Until then a crash could bring the loss back, and the old records, in
-/// place or moved aside, would be needed again.
+/// Reports only when the end of the loss is durable. Until then a crash could bring the loss back. The old records
+/// would then be needed again, even if they were moved aside.
 void CoreDriver::report_loss_repaired() {
   if (!loss_note_ || stopped_ || node_.log.durable_frames() < *loss_note_) {
     return;

@@ -35,11 +35,11 @@ struct ReplicaStart {
   std::unique_ptr<consensus::Core> core;
   LogIndex applied;                  ///< the last index that the recovered state machine contains
   EntryId discarded;                 ///< the last entry that the log no longer has
-  consensus::Membership membership;  ///< in force at `discarded`
-  std::vector<std::pair<LogIndex, consensus::Membership>> changes;  ///< the later ones that the log holds, by index
+  consensus::Membership membership;  ///< the membership in force at `discarded`
+  std::vector<std::pair<LogIndex, consensus::Membership>> changes;  ///< later memberships in the log, by index
   Generation last_generation;  ///< the highest generation of which the engine may have records
-  /// Written to the log before anything else that this replica writes (group/repair/log_repair.h), in the same frame as
-  /// its first write: until other members answer, the remains of the damaged log stay unchanged.
+  /// The operations that repair the log (group/repair/log_repair.h). They go at the front of the frame with the
+  /// replica's first write. So the damaged log stays unchanged until other members answer.
   std::vector<storage::LogOp> repair_log;
   /// Terms never fall along the log: see consensus::CoreFactory::ids_identify_prefix.
   bool terms_rise = false;
@@ -87,7 +87,7 @@ class CoreDriver {
 
   /// Steps the core and does everything that follows from it.
   void handle(const consensus::Input& input);
-  /// The same for `ask`, which calls one function of the core.
+  /// Like handle(), but runs `ask`, which calls one function of the core.
   template <class Ask>
   void handle_request(const Ask& ask) {
     if (stopped_ || !started_) {
@@ -127,7 +127,7 @@ class CoreDriver {
   void on_timer(std::uint64_t, consensus::TimerKind kind);
   void on_iteration_end(std::uint64_t);
 
-  const Generation last_generation_;  ///< when the replica was recovered
+  const Generation last_generation_;  ///< the value at the time of recovery
   consensus::Executor executor_;
   std::optional<std::uint64_t> loss_note_;  ///< frame of the log that ends the loss, until it is durable
   bool iteration_end_scheduled_ = false;

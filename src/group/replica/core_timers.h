@@ -1,7 +1,7 @@
 #pragma once
 // The timers of one core. A follower arms its election timer again with every message of its leader. To keep that
 // cheap, the loop's timer is changed only if the new deadline is earlier. Otherwise the old timer fires and arms itself
-// for the rest.
+// for the remaining time.
 //
 // Invariants:
 // 1. Each kind fires at most once per set().

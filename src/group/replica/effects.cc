@@ -157,7 +157,7 @@ void ReplicaImpl::carry_out(ConfigurationChanged& effect) {
     changes_.clear();
     return;
   }
-  // After a change that was replaced, the core reports the earlier membership again. That removes the change here.
+  // If a change was overwritten in the log, the core reports the earlier membership again. Forget that change here.
   std::erase_if(changes_, [&effect](const auto& change) { return change.first >= effect.id.index; });
   changes_.emplace_back(effect.id.index, std::move(effect.membership));
 }

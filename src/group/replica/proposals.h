@@ -4,8 +4,9 @@
 //
 // Invariants:
 // 1. bytes() is the size of all proposals that are neither executed nor dropped; above a limit new ones are refused.
-// 2. A proposal that this replica will not execute is reported once. `never`: another entry was applied at its index,
-//    or, if terms never fall along the log, an earlier entry of a later term. `unknown`: a snapshot skipped its index.
+// 2. A proposal that this replica will not execute is reported once. The outcome is `never` if another entry was
+//    applied at its index. If terms never fall along the log, an applied entry with a lower index and a later term also
+//    means `never`. The outcome is `unknown` if a snapshot skipped its index.
 // Owned by the replica's runtime, on the node's loop. The memory of a batch is used again.
 
 #include <vector>
@@ -27,7 +28,7 @@ class Proposals {
   Proposals& operator=(const Proposals&) = delete;
 
   void add(RequestId request_id, Buffer command, NodeId origin);
-  /// Counts a proposal that goes to the core directly, after all that were added: a change of the membership.
+  /// Counts a membership change. It goes to the core directly, after all proposals that were added.
   void expect(RequestId request_id);
 
   [[nodiscard]] bool has_batch() const { return !batch_.batch.empty(); }
@@ -38,11 +39,11 @@ class Proposals {
   /// Drops the batch that the core has not seen yet, and appends its request ids to `dropped`.
   void drop_batch(std::vector<RequestId>& dropped);
 
-  /// Settles every other proposal, and appends its request id to `ended`.
+  /// Settles all remaining proposals, and appends their request ids to `ended`.
   void take_all(std::vector<RequestId>& ended);
 
   void on_appended(RequestId request_id, EntryId id);
-  /// False if unknown or already settled.
+  /// Returns false if the proposal is unknown or already settled.
   bool on_dropped(RequestId request_id);
   /// The entry `id` was executed. Appends to `dropped` the proposals that this replica will not execute any more.
   void on_applied(EntryId id, std::vector<consensus::Dropped>& dropped);
@@ -54,7 +55,7 @@ class Proposals {
 
  private:
   struct Outstanding {
-    RequestId request_id;  ///< none: settled
+    RequestId request_id;  ///< none: the proposal is settled (executed or dropped)
     std::size_t size = 0;
     EntryId id;  ///< none until appended
   };

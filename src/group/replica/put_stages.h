@@ -1,5 +1,5 @@
 #pragma once
-// Measures which stages of a put take how long on this replica: sums over samples, for `quorate bench put --stages` and
+// Measures how long each stage of a put takes on this replica. It sums samples, for `quorate bench put --stages` and
 // /metrics.
 //
 // Only one batch of proposals and one write of the log are measured at a time. So the cost is a few clock reads per

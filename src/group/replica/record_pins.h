@@ -32,7 +32,7 @@ class RecordPins {
   explicit RecordPins(env::RecordStore& store) : store_(store) {}
 
   void ask(LogIndex at_least, Callback<PinnedRecords> to) { waiting_.push_back({at_least, to}); }
-  /// The records in `space` contain everything up to `written`: gives a view to each caller that waits for no more.
+  /// The records in `space` contain everything up to `written`. Gives a view to each caller that needs no later index.
   void serve(const state::RecordSpace& space, LogIndex written);
   void stop() { waiting_.clear(); }
 

@@ -23,31 +23,31 @@ class Replica {
  public:
   virtual ~Replica() = default;
 
-  /// Proposes a command at the end of this loop iteration. The outcome is either its execution by the state machine
-  /// (the command's bytes contain the request id) or GroupEvents::on_dropped. `origin`: the other node whose client
-  /// waits, or none. If the role or term changes before the iteration ends, nothing is appended. False if too much is
-  /// uncommitted; then nothing was proposed; try later.
+  /// Proposes a command at the end of this loop iteration. Either the state machine executes it (the command's bytes
+  /// contain the request id), or GroupEvents::on_dropped is called. `origin`: the other node whose client waits, or
+  /// none. If the role or term changes before the iteration ends, nothing is appended. Returns false, and proposes
+  /// nothing, if too much is uncommitted; try again later.
   [[nodiscard]] virtual bool propose(RequestId request_id, Buffer command, NodeId origin) = 0;
 
   /// Asks for a linearizable read; on_read_ready or on_dropped follows. Reads of one loop iteration share a quorum
   /// round.
   virtual void read(RequestId request_id) = 0;
 
-  /// `to` none: the reachable member with the longest log.
+  /// If `to` is none, the target is the reachable member with the longest log.
   virtual void transfer_leadership(NodeId to) = 0;
 
   /// Leader only: asks for another membership at the end of this loop iteration. A change of several voters goes
-  /// through a joint configuration. `member_urls`: of all the target's members, or empty. The answer is
-  /// GroupEvents::on_configuration_changed or on_reconfiguration_refused; on_dropped with `never`: another entry was
-  /// committed at its index.
+  /// through a joint configuration. `member_urls`: the URLs of all members of `target`, or empty. The answer is
+  /// GroupEvents::on_configuration_changed or on_reconfiguration_refused. It is on_dropped with `never` if another
+  /// entry was committed at the change's index.
   virtual void reconfigure(RequestId request_id, consensus::Membership target,
                            std::vector<consensus::MemberUrls> member_urls) = 0;
 
   /// Sends bytes to the same group's service on another node. False if not sent.
   virtual bool send_service_message(NodeId to, Buffer message) = 0;
 
-  /// Gives `to` a view of the group's records for a backup, in a later loop iteration, when the engine has everything
-  /// that is executed now. Needs no leader. `to` is not called if the replica stops before.
+  /// Gives `to` a view of the group's records for a backup. This happens in a later loop iteration, when the engine has
+  /// everything that is executed now. Needs no leader. `to` is not called if the replica stops first.
   virtual void pin_records(Callback<PinnedRecords> to) = 0;
 
   [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
@@ -65,7 +65,7 @@ class Replica {
   /// The cluster's version as this node knows it, the same for all its groups. Features of later versions must not be
   /// used yet.
   [[nodiscard]] virtual Version cluster_version() const { return 0; }
-  /// Called by the service of the first group, whose state machine has it.
+  /// Called by the service of the first group, whose state machine stores the cluster's version.
   virtual void set_cluster_version(Version /*version*/) {}
   /// The last index known to be committed; never below applied().
   [[nodiscard]] virtual LogIndex committed() const = 0;

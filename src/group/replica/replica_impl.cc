@@ -78,8 +78,8 @@ bool ReplicaImpl::goes_on_without(const EntryId& entry, NodeId asking) const {
          (!status.leader.is_none() && status.leader != asking);
 }
 
-/// A leader repairs the requester after it has given up its payloads. But the leader may still have to be elected, and
-/// then the requester must vote with its whole log. One of two voters is needed for every election.
+/// Normally the requester gives up its payloads, and a leader repairs it. But if a leader must still be elected, the
+/// requester may have to vote, and for that it needs its whole log. With two voters, every election needs both.
 bool ReplicaImpl::must_replace_payload(const EntryId& entry, NodeId asking) const {
   const Term here = term_at(entry.index);
   if (!started_ || applier_.applied() < entry.index || (!here.is_none() && here != entry.term)) {
@@ -94,14 +94,14 @@ bool ReplicaImpl::must_replace_payload(const EntryId& entry, NodeId asking) cons
 }
 
 void ReplicaImpl::start() {
-  receiver_.cancel();  // a snapshot for lost payloads
+  receiver_.cancel();  // ends any transfer of a snapshot that was to replace lost payloads
   CoreDriver::start();
   if (reads_.size() > 0 || proposals_.has_batch() || !reconfigurations_.empty()) {
     schedule_iteration_end();
   }
 }
 
-/// Other members may still commit what was appended.
+/// The outcome of appended proposals is unknown: other members may still commit them.
 void ReplicaImpl::drop_requests() {
   drop_batch();
   std::vector<RequestId> appended;

@@ -38,8 +38,8 @@ class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient
   ReplicaImpl(ReplicaStart start, NodeParts& node, const ReplicaLimits& limits, state::StateMachine& machine,
               GroupEvents& events);
 
-  /// Replaces what the replica starts with. Before start(). The records are the same as before, or those of the
-  /// snapshot that has replaced lost payloads.
+  /// Replaces the replica's initial state. Call it before start(). The records are unchanged, unless a snapshot has
+  /// replaced lost payloads.
   void begin_with(ReplicaStart start);
   void start() override;
   void drop_requests() override;
@@ -51,7 +51,7 @@ class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient
   void on_peer_down(NodeId node, Incarnation incarnation) override;
   /// This replica lacks the entry, and needs neither it nor any data of `asking`; see PayloadRepairOwner.
   [[nodiscard]] bool goes_on_without(const EntryId& entry, NodeId asking) const;
-  /// This replica has applied the entry and lacks its payload, and no leader may come to repair `asking`.
+  /// True if this replica has applied the entry but lacks its payload, and `asking` cannot rely on repair by a leader.
   [[nodiscard]] bool must_replace_payload(const EntryId& entry, NodeId asking) const;
   /// Offers a snapshot that contains `index` to a replica that waits for payloads, unless it is being sent one.
   void offer_snapshot_for_payloads(NodeId to, LogIndex index);
@@ -166,14 +166,14 @@ class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient
   SnapshotReceiver receiver_;
   RecordPins pins_;
 
-  LogIndex told_applied_;                                 ///< index of the last Applied that the core got
-  Term told_term_;                                        ///< the term passed to the last on_term_applied
-  EntryId discarded_;                                     ///< the last entry that the log no longer has
-  EntryId wanted_;                                        ///< the last snapshot that the core asked for
-  WriteSeq adopting_;                                     ///< the frame that adopts a snapshot; none: no adoption runs
-  std::vector<consensus::Reconfigure> reconfigurations_;  ///< collected in this loop iteration
-  std::optional<NodeId> transfer_to_;                     ///< asked for in this loop iteration
-  consensus::Membership base_membership_;                 ///< in force where the log begins
+  LogIndex told_applied_;  ///< index of the last Applied that the core got
+  Term told_term_;         ///< the term passed to the last on_term_applied
+  EntryId discarded_;      ///< the last entry that the log no longer has
+  EntryId wanted_;         ///< the last snapshot that the core asked for
+  WriteSeq adopting_;      ///< the write that adopts a snapshot; none: no adoption is running
+  std::vector<consensus::Reconfigure> reconfigurations_;             ///< collected in this loop iteration
+  std::optional<NodeId> transfer_to_;                                ///< asked for in this loop iteration
+  consensus::Membership base_membership_;                            ///< in force where the log begins
   std::vector<std::pair<LogIndex, consensus::Membership>> changes_;  ///< later memberships, by index
 
   // Buffers that every step uses again.

@@ -1,5 +1,4 @@
-// The replica's part in snapshots: what the core asks for, what sender and receiver need, and the change from one state
-// to the next.
+// The replica's part in snapshots: it serves the core, the sender and the receiver, and switches to a received state.
 
 #include <algorithm>
 #include <limits>
@@ -37,9 +36,9 @@ Term ReplicaImpl::term_at(LogIndex index) const {
   return index == discarded_.index ? discarded_.term : node_.log.term_of(group_, index).value_or(Term());
 }
 
-/// Discards what every member has. For members that are away, a tail is kept. For a member that catches up, everything
-/// from its next entry or its snapshot on is kept: without it the member would need another snapshot, and under load
-/// that could repeat forever. Because the disk is limited, this has a limit too.
+/// Entries that every member has may be discarded. A tail is kept for absent members. For a member that catches up, all
+/// entries that it still needs are kept. Otherwise it would need another snapshot, and under load that could repeat
+/// forever. This has a limit too, because the disk is limited.
 LogIndex ReplicaImpl::discardable() const {
   const CoreStatus status = core_->status();
   const auto before_last = [this](std::uint64_t entries, std::uint64_t bytes) {
@@ -111,8 +110,8 @@ void ReplicaImpl::pin_records(Callback<PinnedRecords> to) {
   node_.loop.defer(Callback<>::to<&ReplicaImpl::serve_pins>(this));
 }
 
-/// After the adoption of a snapshot, the written index belongs to the new generation. But until its frame is durable,
-/// the old records are still in force.
+/// Does nothing while a snapshot is being adopted. The written index then already belongs to the new generation, but
+/// the old records stay in force until the frame is durable.
 void ReplicaImpl::serve_pins(std::uint64_t) {
   if (!stopped_ && adopting_.is_none()) {
     pins_.serve({group_, receiver_.present()}, account.written);
@@ -123,8 +122,8 @@ void ReplicaImpl::serve_pins(std::uint64_t) {
 
 void ReplicaImpl::carry_out(InstallSnapshot& effect) { wanted_ = effect.id; }
 
-/// Before its start a replica does not refuse an offer: each question for its payloads would bring a new one. It stays
-/// with one sender, because two senders would replace each other's transfer again and again.
+/// Before its start, a replica ignores unwanted offers and sends no refusal: its next question for payloads would only
+/// bring a new offer. It stays with one sender, because two senders would replace each other's transfer forever.
 void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
   if (started_ || (offer.replaces_payloads && !receiver_.receives_from_other_than(from) &&
                    node_.owner.on_snapshot_offered(group_, offer.id))) {
@@ -132,7 +131,7 @@ void ReplicaImpl::on_offer(NodeId from, const SnapshotOffer& offer) {
   }
 }
 
-/// A core never gets a snapshot for lost payloads: its sender is no leader that has compared the logs.
+/// The core is not asked about a snapshot for lost payloads, because the sender is not a leader that compared the logs.
 bool ReplicaImpl::wants(NodeId from, const SnapshotOffer& offer) {
   if (offer.replaces_payloads) {
     return !started_;
@@ -150,7 +149,8 @@ bool ReplicaImpl::adopts(const SnapshotReceived& snapshot) {
   return !adopting_.is_none();
 }
 
-/// The frame is durable already, and the new core begins after the snapshot. So it does not report the membership.
+/// The frame is durable already. The new core begins after the snapshot and does not report the snapshot's membership,
+/// so this function does.
 void ReplicaImpl::adopt_before_start() {
   adopt(discarded_);
   receiver_.on_adopted_durable();

@@ -2,7 +2,7 @@
 // Remembers which stages were slow in the last seconds, so that a slow request can be explained afterwards. No request
 // carries time stamps for this.
 //
-// Only stages of at least kLeast are kept: without them this costs one comparison for each stage.
+// Only stages that took at least kLeast are kept. A faster stage costs one comparison.
 // Owned by PutStages, on the node's loop.
 
 #include <array>

@@ -5,8 +5,8 @@
 namespace quorate::group {
 namespace {
 
-constexpr std::uint64_t kMarksPerNear = 256;  // marks per near_bytes: the accuracy of a lag
-constexpr std::uint64_t kSparePart = 8;       // the goal is above the lag by this part of near_bytes
+constexpr std::uint64_t kMarksPerNear = 256;  // marks per near_bytes; this sets the precision of a measured lag
+constexpr std::uint64_t kSparePart = 8;       // the goal is at most near_bytes / kSparePart above the lag
 
 }  // namespace
 

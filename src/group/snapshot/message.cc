@@ -112,7 +112,7 @@ std::optional<SnapshotMessage> decode_chunk(codec::Reader& reader, SnapshotSessi
   }
   const ByteView checked = message.view().substr(0, reader.offset());
   const std::uint32_t checksum = reader.u32();
-  const ByteView summed = message.view().substr(reader.offset());  // with the added fields
+  const ByteView summed = message.view().substr(reader.offset());  // includes the added fields
   const ByteView bytes = reader.bytes(total);
   if (!reader.ok() || checksum != codec::crc32c(summed, codec::crc32c(checked))) {
     return std::nullopt;

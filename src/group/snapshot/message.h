@@ -37,7 +37,7 @@ struct SnapshotOffer {
   SnapshotSession session = 0;
   EntryId id;
   consensus::Membership membership;  ///< in force at `id`
-  /// The answer to a PayloadQuestion: the snapshot is for a replica that has not started, and no core has asked for it.
+  /// True if this offer answers a PayloadQuestion. The receiving replica has not started, and no core asked for it.
   bool replaces_payloads = false;
 };
 

@@ -19,7 +19,7 @@ void SnapshotReceiver::on_offer(NodeId from, const SnapshotOffer& offer) {
   }
   if (incoming_ &&
       (incoming_->stage != Stage::arriving || (incoming_->from == from && offer.session < incoming_->offer.session))) {
-    return;  // the present transfer is nearly finished, or this offer is old; the sender repeats it if not
+    return;  // the present transfer is nearly finished, or this offer is old; a current offer will be repeated
   }
   if (!taker_.wants(from, offer)) {
     send(from, SnapshotEnd{.session = offer.session, .outcome = SnapshotEnd::Outcome::has_it});

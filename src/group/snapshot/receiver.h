@@ -58,7 +58,7 @@ class SnapshotReceiver {
   void on_end(NodeId from, const SnapshotEnd& end);
   /// The frame that adopts the snapshot is durable.
   void on_adopted_durable();
-  /// Ends the present transfer, if there is one. Its snapshot must not be adopted yet.
+  /// Ends the present transfer, if there is one. Must not be called after its snapshot was adopted.
   void cancel();
   void stop();
   /// Drops the records of every generation but the present one. Does nothing while a snapshot arrives: then the next

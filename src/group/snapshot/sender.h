@@ -48,7 +48,7 @@ class SnapshotSender {
 
   /// The log must keep all entries after this index, because a receiver continues there. None if nothing is being sent.
   [[nodiscard]] std::optional<LogIndex> oldest() const;
-  /// The last entry in the snapshot that `node` is being sent; none if it is being sent none.
+  /// The last index of the snapshot that is being sent to `node`; none if there is no such transfer.
   [[nodiscard]] std::optional<LogIndex> index_for(NodeId node) const;
 
  private:

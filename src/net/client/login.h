@@ -14,8 +14,8 @@ class Login {
  public:
   Login(std::string user, std::string password) : user_(std::move(user)), password_(std::move(password)) {}
 
-  /// For a program that asks on behalf of another user, who has this token; empty if that user has not logged in. The
-  /// program's own certificate then does not count as a user.
+  /// For a program that sends requests on behalf of another user. `token` is that user's; empty if the user has not
+  /// logged in. The program's own certificate then does not count as a user.
   [[nodiscard]] static std::shared_ptr<Login> forwarded(std::string token) {
     auto login = std::make_shared<Login>("", "");
     login->token_ = std::move(token);

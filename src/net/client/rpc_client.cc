@@ -66,7 +66,7 @@ Status RpcClient::call(std::string_view path, std::string_view message, const On
     QUORATE_TRY(log_in());
   }
   Status done = call_with(login_->token(), path, message, on_message);
-  // A token ends when it was not used for some minutes, or when users have changed.
+  // A token becomes invalid when it was not used for some minutes, or when users have changed.
   if (!done && !known.empty() && (text_ == kInvalidToken || text_ == kOldRevision)) {
     QUORATE_TRY(log_in());
     done = call_with(login_->token(), path, message, on_message);
@@ -103,7 +103,8 @@ Status RpcClient::call_with(std::string_view token, std::string_view path, std::
     headers.push_back(field("token", token));
   }
   if (login_ != nullptr && login_->is_forwarded()) {
-    headers.push_back(field("grpcgateway-accept", "application/json"));  // as etcd's gateway, which has no user either
+    // Like etcd's gateway: the certificate must not count as a user.
+    headers.push_back(field("grpcgateway-accept", "application/json"));
   }
   nghttp2_data_provider body{};
   body.read_callback = read_body;

@@ -17,7 +17,7 @@ struct Security {
   std::string ca_file;  ///< PEM; empty: the authorities of this machine
   std::string cert_file;
   std::string key_file;
-  bool insecure_transport = true;  ///< without a file above, an endpoint without https:// is used in plaintext
+  bool insecure_transport = true;  ///< if no file is set, an endpoint without https:// uses plaintext
   bool skip_verify = false;
   std::string own_endpoint;      ///< host:port where this process itself serves; its certificate is not checked
   std::shared_ptr<Login> login;  ///< null: no user

@@ -26,7 +26,7 @@ struct Endpoint {
   /// `host:port`, optionally with `http://` or `https://` before it, `unix:PATH` or `unix://PATH`. As with etcdctl, a
   /// `unixs:` socket has TLS.
   [[nodiscard]] static Result<Endpoint> parse(std::string_view text, const Security& security = {});
-  /// For people.
+  /// The endpoint as text for messages.
   [[nodiscard]] std::string text() const {
     return socket_path.empty() ? host + ":" + std::to_string(port) : "unix:" + socket_path;
   }
@@ -50,7 +50,7 @@ class Socket {
   [[nodiscard]] int get() const { return descriptor_; }
   /// How long the node's certificate is still valid; none for plaintext.
   [[nodiscard]] std::optional<std::chrono::seconds> certificate_validity() const;
-  /// The time-out of each call on it.
+  /// Sets the time-out of each call on this socket.
   void set_timeout(int timeout_ms) const;
   /// False if the other side closed the connection, or did not read within the time-out.
   [[nodiscard]] bool send_all(std::string_view bytes) const;

@@ -7,8 +7,8 @@
 namespace quorate::kerberos {
 namespace {
 
-constexpr std::size_t kMaxNameBytes = 1000;   // each write carries the name
-constexpr std::size_t kMaxReasonBytes = 300;  // clients choose parts of it
+constexpr std::size_t kMaxNameBytes = 1000;   // limited, because each write of the client carries the name
+constexpr std::size_t kMaxReasonBytes = 300;  // limited, because clients choose parts of the text
 constexpr char kNoLayer = 1;                  // a bit for each security layer; this one stands for none
 
 char kKerberosBytes[] = "\x2a\x86\x48\x86\xf7\x12\x01\x02\x02";           // 1.2.840.113554.1.2.2
@@ -47,8 +47,8 @@ std::string describe(const Gssapi& api, OM_uint32 code, int kind) {
   return text.text().substr(0, kMaxReasonBytes);
 }
 
-/// Also for a status that asks for more tokens, or warns of replayed ones: one ticket is enough, and nothing comes
-/// twice. `minor` is Kerberos' own reason, which says more than the general one.
+/// Also used for a status that asks for more tokens or warns of replayed ones: a login needs only one ticket, and sends
+/// no token twice. `minor` is Kerberos' own reason, which is more specific than `major`.
 std::unexpected<Error> failure(const Gssapi& api, OM_uint32 major, OM_uint32 minor) {
   return fail(ErrorCode::invalid,
               minor != 0 ? describe(api, minor, GSS_C_MECH_CODE) : describe(api, major, GSS_C_GSS_CODE));
@@ -165,7 +165,7 @@ Result<std::optional<std::string>> Login::take_ticket(ByteView token) {
   return output.text();
 }
 
-/// One byte with the layers, and three with the longest message that a layer allows.
+/// The offer has one byte for the security layers, and three bytes for the longest message that a layer allows.
 Result<std::optional<std::string>> Login::offer_layers() {
   const Gssapi& api = *key_->api_;
   const std::string layers{kNoLayer, 0, 0, 0};
@@ -180,8 +180,8 @@ Result<std::optional<std::string>> Login::offer_layers() {
   return output.text();
 }
 
-/// The client's answer has the same form. After it comes the name with which the client wants to act. ZooKeeper ignores
-/// it, too: a client is always the principal of its ticket.
+/// The client's answer has the same form as the offer, followed by the name under which the client wants to act. That
+/// name is ignored, as in ZooKeeper: a client is always the principal of its ticket.
 Status Login::take_choice(ByteView token) {
   const Gssapi& api = *key_->api_;
   OM_uint32 minor = 0;

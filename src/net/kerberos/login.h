@@ -26,7 +26,7 @@ struct Gssapi;
 /// How the service proves itself to clients.
 class ServiceKey {
  public:
-  /// `principal`: such as "zookeeper/host@REALM"; empty: each one of the file. `file`: a keytab; empty: the system's.
+  /// `principal`: such as "zookeeper/host@REALM"; empty: any in the file. `file`: a keytab; empty: the system's.
   /// The file is read again for each login, so keys can be replaced. An error says what is missing.
   [[nodiscard]] static Result<std::shared_ptr<const ServiceKey>> open(const std::string& principal,
                                                                       const std::string& file);
@@ -58,8 +58,8 @@ class Login {
 
   /// "alice@REALM", as soon as answer() has returned none; before: empty.
   [[nodiscard]] const std::string& client() const { return client_; }
-  /// The realm whose users ZooKeeper's rule DEFAULT means: that of krb5.conf, else the service's. Empty as long as
-  /// client().
+  /// The realm that ZooKeeper's rule DEFAULT refers to: the default realm of krb5.conf, else the service's realm. Empty
+  /// while client() is empty.
   [[nodiscard]] const std::string& own_realm() const { return own_realm_; }
 
  private:

@@ -62,7 +62,7 @@ class Connection final : public env::StreamEvents {
 
   /// True while a stream opens that has time limits of its own: the owner must wait for its outcome.
   [[nodiscard]] bool is_opening_within_limits() const { return !is_open_ && stream_->limits_opening(); }
-  /// The time that the other side gets for its answer to the first frame. `usual`: without TLS.
+  /// How long the other side may take to answer the first frame. `usual`: the limit without TLS.
   [[nodiscard]] Duration answer_limit(Duration usual) const;
 
   /// No event follows. The stream itself is closed when this object is destroyed.

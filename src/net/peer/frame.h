@@ -76,8 +76,8 @@ class FrameReader {
 class FrameBatch {
  public:
   static constexpr std::size_t kCopyBelow = 1024;  ///< smaller parts are copied
-  /// A block of small parts gets no more when it is larger than this. Allocators use blocks of this size again; much
-  /// larger ones are returned to the system each time.
+  /// A block takes no more small parts once it is larger than this. Allocators reuse blocks of this size, but return
+  /// much larger ones to the system each time.
   static constexpr std::size_t kBlockBytes = 64U << 10;
 
   /// `frame.body` is ignored: the body is the concatenation of `parts`.

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kHelloMagic = "quorpeer";
 constexpr std::size_t kMaxRefusalText = 256;
-constexpr std::uint8_t kOffersLink = '\n';    // ends a line, so that a server of HTTP answers at once
+constexpr std::uint8_t kOffersLink = '\n';    // a line end, so that an HTTP server answers at once
 constexpr std::string_view kUntold = "raft";  // the only protocol of the versions that do not send this field
 
 std::string versions(std::uint16_t oldest, std::uint16_t newest) {

@@ -2,8 +2,8 @@
 // The handshake of a link: the hello of either side, and the rules by which it is accepted or refused.
 //
 // Invariants:
-// 1. A link comes up only between two members of one cluster with the same protocol and quorum sizes, if each named the
-//    other.
+// 1. A link comes up only between two members of one cluster that have the same protocol and quorum sizes. Each must
+//    name the other in its hello.
 // 2. A hello and a refusal have the same layout in every version. So any two versions can tell each other why they do
 //    not fit.
 // 3. An older instance of a node, or one with another data directory, never replaces an instance that this node has
@@ -40,10 +40,10 @@ struct Hello {
   /// The consensus protocol of the sender's groups. Empty if the sender's version is older than this field, and knows
   /// one protocol only.
   std::string consensus;
-  quorum::PhaseSizes quorum_sizes{};  ///< of that protocol, in those groups
+  quorum::PhaseSizes quorum_sizes{};  ///< the quorum sizes of the sender's groups
   /// The version that the sender runs as (base/version.h). 0 also if the hello does not have this field.
   Version runs_as = 0;
-  /// The sender has opened this connection, and takes it as the link whichever id is greater.
+  /// The sender opened this connection and will use it as the link, no matter which node has the greater id.
   bool offers_link = false;
 
   friend bool operator==(const Hello&, const Hello&) = default;
@@ -79,15 +79,15 @@ struct Refusal {
 /// The question of a node that is not a member yet. `joining`: its peer URLs, if it wants to be added; may be empty.
 [[nodiscard]] std::string encode_question(std::string_view joining);
 [[nodiscard]] bool is_question(ByteView body);
-/// `joining` of a question.
+/// Returns the `joining` that was given to encode_question().
 [[nodiscard]] std::string_view joining_urls(ByteView question);
 
 /// Checks the hello of another node. `self` is this side's own hello; its `to` is the expected node, or none if any
 /// known node may connect. `is_known`: hello.from is a known node.
 [[nodiscard]] std::optional<Refusal> judge_hello(const Hello& hello, const Hello& self, bool is_known);
 
-/// Checks the hello of a node whose instance `met` this node, `self`, has accepted before: the sender must not be older
-/// than that.
+/// Checks the hello of a node that this node (`self`) has accepted before, as the instance `met`. The sender must not
+/// be older than `met`.
 [[nodiscard]] std::optional<Refusal> judge_incarnation(const Hello& hello, const ProcessInstance& met, NodeId self);
 
 /// Checks the hello of a known node: it must not run as an older version than the cluster has.

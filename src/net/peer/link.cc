@@ -71,7 +71,7 @@ void Link::start() {
   }
 }
 
-/// With working addresses the node with the smaller id has made the link before the other one tries.
+/// The node with the greater id waits longer. So if the addresses work, the other node makes the link first.
 Duration Link::least_back_off() const {
   return connects_first() ? context_.config.reconnect_min : context_.config.reconnect_max / 2;
 }
@@ -183,8 +183,8 @@ std::optional<Refusal> Link::judge_again(const Hello& hello) const {
   return std::nullopt;
 }
 
-/// Two hellos that cross must not both be accepted: each node would close its own connection. But this node's own
-/// hello may have gone to a stale address. So it refuses only every other time.
+/// If two hellos cross, only one may be accepted: otherwise each node would close its own connection. But this node's
+/// own hello may have gone to a stale address. So this node refuses only every second crossing hello.
 std::optional<Refusal> Link::judge_side(const Hello& hello) {
   if (!connects_first()) {
     return std::nullopt;
@@ -343,7 +343,8 @@ void Link::on_frame(Connection& /*connection*/, Frame& frame) {
   switch (state_) {
     case State::up: handle_established(frame); return;
     case State::answered: handle_answered(frame); return;
-    case State::noting: trace("peer.early_frame"); return;  // also for a refusal: the connection ends with it
+    // While noting, even a refusal is ignored: the connection ends after it anyway.
+    case State::noting: trace("peer.early_frame"); return;
     case State::waiting:
     case State::connecting:
     case State::greeting:

@@ -82,7 +82,7 @@ class Link final : public ConnectionOwner {
   void adopt(std::unique_ptr<Connection> connection, const Hello& hello);
   /// The peer's instance is durable here: the handshake continues.
   void on_incarnation_noted();
-  /// Reports once that this node and the peer do not fit; again only after the text changed or the link was up.
+  /// Reports that this node and the peer are incompatible. Repeats it only after the text changed or the link was up.
   void report_rejection(std::string_view text);
 
   [[nodiscard]] const Peer& peer() const { return peer_; }
@@ -137,7 +137,7 @@ class Link final : public ConnectionOwner {
   std::uint64_t peer_attempt_ = 0;  ///< the newest connection of that instance
   bool accepted_ = false;           ///< the peer made this connection
   std::uint64_t attempt_ = 0;       ///< counts the connections of both sides
-  bool refused_crossing_ = false;   ///< the peer's last connection crossed one of this node
+  bool refused_crossing_ = false;   ///< the peer's last connection was refused because both sides connected at once
   std::string reported_rejection_;
 
   env::TimerId timer_ = 0;

@@ -142,7 +142,7 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
     Instant until;
   };
   std::vector<Leaving> leaving_;
-  std::vector<NodeId> removed_;                      ///< the links of some of them still exist
+  std::vector<NodeId> removed_;                      ///< removed nodes; some may still have a link
   std::vector<std::unique_ptr<Link>> closed_links_;  ///< destroyed at the end of the loop iteration
   std::vector<Rejection> rejections_;
   env::TimerId timer_ = 0;
@@ -151,7 +151,7 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
 env::StreamEvents& NodeMesh::on_accepted(std::unique_ptr<env::Stream> stream, std::string_view /*remote*/) {
   if (arrivals_.size() >= kMaxArrivals) {
     context_.traces.trace({.name = "peer.arrivals_full"});
-    // Unidentified connections cannot block peers for long.
+    // Drop the oldest, so that unidentified connections cannot block peers for long.
     context_.destroy_later(std::move(arrivals_.front().connection));
     arrivals_.erase(arrivals_.begin());
   }
@@ -283,7 +283,7 @@ void NodeMesh::close_links(Instant now) {
   }
 }
 
-/// Reports each refused node once, as far as the list remembers it.
+/// Reports each rejection once. Only the last kRememberedRejections are remembered.
 void NodeMesh::report_rejection(NodeId node, const std::string& text) {
   for (const Rejection& known : rejections_) {
     if (known.node == node && known.text == text) {

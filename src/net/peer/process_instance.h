@@ -1,6 +1,5 @@
 #pragma once
-// One run of a node's process. Other nodes use it to tell the process they have accepted from another one with the same
-// id.
+// One run of a node's process. Other nodes use it to distinguish two processes that have the same node id.
 //
 // Invariants:
 // 1. A node's later instances have greater incarnations.

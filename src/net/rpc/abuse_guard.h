@@ -5,8 +5,7 @@
 //   - Clients answer our frames with PING and SETTINGS, to measure the bandwidth. So each frame of a response allows
 //     one control frame.
 //   - Clients cancel calls that we did not answer in time. A call that waited for kFreeCancelAfter may always be
-//   cancelled:
-//     the limit of concurrent calls bounds their number. Each answered call allows one reset.
+//     cancelled, because the limit of concurrent calls bounds their number. Each answered call allows one reset.
 //   - After the process or its loop was suspended, all calls that clients cancelled meanwhile arrive at once.
 //
 // Invariant: every check costs a few additions. A client over the limit gets ENHANCE_YOUR_CALM, and its connection is
@@ -39,8 +38,8 @@ class AbuseGuard {
   }
   void on_call_answered() { resets_.earn(); }
 
-  /// Nothing was read for `away`. Clients whose calls time out after kFreeCancelAfter may have cancelled all their
-  /// calls several times in it.
+  /// The server read nothing for the time `away`. Meanwhile, clients with a time-out of kFreeCancelAfter may have
+  /// cancelled all their calls several times.
   void on_stall(Duration away) { resets_.allow(kCallsAtATime * static_cast<double>(away / kFreeCancelAfter)); }
 
   [[nodiscard]] bool allows_ping(Instant now, bool has_calls) {

@@ -5,7 +5,7 @@
 namespace quorate::rpc {
 namespace {
 
-// The work of unpacking, beside that for each unpacked byte. Packed bytes can make zlib build tables again and again.
+// Work counted for each compressed byte, in addition to the output. Such bytes can make zlib rebuild its tables often.
 constexpr std::size_t kWorkOfPackedByte = 8;
 constexpr std::size_t kWorkOfStep = 512;
 

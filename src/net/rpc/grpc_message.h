@@ -5,7 +5,7 @@
 //   1. A message's length is checked before memory is allocated for it.
 //   2. The memory is at most about twice the bytes that arrived.
 //   3. A message that arrives in one piece is copied once, into a block of its own.
-//   4. A compressed message is unpacked in steps. For it, 1 and 2 are about the unpacked bytes.
+//   4. A compressed message is unpacked in steps. Invariants 1 and 2 then apply to the unpacked bytes.
 // MessageReader is owned by one call.
 
 #include <array>
@@ -30,8 +30,8 @@ class MessageReader {
   /// Consumes bytes from the front of `input` until a message is complete (then in `message`), the input is used up, or
   /// the message is refused. After a refusal, call reset() before reading more.
   [[nodiscard]] Event next(ByteView& input, std::size_t max_bytes, Buffer& message);
-  /// Takes the place of next() after Event::compressed, until that message is complete. It does one short step, and
-  /// subtracts its work from `budget`, in the unit of one unpacked byte.
+  /// Call this instead of next() after Event::compressed, until that message is complete. It does one short step, and
+  /// subtracts its work from `budget`. One unit of work is one unpacked byte.
   [[nodiscard]] Event unpack(ByteView& input, std::size_t max_bytes, std::ptrdiff_t& budget, Buffer& message);
   [[nodiscard]] bool is_in_compressed() const { return prefix_[0] != 0 && prefix_filled_ == kMessagePrefixBytes; }
 

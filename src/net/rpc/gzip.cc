@@ -36,7 +36,7 @@ Unpacker::Unpacker() : stream_(std::make_unique<z_stream>()) {
 Unpacker::~Unpacker() { inflateEnd(stream_.get()); }
 
 bool Unpacker::step(ByteView& input, std::string& output) {
-  if (is_complete_) {  // a further member, as Go reads it
+  if (is_complete_) {  // another gzip member follows; Go accepts that too
     inflateReset(stream_.get());
   }
   std::array<char, kStepOutputBytes> bytes;

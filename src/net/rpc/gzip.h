@@ -13,7 +13,7 @@ struct z_stream_s;
 
 namespace quorate::rpc {
 
-/// Unpacks in short steps, because a few bytes can stand for a thousand times as many.
+/// Unpacks in short steps, because the output can be a thousand times larger than the input.
 class Unpacker {
  public:
   static constexpr std::size_t kOwnBytes = 48U << 10;  ///< zlib's window and tables

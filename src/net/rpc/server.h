@@ -55,7 +55,7 @@ struct Method {
   bool client_streams = false;
   bool server_streams = false;
   std::uint32_t id = 0;  ///< an id that the handler chose
-  /// Its calls may last as long as their clients want, as a call that waits for a lock. Streams of messages always may.
+  /// True if a call may last as long as its client wants, such as a wait for a lock. Streaming calls always may.
   bool may_last = false;
 };
 
@@ -170,7 +170,7 @@ class HttpResponder {
   virtual ~HttpResponder() = default;
   virtual void respond(HttpResponse response) = 0;
 
-  /// `producer` hears of the client until the answer is complete. It must exist until then, or set null.
+  /// `producer` gets events until the answer is complete. It must exist until then, or be replaced by null.
   virtual void set_producer(HttpProducer* producer) = 0;
   /// Sends the head of an answer of unknown length. `head.body` is its first piece.
   virtual void begin(HttpResponse head) = 0;
@@ -192,10 +192,10 @@ class HttpHandler {
 };
 
 struct ServerLimits {
-  /// Clients hold many streams open: some never end a watch, and others wait for hundreds of locks. So the limits of
-  /// bytes bound the memory of a connection, and the next one.
+  /// This is high because clients hold many streams open: some never end a watch, and others wait for hundreds of
+  /// locks. The byte limits and max_served_calls bound the memory of a connection instead.
   std::uint32_t max_concurrent_streams = 65'536;
-  /// Calls of a connection that are served at a time, without those that may last. The next ones wait.
+  /// The most calls of a connection that are served at a time. Further ones wait. Long-lived calls do not count.
   std::uint32_t max_served_calls = 256;
   std::size_t max_waiting_bytes = 256U << 20;  ///< limits the requests of the waiting calls
   /// Limits the headers of all open calls of a connection, as RFC 9113 counts them.
@@ -204,8 +204,8 @@ struct ServerLimits {
   std::size_t max_http_body_bytes = 3U << 20;           ///< room for a message as JSON, with its bytes in base64
   std::size_t max_header_bytes = 16U << 10;
   std::size_t max_unsent_bytes = 64U << 20;  ///< per connection; above it, a client that does not read is disconnected
-  /// Resets by the client and resets that it provoked (abuse_guard.h). A client may cancel all its calls at once, so
-  /// the burst is not below max_concurrent_streams. The rate allows it to cancel 256 calls every 100 ms.
+  /// Limits resets that the client sends or provokes (abuse_guard.h). A client may cancel all its calls at once, so the
+  /// burst is not below max_concurrent_streams. The rate allows it to cancel 256 calls every 100 ms.
   std::uint32_t reset_burst = 65'536;
   std::uint32_t resets_per_second = 2560;
   std::uint32_t control_frames_per_second = 1000;  ///< PING, SETTINGS, empty DATA, PRIORITY
@@ -213,7 +213,7 @@ struct ServerLimits {
   Duration first_byte_timeout = std::chrono::seconds(5);
   Duration header_timeout = std::chrono::seconds(10);   ///< preface, header block, HTTP/1.1 request
   Duration message_timeout = std::chrono::seconds(30);  ///< from the begin of a call to its first complete message
-  /// For a client that reads nothing of the bytes that wait for it
+  /// How long a client may read nothing while bytes wait for it.
   Duration stall_timeout = std::chrono::seconds(60);
   Duration keepalive_interval = std::chrono::hours(2);  ///< the server sends a PING after this time without data
   Duration keepalive_timeout = std::chrono::seconds(20);

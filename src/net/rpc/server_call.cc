@@ -100,7 +100,7 @@ void ServerCall::take_header(std::string_view name, std::string_view value, cons
     }
     return;
   }
-  if (method_ == nullptr) {  // an HTTP request has all headers
+  if (method_ == nullptr) {  // for a plain HTTP request, all headers are kept
     add_metadata(name, value);
   }
   if (name == "content-type") {

@@ -75,7 +75,7 @@ class ServerCall final : public Call {
   const Method* method_ = nullptr;
   Instant deadline_ = Instant::max();
   Instant began_;
-  Instant waits_since_;  ///< the call waits for the rest of a message, or for a unary call's message
+  Instant waits_since_;  ///< since when the call has waited for a message, or for the rest of one
   Instant progressed_;   ///< when bytes of the answer were last sent or queued
 
   // ---- request
@@ -86,7 +86,7 @@ class ServerCall final : public Call {
   std::vector<Entry> entries_;
   std::string path_;                     ///< set only if no gRPC method has this path
   std::string http_method_;              ///< set only if the method is not POST
-  std::shared_ptr<Http2Exchange> http_;  ///< set if the request is no gRPC call
+  std::shared_ptr<Http2Exchange> http_;  ///< set if the request is not a gRPC call
   std::string encoding_;                 ///< grpc-encoding, if not identity
   std::size_t header_bytes_ = 0;         ///< includes 32 bytes for each field, because small ones need memory too
   FieldCheck fields_;
@@ -105,7 +105,7 @@ class ServerCall final : public Call {
   bool is_counted_ = false;       ///< Http2Session::served_calls_ includes this call
   std::string held_;              ///< bytes that the handler gets later; they reduce the client's window
   std::size_t lent_bytes_ = 0;    ///< the part of held_ that reduces only the stream's window
-  /// The size of the request of a call that may last, or of a stream's large compressed messages.
+  /// The size of a long-lived call's request, or of a stream's large compressed messages.
   std::size_t kept_bytes_ = 0;
   std::size_t unpacked_bytes_ = 0;  ///< the unpacked size of a compressed request, if the call ends by itself
 

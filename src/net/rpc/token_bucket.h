@@ -3,7 +3,7 @@
 // is over the limit.
 //
 // Invariants:
-//   1. In t seconds at most burst + rate x t events pass, and those that earn() and allow() added.
+//   1. In t seconds at most burst + rate x t events pass, plus those that earn() and allow() added.
 //   2. It needs no timer.
 // A value type, owned by one connection.
 
@@ -17,7 +17,7 @@ class TokenBucket {
  public:
   TokenBucket(double burst, double per_second) : burst_(burst), per_second_(per_second), tokens_(burst) {}
 
-  /// True if the event, which costs so many tokens, is within the limit.
+  /// True if an event that costs `tokens` is within the limit.
   [[nodiscard]] bool take(Instant now, double tokens = 1.0) {
     if (left(now) < tokens) {
       return false;
@@ -32,7 +32,7 @@ class TokenBucket {
 
   /// Allows one more event, up to the burst.
   void earn() { add(1.0); }
-  /// Allows so many more events, also above the burst.
+  /// Allows `events` more events, even above the burst.
   void allow(double events) { tokens_ += events; }
 
  private:

@@ -30,7 +30,7 @@ class ChainSearch {
     min_bits_ = kBitsOfSecurityLevel[static_cast<std::size_t>(std::clamp(level, 0, 5))];
   }
 
-  /// If no issuer is found, the verdict stays OpenSSL's.
+  /// If no issuer is found, OpenSSL's verdict is returned.
   [[nodiscard]] int run() {
     X509& leaf = *X509_STORE_CTX_get0_cert(&context_);
     path_ = {&leaf};
@@ -38,7 +38,7 @@ class ChainSearch {
   }
 
  private:
-  /// From the file of authorities: those that it allows for this purpose, or those that it excludes.
+  /// The authorities named `subject`. `are_rejected` selects those that are rejected for this purpose, or the others.
   [[nodiscard]] std::vector<Certificate> known_with_name(const X509_NAME* subject, bool are_rejected) const {
     const int purpose = is_of_client_ ? X509_TRUST_SSL_CLIENT : X509_TRUST_SSL_SERVER;
     STACK_OF(X509)* const found = X509_STORE_CTX_get1_certs(&context_, subject);
@@ -73,7 +73,7 @@ class ChainSearch {
         continue;
       }
       --tries_left_;
-      // Its own chain comes first. So we never compute with a stranger's key, which could be made to be slow.
+      // Verify the issuer's own chain first. An untrusted key could be crafted to make the signature check slow.
       path_.push_back(issuer);
       const bool is_vouched_for = reaches_authority();
       path_.pop_back();
@@ -164,7 +164,7 @@ class ChainSearch {
   std::vector<X509*> path_;  ///< begins with the other side's own certificate
   int tries_left_ = kMaxIssuersTried;
   int verdict_;              ///< why no chain was found so far
-  bool has_signer_ = false;  ///< the verdict is about an issuer whose signature fits, so it says the most
+  bool has_signer_ = false;  ///< the verdict is about an issuer with a valid signature, so it is the most useful
 };
 
 std::string_view remedy_for(long verdict) {

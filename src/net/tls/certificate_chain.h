@@ -5,8 +5,8 @@
 // Go finds an issuer by its name and signature alone, and ignores the key usage and Netscape's type of the last
 // certificate. docs/reference/configuration.md lists the cases.
 //
-// Invariants, on both ways:
-//   1. Each certificate of the chain is within its time, is for this purpose, and has no unknown critical extension.
+// Invariants, under OpenSSL's rules and under Go's:
+//   1. Each certificate of the chain is valid now, is for this purpose, and has no unknown critical extension.
 //   2. Each is signed by the next, which is an authority and whose constraints it meets. The last one is trusted.
 //   3. Keys and signatures are as strong as OpenSSL's security level demands.
 // Host names and revocation are the caller's part: certificate_rules.h.

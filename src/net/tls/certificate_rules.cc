@@ -19,7 +19,7 @@ namespace {
 struct SubjectNames {
   std::vector<std::string> hosts;
   bool has_addresses = false;
-  bool is_common_name = false;  ///< `hosts` is only that
+  bool is_common_name = false;  ///< `hosts` has only the common name
 };
 
 SubjectNames subject_names_of(const X509& certificate, bool common_name_is_host) {
@@ -51,7 +51,7 @@ std::string without_last_dot(std::string name) {
   return name;
 }
 
-/// Go's rule: a `*` stands for the whole first label. OpenSSL's knows no last dot, no `_` and no `*.local`.
+/// Go's rule: `*` matches the whole first label. OpenSSL's rule does not accept a trailing dot, `_` or `*.local`.
 bool matches_host(std::string_view name, const std::string& host) {
   const auto equal = [](std::string_view a, std::string_view b) {
     const auto small = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c; };
@@ -70,7 +70,7 @@ std::string name_of_address(const env_posix::SocketAddress& address) {
   return failed != 0 ? std::string() : without_last_dot(name.data());
 }
 
-/// First asks DNS for the name of the address, as wildcards need it, then for the addresses of the names.
+/// First a reverse DNS look-up of the address, which wildcard names need. Then a look-up of each name.
 bool is_host_named(const std::string& remote_host, const std::vector<std::string>& names) {
   using env_posix::Lookup;
   const auto remote = env_posix::look_up({remote_host, 0}, Lookup::numeric_only);

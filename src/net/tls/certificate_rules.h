@@ -22,7 +22,7 @@ namespace quorate::tls {
 /// Checks the lists of allowed names. The error lists the names in the certificate.
 [[nodiscard]] Status check_allowed(X509& certificate, const Settings& settings);
 
-/// Checks that a client comes from an address or a name in its certificate, if there is any. May wait for DNS.
+/// Checks that a client connects from an address or name in its certificate, if that has any. May wait for DNS.
 [[nodiscard]] Status check_address(X509& certificate, const std::string& remote_host, const Settings& settings);
 
 /// Reads the lists of `path`, in PEM or DER.

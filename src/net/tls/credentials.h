@@ -31,11 +31,11 @@ class Credentials {
   /// Reads all files, and fails if one cannot be used or if settings contradict each other.
   [[nodiscard]] static Result<std::unique_ptr<Credentials>> load(Settings settings);
 
-  /// Reads the files again if one has changed. An error: see invariant 2.
+  /// Reads the files again if one has changed. After an error the earlier files stay in use (invariant 2).
   [[nodiscard]] Status refresh();
 
   [[nodiscard]] std::shared_ptr<const LoadedFiles> for_server() const { return files_; }
-  /// Makes what a connecting node needs, at the first call.
+  /// Like the current files, but with the client context, which the first call creates.
   [[nodiscard]] Result<std::shared_ptr<const LoadedFiles>> for_client();
 
  private:

@@ -3,7 +3,7 @@
 // flood of handshakes costs existing connections nothing.
 //
 // Invariants:
-//   1. A handshake is either here or with its stream, never with both.
+//   1. A handshake is used either by the worker thread or by its stream, never by both at once.
 //   2. Outcomes arrive on the loop, one for each call of run(), unless the handshake was abandoned.
 // Owned by the transport, on the loop.
 
@@ -44,7 +44,7 @@ class Handshake {
   Handshake(HandshakeOwner& owner, std::string other_host, bool is_server)
       : owner_(&owner), other_host_(std::move(other_host)), is_server_(is_server) {}
 
-  /// The owner ends before the handshake does.
+  /// Call it if the owner is destroyed before the handshake ends.
   void abandon() { owner_ = nullptr; }
   [[nodiscard]] bool is_running() const { return is_running_; }
 

@@ -15,7 +15,7 @@ namespace quorate::tls {
 
 [[nodiscard]] bool is_jks(std::string_view bytes);
 
-/// Of several keys, the first one. The errors do not name the file.
+/// If the store has several keys, the first one is used. The errors do not name the file.
 [[nodiscard]] Result<KeyStore> read_jks(std::string_view bytes, std::string_view password);
 
 }  // namespace quorate::tls

@@ -187,8 +187,8 @@ Status Session::check_other_side(X509_STORE_CTX& chain) const {
              : fail(ErrorCode::invalid, "the server's certificate is not valid for " + other_host_);
 }
 
-/// A ticket replaces the check of the certificate, except for its time. Everything else is as it was: a change of the
-/// files makes the ticket void.
+/// A resumed session skips the certificate check, except for the validity period. Nothing else can have changed,
+/// because a change of the files makes the ticket invalid.
 Status Session::check_resumed() const {
   const X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
   const bool has_expired = is_server_ && is_resumed() && certificate != nullptr &&

@@ -22,7 +22,7 @@ namespace quorate::tls {
 
 class Session {
  public:
-  static constexpr std::size_t kRecordBytes = 16384;  ///< most content of a record
+  static constexpr std::size_t kRecordBytes = 16384;  ///< the most plaintext bytes in a record
 
   /// `remote_host`: the client's address.
   [[nodiscard]] static std::unique_ptr<Session> for_server(std::shared_ptr<const LoadedFiles> files,
@@ -52,7 +52,7 @@ class Session {
   /// Decrypts into `to`, and returns the number of bytes. 0: the input is used up, or the connection has ended.
   [[nodiscard]] std::size_t read(std::span<char> to);
   [[nodiscard]] bool has_ended() const { return has_ended_; }
-  /// Bytes for the other side, which also reading can cause.
+  /// Returns the bytes to send to the other side. read() can produce some too.
   [[nodiscard]] std::string take_output() { return std::exchange(output_, {}); }
   /// Queues the message that no more content follows.
   void close();

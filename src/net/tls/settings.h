@@ -12,7 +12,7 @@ struct Settings {
   std::string cert_file;
   std::string key_file;
   std::string key_password;  ///< opens the key or its store; empty: no password
-  /// Shown when this node connects to others. Empty: the same as above.
+  /// The certificate that this node shows when it connects to others. Empty: cert_file.
   std::string client_cert_file;
   std::string client_key_file;
   /// PEM, PKCS12 or JKS. Clients must then show a certificate from one of these authorities.

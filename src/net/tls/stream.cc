@@ -77,7 +77,7 @@ void TlsStream::await_answer() {
 }
 
 void TlsStream::on_step(Session::Progress progress, std::string output) {
-  if (!output.empty()) {  // without output the other side has not finished its message, and gets no more time
+  if (!output.empty()) {  // no output: the other side's message is incomplete, so its timer is not restarted
     await_answer();
     send_below(std::move(output));
   }

@@ -41,7 +41,7 @@ class AcceptingOwner {
  public:
   /// Takes the stream and returns its events, or null if the stream was destroyed.
   virtual env::StreamEvents* on_ready(TlsStream& stream) = 0;
-  /// Must destroy the stream. `why`: empty if the client only looked whether somebody listens.
+  /// Must destroy the stream. `why` is empty if the client only checked that the port is open.
   virtual void on_failed(TlsStream& stream, std::string_view why) = 0;
 
  protected:
@@ -70,7 +70,7 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   [[nodiscard]] bool is_encrypted() const override { return session_ != nullptr; }
 
   [[nodiscard]] const std::string& remote() const { return remote_; }
-  /// True while it waits for the other side, and not for this one.
+  /// True while the handshake waits for the other side, and not for work on this side.
   [[nodiscard]] bool waits_for_client() const { return handshake_ == nullptr || !handshake_->is_running(); }
 
  private:

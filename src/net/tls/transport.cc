@@ -58,7 +58,8 @@ class TlsTransport::Listener final : public env::AcceptEvents, public AcceptingO
     return taken;
   }
 
-  /// Returns false if all of them wait for this side. So a flood cannot drive out the clients that are next.
+  /// Drops the oldest handshake that waits for its client; false if there is none. So a flood cannot push out clients
+  /// that only wait for this server.
   bool drop_oldest() {
     const auto oldest = std::ranges::find_if(streams_, [](const auto& stream) { return stream->waits_for_client(); });
     if (oldest == streams_.end()) {

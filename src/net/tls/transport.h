@@ -3,11 +3,9 @@
 // pass through and cost nothing, unless treat_plain_addresses() says otherwise.
 //
 // Invariants:
-//   1. A listener passes a connection on only after its handshake. So users never see clients that did not prove who
-//   they
-//      are.
-//   2. At most kMostHandshakes clients are in their handshake. A further one replaces the oldest that lets this side
-//   wait.
+//   1. A listener passes a connection on only after its handshake. So users never see a client that failed the checks.
+//   2. At most kMostHandshakes clients are in their handshake. A further one replaces the oldest handshake that is
+//      waiting for its client.
 // Owned by `server`, on the loop; the transport below outlives it, and all streams end before it.
 
 #include <functional>
@@ -32,7 +30,7 @@ class TlsTransport final : public env::Transport {
   TlsTransport(const TlsTransport&) = delete;
   TlsTransport& operator=(const TlsTransport&) = delete;
 
-  /// Counts for later calls.
+  /// Affects only later calls.
   void treat_plain_addresses(const PlainAddresses& how) { plain_addresses_ = how; }
 
   [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override;

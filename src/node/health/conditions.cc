@@ -19,7 +19,7 @@ bool can_tell(const NodeReport& report, const Finding& finding) {
   return peer != nullptr && peer->is_linked && (service == report.services.end() || service->leader == report.self);
 }
 
-/// Trends has waited for these already.
+/// How long the problem has lasted when it is first reported. Trends reports some kinds only after a delay.
 Duration age_at_first_sight(const Finding& finding) {
   if (finding.kind == "member_behind") {
     return Trends::kBehind;

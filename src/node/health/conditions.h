@@ -5,8 +5,8 @@
 // Invariants:
 //   1. There is one event when a condition begins and one when it ends, and none between.
 //   2. The same condition begins at most once a minute, however often it changes.
-//   3. A condition that the report no longer tells ends without an event. For example, only the leader knows which
-//      members are behind.
+//   3. If a report no longer has the facts to judge a condition, the condition ends without an event. For example, only
+//      the leader knows which members are behind.
 // Pure: the caller has the clock. Owned by the node.
 
 #include <map>
@@ -20,7 +20,7 @@
 namespace quorate::health {
 
 struct ConditionEvent {
-  Finding finding;  ///< the newest
+  Finding finding;  ///< the newest finding of this condition
   bool is_over = false;
   Instant since;  ///< when it began
 };

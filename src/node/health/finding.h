@@ -22,8 +22,8 @@ struct Finding {
   std::string headline{};  ///< one line, with the names of the members
   std::string means{};
   std::string advice{};
-  /// The log line for its end. It has no figures, and so identifies the problem while it lasts. Empty: it is not
-  /// logged.
+  /// The log line for the end of the problem. It has no figures, so it also identifies the problem while it lasts.
+  /// Empty: the problem is not logged.
   std::string over{};
   std::string service{};  ///< empty: it concerns no single service
   NodeId member{};        ///< none: it concerns no single member

@@ -11,7 +11,7 @@
 namespace quorate::health {
 namespace {
 
-/// With one decimal.
+/// Formats `value` with one decimal place.
 std::string decimal_text(double value) {
   const auto tenths = static_cast<std::uint64_t>(value * 10 + 0.5);
   return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
@@ -19,7 +19,7 @@ std::string decimal_text(double value) {
 
 std::string gib_text(std::uint64_t bytes) { return decimal_text(static_cast<double>(bytes) / (1ULL << 30)) + " GiB"; }
 
-/// ": refused". Empty if the link's error says nothing new.
+/// The link's error as a suffix, such as ": refused". Empty if the error adds no information.
 std::string cause_of(const PeerReport* peer) {
   return peer == nullptr || peer->link_error.empty() || peer->link_error.ends_with("connected yet")
              ? ""
@@ -63,7 +63,7 @@ Finding explain_absence(const Survey& survey, NodeId member) {
       finding.advice = "stop it now. Then " + finding.advice;
     }
     finding.urgency = Urgency::now;  // the problem does not end by itself, and the member's clients are refused
-  } else if (peer != nullptr && !peer->has_started && first.is_available()) {  // else the data may be too old to tell
+  } else if (peer != nullptr && !peer->has_started && first.is_available()) {  // else has_started may be stale
     finding.kind = "never_started";
     finding.headline = "member " + name + " has never started, or never reached the others" + cause_of(peer);
     finding.advice =
@@ -88,7 +88,7 @@ std::set<std::pair<NodeId, NodeId>> find_cut_links(const Survey& survey) {
   return pairs;
 }
 
-/// The first error of a link from or to the member that says something.
+/// The first informative error of a link from or to the member.
 std::string cause_of_cut(const Survey& survey, NodeId member) {
   for (const NodeReport& node : survey.reports()) {
     for (const PeerReport& peer : node.peers) {

@@ -1,5 +1,5 @@
 #pragma once
-// Explains why members refuse each other's links. The texts come from net/peer/handshake.cc, also from that of another
+// Explains why members refuse each other's links. The error texts come from net/peer/handshake.cc, possibly of another
 // version. Pure functions.
 
 #include <string_view>

@@ -164,7 +164,7 @@ const PeerReport* NodeReport::find_peer(NodeId node) const {
   return found == peers.end() ? nullptr : &*found;
 }
 
-/// A node whose program lacks a service knows only the group of its data.
+/// Also matches by group, because a node whose program lacks the service does not know the service's name.
 const ServiceReport* NodeReport::find_service(const ServiceReport& other) const {
   const auto found = std::ranges::find_if(services, [&other](const ServiceReport& own) {
     return own.name == other.name || own.first_group == other.first_group;

@@ -22,7 +22,7 @@ namespace quorate::health {
 struct PeerReport {
   NodeId node{};
   std::string name{};  ///< the peer's id if it has no name
-  std::string urls{};  ///< for peers, separated by commas
+  std::string urls{};  ///< peer URLs, separated by commas
   bool has_started = true;
   bool is_linked = true;
   std::string link_error{};                ///< why it is not linked: "refused", "wrong cluster: ..."
@@ -51,7 +51,7 @@ struct ReachedLimit {
 };
 
 struct ServiceReport {
-  // The service itself says these.
+  // The service fills in these fields.
   std::string name{};
   std::string start_with{};  ///< completes "start it with ...", for a member that does not run the service
   std::string setup{};       ///< settings in which all members must agree, in words
@@ -63,9 +63,10 @@ struct ServiceReport {
   /// Advice for a majority that is lost for good. The word ENDPOINT stands for the survivor with the newest data.
   std::string way_back = "see \"When a service has lost its majority\" in docs/operating/operations.md";
 
-  // The node adds these. Of several groups it describes one without a leader, or else the first.
+  // The node fills in these fields. If the service has several groups, they describe one without a leader, or else the
+  // first.
   GroupId first_group{};
-  bool is_hosted = true;  ///< false: the node has its data, but does not run it, and knows nothing of the following
+  bool is_hosted = true;  ///< false: the node has the service's data but does not run it; the next fields are not set
   bool is_in_repair = false;
   NodeId leader{};
   Term term{};
@@ -79,7 +80,7 @@ struct ServiceReport {
 struct DiskReport {
   std::uint64_t free_bytes = 0;
   std::uint64_t total_bytes = 0;  ///< 0: unknown
-  bool is_nearly_full = false;    ///< set by Trends, like the next
+  bool is_nearly_full = false;    ///< this and is_slow are set by Trends
   bool is_slow = false;
 
   friend bool operator==(const DiskReport&, const DiskReport&) = default;
@@ -89,7 +90,7 @@ struct NodeReport {
   NodeId self{};
   std::string name{};
   ClusterId cluster{};
-  std::uint64_t process = 0;  ///< differs between any two starts, also of copies of one member
+  std::uint64_t process = 0;  ///< identifies the process: it differs for each start, also between copies of one member
   std::string not_ready{};    ///< why it does not serve clients; empty: it does
   DiskReport disk{};
   std::vector<PeerReport> peers{};

@@ -27,8 +27,8 @@ struct ServiceCheck {
 
   friend bool operator==(const ServiceCheck&, const ServiceCheck&) = default;
 };
-/// One for each service that the node runs. A reached limit fails no check: the other members would get its clients,
-/// and reach theirs.
+/// One check for each service that the node runs. A reached limit does not fail a check: the clients would move to the
+/// other members, which would then reach their limits too.
 [[nodiscard]] std::vector<ServiceCheck> check_services(const NodeReport& report);
 
 }  // namespace quorate::health

@@ -7,8 +7,8 @@
 namespace quorate::health {
 namespace {
 
-/// Which members still have the data, and what they lack if the others never come back. Also the endpoint of the one
-/// with the newest data.
+/// Returns a text and an endpoint. The text says which members still have the data, and what is lost if the others
+/// never return. The endpoint is that of the member with the newest data.
 std::pair<std::string, std::string> describe_survivors(const Survey& survey, const ServiceState& service) {
   std::vector<NodeId> survivors;
   const NodeReport* newest = nullptr;
@@ -83,7 +83,7 @@ Finding explain_missing_leader(const Survey& survey, const ServiceState& service
                                  : "can they reach each other, and do their disks work?")};
 }
 
-/// The members that were asked have its data, and none of them runs it.
+/// For a service whose data the asked members have, although none of them runs it.
 Finding explain_unused_data(const Survey& survey, const ServiceReport& service) {
   std::vector<NodeId> holders;
   for (const NodeReport& node : survey.reports()) {
@@ -106,7 +106,7 @@ Finding explain_unused_data(const Survey& survey, const ServiceReport& service) 
 
 void judge_idle_members(const Survey& survey, const ServiceState& service, std::vector<Finding>& findings) {
   if (service.idle.empty() || !(service.has_quorum || service.is_available())) {
-    return;  // the finding about the majority names them
+    return;  // the finding about the lost majority already names these members
   }
   const std::string names = survey.names_of(service.idle);
   findings.push_back({.kind = "service_not_running",
@@ -235,7 +235,8 @@ void judge_service(const Survey& survey, const ServiceState& service, std::vecto
   const std::size_t first = findings.size();
   if (!service.report->is_hosted) {
     findings.push_back(explain_unused_data(survey, *service.report));
-  } else if (!service.is_available() && survey.is_up(survey.reports().front().self)) {  // else nobody knows
+  } else if (!service.is_available() && survey.is_up(survey.reports().front().self)) {
+    // Only if the reporting member is up. A member that the others refuse cannot know whether the service works.
     findings.push_back(explain_outage(survey, service));
   }
   if (!judge_setups(survey, service, findings)) {

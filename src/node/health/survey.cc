@@ -23,7 +23,7 @@ const RefusalCause* refusal_on(const PeerReport& peer) {
   return peer.is_linked ? nullptr : find_refusal_cause(peer.link_error);
 }
 
-/// A member with data is not blamed for this: the others may be the ones that were set up anew.
+/// Applies only to a member without data. If it has data, the others may be the ones that were set up again.
 bool is_new_and_refused_by_most(const NodeReport& node) {
   const auto refusals = std::ranges::count_if(node.peers, [](const auto& peer) { return refusal_on(peer) != nullptr; });
   return node.services.front().commit.is_none() && std::cmp_greater(2 * refusals, node.peers.size() + 1);
@@ -77,7 +77,7 @@ Survey::Survey(std::vector<NodeReport> reports) : reports_(std::move(reports)) {
   members_.erase(std::unique(members_.begin(), members_.end()), members_.end());
 }
 
-/// Both sides of a link have the same error. If it names nobody, the side that knows more is right.
+/// Both sides of a link have the same error. If the error names no node, the side that knows more is taken to be right.
 void Survey::find_refusals() {
   for (const NodeReport& node : reports_) {
     if (refusals_.contains(node.self)) {

@@ -23,7 +23,7 @@ struct ServiceState {
   const ServiceReport* report = nullptr;  ///< from the member that knows most about the service
   std::vector<NodeId> working{};          ///< the voters that count
   std::vector<NodeId> down{};             ///< the voters that are not up
-  std::vector<NodeId> idle{};             ///< members that are up and do not run it, or with another setup
+  std::vector<NodeId> idle{};  ///< members that are up, but do not run the service or run it with another setup
   bool has_quorum = false;
   bool survives_failure = false;  ///< the service keeps a quorum whichever voter fails next
 
@@ -48,7 +48,7 @@ class Survey {
 
   /// Null if the member has not reported.
   [[nodiscard]] const NodeReport* report_of(NodeId member) const;
-  /// The member as the best report that knows it sees it, or null.
+  /// The member's entry in the best-informed report that lists it, or null.
   [[nodiscard]] const PeerReport* peer_of(NodeId member) const;
   /// Null if the other members do not refuse it.
   [[nodiscard]] const RefusalCause* refusal_of(NodeId member) const;

@@ -23,7 +23,7 @@ void Trends::note_sync(Instant now, Duration took) {
 void Trends::complete(Instant now, NodeReport& report) {
   complete_progress(now, report);
   complete_clocks(now, report);
-  // A full disk ends a quarter above the limit. Otherwise that would change with each new log segment.
+  // The state "nearly full" ends only 25% above the limit. Otherwise it could change with each new log segment.
   const std::uint64_t limit = disk_limit(report.disk.total_bytes);
   is_nearly_full_ = report.disk.free_bytes < (is_nearly_full_ ? limit + limit / 4 : limit);
   report.disk.is_nearly_full = is_nearly_full_;

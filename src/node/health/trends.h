@@ -44,7 +44,7 @@ class Trends {
   const Duration election_timeout_;
   std::map<std::pair<GroupId, NodeId>, Target> targets_;
   std::map<NodeId, Instant> clocks_apart_;  ///< since when each node's clock has differed from ours
-  std::optional<Instant> slow_sync_;        ///< time of the last one
+  std::optional<Instant> slow_sync_;        ///< when the last slow sync happened
   bool is_nearly_full_ = false;
 };
 

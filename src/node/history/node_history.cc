@@ -38,7 +38,7 @@ void NodeHistory::on_role_changed(const consensus::RoleChanged& change, std::str
   const bool is_campaign = change.to == Role::pre_candidate || change.to == Role::candidate;
   const bool was_campaign = change.from == Role::pre_candidate || change.from == Role::candidate;
   if (is_campaign && !was_campaign) {
-    // A protocol only knows that it heard nothing in time. A link that ends makes that time short.
+    // The protocol only reports a timeout. If the link to the leader has just ended, that is the real cause.
     const bool was_unlinked = leader_unlinked_ && clock_.now() - *leader_unlinked_ < kSampleInterval;
     cause_ = was_unlinked ? "the connection to the leader ended" : change.why;
     add(EventKind::election, "asks for votes: " + std::string(cause_));

@@ -32,7 +32,7 @@ struct Event {
   EventKind kind = EventKind::start;
   std::string text;  ///< about this node, without its name: "follows n1 in term 7"
   std::uint64_t times = 1;
-  NodeId leader{};  ///< leads from then on, in `term`; none: the event is about something else
+  NodeId leader{};  ///< the leader from this event on, in `term`; none: the event is not about a leader
   Term term{};
 };
 
@@ -93,11 +93,11 @@ class NodeHistory {
   Leadership leadership_;
   Term term_;                               ///< the term of leadership_
   std::string_view cause_;                  ///< why this node began to ask for votes
-  NodeId last_leader_;                      ///< stays while none is known
-  std::optional<Instant> leader_unlinked_;  ///< when the link to it ended
+  NodeId last_leader_;                      ///< the last known leader; kept while there is none
+  std::optional<Instant> leader_unlinked_;  ///< when the link to that leader ended
   Sample current_;                          ///< the sample that is not complete
   Instant began_;                           ///< when current_ began
-  Reading first_;                           ///< the reading with which it began
+  Reading first_;                           ///< the reading with which current_ began
   bool has_first_ = false;
 };
 

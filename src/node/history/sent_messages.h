@@ -3,7 +3,7 @@
 //
 // Invariants:
 //   1. While nobody watches, nothing is kept, and a message costs one comparison.
-//   2. Of many messages to a member at once only some are kept, but all are counted.
+//   2. If many messages go to a member at once, only some are kept, but all are counted.
 //   3. Memory is bounded: at most kMostMessages. The oldest are dropped first.
 // Owned by the node, on its loop.
 
@@ -24,7 +24,7 @@
 namespace quorate::history {
 
 struct SentMessage {
-  std::uint64_t number = 0;  ///< rises; also over those that were not kept
+  std::uint64_t number = 0;  ///< counts all sent messages, also those that were not kept
   std::int64_t unix_ms = 0;
   NodeId to;
   std::string text;  ///< the message as the protocol describes it
@@ -40,14 +40,14 @@ class SentMessages {
  public:
   using Words = std::string (*)(ByteView message);
   static constexpr std::size_t kMostMessages = 1000;
-  /// Of the messages to one member, at most one in this time is kept.
+  /// At most one message to each member is kept in this interval.
   static constexpr Duration kInterval = std::chrono::milliseconds(20);
-  /// After this time without a question, nobody watches any more.
+  /// Watching ends after this time without a call of watch().
   static constexpr Duration kTimeout = std::chrono::seconds(5);
 
   SentMessages(const env::Clock& clock, Words words) : clock_(clock), words_(words) {}
 
-  /// For somebody who watches: from now on messages are kept. Returns those behind the number `after`.
+  /// Starts or continues watching. Returns the kept messages whose numbers are greater than `after`.
   [[nodiscard]] SentReport watch(std::uint64_t after);
 
   void on_sent(const consensus::Send& message) {
@@ -68,7 +68,7 @@ class SentMessages {
   std::deque<SentMessage> messages_;
 };
 
-/// The same protocol, whose cores report what they send. `messages` must outlive them.
+/// Wraps `factory`, so that its cores report what they send. `messages` must outlive these cores.
 [[nodiscard]] consensus::CoreFactory watched(const consensus::CoreFactory& factory, SentMessages& messages);
 
 }  // namespace quorate::history

@@ -113,7 +113,7 @@ std::string ask_for_password(const std::string& user) {
   return typed;
 }
 
-/// `user`: with etcdctl's rules, so NAME:PASSWORD unless there is a --password.
+/// `user` is NAME:PASSWORD unless there is a --password, as in etcdctl.
 std::shared_ptr<client::Login> make_login(const std::string& user, const std::string& password) {
   if (user.empty()) {
     if (!password.empty()) {
@@ -205,7 +205,7 @@ std::string nearest_name(std::string_view word, const std::vector<std::string>& 
   std::size_t fewest = server::largest_typo(word) + 1;
   std::string nearest;
   for (const std::string& name : names) {
-    // "--endpoint" for "--endpoints" is nearer than any exchange of letters.
+    // A prefix, such as "--endpoint" for "--endpoints", counts as a distance of 1.
     const std::size_t apart = word.size() > 3 && name.starts_with(word) ? 1 : server::edit_distance(word, name);
     if (apart < fewest) {
       fewest = apart;

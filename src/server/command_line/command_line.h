@@ -21,7 +21,7 @@ namespace quorate {
 /// For options of unsigned types, because CLI11 reads -1 as a very large number.
 [[nodiscard]] CLI::Validator whole_number();
 
-/// The same for options of floating-point types: the number must be above 0.
+/// For options of floating-point types: the number must be above 0.
 [[nodiscard]] CLI::Validator above_zero();
 
 /// The flags of etcdctl for TLS and for the user, with their ETCDCTL_* variables. It uses the command's final callback.

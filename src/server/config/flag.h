@@ -50,9 +50,9 @@ struct Flag {
   bool is_common = false;    ///< the short help shows it
   bool comes_first = false;  ///< the flag sets many options, and all other flags have priority
 
-  /// The same flag, which also refuses a value unless `holds` afterwards. `expected` ends the error.
+  /// Returns this flag with a check: a value is refused unless `holds()` after it was set. `expected` ends the error.
   [[nodiscard]] Flag require(std::function<bool()> holds, std::string expected) &&;
-  /// The same flag, which refuses all other values.
+  /// Returns this flag with a check: only `values` are accepted.
   [[nodiscard]] Flag one_of(std::vector<std::string> values, std::string expected) &&;
   [[nodiscard]] Flag at_least_one() &&;
   [[nodiscard]] Flag common() && {
@@ -98,7 +98,7 @@ template <class Option>
 
 /// The number of letters to insert, remove or replace, or of neighbours to swap.
 [[nodiscard]] std::size_t edit_distance(std::string_view a, std::string_view b);
-/// The largest edit distance from `word` to what its writer probably meant.
+/// The largest edit distance from `word` that still counts as a typo.
 [[nodiscard]] std::size_t largest_typo(std::string_view word);
 
 }  // namespace quorate::server

@@ -14,10 +14,10 @@ constexpr std::string_view kFileFlag = "config-file";
 struct Setting {
   std::string name;
   std::string value;
-  std::string source{};  ///< begins its errors; empty for the command line
+  std::string source{};  ///< the prefix of errors about this setting; empty for the command line
 };
 
-/// Empty if the name has small letters or hyphens.
+/// The flag for an environment variable. Empty if the variable's name has lower-case letters or hyphens.
 std::string flag_of(const Variables& variables, std::string_view variable) {
   variable.remove_prefix(variables.prefix.size());
   std::string name = lower_case(variable);

@@ -31,7 +31,7 @@ struct ParsedFlags {
   // Notes for the operator. Each list becomes at most one warning.
   std::vector<std::string> without_effect;     ///< "--flag=value (what replaces it)"
   std::vector<std::string> unknown_variables;  ///< names
-  std::vector<std::string> unknown_keys;       ///< names in the configuration file, perhaps with the right one
+  std::vector<std::string> unknown_keys;       ///< keys in the configuration file, perhaps with a suggested correction
   std::vector<std::string> overruled;          ///< flags and variables that are ignored because of the file
 };
 

@@ -5,7 +5,7 @@
 namespace quorate::server {
 namespace {
 
-/// The longest delay until a follower learns of a commit if no client of it waits. Its watchers have the same delay.
+/// Longest delay until a follower learns of a commit, if none of its clients waits. Its watchers have the same delay.
 constexpr Duration kCommitNoticeDelay = std::chrono::milliseconds(2);
 
 constexpr std::size_t kRoomBesideRequest = 524'288;  // space in a message beside the request, as in etcd

@@ -7,7 +7,7 @@
 
 namespace quorate::server {
 
-/// Without what the data directory and the other members decide: identity, protocol and process instance.
+/// Leaves out identity, protocol and process instance. The data directory and the other members decide those.
 [[nodiscard]] node::NodeOptions node_options_of(const ServerOptions& server);
 [[nodiscard]] rpc::ServerLimits client_limits_of(const ClientOptions& options);
 

@@ -43,11 +43,11 @@ struct MemberOptions {
   std::string initial_cluster_token = "etcd-cluster";
   std::string initial_cluster_state = "new";
   bool force_new_cluster = false;               ///< this member goes on alone with its data
-  std::string consensus;                        ///< empty: that of the data directory, or the default
+  std::string consensus;                        ///< the protocol; empty: that of the data directory, or the default
   std::optional<std::uint32_t> phase_1_quorum;  ///< 0: a majority; not set: that of the existing cluster, or a majority
   std::optional<std::uint32_t> phase_2_quorum;
   std::optional<ServerFile> server_file;  ///< set if `initial_cluster` comes from it
-  bool has_restored_data = false;         ///< a product will make the data directory from a backup in it
+  bool has_restored_data = false;         ///< the data directory has a backup, from which a product will restore it
 };
 
 struct TlsOptions {

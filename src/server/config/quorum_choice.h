@@ -18,8 +18,8 @@ namespace quorate::server {
                                                               const consensus::Protocol& protocol, std::size_t voters);
 
 /// Checks the flags against the sizes `kept` of an existing cluster. A missing flag always matches. `whose` is used in
-/// the error: "data directory 'd' belongs to a cluster". ErrorCode::invalid as above; ErrorCode::foreign: flags or
-/// protocol do not match.
+/// the error: "data directory 'd' belongs to a cluster". ErrorCode::invalid: see sizes_of_new_cluster().
+/// ErrorCode::foreign: flags or protocol do not match.
 [[nodiscard]] Status check_sizes_kept(const MemberOptions& options, const consensus::Protocol& protocol,
                                       quorum::PhaseSizes kept, const std::string& whose);
 

@@ -76,7 +76,7 @@ Flags tls_flags(TlsOptions& clients, TlsOptions& peers) {
     peer.check_client_address = !peer.check_client_address;
     return read;
   };
-  // As in etcd, the next ones apply to the client port and to the peer port.
+  // As in etcd, the next flags apply to both the client port and the peer port.
   const auto set_ciphers = [&client, &peer](std::string_view flag, std::string_view value) -> Status {
     QUORATE_TRY(read_value(flag, value, client.cipher_suites));
     peer.cipher_suites = client.cipher_suites;

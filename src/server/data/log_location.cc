@@ -110,7 +110,8 @@ class LogLocation {
     return env_posix::Descriptor();
   }
 
-  /// The log is in the data directory, but another place is wanted. Only a log that was never written may stay behind.
+  /// The log is in the data directory, but --wal-dir names another place. An unused log is deleted. Otherwise the error
+  /// says how to move the log.
   Status leave_inside(const fs::path& wanted) {
     std::error_code error;
     if (is_unused(data_)) {
@@ -118,7 +119,7 @@ class LogLocation {
       return error ? Status(std::unexpected(env_posix::system_error("remove '" + link_.string() + "'", error.value())))
                    : Status();
     }
-    QUORATE_TRY(write_owner(link_, birth_));  // so that it is known again in its new place
+    QUORATE_TRY(write_owner(link_, birth_));  // so that the log is recognised after the move
     const fs::path free = fs::exists(wanted, error) ? wanted / "log" : wanted;
     return fail(ErrorCode::invalid, "data directory '" + data_.string() + "' has its log in itself, not in --wal-dir=" +
                                         wanted.string() + "; to move it, run: mv '" + link_.string() + "' '" +
@@ -166,7 +167,7 @@ class LogLocation {
     return sync_directory(data_);
   }
 
-  /// Another directory is wanted than before. It must have the log, and the old one must not have it any more.
+  /// --wal-dir names another directory than before. The log must be in the new one, and no longer in the old one.
   Status move_to(const fs::path& wanted, const fs::path& present) {
     if (owns(present) || !owns(wanted)) {
       return fail(ErrorCode::invalid, "data directory '" + data_.string() + "' has its log in '" + present.string() +

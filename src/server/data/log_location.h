@@ -5,8 +5,8 @@
 // Invariants:
 //   1. With --wal-dir, `log` is a symbolic link to that directory. So the data directory says where its log is, and a
 //      start without the flag finds it too. A start with another directory is refused.
-//   2. That directory has a file `owner` with the birth of the data directory. So a node never takes the log of
-//      another member, and never begins an empty log because a disk is not mounted.
+//   2. That directory has a file `owner` with the data directory's random id (its birth). So a node never takes the log
+//      of another member, and never begins an empty log because a disk is not mounted.
 //   3. The file is locked while the node runs, because a copy of the data directory leads to the same log.
 // Used by the node when it starts. Format: docs/internals/formats/data_directory.md.
 
@@ -18,7 +18,7 @@
 
 namespace quorate::server {
 
-/// Finds or creates the log's directory. Call it with the data directory locked, before anything else is in that one.
+/// Finds or creates the log's directory. Call it with the data directory locked, before other files are made there.
 /// `wal_dir`: the value of --wal-dir, or empty. `birth`: DataDirectory::birth(). Returns the lock; it is not open if
 /// the log is in the data directory. Each error names both directories and what to do.
 [[nodiscard]] Result<env_posix::Descriptor> settle_log_location(const std::string& data_dir, const std::string& wal_dir,

@@ -24,8 +24,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kBatchBytes = 4U << 20;
-/// The smallest that --log-segment-bytes allows. A segment is filled with zeros before it is used, and clients may wait
-/// for the new member. When it starts, it prepares segments of its own size.
+/// The smallest size that --log-segment-bytes allows, because filling a segment with zeros takes time, and clients may
+/// be waiting. When the new member starts, it prepares segments of its configured size.
 constexpr std::uint64_t kSegmentBytes = 8U << 20;
 
 /// Writes records to the engine in batches. The meta record, which makes them a valid state, is written last.

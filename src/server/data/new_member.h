@@ -34,7 +34,7 @@ struct MemberPlan {
 struct NewGroup {
   GroupId group;
   const consensus::Protocol* protocol = nullptr;
-  /// Writes the state behind group::kRestoredEntry, in the space of state::kFirstGeneration.
+  /// Writes the state at group::kRestoredEntry, in the space of state::kFirstGeneration.
   std::function<Status(state::RecordSink&)> write_records;
   /// Commands that the group executes after that state, in order.
   std::vector<Buffer> later{};
@@ -45,7 +45,7 @@ struct NewGroup {
 /// they are not those of the flags.
 [[nodiscard]] Result<MemberPlan> plan_member(const MemberOptions& options, std::optional<ClusterIdentity> given = {});
 
-/// Fails as create_member() would because of the directories. Leaves no data there.
+/// Checks the directories: fails if create_member() would fail because of them. Leaves no data there.
 [[nodiscard]] Status try_directories(const MemberPlan& plan);
 
 /// Returns the id of the new cluster.

@@ -52,7 +52,7 @@ Status read_log(StoppedDirectory& found) {
   return {};
 }
 
-/// Notes files that the owner of the directory could not open, for example after one start as another user.
+/// Notes files that the directory's owner may be unable to open, for example after a start as another user.
 void look_at_names(StoppedDirectory& found) {
   struct stat directory{};
   if (::stat(found.path.c_str(), &directory) != 0) {

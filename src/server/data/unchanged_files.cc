@@ -8,7 +8,7 @@ namespace {
 
 class UnchangedFile final : public env::File {
  public:
-  /// `file` null: a file that exists only here.
+  /// If `file` is null, the file does not exist on disk.
   explicit UnchangedFile(std::unique_ptr<env::File> file) : file_(std::move(file)) {}
 
   void write_durably(std::uint64_t, std::span<const ByteView>, Callback<Status>) override {}

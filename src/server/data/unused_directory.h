@@ -15,7 +15,7 @@ namespace quorate::server {
 /// True if the directory has an identity that it keeps, whatever the flags for a new cluster say.
 [[nodiscard]] bool has_begun(const std::string& data_dir);
 
-/// True if the directory has what a node makes only after its log.
+/// True if the directory has files that a node creates only after its log.
 [[nodiscard]] bool has_run(const std::string& data_dir);
 
 }  // namespace quorate::server

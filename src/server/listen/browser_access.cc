@@ -15,7 +15,7 @@ namespace {
 
 using Headers = std::vector<std::pair<std::string, std::string>>;
 
-/// Without the port, and without the brackets of an IPv6 address that has one. As etcd does it.
+/// The host without its port, as in etcd. An IPv6 address with a port also loses its brackets.
 std::string_view without_port(std::string_view host) {
   const std::size_t colon = host.rfind(':');
   if (colon == std::string_view::npos) {
@@ -31,7 +31,7 @@ bool allows(const std::vector<std::string>& list, std::string_view item) {
   return std::ranges::any_of(list, [item](const std::string& each) { return each == "*" || each == item; });
 }
 
-/// True if the request is from no web page, or from one of this server. Libraries for WebSockets claim the latter.
+/// True if the request comes from no web page, or from a page of this server. WebSocket libraries send such an origin.
 bool is_from_own_origin(const rpc::HttpRequest& request) {
   const std::string_view origin = request.header("origin");
   const std::size_t scheme_end = origin.find("://");

@@ -116,7 +116,7 @@ class ClientConnection : public env::StreamEvents, public rpc::Output {
   bool closing_ = false;  ///< the session has ended, but the rest of its output must still be sent
   bool gone_ = false;     ///< the stream is closed
   bool is_end_counted_ = false;
-  env::TimerId next_iteration_ = 0;  ///< armed while a flush is wanted then
+  env::TimerId next_iteration_ = 0;  ///< armed while a flush is wanted in the next loop iteration
 };
 
 ClientListener::ClientListener(const rpc::ServerLimits& limits, rpc::Handler& handler, rpc::HttpHandler& http,
@@ -133,7 +133,7 @@ ClientListener::ClientListener(ConnectionMaker make, env::Loop& loop, const env:
 
 ClientListener::~ClientListener() {
   loop_.cancel(timer_);
-  flush_deferred_ = true;  // an ending connection may request a flush of another one: nothing is deferred for it
+  flush_deferred_ = true;  // so that no flush is scheduled while the connections are destroyed
   connections_.clear();
 }
 

@@ -45,7 +45,7 @@ class ClientListener : public env::AcceptEvents {
   /// Writes all queued output now, before the process ends.
   void flush();
 
-  /// A client that did not complete its TLS handshake never had a connection here, but the server ended it too.
+  /// Counts a failed TLS handshake as a connection that the server ended, although it never reached this listener.
   void count_rejected_handshake() { ++ended_connections_["tls_handshake"]; }
 
   [[nodiscard]] std::size_t connection_count() const { return connections_.size(); }

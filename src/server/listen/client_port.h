@@ -26,12 +26,12 @@ class ClientPort {
   ClientPort(const ClientPort&) = delete;
   ClientPort& operator=(const ClientPort&) = delete;
 
-  /// Reads the certificates of the options. Logs a warning for each URL without TLS that is not on loopback. A place
-  /// may be in `urls` with and without TLS: the first byte of a client decides.
+  /// Reads the certificates of the options. Logs a warning for each URL without TLS that is not on loopback. An address
+  /// may be in `urls` both with and without TLS: the first byte of a client decides.
   [[nodiscard]] Status listen(const std::vector<Url>& urls) { return listen(urls, clients_); }
   /// Listens at --listen-client-urls and --listen-client-http-urls, and serves `pages` at --listen-metrics-urls.
   [[nodiscard]] Status listen_at_client_urls(rpc::HttpHandler& pages);
-  /// Serves only `pages` there, to everybody: such URLs are often without TLS where clients need a certificate.
+  /// Serves only `pages` at `urls`, to everybody. Such URLs often have no TLS, even if other URLs need a certificate.
   [[nodiscard]] Status listen_for_pages(const std::vector<Url>& urls, rpc::HttpHandler& pages);
   /// Accepts no more connections, and sends GOAWAY to those that exist.
   void begin_to_stop();

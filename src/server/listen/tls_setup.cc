@@ -36,7 +36,7 @@ Result<tls::Settings> with_own_certificate(const TlsOptions& options, const std:
   return settings;
 }
 
-/// In etcd's words. One port may serve both http and https. `field` names the kind of the URLs in the log.
+/// The warnings use etcd's texts. One port may serve both http and https. `field` names the kind of URLs in the log.
 void warn_of_unused_settings(const tls::Settings& settings, const std::vector<Url>& urls, std::string_view field,
                              const std::string& auth_flag, EventLog& log) {
   for (const Url& url : urls) {

@@ -19,7 +19,7 @@ using TlsTransportOrError = Result<std::unique_ptr<tls::TlsTransport>>;
 [[nodiscard]] TlsTransportOrError add_tls(tls::Settings settings, env_posix::EventLoop& loop, env::Transport& below,
                                           EventLog& log, std::string_view rejection, std::function<void()> rejected);
 
-/// The same for the ports of a server. Automatic certificates are made in `data_dir`, which must exist.
+/// Like add_tls(), for the ports of a server. Automatic certificates are made in `data_dir`, which must exist.
 [[nodiscard]] TlsTransportOrError add_client_tls(const ClientOptions& options, const std::string& data_dir,
                                                  env_posix::EventLoop& loop, env::Transport& below, EventLog& log,
                                                  std::function<void()> rejected);

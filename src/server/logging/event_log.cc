@@ -99,7 +99,7 @@ void EventLog::write_line(Level level, std::string_view message, std::span<const
   std::string text;
   const bool is_for_people = lines_->format == LogFormat::automatic;
   if (level == Level::fatal && is_for_people) {
-    return;  // the program's last words on the terminal say the same
+    return;  // the program prints the same error on the terminal when it exits
   }
   const auto add = [&text, is_for_people](std::string_view name, std::string_view value) {
     if (is_for_people) {

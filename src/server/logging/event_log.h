@@ -24,7 +24,7 @@ using Field = std::pair<std::string_view, std::string>;
 
 class EventLog {
  public:
-  /// `level`: lines below it are left out. There are none of the level panic.
+  /// Lines below `level` are left out. No line has the level "panic".
   EventLog(LogFormat format, std::string_view level, LogSinks outputs);
   ~EventLog();
   EventLog(const EventLog&) = delete;

@@ -18,13 +18,13 @@ namespace quorate::server {
 
 enum class LogFormat : std::uint8_t { automatic, console, json };
 
-/// When a log file is replaced, and what becomes of the old ones. 0 in a limit: none.
+/// When a log file is replaced, and what happens to the old ones. A limit of 0 means no limit.
 struct LogRotation {
   std::uint64_t max_megabytes = 100;
   std::uint32_t max_age_days = 0;
   std::uint32_t max_backups = 0;
   bool has_local_time = false;  ///< names of old files use local time, not UTC
-  bool compresses = false;      ///< old files with gzip
+  bool compresses = false;      ///< old files are compressed with gzip
 };
 
 /// Parses {"maxsize": 100, "maxage": 0, "maxbackups": 0, "localtime": false, "compress": false}; keys may be missing.

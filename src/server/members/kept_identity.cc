@@ -14,8 +14,8 @@ const MemberIdentity* find_member(const ClusterIdentity& identity, std::string_v
   return found == identity.members.end() ? nullptr : &*found;
 }
 
-/// Two members whose directories were exchanged could not be reached by the others. The URLs in --initial-cluster show
-/// it: both those of the directory and those of --name belong to members of this cluster, but to different ones.
+/// Detects that two members' data directories were swapped, which would make both unreachable. The directory's URLs and
+/// the URLs of --name then belong to different members of this cluster.
 Status check_owner(const MemberOptions& options, const ClusterIdentity& kept) {
   const MemberIdentity* const owner = kept.find(kept.self);
   const MemberIdentity* const wanted = find_member(kept, options.name);
@@ -52,8 +52,8 @@ bool names_only_itself(const MemberOptions& options) {
   return std::ranges::all_of(options.initial_cluster, [&](const auto& one) { return one.name == options.name; });
 }
 
-/// Two clusters whose directories were exchanged would go on with each other's data. A server of a zoo.cfg is its
-/// number, which is stored beside its data: all hosts may get other names.
+/// Detects that the data directories of two clusters were swapped. Skipped with a zoo.cfg: there a server is identified
+/// by the number stored with its data, and all host names may change.
 Status check_common_members(const MemberOptions& options, const ClusterIdentity& kept) {
   const bool has_common = std::ranges::any_of(kept.members, [](const auto& member) { return !member.name.empty(); });
   if (has_common || names_only_itself(options) || options.server_file) {

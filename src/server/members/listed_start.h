@@ -13,7 +13,7 @@
 
 namespace quorate::server {
 
-/// The servers that the file has now. While somebody writes it, those of the start are used.
+/// The servers that the file lists now. While the file is being written, the list from the start is used.
 [[nodiscard]] node::ServerList read_server_list(const MemberOptions& options);
 
 /// True if a file lists other servers, and no flag says that this node joins a cluster.

@@ -168,7 +168,7 @@ class MembersPort final : public ServiceFront, private rpc::Handler, private rpc
   const ServiceContext context_;
   std::uint64_t last_number_ = 0;
   std::map<std::uint64_t, Waiting> waiting_;
-  ClientPort port_;  ///< last: its end cancels the calls
+  ClientPort port_;  ///< declared last, because its destructor cancels the calls
 };
 
 }  // namespace

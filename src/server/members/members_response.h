@@ -18,7 +18,7 @@ struct MembersResponse {
   group::Standing standing = group::Standing::unknown;
 };
 
-/// Errors are to be read after the member's address.
+/// An error's text is meant to follow the member's address.
 [[nodiscard]] Result<MembersResponse> read_members_response(const peer::Inquiry::Outcome& outcome,
                                                             const MemberOptions& options);
 

@@ -29,7 +29,7 @@ class Metrics {
 
   void gauge(std::string_view name, std::string_view help, double value, Labels labels = {});
   void counter(std::string_view name, std::string_view help, double value, Labels labels = {});
-  /// `unit`: how many of the histogram's units are one of the metric's.
+  /// `unit`: the number of histogram units in one unit of the metric, such as kNsPerSecond.
   void histogram(std::string_view name, std::string_view help, const Histogram& values, double unit,
                  Labels labels = {});
   /// `quantiles`: each with its value.

@@ -41,7 +41,7 @@ void add_network(Metrics& metrics, const NodeFigures& figures) {
                     static_cast<double>(link.sent_bytes), to);
     metrics.counter("etcd_network_peer_received_bytes_total", "The total number of bytes received from peers.",
                     static_cast<double>(link.received_bytes), from);
-    // Also what would have been sent: without a link, one heartbeat in each interval is lost.
+    // Also counts heartbeats that were not sent: without a link, one is lost in each interval.
     const auto lost_heartbeats = static_cast<std::uint64_t>(link.unreachable / figures.heartbeat_interval);
     metrics.counter("etcd_network_peer_sent_failures_total", "The total number of send failures from peers.",
                     static_cast<double>(link.dropped_frames + lost_heartbeats), to);

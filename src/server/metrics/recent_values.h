@@ -1,7 +1,7 @@
 #pragma once
-// Quantiles of what a histogram has counted lately: in the last 5 to 10 minutes, if they are read at least that often.
+// Quantiles of a histogram's recent values. They cover the last 5 to 10 minutes, if they are read at least that often.
 //
-// Nothing is counted for them. Each reading compares the histogram with an earlier state. Owned by its reader.
+// Recording costs nothing extra: each reading compares the histogram with an earlier copy. Owned by its reader.
 
 #include <algorithm>
 #include <array>

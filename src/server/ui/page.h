@@ -28,7 +28,7 @@ class Questions;  // server/ui/questions.h
 
 struct PageConfig {
   std::vector<std::string> hosts;  ///< names in the Host header, without a port
-  std::string key;         ///< a secret that requests must have; empty: none. For pages that have rights of their own
+  std::string key;         ///< a secret that requests must carry, for a page with rights of its own; empty: none
   bool may_write = false;  ///< changes are passed to `answer` too, else refused
   /// Called first, on the loop. If it returns nothing, `answer` is asked. May be empty.
   std::function<std::optional<Answer>(const Question&)> answer_at_once{};

@@ -1,6 +1,6 @@
 #pragma once
-// The files of a web page that are compiled into the program (cmake/quorate_embed.cmake). Their names differ without
-// their extensions.
+// The files of a web page that are compiled into the program (cmake/quorate_embed.cmake). Their names must be unique
+// even without their extensions.
 //
 // A pure function.
 

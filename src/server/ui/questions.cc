@@ -18,7 +18,7 @@ std::string id_of(const Question& question) {
   return id;
 }
 
-/// Without threads or memory the answer is lost, and not the node.
+/// If threads or memory run out, only this answer fails. The node keeps running.
 Answer answer_safely(const std::function<Answer(const Question&)>& answer, const Question& question) {
   try {
     return answer(question);

@@ -1,9 +1,10 @@
 #pragma once
-// The questions of all open pages: answered on threads, and each question that several pages ask at once is asked once.
+// Answers the questions of all open pages on worker threads. Equal questions at the same time share one answer.
 //
-// Invariants: 1. the threads exist only when a first question has come. 2. at most kMostQuestions wait or are
-// remembered; further ones get 503. 3. an answer is forgotten when it is not fresh any more, also if nobody asks again,
-// and after each change.
+// Invariants:
+// 1. The threads start only with the first question.
+// 2. At most kMostQuestions wait or are remembered; further ones get 503.
+// 3. An answer is forgotten after kFresh, even if nobody asks again, and after each change.
 // Owned by a Page, on the loop. The destructor waits for the questions that are being answered.
 
 #include <array>
@@ -23,7 +24,7 @@ namespace quorate::ui {
 
 class Questions {
  public:
-  static constexpr Duration kFresh = std::chrono::milliseconds(900);  ///< equal questions share an answer so long
+  static constexpr Duration kFresh = std::chrono::milliseconds(900);  ///< how long equal questions share an answer
   static constexpr std::size_t kMostQuestions = 64;
   using Done = std::function<void(const Answer&)>;
 

@@ -1,9 +1,14 @@
 #pragma once
 // A requested membership change, as front ends and services pass it on.
 //
-// Layout: layout (1 byte, 1), kind (1 byte), varints `node` and `max_learners`, varint length and `urls`, varint count
-// and varint ids of the voters, ascending, for `follow` the same of the learners, for `replace` varint `replaced`, and
-// the fields that later versions added (codec/added_fields.h): 1 is `caller`. Pure.
+// Layout, in this order:
+// - layout version (1 byte, value 1), kind (1 byte)
+// - varints `node` and `max_learners`
+// - varint length and `urls`
+// - varint count and varint ids of the voters, ascending; for `follow` also of the learners
+// - for `replace`: varint `replaced`
+// - the fields that later versions added (codec/added_fields.h); field 1 is `caller`
+// Pure.
 
 #include <cstdint>
 #include <optional>

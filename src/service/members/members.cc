@@ -9,7 +9,7 @@
 namespace quorate::service {
 namespace {
 
-/// Another group needs at most so many election timeouts to elect a leader or to follow a change, if it can do so.
+/// The most election timeouts that a working group needs to elect a leader or to follow a change.
 constexpr int kElectionTimeoutsToFollow = 3;
 
 /// The result of a change, as an answer to another node's service.
@@ -116,7 +116,7 @@ void Members::settle_forwarded() {
   }
 }
 
-/// A new member that catches up is not in its membership either.
+/// A new member is also missing from its own membership while it catches up. That does not count as having left.
 bool Members::has_left(const consensus::Membership& members) const {
   return !members.contains(parts_.self) && parts_.catch_up.is_done();
 }
@@ -215,7 +215,7 @@ void Members::plan(Request& request) {
   place(std::move(next), request.number);
 }
 
-/// Not again while the last try may still succeed: the core accepts no commands meanwhile.
+/// Does not try again while the last transfer may still succeed: the core accepts no commands during a transfer.
 void Members::transfer_to(NodeId successor) {
   constexpr Duration kTransferInterval = std::chrono::seconds(10);
   const Instant now = parts_.clock.now();
@@ -378,8 +378,8 @@ void Members::answer_done() {
   });
 }
 
-/// A group may never follow, because a voter does not host it. After a while it is enough that it has a quorum of
-/// present members.
+/// A group may never follow, for example if a voter does not host it. So after a while it is enough that the present
+/// members are a quorum of that group.
 bool Members::have_groups_followed(Instant since) const {
   if (!parts_.config.strict_reconfiguration || QUORATE_INJECTED_BUG(members_change_for_one_group)) {
     return true;

@@ -205,7 +205,7 @@ std::vector<NodeId> others(const Membership& membership, const std::vector<NodeI
 }
 
 /// With weights: a new member that has caught up takes the place and the weight of a voter that has left. Until then
-/// that one keeps its vote, even if it is gone: the operator has chosen which servers can decide.
+/// the old voter keeps its vote, even if it is gone: the operator has chosen which servers can decide.
 Outcome plan_following_with_weights(const MemberChange& change, const MemberView& view, Membership& target) {
   const Membership& now = view.membership;
   target = now;
@@ -240,9 +240,9 @@ Outcome plan_following_with_weights(const MemberChange& change, const MemberView
              : Outcome::unhealthy_cluster;
 }
 
-/// Takes over the members of another group. A new member begins as a learner. When all who are to vote have caught up,
-/// they vote, and the others leave in the same step. Until then a removed member keeps its vote unless it is gone:
-/// its successor may never come.
+/// Takes over the members of another group. A new member begins as a learner. When all future voters have caught up,
+/// they get their votes, and the removed members leave in the same step. Until then a removed member keeps its vote
+/// unless it is gone, because its successor may never come.
 Outcome plan_following(const MemberChange& change, const MemberView& view, Membership& target) {
   if (!view.membership.weights.empty()) {
     return plan_following_with_weights(change, view, target);
@@ -294,8 +294,8 @@ Outcome plan_target(const MemberChange& change, const MemberView& view, Membersh
   return Outcome::failed;
 }
 
-/// A voter that leaves may be switched off at once. The group must go on without it, or drop its vote first: then the
-/// answer waits for that (members.h).
+/// A removed voter may be switched off at once. So `group` must have a quorum without it, or be able to remove its vote
+/// first. In the second case the answer waits for that removal (members.h).
 bool is_safe_for(const FollowingGroup& group, const Membership& target, const MemberView& view) {
   if (group.status.leader.is_none()) {
     return false;
@@ -392,8 +392,8 @@ MemberPlan plan_member_change(const MemberChange& change, const MemberView& view
     member.will_vote |= change.kind == Kind::add || has(present_and_future_voters(view), change.replaced);
   }
   for (auto& [node, member] : member_urls) {
-    // Also in the change that gives it its vote: nodes learn the URLs before the change is in force, and clients may
-    // ask it.
+    // The flag stays set in the change that promotes the learner. Nodes learn the URLs before that change is in force,
+    // and clients may send requests to the member meanwhile.
     member.will_vote &= std::ranges::binary_search(plan.target.learners, node) ||
                         std::ranges::binary_search(view.membership.learners, node);
     plan.member_urls.push_back(std::move(member));

@@ -41,8 +41,8 @@ struct MemberPlan {
   std::vector<consensus::MemberUrls> member_urls;  ///< the URLs of all members before or after the change, ascending
 };
 
-/// True if the members of `group` are those of the group that it follows, as far as it can have them. With weights it
-/// has as many voters as when it was founded: a new one can only take the place of one that has left.
+/// True if `group` has the members of the group that it follows, as far as possible. A group with weights keeps its
+/// first number of voters: a new voter can only replace one that has left.
 [[nodiscard]] bool follows(const consensus::Membership& group, const std::vector<NodeId>& voters,
                            const std::vector<NodeId>& learners);
 
@@ -55,9 +55,9 @@ struct MemberPlan {
 /// True if `committed` shows that the change was made, by any node. False if it does not, or cannot show it (`update`).
 [[nodiscard]] bool has_happened(const MemberChange& change, const consensus::Membership& committed);
 
-/// A group follows another one that has removed its leader `self`, and still waits for new members. These may not know
-/// how to reach a former member. Returns a voter that stays and can lead them. None if `self` is no former member, or
-/// nobody else can lead.
+/// For a following group whose leader `self` was removed from the cluster, and that still waits for new members. The
+/// new members may not know how to reach `self`. Returns a voter that stays and can lead instead. None if `self` was
+/// not removed, or if no other voter can lead.
 [[nodiscard]] NodeId successor_of(NodeId self, const MemberChange& change, const MemberView& view);
 
 [[nodiscard]] MemberPlan plan_member_change(const MemberChange& change, const MemberView& view);

@@ -29,7 +29,7 @@ class ChunkedBody {
 
   Part part_ = Part::size;
   std::string line_;
-  std::size_t line_bytes_ = 0;  ///< the length of all lines of one part together
+  std::size_t line_bytes_ = 0;  ///< total length of the lines in the current Part
   std::size_t left_ = 0;        ///< bytes of the current chunk that are missing
 };
 

@@ -140,7 +140,7 @@ void Http1Session::read_requests(std::string_view input) {
   }
 }
 
-/// Bytes after the request that the handler has: frames of its WebSocket, or further requests.
+/// Keeps bytes that arrive while the handler has a request: WebSocket frames, or further requests.
 void Http1Session::keep_for_later(std::string_view bytes) {
   if (socket_ != nullptr) {
     socket_->receive(bytes);

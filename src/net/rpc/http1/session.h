@@ -5,8 +5,8 @@
 //   1. The handler has at most one request. Bytes after it wait, within a limit.
 //   2. A response that comes after the connection was closed is dropped.
 //   3. After a refused request the connection is closed.
-//   4. An answer in pieces is sent in chunks. Its producer sees how much the client has not read, and hears when it may
-//      continue.
+//   4. An answer in pieces is sent in chunks. Its producer sees how much the client has not read, and is told when it
+//      may continue.
 //   5. After an upgrade, all bytes belong to the WebSocket, and the connection ends with it.
 // Owned by its Connection, on the loop.
 
@@ -65,7 +65,7 @@ class Http1Session {
   bool is_calling_ = false;    ///< true inside receive(), where a flush follows anyway
   bool is_closing_ = false;
   bool is_draining_ = false;
-  /// The session waits for the rest of a request, for the next one, or for the client to read.
+  /// Since when the session has waited: for the rest of a request, for the next one, or for the client to read.
   Instant waits_since_;
   std::size_t unsent_ = 0;
 };

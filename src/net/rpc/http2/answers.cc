@@ -156,7 +156,7 @@ void Http2Session::frame_sent(const nghttp2_frame& frame) {
   if (frame.hd.type == NGHTTP2_RST_STREAM) {
     output_.on_stream_reset(nghttp2_http2_strerror(frame.rst_stream.error_code));
     if (frame.rst_stream.error_code == NGHTTP2_REFUSED_STREAM) {
-      count_control_frame();  // above the limit of concurrent calls; it caused no work
+      count_control_frame();  // the call exceeded the limit of concurrent calls, and caused no work
     } else if (frame.rst_stream.error_code != NGHTTP2_NO_ERROR) {
       count_reset(call_of(frame.hd.stream_id));
     }

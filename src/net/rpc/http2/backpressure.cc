@@ -9,10 +9,10 @@
 namespace quorate::rpc {
 namespace {
 
-// Of a call, and of the socket: together they are below the limit.
+// A call's queue and the socket's queue each count as short up to this size. Together they stay within the limit.
 constexpr std::size_t kShortQueue = kResumeBelowBytes / 2;
-constexpr std::size_t kResumedAtATime = 256;  // producers; the next ones follow in the next loop iteration
-// The handler may keep a stream's messages, as the key of a watch. It does not say for how long.
+constexpr std::size_t kResumedAtATime = 256;  // producers resumed in one loop iteration
+// The handler may keep a stream's messages, for example as the key of a watch. It does not say for how long.
 constexpr std::size_t kSmallStreamMessage = 4U << 10;
 
 }  // namespace
@@ -21,9 +21,9 @@ constexpr std::size_t kSmallStreamMessage = 4U << 10;
 
 bool Http2Session::has_room() const { return queued_total_ + output_.unsent_bytes() <= limits_.max_unsent_bytes; }
 
-// Many calls with a little each are much together. A call that has nothing queued may always send something, because
-// its client may read that first. Streams that last, such as watches, have a second limit: a connection can have
-// thousands of them, but other answers must not stop them.
+// Many small queues can add up to much memory, so the limit is for the whole connection. But a call with an empty queue
+// may send above the limit, because its client may read that answer first. Long-lived streams, such as watches, may do
+// so only up to twice the limit, because a connection can have thousands of them.
 bool Http2Session::has_room_for(const ServerCall& call) const {
   const bool lasts = call.method_->server_streams && !call.is_counted_;
   const bool may_pass = !lasts || queued_total_ + output_.unsent_bytes() <= 2 * limits_.max_unsent_bytes;
@@ -106,8 +106,8 @@ void Http2Session::consume(ServerCall& call, std::size_t size) {
   nghttp2_session_consume_connection(session_, size - lent);
 }
 
-// The calls that began may need the connection's window for the rest of their messages. So the bytes of a call that
-// waits leave it, and only fill the window of its own stream.
+// Running calls may need the connection's flow-control window for the rest of their messages. So the bytes of a waiting
+// call count only against the window of its own stream.
 void Http2Session::lend_window(ServerCall& call) {
   const std::size_t more = call.held_.size() - call.lent_bytes_;
   call.lent_bytes_ += more;
@@ -145,7 +145,7 @@ void Http2Session::deliver_held() {
 }
 
 // ---- compressed messages
-// They cost their client a thousandth of what they cost us. So the work of a loop iteration and the memory have limits.
+// Unpacking can cost the server a thousand times what the client sends. So memory and work per iteration are limited.
 
 bool Http2Session::has_room_to_unpack() const { return unpacked_bytes_ < limits_.max_partial_bytes / 2; }
 
@@ -215,7 +215,7 @@ void Http2Session::leave_place(ServerCall& call) {
   unpacked_bytes_ -= std::exchange(call.unpacked_bytes_, 0);
 }
 
-// In the order in which they came.
+// Calls begin in the order of their arrival.
 void Http2Session::begin_waiting_calls() {
   while (!waiting_.empty()) {
     ServerCall& call = *call_of(*waiting_.begin());

@@ -1,4 +1,4 @@
-// HTTP requests that are no gRPC calls: pages and the JSON gateway, over HTTP/2.
+// HTTP requests that are not gRPC calls: pages and the JSON gateway, over HTTP/2.
 
 #include "net/rpc/http2/exchange.h"
 

@@ -1,5 +1,5 @@
 #pragma once
-// An HTTP request on an HTTP/2 stream that is no gRPC call, and the answer to it.
+// An HTTP request on an HTTP/2 stream that is not a gRPC call, and the answer to it.
 //
 // The body is collected before the handler gets the request. After the stream has ended, all methods do nothing.
 // Shared by its ServerCall and the handler; on the loop.

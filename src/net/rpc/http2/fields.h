@@ -4,7 +4,7 @@
 //
 // Invariants:
 //   1. Every request has valid names, no control characters in values, and its pseudo-header fields first and once.
-//   2. A gRPC call needs no more. Its :authority may be any text, because nothing reads it.
+//   2. A gRPC call has no further rules. Its :authority may be any text, because nothing reads it.
 //   3. Other requests follow all of RFC 9113, section 8: their host decides what a web page may do.
 // A value type, owned by one call.
 

@@ -11,7 +11,7 @@ namespace {
 
 // Limit of bytes that are taken from nghttp2 before the socket accepts them
 constexpr std::size_t kFlushBytes = 256U << 10;
-// For the answer to a PING, and then for the client to close
+// How long to wait for the answer to a PING, and then for the client to close
 constexpr Duration kDrainTimeout = std::chrono::seconds(1);
 
 }  // namespace

@@ -72,7 +72,7 @@ class Http2Session {
   ssize_t read_response(ServerCall& call, std::size_t room, std::uint32_t& flags);
   [[nodiscard]] ServerCall* call_of(std::int32_t stream) const;
 
-  // ---- requests that are no gRPC calls
+  // ---- requests that are not gRPC calls
   void begin_exchange(ServerCall& call);
   void take_body(ServerCall& call, ByteView bytes);
   void exchange_ended(ServerCall& call);
@@ -102,7 +102,7 @@ class Http2Session {
   [[nodiscard]] std::size_t unsent_bytes_of(const ServerCall& call) const;
   /// The call gets on_writable() when the client has read most of its answers.
   void note_congestion(const ServerCall& call);
-  /// Puts a call with note_congestion() into the list of what it waits for.
+  /// Adds a congested call to await_output_ or await_room_, if its own queue is short.
   void await_connection(const ServerCall& call);
   void forget_congestion(ServerCall& call);
   [[nodiscard]] bool can_resume_producers() const;
@@ -116,7 +116,7 @@ class Http2Session {
   /// The next flush delivers the messages that the call holds.
   void deliver_later(ServerCall& call);
   void deliver_held();
-  /// False if this loop iteration has unpacked enough, or if the handler has too much that was unpacked.
+  /// False if this loop iteration has used up its budget for unpacking, or the handler holds too many unpacked bytes.
   [[nodiscard]] bool may_unpack() const;
   /// True if the call's compressed message must wait.
   [[nodiscard]] bool hold_back_compressed(ServerCall& call);
@@ -162,7 +162,7 @@ class Http2Session {
   std::size_t held_bytes_ = 0;      ///< bytes of incomplete messages and of ServerCall::kept_bytes_, of all calls
   std::size_t lent_bytes_ = 0;      ///< ServerCall::lent_bytes_ of all calls
   std::size_t header_bytes_ = 0;    ///< ServerCall::header_bytes_ of all calls
-  std::size_t served_calls_ = 0;    ///< calls that began and that end by themselves
+  std::size_t served_calls_ = 0;    ///< running calls, without the long-lived ones
   std::size_t unpacked_bytes_ = 0;  ///< ServerCall::unpacked_bytes_ of all calls
   /// The work that MessageReader::unpack() may still do; each flush renews it.
   std::ptrdiff_t unpack_budget_ = 0;
@@ -170,8 +170,8 @@ class Http2Session {
   std::set<std::int32_t> compressed_;  ///< streams whose messages are unpacked later
   std::set<std::int32_t> resumed_;     ///< the next flush delivers their messages
   std::set<std::int32_t> waiting_;     ///< streams whose calls begin later
-  // Streams whose producers wait, by ServerCall::congestion_. A call whose own queue is long is in neither: send_data()
-  // adds it when the queue is short. So nobody searches for the calls that may continue.
+  // Streams whose producers wait, ordered by ServerCall::congestion_. A call whose own queue is long is in neither map:
+  // send_data() adds it when the queue is short. So the calls that may continue are found without a search.
   /// Streams that wait until the socket has taken most bytes.
   std::map<std::uint64_t, std::int32_t> await_output_;
   std::map<std::uint64_t, std::int32_t> await_room_;  ///< streams that also wait until has_room()

@@ -23,8 +23,8 @@ class FrameReader {
 
   explicit FrameReader(std::size_t max_message_bytes) : max_message_bytes_(max_message_bytes) {}
 
-  /// Consumes bytes from the front of `input` up to the next event. `content` gets that of a message or a ping. After
-  /// close, too_large or invalid, it must not be called again.
+  /// Consumes bytes from the front of `input` up to the next event. `content` gets the payload of a message or a ping.
+  /// After close, too_large or invalid, it must not be called again.
   [[nodiscard]] Event next(ByteView& input, std::string& content);
 
   /// True if no part of an incomplete message or frame has arrived.

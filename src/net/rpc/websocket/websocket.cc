@@ -123,7 +123,7 @@ void WebSocket::drop_messages() {
 }
 
 bool WebSocket::check_timeouts(Instant now) {
-  if (reader_.at_boundary() || input_read_ < input_.size()) {  // then it is not the client that we wait for
+  if (reader_.at_boundary() || input_read_ < input_.size()) {  // in both cases we are not waiting for the client
     incomplete_since_.reset();
     return true;
   }

@@ -4,9 +4,9 @@
 // connection.
 //
 // Invariants:
-//   1. One message waits for the handler, of at most ServerLimits::max_http_body_bytes. If many bytes wait after it,
-//      the connection is not read.
-//   2. While the client leaves kMaxUnreadBytes unread, nothing more of it is taken, not even a ping.
+//   1. At most one message waits for the handler. It has at most ServerLimits::max_http_body_bytes. If many bytes wait
+//      after it, the connection is not read.
+//   2. While the client leaves kMaxUnreadBytes unread, none of its frames are processed, not even a ping.
 //   3. A line that is added in one piece is sent in one frame: some clients cannot join frames.
 // Shared by its connection and the handler; on the loop.
 
@@ -48,7 +48,7 @@ class WebSocket final : public HttpResponder, private HttpProducer {
   // ---- for the handler
   /// `on_readable` is called when a message has come while none waited. Nothing is read before the first call of this.
   void set_reader(std::function<void()> on_readable) { on_readable_ = std::move(on_readable); }
-  /// The next message, if it is complete. The producer may hear on_client_gone() during this call.
+  /// The next message, if it is complete. The producer may get on_client_gone() during this call.
   [[nodiscard]] std::optional<std::string> take_message();
   /// The handler needs no further messages. Pings are still answered.
   void drop_messages();
