@@ -20,7 +20,7 @@ std::string_view token_of(const rpc::Call& call) {
 
 template <Admission::Wait Waited>
 void on_state(Request& request, const service::Answer& answer) {
-  // The service knows what a member may answer that has not caught up.
+  // A member that has not caught up continues too: the service decides which requests it may answer.
   const bool lags =
       answer.outcome == service::Outcome::waits_for_leader || answer.outcome == service::Outcome::catching_up;
   if (answer.outcome == service::Outcome::ok || (Waited == Admission::Wait::catch_up && lags)) {
@@ -47,8 +47,8 @@ void authorize(Request& request, service::Authorizer::Subject subject) {
 
 }  // namespace
 
-/// A token decides; otherwise the client's certificate, but not that of a gateway, which many clients use
-/// (CVE-2018-16886).
+/// Identifies the client by its token, or else by its certificate. A gateway's certificate does not count, because many
+/// clients share it (CVE-2018-16886).
 Admission identify(const ApiContext& api, const rpc::Call& call, Group& group) {
   const Rights rights = method_of(call).rights;
   Admission out{.client = call.deadline()};
@@ -71,7 +71,8 @@ Admission identify(const ApiContext& api, const rpc::Call& call, Group& group) {
       out.wait = Admission::Wait::newest;
     }
   } else if (state.is_enabled() || rights == Rights::watch || rights == Rights::newest) {
-    // These calls may go on when authentication is turned on. For others, the copy of the name is not worth its time.
+    // These calls may still be running when authentication is turned on, so they always get the name. Other calls skip
+    // the copy while it is off.
     out.client = {call.deadline(), Buffer::copy_of(call.peer_common_name()), state.revision()};
   }
   if (!token.empty() && out.client.kind == auth::Caller::Kind::anonymous && state.is_enabled()) {

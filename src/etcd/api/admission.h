@@ -1,5 +1,5 @@
 #pragma once
-// Finds out which user makes a call, and does what the Rights of its method ask for before the handler runs. The
+// Finds out which user makes a call, and makes the checks that the method's Rights require before the handler runs. The
 // service and its Authorizer decide what this user may do.
 //
 // While authentication is off, a call without credentials costs a few branches.
@@ -25,8 +25,8 @@ struct Admission {
 [[nodiscard]] service::Ticket wait_for_state(Group& group, Admission::Wait wait, Instant deadline,
                                              service::AnswerTo to);
 
-/// Identifies the client, and calls the handler or refuses the request. If that needs a newer state than after
-/// `waited`, it waits first.
+/// Identifies the client, and calls the handler or refuses the request. It waits first if it needs a newer state.
+/// `waited`: the wait that the request has already finished.
 void admit(Request& request, Admission::Wait waited = Admission::Wait::none);
 
 }  // namespace quorate::etcd

@@ -160,7 +160,7 @@ Group* Api::choose_group(const rpc::Call& call, RpcStatus& refusal) {
       refusal = {rpc::Code::invalid_argument, "quorate: the metadata key quorate-group names an unknown group"};
       return nullptr;
     }
-    // All groups have the same members, so the users of the first one decide who may see them.
+    // All groups have the same members, so the first group's users decide who may see the member list.
     if (!method_of(call).traits.is_about_cluster ||
         (group->service->catch_up_state() == service::Outcome::ok && !group->service->store().auth().is_enabled())) {
       group = &*found;

@@ -26,7 +26,7 @@ class BidiStream : public rpc::CallOwner {
   BidiStream(const BidiStream&) = delete;
   BidiStream& operator=(const BidiStream&) = delete;
 
-  /// True if no message of the client waits for an answer.
+  /// True if the client has no unanswered message.
   [[nodiscard]] virtual bool is_idle() const { return true; }
   [[nodiscard]] bool needs_leader() const { return needs_leader_; }
   [[nodiscard]] bool is_without_leader() const { return needs_leader_ && has_lost_leader(api_, call_, group_); }

@@ -19,7 +19,7 @@ class CallList {
     item->place = items_.size();
     return *items_.emplace_back(std::move(item));
   }
-  /// The last item takes its place. So a loop that removes items runs backwards.
+  /// The last item moves into the freed position. So a loop that removes items must run backwards.
   std::unique_ptr<Item> remove(const Item& item) {
     const std::size_t place = item.place;
     QUORATE_ASSERT(place < items_.size() && items_[place].get() == &item, "a call ends once", place);

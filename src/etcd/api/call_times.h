@@ -26,7 +26,7 @@ inline constexpr auto kHashBounds = doubling_bounds<15>(10'000'000);
 /// Nanoseconds, 10 ms to 655 s.
 inline constexpr auto kBackupBounds = doubling_bounds<17>(10'000'000);
 
-/// The first for failures, the second for successes.
+/// Two histograms: the first for failed calls, the second for successful ones.
 struct TimesBySuccess {
   explicit TimesBySuccess(std::span<const std::int64_t> bounds) : histograms{Histogram(bounds), Histogram(bounds)} {}
   void add(bool succeeded, Duration took) { histograms[succeeded ? 1 : 0].add(took); }
@@ -65,7 +65,7 @@ struct SlowCall {
   ByteView request;
   std::size_t answer_bytes = 0;
   bool is_read = false;       ///< nothing went through the log
-  bool is_abandoned = false;  ///< the client did not wait longer
+  bool is_abandoned = false;  ///< the client stopped waiting
 };
 
 /// The request as text for the log: keys, but never values. At most about 1000 characters.

@@ -33,7 +33,7 @@ struct Services;
 /// Facts about the node that no group knows, for quorate.v1.Membership/Describe.
 struct NodeReport {
   std::string version;
-  std::string not_ready;  ///< the reason why it does not serve clients yet
+  std::string not_ready;  ///< the reason why the node does not serve clients yet
   std::uint64_t disk_free_bytes = 0;
   std::uint64_t disk_bytes = 0;  ///< 0: not known
   std::vector<std::string> warnings;
@@ -53,7 +53,7 @@ struct ApiConfig {
   std::size_t max_waiting_keep_alives = 4096;  ///< per stream
   std::function<NodeReport()> report_node;     ///< may be empty
   const history::NodeHistory* history = nullptr;
-  history::SentMessages* sent_messages = nullptr;  ///< null: nobody can watch them
+  history::SentMessages* sent_messages = nullptr;  ///< null: nobody can watch the sent messages
   Passwords* passwords = nullptr;                  ///< users with passwords need this and `entropy`
   env::Entropy* entropy = nullptr;
   SignedTokens* signed_tokens = nullptr;  ///< --auth-token=jwt; null: simple tokens
@@ -80,7 +80,7 @@ struct ApiContext {
   const std::deque<Group>& groups;
   Responder& responder;
   Requests& requests;
-  Services* services = nullptr;  ///< the table of methods calls these
+  Services* services = nullptr;  ///< the table of methods calls these services
 };
 
 }  // namespace quorate::etcd

@@ -1,5 +1,6 @@
 #pragma once
-// With this the API checks who a client is. The server implements it: etcd/api has no cryptography of its own.
+// The interfaces that the API uses to authenticate a client. The server implements them: etcd/api has no cryptography
+// of its own.
 //
 // Owned by the server, on the node's loop; outlives the Api.
 
@@ -20,7 +21,8 @@ class Passwords {
   virtual ~Passwords() = default;
   /// Answers with the hash as etcd stores it. False if too many passwords wait already; then `done` is not called.
   [[nodiscard]] virtual bool hash(std::string password, Callback<std::string> done) = 0;
-  /// Answers whether the password has this hash. An empty hash fits none, and takes as long as any other.
+  /// Answers whether the password matches this hash. An empty hash matches no password, and takes as long to check as
+  /// any other.
   [[nodiscard]] virtual bool check(std::string password, std::string hash, Callback<bool> done) = 0;
 };
 
@@ -38,7 +40,7 @@ class SignedTokens {
   [[nodiscard]] virtual std::optional<Claims> verify(std::string_view token) = 0;
 };
 
-/// bcrypt uses no more bytes of a password. etcd refuses longer ones.
+/// bcrypt uses at most this many bytes of a password. etcd refuses longer passwords.
 inline constexpr std::size_t kMaxPasswordBytes = 72;
 
 }  // namespace quorate::etcd

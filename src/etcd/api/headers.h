@@ -1,6 +1,6 @@
 #pragma once
-// Response headers, encoded once for each revision and term. Also small parts of messages, without one allocation for
-// each.
+// Response headers, encoded once for each revision and term. Also small parts of messages, which share memory blocks to
+// save allocations.
 //
 // Invariants:
 //   1. A part's bytes never change after commit().

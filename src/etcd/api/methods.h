@@ -3,7 +3,7 @@
 //
 // Invariants:
 //   1. A method that is not in the table does not exist for clients.
-//   2. No other code asks which method a call has: it asks for a column of the row.
+//   2. No other code tests for a particular method. It reads a field of the method's row instead.
 
 #include <array>
 #include <cstdint>
@@ -19,7 +19,7 @@ namespace quorate::etcd {
 
 struct Request;
 
-/// Names the part that checks the rights of a call, and the state that it uses. admission.cc acts on it.
+/// Selects the part that checks the rights of a call, and the state that it uses. admission.cc acts on this value.
 enum class Rights : std::uint8_t {
   /// The service checks the request when it executes it. It refuses a request whose auth revision is old.
   service,
@@ -27,7 +27,8 @@ enum class Rights : std::uint8_t {
   newest,
   /// The service checks each watcher, and checks it again whenever rights change.
   watch,
-  /// These answer from this member's own state. The Authorizer checks the Subject of that name before the handler runs.
+  /// The next three are answered from this member's own state. Before the handler runs, the Authorizer checks the
+  /// Subject with the same name.
   status,
   members,
   maintenance,

@@ -47,8 +47,8 @@ class Requests {
  public:
   enum class Purpose : std::uint8_t {
     answer,
-    /// The request waits for a newer state. `then` gets failures too. The wait is not timed, and a report omits the
-    /// message, which may have a password.
+    /// The request waits for a newer state. `then` gets failures too. The wait is not timed. Reports omit the message,
+    /// which may contain a password.
     admission,
   };
 

@@ -20,7 +20,7 @@ class Responder {
   void send(rpc::Call& call, const Buffer& message) { send(call, {&message, 1}); }
   /// See rpc::Call::begin_message().
   void begin_message(rpc::Call& call, std::size_t size);
-  /// `took`: the time of a unary call. Streams count with their age.
+  /// `took`: the duration of a unary call. For a stream, its age is counted instead.
   void finish(rpc::Call& call, RpcStatus status, Duration took = {});
   /// The status for an answer that is not `ok`.
   [[nodiscard]] RpcStatus status_for(const rpc::Call& call, const service::Answer& answer) const;

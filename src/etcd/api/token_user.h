@@ -10,7 +10,7 @@
 
 namespace quorate::etcd {
 
-/// A client without a user if the token is not valid. `signed_tokens`: null for simple tokens.
+/// Returns a client without a user if the token is not valid. `signed_tokens`: null for simple tokens.
 [[nodiscard]] inline service::Client client_of_token(std::string_view token, service::KvService& service,
                                                      SignedTokens* signed_tokens, Instant now, Instant deadline) {
   if (signed_tokens != nullptr) {

@@ -327,7 +327,7 @@ Refusal AuthState::check_operation(const Caller& caller, Operation operation, co
     return Refusal::none;
   }
   if (operation == Operation::authenticate) {
-    // The password was checked at this revision. A node asks, for a client that has no token yet.
+    // A node sends this request for a client that has no token yet. It checked the password at `caller.revision`.
     return caller.kind != Caller::Kind::node     ? Refusal::permission_denied
            : !status_.is_enabled                 ? Refusal::not_enabled
            : caller.revision != status_.revision ? Refusal::old_revision

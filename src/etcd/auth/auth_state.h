@@ -4,8 +4,8 @@
 // Invariants:
 //   1. Equal commands in equal order give equal states and results. Nothing here depends on a node.
 //   2. While authentication is on, there is a user root with the role root.
-//   3. The auth revision rises with each change. A request that was authenticated at an earlier one is refused, and the
-//      client authenticates again. So no request is executed with rights that were withdrawn before.
+//   3. The auth revision rises with each change. A request that was authenticated at an earlier revision is refused,
+//      and the client authenticates again. So no request is executed with rights that were withdrawn before.
 // Owned by the store, pure.
 
 #include <cstdint>

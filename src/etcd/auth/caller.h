@@ -32,7 +32,7 @@ struct CallersRequest {
   ByteView request;
 };
 
-/// `caller` is not anonymous: such requests travel as they are.
+/// `caller` must not be anonymous. Anonymous requests are sent without this encoding.
 [[nodiscard]] Buffer encode(const CallersRequest& request);
 /// Nothing if malformed.
 [[nodiscard]] std::optional<CallersRequest> read_callers_request(ByteView bytes);

@@ -24,7 +24,7 @@ struct Permission {
 
 /// authpb.User, without its name
 struct User {
-  std::string password;  ///< a bcrypt hash; empty: no password fits
+  std::string password;  ///< a bcrypt hash; empty: no password matches
   std::vector<std::string> roles;
   bool no_password = false;  ///< the user has a certificate instead
 
@@ -45,14 +45,15 @@ struct Role {
 /// The fields of all requests of the Auth service. Each request has some of them.
 struct Request {
   std::string name;  ///< the user's or role's name
-  std::string role;  ///< the other role of UserGrantRole and UserRevokeRole
+  std::string role;  ///< the role in UserGrantRole and UserRevokeRole
   bool no_password = false;
   std::string password;  ///< a bcrypt hash
   bool has_permission = false;
-  Permission permission;  ///< key and range_end also of RoleRevokePermission
+  Permission permission;  ///< RoleRevokePermission uses its key and range_end too
   std::string token;      ///< the first part of a new token
 };
-/// The requests as they are replicated. They are not etcd's: passwords are hashed, and all have the same fields.
+/// Encodes a request for replication. The format differs from etcd's: passwords are hashed, and all requests have the
+/// same fields.
 [[nodiscard]] Buffer encode_request(const Request& request);
 [[nodiscard]] std::optional<Request> read_request(ByteView bytes);
 

@@ -6,7 +6,7 @@
 
 namespace quorate::auth {
 
-/// The numbers follow those of kv::Failure, which has these values too.
+/// These values are also values of kv::Failure, so their numbers start after its own.
 enum class Refusal : std::uint8_t {
   none = 0,
   // Failures of the Auth service

@@ -1,5 +1,5 @@
 #pragma once
-// Reads the record of the authentication's status, and says why if it cannot.
+// Decodes the record that holds the authentication status. An error says why the record is unreadable.
 //
 // Layout: 1 byte, 1 if authentication is on; the revision (8 bytes); the fields that later versions added
 // (codec/added_fields.h). Pure.

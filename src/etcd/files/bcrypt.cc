@@ -17,8 +17,8 @@ constexpr std::size_t kVersionAt = 2;  // the letter in "$2a$"
 
 /// bcrypt with the salt and cost of `setting`. Empty if the setting is not readable.
 std::string run_bcrypt(const std::string& password, std::string setting) {
-  // libcrypt treats "2a" as the hash of an old program with an error, and changes some results. "2b" is the algorithm
-  // that etcd uses under the name "2a".
+  // libcrypt takes "2a" for the hash of an old, buggy implementation, and changes some results. Its "2b" is the
+  // algorithm that etcd calls "2a".
   setting[kVersionAt] = 'b';
   const auto data = std::make_unique<crypt_data>();
   const char* hash = ::crypt_r(password.c_str(), setting.c_str(), data.get());

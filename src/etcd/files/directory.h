@@ -22,7 +22,8 @@ struct EtcdDirectory {
   std::uint64_t last_term = 0;   ///< the term of that entry
 };
 
-/// `wal_dir` empty: the log is in the directory itself. invalid: etcd still runs on it, or it is not etcd's.
+/// If `wal_dir` is empty, the log is in the directory itself. Fails with `invalid` if etcd still runs on the directory,
+/// or if it is not an etcd directory.
 [[nodiscard]] Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::string& wal_dir);
 
 /// The directory with the newest log. Only that one is sure to have every acknowledged write: etcd acknowledges a write
@@ -36,7 +37,8 @@ struct EtcdRestore {
   std::uint32_t content_hash = 0;  ///< covers keys, leases and users; the same with every version of that command
 };
 
-/// `member`: the folder with snap/db. foreign: etcd has run on it. not_found: there is no log in `wal_dir`.
+/// `member`: the folder with snap/db. Fails with `foreign` if etcd has run on it, and with `not_found` if there is no
+/// log in `wal_dir`.
 [[nodiscard]] Result<EtcdRestore> read_etcd_restore(const std::string& member, const std::string& wal_dir);
 
 }  // namespace quorate::server

@@ -88,7 +88,7 @@ Status move_entries(const fs::path& from, const std::vector<std::string>& names,
   return {};
 }
 
-/// `mv` and `cp` put the restored folder into an old one that still exists.
+/// If an old `member` folder still exists, `mv` and `cp` put the restored folder inside it.
 fs::path restored_member_of(const fs::path& data) {
   const fs::path member = data / "member";
   return is_there(member / "member") && !is_there(member / "snap") ? member / "member" : member;
@@ -98,7 +98,7 @@ class RestoredFolder {
  public:
   RestoredFolder(const MemberOptions& options, const OtherServices& others, EventLog& log)
       : options_(options), others_(others), log_(log), data_(options.data_dir) {
-    // As at any start, a log on a disk of its own stays there without the flag.
+    // As at any start, a log on a separate disk stays there even if --wal-dir is not given.
     std::error_code error;
     wal_ = options.wal_dir;
     if (wal_.empty() && fs::is_symlink(data_ / "log", error)) {
@@ -112,7 +112,8 @@ class RestoredFolder {
       return check_nothing_waits();
     }
     QUORATE_TRY(lock());
-    // As long as etcd's database is in its place, it may be another one than at an interrupted start.
+    // While etcd's database is still in place, the member is built again. The operator may have replaced the database
+    // since an interrupted start.
     if (is_there(restored_member_of(data_) / "snap")) {
       QUORATE_TRY(build());
     }
@@ -215,7 +216,7 @@ class RestoredFolder {
            "' --skip-hash-check --data-dir=DIRECTORY, with this node's --name and --initial-cluster";
   }
 
-  /// Names the old data that is not of etcd's first store; empty if there is none.
+  /// Describes any old data that does not belong to etcd's first store. Empty if there is none.
   [[nodiscard]] std::string other_data() const {
     if (!is_there(data_ / "identity")) {
       return {};
@@ -250,7 +251,7 @@ class RestoredFolder {
                                           "`member` away. To begin a cluster with only the restored keys, run: " +
                                           restore_command());
     }
-    if (options_.initial_cluster_state == "new") {  // as at every later start
+    if (options_.initial_cluster_state == "new") {  // every later start makes this check too
       ClusterIdentity kept = source->identity;
       for (MemberIdentity& member : kept.members) {
         member.name = name_of(member.peer_urls, options_);
@@ -259,7 +260,8 @@ class RestoredFolder {
     }
     for (const char* folder : {kUnfinishedFolder, kBuiltFolder, kMovingFolder}) {
       if (is_there(data_ / folder)) {
-        QUORATE_TRY(rename_durably(data_ / folder, data_ / kUnfinishedFolder));  // never half removed under its name
+        // A half-removed folder must not keep its name.
+        QUORATE_TRY(rename_durably(data_ / folder, data_ / kUnfinishedFolder));
         discard(kUnfinishedFolder);
       }
     }
@@ -305,7 +307,7 @@ class RestoredFolder {
     QUORATE_TRY(of_etcd);
     QUORATE_TRY(of_node);
     QUORATE_TRY(of_log);
-    // The database goes first: from then on, a start finishes this restore.
+    // The database is moved first. Once it has moved, any later start finishes this restore.
     std::ranges::stable_partition(*of_etcd, [](const std::string& name) { return name == "snap" || name == "member"; });
     std::erase_if(*of_node, [](const std::string& name) { return !is_node_data_name(name); });
     QUORATE_TRY(move_entries(data_ / "member", *of_etcd, data_ / "member" / aside_));
@@ -328,7 +330,7 @@ class RestoredFolder {
       QUORATE_TRY(move_entries(wal_ / kNewLogFolder, *of_log, wal_));
       QUORATE_TRY(settle_log_location(data_, wal_, *birth));
     }
-    // The identity comes last: a program without this code does not start on a part of the data.
+    // The identity is moved last, so that an older program does not start on incomplete data.
     std::ranges::stable_partition(*names, [](const std::string& name) { return name != "identity"; });
     QUORATE_TRY(move_entries(folder, *names, data_));
     std::vector<Field> fields = {{"from", (data_ / "member").string()}};
@@ -347,7 +349,7 @@ class RestoredFolder {
   const fs::path data_;
   fs::path wal_;  ///< empty: the log is in the data directory
   env_posix::Descriptor lock_;
-  std::string aside_;                     ///< the name of the folders that take what is replaced
+  std::string aside_;                     ///< the name of the folders to which replaced data is moved
   std::optional<std::int64_t> revision_;  ///< not known if an earlier start has built the member
 };
 

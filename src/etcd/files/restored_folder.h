@@ -21,13 +21,14 @@ namespace quorate::server {
 /// True if the directory has data of etcd, or if a start was interrupted while it took such data over.
 [[nodiscard]] bool has_restored_folder(const std::string& data_dir);
 
-/// The services beside the one store that a snapshot of etcd has.
+/// The node's other services. A snapshot of etcd contains only one store, and none of their data.
 struct OtherServices {
-  bool are_wanted = false;                      ///< the flags ask for some
+  bool are_wanted = false;                      ///< the flags enable at least one of them
   std::function<std::string(GroupId)> name_of;  ///< the service of a group; empty if it is not known
 };
 
-/// Call it before the data directory is opened. Does nothing if there is no data of etcd. `options` are complete.
+/// Call it before the data directory is opened. Does nothing if it has no etcd data. `options` must have their defaults
+/// filled in.
 [[nodiscard]] Status take_over_restored_folder(const MemberOptions& options, const OtherServices& others,
                                                EventLog& log);
 

@@ -13,7 +13,8 @@
 namespace quorate::server {
 namespace {
 
-/// etcd's rule: the size of a database is a multiple of this. A file that is larger by the size of a hash has one.
+/// etcd's rule: the size of a database is a multiple of this. If a file is longer by the size of a hash, it ends with a
+/// hash.
 constexpr std::uint64_t kUnitBytes = 512;
 constexpr std::size_t kBlockBytes = 1U << 20;
 

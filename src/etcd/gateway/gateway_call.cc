@@ -124,7 +124,7 @@ void GatewayCall::feed() {
     if (!begin_call()) {
       return;
     }
-    if (is_paused_) {  // by on_call(); the message is translated again when the handler accepts it
+    if (is_paused_) {  // on_call() paused the call; the message is translated again later
       rest_ = with_message;
       return;
     }
@@ -208,7 +208,7 @@ void GatewayCall::add_part(Buffer bytes) {
 }
 
 void GatewayCall::finish(rpc::Code code, std::string_view text) {
-  const std::shared_ptr<GatewayCall> self = shared_from_this();  // the caller is one of its methods, or the handler
+  const std::shared_ptr<GatewayCall> self = shared_from_this();  // keeps this object alive until the function returns
   is_over_ = true;
   answer_end(code, text);
   leave();

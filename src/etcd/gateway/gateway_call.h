@@ -6,7 +6,8 @@
 //   2. Messages are translated when the handler accepts them, a few in each loop iteration.
 //   3. A unary answer is sent whole at the end of the call, unless it is large: then it is translated in parts.
 //   4. Messages of a stream are sent one a line, each as {"result": ...}; an error is a line {"error": ...}.
-//   5. On a WebSocket each message is like a body, with whole JSON values. A stream is never half-closed there.
+//   5. Each WebSocket message is treated like a request body, and must hold whole JSON values. A stream is never
+//      half-closed there.
 // Owned by the Gateway until the call ends; on the loop.
 
 #include <memory>

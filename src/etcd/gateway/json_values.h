@@ -4,7 +4,7 @@
 //
 // Invariants:
 //   1. A value is at most kMaxDepth deep and has at most kMaxParts parts, so that converting it takes little time.
-//   2. Time is linear in the text, and no memory depends on it.
+//   2. Time is linear in the text, and memory use is constant.
 // Pure. Source: RFC 8259. The texts of errors are those of Go's encoding/json, which etcd's clients know.
 
 #include <cstddef>

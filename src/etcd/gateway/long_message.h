@@ -1,7 +1,7 @@
 #pragma once
-// The JSON of one message that comes in parts. It is made while they come, so the message is never whole in memory.
+// Translates one message to JSON while its parts arrive, so the message is never whole in memory.
 //
-// Invariant: the texts together are the same JSON as that of the whole message.
+// Invariant: the returned texts, joined, equal the JSON of the whole message.
 // Owned by the call that sends it.
 
 #include <cstdint>
@@ -33,7 +33,7 @@ class LongMessage {
     const google::protobuf::Descriptor* type = nullptr;
     std::size_t left = std::numeric_limits<std::size_t>::max();  ///< bytes of the message that are not translated yet
     bool has_fields = false;
-    std::uint32_t list = 0;  ///< number of the repeated field whose list the text has not closed
+    std::uint32_t list = 0;  ///< number of the repeated field whose JSON array is still open
   };
   struct Fields {
     std::size_t size = 0;  ///< bytes of the complete fields at the front
@@ -42,11 +42,12 @@ class LongMessage {
   };
   [[nodiscard]] static Fields complete_fields(ByteView bytes);
   [[nodiscard]] static std::string end_of(const Open& message);
-  /// The text between the fields before and the field `next`, up to its list if that is open.
+  /// The JSON punctuation before field `next`. It opens the object, or closes an open array of another field, if
+  /// needed.
   [[nodiscard]] static std::string_view separator(const Open& message, std::uint32_t next);
   /// False if the bytes are not of the message's type.
   [[nodiscard]] bool put_fields(const Fields& fields, std::string& text);
-  /// Begins the message at the front, if it is so large that its text must not wait for its end. False if it is not.
+  /// Begins the next nested message if it is too large to be translated whole. Returns false otherwise.
   [[nodiscard]] bool begin_large_message(std::string& text);
   /// False if the innermost message has not ended.
   [[nodiscard]] bool end_large_message(std::string& text);

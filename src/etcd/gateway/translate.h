@@ -16,7 +16,7 @@ class Descriptor;
 
 namespace quorate::gateway {
 
-/// Unknown fields are ignored. If none, `error` says why.
+/// Unknown fields are ignored. If nothing is returned, `error` says why.
 [[nodiscard]] std::optional<Buffer> message_from_json(const google::protobuf::Descriptor& type, std::string_view json,
                                                       std::string& error);
 /// None if the bytes cannot be decoded as this type.

@@ -51,7 +51,8 @@ void add_times(Metrics& metrics, std::string_view name, std::string_view help, c
   }
 }
 
-/// The type of a request, as etcd names it: "Put", "Compaction", "AuthUserAdd". Empty if it has no times there.
+/// The type of a request, as etcd names it: "Put", "Compaction", "AuthUserAdd". Empty if etcd does not time this
+/// method.
 std::string request_type(const etcd::MethodStats& stats) {
   if (stats.service == "etcdserverpb.Auth") {
     return (stats.method.starts_with("Auth") ? "" : "Auth") + std::string(stats.method);

@@ -15,7 +15,7 @@ struct Feature {
   std::string_view name;
   std::string_view stage;  ///< as in etcd's metric
   bool is_on_by_default = false;
-  std::string_view here;  ///< the behaviour that replaces it; empty: the gate has its effect
+  std::string_view here;  ///< what Quorate does instead; empty: the gate works as in etcd
 };
 
 /// All gates of etcd 3.7, by name.

@@ -1,5 +1,5 @@
 #pragma once
-// The health of etcd's API, as the service reports it. Commands make the same from the answer of an older version.
+// The health report for etcd's API, as the service makes it.
 
 #include <cstdint>
 #include <string>
@@ -16,7 +16,7 @@ namespace quorate::server {
               "\"When the majority is lost for good\" in docs/operating/operations.md"};
 }
 
-/// For the alarm NOSPACE, or else CORRUPT. `member`: the name of the one that raised it.
+/// The finding for the alarm NOSPACE or CORRUPT. `member`: the name of the member that raised it.
 [[nodiscard]] inline health::Finding etcd_alarm(bool is_no_space, const std::string& member) {
   const std::string alarm = is_no_space ? "alarm NOSPACE" : "alarm CORRUPT";
   return {.urgency = health::Urgency::now,

@@ -4,7 +4,7 @@
 // Invariants:
 //   1. The configured algorithm decides how a signature is checked. A token that names another one is refused, so a
 //      public key can never serve as the secret of HS256.
-//   2. Nothing of a token is parsed before its signature was found correct.
+//   2. No part of a token is parsed before its signature is verified.
 // Owned by the node's etcd service, on the loop. A check takes up to 0.1 ms, so tokens that were checked are
 // remembered.
 
@@ -24,7 +24,7 @@ struct AuthTokenOptions {
   bool is_jwt = false;
   std::string method;       ///< sign-method
   std::string public_key;   ///< a file
-  std::string private_key;  ///< a file; for HS256 and its like the file has the secret
+  std::string private_key;  ///< a file; for HMAC methods such as HS256 it holds the secret
   Duration time_to_live = std::chrono::minutes(5);
 };
 /// "simple", or "jwt,pub-key=FILE,priv-key=FILE,sign-method=RS256,ttl=5m".

@@ -13,7 +13,7 @@ namespace {
 
 double number(std::uint64_t count) { return static_cast<double>(count); }
 
-/// "3.6" of "3.6.14".
+/// Turns "3.6.14" into "3.6".
 std::string minor_version(std::string_view version) { return std::string(version.substr(0, version.rfind('.'))); }
 
 void add_role(Metrics& metrics, const EtcdFigures& figures) {
@@ -99,7 +99,7 @@ void add_store(Metrics& metrics, const EtcdFigures& figures) {
   const kv::StoreStats& stats = store.stats();
   metrics.gauge("etcd_server_quota_backend_bytes", "Current backend storage quota size in bytes.",
                 static_cast<double>(figures.quota_bytes));
-  // Both are the size that counts against the quota, so that alerts fire when it is nearly reached.
+  // Both gauges report the size that counts against the quota, so that alerts fire when the quota is nearly reached.
   metrics.gauge("etcd_mvcc_db_total_size_in_bytes",
                 "Total size of the underlying database physically allocated in bytes.", number(store.size_bytes()));
   metrics.gauge("etcd_mvcc_db_total_size_in_use_in_bytes",
@@ -178,7 +178,7 @@ void add_leases_and_watches(Metrics& metrics, const EtcdFigures& figures, const 
                 number(watches.slow_watcher_count()));
   metrics.counter("etcd_debugging_mvcc_events_total", "Total number of events sent by this member.",
                   number(stats.events_sent));
-  // An event is sent in the loop iteration that executed it, and slow watchers read it from the history.
+  // No event is ever pending: it is sent in the loop iteration that executed it. Slow watchers read the history.
   metrics.gauge("etcd_debugging_mvcc_pending_events_total", "Total number of pending events to be sent.", 0);
 }
 

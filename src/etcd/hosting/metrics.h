@@ -31,8 +31,8 @@ void add_etcd_metrics(Metrics& metrics, const EtcdFigures& figures);
 /// The calls of each gRPC method, and how long requests took.
 void add_call_metrics(Metrics& metrics, const etcd::Api& api, bool is_extensive);
 
-/// The metrics of parts of etcd that do not exist here. They are 0, as in an etcd that does not use these parts, so
-/// that no panel of a dashboard is empty.
+/// Adds metrics for the parts of etcd that do not exist here, so that no dashboard panel is empty. They are 0, as in an
+/// etcd that does not use these parts.
 void add_metrics_without_subject(Metrics& metrics);
 
 }  // namespace quorate::server

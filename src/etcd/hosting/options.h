@@ -1,6 +1,6 @@
 #pragma once
-// The options of etcd's API, and their flags. With those of the server they are all flags of etcd 3.7, some that older
-// tools still use, and a few of Quorate's own. Names, meanings and defaults are etcd's.
+// The options of etcd's API, and their flags. Together with the server's flags, they cover all flags of etcd 3.7. Some
+// are kept for older tools, and a few are Quorate's own. Names, meanings and defaults are etcd's.
 
 #include <chrono>
 #include <cstdint>
@@ -44,11 +44,11 @@ struct EtcdOptions {
            : quota_backend_bytes < 0 ? 0
                                      : static_cast<std::uint64_t>(quota_backend_bytes);
   }
-  /// An error if the two flags for it do not agree.
+  /// Fails if the flags for mode and retention do not agree.
   [[nodiscard]] Result<service::AutoCompactionConfig> auto_compaction() const;
 };
 
-/// `options` must outlive them.
+/// `options` must outlive the returned flags.
 [[nodiscard]] Flags etcd_flags(EtcdOptions& options);
 
 }  // namespace quorate::server

@@ -114,7 +114,7 @@ std::string random_bytes(env::Entropy& entropy, std::size_t count) {
 }  // namespace
 
 std::optional<TraceParent> parse_trace_parent(std::string_view header) {
-  // "00-<32 digits>-<16 digits>-<2 digits>"; later versions may have more behind it.
+  // "00-<32 digits>-<16 digits>-<2 digits>"; later versions may append more fields.
   constexpr std::size_t kSize = 55;
   const bool has_form = header.size() >= kSize && header[2] == '-' && header[35] == '-' && header[52] == '-' &&
                         (header.size() == kSize || (!header.starts_with("00") && header[kSize] == '-'));
@@ -144,7 +144,7 @@ OtlpTraces::~OtlpTraces() {
 
 void OtlpTraces::on_call_end(const rpc::Call& call, rpc::Code code) {
   if (call.began() == Instant()) {
-    return;  // a part of another call
+    return;  // this call is a part of another call
   }
   const std::optional<TraceParent> parent = parse_trace_parent(call.metadata("traceparent"));
   const std::uint64_t rate = options_.samples_per_million;
@@ -191,7 +191,7 @@ void OtlpTraces::on_call_end(const rpc::Call& call, rpc::Code code) {
 void OtlpTraces::send_batch(std::uint64_t) {
   timer_ = 0;
   if (is_sending_) {
-    return;  // on_sent() goes on
+    return;  // on_sent() continues
   }
   is_sending_ = true;
   worker_.add([request = encode_export(options_, std::exchange(spans_, {})), count = std::exchange(waiting_, 0),

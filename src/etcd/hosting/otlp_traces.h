@@ -6,7 +6,8 @@
 //   1. A request never waits for the collector: a thread of its own sends one batch at a time.
 //   2. At most kMaxWaiting spans wait. Further ones are dropped and counted.
 //      So are spans that the collector refuses.
-//   3. A call is sampled if its client says so in `traceparent` (W3C Trace Context). Without it, chance decides.
+//   3. A call is sampled if its client says so in `traceparent` (W3C Trace Context). Without that header, calls are
+//      sampled at random.
 // Names and attributes are those of etcd, which uses otelgrpc. Owned by the node's etcd service, on the loop.
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 #pragma once
-// Which HTTP pages of etcd's ports a visitor gets, and how the cluster's page reaches the members.
+// Decides which HTTP pages a visitor gets on etcd's ports, and how the cluster's page reaches the members.
 //
 // Owned by the hosted service of etcd, on the loop.
 
@@ -44,11 +44,11 @@ class TreePageAccess final : public rpc::HttpHandler {
   const env::Clock& clock_;
 };
 
-/// Changes `place` if the members demand a certificate of clients, and the page's is only for servers. The page then
-/// asks the others with the peer certificate, and its own member on a unix socket in the data directory. Returns that
-/// socket, on which the member must listen.
+/// Changes `place` if the members require client certificates but the page has a server-only certificate. The page then
+/// uses the peer certificate to ask other members. It asks its own member through a unix socket in the data directory.
+/// Returns that socket, on which the member must listen.
 [[nodiscard]] std::optional<Url> avoid_server_certificate(const ServiceContext& context, PageContext& place);
-/// The socket asks for no certificate, so only this user may connect.
+/// Lets only the owner of the process connect, because the socket asks for no certificate.
 [[nodiscard]] Status keep_private(const Url& socket);
 
 }  // namespace quorate::server

@@ -26,7 +26,7 @@ bool PasswordThread::hash(std::string password, Callback<std::string> done) {
   return true;
 }
 
-/// The cost of a real hash, and a salt; the rest belongs to no password.
+/// A dummy hash that matches no password. It has the cost of a real hash, so checking it takes as long.
 const std::string& PasswordThread::decoy() {
   if (decoy_.empty()) {
     decoy_ = "$2a$" + std::string(cost_ < 10 ? "0" : "") + std::to_string(cost_) + "$" + std::string(53, '.');

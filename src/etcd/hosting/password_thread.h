@@ -1,12 +1,12 @@
 #pragma once
-// Hashes and checks the passwords of users with bcrypt, on a thread of its own. It has the priority of
-// the node: on a busy machine, clients with a lower one would never get in.
+// Hashes and checks the passwords of users with bcrypt, on a thread of its own. The thread has the node's priority.
+// With a lower priority, no client could log in on a busy machine.
 //
 // Invariants:
 //   1. The loop never waits for a hash, and at most kMaxWaiting passwords wait for one. So logins cost other clients
 //      nothing, however many there are.
-//   2. Clients that log in with the same password at the same time share one hash. So a thousand clients of one user,
-//      which come back after a failure, wait for one.
+//   2. Clients that log in with the same password at the same time share one hash. So if a thousand clients of one user
+//      reconnect after a failure, only one hash is computed.
 //   3. Checking against an empty hash takes as long as against a real one.
 // Owned by the node's etcd service, on the loop.
 
@@ -44,7 +44,7 @@ class PasswordThread final : public etcd::Passwords {
   const std::uint32_t cost_;
   std::shared_ptr<env_posix::Poster> loop_;
   std::shared_ptr<State> state_ = std::make_shared<State>();  ///< used only on the loop
-  std::string decoy_;                                         ///< a hash that no password fits
+  std::string decoy_;                                         ///< a hash that matches no password
   env_posix::WorkerThread worker_;
 };
 

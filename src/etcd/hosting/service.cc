@@ -314,7 +314,7 @@ health::ServiceReport EtcdService::health() const {
 
 etcd::NodeReport EtcdService::report_node() const {
   const health::NodeReport health = node_.health().report();
-  // Commands from before the reports of health read the members of this service from a field of their own.
+  // Older command-line tools do not read the health report. They read the tree's members from a separate field.
   const auto tree = std::ranges::find(health.services, "zookeeper", &health::ServiceReport::name);
   return {.version = version_number(),
           .not_ready = health.not_ready,
@@ -325,7 +325,7 @@ etcd::NodeReport EtcdService::report_node() const {
           .health = health::encode_report(health)};
 }
 
-/// etcd's own checks cover the first service.
+/// Leaves out the first service, because etcd's own checks cover it.
 std::vector<http::ServiceCheck> EtcdService::check_other_services() const {
   std::vector<http::ServiceCheck> checks;
   for (health::ServiceCheck& check : health::check_services(node_.health().report())) {

@@ -1,5 +1,5 @@
 #pragma once
-// Logs requests that took too long, with the stages in which the time went. Messages and thresholds are etcd's.
+// Logs requests that took too long, with the time of each stage. Messages and thresholds are etcd's.
 //
 // Invariant: at most kPerSecond lines a second, because a slow disk makes every request slow. The next line tells how
 // many were left out.
@@ -27,7 +27,7 @@ class SlowRequests {
   SlowRequests(SlowLimits limits, const env::Clock& clock, const group::PutStages& stages, EventLog& log)
       : limits_(limits), clock_(clock), stages_(stages), log_(log) {}
 
-  /// A call that takes less is never worth a line.
+  /// A call that takes less time than this is never logged.
   [[nodiscard]] static Duration least(const SlowLimits& limits) { return std::min(limits.apply, limits.unary); }
   void on_slow(const etcd::SlowCall& call);
 

@@ -23,8 +23,8 @@
 
 namespace quorate::http {
 
-/// The versions of etcd in /version, by which clients choose features. The version of the cluster itself is beside
-/// them.
+/// The etcd versions that /version shows. Clients choose features by them. The page also shows Quorate's own cluster
+/// version.
 struct Versions {
   std::string server;
   std::string cluster;
@@ -44,17 +44,18 @@ struct HealthCounts {
   std::map<std::pair<std::string_view, std::string>, Check> checks;  ///< by "livez" or "readyz", and name
 };
 
-/// Whether the node can serve the clients of another service than etcd's API.
+/// Whether the node can serve the clients of a service other than etcd's API.
 struct ServiceCheck {
   std::string name;
-  std::string failure;  ///< empty: it can
+  std::string failure;  ///< empty: the node can serve them
 };
 
 class Pages : public rpc::HttpHandler {
  public:
   /// Turns on /debug/vars: `vars` returns its JSON.
   void serve_vars(std::function<std::string()> vars) { vars_ = std::move(vars); }
-  /// Adds these checks to /readyz. /livez and /health stay as etcd's, because a restart gives no service its majority.
+  /// Adds these checks to /readyz. /livez and /health do not get them, because a restart cannot restore a lost
+  /// majority.
   void check_services(std::function<std::vector<ServiceCheck>()> checks) { services_ = std::move(checks); }
   /// Turns on /debug/pprof, which says what to use in place of Go's profiles.
   void serve_profiles() { serves_profiles_ = true; }

@@ -78,7 +78,8 @@ void Authorizer::on_state(Ticket number, const Answer& waited) {
   finish(number, answer);
 }
 
-/// The records may be newer than the state that allowed the backup, but never newer than the present state.
+/// Checks the rights again, because the records may be newer than the state that allowed the backup. They are never
+/// newer than the current state.
 void Authorizer::on_pinned(Ticket number, group::PinnedRecords records) {
   const auto call = calls_.find(number);
   if (call == calls_.end()) {
@@ -138,7 +139,7 @@ Ticket Authorizer::lease_time_to_live(Buffer request, const Client& client, Answ
   return number;
 }
 
-/// After a read round, this member's state is at least as new as the one that answered.
+/// After a read round, this member's state is at least as new as the state that gave the answer.
 void Authorizer::on_lease(Ticket number, const Answer& answer) {
   if (answer.outcome != Outcome::ok || keys_in_time_to_live_reply(answer.body.view()).empty()) {
     finish(number, answer);

@@ -1,6 +1,6 @@
 #pragma once
-// Decides about the calls of clients that are neither a command nor a read of the store: status, members, backups. A
-// front end only says who the client is.
+// Authorizes the client calls that are neither commands nor reads of the store: status, members, backups. A front end
+// only says who the client is.
 //
 // Invariants:
 //   1. A check counts only on a state that is at least as new as the data of the answer. So the rights are checked
@@ -8,8 +8,8 @@
 //   2. A change is checked after a read round, also while authentication is off in this member's state. The leader
 //      checks a membership change again when it appends it (service/members/members.h).
 //   3. A member without any state of the cluster gives no data.
-//   4. A member without a leader shows its members and gives a backup by the rights in its own state. If the majority
-//      is lost for ever, this is what can be saved.
+//   4. A member without a leader shows its members and gives a backup, using the rights in its own state. So its data
+//      can be saved even if the majority is lost for ever.
 // Pure. Owned by the front end, on the node's loop; the service must not answer after it is destroyed.
 
 #include <cstdint>
@@ -53,7 +53,7 @@ class Authorizer {
   void abandon(Ticket ticket);
 
  private:
-  /// Tickets of this class are above those of the service.
+  /// Tickets of this class have higher numbers than those of the service.
   static constexpr Ticket kFirstTicket = Ticket{1} << 63U;
 
   struct Call {

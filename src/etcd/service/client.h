@@ -1,8 +1,8 @@
 #pragma once
 // The client that asks, and the time until which the answer is useful to it.
 //
-// A front end sets the user only while authentication is on. Everywhere else a time is enough: it means a client
-// without a user. A value type.
+// A front end sets the user only while authentication is on. Other callers may pass only a deadline, which converts to
+// a client without a user. A value type.
 
 #include <cstdint>
 #include <utility>

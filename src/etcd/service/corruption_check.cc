@@ -12,7 +12,7 @@ namespace {
 
 /// A member that has not answered by then is left out.
 constexpr Duration kHashTimeout = std::chrono::minutes(2);
-/// How long a member without a connection is asked again.
+/// How long an unreachable member is retried.
 constexpr Duration kConnectTimeout = std::chrono::seconds(2);
 constexpr Duration kAskAgain = std::chrono::milliseconds(100);
 /// The time after which a difference is compared again, before the alarm is raised.

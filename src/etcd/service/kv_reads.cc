@@ -7,7 +7,7 @@
 namespace quorate::service {
 namespace {
 
-/// HashKVRequest has one field.
+/// The revision in a HashKVRequest, which is its only field.
 std::int64_t hash_revision(ByteView request) {
   std::int64_t revision = 0;
   (void)codec::read_fields<1>(request, revision);
@@ -24,7 +24,7 @@ std::int64_t revision_to_hash(const kv::Store& store, ByteView bytes, Request& r
   if (request.revision == 0 || request.revision <= compacted) {
     request.revision = store.revision();
   }
-  // Naming the compacted revision would give the hash from before the compaction.
+  // Asks for 0 instead of the compacted revision, which would give the hash from before the compaction.
   return request.revision > compacted ? request.revision : 0;
 }
 

@@ -72,7 +72,7 @@ class KvService : public kv::StoreObserver {
   virtual Ticket await_catch_up(Instant deadline, AnswerTo to) = 0;
   /// Replicates this node's etcdserverpb.Member (name and client URLs). Its success also proves that a majority can
   /// write. Used at every start ("ready to serve client requests"). Publishing the same member again changes nothing.
-  /// It also tells this node's running version; when all members have a newer version, the cluster gets it.
+  /// It also publishes this node's running version. The cluster's version rises when all members run a newer one.
   virtual Ticket publish_member(Buffer member, Instant deadline, AnswerTo to) = 0;
 
   /// Transfers leadership to `to`. Only on the leader. Answered when `to` leads.

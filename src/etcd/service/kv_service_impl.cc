@@ -20,7 +20,7 @@ using kv::Failure;
 
 namespace {
 
-/// A new kind of command waits so many election timeouts for the cluster's version to allow it.
+/// A new kind of command waits this many election timeouts for the cluster's version to allow it.
 constexpr int kVersionTimeout = 3;
 
 /// Unwraps an as_caller command, and returns its caller.
@@ -213,14 +213,14 @@ Ticket KvServiceImpl::hash_kv(Buffer request, const Client& client, AnswerTo to)
   return read(ReadKind::hash_kv, std::move(request), ReadFrom::here, client, to);
 }
 
-/// Every start waits for it, so it is not refused while this member is far behind.
+/// Every start waits for this write, so it is accepted even while this member is far behind.
 Ticket KvServiceImpl::publish_member(Buffer member, Instant deadline, AnswerTo to) {
   return engine_.write(std::to_underlying(CommandKind::publish_member),
                        kv::with_version(std::move(member), parts_.replica->version()), deadline, to,
                        /*while_behind=*/true);
 }
 
-// ---- the engine asks about the store --------------------------------------------------------------------------
+// ---- calls from the engine ------------------------------------------------------------------------------------
 
 void KvServiceImpl::serve(Request& request) {
   const ReadRequest read = read_of(request);
@@ -240,7 +240,7 @@ void KvServiceImpl::serve(Request& request) {
   parts_.finish(request, KvParts::answer_of(std::move(reply)));
 }
 
-/// The only question between members: HashKV, for the comparison of their data.
+/// Members send each other only one kind of query: HashKV, to compare their data.
 bool KvServiceImpl::answer_member(Request& question) {
   question.operation = operation_of_node(ReadKind::hash_kv);
   compaction_.begin();  // hashing a large store uses the same slices
@@ -337,7 +337,7 @@ void KvServiceImpl::raise_no_space() {
 
 void KvServiceImpl::on_raised(std::uint64_t, const Answer&) { is_raising_ = false; }
 
-/// A lease's time to live depends on flags, which may differ between members.
+/// The leader decides a lease's TTL, because it depends on flags that may differ between members.
 std::uint64_t KvServiceImpl::decide(std::uint8_t kind, ByteView request) const {
   unpack(kind, request);
   codec::LeaseGrantRequest grant;

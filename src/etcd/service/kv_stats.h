@@ -22,7 +22,8 @@ struct KvStats : RequestStats {
   std::uint64_t leases_revoked = 0;
   Histogram lease_ttls{kLeaseTtlBounds};
   std::uint64_t events_sent = 0;  ///< to watchers of this node
-  /// Slices of compactions, in which this group does nothing else. They remove from index and records together.
+  /// Durations of compaction slices, during which this group does nothing else. A slice removes from both the index and
+  /// the records.
   Histogram index_pauses{kIndexPauseBounds};
   Histogram compaction_pauses{kCompactionPauseBounds};
   Histogram compactions{kCompactionBounds};  ///< time from the command to the last removed record

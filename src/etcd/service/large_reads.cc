@@ -60,8 +60,8 @@ bool LargeReads::serve(Read& read, Request& request) {
     if (!has_place()) {
       return false;
     }
-    // Meanwhile the user may have lost the right, the revision may have been compacted, or the response may have become
-    // small.
+    // The read is tried again from the start. Meanwhile the user may have lost the right, or the revision may have been
+    // compacted. The response may also have become small.
     const ReadRequest asked = read_of(request);
     request.revision = parts_.store->revision();
     kv::Reply reply{.failure = check_read(*parts_.store, asked), .revision = request.revision};

@@ -1,5 +1,5 @@
 #pragma once
-// Range requests, and transactions of them, whose answers take more than one loop iteration. Their keys are found and
+// Range requests and read-only transactions whose answers take more than one loop iteration. Their keys are found and
 // measured in slices, between other work. The requester then gets a walk, which makes the response's bytes as fast as
 // the client reads.
 //

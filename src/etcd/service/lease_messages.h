@@ -15,8 +15,8 @@ namespace quorate::service {
 /// LeaseKeepAliveRequest and LeaseTimeToLiveRequest have the same first fields.
 struct LeaseQuestion {
   std::int64_t id = 0;
-  bool keys = false;  ///< only of LeaseTimeToLiveRequest
-  /// Added by the node that was asked. An older node adds none, and checks the rights alone.
+  bool keys = false;  ///< only in LeaseTimeToLiveRequest
+  /// The node that got the client's request adds this. An older node does not add it, and checks the rights itself.
   auth::Caller caller = auth::Caller::node();
 };
 

@@ -2,7 +2,7 @@
 // A read of the key-value store as it waits in the request table, with the rights that it needs.
 //
 // Invariant: a read is checked against the state that answers it, each time it looks at the state. So it never shows
-// what was written after its user had lost the right to see it.
+// data that was written after its user had lost the right to see it.
 // Pure functions, on the loop.
 
 #include <cstdint>
@@ -29,7 +29,7 @@ struct ReadRequest {
   auth::Caller caller;
 };
 
-/// The two values that the request table keeps. An anonymous caller costs nothing.
+/// The two values that the request table keeps. An anonymous caller adds no bytes.
 struct StoredRead {
   std::uint8_t operation = 0;
   Buffer bytes;

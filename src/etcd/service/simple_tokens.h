@@ -1,12 +1,12 @@
 #pragma once
 // The simple tokens that this node accepts, with their users.
 //
-// A token is given out through the log, so every member knows it. Each use gives it its full time again on the member
-// that was asked. Tokens are not stored: after a restart or a snapshot, clients authenticate again, as with etcd.
+// A token is given out through the log, so every member knows it. Each use restarts its time to live on the member that
+// was asked. Tokens are not stored: after a restart or a snapshot, clients authenticate again, as with etcd.
 // Invariants:
 //   1. Only hashes of tokens are kept, and a token is found by its hash. So neither the memory nor the time of a
 //      look-up tells anything about a valid token.
-//   2. A user's tokens end when the password changes, and all tokens end with authentication.
+//   2. A user's tokens end when the password changes, and all tokens end when authentication is turned off.
 // Owned by the group's service, on the loop.
 
 #include <cstddef>
@@ -24,9 +24,9 @@ class SimpleTokens {
  public:
   explicit SimpleTokens(Duration time_to_live) : time_to_live_(time_to_live) {}
 
-  /// `age`: since the token was given out.
+  /// `age`: the time since the token was issued.
   void add(ByteView user, ByteView token, Duration age, Instant now);
-  /// The user of a valid token, whose time to live starts again.
+  /// Returns the user of a valid token, and restarts the token's time to live.
   [[nodiscard]] std::optional<Buffer> use(ByteView token, Instant now);
   void end_tokens_of(ByteView user);
   void clear() { tokens_.clear(); }
@@ -39,10 +39,10 @@ class SimpleTokens {
   };
   const Duration time_to_live_;
   std::map<std::string, Token> tokens_;  ///< by SHA-256
-  std::size_t clean_above_ = 64;         ///< expired ones are removed when there are more
+  std::size_t clean_above_ = 64;         ///< expired tokens are removed when the map grows beyond this size
 };
 
-/// The log index in a simple token, at which it was given out. Nothing if it is no simple token.
+/// The log index at which a simple token was issued. Nothing if it is not a simple token.
 [[nodiscard]] std::optional<std::uint64_t> index_of_token(ByteView token);
 
 }  // namespace quorate::service

@@ -50,7 +50,7 @@ void VersionKeeper::raise(Version version, std::vector<NodeId> members) {
                     AnswerTo::to<&VersionKeeper::on_raised>(this));
 }
 
-/// After a failure it waits, because the next attempt might fail at once for the same reason.
+/// Waits after a failure, because an immediate retry might fail for the same reason.
 void VersionKeeper::on_raised(std::uint64_t, const Answer& answer) {
   is_raising_ = false;
   if (answer.outcome == Outcome::ok) {

@@ -1,8 +1,9 @@
 #pragma once
-// Raises the cluster's version (base/version.h) when all members have published that they run as a newer one.
+// Raises the cluster's version (base/version.h) when all members have published a newer running version.
 //
 // The first group has the version in its state. The leader checks it whenever a member publishes itself, joins or
-// leaves, and when it is elected. Every replica tells its node, which refuses older programs from then on.
+// leaves, and when it is elected. Every replica reports a new version to its node, which refuses older programs from
+// then on.
 // Owned by the group's service, on the loop.
 
 #include "base/version.h"

@@ -70,7 +70,8 @@ class WatchHub {
   /// Events come later, never inside the call.
   virtual WatcherId create(const WatchSpec& spec, WatchSink& sink) = 0;
   virtual void cancel(WatcherId watcher) = 0;
-  /// True if every one of `watchers` got everything up to the current revision, which `revision` then is.
+  /// True if all `watchers` have received everything up to the current revision. `revision` is then set to that
+  /// revision.
   [[nodiscard]] virtual bool all_synced(std::span<const WatcherId> watchers, std::int64_t& revision) const = 0;
   /// The sink can take events again.
   virtual void on_sink_ready(WatchSink& sink) = 0;

@@ -536,7 +536,7 @@ void Watchers::arm_progress(Stream& stream) {
   constexpr Duration kShortest = std::chrono::milliseconds(100);
   if (stream.interval == Duration()) {
     const Duration base = std::max(parts_.settings.progress_interval, kShortest);
-    Hasher jitter;  // up to a tenth, so that the streams of a node do not send at the same time
+    Hasher jitter;  // adds up to a tenth of the interval, so that streams do not all send at once
     jitter.add(salt_of(parts_));
     jitter.add(stream.number);
     stream.interval = base + Duration(static_cast<std::int64_t>(jitter.value() % 1000) * (base.count() / 10'000));

@@ -35,7 +35,7 @@ class Watchers final : public WatchHub {
   void shut_down();
   void on_applied(std::int64_t revision, std::span<const kv::Event> events);
   /// The first changes of a large revision; on_applied() brings the last ones. Watchers read such a revision from the
-  /// history, so that its events and their bytes are not made in one step.
+  /// history, so that its events are not all created and encoded in one step.
   void on_first_events(std::int64_t revision, std::span<const kv::Event> events);
   /// A snapshot brought the store to `revision`. Watchers read the missing revisions from the history (W-05).
   void on_replaced(std::int64_t revision);
@@ -113,7 +113,7 @@ class Watchers final : public WatchHub {
   void hit(WatcherId id, const kv::Event& event, bool& is_kept);
   void flush(std::uint64_t);
   void flush_watcher(WatcherId id, std::vector<SharedEvent>& events, const std::vector<Hit>& hits);
-  /// `header_revision` 0: that of the last event in each response.
+  /// If `header_revision` is 0, each response gets the revision of its last event.
   void send(Watcher& watcher, std::int64_t header_revision);
   void fall_behind(Watcher& watcher, std::int64_t next);
   void resync_all();
@@ -152,14 +152,14 @@ class Watchers final : public WatchHub {
   std::vector<SharedEvent> new_events_;  ///< events of this loop iteration that some watcher wants
   std::vector<Hit> hits_;
   std::vector<WatcherId> touched_;  ///< watchers with hits, in order of their first hit
-  std::vector<WatcherId> found_;    ///< kept for its memory
+  std::vector<WatcherId> found_;    ///< a member so that its memory is reused
   std::vector<WatchEvent> out_;
   bool is_flush_scheduled_ = false;
   bool is_flushing_ = false;
 
   std::deque<WatcherId> queue_;  ///< watchers that are behind and can continue
   std::int64_t growing_ = 0;     ///< the large revision that is being executed; 0: none
-  std::vector<WatcherId> late_;  ///< watchers that wait for its end
+  std::vector<WatcherId> late_;  ///< watchers that wait for the end of that revision
   env::TimerId pump_timer_ = 0;
   std::shared_ptr<Slice> last_slice_;  ///< the last slice of this pump, for the next watcher at the same revision
 

@@ -172,7 +172,7 @@ std::string check_real_time(const History& history) {
   return "";
 }
 
-/// A write with unknown outcome that took place did not do so before it was requested.
+/// Checks that a write with unknown outcome did not take effect before it was requested.
 std::string check_unknown(const History& history) {
   const Authors authors(history);
   for (const auto& [revision, changes] : history.trail) {
@@ -205,8 +205,8 @@ void apply(State& state, std::int64_t revision, const Changes& changes) {
   }
 }
 
-/// The versions in the trail: `version` counts puts since the creation, and create_revision is that of the first put
-/// (2.1).
+/// Checks the versions in the trail: `version` counts the puts since the creation, and create_revision is the revision
+/// of the first put (2.1).
 std::string check_versions(const History& history) {
   State state;
   for (const auto& [revision, changes] : history.trail) {
@@ -246,7 +246,7 @@ std::string compare_read(const Operation& op, const State& state) {
   return "";
 }
 
-/// True for a delete that requested the previous values. They must be those right before it.
+/// True for a delete that requested the previous values. It must return the values from just before the deletion.
 bool shows_previous(const Operation& op) {
   return op.kind == OperationKind::erase && op.argument != 0 && op.answer.deleted > 0;
 }

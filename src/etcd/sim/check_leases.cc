@@ -10,7 +10,7 @@ namespace {
 /// The clients' knowledge about one lease.
 struct Lease {
   Instant kept_alive{};  ///< start of the last acknowledged grant or keep-alive
-  Instant last_asked{};  ///< end of the last renewal that may have worked; the TTL counts from here at most
+  Instant last_asked{};  ///< end of the last renewal that may have succeeded; the TTL starts no later
   bool granted = false;
   bool revoke_asked = false;  ///< a client asked to revoke it; the outcome is success or unknown
   Instant revoke_invoked = Instant::max();

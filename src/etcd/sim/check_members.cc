@@ -41,7 +41,8 @@ std::string check_members(const History& history) {
   const std::vector<Answer> answers = answers_of(history);
   struct Moment {
     Instant at;
-    bool is_shown = false;  ///< else requested; at equal times requests come first, as the order is unknown
+    /// false: the moment of the request. At equal times requests sort first, because the true order is unknown.
+    bool is_shown = false;
     const Answer* answer = nullptr;
   };
   std::vector<Moment> moments;

@@ -1,6 +1,6 @@
 #pragma once
-// V-04, L-08: what one member shows never goes back, not even over its restarts. An answer has at least the highest
-// revision that the same member had shown before the request.
+// V-04, L-08: the revision that one member shows never decreases, even across restarts. An answer has at least the
+// highest revision that the same member had shown before the request.
 //
 // So the state cannot go back either, because check_reads() compares each answer with the state at its revision.
 

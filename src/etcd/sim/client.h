@@ -26,7 +26,7 @@ struct WorkloadSettings {
   Duration think_max = std::chrono::milliseconds(11);
   Duration request_timeout = std::chrono::milliseconds(600);
   std::int64_t lease_ttl_seconds = 1;
-  Instant leases_until = Instant::max();  ///< later there are no grants or keep-alives, so that the run ends sooner
+  Instant leases_until = Instant::max();  ///< no grants or keep-alives after this time, so the run ends sooner
   std::uint64_t value_bytes_max = 0;      ///< values get a random length up to this
 };
 
@@ -73,7 +73,7 @@ class Client {
   GroupId group_;               ///< the group of the current operation
   std::uint64_t sequence_ = 0;  ///< number of the current operation; answers with another number are late
   std::map<std::pair<GroupId, std::string>, std::int64_t> seen_revision_;  ///< last read mod_revision, for compares
-  std::map<GroupId, std::int64_t> lease_;                                  ///< granted to this client, 0: none
+  std::map<GroupId, std::int64_t> lease_;  ///< the lease granted to this client; 0: none
   bool stopping_ = false;
   bool is_final_ = false;
   bool final_succeeded_ = false;

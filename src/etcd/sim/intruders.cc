@@ -75,7 +75,7 @@ constexpr ByteView kForbiddenValue = "written after the lock-out";
 constexpr Duration kLongestIntrusionPause = std::chrono::milliseconds(4);
 constexpr Duration kLongestOwnerPause = std::chrono::milliseconds(10);
 
-/// The key and the value of what is written while so many intruders are locked out.
+/// The text used as key and value of a secret that is written while `locked_out` intruders are locked out.
 std::string secret_text(std::size_t locked_out) { return "secret from " + std::to_string(locked_out) + " intruders"; }
 
 service::Client user_at(const service::KvService& service, std::string_view name) {
@@ -333,7 +333,7 @@ void Intruders::on_answer(std::uint64_t number, const service::Answer& answer) {
   if (call.is_locked_out && (call.action == Action::put || call.action >= Action::renew_lease)) {
     fail("AU-1", call, "was allowed after the lock-out");
   }
-  // A front end makes these answers from the present state. A lease without keys is no secret for a user.
+  // A front end makes these answers from the current state. Any user may see a lease without its keys.
   const bool shows_state = call.action >= Action::status && call.action <= Action::newest_members;
   const std::int64_t revision = shows_state ? running_.at(call.node)->service.store().revision() : answer.revision;
   if (call.action != Action::lease_keys && (!newest_[call.by] || revision > newest_[call.by]->first)) {

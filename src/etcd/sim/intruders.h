@@ -46,7 +46,7 @@ class Intruders {
   void stop() { is_stopped_ = true; }
   void on_process_ended(std::uint32_t node);
 
-  /// 0 to 2.
+  /// The number of intruders that are locked out: 0 to 2.
   [[nodiscard]] std::size_t locked_out() const { return lock_outs_.size(); }
   [[nodiscard]] std::uint64_t secrets() const { return secrets_; }
   /// Calls that were refused for lack of a right.
@@ -62,7 +62,7 @@ class Intruders {
     std::uint32_t node = 0;
     Intruder by = anonymous;
     Action action{};
-    bool is_locked_out = false;  ///< when the call began
+    bool is_locked_out = false;  ///< the intruder was already locked out when the call began
   };
 
   [[nodiscard]] FrontEnd* random_front_end();
@@ -86,7 +86,7 @@ class Intruders {
   bool is_stopped_ = false;
 
   Step step_{};
-  std::uint32_t owner_waits_at_ = 0;     ///< a node; 0: none
+  std::uint32_t owner_waits_at_ = 0;     ///< the node whose answer the owner waits for; 0: none
   std::array<Instant, 2> due_{};         ///< when the lock-outs are due
   std::vector<std::int64_t> lock_outs_;  ///< by intruder: the store's revision when it was locked out
   std::uint64_t secrets_ = 0;

@@ -62,7 +62,7 @@ class Image {
   quorate::Version runs_as_;
   bool has_meta_ = false;
   std::string last_key_;
-  Revision expected_{2, 0};  ///< the next expected one above the compacted revision
+  Revision expected_{2, 0};  ///< the next revision expected above the compacted revision
 };
 
 }  // namespace quorate::kv

@@ -22,7 +22,7 @@ void Members::publish(const Task& task) {
   observer_.on_versions_changed();
 }
 
-/// Does nothing if a member has published an older version since the leader looked, or has left.
+/// Does nothing if a listed member has left, or has published an older version since the leader checked.
 void Members::raise_version(Task& task) {
   const std::optional<VersionRaise> raise = read_version_raise(task.command.request);
   if (!raise) {

@@ -17,7 +17,7 @@ constexpr std::size_t kRunItems = 4096;        ///< sorted in one step
 constexpr std::size_t kBatchItems = 4096;      ///< most records in one read
 constexpr std::size_t kBatchBytes = 1U << 20;  ///< a read ends with the record that exceeds this
 constexpr char kPairTag = 0x12;                // RangeResponse.kvs
-constexpr std::size_t kFlagBytes = 1;          // before the pair in a record's value
+constexpr std::size_t kFlagBytes = 1;          // precedes the pair in a record's value
 
 }  // namespace
 
@@ -64,8 +64,8 @@ state::Execution RangeWalker::prepare(state::Work& work, Callback<> ready) {
 
 bool RangeWalker::choose(state::Work& work) {
   const KeyRange range = key_range(request_.key, request_.range_end);
-  // In key order, one key more than the limit shows whether there are more. In another order, any key may be among the
-  // first.
+  // In key order, one key beyond the limit is enough to set `more`. In any other order, all keys are needed, because
+  // any of them may sort first.
   const std::size_t most = request_.count_only ? 0
                            : is_in_key_order(request_) && !has_filters(request_) && request_.limit > 0
                                ? static_cast<std::size_t>(request_.limit) + 1

@@ -33,7 +33,7 @@ namespace quorate::kv {
 enum class Failure : std::uint8_t {
   none,
   empty_key,      // key is not provided
-  key_not_found,  // also an op without a request
+  key_not_found,  // also for a transaction op without a request
   value_provided,
   lease_provided,
   too_many_ops,
@@ -50,7 +50,7 @@ enum class Failure : std::uint8_t {
 };
 
 [[nodiscard]] constexpr Failure failure_of(auth::Refusal refusal) { return static_cast<Failure>(refusal); }
-/// `none` if the failure is none of the Auth service's.
+/// `none` if the failure is not an auth::Refusal.
 [[nodiscard]] constexpr auth::Refusal refusal_of(Failure failure) {
   const auto refusal = static_cast<auth::Refusal>(failure);
   return refusal >= auth::Refusal::root_user_missing ? refusal : auth::Refusal::none;
@@ -104,7 +104,7 @@ class StoreObserver {
   /// Users, roles, permissions have changed, or authentication is on or off now. `logged_out`: a user whose tokens end;
   /// may be empty.
   virtual void on_auth_changed(ByteView /*logged_out*/) {}
-  /// A client has proved by its password that it is `user`, at this time of the leader's clock.
+  /// A client has authenticated as `user` with its password. `since` is that time on the leader's clock.
   virtual void on_token(ByteView /*user*/, ByteView /*token*/, WallTime /*since*/) {}
   /// A snapshot replaced the state, which is now at `revision`. The revisions between are in the history, or compacted.
   virtual void on_replaced(std::int64_t revision) = 0;
@@ -187,7 +187,7 @@ class Store : public state::StateMachine {
   [[nodiscard]] virtual const auth::AuthState& auth() const = 0;
   /// `none` if the caller may execute this command or transaction on the present state.
   [[nodiscard]] virtual Failure may_execute(const auth::Caller& caller, CommandKind kind, ByteView request) const = 0;
-  /// The same for reading or changing all keys of a lease. An unknown lease has none.
+  /// Like may_execute(), for reading or changing all keys of a lease. An unknown lease has no keys.
   [[nodiscard]] virtual Failure may_use_lease(const auth::Caller& caller, std::int64_t lease,
                                               auth::Access access) const = 0;
 

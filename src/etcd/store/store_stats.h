@@ -22,8 +22,8 @@ struct StoreStats {
   std::uint64_t put_bytes = 0;
   std::uint64_t compacted_records = 0;
   std::uint64_t slow_commands = 0;  ///< took longer than StoreLimits::slow_command
-  /// By kind of command and success. A loop iteration measures all its commands together, and each counts with their
-  /// average.
+  /// Times by kind of command and success. A loop iteration times all its commands together, and each command is
+  /// counted with the average.
   std::map<std::pair<CommandKind, bool>, Histogram> execution_times;
 };
 
@@ -35,7 +35,8 @@ class ExecutionCounts {
     ++counts_[2 * static_cast<std::size_t>(kind) + (succeeded ? 1 : 0)];
     ++total_;
   }
-  /// The commands since the last call took this long together. Without any, the time belongs to an unfinished command.
+  /// `took`: the total time of the commands since the last call. If there were none, the time belongs to an unfinished
+  /// command.
   void on_time(Duration took, Duration slow, StoreStats& stats);
 
  private:

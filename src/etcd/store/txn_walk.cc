@@ -11,7 +11,7 @@ namespace {
 
 using codec::RequestOp;
 
-// Protobuf: number and type of a field
+// Protobuf tags: the number and the wire type of a field
 constexpr char kSucceeded = 0x10;      // TxnResponse
 constexpr char kResponses = 0x1A;      // TxnResponse
 constexpr char kHeader = 0x0A;         // every response has its header in this field
@@ -26,8 +26,8 @@ void put_size(std::string& to, char tag, std::uint64_t size) {
 
 std::uint64_t with_size(std::uint64_t size) { return 1 + codec::varint_size(size) + size; }
 
-/// The beginning of a response in the list of a transaction, up to the fields after its header. They have `size`
-/// bytes.
+/// Encodes the start of one response in a transaction's list, up to and including its header. `size`: the size of the
+/// fields that follow.
 std::string head_of(char response, std::int64_t revision, std::uint64_t size) {
   std::string header;
   if (revision != 0) {
@@ -69,7 +69,7 @@ state::Execution TxnWalk::prepare(state::Work& work, Callback<> ready) {
       return execution;
     }
     prepared_ += ranges_[prepared_]->is_lost() ? 0 : 1;
-    work.spend(1);  // there may be very many that find nothing
+    work.spend(1);  // there may be very many ranges that find nothing
     if (work.is_used_up()) {
       return state::Execution::paused;
     }
@@ -82,7 +82,7 @@ state::Execution TxnWalk::prepare(state::Work& work, Callback<> ready) {
   return state::Execution::done;
 }
 
-/// The store loses all of them together, and each may lose itself while it is prepared or read.
+/// The store invalidates all range walks together. A single walk can become lost only while it is prepared or read.
 bool TxnWalk::is_lost() const {
   const auto loses = [this](std::size_t range) { return range < ranges_.size() && ranges_[range]->is_lost(); };
   return loses(0) || loses(prepared_) || loses(range_);

@@ -34,7 +34,7 @@ class TxnWalk final : public RangeWalk {
   /// An encoded message without the fields of its ranges.
   struct Message {
     std::string bytes;
-    std::vector<std::size_t> ranges;  ///< where in `bytes` the fields of the next range belong
+    std::vector<std::size_t> ranges;  ///< for each range, the offset in `bytes` where its fields belong
     std::uint64_t size = 0;           ///< total size, including the ranges
   };
 

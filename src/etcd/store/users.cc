@@ -36,7 +36,8 @@ void Users::execute(Task& task) {
   }
 }
 
-/// The log index in the token makes it unique. It also tells other nodes how far they must have executed to know it.
+/// The log index in the token makes it unique. It also tells other nodes which entry they must execute before they know
+/// the token.
 void Users::give_token(Task& task, const auth::Request& request) {
   const auth::Refusal refusal = auth_.check_operation(task.command.caller, auth::Operation::authenticate, request);
   task.reply.failure = failure_of(refusal);
@@ -55,7 +56,7 @@ Failure Users::check(const Task& task) const {
                                           : may_execute(task.command.caller, task.kind(), task.command.request);
 }
 
-/// A request that cannot be read passes: its execution says what is wrong.
+/// A malformed request passes this check. Its execution then reports the error.
 Failure Users::may_execute(const Caller& caller, CommandKind kind, ByteView request) const {
   switch (kind) {
     case CommandKind::put: {

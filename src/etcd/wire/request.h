@@ -58,8 +58,8 @@ struct CompareRequest {
   std::int32_t target = version;
   ByteView key;
   ByteView range_end;
-  /// The member of target_union that is set, as a Target; -1 if none. For a comparison with another target it counts as
-  /// missing.
+  /// The member of target_union that is set, as a Target; -1 if none. If it differs from the comparison's target, the
+  /// operand counts as missing.
   std::int32_t operand_of = -1;
   std::int64_t operand = 0;
   ByteView operand_value;
@@ -93,12 +93,12 @@ struct RequestOp;
 class TxnFields {
  public:
   TxnFields() = default;
-  /// `member` 0: `source` is the transaction itself. Otherwise the transaction is the merged fields with that number,
-  /// from `offset` on.
+  /// If `member` is 0, `source` is the transaction itself. Otherwise the transaction is the merge of all fields with
+  /// the number `member`, from `offset` on.
   TxnFields(ByteView source, std::uint32_t member, std::size_t offset, std::uint32_t wanted);
   [[nodiscard]] bool next(CompareRequest& out);
   [[nodiscard]] bool next(RequestOp& out);
-  /// The same without decoding.
+  /// Like next(), but does not decode the element.
   [[nodiscard]] bool next_bytes(ByteView& element);
 
  private:

@@ -29,9 +29,9 @@ namespace quorate::service {
 
 struct RegisterAnswer {
   enum class Outcome : std::uint8_t {
-    decided,      ///< the key has `value` for ever; after propose() it may be another proposer's
+    decided,      ///< the key has `value` for ever; it may be the value of another proposer
     not_decided,  ///< only for learn(): nothing was chosen when it was called
-    timed_out,    ///< unknown for proposals: no quorum answered in time, or others competed all the time
+    timed_out,    ///< a proposal's outcome is unknown: no quorum answered in time, or other proposers kept competing
     busy,         ///< nothing was done: too many requests wait
     refused,      ///< nothing was done: key or value is too large, or the key is empty
   };

@@ -30,7 +30,7 @@ class Register final : public state::CellMachine {
  public:
   explicit Register(RegisterObserver& observer) : observer_(observer) {}
 
-  /// The value that this node knows. Nothing does not prove that the key is undecided.
+  /// The value that this node knows. If it knows none, the key may still be decided on other nodes.
   [[nodiscard]] std::optional<Buffer> find(ByteView key) const;
   [[nodiscard]] std::size_t size() const { return values_.size(); }
   /// Calls `visit(key, value)` in the order of keys.

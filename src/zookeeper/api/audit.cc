@@ -56,7 +56,7 @@ std::string text_of(ByteView access) {
   return text;
 }
 
-/// Moves `answer` past the result of this request. The name of a sequential node is only there.
+/// Moves `answer` past the result of this request. Only the answer has the name of a sequential node.
 AuditEvent event_of(const WriteRequest& request, std::int32_t result_type, codec::JuteReader& answer) {
   AuditEvent event{.operation = name_of(request),
                    .path = std::string(request.is_create() ? answer.string() : request.path),

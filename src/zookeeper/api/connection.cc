@@ -15,16 +15,18 @@ namespace {
 
 constexpr std::size_t kHeaderBytes = 8;         // RequestHeader
 constexpr std::size_t kReplyHeaderBytes = 16;   // ReplyHeader
-constexpr std::size_t kMaxConnectBytes = 1024;  // a ConnectRequest has 45
+constexpr std::size_t kMaxConnectBytes = 1024;  // a ConnectRequest has 45 bytes
 constexpr std::size_t kPasswordBytes = 16;
 constexpr std::size_t kCopyBelow = 2048;  // copying a smaller answer is cheaper than sending it as a part of its own
-constexpr std::size_t kMostReservedBytes = 4096;    // for answers that have not come yet
+constexpr std::size_t kMostReservedBytes = 4096;    // reserved for answers that have not come yet
 constexpr std::size_t kShortTextBytes = 64U << 10;  // a short answer to a four-letter word
-// Above one of these, requests wait in the client's socket.
+// Above either of these two limits, requests wait in the client's socket.
 constexpr std::size_t kMaxInFlightBytes = 16U << 20;
 constexpr std::size_t kMaxUnsentBytesToRead = 4U << 20;
-constexpr std::size_t kSmallHeldBytes = 64U << 10;  // a connection that holds less is not closed for the others' bytes
-constexpr Duration kTimeToRead = std::chrono::seconds(10);  // the rest of the output, while the connection closes
+// When the server holds too many request bytes, it closes only connections that hold more than this.
+constexpr std::size_t kSmallHeldBytes = 64U << 10;
+// Time for the client of a closing connection to read the remaining output.
+constexpr Duration kTimeToRead = std::chrono::seconds(10);
 constexpr Duration kLinger = std::chrono::seconds(2);
 constexpr Duration kMaxPause = std::chrono::seconds(60);
 
@@ -33,7 +35,7 @@ constexpr std::int32_t kEventXid = -1;
 constexpr std::int32_t kPingXid = -2;
 constexpr std::int32_t kSyncConnected = 3;  // the state in a WatcherEvent
 
-/// These requests pass the request throttle. Otherwise a session could expire, or outlive its client.
+/// These requests bypass the request throttle. Otherwise a session could expire, or outlive its client.
 bool is_about_session(std::int32_t operation) {
   return operation == kPing || operation == std::to_underlying(znode::Operation::close_session);
 }
@@ -136,7 +138,8 @@ void Connection::count_held_requests() {
   const std::size_t held = input_.held_bytes() + (throttled_ ? throttled_->body.size() : 0) + in_flight_bytes_;
   front_end_.held_bytes_ += held - counted_bytes_;
   counted_bytes_ = held;
-  const std::size_t requests = takes_answers() ? in_flight_.size() : 0;  // a client that does not read slows no other
+  // A client that does not read must not slow down other clients.
+  const std::size_t requests = takes_answers() ? in_flight_.size() : 0;
   front_end_.outstanding_requests_ += requests - counted_requests_;
   counted_requests_ = requests;
   front_end_.request_throttle_.wake(front_end_.outstanding_requests_);
@@ -162,7 +165,8 @@ bool Connection::must_wait_for_answers() const {
 bool Connection::takes_answers() const { return long_answers_.empty() && unsent_bytes() < kMaxUnsentBytesToRead; }
 
 void Connection::update_reading() {
-  // A client such as `nc` closes its half after a four-letter word. To read that end would cut a long text off.
+  // A client such as `nc` half-closes the socket after a four-letter word. Reading that end of input would cut a long
+  // text short.
   const bool awaits_text = state_ == State::listing || long_text_bytes_ > 0;
   const bool reads = !awaits_text && (state_ == State::closing || input_.held_bytes() == 0 || may_read());
   if (reads != std::exchange(is_reading_, reads)) {
@@ -170,7 +174,7 @@ void Connection::update_reading() {
   }
 }
 
-/// Also a four-letter word: it stands where the length of the first frame would be.
+/// Also handles four-letter words, which arrive in place of the first frame's length.
 void Connection::refuse_frame(std::int32_t length) {
   if (state_ != State::fresh) {
     ++front_end_.traffic_.rejected_requests;
@@ -201,7 +205,7 @@ void Connection::answer_four_letters(const std::string& word) {
     constexpr std::size_t kMaskBytes = 8;
     argument = input_.peek(word.size() + kMaskBytes).substr(word.size());
     if (argument.size() < kMaskBytes) {
-      return;  // comes again with the next bytes
+      return;  // this is called again when more bytes arrive
     }
   }
   count_received();
@@ -220,7 +224,8 @@ void Connection::continue_listing() {
   if (!listed_->place.is_first()) {
     return;
   }
-  const bool begins = listed_->listing.place.next == 0;  // the texts of others may have come meanwhile
+  // The limit is checked again at the start, because other connections may have added long texts meanwhile.
+  const bool begins = listed_->listing.place.next == 0;
   if (std::string objection = begins ? front_end_.objection_to(listed_->word) : ""; !objection.empty()) {
     write_text(std::move(objection));
   } else if (listed_->listing.collect(front_end_.service_)) {
@@ -236,7 +241,7 @@ void Connection::write_text(std::string text) {
   long_text_bytes_ = text.size() > kShortTextBytes ? text.size() : 0;
   front_end_.long_text_bytes_ += long_text_bytes_;
   append(Buffer::adopt(std::move(text)));
-  write_output();  // now: the client may have closed its half already
+  write_output();  // writes at once, because the client may have half-closed the socket already
   close_after_output("four_letter_word", false);
 }
 
@@ -318,7 +323,7 @@ void Connection::drop_throttled() {
   }
 }
 
-/// The request may have come while an earlier one was already waiting. So its own age counts too.
+/// Also checks the request's own age, because it may have arrived while an earlier request was already waiting.
 bool Connection::has_waited_too_long(const Request& request) const {
   const Duration limit = front_end_.config_.request_throttle.wait_time;
   return limit != Duration() && throttled_for_ > limit && front_end_.clock_.now() - request.since > limit &&
@@ -347,11 +352,11 @@ void Connection::on_connected(const service::ZnodeSession& session) {
   session_ = session.id;
   timeout_ms_ = session.timeout_ms;
   last_ = {.operation = kConnectOperation, .xid = 0, .at = front_end_.clock_.now()};
-  write_connect_response(session);  // the flush that it requests reads what follows the ConnectRequest
+  write_connect_response(session);  // also requests a flush, which reads the frames after the ConnectRequest
 }
 
 void Connection::on_answer(const service::ZnodeAnswer& answer) {
-  if (answer.xid == kPingXid) {  // may have overtaken others
+  if (answer.xid == kPingXid) {  // a ping's answer may overtake other answers
     const auto ping = std::ranges::find(in_flight_, kPing, &InFlight::operation);
     std::rotate(in_flight_.begin(), ping, ping == in_flight_.end() ? ping : ping + 1);
   }
@@ -415,7 +420,7 @@ void Connection::on_closed(service::ZnodeClosed why) {
 
 void Connection::write_connect_response(const service::ZnodeSession& session) {
   codec::JuteWriter out;
-  out.int32(0);  // the length, below
+  out.int32(0);  // the length, filled in below
   out.int32(0);  // the protocol's version
   out.int32(session.timeout_ms);
   out.int64(session.id);
@@ -443,7 +448,7 @@ void Connection::count_sent(std::size_t bytes) {
 
 void Connection::write_answer(std::int32_t xid, std::int64_t zxid, znode::ErrorCode error, const Buffer& body) {
   count_sent(kReplyHeaderBytes + body.size());
-  if (small_.size() == 0) {  // the other answers that are due mostly follow at once, and are alike
+  if (small_.size() == 0) {  // reserves space for the pending answers: they usually follow at once, with similar sizes
     const std::size_t bytes = sizeof(std::int32_t) + kReplyHeaderBytes + (body.size() < kCopyBelow ? body.size() : 0);
     small_.reserve(std::min(bytes * (in_flight_.size() + 1), kMostReservedBytes));
   }
@@ -460,7 +465,7 @@ void Connection::append(const Buffer& bytes) {
     chunks_.push_back(Buffer::adopt(small_.take()));
     chunks_.push_back(bytes);
   }
-  // These bytes do not count: the client had no chance to read them.
+  // The new bytes do not count against the limit, because the client has had no chance to read them.
   if (unsent_bytes() - bytes.size() > front_end_.config_.max_unsent_bytes && state_ != State::closing) {
     report_broken("the client does not read its answers", static_cast<std::int64_t>(unsent_bytes()),
                   front_end_.config_.max_unsent_bytes);
@@ -540,7 +545,8 @@ bool Connection::flush() {
   return state_ != State::closing || lets_client_read_ || output_.unsent_bytes() > 0;
 }
 
-/// A flush would take another loop iteration. A client that has all its answers needs none.
+/// Returns whether a flush is needed. A flush takes another loop iteration, and a client that has all its answers needs
+/// none.
 bool Connection::on_drained() {
   return state_ != State::open || !in_flight_.empty() || input_.held_bytes() > 0 || !long_answers_.empty();
 }

@@ -46,10 +46,10 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   [[nodiscard]] bool flush() override;
   bool on_drained() override;
   [[nodiscard]] bool check_timeouts(Instant now) override;
-  /// The protocol has no message for it: the connection closes after the answers to what was submitted.
+  /// The protocol has no shutdown message. The connection closes after the submitted requests are answered.
   void shut_down() override;
   [[nodiscard]] bool wants_flush() const override { return unwritten_bytes_ > 0; }
-  /// Like shut_down(), while the server goes on.
+  /// Like shut_down(), but the server keeps running.
   void leave();
 
   [[nodiscard]] ConnectionReport report() const;
@@ -86,9 +86,10 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   void read_frames();
   /// Tells the front end how many requests, and how many bytes of them, this connection holds.
   void count_held_requests();
-  /// Of all connections, with the latest ones of this one.
+  /// The unanswered requests of all connections, using the current count of this connection.
   [[nodiscard]] std::size_t outstanding_requests() const;
-  /// True if the limit of all clients' requests allows this one no more at the moment.
+  /// True if this client must wait for an answer before its next request, because all clients together exceed the
+  /// limit.
   [[nodiscard]] bool must_wait_for_answers() const;
   [[nodiscard]] bool may_read() const;
   void update_reading();
@@ -96,7 +97,7 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   void handle_request(const Buffer& frame);
   /// Submits the request, or lets it wait in the request throttle.
   void throttle(Request request);
-  /// Submits the request that waits there, if its turn has come.
+  /// Submits the request that waits in the throttle, if its turn has come.
   void submit_throttled();
   void drop_throttled();
   [[nodiscard]] bool has_waited_too_long(const Request& request) const;
@@ -111,7 +112,7 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   void answer_sasl(std::int32_t xid, const SaslStep& step);
   /// Adds an identity. If it belongs to a super user, the super user's identity is added too.
   void prove(znode::Identity identity);
-  /// The same for a client that has a session.
+  /// Like prove(), for a client that has a session.
   void prove_in_session(znode::Identity identity);
   [[nodiscard]] bool has_room_for(const znode::Identity& identity) const;
   /// False if the client must authenticate first.
@@ -145,10 +146,10 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   bool is_reading_ = true;
   bool is_calling_ = false;        ///< inside receive() or flush(), so that a flush follows anyway
   bool is_draining_ = false;       ///< after shut_down()
-  bool knows_read_only_ = true;    ///< false for clients of 3.3 and before: their ConnectResponse has a field less
-  bool lets_client_read_ = false;  ///< while closing: until the client closes, or kLinger has passed
-  bool drops_output_ = false;      ///< too much of it waits, or a part of it is lost
-  bool has_timed_out_ = false;     ///< the server ends it, because the client is silent
+  bool knows_read_only_ = true;    ///< false for clients of 3.3 and before: their ConnectResponse has one field fewer
+  bool lets_client_read_ = false;  ///< a closing connection waits until the client closes, or until kLinger has passed
+  bool drops_output_ = false;      ///< too much output waits, or a part of the output is lost
+  bool has_timed_out_ = false;     ///< the server ends the connection, because the client is silent
 
   FrameReader input_;
   std::unique_ptr<Request> throttled_;  ///< not null while the connection is in the queue of the request throttle
@@ -165,7 +166,7 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
 
   service::ZnodeConnection* service_ = nullptr;  ///< set from the ConnectRequest until the last report
   std::vector<znode::Identity> identities_;
-  std::unique_ptr<DigestMd5> sasl_;           ///< while the client authenticates with it
+  std::unique_ptr<DigestMd5> sasl_;           ///< set while the client authenticates with DIGEST-MD5
   std::unique_ptr<KerberosLogin> kerberos_;   ///< set while the client authenticates with Kerberos
   std::optional<std::int32_t> kerberos_xid_;  ///< the request that Kerberos is working on
   Fifo<InFlight> in_flight_;                  ///< in the order of their answers

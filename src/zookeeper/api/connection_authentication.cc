@@ -11,9 +11,10 @@
 namespace quorate::zookeeper {
 namespace {
 
-constexpr std::size_t kMaxIdentities = 100;  // proved by one client
+constexpr std::size_t kMaxIdentities = 100;  // the limit for one client
 constexpr std::size_t kMaxCredentialBytes = 4096;
-constexpr std::size_t kMaxIdentityBytes = 16U << 10;  // together: each write carries them through the log
+// The limit for all identities of a client, because each write carries them through the log.
+constexpr std::size_t kMaxIdentityBytes = 16U << 10;
 
 }  // namespace
 
@@ -47,7 +48,8 @@ void Connection::authenticate(std::int32_t xid, codec::JuteReader packet) {
   write_answer(xid, 0, znode::ErrorCode::ok, {});
 }
 
-/// A client of another ensemble gets no error. It would give up then, instead of trying its next server.
+/// A client of another ensemble is disconnected without an error. After an error it would give up instead of trying its
+/// next server.
 void Connection::check_ensemble(std::int32_t xid, ByteView name) {
   const FrontEndConfig& config = front_end_.config_;
   if (name.empty() || config.ensemble_names->empty() || std::ranges::count(*config.ensemble_names, name) > 0) {
@@ -94,7 +96,7 @@ void Connection::continue_kerberos(std::int32_t xid, ByteView token) {
   }
   kerberos_xid_ = xid;
   if (!kerberos_->advance(std::string(token))) {
-    close_after_output("too_many_logins", false);  // a failure would keep some clients from trying again
+    close_after_output("too_many_logins", false);  // sends no error, because some clients would not retry after one
   }
 }
 
@@ -106,8 +108,8 @@ void Connection::on_kerberos_step(std::uint64_t /*unused*/, SaslStep step) {
   answer_sasl(xid, step);
 }
 
-/// Before the answers to earlier requests, too. Requests that a client sends right after its last token wait:
-/// `kerberos_xid_` stops the reading.
+/// This answer also overtakes the answers to earlier requests. Requests that follow the client's last token wait,
+/// because `kerberos_xid_` stops the reading.
 void Connection::answer_sasl(std::int32_t xid, const SaslStep& step) {
   const FrontEndConfig& config = front_end_.config_;
   if (znode::Identity identity{.scheme = "sasl", .id = step.user}; !step.user.empty() && has_room_for(identity)) {
@@ -118,7 +120,8 @@ void Connection::answer_sasl(std::int32_t xid, const SaslStep& step) {
   if (!step.failure.empty()) {
     ++front_end_.traffic_.failed_authentications;
     if (config.on_failed_login) {
-      config.on_failed_login(identities_.front().id, step.failure);  // without the port: so repetitions are left out
+      // Omits the client's port, so that the log can drop repeated lines.
+      config.on_failed_login(identities_.front().id, step.failure);
     }
   }
   if (step.failure.empty() || config.keeps_failed_sasl_clients) {

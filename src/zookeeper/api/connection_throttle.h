@@ -1,9 +1,9 @@
 #pragma once
-// ZooKeeper's connection throttle: how many clients may open a session, or continue one, in a time.
+// ZooKeeper's connection throttle: limits the rate at which clients open or continue sessions.
 //
 // Each client takes tokens from a bucket. With `freeze_time`, a share of the clients is refused before that. The share
-// rises while the bucket is empty, and falls while it is full. So a lasting crowd is refused evenly: otherwise those
-// clients that come first after each refill would get all tokens.
+// rises while the bucket is empty, and falls while it is full. So under lasting overload, refusals are spread evenly.
+// Otherwise the first clients after each refill would get all tokens.
 // Owned by the front end, on the loop.
 
 #include <chrono>
@@ -30,7 +30,7 @@ class ConnectionThrottle {
  public:
   explicit ConnectionThrottle(const ConnectionThrottleConfig& config);
 
-  /// False if the client must come again later.
+  /// False if the client must retry later.
   [[nodiscard]] bool admit(bool is_new_session, Instant now);
   /// The part of the clients that is refused although there are tokens.
   [[nodiscard]] double refused_share() const { return refused_share_; }

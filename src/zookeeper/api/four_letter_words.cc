@@ -153,7 +153,7 @@ std::string list_sessions(const ServerReport& server, const std::vector<service:
   return "Session" + sets.text();
 }
 
-/// Each session with `colon`, then its paths.
+/// Lists each session id, followed by `colon` and then the session's paths.
 std::string list_by_session(const Listing& listing, std::string_view colon) {
   std::string text;
   for (const auto& [session, lines] : listing.by_session) {
@@ -204,7 +204,7 @@ struct Word {
 };
 
 constexpr Word kWords[] = {
-    // Charts take this answer for readiness, and go on to the next server.
+    // Helm charts use this answer as a readiness check before they continue with the next server.
     {"ruok", [](const ServerReport& server) -> std::string { return server.tree.lacks_votes ? "" : "imok"; }, false},
     {"isro",
      [](const ServerReport& server) -> std::string {
@@ -226,7 +226,7 @@ constexpr Word kWords[] = {
     {"wchp", wchp},
     {"crst", [](const ServerReport&) -> std::string { return "Connection stats reset.\n"; }},
     {"srst", [](const ServerReport&) -> std::string { return "Server stats reset.\n"; }},
-    // As from a ZooKeeper with digest.enabled=false. Our members compare their states in another way.
+    // Answers like a ZooKeeper with digest.enabled=false. Our members compare their states in another way.
     {"hash", [](const ServerReport&) -> std::string { return ""; }},
 };
 

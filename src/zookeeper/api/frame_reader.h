@@ -1,9 +1,11 @@
 #pragma once
 // Cuts the bytes of a client into frames: a signed 32-bit length, big-endian, and that many bytes.
 //
-// Invariants: 1. it holds only bytes that came, never a size that a client merely announced. 2. a returned frame of
-// less than 4 KiB is a copy, so that a small request does not keep a large block of received bytes alive. Owned by a
-// Connection.
+// Invariants:
+//   1. It holds only bytes that have arrived. It never allocates for a length that a client only announced.
+//   2. A returned frame of less than 4 KiB is a copy, so that a small request does not keep a large block of received
+//      bytes alive.
+// Owned by a Connection.
 
 #include <cstddef>
 #include <cstdint>
@@ -38,7 +40,7 @@ class FrameReader {
 
   Fifo<Buffer> chunks_;
   std::size_t taken_of_front_ = 0;
-  std::string partial_;  ///< the begin of a frame whose rest is in later chunks
+  std::string partial_;  ///< the start of a frame whose rest is in later chunks
   std::size_t held_bytes_ = 0;
   std::optional<std::int32_t> refused_length_;
 };

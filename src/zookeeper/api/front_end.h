@@ -1,5 +1,6 @@
 #pragma once
-// ZooKeeper's client port: makes the protocol's side of each connection, and has what all of them share. No sockets.
+// ZooKeeper's client port: creates the protocol handler of each connection, and holds the state that they share. It has
+// no sockets.
 //
 // The service decides everything about requests. This folder knows frames, headers, credentials and four-letter words.
 // Owned by `server`, on the node's loop; outlives its connections.
@@ -42,25 +43,28 @@ struct FrontEndConfig {
   std::string version = "3.9.5";  ///< shown by four-letter words; clients read its first three numbers
   std::vector<std::string> allowed_words = {"srvr"};  ///< four-letter words; "*": all
   std::size_t max_frame_bytes = 0xfffff;              ///< ZooKeeper's jute.maxbuffer
-  /// The limit for all connections together, of bytes in frames that are incomplete or wait.
+  /// The limit on bytes in incomplete or waiting frames, for all connections together.
   std::size_t max_held_bytes = 256U << 20;
-  /// A client that does not read is disconnected above it. Also the limit for long texts of all four-letter words.
+  /// A client is disconnected if more unsent bytes than this wait for it. This also limits the total size of long
+  /// answers to four-letter words.
   std::size_t max_unsent_bytes = 64U << 20;
   std::size_t max_connections_per_address = 60;         ///< 0: no limit
   Duration time_to_connect = std::chrono::seconds(10);  ///< a new connection must send its ConnectRequest in this time
   ConnectionThrottleConfig connection_throttle;
   RequestThrottleConfig request_throttle;
-  /// While more requests than that have no answer, a client that waits for one may not send another one. 0: no limit
+  /// While more requests than this are unanswered, a client with an unanswered request may not send another. 0: no
+  /// limit.
   std::size_t max_outstanding_requests = 0;
   /// A client that proves one of these identities passes all access lists.
   std::vector<znode::Identity> super_users;
-  /// If none, clients that try SASL continue without it.
+  /// If not set, clients that try SASL continue without it.
   std::optional<SaslUsers> sasl_users;
   std::unique_ptr<Kerberos> kerberos;      ///< instead of `sasl_users`; null: clients cannot log in with it
-  bool keeps_failed_sasl_clients = false;  ///< such clients go on without an identity
+  bool keeps_failed_sasl_clients = false;  ///< clients whose SASL login fails continue without an identity
   /// Clients must prove an identity with one of these schemes before their first request. Empty: none.
   std::vector<std::string> required_schemes;
-  /// A client that asks for another ensemble is sent away. Empty: any name will do. None: the scheme is unknown.
+  /// A client that asks for another ensemble is disconnected. Empty: any name is accepted. Not set: the scheme
+  /// `ensemble` is not supported.
   std::optional<std::vector<std::string>> ensemble_names;
   bool knows_key_scheme = false;                                      ///< see is_multiple_of_key()
   std::function<void(const BrokenConnection&)> on_broken_connection;  ///< hostile clients cause many calls
@@ -69,7 +73,7 @@ struct FrontEndConfig {
   std::function<void(std::int64_t session, const std::vector<znode::Identity>& who, std::int64_t zxid,
                      const AuditEvent& event)>
       on_change;
-  /// Called once; again only after the address has had fewer connections.
+  /// Called at the first refused connection of an address, and again only after its count has dropped below the limit.
   std::function<void(std::string_view address, std::size_t limit)> on_too_many_connections;
 };
 
@@ -85,33 +89,33 @@ class FrontEnd {
   [[nodiscard]] std::unique_ptr<rpc::Connection> accept(rpc::Output& output);
 
   [[nodiscard]] ServerReport report() const;
-  /// The same without the list of connections, which may be long.
+  /// Like report(), but without the list of connections, which may be long.
   [[nodiscard]] ServerReport report_numbers() const;
-  /// The first `most` addresses, sorted, of which a connection was refused and that are still at their limit.
+  /// Up to `most` addresses, sorted, that had a connection refused and are still at their limit.
   [[nodiscard]] std::vector<std::string> refused_addresses(std::size_t most) const;
   /// A client did not complete its TLS handshake.
   void count_failed_handshake() { ++traffic_.failed_handshakes; }
   void set_trace_mask(std::int64_t mask) { trace_mask_ = mask; }
   void reset_traffic() { traffic_ = {}; }
-  /// The counters of each connection.
+  /// Resets the counters of each connection.
   void reset_connections();
-  /// Closes so many of each hundred connections, as soon as their requests are answered. Their sessions go on, and the
-  /// clients choose another server. Returns the number.
+  /// Closes `percentage` percent of the connections, as soon as their requests are answered. The sessions continue, and
+  /// the clients choose another server. Returns the number of these connections.
   std::size_t shed_connections(std::size_t percentage);
-  /// The identities of a client that has proved this one: a super user is also ("super", "").
+  /// The identities that a client gets by proving `identity`. A super user also gets ("super", "").
   [[nodiscard]] std::vector<znode::Identity> identities_of(znode::Identity identity) const;
 
  private:
   friend class Connection;
   struct Address {
     std::size_t connections = 0;
-    bool is_reported = false;  ///< has reached the limit
+    bool is_reported = false;  ///< a connection was refused, and the address is still at the limit
   };
 
   /// False if the address has too many connections.
   [[nodiscard]] bool add_connection(const std::string& address);
   void remove_connection(const std::string& address);
-  /// The answer to a four-letter word that is not executed now. Empty if it is.
+  /// The refusal text for a four-letter word that may not be executed now. Empty if it may be executed.
   [[nodiscard]] std::string objection_to(std::string_view word) const;
   /// Executes a four-letter word. `argument`: the eight bytes that follow `stmk`.
   [[nodiscard]] std::string execute_word(std::string_view word, std::string_view argument, Listing listing);
@@ -127,7 +131,7 @@ class FrontEnd {
   std::size_t outstanding_requests_ = 0;
   std::size_t long_text_bytes_ = 0;  ///< answers to four-letter words whose connections are still open
   QueueSlot::Queue slices_;          ///< see LongAnswers
-  QueueSlot::Queue listings_;        ///< only the first one collects, because a Listing takes memory
+  QueueSlot::Queue listings_;  ///< only the first connection in this queue collects, because a Listing takes memory
   ConnectionThrottle connection_throttle_;
   RequestThrottle request_throttle_;
   std::uint64_t connections_made_ = 0;

@@ -25,8 +25,9 @@ struct Listing {
 
   Form form = Form::watch_counts;
   service::ZnodeListCursor place{};
-  std::map<std::int64_t, std::string> by_session{};  ///< every session; in the forms by session, with lines "\tpath"
-  std::string by_path{};                             ///< each path, then lines "\tsession"
+  /// Has every session; in the forms that list by session, the text has one line "\tpath" for each path.
+  std::map<std::int64_t, std::string> by_session{};
+  std::string by_path{};  ///< each path, then lines "\tsession"
   std::size_t entries = 0;
   std::size_t paths = 0;
 };

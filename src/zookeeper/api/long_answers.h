@@ -1,10 +1,11 @@
 #pragma once
-// The answers of one connection that leave in slices (zookeeper/tree/long_answer.h), with the output between them.
+// The answers of one connection that are sent in slices (zookeeper/tree/long_answer.h), with the output between them.
 //
 // Invariants:
-//   1. Frames leave whole and in order: later answers and events wait for the last slice.
+//   1. Frames are sent whole and in order: later answers and events wait for the last slice.
 //   2. A slice is made only if the socket has taken the one before, or most of it.
-//   3. The connections of a port wait in one queue, and each slice has a loop iteration. So a ping waits for one.
+//   3. The connections of a port wait in one queue, and each slice gets its own loop iteration. So a ping waits for at
+//      most one slice.
 // Owned by a connection, on the loop.
 
 #include <cstddef>
@@ -27,14 +28,14 @@ class LongAnswers {
   LongAnswers(rpc::Output& output, QueueSlot::Queue& queue) : output_(output), place_(output, queue) {}
 
   [[nodiscard]] bool empty() const { return answers_.empty(); }
-  /// Of the output between the answers.
+  /// The size of the other output that waits between the long answers.
   [[nodiscard]] std::size_t waiting_bytes() const { return waiting_bytes_; }
   /// True if the next answer can never be completed.
   [[nodiscard]] bool is_lost() const;
 
   /// `before`: all output that is not written yet.
   void add(std::vector<Buffer> before, const service::ZnodeAnswer& answer);
-  /// Makes a slice, if may_make_slice(). Returns the size of the frame if that was its last one.
+  /// Makes a slice, if may_make_slice(). Returns the size of the frame if this was its last slice.
   [[nodiscard]] std::optional<std::size_t> make_slice();
   /// Call it at the end of each flush. Another flush follows when the next slice may be made.
   void ask_for_slice();

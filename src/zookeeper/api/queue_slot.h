@@ -20,7 +20,7 @@ class QueueSlot {
   QueueSlot(const QueueSlot&) = delete;
   QueueSlot& operator=(const QueueSlot&) = delete;
 
-  /// Enters the queue, unless it is there. The connection is flushed when it is the first.
+  /// Enters the queue, unless it is already queued. The connection is flushed when it is first in the queue.
   void ask() {
     if (!place_) {
       place_ = queue_.insert(queue_.end(), &output_);

@@ -19,7 +19,7 @@ struct RequestThrottleConfig {
   std::chrono::milliseconds wait_time{0};
 };
 
-/// A connection is known by its output. `outstanding` is the number of all clients' requests without an answer.
+/// A connection is identified by its output. `outstanding` is the number of unanswered requests of all clients.
 class RequestThrottle {
  public:
   explicit RequestThrottle(std::size_t max_requests) : max_requests_(max_requests) {}

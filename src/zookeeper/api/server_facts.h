@@ -15,8 +15,8 @@ namespace quorate::zookeeper {
 struct Ensemble {
   std::size_t voters = 1;
   std::size_t observers = 0;
-  bool votes = true;  ///< this server; false: it is an observer
-  // Only on the leader: the members that are connected to it, and those of them that have almost everything.
+  bool votes = true;  ///< whether this server votes; false: it is an observer
+  // Only on the leader: how many members are connected to it, and how many of those have nearly caught up.
   std::size_t connected = 0;
   std::size_t synced_followers = 0;
   std::size_t synced_observers = 0;
@@ -46,8 +46,8 @@ struct NodeTimes {
 struct AdminFacts {
   struct Server {
     std::uint64_t id = 0;
-    std::string address;   ///< for other servers
-    std::string election;  ///< the second port there
+    std::string address;   ///< the address that other servers use
+    std::string election;  ///< the same host with the second (election) port
     std::string clients;
     bool votes = true;
   };

@@ -101,7 +101,7 @@ void add_node(MetricList& list, const ServerReport& server) {
   list.times("fsynctime", times.log_syncs);
   list.times("snapshottime", times.flushes);
   list.times("dbinittime", times.recovery);
-  list.counter("unrecoverable_error_count", 0);  // the first one ends the process
+  list.counter("unrecoverable_error_count", 0);  // always 0, because the first such error ends the process
 }
 
 void add_elections(MetricList& list, const ServerReport& server) {

@@ -20,7 +20,7 @@ namespace quorate::zookeeper {
 struct ServerMetric {
   struct Summary {
     Histogram values;
-    double unit = 1;        ///< how many of the histogram's units are one of the metric's
+    double unit = 1;        ///< the number of histogram units in one unit of the metric
     bool has_tail = false;  ///< Prometheus also gets the quantiles 0.9 and 0.99
     /// The least and the greatest value, if they are known.
     std::optional<std::pair<std::int64_t, std::int64_t>> range{};

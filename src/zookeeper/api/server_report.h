@@ -17,7 +17,7 @@ namespace quorate::zookeeper {
 /// ZooKeeper's code for opening a session, which no client sends.
 inline constexpr std::int32_t kConnectOperation = -10;
 
-/// The last answer of a connection. The values are those that ZooKeeper shows before the first one.
+/// The last answer of a connection. The defaults are what ZooKeeper shows before the first answer.
 struct LastAnswer {
   std::int32_t operation = 0;  ///< 0: none yet
   std::int32_t xid = -1;       ///< the xid of the last request; pings do not count

@@ -29,7 +29,7 @@ struct Latencies {
   }
 };
 
-/// The same, with the times themselves for quantiles.
+/// Latencies with a histogram of the times, for quantiles.
 struct DetailedLatencies : Latencies {
   void add(Duration latency) {
     Latencies::add(latency);
@@ -51,12 +51,12 @@ struct ServerTraffic : Traffic {
   service::SizeRange answer_bytes;
   std::uint64_t received_bytes = 0;
   std::uint64_t sent_bytes = 0;
-  std::uint64_t event_bytes = 0;               ///< the part of it that is events for watches
+  std::uint64_t event_bytes = 0;               ///< the part of `sent_bytes` that is watch events
   std::uint64_t plain_remote_connections = 0;  ///< without TLS, from other machines
-  std::uint64_t plain_local_connections = 0;   ///< without TLS, from this one
+  std::uint64_t plain_local_connections = 0;   ///< without TLS, from this machine
   std::uint64_t connect_requests = 0;
   std::uint64_t continued_sessions = 0;    ///< connect requests that named a session
-  std::uint64_t rejected_connections = 0;  ///< above a limit
+  std::uint64_t rejected_connections = 0;  ///< connections refused because of a limit
   std::uint64_t dropped_connections = 0;   ///< the client closed them without ending its session
   std::uint64_t rejected_requests = 0;     ///< requests that were too large, alone or together
   std::uint64_t throttle_waits = 0;        ///< requests that had to wait in the request throttle

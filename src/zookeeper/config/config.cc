@@ -32,7 +32,7 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kJavaPrefix = "zookeeper.";
 
-/// Settings that are refused unless they have this value, in small or large letters, and why.
+/// A setting that is refused unless it has this value (in upper or lower case), and the reason.
 struct Refused {
   std::string_view key;
   std::string_view harmless;
@@ -45,7 +45,7 @@ constexpr Refused kRefused[] = {
     {"DigestAuthenticationProvider.enabled", "true", "the scheme digest is always there"},
 };
 
-/// For a server alone. No other member connects to it.
+/// The peer URL of a standalone server. No other member connects to it.
 Url any_local_port() { return Url{"http", "127.0.0.1", 0}; }
 
 /// False if the host has no address on this machine, or the port is in use.
@@ -209,8 +209,8 @@ class ZookeeperConfig {
     return use_servers(*servers, *self);
   }
 
-  /// ZooKeeper runs alone then, and ignores the line. Here it lets other servers join, if it can be used. Otherwise it
-  /// stays in the settings, so that the warning names it.
+  /// With a single server line, ZooKeeper runs standalone and ignores the line. Quorate uses the line if it can, so
+  /// that other servers can join. An unusable line stays in the settings, so that the warning names it.
   Status use_single_line(ZookeeperServer server, std::optional<std::uint64_t> own_id) {
     const std::string key = "server." + std::to_string(server.id);
     if (own_id.value_or(server.id) != server.id) {
@@ -220,7 +220,7 @@ class ZookeeperConfig {
       return {};
     }
     if (!own_id && settings_.contains("clientPort")) {
-      server.clients.reset();  // without myid, ZooKeeper does not take the line for its own
+      server.clients.reset();  // without myid, ZooKeeper does not treat the line as its own
     }
     QUORATE_TRY(take_peer_type(true));
     options_.zookeeper.own_id = server.id;
@@ -288,7 +288,7 @@ class ZookeeperConfig {
 
   Status set_times() {
     ZookeeperSettings& zookeeper = options_.zookeeper;
-    std::int64_t tick = 3000;  // if the file has none; the sample file has 2000
+    std::int64_t tick = 3000;  // the default if the file has no tickTime; the sample file has 2000
     std::int64_t shortest = -1;
     std::int64_t longest = -1;
     QUORATE_TRY(take_number(settings_, "tickTime", tick));
@@ -324,7 +324,7 @@ class ZookeeperConfig {
     take_property(settings_, "enforceQuota", zookeeper.enforces_quota);
     take_property(settings_, "audit.enable", zookeeper.writes_audit_log);
     if (const auto skips = settings_.find("skipACL"); skips != settings_.end()) {
-      zookeeper.skips_acl = skips->second == "yes";  // ZooKeeper takes no other word for it
+      zookeeper.skips_acl = skips->second == "yes";  // ZooKeeper accepts only "yes" here
       if (zookeeper.skips_acl || skips->second == "no") {
         settings_.erase(skips);
       }
@@ -338,7 +338,7 @@ class ZookeeperConfig {
     return {};
   }
 
-  /// ZooKeeper 3.9 always has one, at port 8080. Here it is off by default, as from ZooKeeper 3.10 on.
+  /// ZooKeeper 3.9 always has an admin server, at port 8080. Here it is off by default, as in ZooKeeper 3.10 and later.
   Status set_admin_server() {
     constexpr std::uint16_t kPort = 8080;
     std::int64_t port = 0;
@@ -395,7 +395,7 @@ bool has_settings(const std::string& script) {
   return false;
 }
 
-/// The value that zkServer.sh or bash gives a variable for scripts in `folder`. None: only they know it.
+/// The value that zkServer.sh or bash gives a variable for scripts in `folder`. None if the value is unknown here.
 std::optional<std::string> variable_of_scripts(const std::string& name, const std::string& folder) {
   static constexpr std::string_view kOfBash[] = {"PWD",     "OLDPWD", "UID",    "EUID",     "PPID",
                                                  "GROUPS",  "RANDOM", "OSTYPE", "MACHTYPE", "HOSTTYPE",
@@ -428,7 +428,7 @@ std::string find_zookeeper_file(const std::string& directory) {
   return {};
 }
 
-/// ZooKeeper makes system properties of the settings that it does not keep elsewhere.
+/// ZooKeeper turns the settings that it does not keep elsewhere into system properties.
 std::vector<std::string> shown_properties(const Properties& file, Properties java) {
   constexpr std::string_view kKeptElsewhere[] = {"server.", "group.",        "weight.", "metricsProvider.",
                                                  "quorum.", "multiAddress.", "quorate."};
@@ -507,7 +507,8 @@ Result<std::string> read_java_flags(const std::string& config_file) {
   }
   const auto all = [](ShellVariables& flags) { return flags["SERVER_JVMFLAGS"] + " " + flags["JVMFLAGS"]; };
   if (!is_understood) {
-    // If all scripts have run before, to run some of them again could lose flags of the others.
+    // If all scripts have already run, their result is used. Running only some of them again could lose the flags of
+    // the others.
     if (!has_flags || !std::ranges::includes(parse_java_flags(all(before)), parse_java_flags(all(variables)))) {
       return fail(ErrorCode::invalid,
                   "scripts beside zoo.cfg have settings of ZooKeeper, but are more than assignments, and JVMFLAGS does "

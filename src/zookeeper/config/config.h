@@ -25,15 +25,15 @@ namespace quorate::server {
                                                                       const ZookeeperOptions& options);
 
 /// The flags of the JVM in SERVER_JVMFLAGS and JVMFLAGS, for apply_zookeeper_config(). As with zkServer.sh, the scripts
-/// zookeeper-env.sh and java.env beside zoo.cfg may set them. An error if such a script has settings of ZooKeeper and
-/// is not understood, unless the variables show that the scripts have run: the settings would silently be missing, and
-/// often protect the server.
+/// zookeeper-env.sh and java.env beside zoo.cfg may set them. Fails if such a script has ZooKeeper settings but cannot
+/// be parsed, unless the variables show that it has already run. Otherwise its settings, which often protect the
+/// server, would be silently missing.
 [[nodiscard]] Result<std::string> read_java_flags(const std::string& config_file);
 
-/// `dataDir` and `dataLogDir` with the folders above them, unless `datadir.autocreate` is off.
+/// Creates `dataDir` and `dataLogDir` with their parent folders, unless `datadir.autocreate` is off.
 [[nodiscard]] Status make_zookeeper_directories(const ZookeeperSettings& zookeeper);
 
-/// An error if a start in `data_dir` would begin with an empty tree beside the data of a ZooKeeper server.
+/// Fails if a start in `data_dir` would begin with an empty tree although a ZooKeeper server's data is there.
 [[nodiscard]] Status check_zookeeper_data(const ZookeeperSettings& zookeeper, const std::string& data_dir);
 
 }  // namespace quorate::server

@@ -75,7 +75,7 @@ std::unexpected<Error> bad_section(std::string_view section) {
                                       "user_NAME=\"PASSWORD\"; };");
 }
 
-/// The options of one module, from behind its flag to its `;`.
+/// Reads the options of one module, from after its flag up to its `;`.
 Result<Properties> take_module(Tokens& tokens, std::string_view section) {
   Properties options;
   for (Token name = tokens.next(); !name.is(";"); name = tokens.next()) {
@@ -103,7 +103,7 @@ Result<KerberosKey> kerberos_key_of(const Properties& options, std::string_view 
   return KerberosKey{.principal = principal == "*" ? "" : principal, .file = option("keyTab")};
 }
 
-/// Reads a section from behind its `{` to its end: MODULE FLAG NAME=VALUE ... ; ... };
+/// Reads a section from after its `{` to its end: MODULE FLAG NAME=VALUE ... ; ... };
 Result<JavaLogins> take_section(Tokens& tokens, std::string_view section) {
   JavaLogins logins;
   for (Token module = tokens.next(); !module.is("}"); module = tokens.next()) {

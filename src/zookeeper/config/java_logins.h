@@ -25,8 +25,8 @@
 namespace quorate::server {
 
 struct KerberosKey {
-  std::string principal;  ///< empty: each one of the file
-  std::string file;       ///< a keytab; empty: the system's
+  std::string principal;  ///< empty: any principal in the file
+  std::string file;       ///< a keytab; empty: the system's default keytab
 };
 
 /// The content of a section.

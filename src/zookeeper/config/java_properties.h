@@ -9,7 +9,7 @@
 
 namespace quorate::server {
 
-/// Sorted; of equal keys the last one counts. Spaces around keys and values are removed, as ZooKeeper does.
+/// Sorted; if a key appears twice, the last value counts. Spaces around keys and values are removed, as ZooKeeper does.
 using Properties = std::map<std::string, std::string, std::less<>>;
 
 /// Knows comments (# and !), the separators `=`, `:` and space, continued lines, and escapes with a backslash.

@@ -30,10 +30,10 @@ inline constexpr std::string_view kContainerPrefix = "znode.container.";
 /// Takes a setting that must be `true` or `false`, as in ZooKeeper.
 [[nodiscard]] Status take_switch(Properties& settings, std::string_view key, bool& to);
 
-/// For system properties: ZooKeeper takes every word but `true` for `false`. A word that is neither also stays in
+/// For system properties: ZooKeeper reads every word except `true` as `false`. Any word other than these two stays in
 /// `settings`, so that the warning names it.
 void take_property(Properties& settings, std::string_view key, bool& to);
-/// The same for a whole number as Java reads it, from `least` to `most`.
+/// Like the function above, for an integer in Java's syntax, from `least` to `most`.
 void take_property(Properties& settings, std::string_view key, std::int64_t& to, std::int64_t least,
                    std::int64_t most = INT32_MAX);
 /// Fails if the property is `true`.

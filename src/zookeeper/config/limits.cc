@@ -44,7 +44,8 @@ Status take_connection_limits(Properties& settings, const ZookeeperOptions& opti
   return {};
 }
 
-/// Java reads this number in all its forms, and ignores anything else. Then it stays, so that the warning names it.
+/// Accepts all of Java's integer forms. An invalid or too large value stays in `settings`, so that the warning names
+/// it.
 void take_request_limit(Properties& settings, ZookeeperSettings& zookeeper) {
   const auto found = settings.find("jute.maxbuffer");
   const std::optional<std::int64_t> bytes = found == settings.end() ? std::nullopt : java_integer(found->second);
@@ -56,7 +57,7 @@ void take_request_limit(Properties& settings, ZookeeperSettings& zookeeper) {
   }
 }
 
-/// As in ZooKeeper, a server that votes has only a part of the limit if there are more than two of them.
+/// As in ZooKeeper, each voter gets only a part of the limit if there are more than two voters.
 void take_outstanding_limit(Properties& settings, const ZookeeperOptions& options) {
   std::int64_t limit = 0;
   take_property(settings, "globalOutstandingLimit", limit, 1);
@@ -109,7 +110,7 @@ void take_connection_throttle(Properties& settings, zookeeper::ConnectionThrottl
   }
 }
 
-/// Without a limit no request waits, so the time stays for the warning.
+/// Without a request limit no request waits. The wait time then stays in `settings`, so that the warning names it.
 void take_request_throttle(Properties& settings, zookeeper::RequestThrottleConfig& throttle) {
   std::int64_t requests = 0;
   std::int64_t wait_ms = 0;

@@ -20,8 +20,9 @@ namespace quorate::server {
 /// True for the trees of all protocols, also unknown ones.
 [[nodiscard]] bool is_zookeeper_group(GroupId group);
 
-/// `wanted`: the value of --zookeeper-consensus, or empty. `stored`: the groups of which this member has data. Without
-/// a wish it is the protocol of the existing tree, or ZooKeeper's own. ErrorCode::foreign: the tree has another one.
+/// `wanted`: the value of --zookeeper-consensus, or empty. `stored`: the groups of which this member has data. If
+/// `wanted` is empty, the result is the protocol of the existing tree, or else ZooKeeper's own. ErrorCode::foreign: the
+/// tree has another protocol.
 /// ErrorCode::invalid: no protocol with a log has that name.
 [[nodiscard]] Result<const consensus::Protocol*> choose_zookeeper_protocol(std::string_view wanted,
                                                                            std::span<const GroupId> stored);

@@ -74,7 +74,7 @@ Status set_tls_for_clients(Properties& settings, const ZookeeperOptions& options
   std::string authorities;
   QUORATE_TRY(take_store(settings, "ssl.trustStore.", authorities, tls.trusted_ca_password));
   if (asks_for_certificate) {
-    if (authorities.empty()) {  // else every certificate of a public authority would do
+    if (authorities.empty()) {  // otherwise any certificate from a public CA would be accepted
       return fail(ErrorCode::invalid, "clients with TLS need ssl.trustStore.location, or ssl.clientAuth=none");
     }
     tls.client_cert_auth = true;
@@ -119,7 +119,7 @@ Status set_authentication(Properties& settings, const ZookeeperOptions& options)
   ZookeeperSettings& zookeeper = options.zookeeper;
   constexpr std::string_view kSuperDigest = "DigestAuthenticationProvider.superDigest";
   if (const auto digest = settings.find(kSuperDigest); digest != settings.end() && digest->second.contains(':')) {
-    add_super_user(options, "digest", take(settings, kSuperDigest));  // any other text is no client's digest
+    add_super_user(options, "digest", take(settings, kSuperDigest));  // a text without ':' cannot be a digest
   }
   std::vector<std::string> super_users;  // `superUser`, `superUser.1` and so on
   for (const auto& [key, value] : settings) {

@@ -8,7 +8,7 @@
 
 namespace quorate::server {
 
-/// Takes them out of `settings`.
+/// Takes these settings out of `settings`, and puts them into `options`.
 [[nodiscard]] Status apply_zookeeper_security(Properties& settings, const ZookeeperOptions& options);
 
 }  // namespace quorate::server

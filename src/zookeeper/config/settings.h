@@ -19,7 +19,7 @@ struct ZookeeperSettings {
   std::optional<Url> secure_listen;  ///< like `listen`, for the client port with TLS
   tls::Settings tls;  ///< for secure_listen; if it has no certificate, the settings of the server's client port apply
   std::optional<Url> admin_listen;  ///< where ZooKeeper's admin server listens
-  std::string consensus;            ///< empty: that of the existing tree, or the default
+  std::string consensus;            ///< empty: the protocol of the existing tree, or else the default
   std::vector<std::string> words = {"srvr"};
   std::uint32_t connections_per_address = 60;  ///< 0: no limit
   bool linearizable_reads = false;
@@ -31,20 +31,20 @@ struct ZookeeperSettings {
   std::chrono::milliseconds time_to_connect = std::chrono::seconds(10);  ///< `nio.sessionlessCnxnTimeout`
   std::uint32_t max_connections = 20'000;                                ///< `maxCnxns`, of all clients
   std::uint32_t max_request_bytes = 0xfffff;                             ///< `jute.maxbuffer`
-  /// This server's part of `globalOutstandingLimit`; 0: none, because the memory of requests has a limit anyway.
+  /// This server's part of `globalOutstandingLimit`; 0: no limit. The memory for requests is limited anyway.
   std::size_t max_outstanding_requests = 0;
   zookeeper::ConnectionThrottleConfig connection_throttle;
   zookeeper::RequestThrottleConfig request_throttle;
   /// Identities that may do everything: ("digest", "user:hash"), ("x509", subject of a certificate) or ("sasl", user).
   std::vector<znode::Identity> super_users;
-  std::string login_section = "Server";    ///< `sasl.serverconfig`, in the JAAS file
-  std::string super_password;              ///< `SASLAuthenticationProvider.superPassword`, instead of that in the file
-  bool keeps_failed_sasl_clients = false;  ///< `allowSaslFailedClients`
-  bool removes_kerberos_host = false;      ///< `kerberos.removeHostFromPrincipal`
-  bool removes_kerberos_realm = false;     ///< `kerberos.removeRealmFromPrincipal`
-  std::string kerberos_rules = "DEFAULT";  ///< `security.auth_to_local`
+  std::string login_section = "Server";  ///< `sasl.serverconfig`, in the JAAS file
+  std::string super_password;  ///< `SASLAuthenticationProvider.superPassword`; overrides the password in the JAAS file
+  bool keeps_failed_sasl_clients = false;     ///< `allowSaslFailedClients`
+  bool removes_kerberos_host = false;         ///< `kerberos.removeHostFromPrincipal`
+  bool removes_kerberos_realm = false;        ///< `kerberos.removeRealmFromPrincipal`
+  std::string kerberos_rules = "DEFAULT";     ///< `security.auth_to_local`
   std::vector<std::string> required_schemes;  ///< `enforce.auth.schemes`: clients must authenticate with one of them
-  bool has_ensemble_provider = false;         ///< an `authProvider.N` names it; likewise the next field
+  bool has_ensemble_provider = false;         ///< an `authProvider.N` names this provider; likewise the next field
   bool has_key_provider = false;
   std::vector<std::string> ensemble_names;  ///< `ensembleAuthName`
   bool allows_ttl = true;                   ///< `extendedTypesEnabled`
@@ -55,12 +55,12 @@ struct ZookeeperSettings {
   // When containers without children are deleted: `znode.container.*`, flags of the JVM.
   std::chrono::milliseconds container_interval = std::chrono::minutes(1);
   std::uint32_t containers_per_minute = 10'000;
-  std::chrono::milliseconds unused_container_time{};  ///< 0: those that never had a child stay
+  std::chrono::milliseconds unused_container_time{};  ///< 0: containers that never had a child are kept
 
   std::string admin_url = "/commands";  ///< `admin.commandURL`
   bool sends_snapshots = true;          ///< `admin.snapshot.enabled`
 
-  // Only with zoo.cfg.
+  // The following fields are set only if there is a zoo.cfg.
   std::string config_file;
   bool serves_read_only = false;           ///< `readonlymode.enabled`
   bool allows_reconfig = false;            ///< `reconfigEnabled`
@@ -75,7 +75,7 @@ struct ZookeeperSettings {
   std::string log_dir;            ///< like `data_dir`, for transaction logs; empty: use `data_dir`
   std::uint64_t own_id = 0;       ///< `myid`
   std::string dynamic_file;       ///< `dynamicConfigFile`; empty: there is none
-  std::string init_limit;         ///< shown by `conf`, like the next two
+  std::string init_limit;         ///< `conf` shows this field and the next two
   std::string sync_limit;
   std::uint16_t election_port = 0;
   std::string kerberos_config;            ///< `java.security.krb5.conf`; empty: the system's

@@ -14,7 +14,7 @@
 namespace quorate::server {
 namespace {
 
-constexpr std::size_t kMostTried = 16;  // voters of which all sets are tried
+constexpr std::size_t kMostTried = 16;  // the most voters for which all subsets are tried
 
 /// Calls `visit` with each part of "1:2:3".
 template <class Visit>
@@ -34,7 +34,7 @@ Status read_number(const std::string& key, const std::string& value, std::string
              : bad_setting(key, value, "must be a number, at most " + std::to_string(most));
 }
 
-/// True if a set of these voters is a quorum exactly if it is a majority. `weights` are those of the nodes 1, 2, ...
+/// True if the quorums of these voters are exactly the majorities. `weights` are those of the nodes 1, 2, ...
 bool mean_majorities(std::vector<quorum::VoterWeight> weights) {
   if (weights.size() > kMostTried) {
     return false;

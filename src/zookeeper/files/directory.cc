@@ -55,7 +55,7 @@ std::vector<DataFile> files_of(const std::string& folder, std::string_view prefi
   return files;
 }
 
-/// The process that has a file of the folder open; empty: none that this user may see.
+/// A process that has a file of the folder open. Empty if this user can see no such process.
 std::string process_using(const std::string& folder) {
   std::error_code error;
   const std::string inside = fs::canonical(folder, error).string() + "/";
@@ -93,7 +93,7 @@ class Reader {
                                           "(--zookeeper-log-dir), or copy it into this folder. To go back to the "
                                           "snapshot, copy only that file to another folder");
     }
-    // A log has the transactions up to the next one.
+    // Each log file has the transactions up to the start of the next file.
     const auto behind =
         std::ranges::find_if(logs, [this](const DataFile& log) { return log.zxid > result_.state->zxid; });
     for (auto log = behind == logs.begin() ? behind : std::prev(behind); log != logs.end(); ++log) {
@@ -127,7 +127,8 @@ class Reader {
   }
 
  private:
-  /// A server has written these files here, so it has a log somewhere. A backup is one snapshot of a later state.
+  /// True if a server wrote these files, so that a log must exist somewhere. A backup is a single snapshot with a zxid
+  /// above 0.
   [[nodiscard]] bool is_of_server() const {
     std::error_code error;
     const std::vector<DataFile> snapshots = files_of(folder_, "snapshot.");
@@ -135,7 +136,7 @@ class Reader {
            snapshots.front().zxid == 0;
   }
 
-  /// ZooKeeper goes on while it writes a snapshot, so the nodes may have zxids behind that of the file.
+  /// ZooKeeper keeps working while it writes a snapshot, so nodes may have later zxids than the file's name.
   void include_later_changes() {
     const znode::NodeTable& nodes = result_.state->tree.nodes();
     zookeeper_data::visit_nodes(result_.state->tree, [&](const std::string&, znode::NodeIndex node) {
@@ -221,7 +222,8 @@ class Reader {
   const std::string folder_;
   const std::string log_folder_;
   std::vector<Unusable> unusable_;
-  std::string new_epoch_;  ///< file and offset where the last one began; zxids show no gap before such a place
+  /// File and offset where the last epoch began; zxids cannot reveal missing transactions before that place.
+  std::string new_epoch_;
 };
 
 }  // namespace

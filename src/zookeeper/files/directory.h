@@ -1,5 +1,5 @@
 #pragma once
-// The data of a stopped ZooKeeper server: the newest whole snapshot, and the transactions behind it. Or a backup, which
+// The data of a stopped ZooKeeper server: the newest whole snapshot, and the transactions after it. Or a backup, which
 // is a snapshot alone.
 //
 // Reading never changes the directory. For `quorate import zookeeper`; blocking.
@@ -20,19 +20,20 @@ struct ZookeeperDirectory {
   std::unique_ptr<zookeeper_data::ServerState> state;  ///< after the last transaction
   std::string snapshot;                                ///< the snapshot's file; empty: the log has everything
   bool has_log = true;                                 ///< false: a backup
-  std::uint64_t transactions = 0;                      ///< behind the snapshot
-  std::int64_t epoch = 0;                              ///< the last one in which the server took part
+  std::uint64_t transactions = 0;                      ///< how many follow the snapshot
+  std::int64_t epoch = 0;                              ///< the last epoch in which the server took part
   std::int64_t digest = 0;                             ///< see zookeeper_data::digest_of()
   std::optional<std::int64_t> logged_digest;           ///< ZooKeeper's digest after the last transaction
 };
 
-/// `log_dir`: ZooKeeper's dataLogDir; empty: the log is in the directory itself. invalid: a process still writes it, or
-/// it is not ZooKeeper's. corrupt: names the file and the offset.
+/// `log_dir`: ZooKeeper's dataLogDir; if it is empty, the log is in the directory itself. Fails with `invalid` if a
+/// process still writes the directory, or if it is not ZooKeeper's. A `corrupt` error names the file and the offset.
 [[nodiscard]] Result<ZookeeperDirectory> read_zookeeper_directory(const std::string& path, const std::string& log_dir);
 
-/// The one that ZooKeeper would elect as leader. Only that one is sure to have every acknowledged write.
+/// The directory whose server ZooKeeper would elect as leader. Only that one is sure to have every acknowledged write.
 [[nodiscard]] const ZookeeperDirectory& newest(const std::vector<ZookeeperDirectory>& directories);
-/// corrupt if another directory is as new as `chosen`, but has another tree. Then one of them lacks a log.
+/// Fails with `corrupt` if another directory is as new as `chosen` but has a different tree. Then one of them lacks a
+/// log.
 [[nodiscard]] Status check_equally_new(const ZookeeperDirectory& chosen,
                                        const std::vector<ZookeeperDirectory>& directories);
 

@@ -142,7 +142,7 @@ class StoppedTree {
   std::unique_ptr<znode::Store> store_;
 };
 
-/// Appears complete, or not at all.
+/// The file appears complete, or not at all.
 Status write_file(const std::string& path, const zookeeper_data::SnapshotContent& content) {
   const std::string unfinished = path + ".unfinished";
   const auto failed = [&] { return std::unexpected(env_posix::system_error("write '" + path + "'", errno)); };

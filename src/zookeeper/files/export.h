@@ -1,8 +1,8 @@
 #pragma once
 // Writes the tree of stopped members as a snapshot from which ZooKeeper starts.
 //
-// The members' log is applied up to its end, as after a start. Nothing of it changes. For `quorate export zookeeper`;
-// blocking.
+// The members' log is applied up to its end, as after a start. The members' data is not changed. For `quorate export
+// zookeeper`; blocking.
 
 #include <cstdint>
 #include <span>

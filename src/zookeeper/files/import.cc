@@ -28,7 +28,7 @@ void forget_config(znode::Tree& tree) {
   image.modified_zxid = image.modified_ms = 0;
   image.version = 0;
   image.data = "";
-  tree.access().use_again(image.access);  // restore() gives the earlier one back
+  tree.access().use_again(image.access);  // restore() releases the node's earlier reference to the list
   static_cast<void>(tree.restore(znode::kConfigPath, image));
   tree.finish_restore();
 }

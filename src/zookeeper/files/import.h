@@ -21,7 +21,7 @@ struct ImportedMember {
 };
 
 struct ImportTarget {
-  const MemberOptions& member;  ///< completed
+  const MemberOptions& member;  ///< with all defaults filled in
   std::string consensus;        ///< the tree's consensus protocol; empty: the default
   /// Writes the empty state of the group that keeps the cluster's members.
   std::function<Status(state::RecordSink&)> write_first_group;

@@ -35,7 +35,7 @@ Status read_gzip_snapshot(const std::string& path, zookeeper_data::ServerState& 
   return outcome;
 }
 
-/// Fewer than `size` at the end of the file.
+/// Reads `size` bytes, or fewer at the end of the file.
 std::string next_bytes(std::ifstream& file, std::size_t size) {
   std::string bytes(size, '\0');
   file.read(bytes.data(), static_cast<std::streamsize>(size));

@@ -9,8 +9,9 @@
 
 namespace quorate::server {
 
-/// One line, with the fields of ZooKeeper's that are not empty. The zxid is our own addition: without it, equal lines
-/// would be left out as repetitions. `who`: the identities of the client, its address first; empty: the server itself.
+/// Writes one line with ZooKeeper's fields, except the empty ones. The zxid is our own addition: without it, equal
+/// lines would be left out as repetitions. `who`: the identities of the client, its address first; empty: the server
+/// itself.
 void write_audit_line(EventLog& log, std::int64_t session, const std::vector<znode::Identity>& who, std::int64_t zxid,
                       const zookeeper::AuditEvent& event);
 

@@ -79,7 +79,7 @@ DynamicFile::DynamicFile(const ZookeeperSettings& settings, const service::Znode
   compare(0);
 }
 
-/// A server that catches up has old lists on its way. These must not reach the file.
+/// A server that is catching up passes through old server lists. These must not reach the file.
 void DynamicFile::compare(std::uint64_t) {
   timer_ = loop_.arm(loop_.now() + kDynamicFileInterval, Callback<>::to<&DynamicFile::compare>(this));
   const std::optional<service::ZnodeNodeReport> config = tree_.report_node(znode::kConfigPath, "", 0);

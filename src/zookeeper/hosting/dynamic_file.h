@@ -3,7 +3,7 @@
 // and so do the probes of operators for Kubernetes.
 //
 // The file is replaced as a whole and keeps its name, so zoo.cfg stays as it is.
-// Owned by the service, on the node's loop. It writes there too, but only after a change of the servers.
+// Owned by the service, on the node's loop. It writes the file on the loop, but only when the servers change.
 
 #include <cstdint>
 #include <string>
@@ -18,14 +18,14 @@
 namespace quorate::server {
 
 /// The content of `file` after the servers have changed from `before` to `now`. Other lines stay, because an operator
-/// may have written them. A line keeps what an ensemble cannot say: more addresses, and a port for TLS. The own line
-/// always keeps its address: the server listens there, and cannot start without the line.
+/// may have written them. A line keeps the parts that an Ensemble does not hold: more addresses, and a port for TLS.
+/// This server's line always keeps its address: the server listens there, and cannot start without the line.
 [[nodiscard]] std::string with_servers(std::string_view file, const service::Ensemble& before,
                                        const service::Ensemble& now, std::uint64_t own_id);
 
 class DynamicFile {
  public:
-  /// All must outlive this object.
+  /// All arguments must outlive this object.
   DynamicFile(const ZookeeperSettings& settings, const service::ZnodeService& tree, env_posix::EventLoop& loop,
               EventLog& log);
   ~DynamicFile() { loop_.cancel(timer_); }

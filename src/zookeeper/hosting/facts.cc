@@ -18,7 +18,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// A follower that lacks at most so many committed entries counts as synced.
+/// A follower that lacks at most this many committed entries counts as synced.
 constexpr std::uint64_t kMostMissingEntries = 1000;
 
 fs::path log_directory(const MemberOptions& options) {
@@ -169,7 +169,8 @@ zookeeper::AdminFacts ZookeeperFacts::admin() const {
   add_observers(facts, status);
   const auto self = std::ranges::find(facts.servers, facts.own_id, &zookeeper::AdminFacts::Server::id);
   if (self != facts.servers.end() && self->clients.empty() && settings_.listen) {
-    self->clients = settings_.listen->address();  // ZooKeeper, too, knows only its own without the line
+    // If the lines have no client address, ZooKeeper also shows only its own.
+    self->clients = settings_.listen->address();
   }
   return facts;
 }

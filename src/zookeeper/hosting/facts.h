@@ -16,7 +16,7 @@ namespace quorate::server {
 
 class ZookeeperFacts final : public zookeeper::ServerFacts {
  public:
-  /// `group`: that of `tree`. `recovery`: how long the tree was read from the disk.
+  /// `group`: the group of `tree`. `recovery`: how long it took to load the tree from disk.
   ZookeeperFacts(const ServiceContext& context, const ZookeeperSettings& settings, GroupId group,
                  const service::ZnodeService& tree, Duration recovery)
       : context_(context), settings_(settings), group_(group), tree_(tree), recovery_(recovery) {}
@@ -32,7 +32,7 @@ class ZookeeperFacts final : public zookeeper::ServerFacts {
 
  private:
   void add_observers(zookeeper::AdminFacts& facts, const consensus::CoreStatus& status) const;
-  /// The present servers, as /zookeeper/config has them; before it is written, those of zoo.cfg.
+  /// The current servers from /zookeeper/config, or from zoo.cfg until that node is written.
   [[nodiscard]] service::Ensemble servers() const;
 
   const ServiceContext& context_;

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::size_t kJobBytes = 1024;  // about what a waiting step needs besides its token
 
-/// Lives on until the thread has done its last step.
+/// Exists until the thread has finished its last step, even if the connection ends earlier.
 struct OneLogin {
   OneLogin(std::shared_ptr<const kerberos::ServiceKey> key, Callback<zookeeper::SaslStep> callback)
       : login(std::move(key)), done(callback) {}

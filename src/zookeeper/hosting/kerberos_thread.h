@@ -2,8 +2,8 @@
 // Logins of ZooKeeper's clients with Kerberos, on a thread of their own.
 //
 // Invariants:
-//   1. The loop never waits for a login, and at most kMaxWaitingBytes of tokens wait for the thread. It leaves
-//      out clients that have gone.
+//   1. The loop never waits for a login, and at most kMaxWaitingBytes of tokens wait for the thread. The thread skips
+//      clients that have disconnected.
 //   2. Clients log in one after the other, in the order in which they ask.
 // Owned by the port for ZooKeeper's clients, on the loop; outlives its connections.
 

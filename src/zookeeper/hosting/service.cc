@@ -37,7 +37,8 @@ service::ZnodeConfig znode_config_of(const ServiceContext& context, const Zookee
                                      const service::GroupContext& place) {
   service::ZnodeConfig config;
   static_cast<service::ServiceConfig&>(config) = place.config;
-  constexpr std::size_t kIdentities = 64U << 10;  // go with each write; see zookeeper/api/connection.cc
+  // Space for the identities that go with each write; see zookeeper/api/connection.cc.
+  constexpr std::size_t kIdentities = 64U << 10;
   config.max_request_bytes = settings.max_request_bytes + kIdentities;
   config.min_session_timeout = settings.min_session_timeout;
   config.max_session_timeout = settings.max_session_timeout;
@@ -72,7 +73,8 @@ service::ZnodeConfig znode_config_of(const ServiceContext& context, const Zookee
   return config;
 }
 
-/// The N of the name server.N that the member has published. Before its first start, that of the line with its address.
+/// The N in the member's published name, server.N. Before the member's first start, N comes from the line with its
+/// address.
 std::optional<std::uint64_t> find_server_id(const ServiceContext& context, NodeId member, const std::string& address) {
   constexpr std::string_view kPrefix = "server.";
   std::string name = member == context.node.identity().self
@@ -164,7 +166,7 @@ Status ZookeeperService::listen() {
   config.version = kZookeeperVersion;
   config.allowed_words = settings_.words;
   if (settings_.serves_read_only) {
-    config.allowed_words.emplace_back("isro");  // clients that may read only look for a better server with it
+    config.allowed_words.emplace_back("isro");  // read-only clients use it to look for a writable server
   }
   config.max_frame_bytes = settings_.max_request_bytes;
   config.max_connections_per_address = settings_.connections_per_address;

@@ -62,9 +62,9 @@ class ZookeeperService final : public HostedService {
   const ZookeeperSettings& settings_;
   GroupId group_;
   quorum::PhaseSizes quorum_sizes_;
-  Duration recovery_{};  ///< how long the tree was read from the disk
+  Duration recovery_{};  ///< how long it took to load the tree from disk
   env_posix::SystemEntropy entropy_;
-  std::map<std::string_view, BrokenConnections> broken_;  ///< by reason; the front end adds to it until its end
+  std::map<std::string_view, BrokenConnections> broken_;  ///< by reason; must outlive the front end, which adds to it
   std::unique_ptr<service::ZnodeService> tree_;
   std::unique_ptr<FrontEnd> front_end_;
 };

@@ -20,7 +20,7 @@ class Cleaner {
   Cleaner(Parts& parts, RequestEngine& engine, const znode::Store& store, const ZnodeConfig& config)
       : parts_(parts), engine_(engine), store_(store), config_(config) {}
 
-  /// The tree or the leader has changed.
+  /// Call it when the tree or the leader has changed.
   void look();
   void shut_down();
 

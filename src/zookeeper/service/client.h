@@ -35,7 +35,7 @@ struct ZnodeConnect {
   std::int32_t timeout_ms = 0;
   std::int64_t session = 0;       ///< 0: a new one
   std::string password;           ///< 16 bytes; ignored for a new session
-  bool may_be_read_only = false;  ///< the client also wants a server that cannot write
+  bool may_be_read_only = false;  ///< the client also accepts a read-only server
 };
 
 /// The fields of a ConnectResponse.
@@ -51,7 +51,8 @@ struct ZnodeAnswer {
   std::int64_t zxid = 0;  ///< the zxid of the write, or of the state that was read
   znode::ErrorCode error = znode::ErrorCode::ok;
   Buffer body;  ///< empty if there is an error
-  /// In place of `body`, if that is long. It has the error, and shows the state of `zxid` whenever it is read.
+  /// Replaces `body` if the body is long. It carries its own error code. It shows the state at `zxid`, however late it
+  /// is read.
   std::shared_ptr<znode::LongAnswer> long_body{};
 };
 
@@ -82,8 +83,8 @@ class ZnodeClient {
   /// The session is open. Comes once, before everything else but on_closed().
   virtual void on_connected(const ZnodeSession& session) = 0;
   virtual void on_answer(const ZnodeAnswer& answer) = 0;
-  /// False if the client reads so slowly that no more should be read for it. Call ZnodeConnection::resume() when it is
-  /// true again. Events and the answers to writes come nevertheless.
+  /// False if the client reads so slowly that its read requests should wait. Call ZnodeConnection::resume() when it is
+  /// true again. Events and the answers to writes are reported anyway.
   [[nodiscard]] virtual bool takes_answers() const = 0;
   virtual void on_event(const ZnodeEvent& event) = 0;
   /// The last call. The service has released the connection: do not use it again, not even for close().
@@ -105,7 +106,8 @@ class ZnodeConnection {
   /// In place of submit(): the request is not executed. It gets this error, after the answers to earlier requests.
   virtual void refuse(std::int32_t xid, znode::ErrorCode error) = 0;
 
-  /// The client sent something that is not submitted, such as an auth packet. submit() does it by itself.
+  /// Reports that the client is alive, for a message that is not submitted, such as an auth packet. submit() does this
+  /// itself.
   virtual void touch() = 0;
 
   /// See ZnodeClient::takes_answers().
@@ -117,7 +119,7 @@ class ZnodeConnection {
   /// Requests without an answer.
   [[nodiscard]] virtual std::size_t pending() const = 0;
 
-  /// The TCP connection is gone. The session lives on until its timeout. Submitted requests may still be executed.
+  /// The TCP connection is gone. The session continues until its timeout. Submitted requests may still be executed.
   /// Releases this object; allowed inside any call of ZnodeClient but on_closed().
   virtual void close() = 0;
 };

@@ -20,9 +20,9 @@ namespace {
 
 /// A write waits if more reads than this are before it: see ClientConnection::must_wait().
 constexpr std::size_t kManyReads = 32;
-// Above this, reads wait until the leader has confirmed the session.
+// Above this many held-back bytes, reads wait until the leader has confirmed the session.
 constexpr std::size_t kManyHeldBytes = 4U << 20;
-// The limit for events, which cannot wait.
+// The limit on held-back bytes with events, which cannot wait.
 constexpr std::size_t kMostHeldBytes = 64U << 20;
 
 }  // namespace
@@ -65,7 +65,7 @@ void ClientConnection::on_connected(const znode::Reply& reply) {
 
 void ClientConnection::welcome() {
   if (!is_confirmed()) {
-    end(ZnodeClosed::unavailable);  // this took so long that the session may have expired since
+    end(ZnodeClosed::unavailable);  // connecting took so long that the session may have expired
     return;
   }
   client_->on_connected(
@@ -174,7 +174,7 @@ void ClientConnection::send_waiting() {
   }
 }
 
-/// Only if no write is in the log: what is read before that write must not show it.
+/// A read may wait only if none of the client's writes is in the log. Otherwise it could see a later write.
 bool ClientConnection::must_wait() {
   return in_log_ == 0 && (held_bytes_ > kManyHeldBytes || !client_->takes_answers() || !node_.reads.has_time(number_));
 }
@@ -247,7 +247,7 @@ void ClientConnection::on_synced(const Answer& answer) {
     end(ZnodeClosed::unavailable);
     return;
   }
-  // Syncs may end in another order. Each that ends proves what the earlier ones wait for, too.
+  // Syncs may finish out of order. A finished sync also satisfies all earlier ones, so the oldest is marked as done.
   const auto first = std::ranges::find_if(
       operations_, [](const ClientRequest& request) { return request.kind == Kind::sync && !request.is_done; });
   QUORATE_ASSERT(first != operations_.end(), "each sync ends once", number_);

@@ -9,14 +9,14 @@
 //
 // Writes wait for an earlier sync. Otherwise a read between the two would see the later write. They also wait for
 // many reads, and for a read that waits for a slow client. If a write reaches the leader out of order, it changes
-// nothing. It is sent again, with all later writes, when the earlier requests are done. Only pings do not wait for a
-// `reconfig`, because that may take longer than the client's timeout.
+// nothing. It is sent again, with all later writes, when the earlier requests are done. Pings are the only requests
+// that do not wait for a `reconfig`, which may take longer than the client's timeout.
 //
 // Invariants:
 //   1. The invariants of client.h.
 //   2. Answers and events are held back, in order, if the leader has not confirmed the session for half of its timeout.
-//   ZooKeeper's clients believe in their session for 2/3 of the timeout after the last message. So they stop before the
-//   leader lets it expire, even if this node is cut off.
+//      ZooKeeper's clients assume that their session is valid for 2/3 of the timeout after the last message. So they
+//      stop before the leader lets it expire, even if this node is cut off.
 // Owned by the service, on the loop. client_reads.cc executes the reads.
 
 #include <cstdint>
@@ -48,20 +48,20 @@ struct ClientRequest {
   Kind kind = Kind::local;
   bool is_done = false;        ///< a sync or a reconfiguration that has ended
   std::uint64_t sequence = 0;  ///< only for a write
-  Ticket ticket = 0;           ///< 0: not submitted, or ended; the writes of a batch have the same
+  Ticket ticket = 0;           ///< 0: not submitted, or ended; the writes of a batch share one ticket
   Buffer body;
   znode::ErrorCode error = znode::ErrorCode::ok;  ///< set for a refused request, or a reconfiguration that has ended
   std::shared_ptr<const std::string> identities;  ///< the client's identities when this write was checked
 
   [[nodiscard]] bool changes_members() const { return kind == Kind::reconfiguration && !is_done; }
-  /// Nothing after it may happen before it has ended.
+  /// True if later requests must wait until this one has ended.
   [[nodiscard]] bool holds_back() const { return (kind == Kind::sync && !is_done) || changes_members(); }
 };
 
 class ClientConnection final : public ZnodeConnection {
  public:
-  /// How long the leader waits for a client. Clients ping three times in a timeout, and the node tells the leader up to
-  /// 100 ms later. If it fails before that, the client still has its whole timeout to reach another node.
+  /// How long the leader waits for a client. Clients ping three times per timeout, and the node tells the leader up to
+  /// 100 ms later. If the node fails before that, the client still has its whole timeout to reach another node.
   [[nodiscard]] static std::chrono::milliseconds time_to_live(std::int32_t timeout_ms) {
     return std::chrono::milliseconds(timeout_ms) * 4 / 3 + std::chrono::milliseconds(100);
   }
@@ -84,7 +84,7 @@ class ClientConnection final : public ZnodeConnection {
     Ticket ticket = 0;  ///< identifies the write's command
     znode::Reply reply;
   };
-  /// The end of a write, or of the command that connects. Without a result the connection ends.
+  /// Called when a write or the connect command has ended. Without a result, the connection ends.
   void on_write_done(std::optional<Executed> applied);
   /// Tells the client that its session is open.
   void welcome();
@@ -163,14 +163,14 @@ class ClientConnection final : public ZnodeConnection {
   std::vector<ClientRequest*> collected_;  ///< writes in operations_ that wait for send_collected()
   std::uint64_t last_sequence_ = 0;
   std::size_t syncs_ = 0;    ///< requests in operations_ that hold others back
-  std::size_t unsent_ = 0;   ///< writes
-  std::size_t in_log_ = 0;   ///< the other writes, also the collected ones
+  std::size_t unsent_ = 0;   ///< number of writes that are not sent yet
+  std::size_t in_log_ = 0;   ///< number of all other writes, including the collected ones
   bool is_waiting_ = false;  ///< the first request is a read that must_wait()
   bool is_running_ = false;
 
   Instant heard_;      ///< when the client's last message came
-  Instant asked_;      ///< the last renewal began
-  Instant confirmed_;  ///< the last successful renewal began
+  Instant asked_;      ///< when the last renewal began
+  Instant confirmed_;  ///< when the last successful renewal began
   Ticket renewal_ = 0;
   bool is_renewal_due_ = false;  ///< renew_if_due() will be called
   std::deque<Held> held_;

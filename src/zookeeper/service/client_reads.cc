@@ -18,16 +18,17 @@ using znode::Operation;
 
 namespace {
 
-/// For one connection. A million watches on paths of 100 bytes need 200 MB.
+/// The limit for one connection. A million watches on paths of 100 bytes need 200 MB.
 constexpr std::size_t kMostWatchedBytes = 256U << 20;
-/// For all connections. Above it, those with many watches end when they set another one.
+/// The limit for all connections. Above it, a connection with many watches is closed when it sets another.
 constexpr std::size_t kMostWatchedBytesOfAll = 1U << 30;
 constexpr std::size_t kFewWatchedBytes = 1U << 20;
 
 }  // namespace
 
 void ClientConnection::execute(const ClientRequest& request) {
-  constexpr std::size_t kBytesAUnit = 256;  // a set_watches looks up many paths
+  // Work grows with the request's size, because a set_watches looks up many paths.
+  constexpr std::size_t kBytesAUnit = 256;
   node_.reads.count(1 + request.body.size() / kBytesAUnit);
   const std::int64_t zxid = node_.tree.store().zxid();
   if (request.error != ErrorCode::ok) {

@@ -16,7 +16,8 @@ namespace {
 constexpr std::size_t kMostBatchBytes = 64U << 10;
 constexpr std::size_t kFieldBytes = 40;  // the most bytes that a batch adds to a request or to the identities
 
-/// False for short requests that can change many bytes of records. The engine gets the records of an entry at once.
+/// False for short requests that can change many bytes of records. Batching them could overload the engine, which gets
+/// all records of an entry at once.
 bool may_share_entry(std::int32_t operation) {
   return operation != std::to_underlying(Operation::set_acl) &&
          operation != std::to_underlying(Operation::erase_recursive);
@@ -86,7 +87,8 @@ Ticket ClientWrites::send_batch(const Sender& sender, std::span<ClientRequest* c
                                              .body = first.body.view()}));
   }
   codec::Writer encoded;
-  encoded.reserve(std::min(kMostBatchBytes, writes.size() * (first.body.size() + kFieldBytes)));  // mostly alike
+  // Writes are usually of similar size.
+  encoded.reserve(std::min(kMostBatchBytes, writes.size() * (first.body.size() + kFieldBytes)));
   for (const ClientRequest* const write : writes) {
     znode::append_write(encoded, write->operation, write->body.view());
   }
@@ -135,7 +137,7 @@ bool ClientWrites::take_reply(const state::RequestOrigin& origin, znode::Reply& 
   return true;
 }
 
-/// The engine answers at the end of the loop iteration. A success only repeats what take_reply() has told it.
+/// The engine answers at the end of the loop iteration. A success needs no action, because take_reply() has handled it.
 void ClientWrites::on_answer(std::uint64_t connection, const Answer& answer) {
   if (answer.outcome != Outcome::ok) {
     complete(connection, std::nullopt);

@@ -2,9 +2,9 @@
 // The writes of this node's clients on their way through the log. The writes that one client sends in a loop iteration
 // share a command, within limits: docs/internals/decisions/write-batches.md says why.
 //
-// Invariant: every write ends in complete(), which calls ClientConnection::on_write_done(). It has the store's reply,
-// inside the write's execution, or no reply if the engine has given the command up. So a connection never gets the
-// reply to a write while an earlier write was executed without one.
+// Invariant: every write ends in complete(), which calls ClientConnection::on_write_done(). That call gets the store's
+// reply, inside the write's execution. It gets no reply if the engine has given up the command. So a connection never
+// gets the reply to a write while an earlier write was executed without one.
 // Owned by the service, on the loop.
 
 #include <cstdint>
@@ -34,14 +34,16 @@ class ClientWrites {
   [[nodiscard]] Ticket connect(std::uint64_t connection, const znode::ConnectCommand& command);
   /// Sends the writes in as few commands as possible, and sets their tickets.
   void send(const Sender& sender, std::span<ClientRequest* const> writes);
-  /// The store has executed a write. False if no client of this node has sent it; else this takes `reply`.
+  /// Call it when the store has executed a write. Takes `reply` and returns true if a client of this node sent the
+  /// write.
   [[nodiscard]] bool take_reply(const state::RequestOrigin& origin, znode::Reply& reply);
 
   /// True if all members can execute znode::CommandKind::write_batch.
   [[nodiscard]] bool allows_batches() const;
   /// Adds `more`, which may be negative, to the number of writes on their way through the log.
   void count(std::int64_t more) { in_log_ += more; }
-  /// True at half of the limits above which the engine refuses a write, and so ends its connection.
+  /// True if the load exceeds half of any of the engine's limits. At the full limit the engine refuses a write, which
+  /// ends the client's connection.
   [[nodiscard]] bool is_busy() const;
 
  private:
@@ -59,7 +61,7 @@ class ClientWrites {
 
   ReplicatedTree& tree_;
   const ConnectionTable& table_;
-  std::deque<Sent> sent_;    ///< by ticket; it has at least all commands that the engine still has
+  std::deque<Sent> sent_;    ///< sorted by ticket; includes every command that the engine still has
   std::int64_t in_log_ = 0;  ///< a batch is one request of the engine, but each of its writes counts here
 };
 

@@ -14,12 +14,13 @@ namespace quorate::service {
 namespace {
 
 constexpr Duration kCompareInterval = std::chrono::milliseconds(300);
-constexpr Duration kFirstInterval = std::chrono::milliseconds(20);  // until the node is complete
-/// Then clients are served with an incomplete node. A member that hangs must not keep them out.
+constexpr Duration kFirstInterval = std::chrono::milliseconds(20);  // the interval until /zookeeper/config is complete
+/// After this time, clients are served even if /zookeeper/config is incomplete. A hung member must not keep them out.
 constexpr Duration kLongestWait = std::chrono::seconds(3);
 constexpr Duration kConfigWriteTimeout = std::chrono::seconds(2);
 
-/// A client may have given a server's address to `reconfig`, and that says more than "on all interfaces".
+/// True if `own` is 0.0.0.0 with the port of `known`. Then `known` is more exact: a client may have given it to
+/// `reconfig`.
 bool has_same_port(std::string_view known, std::string_view own) {
   constexpr std::string_view kEverywhere = "0.0.0.0";
   return own.starts_with(kEverywhere) && known.ends_with(own.substr(kEverywhere.size()));

@@ -1,14 +1,14 @@
 #pragma once
 // Keeps /zookeeper/config up to date, through the log: see ensemble.h.
 //
-// The leader writes who is a member. Only a member itself knows where it serves clients, and adds that to its own line
-// if ZnodeConfig::announces_client_address says so, or if other lines have such an address.
+// The leader writes the list of members. Only a member itself knows where it serves clients. It adds that address to
+// its own line if ZnodeConfig::announces_client_address says so, or if other lines have such an address.
 // Each writes only over the version that it has read, so nothing is lost if two write at once.
 //
 // Clients such as Curator read the node at once. So the first clients of a server wait until it is complete.
 //
-// Off without ZnodeConfig::client_address. A cluster of one has no such text, as a ZooKeeper alone,
-// unless ZnodeConfig::lists_single_server.
+// This class does nothing without ZnodeConfig::client_address. As in a standalone ZooKeeper, the node is empty in a
+// cluster of one, unless ZnodeConfig::lists_single_server is set.
 // Owned by the group's service, on the loop.
 
 #include <cstdint>
@@ -31,15 +31,16 @@ class ConfigNode {
   /// Call it after the replica was attached.
   void start();
   void shut_down();
-  /// The leader or the members have changed.
+  /// Call it when the leader or the members have changed.
   void look();
-  /// Ask when a client's session is open: this server has caught up then. If true, `on_complete` follows.
+  /// Call it when a client's session is open, so that this server has caught up. If it returns true, `on_complete` is
+  /// called later.
   [[nodiscard]] bool must_client_wait();
 
  private:
   void compare_after(Duration time);
   [[nodiscard]] Ensemble written() const;
-  /// True if the node has all members, and the addresses for clients of those that run, if it has any.
+  /// True if the node lists all members. If it lists client addresses, it must have that of every running member.
   [[nodiscard]] bool is_complete() const;
   [[nodiscard]] bool needs_addresses(const Ensemble& ensemble) const;
   void compare(std::uint64_t);
@@ -52,7 +53,7 @@ class ConfigNode {
   const znode::Store& store_;
   const ZnodeConfig& config_;
   const Callback<> on_complete_;
-  env::TimerId timer_ = 0;                                ///< 0 while it writes
+  env::TimerId timer_ = 0;                                ///< 0 while a write is in progress
   bool admits_clients_ = config_.client_address.empty();  ///< never becomes false again
   std::optional<Instant> waited_since_;                   ///< when the first client began to wait
 };

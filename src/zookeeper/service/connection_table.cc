@@ -32,7 +32,7 @@ void ConnectionTable::end_all(ZnodeClosed why) {
   for (const auto& [number, connection] : connections_) {
     numbers.push_back(number);
   }
-  std::ranges::sort(numbers);  // the order of a hash table must not reach a client
+  std::ranges::sort(numbers);  // clients must not see the order of a hash table
   for (const std::uint64_t number : numbers) {
     call<&ClientConnection::end>(number, why);
   }

@@ -20,7 +20,7 @@ constexpr std::string_view kVersion = "version=";
 constexpr std::string_view kVoter = "participant";
 constexpr int kHexadecimal = 16;
 
-/// Takes what is before the last `separator` from `text`, and returns what is after it.
+/// Splits `text` at the last `separator`. Returns the part after it, and leaves the part before it in `text`.
 std::string_view take_last(std::string_view& text, char separator) {
   const std::size_t at = text.rfind(separator);
   const std::string_view last = at == std::string_view::npos ? std::string_view() : text.substr(at + 1);

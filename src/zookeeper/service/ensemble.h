@@ -25,7 +25,7 @@ struct EnsembleServer {
   std::string address;   ///< host:port at which other members reach this one
   bool is_voter = true;
   std::string clients{};      ///< where it serves clients: host:port; empty: not known yet
-  std::string second_port{};  ///< empty: the next one
+  std::string second_port{};  ///< empty: the port after the first one
   std::uint64_t group = 0;    ///< the group in which the server's weight counts
   std::uint32_t weight = 0;   ///< 0: an observer, or majorities decide
   friend bool operator==(const EnsembleServer&, const EnsembleServer&) = default;
@@ -55,8 +55,8 @@ struct EnsembleMember {
 /// "http://host:port,..." -> "host:port", the address in a server's line.
 [[nodiscard]] std::string member_address(std::string_view urls);
 
-/// The servers for `members`. A server that `known` has keeps the rest of its line, and also its id if the member has
-/// none of its own. A new one then gets the lowest free id.
+/// The servers for `members`. A server that is in `known` keeps the rest of its line. A member without its own id keeps
+/// its id from `known`, or gets the lowest free id if it is new.
 [[nodiscard]] std::vector<EnsembleServer> keep_known(const Ensemble& known, std::span<const EnsembleMember> members);
 
 }  // namespace quorate::service

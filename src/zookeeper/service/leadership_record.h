@@ -15,7 +15,7 @@ namespace quorate::service {
 /// Since the start of the server. The histograms have nanoseconds.
 struct LeadershipStats {
   std::uint64_t losses = 1;                   ///< how often no leader was known; the start is one of them
-  Histogram elections{kFineLatencyBounds};    ///< how long that lasted; 0: the next leader was known at once
+  Histogram elections{kFineLatencyBounds};    ///< how long no leader was known; 0: the next one was known at once
   Histogram outages{kFineLatencyBounds};      ///< like `elections`, without the one at the start
   Histogram own_outages{kFineLatencyBounds};  ///< the outages that ended because this server became leader
   std::uint64_t commits = 0;  ///< log entries that this server proposed as leader, and that are committed

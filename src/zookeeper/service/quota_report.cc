@@ -3,7 +3,7 @@
 namespace quorate::service {
 
 std::map<std::string, QuotaReport> report_quotas(const znode::Tree& tree) {
-  // A hard limit hides the soft one.
+  // If both limits are set, the hard limit is reported.
   const auto limit = [](std::int64_t hard, std::int64_t soft) { return hard > -1 ? hard : soft; };
   std::map<std::string, QuotaReport> reports;
   for (const auto& [path, quota] : tree.quotas().all()) {

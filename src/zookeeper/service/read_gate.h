@@ -38,7 +38,7 @@ class ReadGate {
     paused_.push_back(connection);
     return false;
   }
-  /// A read has taken so much time, in units of state::Work.
+  /// Counts the work of a read, in units of state::Work.
   void count(std::uint64_t work) { work_ += work; }
   /// Call it when the store has executed a transaction completely.
   void resume() { table_.wake(paused_, &ClientConnection::resume); }

@@ -86,7 +86,8 @@ znode::ReadResult ReadOnlyConnection::execute(std::int32_t operation, ByteView b
   }
 }
 
-/// The client takes the answer's zxid for what it has seen, so it would not ask for these events again.
+/// The missed events must be sent now. The client records the answer's zxid as seen, so it would not ask for them
+/// again.
 znode::ReadResult ReadOnlyConnection::report_missed(ByteView watches, bool has_persistent) const {
   const bool is_well_formed = restore_watches(
       store_.tree(), watches, has_persistent,

@@ -112,7 +112,7 @@ std::optional<std::vector<EnsembleServer>> wanted_servers(const ReconfigRequest&
   });
   for_each_part(request.all.empty() ? request.joining : request.all, ",\n", [&](std::string_view part) {
     if (part.starts_with("version=")) {
-      return;  // the text of /zookeeper/config ends with it
+      return;  // the text of /zookeeper/config ends with such a line
     }
     if (servers.size() > consensus::kMaxMembers) {
       is_well_formed = false;

@@ -20,7 +20,7 @@ namespace quorate::service {
 struct ReconfigRequest {
   std::string joining{};      ///< "server.5=host:2888:3888:participant;2181,..."
   std::string leaving{};      ///< "3,4"
-  std::string all{};          ///< instead of both: the whole list, separated by commas or new lines
+  std::string all{};          ///< replaces `joining` and `leaving`: the whole list, separated by commas or new lines
   std::int64_t version = -1;  ///< the version of the list that the client wants to change; -1: any
 
   /// None if malformed.
@@ -41,17 +41,17 @@ struct PresentMember {
   bool is_running = true;  ///< there is a connection
 };
 
-/// The changes that lead to `wanted`, the result of wanted_servers(). First those servers leave that do not run,
-/// because an addition needs most of the servers. The others leave last, so that the cluster never becomes smaller than
-/// it was and will be. New members get URLs with the scheme of `members`.
+/// The changes that lead to `wanted`, the result of wanted_servers(). Stopped servers are removed first, because an
+/// addition needs a running majority. Running servers are removed last, so that the cluster does not shrink more than
+/// necessary. New members get URLs with the scheme of `members`.
 ///
 /// If a server that runs gets a new address, it stays the same member. Another member takes its place if it does not
 /// run (it may have lost its disk), or if `request.leaving` names it.
 ///
 /// bad_arguments: a voter would have to become an observer, or a server would have to serve its clients at another
 /// port. new_config_no_quorum: most voters must run and keep their address, so that a wrong address can be corrected.
-/// Or a server with a new address seems not to run, and this node is not the leader: then it may have lost only its own
-/// connection to that server.
+/// This error is also returned if a server with a new address seems stopped and this node is not the leader. This node
+/// may have lost only its own connection to that server.
 [[nodiscard]] std::expected<std::vector<MemberChange>, znode::ErrorCode> changes_to(
     std::span<const EnsembleServer> wanted, const ReconfigRequest& request, const Ensemble& present,
     std::span<const PresentMember> members, bool is_leader);

@@ -19,7 +19,7 @@ constexpr Duration kTimeToGetSteady = std::chrono::seconds(8);
 /// A server that runs connects again in this time.
 constexpr Duration kTimeToConnect = std::chrono::seconds(3);
 
-/// Nothing if the change may have happened.
+/// The error for a failed change. Nothing if the change may have happened.
 std::optional<ErrorCode> error_of(Outcome outcome) {
   switch (outcome) {
     case Outcome::bad_member_change:
@@ -133,7 +133,7 @@ ErrorCode Reconfiguration::check(const Asked& asked) {
     return ErrorCode::marshalling_error;
   }
   if (present.servers.empty()) {
-    return ErrorCode::unimplemented;  // a server alone
+    return ErrorCode::unimplemented;  // a standalone server
   }
   if (request->version != -1 && request->version != present.version) {
     return ErrorCode::bad_version;
@@ -182,7 +182,7 @@ void Reconfiguration::on_changed(std::uint64_t, const Answer& answer) {
   const bool may_be_too_early =
       answer.outcome == Outcome::unhealthy_cluster || answer.outcome == Outcome::not_enough_started;
   if (may_be_too_early && now < deadline_ - kReconfigurationTimeout + kTimeToGetSteady) {
-    // As long as nothing has changed, the plan may: a server that was not connected may be there now.
+    // If no change is done yet, the plan is made again, because a server may have connected meanwhile.
     timer_ =
         parts_.loop.arm(now + kRetryInterval, has_changed_ ? Callback<>::to<&Reconfiguration::continue_changes>(this)
                                                            : Callback<>::to<&Reconfiguration::consider>(this));

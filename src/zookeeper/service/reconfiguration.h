@@ -25,11 +25,11 @@ namespace quorate::service {
 
 class Reconfiguration {
  public:
-  /// Nothing if it is not known what has happened.
+  /// Empty if the outcome is unknown.
   using Result = std::optional<znode::ReadResult>;
   using End = std::function<void(std::uint64_t connection, const Result& result)>;
 
-  /// `config.members` null: no calls of ask().
+  /// If `config.members` is null, ask() must not be called.
   Reconfiguration(Parts& parts, RequestEngine& engine, const znode::Store& store, const ZnodeConfig& config, End end)
       : parts_(parts),
         engine_(engine),
@@ -39,7 +39,8 @@ class Reconfiguration {
         skips_acl_(config.skips_acl),
         end_(std::move(end)) {}
 
-  /// `end` is called later, once, unless the service shuts down. `identities`: of the client, see znode::Caller.
+  /// `end` is called later, once, unless the service shuts down. `identities`: the client's identities, see
+  /// znode::Caller.
   void ask(std::uint64_t connection, std::string identities, Buffer body);
   void shut_down();
 
@@ -57,7 +58,7 @@ class Reconfiguration {
   [[nodiscard]] std::vector<PresentMember> present_members() const;
   /// Also fills `wanted_` and `changes_`.
   [[nodiscard]] znode::ErrorCode check(const Asked& asked);
-  /// True if a server that is not connected has to make way for another one.
+  /// True if a server that is not connected must be replaced by another one.
   [[nodiscard]] bool replaces_lost_server() const;
   void continue_changes(std::uint64_t);
   void on_changed(std::uint64_t, const Answer& answer);
@@ -77,7 +78,7 @@ class Reconfiguration {
   Instant deadline_;
   std::vector<EnsembleServer> wanted_;
   std::deque<MemberChange> changes_;  ///< not done yet
-  bool has_changed_ = false;          ///< the first of them is done
+  bool has_changed_ = false;          ///< the first change is done
   std::vector<NodeId> promoted_;  ///< members that get a vote in the tree's group soon after their vote in the cluster
   Ticket changing_ = 0;
   env::TimerId timer_ = 0;

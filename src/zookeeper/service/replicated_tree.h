@@ -35,7 +35,7 @@ class ReplicatedTree final : private ServiceState {
   [[nodiscard]] bool lacks_votes() const;
   /// True if there has been no leader for so long that clients may read without one.
   [[nodiscard]] bool is_read_only() const;
-  /// Without the figures of connections and watches.
+  /// The statistics, without the figures of connections and watches.
   [[nodiscard]] ZnodeStats stats() const;
 
   /// Counts a reply of the store, whoever has asked.
@@ -80,7 +80,7 @@ class ReplicatedTree final : private ServiceState {
   // For stats().
   mutable SizeRange proposals_;  ///< counted where the leader decides
   mutable std::uint64_t proposed_ = 0;
-  std::uint64_t additional_commits_ = 0;  ///< writes of batches beyond the first, executed while this node led
+  std::uint64_t additional_commits_ = 0;  ///< writes executed while this node led, except the first of each batch
   LeadershipRecord leadership_record_{Instant()};
   SavedState saved_;
 };

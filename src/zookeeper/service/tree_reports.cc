@@ -63,7 +63,7 @@ ZnodeListSlice list_watches(const WatchTable& watches, const ConnectionTable& ta
   });
 }
 
-/// By the indexes of nodes, which stay while the lists of the sessions change.
+/// Walks by node index, because indexes stay the same while the sessions' lists change.
 ZnodeListSlice list_ephemerals(const znode::NodeTable& nodes, ZnodeListCursor& place) {
   return next_slice(place, nodes.end_index(), [&nodes](std::size_t index, std::vector<ZnodePathReport>& entries) {
     const auto node = static_cast<znode::NodeIndex>(index);

@@ -49,13 +49,13 @@ class WatchTable {
   explicit WatchTable(HashKey hash_key) : paths_(0, KeyedHash{hash_key}) {}
 
   void add(Watcher watcher, ByteView path, WatchKind kind);
-  /// Returns those of `kinds` that were there.
+  /// Returns the `kinds` that the watcher had at this path.
   WatchKinds remove(Watcher watcher, ByteView path, WatchKinds kinds);
   void remove_all(Watcher watcher);
   [[nodiscard]] WatchKinds find(Watcher watcher, ByteView path) const;
   /// The memory that the watches of one connection need.
   [[nodiscard]] std::size_t bytes_of(Watcher watcher) const;
-  /// The same for all connections.
+  /// The memory that the watches of all connections need.
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
   /// Appends the events of one change, and removes the standard watches that it ends.
@@ -89,14 +89,14 @@ class WatchTable {
 
   /// Appends the watchers of `path` that have one of `kinds`, and takes the standard ones from them.
   void take(ByteView path, WatchKinds kinds, std::vector<Watcher>& watchers);
-  /// The watcher has no watch at this path any more. `path`: the key.
+  /// Call it when the watcher has no watch left at `path`, which must be the key stored in paths_.
   void forget(Watcher watcher, const std::string& path);
 
   Paths paths_;
   std::unordered_map<Watcher, Own> by_watcher_;
   std::size_t size_ = 0;
   std::size_t bytes_ = 0;
-  std::size_t recursive_ = 0;  ///< 0: nobody watches from above
+  std::size_t recursive_ = 0;  ///< counts recursive watches; if 0, ancestors need no look-up
 };
 
 }  // namespace quorate::service

@@ -24,27 +24,29 @@ struct ZnodeConfig : ServiceConfig {
   /// Clients get a session timeout between these two.
   std::chrono::milliseconds min_session_timeout = std::chrono::seconds(4);
   std::chrono::milliseconds max_session_timeout = std::chrono::seconds(40);
-  /// A client that has no session after this time is sent away, and tries another server. An election is shorter.
+  /// A client that has no session after this time is disconnected, and tries another server. An election takes less
+  /// time.
   Duration time_to_connect = std::chrono::seconds(2);
-  /// After this time without a leader the server takes clients that want to read only. Maximum: never.
+  /// After this time without a leader, the server accepts read-only clients. Duration::max(): never.
   Duration read_only_after = Duration::max();
   /// Where this server's clients connect, "host:port", for /zookeeper/config. If empty, that node stays as it is.
   std::string client_address{};
-  /// False: the address is only there if other servers have theirs there. Clients such as Curator use no servers but
-  /// those in the node, as soon as it has an address.
+  /// If false, /zookeeper/config gets this address only if it has those of other servers. As soon as that node has any
+  /// address, clients such as Curator use only the servers in it.
   bool announces_client_address = true;
-  /// ZooKeeper's number of a member with this address, for that node. Null, or no number: it keeps its number, or gets
-  /// a free one.
+  /// Returns ZooKeeper's server id of the member with this address, for /zookeeper/config. If the function is null or
+  /// returns nothing, the member keeps its id or gets a free one.
   std::function<std::optional<std::uint64_t>(NodeId member, const std::string& address)> find_server_id{};
-  /// Where these servers serve clients, as far as their lines say it. So the node has it before such a server runs.
+  /// The client addresses from the server lines, by peer address. So /zookeeper/config has them before those servers
+  /// run.
   std::map<std::string, std::string, std::less<>> client_addresses{};
-  /// ZooKeeper's standaloneEnabled=false: a cluster of one also has that node, so `reconfig` can add and remove up to
-  /// it.
+  /// ZooKeeper's standaloneEnabled=false: /zookeeper/config also lists a single server. So `reconfig` can grow a
+  /// cluster of one, or shrink a cluster to one.
   bool lists_single_server = false;
   std::size_t max_pending_per_connection = 1000;      ///< see ZnodeConnection::is_full()
   Duration clean_interval = std::chrono::minutes(1);  ///< time between searches for containers without children
-  std::size_t max_cleaned = 10'000;                   ///< deleted by one search
-  std::chrono::milliseconds unused_container_time{};  ///< lifetime of one that never had a child; 0: no limit
+  std::size_t max_cleaned = 10'000;                   ///< the most nodes that one search deletes
+  std::chrono::milliseconds unused_container_time{};  ///< lifetime of a container that never had a child; 0: no limit
   /// Each read of a client waits for a read round, as `sync` does. So it sees every write that was answered before.
   bool linearizable_reads = false;
   /// Carries out `reconfig`; null if that is disabled.
@@ -53,7 +55,7 @@ struct ZnodeConfig : ServiceConfig {
   bool allows_ttl = true;
   bool enforces_quota = false;
   bool skips_acl = false;
-  /// A node was deleted because its session ended. Null: nobody wants to know.
+  /// Called when a node was deleted because its session ended. May be null.
   std::function<void(std::int64_t session, std::int64_t zxid, ByteView path)> on_ephemeral_deleted{};
   /// A subtree has passed the soft limit of its quota. Called only on the leader.
   std::function<void(const znode::ExceededQuota&)> on_quota_exceeded{};

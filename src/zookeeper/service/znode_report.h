@@ -34,7 +34,7 @@ struct SavedState {
   std::int64_t unix_s = -1;  ///< when it became durable
 };
 
-/// How many clients watched each event. Events without any are not counted.
+/// How many clients watched each event. Events without watchers are not counted.
 struct WatcherCounts {
   Histogram created{kCountBounds};
   Histogram deleted{kCountBounds};
@@ -64,7 +64,7 @@ struct ZnodePathReport {
   std::string path;
 };
 
-/// Where a walk over a table goes on. Only the service changes it.
+/// The position at which a walk over a table continues. Only the service changes it.
 struct ZnodeListCursor {
   std::size_t next = 0;
   std::size_t table_size = 0;

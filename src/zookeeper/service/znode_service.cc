@@ -101,7 +101,7 @@ class ZnodeServiceImpl final : public ZnodeService, private znode::StoreObserver
   Reconfiguration reconfiguration_;
   NextVersionMark mark_{tree_.parts(), tree_.engine(), std::to_underlying(znode::CommandKind::next_version_mark)};
   const ConnectionParts shared_{tree_, table_, writes_, reads_, renewals_, watches_, config_node_, reconfiguration_};
-  std::vector<WatchTable::Event> fired_;  ///< kept for its memory
+  std::vector<WatchTable::Event> fired_;  ///< a member so that its memory is reused
   WatcherCounts watchers_;
 };
 
@@ -181,7 +181,7 @@ ZnodeConnection* ZnodeServiceImpl::connect_read_only(const ZnodeConnect& request
                                  Callback<>::to<&ConnectionTable::release>(&table_, number)));
 }
 
-/// ZooKeeper computes it from the session's id, which everybody can see.
+/// The password is random. ZooKeeper computes it from the session id, which everybody can see.
 std::string ZnodeServiceImpl::new_password() const {
   std::string password;
   while (password.size() < znode::kPasswordBytes) {
@@ -252,7 +252,7 @@ void ZnodeServiceImpl::on_quota_exceeded(const znode::ExceededQuota& quota) {
   }
 }
 
-/// Events of one type are neighbours.
+/// Relies on events of the same type being adjacent in fired_.
 void ZnodeServiceImpl::count_watchers() {
   for (auto event = fired_.begin(); event != fired_.end();) {
     const auto end =

@@ -30,8 +30,9 @@ struct ZnodeStats {
   std::uint64_t connections = 0;  ///< connections with an open session
   std::uint64_t watches = 0;
   std::uint64_t watched_paths = 0;
-  std::uint64_t pending = 0;           ///< requests without an answer
-  SizeRange proposals;                 ///< the commands that this node has proposed as leader; of a batch, its writes
+  std::uint64_t pending = 0;  ///< requests without an answer
+  /// Sizes of the commands that this node proposed as leader; a batch counts as its separate writes.
+  SizeRange proposals;
   std::uint64_t proposed = 0;          ///< the number of those proposals
   std::uint64_t expired_sessions = 0;  ///< sessions that this node has ended as leader
   std::uint64_t sent_snapshots = 0;    ///< snapshots sent to members that were far behind
@@ -64,14 +65,14 @@ class ZnodeService : public ReplicatedService {
   /// The data of a node, whatever its access list says. Nothing if there is no such node, or its data is null.
   [[nodiscard]] virtual std::optional<std::string> data_of(ByteView path) const = 0;
 
-  // For people who ask. The reports copy everything, so they take time if there is much.
+  // Reports for operators. They copy all their data, so they are slow if there is much of it.
   /// The sessions of all servers, by id.
   [[nodiscard]] virtual std::vector<ZnodeSessionReport> report_sessions() const = 0;
   /// The quotas by top-level node. Empty while a change is half executed.
   [[nodiscard]] virtual std::map<std::string, QuotaReport> report_quotas() const = 0;
   /// The next slice of this server's watches. As in ZooKeeper, watches that are only for children are left out.
   [[nodiscard]] virtual ZnodeListSlice list_watches(ZnodeListCursor& context) const = 0;
-  /// The same for the ephemeral nodes of all sessions.
+  /// The next slice of the ephemeral nodes of all sessions.
   [[nodiscard]] virtual ZnodeListSlice list_ephemerals(ZnodeListCursor& context) const = 0;
   /// The part of a node that every client may read, whatever its address, with the first `most` children after the
   /// name `after`. Nothing if a change is half executed: then ask again.

@@ -53,7 +53,7 @@ void ZnodeTestClient::act(std::uint64_t generation) {
     do_something();
     is_deaf_ = random_.chance(1, 100);
   }
-  // Now and then its process stands still, perhaps until its session has ended.
+  // Sometimes the client's process pauses, perhaps until its session has expired.
   wait(std::chrono::microseconds(!is_calm_ && random_.chance(1, 40) ? random_.between(200'000, 2'500'000)
                                                                     : random_.between(100, 60'000)));
 }
@@ -153,7 +153,7 @@ void ZnodeTestClient::do_something() {
     return;
   }
   if (has_lock_ && !is_calm_ && random_.chance(9, 10)) {
-    return;  // a holder is mostly busy with other things, and only sends pings
+    return;  // a lock holder mostly does other work, and only sends pings
   }
   for (std::uint64_t left = random_.between(0, 4); left > 0 && is_connected_; --left) {
     switch (random_.between(0, 16)) {
@@ -289,7 +289,7 @@ void ZnodeTestClient::on_answer(const service::ZnodeAnswer& answer) {
   }
 }
 
-/// After a reconnection: some of the writes without an answer may have been executed, but only the first ones.
+/// After a reconnection, a prefix of the unanswered writes may have been executed.
 void ZnodeTestClient::on_own_node(const service::ZnodeAnswer& answer) {
   if (answer.error == znode::ErrorCode::no_node) {
     if (has_own_node_) {

@@ -39,11 +39,11 @@ class ZnodeTestClient final : public service::ZnodeClient {
   ZnodeTestClient(Surroundings surroundings, std::uint32_t number, Random random);
 
   void start() { wait(Duration()); }
-  /// From now on its process never stands still, and it writes often, even while it has the lock.
+  /// From now on the client never pauses, and it writes often, even while it has the lock.
   void calm_down();
   /// Closes the connection, and never connects again.
   void stop();
-  /// The process behind its connection has ended.
+  /// The server process that the client is connected to has ended.
   void on_process_ended(std::uint32_t node);
 
   [[nodiscard]] bool believes_in_lock() const;
@@ -122,21 +122,21 @@ class ZnodeTestClient final : public service::ZnodeClient {
   bool is_slow_ = false;       ///< the client reads no answers for a moment
   service::ZnodeSession session_;
   Instant heard_;  ///< when the connection began or last received something
-  Instant told_;   ///< a server told it something
+  Instant told_;   ///< when a server that is not read-only last sent something
   Instant sent_;
   std::deque<Request> asked_;
   std::int64_t zxid_ = 0;        ///< the zxid of the last answer
   std::int64_t event_zxid_ = 0;  ///< the zxid of the last event on this connection
 
-  // Its own node has as data the number of writes, which is also its version.
+  // The data of the client's own node is the number of writes to it, which is also the node's version.
   bool has_own_node_ = false;
   bool knows_own_node_ = false;
-  std::int32_t written_ = 0;    ///< answered
-  std::int32_t submitted_ = 0;  ///< perhaps executed
+  std::int32_t written_ = 0;    ///< number of acknowledged writes
+  std::int32_t submitted_ = 0;  ///< number of writes that may have been executed
 
   ZnodeWatcher watcher_;
   bool has_lock_ = false;
-  bool knows_lock_ = false;  ///< after a reconnection it asks first: an answer may have been lost
+  bool knows_lock_ = false;  ///< false after a reconnection: an answer may have been lost, so the client must ask
   std::uint64_t acknowledged_ = 0;
   std::uint64_t answered_ = 0;
   std::uint64_t sessions_lost_ = 0;

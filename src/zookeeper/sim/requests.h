@@ -26,7 +26,7 @@ inline constexpr std::int32_t kEphemeralSequential = 3;
 [[nodiscard]] std::string create_ttl_body(std::string_view path);
 [[nodiscard]] std::string set_body(std::string_view path, std::string_view data, std::int32_t version);
 [[nodiscard]] std::string delete_body(std::string_view path);
-/// Of these operations with their bodies.
+/// The body of a multi with these operations and their bodies.
 [[nodiscard]] std::string multi_body(std::span<const std::pair<znode::Operation, std::string>> parts);
 
 }  // namespace quorate::sim

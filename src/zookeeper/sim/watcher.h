@@ -9,7 +9,7 @@
 //   read: data version 3 | event: data changed | read: data version 4      correct
 //   read: data version 3 | read: data version 4                            the event was lost, or is late
 //
-// ZooKeeper does not promise persistent watches the changes during a reconnection.
+// ZooKeeper does not guarantee that persistent watches get the changes made during a reconnection.
 //
 // Owned by the client.
 
@@ -39,7 +39,7 @@ class ZnodeWatcher {
 
   /// The client has a new connection. Returns a setWatches2 for it. `since`: the last zxid that the client saw.
   [[nodiscard]] std::string reconnect(std::int64_t since);
-  /// Its session has ended, and its watches with it.
+  /// Call it when the client's session has ended, which ends its watches too.
   void forget() { nodes_.clear(); }
 
  private:
@@ -56,7 +56,7 @@ class ZnodeWatcher {
   struct WatchedPart {
     Version seen;
     Knowledge knowledge = Knowledge::nothing;
-    bool has_watch = false;  ///< a standard one, which ends with its first event
+    bool has_watch = false;  ///< a standard watch, which ends with its first event
   };
   struct Node {
     WatchedPart data;
@@ -77,7 +77,7 @@ class ZnodeWatcher {
   [[nodiscard]] std::string on_removed(const Request& request, bool was_there);
   /// False if the event cannot follow what the client knows.
   [[nodiscard]] bool on_change(const std::string& path, Part part, const service::ZnodeEvent& event);
-  /// The same for an event that setWatches2 found.
+  /// Like on_change(), for an event that setWatches2 found.
   [[nodiscard]] static bool on_missed(Node& node, znode::EventType type);
 
   std::map<std::string, Node, std::less<>> nodes_;

@@ -47,8 +47,8 @@ class EnsembleLink {
   std::int32_t last_xid_ = 0;
 };
 
-/// The number of connections that a server reports (`srvr`), without the one that asks; 0 if it does not serve. An
-/// error: it cannot be reached, so nobody knows.
+/// The number of connections that a server reports (`srvr`), without the one that asks; 0 if it does not serve. Fails
+/// if the server cannot be reached.
 [[nodiscard]] Result<std::size_t> connections_of(const std::string& server);
 
 /// Where the ensemble's servers listen for each other, "HOST:PORT", from /zookeeper/config. Empty for a server alone.

@@ -11,8 +11,8 @@ namespace quorate::zookeeper_move {
 namespace {
 
 constexpr Duration kBetweenLeaders = std::chrono::milliseconds(300);
-constexpr Duration kAnswerTimeout = std::chrono::seconds(2);   // for requests that an old server has
-constexpr Duration kOrderTimeout = std::chrono::seconds(10);   // for what follows "stop"
+constexpr Duration kAnswerTimeout = std::chrono::seconds(2);   // for requests already sent to an old server
+constexpr Duration kOrderTimeout = std::chrono::seconds(10);   // for the order that follows "stop"
 constexpr Duration kLeaderTimeout = std::chrono::seconds(20);  // the leader sends a ping twice in each tick
 constexpr Duration kLookInterval = std::chrono::milliseconds(5);
 
@@ -21,7 +21,7 @@ std::string data_of(const znode::Tree& tree, std::string_view path) {
   return node == znode::kNoNode ? "" : std::string(tree.nodes().data(node).value_or(ByteView()));
 }
 
-/// A number that no server of an ensemble has: theirs are at most 255.
+/// An id that no server of an ensemble has, because their ids are at most 255.
 std::int64_t observer_id(std::string_view name) {
   return 1000 + static_cast<std::int64_t>(std::hash<std::string_view>()(name) % 1'000'000'000);
 }
@@ -38,7 +38,7 @@ Status check_movable(const zookeeper_data::ServerState& state) {
   return state.check_sessions();
 }
 
-/// Nothing of the takeover stays in the tree.
+/// Removes the takeover's own nodes and session from the state.
 void forget_takeover(zookeeper_data::ServerState& state, std::int64_t session) {
   state.sessions.erase(session);
   std::vector<znode::NodeIndex> nodes{state.tree.nodes().find(kRoot)};
@@ -102,7 +102,7 @@ void Follower::connect(std::uint64_t) {
   learner_.connect(leader);
 }
 
-/// Only the leader listens at its first port. So most attempts end at once.
+/// Only the leader listens at its quorum port. So most connection attempts end at once.
 void Follower::on_ended(const std::string& why) {
   if (is_stopped_ && order_.starts_with("stop ")) {
     options_.say("lost the old ensemble: " + why);
@@ -142,7 +142,7 @@ void Follower::on_synced() {
 void Follower::on_transaction(const znode::Transaction& transaction) {
   look();
   if (is_stopped_ && order_.starts_with("take ")) {
-    learner_.leave();  // transactions behind this one may differ between the members
+    learner_.leave();  // later transactions may differ between the members
     forget_takeover(learner_.state(), transaction.session);
     end({});
   }
@@ -188,7 +188,7 @@ void Follower::give_up(std::uint64_t) {
   const std::string go = "go " + order_.substr(order_.find(' ') + 1);
   Result<EnsembleLink> link = EnsembleLink::open(servers_);
   const Status said = link ? link->replace(kRoot, order_, go) : std::unexpected(link.error());
-  if (!said && said.error().code != ErrorCode::busy) {  // else another order is on its way
+  if (!said && said.error().code != ErrorCode::busy) {  // `busy` means that another order is coming
     static_cast<void>(loop_.arm(loop_.now() + kBetweenLeaders, Callback<>::to<&Follower::give_up>(this)));
   }
 }

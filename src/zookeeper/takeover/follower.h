@@ -1,12 +1,12 @@
 #pragma once
 // One new member before the takeover: follows the old ensemble, and passes its clients on to it.
 //
-// The members and the operator's command agree through nodes of the old ensemble, whose order is the same for all. The
-// node kRoot has the operator's last word, and each member answers in a child with its name:
+// The members and the operator's command agree through nodes of the old ensemble, because all see their changes in the
+// same order. The node kRoot has the operator's latest order, and each member answers in a child with its name:
 //
 //   count N   members: "counted N ..." with their connections to the old servers
 //   stop N    members hold all requests back, wait for the answers to earlier ones, and leave the servers: "stopped N"
-//   take N    the last transaction. Every member ends with the same tree, and with no client's write behind it.
+//   take N    the last transaction. Every member ends with the same tree, and with no client's write after it.
 //   go N      the takeover was given up: members pass requests on again
 //
 // A member gives up by itself if nothing follows "stop N" for some seconds. So "take N" only replaces "stop N".
@@ -57,10 +57,10 @@ class Follower final : private zookeeper_data::LearnerEvents {
   void on_ended(const std::string& why) override;
 
   void connect(std::uint64_t);
-  /// Obeys kRoot if it has changed.
+  /// Follows the order in kRoot if it has changed.
   void look();
   void wait_for_answers(std::uint64_t);
-  /// Nothing has followed the order "stop".
+  /// Called if no order has followed "stop" in time.
   void give_up(std::uint64_t);
   void watch_leader(std::uint64_t);
   [[nodiscard]] Status answer(std::string_view word);
@@ -71,11 +71,11 @@ class Follower final : private zookeeper_data::LearnerEvents {
   env::Transport& transport_;
   Relay relay_;
   zookeeper_data::Learner learner_;
-  std::vector<std::string> servers_;  ///< the last one that answered first
+  std::vector<std::string> servers_;  ///< the server that answered last is at the front
   std::vector<std::string> leaders_;  ///< addresses to try; the last is next
   std::uint64_t heard_ = 0;           ///< Learner::received() at the last check
   std::string why_;                   ///< the last error, kept so that it is reported only once
-  std::string order_;                 ///< the operator's last word
+  std::string order_;                 ///< the operator's latest order
   bool is_listening_ = false;
   bool is_stopped_ = false;  ///< all clients wait
   Instant stopped_;

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t kMaxUnsentBytes = 8U << 20;
 constexpr std::int32_t kEventXid = -1;         // marks a message that answers no request
-constexpr std::int32_t kLetters = 0x41000000;  // from here on, the first four bytes are a word and no length
+constexpr std::int32_t kLetters = 0x41000000;  // from this value on, the first four bytes are a word, not a length
 
 struct Frames {
   std::size_t bytes = 0;
@@ -71,7 +71,7 @@ class Relay::Client {
     }
   }
 
-  /// Ends both connections. This object is gone then.
+  /// Ends both connections, and destroys this object.
   void end() {
     const auto self = std::ranges::find(relay_.clients_, this, &std::unique_ptr<Client>::get);
     relay_.clients_.erase(self);
@@ -150,8 +150,8 @@ class Relay::Client {
   bool is_first_ = true;
   bool is_word_ = false;  ///< the client sent one of the four-letter words, which have no frames
   std::size_t unanswered_ = 0;
-  std::string requests_;  ///< not passed on yet
-  std::string answers_;   ///< the beginning of one
+  std::string requests_;  ///< requests that are not passed on yet
+  std::string answers_;   ///< the start of an incomplete answer
 };
 
 Relay::Relay(env::Transport& transport, std::vector<std::string> servers)
@@ -173,7 +173,7 @@ bool Relay::is_quiet() const {
 }
 
 void Relay::leave_servers() {
-  // A client cannot go on over another connection to a server: it must open that itself.
+  // The relay cannot move a client to another server connection. The client must reconnect by itself.
   std::erase_if(clients_, [](const std::unique_ptr<Client>& client) { return client->server() != nullptr; });
 }
 

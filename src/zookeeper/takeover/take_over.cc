@@ -77,9 +77,9 @@ class Takeover {
     return alone;
   }
 
-  /// The last order, if no member has given up since `stop`.
+  /// Gives the final order, unless a member has given up since `stop`.
   [[nodiscard]] Status take() { return link_.replace(kRoot, "stop " + number_, "take " + number_); }
-  /// The server that this command used may be gone.
+  /// Opens a new link, because the server that this command used may be gone.
   [[nodiscard]] Status go_on(std::vector<std::string> servers) const {
     Result<EnsembleLink> link = EnsembleLink::open(servers);
     return link ? link->put(kRoot, "go " + number_) : std::unexpected(link.error());
@@ -127,7 +127,7 @@ Result<std::string> take_over(std::vector<std::string> servers) {
   const Clock::time_point begin = Clock::now();
   Status stopped = takeover.order("stop", "stopped");
   if (stopped) {
-    stopped = takeover.check_clients();  // nobody is left but this command
+    stopped = takeover.check_clients();  // only this command may still be connected
   }
   if (!stopped) {
     QUORATE_TRY(takeover.go_on(servers));

@@ -38,7 +38,7 @@ bool is_principal(ByteView id) {
          (std::ranges::count(id.substr(0, at), '/') <= 1 && id.find_first_of("/@", at + 1) == ByteView::npos);
 }
 
-/// An address can change, so it does not stand for the caller.
+/// True if "auth" may stand for this identity. An IP address does not qualify, because it can change.
 bool is_lasting(const Identity& identity) { return identity.scheme != kIp && identity.scheme != kSuper; }
 
 }  // namespace
@@ -87,7 +87,8 @@ bool Caller::matches(const Identity& wanted) const {
     return std::ranges::binary_search(all, SchemeAndId(scheme, id));
   };
   if (wanted.scheme != kIp) {
-    return is(wanted.scheme, wanted.id) || (wanted.scheme == kSasl && is(kSasl, kSuper));  // "super" is every user
+    // "super" matches every SASL user.
+    return is(wanted.scheme, wanted.id) || (wanted.scheme == kSasl && is(kSasl, kSuper));
   }
   const auto addresses = std::ranges::equal_range(all, kIp, {}, &SchemeAndId::first);
   return std::ranges::any_of(addresses, [&](const SchemeAndId& one) { return is_in_ip_range(one.second, wanted.id); });

@@ -59,7 +59,7 @@ class AccessTable {
   };
   std::vector<Shared> lists_;
   std::unordered_map<std::string, AccessId, KeyedHash> ids_;  ///< by encode_access()
-  std::vector<AccessId> unused_;                              ///< may have users again
+  std::vector<AccessId> unused_;  ///< lists whose last user left; they may have been used again since
   std::vector<AccessId> free_;
 };
 
@@ -82,7 +82,7 @@ class Caller {
  private:
   using SchemeAndId = std::pair<ByteView, ByteView>;
 
-  /// The identities in order, because a client may have a hundred, and a list a thousand entries.
+  /// The identities, sorted for binary search: a client may have a hundred, and a list a thousand entries.
   [[nodiscard]] const std::vector<SchemeAndId>& sorted() const;
   [[nodiscard]] bool matches(const Identity& wanted) const;
 
@@ -100,12 +100,12 @@ class Caller {
 [[nodiscard]] std::string encode_access(const AccessList& list);
 
 /// The list that is stored if the caller asks for `list`: without duplicates, with the caller's identities in place of
-/// "auth". Nothing: ErrorCode::invalid_acl.
+/// "auth". An empty result means ErrorCode::invalid_acl.
 [[nodiscard]] std::optional<AccessList> resolve_access(const AccessList& list, const Caller& caller);
-/// How many bytes that list has, with duplicates. Stops counting above `most`. `list`: see encode_access().
+/// The size of the resolved list, with duplicates. Stops counting above `most`. `list`: see encode_access().
 [[nodiscard]] std::size_t resolved_bytes(ByteView list, const Caller& caller, std::size_t most);
-/// True if the list has a name that is none for its scheme: a principal of Kerberos or the subject of a certificate.
-/// resolve_access() takes such names, because logs have them. `list`: see encode_access().
+/// True if the list has a malformed Kerberos principal or certificate subject. resolve_access() accepts such names,
+/// because existing logs have them. `list`: see encode_access().
 [[nodiscard]] bool has_malformed_name(ByteView list);
 
 /// The list as a caller without `admin` may see it: without password hashes.

@@ -81,7 +81,7 @@ void append_write(codec::Writer& writes, std::int32_t operation, ByteView body);
 
 struct ExpireCommand {
   std::int64_t session = 0;
-  std::uint64_t attachment = 0;  ///< a later one means that the client has come back
+  std::uint64_t attachment = 0;  ///< if the session has a later attachment, the client has reconnected
 };
 
 /// A request without a client session, from ReplicatedService::apply() or read(). Access lists do not apply.

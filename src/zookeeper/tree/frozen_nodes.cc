@@ -38,7 +38,7 @@ void FrozenNodes::charge(std::size_t bytes) {
 }
 
 void FrozenNodes::save(Part part, NodeIndex node) {
-  constexpr std::size_t kTableBytes = 32;  // for an entry, beside its value
+  constexpr std::size_t kTableBytes = 32;  // overhead of a table entry, besides its value
   const bool is_link = part == Part::child_names || part == Part::owned_paths;
   if (is_lost_ || (is_link ? links_.contains(node) : contents_.contains(node))) {
     return;
@@ -85,7 +85,7 @@ void FrozenReaders::before_change(const NodeTable& nodes, NodeIndex node) {
   save(FrozenNodes::Part::child_contents, nodes.at(node).parent, node);
 }
 
-/// The node before it in each list gets another successor.
+/// Also saves the node's predecessor in each list, because it gets a new successor.
 void FrozenReaders::before_removal(const NodeTable& nodes, NodeIndex node) {
   const Node& place = nodes.at(node);
   before_change(nodes, node);

@@ -6,7 +6,8 @@
 //
 // Invariants:
 //   1. Unless is_lost(), the chosen parts read as they did when they were chosen.
-//   2. The saved values of all readers have a limit. Above it, a reader that has many of them is lost.
+//   2. The saved values of all readers have a limit. Above the limit, a reader with many saved values becomes invalid
+//      (is_lost()).
 // Owned by a LongAnswer, on the loop.
 
 #include <cstddef>
@@ -48,9 +49,9 @@ class FrozenNodes {
   FrozenNodes(const FrozenNodes&) = delete;
   FrozenNodes& operator=(const FrozenNodes&) = delete;
 
-  /// Keeps a part as it is now. Not inside a transaction. `id`: the node or the session.
+  /// Keeps a part as it is now. Must not be called inside a transaction. `id`: the node or the session.
   void freeze(Part part, std::int64_t id);
-  /// Counts memory of the owner for the limit.
+  /// Counts the owner's memory against the limit.
   void charge(std::size_t bytes);
   /// True if too much has changed, or a snapshot has replaced the tree. Nothing may be read then.
   [[nodiscard]] bool is_lost() const { return is_lost_ || (!keys_.empty() && readers_.expired()); }
@@ -58,13 +59,13 @@ class FrozenNodes {
   [[nodiscard]] Link child(NodeIndex node) const;
   [[nodiscard]] Link owned(NodeIndex node);
   [[nodiscard]] Content content(NodeIndex node) const;
-  /// Use it only until the tree changes: it remembers its answers.
+  /// Use the result only until the tree changes, because a Caller caches its answers.
   [[nodiscard]] Caller caller() const { return Caller(identities_, skips_checks_); }
   [[nodiscard]] bool is_readable(NodeIndex node, const Caller& caller) const;
 
  private:
   friend class FrozenReaders;
-  using Key = std::tuple<Part, std::int64_t, std::uint64_t>;  ///< the last is number_
+  using Key = std::tuple<Part, std::int64_t, std::uint64_t>;  ///< the last element is number_
   struct SavedLink {
     std::string name;
     NodeIndex next = kNoNode;
@@ -95,7 +96,7 @@ class FrozenNodes {
 class FrozenReaders {
  public:
   static constexpr std::size_t kMostBytes = 256U << 20;
-  static constexpr std::size_t kFewBytes = 1U << 20;  ///< a reader with less is lost only above the next limit
+  static constexpr std::size_t kFewBytes = 1U << 20;  ///< a reader with fewer bytes is lost only above kMostBytesOfAll
   static constexpr std::size_t kMostBytesOfAll = kMostBytes + kMostBytes / 4;
 
   [[nodiscard]] bool empty() const { return by_part_.empty(); }

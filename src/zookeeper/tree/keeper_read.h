@@ -26,8 +26,9 @@ struct KeeperList {
   [[nodiscard]] static KeeperList read(Operation operation, codec::JuteReader& in);
 };
 
-/// `node` exists, and the caller may read it. The result may have gaps. They fail with no_auth if the caller may not
-/// read a child of which it would learn more than the name. A recursive list above kMaxReadBytes is bad_arguments.
+/// `node` must exist, and the caller must be allowed to read it. The result may have gaps. A gap fails with no_auth if
+/// it would show more than the name of a child that the caller may not read. A recursive list above kMaxReadBytes fails
+/// with bad_arguments.
 [[nodiscard]] ReadResult list_as_keeper(const Tree& tree, Operation operation, NodeIndex node, const KeeperList& list,
                                         const Caller& caller);
 

@@ -26,7 +26,7 @@ void LongAnswer::freeze() {
                   : gap.kind == Gap::Kind::paths ? Part::owned_paths
                                                  : Part::child_names,
                   gap.id);
-    if (gap.kind == Gap::Kind::check) {  // comes before each list that needs more than names
+    if (gap.kind == Gap::Kind::check) {  // a check precedes each list that needs more than names
       nodes_.freeze(Part::child_contents, gap.id);
     }
   }

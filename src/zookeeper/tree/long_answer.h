@@ -34,10 +34,10 @@ class LongAnswer {
   /// Works for one slice. Call it until is_measured().
   void measure();
   [[nodiscard]] bool is_measured() const { return is_measured_; }
-  /// When it is measured. no_auth: see Gap::Kind::check. bad_arguments: a frame cannot have so many bytes,
-  /// or a multiRead walks too many nodes.
+  /// Valid once is_measured(). no_auth: see Gap::Kind::check. bad_arguments: the answer is too large for a frame, or a
+  /// multiRead walks too many nodes.
   [[nodiscard]] ErrorCode error() const { return error_; }
-  /// When it is measured; 0 if there is an error.
+  /// Valid once is_measured(); 0 if there is an error.
   [[nodiscard]] std::size_t size_bytes() const { return size_bytes_; }
   /// The next slice, which may be empty. Call it until is_read().
   [[nodiscard]] std::string read();
@@ -58,7 +58,7 @@ class LongAnswer {
   FrozenNodes nodes_;
   const std::string bytes_;
   std::vector<Gap> gaps_;
-  const std::uint64_t most_visited_;  ///< while it is measured
+  const std::uint64_t most_visited_;  ///< the limit on nodes visited while measuring
   // The place of the walk.
   std::size_t offset_ = 0;  ///< position in bytes_
   std::size_t gap_ = 0;

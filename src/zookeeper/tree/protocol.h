@@ -44,7 +44,7 @@ enum class Operation : std::int32_t {
   who_am_i = 107,
   // Operations of ClickHouse Keeper.
   list_filtered = 500,
-  check_not_exists = 501,  ///< only inside a multi, as the next but two
+  check_not_exists = 501,  ///< only inside a multi, like check_stat
   create_if_not_exists = 502,
   erase_recursive = 503,
   check_stat = 504,

@@ -1,8 +1,8 @@
 #pragma once
 // Quotas of subtrees. Their limits are ordinary nodes below /zookeeper/quota.
 //
-// Invariant: a quota counts everything from its own node down, so that a restart counts the same. Only the nearest one
-// limits a node.
+// Invariant: a quota counts everything from its own node down, so that it has the same count after a restart. Only the
+// nearest quota limits a node.
 // Owned by the tree, which tells it about every change.
 
 #include <cstdint>
@@ -19,10 +19,10 @@ struct Usage {
   std::int64_t bytes = 0;
 };
 
-/// -1: none.
+/// A limit of -1 means no limit.
 struct QuotaLimits {
   Usage hard{-1, -1};
-  Usage soft{-1, -1};  ///< above them there is only a line in the log
+  Usage soft{-1, -1};  ///< exceeding these limits is only logged
   /// Reads "count=5,bytes=-1=;byteHardLimit=100;countHardLimit=-1". Unknown keys are ignored.
   [[nodiscard]] static QuotaLimits parse(ByteView text);
 };

@@ -14,7 +14,7 @@
 namespace quorate::znode {
 namespace {
 
-/// A request copies only so much at once. The rest becomes gaps.
+/// How much a request may still copy at once. The rest becomes gaps.
 struct Room {
   std::size_t names = 8192;
   std::size_t bytes = 1U << 20;
@@ -105,7 +105,7 @@ bool has_watch(Operation operation) {
          operation == Operation::list_with_data;
 }
 
-/// ZooKeeper has only two of these in a multiRead, ClickHouse Keeper all.
+/// ZooKeeper allows only two of these operations in a multiRead. ClickHouse Keeper allows all of them.
 bool is_allowed_in_multi_read(Operation operation) {
   return has_watch(operation) || operation == Operation::list_recursive;
 }
@@ -178,7 +178,7 @@ void write_part(std::int32_t type, ReadResult part, ReadErrors errors, codec::Ju
   MultiHeader{type, false, 0}.write(out);
   for (Gap& gap : part.gaps) {
     gap.at += out.size();
-    if (gap.kind == Gap::Kind::check) {  // the other reads do not fail with this one
+    if (gap.kind == Gap::Kind::check) {  // a failure of this read must not fail the other reads
       codec::JuteWriter failure;
       write_failure(type, ErrorCode::no_auth, errors, failure);
       gap.text = failure.take();
@@ -225,7 +225,7 @@ ReadResult read_multi(const Tree& tree, ByteView body, const Caller& caller, std
   return result;
 }
 
-/// At once if one slice is enough.
+/// Fills the gaps at once if one slice is enough. Otherwise the result gets a LongAnswer.
 void fill_gaps(const Tree& tree, const Caller& caller, ReadResult& result) {
   auto answer =
       std::make_shared<LongAnswer>(tree, caller, std::exchange(result.body, {}), std::exchange(result.gaps, {}));

@@ -19,7 +19,7 @@ namespace quorate::znode {
 
 class LongAnswer;
 
-/// Of the parts of an answer that are made at once: a recursive list, and the short fields of a multiRead.
+/// The limit for the parts of an answer that are made at once: a recursive list, and the short fields of a multiRead.
 inline constexpr std::size_t kMaxReadBytes = 16U << 20;
 
 /// A part of an answer that may be long. A LongAnswer fills it.
@@ -27,7 +27,7 @@ struct Gap {
   static constexpr std::size_t kBytes = 256;  ///< memory for one gap, including its entries in tables
   enum class Kind : std::uint8_t {
     data,   ///< the data of one node
-    names,  ///< a vector with an element for each child, like the next two
+    names,  ///< this kind and the next two are vectors with one element for each child
     stats,
     child_data,
     paths,  ///< a vector of a session's nodes that begin with `text`
@@ -38,7 +38,7 @@ struct Gap {
   std::size_t at = 0;                  ///< offset in the body
   std::int64_t id = 0;                 ///< the node, the parent or the session
   NodeIndex first = kNoNode;           ///< the first of the gap's nodes
-  std::optional<bool> is_ephemeral{};  ///< only such children; none: all
+  std::optional<bool> is_ephemeral{};  ///< lists only ephemeral (true) or only other (false) children; none: all
   std::string text{};
   std::size_t checked_bytes = 0;  ///< checked bytes of the body, from `at` on
   std::size_t checked_gaps = 0;   ///< how many of the following gaps are in the checked part
@@ -54,7 +54,7 @@ struct ReadResult {
   bool wants_watch = false;
   std::uint64_t visited = 0;                ///< nodes that were looked at and are not in the body
   std::vector<Gap> gaps{};                  ///< in `body`; none in a result of execute_read()
-  std::shared_ptr<LongAnswer> long_body{};  ///< in place of `body`; it may still find an error
+  std::shared_ptr<LongAnswer> long_body{};  ///< replaces `body`; it may still fail with an error
 };
 
 /// How a multiRead says that one of its reads has failed. ZooKeeper's clients expect a record of the error. ClickHouse
@@ -64,7 +64,7 @@ enum class ReadErrors : std::uint8_t { as_zookeeper, as_keeper };
 /// True for what execute_read() can answer.
 [[nodiscard]] bool is_read(std::int32_t operation);
 
-/// Not inside a transaction.
+/// Must not be called inside a transaction.
 [[nodiscard]] ReadResult execute_read(const Tree& tree, Operation operation, ByteView body, const Caller& caller,
                                       std::int64_t session, ReadErrors errors = ReadErrors::as_zookeeper);
 

@@ -63,7 +63,8 @@ class Replay {
     if (const NodeIndex node = tree_.nodes().find(path); node == kNoNode) {
       static_cast<void>(tree_.create(parent, path, data, tree_.access().use(access), owner, stamp_));
     } else if (tree_.nodes().history(node).created_zxid == stamp_.zxid) {
-      // A snapshot may have the node without its access list. Later transactions set later lists again.
+      // A snapshot may have the node without its access list. If the list changed later, later transactions set it
+      // again.
       const std::int32_t version = tree_.image(node).access_version;
       tree_.set_access(node, tree_.access().use(access));
       tree_.set_access_version(node, version);
@@ -79,7 +80,7 @@ class Replay {
     }
     const ChildrenImage before = tree_.children(parent);
     if (const NodeIndex node = tree_.nodes().find(path); node != kNoNode) {
-      // It has children if the snapshot has a later node of this name. Later transactions create them again.
+      // The node has children if the snapshot has a later node of this name. Later transactions create them again.
       std::vector<NodeIndex> below{node};
       for (std::size_t i = 0; i < below.size(); ++i) {
         for (NodeIndex child = tree_.nodes().extra(below[i]).first_child; child != kNoNode;
@@ -130,7 +131,7 @@ class Replay {
     });
   }
 
-  /// Logs before 3.6 do not name the nodes.
+  /// Before ZooKeeper 3.6, this transaction does not list the session's ephemeral nodes.
   void close_session(codec::JuteReader& in) {
     for (std::size_t left = in.count(4); left > 0; --left) {
       erase(in.string());

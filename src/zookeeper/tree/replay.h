@@ -35,8 +35,8 @@ struct LoggedDigest {
 /// Nothing if malformed.
 [[nodiscard]] std::optional<Transaction> decode_transaction(ByteView bytes);
 
-/// Sessions are the caller's: see opened_timeout_ms(). False if malformed, or a type that ZooKeeper 3.9 does not have.
-/// Then the tree is not usable. `digest` is set if the transaction has one.
+/// The caller must track sessions: see opened_timeout_ms(). Returns false if the transaction is malformed, or has a
+/// type that ZooKeeper 3.9 does not know. The tree is then unusable. `digest` is set if the transaction has one.
 [[nodiscard]] bool replay(Tree& tree, const Transaction& transaction, std::optional<LoggedDigest>& digest);
 
 /// The timeout in the body of a kCreateSession.

@@ -98,8 +98,8 @@ std::int64_t Store::take_zxid(Term term) {
 }
 
 std::int64_t Store::new_session(const EntryId& id, NodeId origin) const {
-  // As in ZooKeeper, the highest byte names the server, and is not that of containers and times to live. A log index is
-  // used once, but sessions may have come from another cluster.
+  // As in ZooKeeper, the highest byte names the server. It never equals the byte that marks containers and TTL nodes. A
+  // log index is unique, but imported sessions may already have the same id.
   constexpr int kServerShift = 56;
   constexpr std::uint64_t kServers = 127;
   auto session = static_cast<std::int64_t>((origin.value() % kServers + 1) << kServerShift | id.index.value());
@@ -284,7 +284,7 @@ void Store::end_full_step() {
   }
 }
 
-/// The log is nearly always still writing the latest entries. So a step that ends now may wait here until a later call.
+/// The latest entries are usually not durable yet. So a step that ends now may stay here until a later call.
 LogIndex Store::collect(LogIndex durable, env::RecordBatch& batch) {
   if (!unsaved_.has_step() && step_end_ < live_->index && !is_applying()) {
     end_step();
@@ -379,7 +379,7 @@ Status Store::restore(ByteView key, ByteView value) {
       return {};
     }
   }
-  constexpr unsigned char kFirstOptional = 0x80;  // later programs use such kinds for what this one may ignore
+  constexpr unsigned char kFirstOptional = 0x80;  // later versions use these kinds for records that this one may ignore
   return static_cast<unsigned char>(key.front()) >= kFirstOptional ? Status() : damaged("an unknown kind");
 }
 

@@ -2,11 +2,11 @@
 // The replicated state behind ZooKeeper's API: the tree of znodes, and the clients' sessions.
 //
 // Invariants:
-//   1. Zxids rise by one within a term, and over all. The first zxid of a term has the term in its upper half, as in
-//      ZooKeeper. If its lower half is used up, it simply continues: no election is needed.
-//   2. A client's write is executed only if it comes from the connection that its session was connected to last, and
-//      directly after the write before it. Otherwise it changes nothing and takes no zxid. So the order of a client's
-//      writes holds even if they were forwarded to different leaders.
+//   1. Zxids always rise, and within a term they rise by one. The first zxid of a term has the term in its upper half,
+//      as in ZooKeeper. If its lower half is used up, it simply continues: no election is needed.
+//   2. A client's write is executed only if it comes from the session's latest connection, and directly follows the
+//      client's previous write. Otherwise it changes nothing and takes no zxid. So the order of a client's writes holds
+//      even if they were forwarded to different leaders.
 //   3. Ephemeral nodes are deleted by the entry that ends their session. If there are many, several calls of apply()
 //      delete them. In between, is_readable() is false.
 //   4. Each write of a batch is a transaction of its own, with its own zxid and reply. apply() may pause between two
@@ -108,7 +108,7 @@ class Store final : public state::StateMachine {
     std::int64_t zxid = 0;
     LogIndex index;
     Generation generation;
-    bool has_record = false;  ///< only while it is restored
+    bool has_record = false;  ///< used only during a restore: the state record was found
   };
   /// The session that the present entry ends, while its nodes are deleted.
   struct Ending {
@@ -142,14 +142,14 @@ class Store final : public state::StateMachine {
   void finish_ending();
   [[nodiscard]] std::int64_t new_session(const EntryId& id, NodeId origin) const;
   [[nodiscard]] std::int64_t next_zxid(Term term) const;
-  /// The next zxid, which is taken.
+  /// Allocates the next zxid.
   [[nodiscard]] std::int64_t take_zxid(Term term);
 
   void report_reply(const state::RequestOrigin& origin, Reply reply);
-  /// To the observer, and to unsaved_.
+  /// Reports the changes to the observer and to unsaved_.
   void report_changes(std::int64_t zxid);
   void end_step();
-  /// So that no step keeps the loop busy for long. Called after each entry.
+  /// Ends the step if it is full, so that no step keeps the loop busy for long. Called after each entry.
   void end_full_step();
 
   const GroupId group_;
@@ -166,7 +166,7 @@ class Store final : public state::StateMachine {
   UnsavedRecords unsaved_;
   LogIndex step_end_;                    ///< log index of the last step in unsaved_
   LogIndex collected_;                   ///< log index of the last step that the engine got
-  std::deque<StateRecord> unconfirmed_;  ///< the ends of steps that it may not have durably
+  std::deque<StateRecord> unconfirmed_;  ///< the ends of steps that the engine may not have made durable yet
 };
 
 }  // namespace quorate::znode

@@ -9,7 +9,7 @@
 namespace quorate::znode {
 namespace {
 
-/// Containers have one list, and so have all nodes with a time to live.
+/// All containers share one list, and all nodes with a time to live share another.
 std::int64_t list_of(std::int64_t owner) {
   return (owner & Tree::kTimeToLive) == Tree::kTimeToLive ? Tree::kTimeToLive : owner;
 }
@@ -51,7 +51,7 @@ Stat Tree::stat(NodeIndex index) const {
           .created_ms = history.created_ms,
           .modified_ms = history.modified_ms,
           .version = history.version,
-          // Creations and deletions. Only creations are counted, because they number the sequential names.
+          // This is creations plus deletions. Only creations are stored, because they number the sequential names.
           .children_version = static_cast<std::int32_t>(2 * extra.created_children - extra.child_count),
           .access_version = extra.access_version,
           .ephemeral_owner = is_session(extra.owner) ? extra.owner : 0,
@@ -284,7 +284,7 @@ void Tree::unlink(NodeIndex node, ByteView path) {
   if (const ByteView target = Quotas::target_of_limits(path); !target.empty()) {
     quotas_.remove(target);
     if (const NodeIndex usage = nodes_.find(Quotas::usage_path(target)); usage != kNoNode) {
-      // The usage node's text stays from now on, so it is saved.
+      // The usage node's text no longer changes, so it must be saved now.
       note(Change::Kind::data_set, usage, Quotas::usage_path(target));
     }
   }
@@ -423,7 +423,7 @@ bool Tree::restore(ByteView path, const NodeImage& image) {
     static_cast<void>(link(parent, path, image, image.data));
     return true;
   }
-  // One of the nodes that always exist.
+  // The node exists already, so it is one of the permanent nodes.
   access_.release(std::exchange(nodes_.at(node).access, image.access));
   nodes_.mutable_extra(node).access_version = image.access_version;
   nodes_.change(node, history_of(image), image.data);

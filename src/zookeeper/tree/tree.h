@@ -38,8 +38,8 @@ struct Change {
   std::string path;
   NodeIndex node = kNoNode;  ///< a later change of the same multi may have deleted it
   AccessId access = kOpenAccess;
-  bool had_children = false;  ///< erased only
-  // Created and erased only.
+  bool had_children = false;  ///< only for an erased node
+  // The next two fields are only for created and erased nodes.
   NodeIndex parent = kNoNode;
   AccessId parent_access = kOpenAccess;
 };
@@ -88,11 +88,11 @@ class Tree {
   [[nodiscard]] std::uint64_t count_below(NodeIndex node) const;
   /// Nodes of a session; with kContainer or kTimeToLive all such nodes. In no order.
   [[nodiscard]] std::vector<NodeIndex> owned_by(std::int64_t owner) const;
-  /// One of them; kNoNode: there is none.
+  /// The first node of owned_by(); kNoNode if there is none.
   [[nodiscard]] NodeIndex first_owned(std::int64_t owner) const;
   [[nodiscard]] bool has_owned(std::int64_t owner) const { return owned_.contains(owner); }
   [[nodiscard]] std::uint64_t ephemerals() const { return ephemerals_; }
-  /// True if the nearest hard limit above `path` does not allow so much more.
+  /// True if adding `more` would exceed the nearest hard limit above `path`.
   [[nodiscard]] bool exceeds_quota(ByteView path, Usage more);
   [[nodiscard]] const Quotas& quotas() const { return quotas_; }
   /// Quotas that have passed a soft limit since the last finish().
@@ -105,7 +105,7 @@ class Tree {
   /// Readers that need an earlier state of some nodes: see frozen_nodes.h.
   [[nodiscard]] const std::shared_ptr<FrozenReaders>& frozen_readers() const;
 
-  // ---- changes. The caller has checked them. An AccessId is used up: see AccessTable::use().
+  // ---- changes. The caller has checked them. Each takes over one use of its AccessId: see AccessTable::use().
   NodeIndex create(NodeIndex parent, ByteView path, std::optional<ByteView> data, AccessId access, std::int64_t owner,
                    Stamp stamp);
   void erase(NodeIndex node, Stamp stamp);
@@ -141,11 +141,12 @@ class Tree {
     NodeImage image{};  ///< the node before the change; unused for a created node
     ChildrenImage children{};
     ChildrenImage siblings{};              ///< the children of the parent
-    std::optional<Quotas::Quota> quota{};  ///< the quota that began at an erased node
-    std::optional<NodeImage> usage{};  ///< the usage node whose text was replaced because a created node began a quota
+    std::optional<Quotas::Quota> quota{};  ///< the quota that an erased node defined
+    /// The old usage node, if a created node defined a quota and so replaced its text.
+    std::optional<NodeImage> usage{};
   };
 
-  /// `quota`: that the node began when it was there before.
+  /// `quota`: the quota that the node defined before it was erased.
   NodeIndex link(NodeIndex parent, ByteView path, const NodeImage& image, std::optional<ByteView> data,
                  const std::optional<Quotas::Quota>& quota = {});
   void unlink(NodeIndex node, ByteView path);
@@ -160,7 +161,7 @@ class Tree {
   /// Changes a quota, and notes it if that passes a soft limit.
   void update(const std::string& target, Quotas::Quota& quota, const Quotas::Quota& after);
   void show_usage(ByteView target, const Usage& usage);
-  /// The node that shows the usage of the quota that `path` begins, if it begins one.
+  /// The usage node of the quota that the node `path` defines, if it defines one.
   [[nodiscard]] NodeIndex usage_node_of(ByteView path) const;
   [[nodiscard]] Usage usage_of(NodeIndex node) const;
 

@@ -69,7 +69,7 @@ void UnsavedRecords::end_step(const StateRecord& state, const Tree& tree, const 
   const auto erase = [&](RecordKind kind, ByteView name) {
     ops.push_back({Op::Kind::erase, record_key(prefix, kind, name), {}});
   };
-  // First, because there may be new nodes at the same paths.
+  // Erases first, because there may be new nodes at the same paths.
   for (const Erased& erased : std::exchange(erased_, {})) {
     erase(RecordKind::node, erased.path);
     if (erased.had_children) {
@@ -84,7 +84,7 @@ void UnsavedRecords::end_step(const StateRecord& state, const Tree& tree, const 
   }
   remove_duplicates(parents_);
   for (const NodeIndex parent : parents_) {
-    // Another node may have the index now, and never had children: then it must have no such record.
+    // The index may now belong to another node. If that node never had children, it must not get this record.
     if (tree.nodes().is_used(parent) && tree.children(parent).created != 0) {
       put(RecordKind::children, tree.nodes().path(parent), encode(tree.children(parent)));
     }

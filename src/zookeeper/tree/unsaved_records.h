@@ -54,13 +54,13 @@ class UnsavedRecords {
   /// `bytes`: about the size of its record.
   void note_node(NodeIndex node, std::size_t bytes);
 
-  // Noted. Nodes and sessions may be there several times, and may have been deleted since.
+  // The noted changes. Nodes and sessions may appear several times, and may have been deleted since.
   std::vector<NodeIndex> nodes_;
   std::vector<NodeIndex> parents_;  ///< nodes whose counters of children have changed
   std::vector<Erased> erased_;
   std::vector<std::int64_t> sessions_;
   std::size_t bytes_ = 0;            ///< about the size of their records
-  std::size_t last_node_bytes_ = 0;  ///< the part of it for the last one in nodes_
+  std::size_t last_node_bytes_ = 0;  ///< the part of bytes_ for the last node in nodes_
 
   std::deque<Step> steps_;
 };

@@ -107,7 +107,7 @@ Done create(Tree& tree, const WriteRequest& request, const WriteContext& context
     return {ErrorCode::no_children_for_ephemerals};
   }
   if (tree.counted() > 0 && !Quotas::target_of_limits(path).empty()) {
-    return {ErrorCode::bad_arguments};  // a multi begins one quota: each counts a whole subtree
+    return {ErrorCode::bad_arguments};  // a multi may create only one quota, because each counts a whole subtree
   }
   const auto bytes = static_cast<std::int64_t>(request.data.value_or(ByteView()).size());
   if (context.rules.enforces_quota && tree.exceeds_quota(path, {1, bytes})) {
@@ -393,7 +393,7 @@ bool has_refused_access(Operation operation, ByteView body, const Caller& caller
   if (operation == Operation::set_data || operation == Operation::erase) {
     return false;  // the most frequent writes have no list
   }
-  constexpr std::size_t kMostBytes = 32U << 10;  // each change of a node writes its list again
+  constexpr std::size_t kMostBytes = 32U << 10;  // limits one list, because each change of a node writes its list again
   constexpr std::size_t kMostBytesOfAll = 16U << 20;
   std::size_t bytes_of_all = 0;
   const auto is_refused = [&](const WriteRequest& request) {

@@ -32,9 +32,9 @@ struct WriteContext {
 [[nodiscard]] ErrorCode execute_write(Tree& tree, Operation operation, ByteView body, const WriteContext& context,
                                       codec::JuteWriter& result);
 
-/// True if the request has an access list with a malformed name, or one so long that each replica would work long on
-/// it. Ask before the request is in the log: execute_write() takes it, because members of all versions must do the
-/// same.
+/// True if the request has an access list with a malformed name, or one that would take each replica too long. Call it
+/// before the request is logged. execute_write() accepts such lists, because members of all versions must get the same
+/// result.
 [[nodiscard]] bool has_refused_access(Operation operation, ByteView body, const Caller& caller);
 
 }  // namespace quorate::znode

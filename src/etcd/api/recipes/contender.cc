@@ -158,7 +158,7 @@ void Contender::on_failure(rpc::Code code, const std::string& text) {
   }
 }
 
-/// Earlier requests end by themselves.
+/// In the earlier stages nothing is needed here: the inner request ends by itself.
 void Contender::on_deadline(std::uint64_t) {
   deadline_timer_ = 0;
   if (stage_ >= Stage::looking && stage_ != Stage::leaving) {
@@ -170,7 +170,7 @@ bool Contender::on_client_gone() {
   if (stage_ >= Stage::looking && stage_ != Stage::leaving) {
     leave(rpc::Code::cancelled, {});
   }
-  return stage_ != Stage::granting;  // in the other stages, the answer to the present request decides
+  return stage_ != Stage::granting;  // in the other stages, the answer to the current request decides
 }
 
 void Contender::on_drain() {

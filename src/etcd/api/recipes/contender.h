@@ -1,8 +1,9 @@
 #pragma once
 // A client that waits for a lock (Lock), or for the leadership of an election (Campaign).
 //
-// Its key keeps its place in the queue. If the client gives up or its time is over, the key is deleted first, so that
-// the others need not wait for the end of its lease. Owned by the RecipeService, on the loop.
+// The client's key holds its place in the queue. If the client gives up or its deadline passes, the key is deleted
+// first. So the other clients need not wait until its lease expires.
+// Owned by the RecipeService, on the loop.
 
 #include <cstdint>
 #include <string>
@@ -30,11 +31,11 @@ class Contender final : public Recipe {
 
  private:
   enum class Stage : std::uint8_t {
-    granting,    ///< a lease, if the client has none
+    granting,    ///< gets a lease, if the client has none
     entering,    ///< creates the key, or finds it
     changing,    ///< changes the key's value, if the key existed with another value
     looking,     ///< looks for the newest older key
-    waiting,     ///< for that key's deletion
+    waiting,     ///< waits until that key is deleted
     confirming,  ///< checks that the contender's own key still exists
     leaving,     ///< deletes the key, then fails
   };

@@ -1,6 +1,6 @@
 #pragma once
-// A call that this server makes to itself for a client's call. So the services that are built from keys and leases use
-// the same requests as clients do, with the client's rights.
+// A call that this server makes to itself on behalf of a client. The Lock and Election services use it to send ordinary
+// key and lease requests with the client's rights.
 //
 // Invariants:
 //   1. The recipe gets answers in a later loop iteration, never inside a call of the Api.
@@ -35,8 +35,8 @@ struct Caller {
 
 class InnerCall final : public rpc::Call {
  public:
-  /// `ready` is called when a message or the end of the call waits, and again when the recipe has taken a message and
-  /// more waits.
+  /// `ready` is called when a message arrives or the call ends. It is called again if more is waiting after the recipe
+  /// has taken a message.
   InnerCall(const ApiContext& api, rpc::Handler& server, const Caller& caller, std::string_view path, Buffer request,
             Instant deadline, Callback<> ready);
   ~InnerCall() override;
@@ -73,7 +73,8 @@ class InnerCall final : public rpc::Call {
   const Instant deadline_;
   const Callback<> ready_;
   env::TimerId timer_ = 0;
-  std::deque<std::vector<Buffer>> messages_;  ///< in parts: thousands of calls can share an event
+  /// Each message is kept in parts, so that thousands of calls can share an event.
+  std::deque<std::vector<Buffer>> messages_;
   std::size_t waiting_bytes_ = 0;
   std::string long_message_;
   bool is_finished_ = false;

@@ -23,7 +23,7 @@ void Unlock::on_answer(ByteView message) {
   finish(response);
 }
 
-/// The key stays with its lease: that of the leader.
+/// Changes only the value. The key keeps the leader's lease.
 void Proclaim::begin() {
   const election::LeaderKey& leader = request_.leader();
   pb::TxnRequest txn = if_created_at(leader.key(), leader.rev());
@@ -117,7 +117,7 @@ void Observer::on_first_keys(const pb::WatchResponse& seen) {
 void Observer::on_changes(const pb::WatchResponse& seen) {
   for (const mvccpb::Event& event : seen.events()) {
     if (event.type() == mvccpb::Event::DELETE) {
-      begin();  // the next leader
+      begin();  // looks for the next leader
       return;
     }
     show(seen.header(), event.kv());

@@ -12,7 +12,7 @@
 
 namespace quorate::etcd {
 
-/// A recipe with one request. Its failure is that of the call.
+/// A recipe with one inner request. If that request fails, the client's call fails.
 class OneStep : public Recipe {
  public:
   using Recipe::Recipe;
@@ -74,7 +74,7 @@ class Leader final : public OneStep {
   const std::string prefix_;
 };
 
-/// Sends the leader, each new value of it, and each new leader.
+/// Sends the current leader, each change of its value, and each new leader.
 class Observer final : public Recipe {
  public:
   Observer(RecipeService& service, rpc::Call& call, const v3electionpb::LeaderRequest& request)
@@ -88,9 +88,9 @@ class Observer final : public Recipe {
 
  private:
   enum class Stage : std::uint8_t {
-    looking,   ///< for the leader
-    waiting,   ///< for the first key, because there is none
-    following  ///< the leader's key
+    looking,   ///< looks for the leader
+    waiting,   ///< there is no leader: waits for the first key
+    following  ///< watches the leader's key
   };
 
   void on_first_keys(const etcdserverpb::WatchResponse& seen);

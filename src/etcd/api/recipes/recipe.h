@@ -1,6 +1,6 @@
 #pragma once
-// One call of etcd's Lock or Election service. Like etcd's client libraries, they are built from ordinary keys, so
-// their locks and elections exclude each other.
+// One call of etcd's Lock or Election service. These services use the same ordinary keys as etcd's client libraries. So
+// a lock taken here also excludes the users of those libraries.
 //
 // A contender for a lock or for leadership has the key NAME/LEASE, with the lease in hexadecimal digits. The one with
 // the smallest create revision is the owner. The others wait until all older keys are deleted. Owned by the
@@ -39,7 +39,7 @@ class Recipe : public rpc::CallOwner {
   std::size_t place = 0;  ///< see CallList
 
  protected:
-  /// Sends a request to this server. Each call of on_answer() or on_failure() may ask the next one, or end the recipe.
+  /// Sends a request to this server. on_answer() or on_failure() may then send the next request, or end the recipe.
   void ask(std::string_view path, const google::protobuf::Message& request);
   void watch(const etcdserverpb::WatchCreateRequest& request);
   virtual void on_answer(ByteView message) = 0;

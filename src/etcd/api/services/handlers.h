@@ -1,5 +1,5 @@
 #pragma once
-// The handlers that have no state. They are rare, so they use generated protobuf.
+// The handlers that have no state. Their calls are rare, so they use generated protobuf.
 
 #include "etcd/api/request.h"
 

@@ -3,7 +3,7 @@
 // is known before its first byte. RangeStream sends a message for each piece; merged, they are the same answer.
 //
 // Invariants:
-//   1. Two pieces of a response are in memory, and the bytes that wait for flow control.
+//   1. Memory holds only two pieces of a response, plus the bytes that wait for flow control.
 //   2. One piece is made at a time, and other work runs between two pieces.
 //   3. If a client reads nothing for kStallTimeout, its call fails, because its revision prevents compaction from
 //   removing

@@ -1,4 +1,4 @@
-// The unary methods of etcd's Maintenance service that are more than a request to the service.
+// The unary methods of etcd's Maintenance service that do more than pass a request to the service.
 
 #include <charconv>
 #include <iterator>
@@ -85,7 +85,7 @@ void handle::move_leader(Request& request) {
   });
 }
 
-/// The members never run as an older etcd, so there is only something to check and nothing to cancel.
+/// Members never run as an older etcd. So a downgrade request is only checked, and there is never one to cancel.
 void handle::downgrade(Request& request) {
   google::protobuf::Arena arena;
   auto& message = make<pb::DowngradeRequest>(arena);

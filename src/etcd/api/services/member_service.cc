@@ -138,7 +138,7 @@ void describe_sent(const history::SentReport& report, quorate::v1::SentMessages&
 
 void describe_tree(const consensus::Membership& tree, quorate::v1::Node& out) {
   if (tree.weights.empty() && tree.learners.empty()) {
-    return;  // the same members vote as for the keys
+    return;  // the tree has the same voters as the key-value store
   }
   for (const NodeId node : tree.all_nodes()) {
     quorate::v1::TreeMember& member = *out.add_tree();
@@ -151,7 +151,8 @@ void describe_tree(const consensus::Membership& tree, quorate::v1::Node& out) {
   }
 }
 
-/// For a member that cannot know yet who may see the cluster. /version and /readyz show the same to everybody.
+/// Describes a member that cannot check the client's rights yet. It shows only what /version and /readyz show to
+/// everybody.
 void describe_unready_node(const ApiConfig& config, quorate::v1::Node& out) {
   const NodeReport report = config.report_node ? config.report_node() : NodeReport();
   out.set_id(config.self.value());
@@ -175,7 +176,7 @@ void describe_node(const ApiConfig& config, service::KvService& service, const q
     out.set_leader_since_ms(config.history->leadership().since_ms);
     out.set_leader_cause(config.history->leadership().cause);
     if (request.history_since_ms() > 0) {
-      out.set_leases(store.leases().size());  // leases() lists them all: too slow for every second
+      out.set_leases(store.leases().size());  // leases() copies all leases, which is too slow to do every second
       describe_history(*config.history, request.history_since_ms(), out);
     }
   }
@@ -343,7 +344,7 @@ void handle::describe(Request& request) {
     request.fail(verdict);
     return;
   }
-  // A founder without a state knows only its flags, and shows which of the others are missing.
+  // A founding member without a state knows only its flags. It answers anyway, to show which other members are missing.
   const bool is_founding = verdict.outcome == service::Outcome::waits_for_leader && config.is_founder;
   if (verdict.outcome != service::Outcome::ok && !is_founding) {
     describe_unready_node(config, *response.mutable_node());

@@ -28,7 +28,7 @@ struct Services {
   HealthService health;
   SnapshotService snapshots;
   LargeAnswers large_answers;
-  RecipeService recipes;  ///< destroyed first, because its calls use all others
+  RecipeService recipes;  ///< destroyed first, because its calls use all the other services
 };
 
 }  // namespace quorate::etcd

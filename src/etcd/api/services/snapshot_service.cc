@@ -33,7 +33,7 @@ SnapshotService::~SnapshotService() {
 void SnapshotService::begin(Request& request) {
   Group& group = request.group;
   static_assert(kMaxStreams == 4, "the text says so");
-  // A client without the right must not take one of the few places.
+  // An unauthorized client must not occupy one of the few snapshot streams.
   if (const service::Answer verdict =
           group.authorizer->check(service::Authorizer::Subject::maintenance, request.client);
       verdict.outcome == service::Outcome::failed &&

@@ -4,7 +4,7 @@
 // Invariants:
 //   1. The snapshot is the state at one moment and contains everything that was answered before the call. Exception: a
 //      restarted member without a leader (etcd/service/authorizer.h) sends the state that it has.
-//   2. One page of the file is in memory, and the bytes that wait for flow control. Nothing is written to a disk.
+//   2. Memory holds only one page of the file, plus the bytes that wait for flow control. Nothing is written to a disk.
 //   3. If a client reads nothing for kStallTimeout, its call fails, because its view prevents the engine from freeing
 //      space.
 //   4. At most kMaxStreams snapshots at a time.

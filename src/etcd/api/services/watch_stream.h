@@ -79,7 +79,7 @@ class WatchStream final : public BidiStream, public service::WatchSink {
   std::map<std::int64_t, service::WatcherId> by_id_;
   std::unordered_map<service::WatcherId, Watcher> by_hub_id_;
   std::vector<service::WatcherId> hub_ids_;
-  std::vector<Buffer> parts_;  ///< parts of the message being sent; kept only for its memory
+  std::vector<Buffer> parts_;  ///< parts of the message being sent; a member so that its memory is reused
 };
 
 }  // namespace quorate::etcd

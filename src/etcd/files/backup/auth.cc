@@ -86,7 +86,7 @@ AuthConversion convert_auth_request(std::uint32_t number, ByteView request, Byte
   switch (number) {
     case 1000: return command(Operation::enable);
     case 1011: return command(Operation::disable);
-    case 1012:  // Authenticate: its token ends with the process that gave it
+    case 1012:  // Authenticate: a token is lost when the process that issued it ends
     case 1013:  // AuthStatus, and the other reads
     case 1102:
     case 1106:

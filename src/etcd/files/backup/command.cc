@@ -23,7 +23,7 @@ constexpr std::uint32_t kCompaction = 7;
 constexpr std::uint32_t kLeaseGrant = 8;
 constexpr std::uint32_t kLeaseRevoke = 9;
 constexpr std::uint32_t kAlarm = 10;
-constexpr std::uint32_t kLeaseCheckpoint = 11;  // the rest of a lease's time; an import does not keep it
+constexpr std::uint32_t kLeaseCheckpoint = 11;  // the remaining time of a lease; an import does not keep it
 constexpr std::uint32_t kHeader = 100;
 constexpr std::uint32_t kFirstOfAuth = 1000;
 constexpr std::uint32_t kLastOfAuth = 1299;
@@ -46,7 +46,7 @@ Buffer command(const auth::Caller& caller, kv::CommandKind kind, ByteView reques
   return command(kv::CommandKind::as_caller, inner.view(), decided);
 }
 
-/// etcd checks the rights for these before they reach its log, so its log has only those that were allowed.
+/// etcd checks the rights for these requests before it logs them. So its log has only allowed ones.
 Buffer allowed(kv::CommandKind kind, ByteView request, std::uint64_t decided = 0) {
   return command(auth::Caller::node(), kind, request, decided);
 }
@@ -71,7 +71,7 @@ Header read_header(ByteView bytes) {
   return header;
 }
 
-/// Unique to the entry, the same for all members that import it, and without any relation to the password.
+/// The salt is unique to the entry, equal on all members that import it, and independent of the password.
 std::string salt_of(const EtcdEntry& entry, const Header& header) {
   codec::Sha256 sum;
   sum.add(std::to_string(entry.term) + "/" + std::to_string(entry.index) + "/" + std::to_string(header.id));

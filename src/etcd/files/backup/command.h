@@ -19,8 +19,8 @@ class EtcdCommands {
   /// `no_space`: the alarm NOSPACE is in the database. While it is active, etcd refuses writes that take space.
   EtcdCommands(bool no_space, HashPassword hash) : no_space_(no_space), hash_(hash) {}
 
-  /// Nothing if the entry changes no key, lease, user or role. invalid: etcd's answer depended on something that is not
-  /// imported, or the entry is of a later version of etcd; the text says what to do.
+  /// Returns nothing if the entry changes no key, lease, user or role. Fails with `invalid` if etcd's answer depended
+  /// on data that is not imported, or if a later etcd version wrote the entry. The error text says what to do.
   [[nodiscard]] Result<std::optional<Buffer>> convert(const EtcdEntry& entry);
 
  private:

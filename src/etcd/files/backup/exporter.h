@@ -4,7 +4,7 @@
 // Invariants:
 //   1. The database has every revision, lease, alarm, user and role of the records, and nothing else.
 //   2. Equal records give equal bytes.
-//   3. It needs the memory of the writer, and that of the alarms.
+//   3. Memory holds only the writer's pages and the alarms.
 // The membership is left out, because a restored cluster has other members. A value type, owned by one function or
 // object. docs/internals/formats/records.md and docs/internals/formats/etcd_snapshot.md have the formats.
 

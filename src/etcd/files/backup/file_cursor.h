@@ -1,9 +1,8 @@
 #pragma once
 // The bytes of an etcd snapshot file as a cursor: it makes each piece from the records when it is read.
 //
-// The beginning of the file has values that are known only at its end, so the cursor walks over the records twice:
-// first to measure, then to write. Nothing is written to disk or kept in memory, and a slow reader delays only its own
-// cursor.
+// The beginning of the file has values that are known only at its end, so the cursor reads the records twice: first to
+// measure, then to write. Nothing is written to disk or kept in memory, and a slow reader delays only its own cursor.
 // Invariants: 1. a piece has at most kPieceBytes; the last one is the SHA-256 of all others.
 //             2. one step reads about kStepBytes of records.
 //             3. memory is limited by the database writer and the largest record, for any size of the file.

@@ -64,7 +64,7 @@ Status Importer::on_auth(ByteView key, ByteView value) {
   return {};
 }
 
-/// The bytes are the same in our records.
+/// Our records store users and roles in the same bytes as etcd.
 Status Importer::on_user_or_role(ByteView name, ByteView value) {
   const auto kind = bucket_ == kUserBucket ? auth::ChangedRecord::Kind::user : auth::ChangedRecord::Kind::role;
   if (auth::AuthState ignored; !ignored.restore(kind, name, value)) {
@@ -76,7 +76,7 @@ Status Importer::on_user_or_role(ByteView name, ByteView value) {
 Status Importer::on_revision(ByteView key, ByteView value) {
   const std::optional<kv::EtcdRevisionKey::Parts> parts = kv::EtcdRevisionKey::parse(key);
   if (parts.has_value() && value.empty()) {
-    // `etcdutl snapshot restore --bump-revision` marks the raised revision in this way, and as compacted.
+    // `etcdutl snapshot restore --bump-revision` writes an empty value at the raised revision, and marks it compacted.
     incomplete_ = parts->at.main;
     figures_.revision = parts->at.main;
     return {};
@@ -165,7 +165,7 @@ Result<Figures> Importer::finish() {
   }
   if (auth_.is_enabled || auth_.revision > 1) {
     QUORATE_TRY(put(keys_.auth(auth::ChangedRecord::Kind::status, {}), auth::encode_status(auth_)));
-    // Writes of users need this version. A new cluster would reach it only when its last member has started.
+    // Changes of users need cluster version 1. A new cluster would reach it only when its last member has started.
     QUORATE_TRY(put(keys_.version(), kv::encode_version_record({.version = 1})));
   }
   QUORATE_TRY(put(keys_.meta(), kv::encode_meta({applied_, figures_.revision, figures_.compact_revision})));

@@ -4,7 +4,7 @@
 // Invariants: 1. the result is a complete state: no revision above the compacted one is missing, and every key and
 //                value can be read.
 //             2. the figures equal those of `etcdctl snapshot status`, whatever else the database has.
-//             3. memory is one record.
+//             3. only one record is in memory at a time.
 // The membership is left out, and alarms too, because they belong to members. A value type, owned by one function.
 // docs/internals/formats/etcd_snapshot.md has the format.
 
@@ -34,18 +34,19 @@ struct Figures {
 
 class Importer final : public bbolt::Visitor {
  public:
-  /// The records get keys of `space`, and contain the state of a log up to index `applied`. `sink` null: only checks
-  /// and counts. `bump`: raises the revision by this number and marks everything before as compacted; 0: neither.
+  /// The records get keys in `space`, and hold the state of a log up to index `applied`. If `sink` is null, the
+  /// importer only checks and counts. A nonzero `bump` is added to the revision, and all earlier revisions are marked
+  /// as compacted.
   Importer(state::RecordSpace space, LogIndex applied, state::RecordSink* sink, std::int64_t bump = 0)
       : keys_(space), applied_(applied), sink_(sink), bump_(bump) {}
 
   [[nodiscard]] Status on_bucket(ByteView name) override;
   [[nodiscard]] Status on_item(ByteView key, ByteView value) override;
-  /// Call it after the whole database was read. Only then the sink has all records.
+  /// Call it after the whole database was read. The sink has all records only after this call.
   [[nodiscard]] Result<Figures> finish();
 
  private:
-  /// The last change read. The next one shows whether it was the last of its revision.
+  /// The change that was read last. The next change shows whether this one ended its revision.
   struct Change {
     kv::Revision at;
     bool tombstone = false;

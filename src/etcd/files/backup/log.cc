@@ -60,7 +60,7 @@ Status EtcdLog::add_file(ByteView bytes, bool is_last) {
   while (offset + kLengthBytes <= bytes.size()) {
     const std::uint64_t field = read_length(bytes.substr(offset, kLengthBytes));
     if (field == 0) {
-      break;  // the rest of the file was prepared and not used
+      break;  // the rest of the file is preallocated and unused
     }
     // The upper byte has the number of bytes that align the next record.
     const std::uint64_t size = field & 0x00FF'FFFF'FFFF'FFFFU;

@@ -31,13 +31,13 @@ class EtcdLog {
   [[nodiscard]] Status add_file(ByteView bytes, bool is_last);
 
   [[nodiscard]] const std::vector<EtcdEntry>& entries() const { return entries_; }
-  /// Of the newest entry, also of a skipped one; 0 if there is none.
+  /// The term of the newest entry, even if that entry was skipped; 0 if there is none.
   [[nodiscard]] std::uint64_t last_term() const { return last_term_; }
   [[nodiscard]] std::uint64_t last_index() const { return last_index_; }
   [[nodiscard]] std::uint64_t member_id() const { return member_id_; }
   [[nodiscard]] std::uint64_t cluster_id() const { return cluster_id_; }
   /// True if the log is as `etcdutl snapshot restore` writes it: one entry of term 1 for each member, then a snapshot.
-  /// A new cluster has no such snapshot, and an election raises the term. Needs `applied` 0.
+  /// A new cluster has no such snapshot, and an election raises the term. Requires that `applied` is 0.
   [[nodiscard]] bool is_only_restored() const;
 
  private:

@@ -3,7 +3,7 @@
 //
 // Invariants: 1. the walk ends for any bytes: it reads no more pages than the database claims to have, the tree has at
 //                most kMaxDepth levels, and keys must rise.
-//             2. memory is one page per level, each at most kMaxItemPageBytes.
+//             2. memory holds one page per level, each at most kMaxItemPageBytes.
 //             3. unknown content is an error and is never skipped. Nested buckets are refused: etcd has none.
 // A value type, owned by one function; the source must outlive it.
 

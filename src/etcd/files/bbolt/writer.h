@@ -3,7 +3,7 @@
 //
 // The beginning of the file has the root page's number, but the root is written last. So a database is written twice:
 // the first time to compute its Totals (the bytes are discarded), the second time to keep it.
-// Invariants: 1. memory is one page per level of the tree, for any size of the database.
+// Invariants: 1. memory holds one page per level of the tree, for any size of the database.
 //             2. every page is reachable or one of the first three, and the freelist is empty.
 //             3. every branch page has at least two children: bbolt needs this when it deletes.
 //             4. equal input gives equal bytes.
@@ -46,8 +46,8 @@ class Writer {
   /// One element of the page that a level is filling.
   struct Element {
     std::string key;
-    std::string value;  ///< leaf
-    PageId child = 0;   ///< branch
+    std::string value;  ///< only in a leaf page
+    PageId child = 0;   ///< only in a branch page
     std::uint32_t flags = 0;
   };
   struct Level {

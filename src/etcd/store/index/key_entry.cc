@@ -106,7 +106,8 @@ std::size_t KeyEntry::obsolete_at(std::int64_t revision) const {
   if (reached == 0) {
     return 0;
   }
-  // The newest of them must be kept: a read at `revision` sees it, or a watch from `revision` on must see the deletion.
+  // The newest of these versions must be kept. A read at `revision` sees it, or a watch from `revision` must see the
+  // deletion.
   const Version& newest = version_at(reached - 1);
   return newest.tombstone && newest.main < revision ? reached : reached - 1;
 }

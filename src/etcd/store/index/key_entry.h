@@ -77,7 +77,7 @@ class KeyEntry {
   void drop_oldest(std::size_t count);
   /// The i-th oldest version.
   [[nodiscard]] const Version& version_at(std::size_t i) const;
-  /// The same, with create_revision and version. It must not be a tombstone.
+  /// Like version_at(), with create_revision and version. The version must not be a tombstone.
   [[nodiscard]] VersionInfo info_at(std::size_t i) const;
 
  private:
@@ -89,7 +89,7 @@ class KeyEntry {
   struct History {
     std::vector<Version> older;      ///< all but the latest
     std::vector<Generation> closed;  ///< the ended generations, oldest first
-    std::uint64_t dropped = 0;       ///< number of versions that compaction removed, so also the number of older[0]
+    std::uint64_t dropped = 0;  ///< number of versions that compaction removed; this is also the number of older[0]
   };
 
   explicit KeyEntry(ByteView key);

@@ -26,7 +26,7 @@ state::Execution Compactor::compact(Task& task) {
   return state::Execution::done;
 }
 
-/// The last compaction may not have removed everything, so the index is searched once.
+/// The last compaction may not have removed everything, so this starts one pass over the index.
 void Compactor::restart() {
   is_active_ = mvcc_.compact_revision() > 0;
   command_index_ = LogIndex();

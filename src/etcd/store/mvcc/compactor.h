@@ -15,7 +15,7 @@ namespace quorate::kv {
 /// The versions that the last Compact command removed, for a HashKV at exactly its revision. Not kept over a restart.
 struct LastCompaction {
   std::int64_t before = -1;      ///< the compacted revision before that command
-  bool is_known = false;         ///< false: after a restart or a snapshot, or if it removed too many
+  bool is_known = false;         ///< false after a restart or a snapshot, or if the command removed too many versions
   std::vector<Version> removed;  ///< versions that existed before that command
 };
 

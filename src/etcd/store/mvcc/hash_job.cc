@@ -112,7 +112,7 @@ bool HashJob::find_old() {
 }
 
 /// Finds all versions that the store had at the compacted revision before that compaction. A version may be found
-/// twice, if the removal in progress takes it after it was found here. True when all keys were checked.
+/// twice, if the running compaction removes it after it was found here. True when all keys were checked.
 bool HashJob::find_known() {
   KeyIndex::Cursor at = mvcc_.index().lower_bound(job_.next_key);
   for (std::size_t keys = 0; at.valid() && keys < kKeysASlice; at.next(), ++keys) {

@@ -1,7 +1,7 @@
 #pragma once
-// HashKV reads every record, so it runs in slices: the first in hash(), the others in step(). Versions that
-// a compaction at the hashed revision would remove are left out if they are not above the compacted revision. So the
-// hash does not depend on the progress of the removal. (etcd's quirk: they count if nothing else would be left.)
+// HashKV reads every record, so it runs in slices: the first in hash(), the others in step(). A version at or below the
+// compacted revision is left out if a compaction at the hashed revision would remove it. So the hash does not depend on
+// the progress of the removal. (etcd's quirk: such versions count if nothing else would be left.)
 //
 // At exactly the compacted revision, etcd still gives the answer from before that compaction. The removed records do
 // not exist any more, but their checksums are kept, and checksums can be combined without the bytes. After a restart

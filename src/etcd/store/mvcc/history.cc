@@ -103,7 +103,7 @@ HistoryPage Reads::history(Revision from, ByteView key, ByteView end, std::size_
 
 /// Requests the records for the next page, while the record at (main, sub) must be fetched anyway.
 void Reads::fetch_history(std::int64_t main, std::int64_t sub, std::int64_t last) {
-  constexpr std::int64_t kManyChanges = 16;  // changes of one revision; if it has so many, it probably has more
+  constexpr std::int64_t kManyChanges = 16;  // a revision with this many changes probably has more
   Buffer ignored;
   if (sub >= kManyChanges) {
     for (std::int64_t ahead = sub + 1; ahead <= sub + kRevisionsAhead; ++ahead) {

@@ -33,7 +33,7 @@ class Mvcc {
     KeyEntry* entry = index_.find(key);
     return entry != nullptr && entry->is_live() ? entry : nullptr;
   }
-  /// The keys as they were before the command in progress.
+  /// The keys of a lease, as they were before the command in progress.
   [[nodiscard]] std::vector<Buffer> lease_keys(std::int64_t id) const;
 
   [[nodiscard]] std::int64_t revision() const { return revision_; }
@@ -53,7 +53,8 @@ class Mvcc {
 
   /// Reads below `revision` are refused from now on. The Compactor removes the old versions.
   void compact(LogIndex index, std::int64_t revision);
-  /// Removes the oldest versions of a key, and destroys the entry if none is left. `index`: of the Compact command.
+  /// Removes the oldest versions of a key, and destroys the entry if none is left. `index`: the log index of the
+  /// Compact command.
   void remove_oldest(KeyEntry& entry, std::size_t count, LogIndex index);
 
  private:

@@ -15,7 +15,7 @@ namespace {
 using codec::CompareRequest;
 using codec::RequestOp;
 
-/// An unknown result is always true, because an unknown target compares equal. These are etcd's default branches.
+/// An unknown target compares equal, and an unknown result is always true. etcd's `default` branches do the same.
 bool holds(std::int32_t result, std::strong_ordering order) {
   switch (result) {
     case CompareRequest::equal: return order == 0;
@@ -124,7 +124,7 @@ bool Txn::compare(const CompareRequest& request) {
     return compare_entry(request, nullptr);
   }
   bool result = true;
-  for (; is_in_range(); at.next(), at.skip_dead()) {  // all of them, so that all missing values are fetched at once
+  for (; is_in_range(); at.next(), at.skip_dead()) {  // visits all keys, so that all missing values are fetched at once
     result = compare_entry(request, &at.entry()) && result;
     if (!result && view_.reader().complete()) {
       return false;

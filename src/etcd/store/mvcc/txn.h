@@ -46,7 +46,7 @@ class Txn {
  private:
   /// Nested transactions have frames of their own.
   struct Frame {
-    codec::TxnFields ops;  ///< the remaining ones
+    codec::TxnFields ops;  ///< the remaining operations
     bool succeeded = false;
     codec::TxnReplyWriter reply;
   };
@@ -75,7 +75,7 @@ class Txn {
   Deletion deletion_;    ///< the deletion that op_ performs
   std::uint32_t ranges_ = 0;
   std::uint32_t deletes_ = 0;
-  std::uint32_t ops_ = 0;  ///< operations of all kinds but nested transactions
+  std::uint32_t ops_ = 0;  ///< number of operations, not counting nested transactions
 };
 
 }  // namespace quorate::kv

@@ -32,7 +32,7 @@ struct Found {
 
 struct Selection {
   Failure failure = Failure::none;
-  bool is_large = false;  ///< above the Bound: the other fields have no meaning
+  bool is_large = false;  ///< the selection exceeds the Bound; the other fields are then invalid
   std::vector<Found> found;
   bool more = false;
   std::int64_t count = 0;
@@ -71,7 +71,7 @@ class View {
   RecordReader reader_;
   const Sees sees_;
   std::string key_pairs_;        ///< the encoded pairs of a keys_only reply
-  std::vector<ByteView> pairs_;  ///< kept for its memory
+  std::vector<ByteView> pairs_;  ///< a member so that its memory is reused
 };
 
 }  // namespace quorate::kv

@@ -52,7 +52,7 @@ class RecentRecords {
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
  private:
-  /// Cost of writing a record to the engine, given as the number of bytes that could be copied in the same time
+  /// The cost of writing one record to the engine, as the number of bytes that could be copied in that time
   static constexpr std::size_t kRecordCost = 400;
 
   void mark_collected(std::int64_t last);

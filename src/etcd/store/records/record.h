@@ -35,7 +35,7 @@ enum class RecordKind : std::uint8_t {
   revision = 0x10
 };
 
-/// Later versions may add kinds that older ones skip. Another unknown kind stops the start.
+/// Later versions may add kinds that older versions skip. Any other unknown kind stops the node from starting.
 [[nodiscard]] constexpr bool is_skipped_if_unknown(RecordKind kind) { return static_cast<std::uint8_t>(kind) >= 0x80; }
 
 using state::kSpaceBytes;
@@ -105,7 +105,7 @@ struct RecordView {
   codec::KeyValue kv;  ///< `key_value`, decoded
 };
 [[nodiscard]] Result<RecordView> read_record(ByteView value);
-/// The same for a record that recovery or a command has checked.
+/// Decodes a record that recovery or a command has already checked.
 [[nodiscard]] RecordView view_of(const Buffer& record);
 /// The encoded KeyValue of a record; empty if `record` is.
 [[nodiscard]] inline ByteView pair_of(const Buffer& record) {
@@ -136,7 +136,7 @@ class EtcdRevisionKey {
 [[nodiscard]] Buffer encode_lease(std::int64_t granted_ttl);
 /// Returns the granted TTL.
 [[nodiscard]] Result<std::int64_t> decode_lease(ByteView value);
-/// The value of an alarm's record says nothing but that the alarm is there.
+/// An alarm's record has no data: its presence means that the alarm is active.
 [[nodiscard]] Status check_alarm(ByteView value);
 
 }  // namespace quorate::kv

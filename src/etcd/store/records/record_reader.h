@@ -59,7 +59,7 @@ class RecordReader {
   struct Held {
     Buffer value;
     std::uint64_t round = 0;
-    bool is_of_page = false;  ///< the records share the memory of a whole page, so they must not go to the cache
+    bool is_of_page = false;  ///< the record shares the memory of a whole page, so it must not be cached
   };
 
   void on_arrived(std::uint64_t round);

@@ -35,7 +35,7 @@ struct VersionRecord {
   std::uint64_t next_version_marks = 0;  ///< how many CommandKind::next_version_mark were executed
 };
 [[nodiscard]] Buffer encode_version_record(const VersionRecord& record);
-/// Nothing if malformed. Of a record that needs a newer version than `runs_as` only the version is read.
+/// Nothing if malformed. If the record needs a newer version than `runs_as`, only its version is read.
 [[nodiscard]] std::optional<VersionRecord> read_version_record(ByteView value,
                                                                quorate::Version runs_as = kNewestVersion);
 

@@ -15,7 +15,7 @@
 namespace quorate::zookeeper {
 namespace {
 
-/// Numbers as numbers, everything else as text.
+/// Encodes numbers as JSON numbers, and everything else as strings.
 std::string json_value(std::string_view value) {
   double number = 0;
   const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), number);
@@ -104,7 +104,7 @@ void dirs(json::Object& out, const ServerReport& server) {
   out.number("datadir_size", sizes.data_bytes).number("logdir_size", sizes.log_bytes);
 }
 
-/// All slices of one of the service's lists, at once.
+/// Collects all slices of one of the service's lists in one step.
 std::vector<service::ZnodePathReport> list_all(const ServerReport& server,
                                                decltype(&service::ZnodeService::list_watches) list) {
   std::vector<service::ZnodePathReport> all;

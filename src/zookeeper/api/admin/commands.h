@@ -11,13 +11,14 @@
 
 namespace quorate::zookeeper {
 
-/// The first name of a command, by any of its names: "srvr" is "server_stats". Empty if there is no such command.
+/// The primary name of a command, given any of its names: "srvr" gives "server_stats". Empty if there is no such
+/// command.
 [[nodiscard]] std::string_view admin_command_of(std::string_view name);
 
 /// HTML with a link to each command below `url`.
 [[nodiscard]] std::string list_admin_commands(std::string_view url);
 
-/// The JSON answer. `command`: a first name. Commands that reset something were executed before.
+/// The JSON answer. `command`: a primary name. A command that resets something must have been executed already.
 [[nodiscard]] std::string answer_admin_command(std::string_view command, const ServerReport& server);
 
 /// An answer that has only an error.

@@ -16,7 +16,7 @@ rpc::HttpResponse json_response(std::string text, int status = 200) {
   return {.status = status, .content_type = "application/json", .body = std::move(text)};
 }
 
-/// Reads {"percentage": 25}. If it cannot, it says why in ZooKeeper's words.
+/// Reads {"percentage": 25}. Errors have ZooKeeper's texts.
 std::expected<std::int64_t, std::string_view> percentage_in(std::string_view json) {
   constexpr std::string_view kKey = "\"percentage\"";
   const auto skip_space = [&json] {
@@ -112,7 +112,7 @@ std::optional<rpc::HttpResponse> AdminServer::refuse_snapshot(const rpc::HttpReq
     return json_response(refuse_admin_command("snapshot", why), status);
   };
   const service::ZnodeStats tree = service_.stats();
-  if (tree.has_leader && !tree.is_serving) {  // without a leader, this may be all that can be saved
+  if (tree.has_leader && !tree.is_serving) {  // a leaderless server still sends its tree, as a last resort
     return refuse(503, "This ZooKeeper instance is not currently serving requests");
   }
   if (std::optional<rpc::HttpResponse> refusal = refuse_stranger("snapshot", request)) {

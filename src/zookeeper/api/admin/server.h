@@ -38,10 +38,10 @@ class AdminServer final : public rpc::HttpHandler {
   [[nodiscard]] rpc::HttpResponse shed_connections(const rpc::HttpRequest& request);
   /// The identities that the header `Authorization` proves; nothing if it proves none.
   [[nodiscard]] std::optional<std::vector<znode::Identity>> identities_of(const rpc::HttpRequest& request) const;
-  /// The answer to a client that does not prove that it has all permissions on the root.
+  /// The refusal for a client that does not prove all permissions on the root. Nothing if the client proves them.
   [[nodiscard]] std::optional<rpc::HttpResponse> refuse_stranger(std::string_view command,
                                                                  const rpc::HttpRequest& request) const;
-  /// Why this client gets no snapshot.
+  /// The refusal if this client may not get a snapshot, else nothing.
   [[nodiscard]] std::optional<rpc::HttpResponse> refuse_snapshot(const rpc::HttpRequest& request) const;
   [[nodiscard]] std::optional<rpc::HttpResponse> refuse_digest() const;
 

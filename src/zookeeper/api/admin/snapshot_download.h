@@ -4,9 +4,9 @@
 //
 // Invariants:
 //   1. The file is the state at one moment, with everything that this server had executed when the request came.
-//   2. The loop only passes pieces on: the engine's thread makes them (snapshot_cursor.h). None is made
-//      while the client has much to read.
-//   3. An answer that cannot be completed is aborted, so that the client sees that it is no whole file.
+//   2. The loop only passes pieces on: the engine's thread makes them (snapshot_cursor.h). No piece is made while much
+//      output is unsent.
+//   3. An answer that cannot be completed is aborted, so that the client sees that the file is incomplete.
 //   4. The rights are checked again when the records are pinned, because these may be newer than the request.
 // Owned by the AdminServer, on the loop.
 
@@ -31,7 +31,7 @@ class SnapshotDownload final : public rpc::HttpProducer {
   SnapshotDownload& operator=(const SnapshotDownload&) = delete;
 
   [[nodiscard]] bool is_running() const { return client_ != nullptr; }
-  /// Only if none is running. A file needs `identities` that have all permissions on the root.
+  /// Call it only if no download is running. To get a file, `identities` must have all permissions on the root.
   void begin(std::shared_ptr<rpc::HttpResponder> client, std::vector<znode::Identity> identities = {});
 
   // ---- rpc::HttpProducer
@@ -45,7 +45,7 @@ class SnapshotDownload final : public rpc::HttpProducer {
   void send(std::string piece);
   void send_digest();
   void fail(const std::string& why, int status = 500);
-  /// This download is over. Returns its client, for the end of the answer.
+  /// Ends this download. Returns its client, so that the caller can end the answer.
   std::shared_ptr<rpc::HttpResponder> forget();
 
   service::ZnodeService& service_;

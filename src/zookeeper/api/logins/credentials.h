@@ -17,8 +17,8 @@ namespace quorate::zookeeper {
 [[nodiscard]] std::optional<znode::Identity> identity_of(std::string_view scheme, ByteView credentials,
                                                          std::string_view remote);
 
-/// The rule of the scheme `key`, ZooKeeper's sample of a provider: both are numbers, and `key` is 0 or divides the
-/// other. It keeps nobody out, because 0 always passes.
+/// The check of the scheme `key`, ZooKeeper's sample provider. Both arguments must be numbers, and `key` must be 0 or
+/// divide `credentials`. This gives no security, because 0 always passes.
 [[nodiscard]] bool is_multiple_of_key(ByteView credentials, ByteView key);
 
 }  // namespace quorate::zookeeper

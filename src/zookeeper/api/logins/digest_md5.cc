@@ -133,7 +133,7 @@ std::optional<std::string> DigestMd5::check(ByteView response, const SaslUsers& 
   const auto secret = [](const std::string& name, const std::string& password) {
     return name + ":" + std::string(kRealm) + ":" + password;
   };
-  // Java does as the RFC says. Python's puresasl always takes UTF-8.
+  // Java encodes the text as the RFC says. Python's puresasl always uses UTF-8.
   for (const std::string& known :
        {secret(to_latin1(user->first), to_latin1(user->second)), secret(user->first, user->second)}) {
     if (is_equal(proof(known, nonce_, *fields, "AUTHENTICATE"), field(*fields, "response"))) {

@@ -21,7 +21,7 @@ using SaslUsers = std::map<std::string, std::string, std::less<>>;
 class DigestMd5 {
  public:
   DigestMd5();
-  /// Only for tests: anybody who knows the nonce before can prepare an answer.
+  /// Only for tests: anybody who knows the nonce in advance can prepare an answer.
   explicit DigestMd5(std::string nonce) : nonce_(std::move(nonce)) {}
 
   /// The answer to the client's next token. None if the authentication has failed.

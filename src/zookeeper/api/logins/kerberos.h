@@ -12,15 +12,15 @@ namespace quorate::zookeeper {
 
 /// The server's answer to a client's next token.
 struct SaslStep {
-  std::optional<std::string> answer;  ///< none: an empty one, as ZooKeeper ends a login with Kerberos
-  std::string user;                   ///< the client has proved that it is this one; empty: not yet
+  std::optional<std::string> answer;  ///< none: the answer is empty, as when ZooKeeper ends a Kerberos login
+  std::string user;                   ///< the user that the client has authenticated as; empty: none yet
   std::string failure;                ///< why the login has failed; empty: it has not
 };
 
 /// One client that logs in. Owned by its connection, on the loop.
 class KerberosLogin {
  public:
-  /// The callback is not called any more.
+  /// After destruction, the callback is never called.
   virtual ~KerberosLogin() = default;
   /// Works on the client's next token; one at a time. The callback comes in a later loop iteration. False if too many
   /// clients log in, and this one must try again.

@@ -13,10 +13,10 @@
 
 namespace quorate::zookeeper {
 
-/// One of the rules in `security.auth_to_local`, which Hadoop has, too. It makes "alice" of a principal.
+/// One rule of `security.auth_to_local`, as in Hadoop. It turns a principal into a short name such as "alice".
 struct KerberosRule {
   /// The other fields come from this form: RULE:[COMPONENTS:FORM](CONDITION)s/REPLACED/REPLACEMENT/g
-  bool is_default = true;  ///< DEFAULT: the first component, if the client is of the own realm
+  bool is_default = true;  ///< DEFAULT: the first component, if the client is in the server's realm
   std::size_t components = 0;
   std::string form;  ///< $0 is the realm, $1 the first component
   std::optional<std::regex> condition;
@@ -31,10 +31,10 @@ struct KerberosRule {
 struct KerberosNames {
   bool removes_host = false;                        ///< `kerberos.removeHostFromPrincipal`
   bool removes_realm = false;                       ///< `kerberos.removeRealmFromPrincipal`
-  std::vector<KerberosRule> rules{KerberosRule()};  ///< the first that fits decides
+  std::vector<KerberosRule> rules{KerberosRule()};  ///< the first rule that matches decides
 
-  /// `client` is a principal. A client that no rule fits keeps its whole name, so that nobody of another
-  /// realm is taken for a user of this one.
+  /// `client` is a principal. If no rule matches, the client keeps its whole name. So a user of another realm is never
+  /// mistaken for a local user.
   [[nodiscard]] std::string user_of(const std::string& client, std::string_view own_realm) const;
 };
 

@@ -7,7 +7,7 @@ namespace quorate::zookeeper_data {
 namespace {
 
 constexpr std::uint32_t kAdlerModulus = 65521;
-constexpr std::size_t kAdlerBlock = 5552;  // so many bytes cannot overflow 32 bits
+constexpr std::size_t kAdlerBlock = 5552;  // the sums of this many bytes cannot overflow 32 bits
 constexpr std::uint32_t kCrcPolynomial = 0xEDB88320;
 
 constexpr std::array<std::uint32_t, 256> make_crc_table() {

@@ -28,8 +28,8 @@ enum : std::int32_t {
 };
 
 constexpr std::int32_t kProtocol = 0x10000;
-constexpr std::int32_t kNoEpoch = -1;                  // this server has nothing to say about the leader's history
-constexpr std::string_view kSignature = "BenWasHere";  // behind a snapshot
+constexpr std::int32_t kNoEpoch = -1;                  // this server claims no earlier epoch
+constexpr std::string_view kSignature = "BenWasHere";  // follows a snapshot
 constexpr std::size_t kMaxRecordBytes = 256U << 20;
 
 }  // namespace
@@ -133,7 +133,7 @@ bool Learner::read_packet() {
 }
 
 void Learner::handle(const Packet& packet) {
-  constexpr std::size_t kLeaderBytes = 8;  // before the transaction that changes the configuration
+  constexpr std::size_t kLeaderBytes = 8;  // the leader's id precedes a transaction that changes the configuration
   switch (packet.type) {
     case kLeaderInfo: {
       codec::JuteWriter epoch;

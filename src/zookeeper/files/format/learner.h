@@ -24,7 +24,7 @@ class LearnerEvents {
   virtual ~LearnerEvents() = default;
   /// state() has everything that the leader had committed when this server connected.
   virtual void on_synced() = 0;
-  /// state() has this transaction, too. It is only valid during the call.
+  /// state() now includes this transaction. `transaction` is valid only during the call.
   virtual void on_transaction(const znode::Transaction& transaction) = 0;
   /// The connection has ended, or there was none. connect() may be called again, but not inside this call.
   virtual void on_ended(const std::string& why) = 0;
@@ -38,12 +38,12 @@ class Learner final : private env::StreamEvents {
 
   /// `address`: the leader's first port in its line server.N.
   void connect(std::string_view address);
-  /// Ends the connection: state() stays as it is, and on_ended() is not called. Allowed in all events.
+  /// Ends the connection: state() stays as it is, and on_ended() is not called. It may be called from any callback.
   void leave() { stream_.reset(); }
   [[nodiscard]] ServerState& state() { return *state_; }
   [[nodiscard]] bool is_synced() const { return is_synced_; }
   [[nodiscard]] bool is_connected() const { return stream_ != nullptr; }
-  /// Bytes from all leaders.
+  /// The number of bytes received from all leaders.
   [[nodiscard]] std::uint64_t received() const { return received_; }
 
  private:
@@ -75,7 +75,7 @@ class Learner final : private env::StreamEvents {
   std::unique_ptr<ServerState> state_;
   std::unique_ptr<SnapshotReader> snapshot_;
   Reads reads_ = Reads::packets;
-  std::int64_t leader_zxid_ = 0;  ///< names the leader in acknowledgements
+  std::int64_t leader_zxid_ = 0;  ///< the zxid of NEWLEADER, which acknowledgements repeat
   std::string rest_;
   std::size_t used_ = 0;              ///< bytes of rest_ that are used
   std::deque<std::string> proposed_;  ///< transactions whose commit did not come yet

@@ -15,7 +15,7 @@ constexpr std::size_t kLogHeaderBytes = 16;
 constexpr std::size_t kBeforePayload = 12;  // checksum and length
 constexpr char kEndOfEntry = 'B';
 
-/// The whole entry at the front of `bytes`: its payload. Nothing if there is none.
+/// The payload of the complete entry at the front of `bytes`. Nothing if there is no complete entry.
 std::optional<ByteView> whole_entry(ByteView bytes) {
   codec::JuteReader in(bytes);
   static_cast<void>(in.int64());
@@ -25,9 +25,9 @@ std::optional<ByteView> whole_entry(ByteView bytes) {
 
 bool is_sum_right(ByteView entry, ByteView payload) { return codec::JuteReader(entry).int64() == adler32(payload); }
 
-/// True if a whole entry begins behind the first byte.
+/// True if a complete entry begins anywhere after the first byte.
 bool has_entry_behind(ByteView bytes) {
-  const ByteView used = bytes.substr(0, bytes.find_last_not_of('\0') + 1);  // the rest was prepared for later entries
+  const ByteView used = bytes.substr(0, bytes.find_last_not_of('\0') + 1);  // the rest is preallocated
   for (std::size_t at = 1; at + kBeforePayload < used.size(); ++at) {
     const ByteView entry = used.substr(at);
     const std::optional<ByteView> payload = whole_entry(entry);

@@ -1,8 +1,8 @@
 #pragma once
 // One file of ZooKeeper's transaction log: log.N, where N is the zxid of its first transaction.
 //
-// Invariant: a damaged file never looks like a shorter one. Only an incomplete last entry is no damage: ZooKeeper was
-// writing it when it ended, and has not acknowledged it.
+// Invariant: a damaged file never looks like a shorter one. An incomplete last entry does not count as damage:
+// ZooKeeper stopped while writing it, and never acknowledged it.
 // docs/internals/formats/zookeeper_files.md describes the bytes. Owned by one function.
 
 #include <cstdint>
@@ -19,11 +19,11 @@ class LogFile {
   /// `bytes` must outlive the object and the transactions.
   explicit LogFile(ByteView bytes) : bytes_(bytes) {}
 
-  /// Nothing at the end. corrupt: the text has the offset.
+  /// Returns nothing at the end of the file. The text of a `corrupt` error has the offset.
   [[nodiscard]] Result<std::optional<znode::Transaction>> next();
-  /// Where the last transaction begins that next() returned.
+  /// The offset of the last transaction that next() returned.
   [[nodiscard]] std::size_t offset() const { return begin_; }
-  /// After the end: an incomplete last entry was left out.
+  /// True if an incomplete last entry was skipped. Valid after the end of the file.
   [[nodiscard]] bool is_torn() const { return is_torn_; }
 
  private:

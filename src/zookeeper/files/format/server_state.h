@@ -1,6 +1,6 @@
 #pragma once
 // The state that a ZooKeeper server has in memory: the tree, the sessions and the last transaction. It is made from a
-// snapshot and the transactions behind it.
+// snapshot and the transactions after it.
 //
 // Owned by one command, or by the learner.
 
@@ -32,21 +32,21 @@ struct ServerState {
   [[nodiscard]] bool apply(const znode::Transaction& transaction, std::optional<znode::LoggedDigest>& digest);
   /// False if a node has no access list, so transactions are missing.
   [[nodiscard]] bool is_complete() const;
-  /// invalid if a session began on a server with the number 255. Its id looks like a time to live, as it does to a
-  /// ZooKeeper with extendedTypesEnabled.
+  /// Fails with `invalid` if a session began on a server with the id 255. Such a session id looks like a time to live,
+  /// also to a ZooKeeper with extendedTypesEnabled.
   [[nodiscard]] Status check_sessions() const;
-  /// A crash of ZooKeeper may leave ephemeral nodes whose session has ended. It deletes them when it starts. Here their
-  /// owners become sessions again, which expire.
+  /// A crash of ZooKeeper may leave ephemeral nodes whose session has ended. ZooKeeper deletes them when it starts.
+  /// This function adds those sessions again, so that they expire.
   void add_missing_sessions();
 };
 
-/// The list of a node in ServerState::without_access until a transaction sets it: nobody may do anything.
+/// The access list of a node in ServerState::without_access, until a transaction sets one. It allows nothing.
 [[nodiscard]] const znode::AccessList& missing_access();
 
-/// ZooKeeper's digest of the tree (DigestCalculator, version 2). Servers with the same tree have the same.
+/// ZooKeeper's digest of the tree (DigestCalculator, version 2). Servers with the same tree have the same digest.
 inline constexpr std::int32_t kDigestVersion = 2;
 [[nodiscard]] std::int64_t digest_of(const znode::Tree& tree);
-/// The part of one node; the digest is the sum.
+/// The digest of one node. The tree's digest is the sum over all nodes.
 [[nodiscard]] std::uint64_t digest_of(ByteView path, const znode::NodeImage& node,
                                       const znode::ChildrenImage& children);
 

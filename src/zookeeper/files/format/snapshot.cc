@@ -12,7 +12,7 @@ namespace {
 constexpr std::int32_t kSnapshotMagic = 0x5A4B534E;  // "ZKSN"
 constexpr std::int32_t kSnapshotVersion = 2;
 constexpr std::int64_t kOpenList = -1;  // everybody may do everything; not in the file's lists
-constexpr ByteView kLastPath = "/";     // behind the last node; the root's own path is empty
+constexpr ByteView kLastPath = "/";     // follows the last node; the root's own path is empty
 constexpr std::size_t kSealBytes = 13;  // the checksum, then "/" with its length
 constexpr std::size_t kWriteBytes = 1U << 20;
 

@@ -22,8 +22,8 @@ class SnapshotReader {
   /// `state` must be new.
   explicit SnapshotReader(ServerState& state) : state_(state) {}
 
-  /// Takes whole records from the front of `bytes`, and returns how many bytes they have. The rest must come again,
-  /// with more behind it. corrupt: the records are no tree.
+  /// Takes whole records from the front of `bytes`, and returns their size. Pass the rest again, followed by more
+  /// bytes. Fails with `corrupt` if the records do not form a tree.
   [[nodiscard]] Result<std::size_t> take(ByteView bytes);
   [[nodiscard]] bool is_complete() const { return part_ == Part::end; }
 
@@ -36,7 +36,7 @@ class SnapshotReader {
 
   ServerState& state_;
   Part part_ = Part::session_count;
-  std::int32_t left_ = 0;  ///< records of this part
+  std::int32_t left_ = 0;  ///< records left in this part
   std::map<std::int64_t, znode::AccessId> lists_;
   Status outcome_;
 };
@@ -47,7 +47,7 @@ class SnapshotReader {
 /// Makes the bytes of a file that ZooKeeper 3.5 to 3.9 read. Its name must be snapshot_name().
 class SnapshotWriter {
  public:
-  /// `sessions`: their timeouts in ms. `lists`: those of all nodes, in `access`.
+  /// `sessions`: the timeout of each session in ms. `lists`: the ids, in `access`, of the access lists of all nodes.
   void begin(const std::map<std::int64_t, std::int32_t>& sessions, const std::set<znode::AccessId>& lists,
              const znode::AccessTable& access);
   /// Parents come before their children.
@@ -55,7 +55,7 @@ class SnapshotWriter {
   void finish(std::int64_t zxid);
 
   [[nodiscard]] std::size_t size() const { return summed_.size() + out_.size(); }
-  /// See digest_of(); of the nodes so far.
+  /// The digest of the nodes added so far: see digest_of().
   [[nodiscard]] std::int64_t digest() const { return static_cast<std::int64_t>(digest_); }
   /// The bytes since the last call.
   [[nodiscard]] std::string take();

@@ -1,11 +1,11 @@
 #pragma once
 // The bytes of a snapshot file as a cursor over the records of a znode store: it makes each piece when it is read.
 //
-// The file begins with all sessions and access lists, but the records have them elsewhere. So the cursor walks over the
-// records twice: first to collect those, then to write the nodes.
+// The file begins with all sessions and access lists, but these are spread over the records. So the cursor walks over
+// the records twice: first to collect those, then to write the nodes.
 // Invariants: 1. the file is the state of the records when the cursor was made.
 //             2. one step reads about kStepBytes of records, or makes a piece of about kPieceBytes.
-//             3. in memory are the sessions, the different access lists, and one piece.
+//             3. memory holds only the sessions, the distinct access lists, and one piece.
 // Owned by its reader, and by the record store while it reads a page. It may be used on any thread, by one at a time.
 
 #include <cstdint>
@@ -53,13 +53,13 @@ class SnapshotCursor final : public env::RecordCursor {
   [[nodiscard]] Status collect_record();
   [[nodiscard]] Status write();
   [[nodiscard]] Status write_node();
-  /// Changes `children` if they have a record.
+  /// Sets `children` from their record, if there is one.
   [[nodiscard]] Status read_children(ByteView path, znode::ChildrenImage& children);
 
   std::shared_ptr<env::RecordCursor> all_;
   std::unique_ptr<env::RecordCursor> nodes_;
   std::unique_ptr<env::RecordCursor> children_;
-  /// The nodes that always exist, which were not written yet. They have records only after their first change.
+  /// The permanent nodes that are not written yet. They have records only after their first change.
   std::map<std::string, Node, std::less<>> permanent_;
   std::map<std::int64_t, std::int32_t> sessions_;
   znode::AccessTable access_;

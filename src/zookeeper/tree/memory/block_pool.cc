@@ -6,7 +6,7 @@
 
 namespace quorate::znode {
 
-/// 32 sizes up to each power of two, so that few pages are partly used.
+/// Rounds up to one of 32 size classes per power of two, so that few pages are partly used.
 std::uint16_t BlockPool::units_for(std::size_t size) {
   const std::size_t step = std::max(kUnitBytes, std::bit_ceil(size) / 64);  // a power of two
   return static_cast<std::uint16_t>(((size + step - 1) & ~(step - 1)) / kUnitBytes);

@@ -1,5 +1,5 @@
 #pragma once
-// Memory for millions of small blocks. malloc takes 8 bytes more for each, and rounds up to 16.
+// Memory for millions of small blocks. malloc would take 8 bytes more for each, and round up to 16.
 //
 // Invariants:
 //   1. A block never moves. All blocks of a page have one size.
@@ -46,8 +46,8 @@ class BlockPool {
     std::uint32_t previous = kNoPage;
     std::uint16_t block_units = 0;  ///< 0: a large block
     std::uint16_t blocks = 0;
-    std::uint16_t free = kNoUnit;  ///< a block that was given back. Its first bytes name the next one
-    std::uint16_t unused = 0;      ///< there never was a block from here on
+    std::uint16_t free = kNoUnit;  ///< a freed block; its first bytes point to the next freed block
+    std::uint16_t unused = 0;      ///< the units from here on have never been allocated
   };
 
   [[nodiscard]] static std::uint16_t units_for(std::size_t size);

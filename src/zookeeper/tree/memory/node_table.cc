@@ -35,7 +35,8 @@ std::optional<ByteView> take_data(const char*& at) {
   return size == 0 ? std::nullopt : std::optional(ByteView(std::exchange(at, at + size - 1), size - 1));
 }
 
-/// Returns the address after them. A name, or unchanged data, may be at that place already.
+/// Returns the address after the bytes. Skips the copy if they are already in place, as a name or unchanged data may
+/// be.
 char* put_bytes(char* to, ByteView bytes) {
   if (bytes.data() != to) {
     bytes.copy(to, bytes.size());

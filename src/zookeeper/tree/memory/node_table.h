@@ -57,7 +57,7 @@ struct NodeContent {
 
 struct NodeExtra {
   std::int64_t children_zxid = 0;  ///< ZooKeeper's pzxid
-  std::int64_t owner = 0;          ///< a session, or the mark of a container or of a time to live
+  std::int64_t owner = 0;          ///< a session id, or a special value for a container or a time to live
   std::uint32_t created_children = 0;
   std::int32_t access_version = 0;
   NodeIndex first_child = kNoNode;
@@ -88,13 +88,13 @@ class NodeTable {
   [[nodiscard]] NodeIndex find(ByteView path) const;
   [[nodiscard]] NodeIndex child(NodeIndex parent, ByteView name) const;
   [[nodiscard]] NodeContent content(NodeIndex index) const;
-  // Parts of it.
+  // Single fields of content().
   [[nodiscard]] ByteView name(NodeIndex index) const;
   [[nodiscard]] std::optional<ByteView> data(NodeIndex index) const;
   [[nodiscard]] NodeHistory history(NodeIndex index) const { return content(index).history; }
 
   [[nodiscard]] std::string path(NodeIndex index) const;
-  /// `data` is the whole present data of the node, or lies outside of it.
+  /// `data` must be the node's whole current data, or must not overlap it.
   void change(NodeIndex index, const NodeHistory& history, std::optional<ByteView> data);
 
   /// The parent must not have a child of this name.
@@ -102,7 +102,7 @@ class NodeTable {
   /// The node must have no children.
   void remove(NodeIndex index);
 
-  /// All indexes are below it.
+  /// All node indexes are below this value.
   [[nodiscard]] std::size_t end_index() const { return nodes_.size(); }
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] std::uint64_t data_bytes() const { return data_bytes_; }
