@@ -19,7 +19,7 @@ std::string go_architecture() {
   return machine == "x86_64" ? "amd64" : machine == "aarch64" ? "arm64" : std::string(machine);
 }
 
-/// Programs read the first line, so the lines are exactly etcd's.
+/// Other programs parse this output, so it has exactly etcd's format.
 int print_version() {
   std::printf("etcd Version: %s\nGit SHA: %s\nGo Version: none\nGo OS/Arch: linux/%s\n",
               std::string(etcd::kServerVersion).c_str(), server::version_text().c_str(), go_architecture().c_str());

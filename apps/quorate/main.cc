@@ -139,8 +139,8 @@ int unknown_command(const std::string& word) {
   return 2;
 }
 
-/// QUORATE_INJECTED_BUG=name activates an injected bug, only in a build that has them. So tests on real processes can
-/// show that they would find it.
+/// QUORATE_INJECTED_BUG=name activates an injected bug, if the build has injected bugs. Tests with real processes use
+/// this to prove that they find the bug.
 void choose_injected_bug_of_environment() {
 #ifdef QUORATE_INJECTED_BUGS
   if (const char* injected_bug = std::getenv("QUORATE_INJECTED_BUG")) {

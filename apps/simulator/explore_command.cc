@@ -82,7 +82,7 @@ struct Choices {
   std::array<std::optional<unsigned>, 6> budget{};  ///< in the order of budgets_of()
 };
 
-/// The member of the budget for each flag.
+/// Maps each flag to its field of `budget`.
 std::array<std::pair<const char*, std::uint8_t*>, 6> budgets_of(explore::Budget& budget) {
   return {{{"--elections", &budget.elections},
            {"--proposals", &budget.proposals},
@@ -113,7 +113,7 @@ void add_options(CLI::App& app, Choices& choices) {
       ->envname("QUORATE_INJECTED_BUG");
 }
 
-/// The named bounds after the changes by flags. `name` also describes the changes.
+/// The named bounds, as modified by the flags. `name` receives their name and the modifications.
 std::optional<explore::Bounds> chosen_bounds(const Choices& choices, const consensus::Protocol& protocol,
                                              std::string& name) {
   std::optional<explore::Bounds> bounds = explore::bounds_named(choices.bounds, protocol.cores);

@@ -19,8 +19,8 @@ struct IsolatedResult {
   double cpu_seconds = 0;
 };
 
-/// Stops the run after `cpu_limit` seconds of CPU. If there is a scenario, `print` gets it; `words` describes the
-/// events.
+/// Stops the run after `cpu_limit` seconds of CPU. If `words` is not null, it describes the events of the run, and its
+/// `print` receives the lines.
 [[nodiscard]] IsolatedResult run_isolated(sim::RunSettings settings, double cpu_limit,
                                           const sim::Scenario* words = nullptr);
 

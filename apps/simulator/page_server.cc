@@ -28,7 +28,7 @@ constexpr std::string_view kPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; "
     "form-action 'none'; frame-ancestors 'none'";
 
-env_posix::EventLoop* g_loop = nullptr;  // the loop that signals stop
+env_posix::EventLoop* g_loop = nullptr;  // a signal stops this loop
 
 bool is_ip_address(const std::string& host) {
   unsigned char bytes[16];

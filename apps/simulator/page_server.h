@@ -1,10 +1,10 @@
 #pragma once
 // `quorate sim --serve`: the web page Play, and the runs that it shows. The page is compiled in (apps/simulator/page).
 //
-// Each answer depends only on the link in its request. Only this machine's own pages may ask:
-// 1. only GET, with bounds for steps and bytes;
-// 2. the Host header must be an IP address, localhost or the host of --serve, against DNS rebinding;
-// 3. runs are refused to pages of other sites; the page itself runs no inline code and asks no other host.
+// Each answer depends only on the link in its request. Only this machine's own pages may send requests:
+// 1. only GET is accepted, and the steps and bytes of an answer are limited.
+// 2. the Host header must be an IP address, localhost or the host of --serve. This prevents DNS rebinding.
+// 3. pages of other sites cannot request runs. The page itself runs no inline code and calls no other host.
 
 #include <memory>
 #include <string>

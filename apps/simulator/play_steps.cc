@@ -149,8 +149,8 @@ class StepWriter {
     }
   }
 
-  /// Adds the node if it has changed. Its memory and its disk are most of the text, so each is added only if it has
-  /// changed.
+  /// Adds the node if it has changed. Its memory and its disk make up most of the text, so an unchanged one is left
+  /// out.
   void add_node(json::Object& nodes, NodeId node) {
     const scenarios::Cluster& cluster = playground_.cluster();
     const std::string name = digits(node.value());
@@ -279,7 +279,7 @@ std::optional<PlayLink> parse_play_link(std::string_view text) {
   return link;
 }
 
-/// A run that has been played up to the last question about it.
+/// A run that has been played up to the last step that the page asked for.
 class PlayAnswers::Replay {
  public:
   Replay(std::string name, PlayLink link)
@@ -315,7 +315,7 @@ class PlayAnswers::Replay {
   }
 
  private:
-  /// One step or action. False if the run is over.
+  /// Carries out one step or action. Returns false if the run is over.
   [[nodiscard]] bool go_on() {
     if (actions_ < link_.actions.size() && link_.actions[actions_].step == step_) {
       playground_->act(link_.actions[actions_++].words);
@@ -327,8 +327,8 @@ class PlayAnswers::Replay {
   const std::string name_;
   const PlayLink link_;
   const std::unique_ptr<play::Playground> playground_;
-  std::uint64_t step_ = 0;   ///< the present one
-  std::size_t actions_ = 0;  ///< how many are carried out
+  std::uint64_t step_ = 0;   ///< the current step
+  std::size_t actions_ = 0;  ///< the number of actions carried out so far
 };
 
 PlayAnswers::PlayAnswers() = default;

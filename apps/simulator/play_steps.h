@@ -30,15 +30,15 @@ struct PlayLink {
   std::vector<Action> actions;  ///< in the order of their steps
 };
 
-/// A run ends here, so that a request needs little time and memory.
+/// The most steps of a run. This limits the time and memory that a request needs.
 inline constexpr std::uint64_t kMaxPlaySteps = 20'000;
 inline constexpr std::size_t kMaxPlayActions = 500;
 
 /// Nothing if the link is invalid.
 [[nodiscard]] std::optional<PlayLink> parse_play_link(std::string_view link);
 
-/// Answers what the page asks. A page asks for one part of a run after the other. So the latest run of each protocol is
-/// kept: otherwise each part would begin with a replay of all steps before it.
+/// Answers the page's requests. A page fetches a run part by part, so the latest run of each protocol is cached.
+/// Otherwise each part would need a replay of all earlier steps.
 class PlayAnswers {
  public:
   PlayAnswers();
@@ -46,8 +46,8 @@ class PlayAnswers {
   PlayAnswers(const PlayAnswers&) = delete;
   PlayAnswers& operator=(const PlayAnswers&) = delete;
 
-  /// `question`: "scenarios", for all protocols with theirs, or "play/LINK?from=N&count=N", for at most N steps. The
-  /// first of them describes everything, the others what has changed. Nothing if there is no such run.
+  /// The question "scenarios" lists all protocols with their scenarios. "play/LINK?from=N&count=N" returns at most
+  /// `count` steps: the first has the full state, the others only the changes. Returns nothing if there is no such run.
   [[nodiscard]] std::optional<std::string> answer(std::string_view question);
 
  private:

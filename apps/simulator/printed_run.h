@@ -1,5 +1,5 @@
 #pragma once
-// One run of the simulator as text: `quorate sim --seed N`, with `--scenario` also all that happens in it. Pure.
+// Prints one run of the simulator for `quorate sim --seed N`. With `--scenario` it also prints every event. Pure.
 
 #include <optional>
 #include <string_view>
@@ -14,7 +14,7 @@ using PrintLine = scenarios::Lanes::Print;
 /// Prints a run of the protocol line by line. Heartbeats are left out.
 [[nodiscard]] sim::Scenario scenario_of(const consensus::Protocol& protocol, PrintLine print);
 
-/// Carries the run out and prints its result. `tells`: before that all events, the faults, and what was checked.
+/// Carries out the run and prints its result. With `tells`, first prints all events, the faults, and what was checked.
 /// Returns true if no rule was broken.
 bool print_run(sim::RunSettings settings, const consensus::Protocol& protocol, bool tells, const PrintLine& print);
 

@@ -5,7 +5,7 @@
 
 namespace quorate {
 
-/// Lists those of one protocol, or all if `protocol` is empty. Returns exit code 0.
+/// Lists the scenarios of one protocol, or of all if `protocol` is empty. Returns exit code 0.
 int list_scenarios(std::string_view protocol);
 
 /// Plays every scenario with that name or scenario ID, of one protocol or of all. If only other protocols have the

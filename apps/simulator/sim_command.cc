@@ -26,7 +26,7 @@ struct {
   double shrink_cpu_seconds = 0;
 } g_under_way;
 
-/// A failed assertion ends the process. This prints first how to repeat the run, and shrinks it.
+/// Called before a failed assertion ends the process. Prints how to repeat the run, and shrinks the run.
 void tell_how_to_repeat(std::string_view /*report*/) {
   std::printf("VIOLATION assertion failed; repeat with: %s\n",
               repeat_command(g_under_way.settings, g_under_way.injected_bug).c_str());

@@ -12,7 +12,7 @@
 
 namespace quorate {
 
-/// Settings that replace those of the seed. Missing ones stay as the seed has them.
+/// Settings that override those drawn from the seed. An unset field overrides nothing.
 struct RunOverrides {
   const consensus::Protocol* protocol = &protocols::default_protocol();
   sim::Services services = sim::Services::etcd;
@@ -22,7 +22,7 @@ struct RunOverrides {
   std::optional<std::uint32_t> clients;
   std::optional<std::uint32_t> watchers;
   std::optional<std::uint64_t> safety_ms;
-  std::string mix;  ///< "versions", "flags", "none"; empty: as the seed has it
+  std::string mix;  ///< "versions", "flags", "none"; empty: drawn from the seed
   std::string faults;
 };
 
@@ -42,13 +42,13 @@ struct SimOptions {
   RunOverrides overrides;
 };
 
-/// Nothing if the process shall end with `exit_code`. Mistakes were already reported.
+/// Returns nothing if the process must exit with `exit_code`. Any error has then been printed.
 [[nodiscard]] std::optional<SimOptions> parse_sim_options(std::span<const std::string> arguments, int& exit_code);
 
 /// The run of `seed`. The overrides' faults were checked by parse_sim_options().
 [[nodiscard]] sim::RunSettings settings_of(std::uint64_t seed, const RunOverrides& overrides);
 
-/// The command that repeats the run to the byte.
+/// The command that repeats the run exactly.
 [[nodiscard]] std::string repeat_command(const sim::RunSettings& settings, const std::string& injected_bug);
 
 }  // namespace quorate

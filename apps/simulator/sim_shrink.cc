@@ -14,7 +14,7 @@
 namespace quorate {
 namespace {
 
-constexpr double kRunCpuSeconds = 10;  // limit for one run; a usual one takes a few hundredths
+constexpr double kRunCpuSeconds = 10;  // limit for one run; a usual run takes a few hundredths of a second
 constexpr std::size_t kScenarioLines = 120;
 
 unsigned long long count(std::size_t value) { return value; }

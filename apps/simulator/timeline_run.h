@@ -10,7 +10,7 @@
 
 namespace quorate {
 
-/// `run`: PROTOCOL/SEED. Nothing if there is no such run. A text that is too long, or takes too long, ends early.
+/// `run` is PROTOCOL/SEED. Returns nothing if there is no such run. The text is cut off at a size or time limit.
 [[nodiscard]] std::optional<std::string> tell_simulated_run(std::string_view run);
 
 }  // namespace quorate

@@ -15,7 +15,7 @@ StageFigures::Sum sum_of(std::string_view metrics, std::string_view stage) {
           value_of_metric(metrics, "quorate_put_stage_seconds_sum" + label).value_or(0)};
 }
 
-/// Mean in microseconds of everything that was counted between the two.
+/// The mean in microseconds of the times that were counted between `before` and `after`.
 double mean_us(const StageFigures::Sum& before, const StageFigures::Sum& after) {
   const double count = after.count - before.count;
   return count == 0 ? 0 : 1e6 * (after.seconds - before.seconds) / count;
@@ -69,7 +69,8 @@ std::string stage_table(const std::vector<StageFigures>& before, const std::vect
   const double receive = mean_us(before[leader].receive, after[leader].receive);
   const double sync = mean_us(before[leader].sync, after[leader].sync);
   const double replication = mean_us(before[leader].replication, after[leader].replication);
-  // A commit waits for the faster follower only, so the mean of all can be longer than the whole replication.
+  // A commit waits only for the faster follower. So the mean sync time of all followers can exceed the replication
+  // time.
   followers_sync = std::min(followers_sync, replication);
   const double execution = mean_us(before[leader].execution, after[leader].execution);
   const double travel = replication - followers_sync;

@@ -25,7 +25,7 @@ struct StageFigures {
 
 [[nodiscard]] std::string latency_line(std::vector<Duration> took);
 
-/// One line a stage, in microseconds a put. `leader` is the node that got the puts.
+/// One line for each stage, in microseconds per put. `leader` is the node that got the puts.
 [[nodiscard]] std::string stage_table(const std::vector<StageFigures>& before, const std::vector<StageFigures>& after,
                                       std::size_t leader, const std::vector<Duration>& took);
 

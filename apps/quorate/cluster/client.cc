@@ -96,7 +96,7 @@ std::vector<NodeAnswer> ClusterClient::ask_all(const v1::DescribeRequest& wanted
   std::vector<NodeAnswer> more = ask_at_once(unasked_endpoints(answers), security_, timeout_ms_, request);
   std::ranges::move(more, std::back_inserter(answers));
   if (std::chrono::steady_clock::now() - began > kFreshAnswer) {
-    // A frozen node took all the time. The early answers do not know of it yet, and may name it as the leader.
+    // A frozen node made us wait, so ask again. The early answers are stale, and may name that node as the leader.
     for (NodeAnswer& answer : answers) {
       if (answer.view) {
         answer.view = describe(answer.endpoint, security_, timeout_ms_, request);

@@ -25,13 +25,13 @@ class ClusterClient {
 
   /// The settings for other connections to the same nodes.
   [[nodiscard]] const client::Security& security() const { return security_; }
-  [[nodiscard]] int timeout_ms() const { return timeout_ms_; }  ///< for each node
+  [[nodiscard]] int timeout_ms() const { return timeout_ms_; }  ///< the timeout for each node
   /// The answers of all nodes at the endpoints, and of the other members that they name.
   [[nodiscard]] std::vector<NodeAnswer> ask_all(const v1::DescribeRequest& wanted = {});
-  /// The leader's answer, or else that of the node that knows most. An error if no node answered.
+  /// Returns the leader's view, or else the view of the best informed node. Fails if no node answered.
   [[nodiscard]] Result<MembershipView> look();
-  /// Asks one node for a change: the leader, if look() has found it. Tries another node only if that one could not be
-  /// reached, because a request that was sent may have been carried out.
+  /// Sends a change to one node: the leader, if look() has found it. Tries the next node only if the first is
+  /// unreachable, because a request that was sent may have been carried out.
   [[nodiscard]] Result<std::string> change(std::string_view path, const google::protobuf::Message& request);
 
  private:
@@ -40,7 +40,7 @@ class ClusterClient {
   int timeout_ms_;
 };
 
-/// The leader's view, or else the one with most knowledge; null if there is none.
+/// The leader's view, or else the view of the best informed node. Null if no node answered.
 [[nodiscard]] const MembershipView* best_view(const std::vector<NodeAnswer>& answers);
 
 /// "host:port", or "unix:PATH".

@@ -16,7 +16,7 @@ bool is_endpoint_of(const MemberLine& member, const std::string& endpoint) {
                              [&](const std::string& url) { return endpoint_of_url(url) == endpoint; });
 }
 
-/// An older version sends no report: its answer tells about etcd's API only. A member that catches up tells even less.
+/// Builds a report for a node that sent none: it has an older version, or still catches up. Covers only etcd's API.
 health::NodeReport report_of_older(const MembershipView& view) {
   health::ServiceReport etcd = server::etcd_health(view.node.revision);
   etcd.first_group = GroupId(1);
@@ -51,7 +51,7 @@ health::NodeReport report_of_older(const MembershipView& view) {
   return report;
 }
 
-/// `view`: the best one.
+/// True if `other` comes from a node that is not in the cluster of `view`, which is the best view.
 bool is_foreign(const MembershipView& view, const MembershipView& other) {
   const std::optional<health::NodeReport>& ours = view.node.health;
   const std::optional<health::NodeReport>& its = other.node.health;
@@ -64,7 +64,7 @@ bool are_twins(const MembershipView& one, const MembershipView& other) {
          one.node.health->process != other.node.health->process;
 }
 
-/// One for each member, the best one first.
+/// Returns one report for each member that answered. The report from `view` comes first.
 std::vector<health::NodeReport> reports_of(const MembershipView& view, const std::vector<NodeAnswer>& answers) {
   std::vector<health::NodeReport> reports;
   for (const bool is_best : {true, false}) {
@@ -83,7 +83,7 @@ std::vector<health::NodeReport> reports_of(const MembershipView& view, const std
   return reports;
 }
 
-/// The rules have only the members' links. This adds why the member did not answer the command.
+/// The health rules see only the links between members. This function adds why the member did not answer this command.
 void judge_silent_member(const MemberLine& member, const std::vector<NodeAnswer>& answers, ClusterHealth& health) {
   const auto failed = std::ranges::find_if(
       answers, [&member](const NodeAnswer& answer) { return !answer.view && is_endpoint_of(member, answer.endpoint); });

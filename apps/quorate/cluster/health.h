@@ -1,7 +1,7 @@
 #pragma once
-// Gives the answers of a cluster's nodes to the rules of health (node/health/rules.h), for `quorate status`,
-// `quorate doctor` and the page. It adds what only a client can see: endpoints that do not answer, or belong elsewhere.
-// Pure.
+// Applies the health rules (node/health/rules.h) to the answers of a cluster's nodes, for `quorate status`, `quorate
+// doctor` and the page. Adds what only a client can see: endpoints that do not answer, or that belong to another
+// cluster. Pure.
 
 #include <cstdint>
 #include <vector>
@@ -22,7 +22,7 @@ struct ClusterHealth {
 
 /// The answer of that member, or null.
 [[nodiscard]] const NodeAnswer* answer_of(const std::vector<NodeAnswer>& answers, std::uint64_t member);
-/// False if the member has no client URL that another machine could use. Then its silence means nothing.
+/// False if the member has no client URL that another machine could use. Then a missing answer is not a problem.
 [[nodiscard]] bool can_be_asked(const MemberLine& member);
 
 }  // namespace quorate

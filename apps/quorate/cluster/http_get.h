@@ -13,7 +13,7 @@ struct HttpAnswer {
   std::string body;
 };
 
-/// None if the node does not answer within `timeout_ms`. `headers`: more lines, each with its line end.
+/// Returns none if the node does not answer within `timeout_ms`. `headers`: extra header lines, each with its line end.
 [[nodiscard]] std::optional<HttpAnswer> http_get(const client::Endpoint& endpoint, const std::string& path,
                                                  int timeout_ms, const std::string& headers = "");
 

@@ -53,7 +53,7 @@ std::string hex_list(const std::vector<std::uint64_t>& ids) {
   return json::list(ids, [](std::uint64_t id) { return json::text(hex(id)); });
 }
 
-/// Prints the JSON of every command. `changed`: the member that the command changed, 0 for none.
+/// Prints the JSON output, which all member commands share. `changed`: the member that was changed, 0 for none.
 void print_json(const MembershipView& view, std::uint64_t changed = 0) {
   const std::size_t voters = view.voters.size();
   json::Object answer;
@@ -139,7 +139,7 @@ int change_one(ClusterClient& cluster, const MemberOptions& options, const char*
     return complain(kMemberCommand, member.error().text);
   }
   const std::uint64_t id = (*member)->id;
-  etcdserverpb::MemberUpdateRequest request;  // without URLs it is also the request to remove or promote
+  etcdserverpb::MemberUpdateRequest request;  // also serves as a remove or promote request if it has no URLs
   request.set_id(id);
   for (const std::string_view url : split_items(options.peer_urls)) {
     request.add_peerurls(std::string(url));
@@ -190,7 +190,7 @@ std::string describe_deciders(const MembershipView& view, const std::vector<std:
   return voters.size() == 1 ? view.label(voters.front()) + " decides alone" : describe_quorum(view, voters) + " decide";
 }
 
-/// Asks only a person. `leaving`: the voters that the change removes.
+/// Asks for confirmation, but only if stdin is a terminal. `leaving`: the voters that the change removes.
 bool is_confirmed(const std::string& leaving) {
   if (leaving.empty() || ::isatty(STDIN_FILENO) == 0) {
     return true;
@@ -201,7 +201,7 @@ bool is_confirmed(const std::string& leaving) {
   return answer == "yes";
 }
 
-/// Returns the names of the voters that leave. `out`: stderr if stdout has JSON.
+/// Prints the planned change, and returns the names of the voters that leave. `out` is stderr if stdout carries JSON.
 std::string print_plan(std::FILE* out, const MembershipView& view, const std::vector<std::uint64_t>& voters) {
   std::fprintf(out, "now:     %s\n", describe_deciders(view, view.voters).c_str());
   std::fprintf(out, "between: %s, and at the same time %s\n", describe_quorum(view, view.voters).c_str(),
@@ -285,7 +285,7 @@ int set(ClusterClient& cluster, const MemberOptions& options) {
       v1::SetRequest request;
       request.mutable_voters()->Add(voters->begin(), voters->end());
       if (const auto answer = cluster.change(kSet, request); !answer) {
-        // The request can be repeated safely: the same voters are the same change.
+        // It is safe to repeat the request, because it names the complete set of voters.
         last_error = answer.error().text;
         say("not yet: " + last_error);
       } else {

@@ -38,7 +38,7 @@ struct TreeMember {
 struct NodeView {
   std::uint64_t id = 0;  ///< 0: an older version, which does not report it
   std::string version;
-  std::string not_ready;  ///< the reason; empty: it serves clients
+  std::string not_ready;  ///< why the node is not ready; empty: it serves clients
   std::uint64_t term = 0;
   std::uint64_t revision = 0;
   std::uint64_t database_bytes = 0;
@@ -57,8 +57,8 @@ struct NodeView {
   std::vector<v1::Event> events;
   std::vector<v1::Sample> samples;
   v1::SentMessages sent;
-  std::vector<TreeMember> tree;              ///< empty: the voters of the cluster decide there too
-  std::optional<health::NodeReport> health;  ///< none: an older version
+  std::vector<TreeMember> tree;              ///< empty: the tree has the same voters as the cluster
+  std::optional<health::NodeReport> health;  ///< none: the node runs an older version
 };
 
 struct MembershipView {
@@ -87,17 +87,18 @@ struct MembershipView {
 
 /// "leader", "voter", "learner", ...
 [[nodiscard]] std::string role_of(const MembershipView& view, const MemberLine& member);
-/// "weight 2 in group 1", "voter" or "observer" of ZooKeeper's tree; empty if NodeView::tree does not have it.
+/// The member's role in ZooKeeper's tree: "weight 2 in group 1", "voter" or "observer". Empty if NodeView::tree does
+/// not list the member.
 [[nodiscard]] std::string tree_role_of(const MembershipView& view, std::uint64_t member);
 /// "up to date", "12 entries behind", "does not answer", "never started"; "-" if that is not known.
 [[nodiscard]] std::string state_of(const MembershipView& view, const MemberLine& member);
-/// Columns as wide as their widest cell; the first row has the titles.
+/// Formats a table. Each column is as wide as its widest cell. The first row has the titles.
 [[nodiscard]] std::string table_of(std::vector<std::vector<std::string>> rows);
 /// A table of all members. It has their roles in ZooKeeper's tree only if they differ from those in the cluster.
 [[nodiscard]] std::string describe_members(const MembershipView& view);
 /// "any 2 of n1, n2, n3", or "any 3 (phase 1) and any 1 (phase 2) of n1, n2, n3".
 [[nodiscard]] std::string describe_quorum(const MembershipView& view, const std::vector<std::uint64_t>& voters);
-/// "No leader: 1 of 3 members reachable, 2 needed"; "" if there is one.
+/// For example "No leader: 1 of 3 members reachable, 2 needed". Empty if there is a leader.
 [[nodiscard]] std::string describe_lost_leader(const MembershipView& view);
 /// A JSON list of all members.
 [[nodiscard]] std::string members_as_json(const MembershipView& view);

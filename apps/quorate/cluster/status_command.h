@@ -1,12 +1,12 @@
 #pragma once
-// `quorate status`: how a cluster is, as far as its nodes answer.
+// `quorate status`: shows the state of a cluster, from the answers of its nodes.
 
 #include <span>
 #include <string>
 
 namespace quorate {
 
-/// The exit code: 0 all is well, 1 something is not, 2 a wrong command line.
+/// Exit codes: 0 healthy, 1 there is a problem, 2 wrong flags.
 [[nodiscard]] int status_command(std::span<const std::string> arguments);
 
 }  // namespace quorate

@@ -24,10 +24,10 @@ namespace {
 
 struct ImportOptions {
   std::vector<std::string> directories;
-  std::string etcd_wal_dir;       ///< --wal-dir is that of the new member
+  std::string etcd_wal_dir;       ///< etcd's WAL; --wal-dir names the WAL of the new member
   std::string zookeeper_log_dir;  ///< dataLogDir
   LiveMove live;
-  server::ServerOptions server;  ///< zoo.cfg sets all of it; only the member is used
+  server::ServerOptions server;  ///< filled from zoo.cfg; only the member options are used
   server::ZookeeperSettings zookeeper;
 };
 
@@ -163,7 +163,7 @@ void add_zookeeper(CLI::App& app, ImportOptions& options) {
   zookeeper.add_option("--zookeeper-log-dir", options.zookeeper_log_dir, "ZooKeeper's dataLogDir, if it was used");
   zookeeper.add_option_function<std::string>(
       "--zookeeper-config",
-      [&options](const std::string& file) {  // comes first, so that the other flags have priority
+      [&options](const std::string& file) {  // runs first, so that the other flags override the file
         const Result<std::string> java_flags = server::read_java_flags(file);
         if (!java_flags) {
           throw CLI::ValidationError(java_flags.error().text);

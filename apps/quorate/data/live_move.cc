@@ -19,7 +19,7 @@ int refuse_move(const Error& error) {
 
 void say(const std::string& text) {
   std::printf("%s\n", text.c_str());
-  std::fflush(stdout);  // read while the command runs
+  std::fflush(stdout);  // the output is read while the command still runs
 }
 
 }  // namespace
@@ -28,7 +28,7 @@ int follow_ensemble(const LiveMove& move, const server::ImportTarget& target) {
   const server::MemberOptions& member = target.member;
   const Result<server::MemberPlan> plan = server::plan_member(member);
   if (const Status usable = plan ? server::try_directories(*plan) : std::unexpected(plan.error()); !usable) {
-    return refuse_move(usable.error());  // now, and not at the moment of the takeover
+    return refuse_move(usable.error());  // fail now, and not later during the takeover
   }
   const Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
   if (!loop) {

@@ -11,12 +11,12 @@ namespace quorate {
 
 struct LiveMove {
   std::vector<std::string> servers;  ///< the client addresses of the old ensemble, as "HOST:PORT"
-  std::string listen;                ///< where this member passes clients on; empty: nowhere
+  std::string listen;                ///< the address at which this member accepts and forwards clients; empty: none
   bool takes_over = false;
 };
 
-// Both return the exit code.
-/// Ends after the takeover, when `member` has its data directory.
+// Both functions return the exit code.
+/// Returns after the takeover, when the new member has its data directory.
 [[nodiscard]] int follow_ensemble(const LiveMove& move, const server::ImportTarget& target);
 [[nodiscard]] int take_over_ensemble(const LiveMove& move);
 

@@ -8,9 +8,9 @@
 
 namespace quorate {
 
-/// Adds them with the names and checks that `quorate serve` has.
+/// Adds the flags to `command`, with the same names and checks as in `quorate serve`.
 void add_member_flags(CLI::App& command, server::MemberOptions& member);
-/// Fills in what was not given, after all flags were read.
+/// Fills in defaults for missing flags. Call it after all flags were parsed.
 [[nodiscard]] Status complete_member(server::MemberOptions& member);
 
 }  // namespace quorate

@@ -35,7 +35,7 @@ int failed(const Error& error, int exit_code) { return complain("quorate snapsho
 
 void print_json(const server::SnapshotStatus& status) {
   const backup::Figures& figures = status.figures;
-  // The first four are those of etcdctl.
+  // The first four fields are those that etcdctl prints.
   std::printf(
       "{\"hash\":%u,\"revision\":%lld,\"totalKey\":%llu,\"totalSize\":%llu,\"compactRevision\":%lld,\"leases\":%llu}\n",
       figures.hash, static_cast<long long>(figures.revision), static_cast<unsigned long long>(figures.items),
@@ -61,7 +61,7 @@ void print_text(const std::string& file, const server::SnapshotStatus& status) {
   }
 }
 
-/// ZooKeeper's tree is not in the backup: says so if a member has one with nodes of clients.
+/// The backup does not contain ZooKeeper's tree. Prints a warning if clients have created znodes in it.
 void warn_of_tree(const std::string& file, const std::vector<client::Endpoint>& endpoints) {
   constexpr int kTimeoutMs = 5000;
   constexpr double kNodesOfNewTree = 4;

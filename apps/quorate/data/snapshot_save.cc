@@ -69,8 +69,8 @@ class FileWriter {
   Status sync() { return ::fsync(file_.get()) == 0 ? Status() : refused("sync '" + path_ + "'"); }
 
  private:
-  /// Writes a part back and waits for it. To write everything back at the end would block the disk for a node on this
-  /// machine.
+  /// Flushes the file to disk in parts, and waits for each. One large flush at the end would block the disk for a node
+  /// on this machine.
   Status write_back() {
     for (; size_ - written_back_ >= kWrittenBackAtOnce; written_back_ += kWrittenBackAtOnce) {
       constexpr unsigned kAndWait = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;

@@ -10,8 +10,8 @@
 
 namespace quorate {
 
-/// Uses the first endpoint that accepts a connection. The file gets its name, and replaces an earlier one, only when it
-/// is complete and durable and every record in it was read and checked.
+/// Uses the first endpoint that accepts a connection. The file is renamed to `path` only when it is complete, durable
+/// and fully checked. It then replaces any earlier file.
 [[nodiscard]] Result<server::SnapshotStatus> save_snapshot(const std::string& path,
                                                            const std::vector<client::Endpoint>& endpoints);
 

@@ -40,7 +40,7 @@ bool port_is_free(std::uint16_t port) {
 
 namespace {
 
-/// To be called before a node starts: another process on its port would answer in its place.
+/// Call this before a node starts. Otherwise another process on the node's port could answer in its place.
 Status check_ports(const NodePlan& node) {
   for (const std::uint16_t port : {node.client_port, node.peer_port, node.zookeeper_port}) {
     if (port != 0 && !port_is_free(port)) {
@@ -53,7 +53,7 @@ Status check_ports(const NodePlan& node) {
   return {};
 }
 
-/// etcd's usual pair for a first node, and the pairs that its own examples use for the second and third.
+/// The first node gets etcd's usual port. The second and third get the ports from etcd's own examples.
 std::uint16_t usual_client_port(int index) {
   return static_cast<std::uint16_t>(index == 0 ? 2379 : 2379 + (index + 1) * 10'000);
 }
@@ -207,7 +207,7 @@ std::string Cluster::last_words(const NodePlan& node) const {
   if (const auto begins = log_begins_.find(node.name); begins != log_begins_.end()) {
     file.seekg(static_cast<std::streamoff>(begins->second));
   }
-  // `quorate serve` begins its last message to a person like this.
+  // `quorate serve` prints its final error message with this prefix.
   constexpr std::string_view kSaidAtTheEnd = "quorate: ";
   std::string line;
   std::string last;

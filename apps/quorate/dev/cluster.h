@@ -1,7 +1,7 @@
 #pragma once
 // A local cluster to try things out: three `quorate serve` processes in the folder of folder.h.
 //
-// Only the nodes keep running, so every `quorate dev` command works from any terminal.
+// There is no supervisor process, so every `quorate dev` command works from any terminal.
 
 #include <cstdint>
 #include <map>
@@ -31,7 +31,7 @@ class Cluster {
   /// `with_zookeeper`: a new cluster also serves clients of ZooKeeper.
   [[nodiscard]] static Result<Cluster> open(const std::string& directory, std::vector<std::string> flags,
                                             bool with_zookeeper, std::vector<std::string>& notes);
-  /// The cluster of a folder whose nodes are known.
+  /// `folder` must already list its nodes.
   explicit Cluster(DevFolder folder) : folder_(std::move(folder)) {}
 
   [[nodiscard]] DevFolder& folder() { return folder_; }
@@ -52,8 +52,8 @@ class Cluster {
   [[nodiscard]] bool is_ready(const NodePlan& node, int timeout_ms) const;
   /// The pid if the process runs and is a node of this folder.
   [[nodiscard]] pid_t running_pid(const NodePlan& node) const;
-  /// The last output of a node that ended, and the path of its log. Only output of this start, if this object started
-  /// it.
+  /// The last error or output line of a node that ended, and the path of its log. If this object started the node,
+  /// output from earlier starts is ignored.
   [[nodiscard]] std::string last_words(const NodePlan& node) const;
 
  private:
@@ -63,7 +63,7 @@ class Cluster {
   bool is_new_ = false;
 };
 
-/// True if a server could listen there on 127.0.0.1.
+/// True if a server could listen on this port of 127.0.0.1.
 [[nodiscard]] bool port_is_free(std::uint16_t port);
 
 /// Used without --data-dir.

@@ -39,7 +39,7 @@ int no_cluster(const DevOptions& options) {
                    ". `quorate dev up` starts one; --data-dir DIR names the folder of another");
 }
 
-/// Loops that wait check for the interrupt, so that no node is left half started.
+/// A signal only sets a flag, which the waiting loops check. So no node is left half started.
 void catch_interrupts() {
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
     std::signal(signal, [](int) { g_interrupted = true; });
@@ -50,7 +50,7 @@ void catch_interrupts() {
 
 enum class Started : std::uint8_t { ready, ended, silent, interrupted };
 
-/// Waits until `is_there` or the node's process ended.
+/// Waits until `is_there` returns true or the node's process ends.
 template <class Condition>
 Started wait_for_node(const Cluster& cluster, const NodePlan& node, Condition is_there) {
   const auto deadline = std::chrono::steady_clock::now() + kReadyTimeout;
@@ -143,7 +143,7 @@ int start_nodes(Cluster& cluster, const std::vector<NodePlan>& nodes) {
 
 // ---- stopping -------------------------------------------------------------------------------------------
 
-/// Stops the page Play too. Returns how many nodes were running.
+/// Also stops the server of the Play page. Returns how many nodes were running.
 Result<int> stop_all(Cluster& cluster) {
   QUORATE_TRY(stop_play(cluster.folder()));
   int stopped = 0;
@@ -207,7 +207,7 @@ int reset(Cluster& cluster, bool yes) {
 
 // ---- in the foreground ----------------------------------------------------------------------------------
 
-/// Reports each change since the last call once.
+/// Prints each change of a node's state since the last call.
 void announce_changes(const Cluster& cluster, std::map<std::string, std::string>& last, const std::string& program) {
   for (const NodePlan& node : cluster.nodes()) {
     const NodeState state = cluster.state(node);

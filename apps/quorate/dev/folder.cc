@@ -32,7 +32,7 @@ std::string read_text(const std::string& path) {
   return text.str();
 }
 
-/// Parses the lines after the mark. None if they are not a plan of `quorate dev`.
+/// Parses the node lines of the marker file. Returns none if `quorate dev` did not write them.
 std::optional<std::vector<NodePlan>> parse_nodes(const std::string& text) {
   std::vector<NodePlan> nodes;
   std::istringstream lines(text);
@@ -54,13 +54,13 @@ std::optional<std::vector<NodePlan>> parse_nodes(const std::string& text) {
   return nodes.empty() || nodes.size() == kNodeNames.size() ? std::optional(std::move(nodes)) : std::nullopt;
 }
 
-/// The content of the mark, or none if there is no mark.
+/// The nodes that the marker file lists, or none if there is no marker file.
 std::optional<std::vector<NodePlan>> read_mark(const std::string& folder) {
   const std::string text = read_text(folder + "/cluster");
   if (text.starts_with(kMark)) {
     return parse_nodes(text.substr(kMark.size()));
   }
-  std::optional<std::vector<NodePlan>> nodes = parse_nodes(text);  // written by the version before
+  std::optional<std::vector<NodePlan>> nodes = parse_nodes(text);  // the previous version wrote no first line
   return nodes && !nodes->empty() ? nodes : std::nullopt;
 }
 
@@ -115,8 +115,8 @@ class Remover {
     if (!fs::is_directory(fs::symlink_status(path, error))) {
       return;
     }
-    // The identity shows that the other files are a node's. So it is deleted last, and an interrupted deletion can be
-    // repeated.
+    // The identity file proves that the other files belong to a node. It is deleted last, so that an interrupted
+    // deletion can be repeated.
     if (read_text(path + "/identity").starts_with(kIdentityBegins)) {
       for (const std::string& name : names_in(path)) {
         if (is_name_of_node_data(name)) {
@@ -194,7 +194,7 @@ std::optional<DevFolder> DevFolder::find_and_lock(const std::string& path) {
     return std::nullopt;
   }
   Result<env_posix::Descriptor> lock = lock_folder(absolute_path(path));
-  std::optional<DevFolder> folder = find(path);  // the lock is held now, so it cannot change any more
+  std::optional<DevFolder> folder = find(path);  // read again, because the folder may have changed before the lock
   if (folder && lock) {
     folder->lock_ = std::move(*lock);
   }
@@ -277,7 +277,7 @@ Result<std::vector<std::string>> DevFolder::remove() {
     }
   }
   if (left.empty()) {
-    ::rmdir(path_.c_str());  // stays if it is a mount point: it is empty all the same
+    ::rmdir(path_.c_str());  // fails for a mount point, which then stays as an empty folder
   }
   return left;
 }

@@ -1,15 +1,15 @@
 #pragma once
 // The folder of a local cluster: which folders `quorate dev` may use, and what it may delete there.
 //
-// cluster                 the mark: a first line, then name, client port, peer port and, if it has one, the port for
-//                         ZooKeeper's clients of each node, one node a line
+// cluster                 the marker file: a fixed first line, then one line for each node with its name, client
+//                         port, peer port and optional ZooKeeper port
 // n1/  n1.log  n1.pid     for each node: its data directory, its output, its process id
-// play.log  play.pid      the same of the page Play (play.h)
+// play.log  play.pid      output and process id of the Play page's server (play.h)
 //
-// Invariants: 1. a folder is used only if it was empty or has the mark.
+// Invariants: 1. a folder is used only if it was empty or has the marker file.
 // 2. only files that `quorate dev` and its nodes made are deleted. Other files stay, and so do the folders above them.
 // 3. one command at a time changes the folder.
-// The previous version wrote the mark without its first line, and also into folders with other files.
+// The previous version wrote the marker file without its first line, and also into folders with other files.
 
 #include <array>
 #include <cstdint>
@@ -41,11 +41,12 @@ inline constexpr std::array<std::string_view, 3> kNodeNames = {"n1", "n2", "n3"}
 
 class DevFolder {
  public:
-  /// The folder at `path` if it has the mark. Creates nothing and waits for no lock.
+  /// The folder at `path` if it has the marker file. Creates nothing and waits for no lock.
   [[nodiscard]] static std::optional<DevFolder> find(const std::string& path);
-  /// The same with a lock: no other command changes the folder until this object ends.
+  /// Like find(), but takes a lock: no other command changes the folder until this object is destroyed.
   [[nodiscard]] static std::optional<DevFolder> find_and_lock(const std::string& path);
-  /// The same. A folder that is empty or does not exist gets the mark. An error if the folder has other files.
+  /// Like find_and_lock(), but creates the marker file if the folder is empty or missing. Fails if the folder has files
+  /// but no marker file.
   [[nodiscard]] static Result<DevFolder> make_and_lock(const std::string& path);
 
   [[nodiscard]] const std::string& path() const { return path_; }
@@ -63,7 +64,7 @@ class DevFolder {
   /// Releases the lock, so that other commands may change the folder while this one continues.
   void unlock() { lock_ = {}; }
 
-  /// Deletes the nodes' data and the plan, but keeps the mark and the logs.
+  /// Deletes the nodes' data and the list of nodes, but keeps the marker file and the logs.
   [[nodiscard]] Status forget_nodes();
   /// Deletes everything that `quorate dev` and its nodes made, and the folder if it is then empty. Returns the paths
   /// that are left.

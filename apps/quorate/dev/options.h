@@ -18,7 +18,7 @@ struct DevOptions {
   bool yes = false;
 };
 
-/// Nothing if the process shall end with `exit_code`. Mistakes were already reported.
+/// Returns nothing if the process must exit with `exit_code`. Any error has then been printed.
 [[nodiscard]] std::optional<DevOptions> parse_dev_options(std::span<const std::string> words, int& exit_code);
 
 }  // namespace quorate::dev

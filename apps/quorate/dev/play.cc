@@ -32,7 +32,7 @@ std::string address_in(const std::string& log_file) {
   return {};
 }
 
-/// A text that identifies the command line of this folder's page server. It has the port, which is unique.
+/// A text that identifies the command line of this folder's page server. It contains the port, which is unique.
 std::string mark_in(const std::string& log_file) {
   const std::string address = address_in(log_file);
   constexpr std::string_view kScheme = "http://";
@@ -45,7 +45,7 @@ std::uint16_t free_port() {
       return port;
     }
   }
-  return 0;  // the kernel chooses one
+  return 0;  // the kernel chooses a free port
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 #pragma once
-// The page Learn and Play beside a local cluster: `quorate sim --serve`, a process of its own, because a node that
-// serves clients never simulates.
+// Runs `quorate sim --serve`, the server of the Learn and Play page, beside a local cluster. It is a separate process,
+// because a node that serves clients never runs the simulator.
 
 #include <string>
 
@@ -9,7 +9,7 @@
 
 namespace quorate::dev {
 
-/// Starts it unless it runs, and returns the page's address.
+/// Starts the page's server if it is not running, and returns the page's address.
 [[nodiscard]] Result<std::string> start_play(const DevFolder& folder, bool dies_with_parent);
 [[nodiscard]] Status stop_play(const DevFolder& folder);
 

@@ -139,7 +139,7 @@ std::string default_endpoints() {
   return endpoints;
 }
 
-/// No name that ends in .invalid ever has an address (RFC 2606).
+/// A name that ends in .invalid never resolves (RFC 2606).
 void print_empty_environment() { print_exports("no-node-of-quorate-dev-runs.invalid:2379"); }
 
 }  // namespace quorate::dev

@@ -40,8 +40,8 @@ bool is_alive(pid_t pid) {
   return after_name != std::string::npos && line[after_name + 2] != 'Z' && line[after_name + 2] != 'X';
 }
 
-/// Removes etcd's variables. A shell may have them for another node or an etcd, and they would configure these nodes
-/// too.
+/// The environment without etcd's variables. The shell may have set them for another server, and they would configure
+/// these nodes too.
 std::vector<std::string> environment_without_etcd() {
   std::vector<std::string> variables;
   for (char** at = environ; *at != nullptr; ++at) {
@@ -62,7 +62,7 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
   return pointers;
 }
 
-/// Runs in the child. `report` closes by itself when the program starts; if that fails, it gets errno.
+/// Runs in the child. A successful exec closes the pipe `report`. If exec fails, errno is written to the pipe.
 [[noreturn]] void become_program(std::vector<std::string> arguments, const std::string& log_file, bool dies_with_parent,
                                  int report) {
   if (dies_with_parent) {
@@ -117,7 +117,7 @@ Result<pid_t> start_process(ProcessPlan plan) {
   std::ofstream pid_file(plan.pid_file);
   pid_file << pid << '\n';
   pid_file.close();
-  if (!pid_file) {  // nothing could find the process again
+  if (!pid_file) {  // without the file, no command could find the process again
     const int no_room = errno;
     ::kill(pid, SIGKILL);
     ::waitpid(pid, nullptr, 0);

@@ -18,11 +18,11 @@ struct ProcessPlan {
   bool dies_with_parent = false;  ///< the kernel stops it when this process ends
 };
 
-/// Returns its process id when the program runs.
+/// Waits until the program runs, and returns its process id.
 [[nodiscard]] Result<pid_t> start_process(ProcessPlan plan);
 
-/// The pid in that file if it runs and has `word` in its command line, else 0. The pid may belong to another program by
-/// now.
+/// Returns the pid in `pid_file` if that process runs and has `word` in its command line, else 0. The check is needed
+/// because another program may have the pid by now.
 [[nodiscard]] pid_t process_of(const std::string& pid_file, const std::string& word);
 
 /// Sends SIGTERM, and SIGKILL after ten seconds. Returns false if the process was not running.

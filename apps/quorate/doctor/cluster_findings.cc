@@ -17,7 +17,7 @@ namespace {
 
 constexpr double kFullShare = 0.8;         // a quota or a limit counts as nearly full from this share on
 constexpr double kFewestDescriptors = 64;  // a member should have this many file descriptors left
-constexpr double kManyLeaderChanges = 10;  // since the member has started
+constexpr double kManyLeaderChanges = 10;  // counted since the member started
 constexpr double kSecondsPerChange = 600;  // if leaders last longer on average, that is no problem
 constexpr double kFewestRoundTrips = 10;   // an average of fewer round trips is not judged
 constexpr double kTripsPerElection = 10;   // etcd's rule: the election timeout is ten round trips
@@ -75,7 +75,7 @@ class Examination {
   void look_at_network(const MemberLine& member);
   void look_at_certificate(const MemberLine& member);
 
-  /// Adds a finding if `text` differs between the members. An empty text is not known.
+  /// Adds `finding` if `text` differs between the members. An empty text means "unknown".
   void compare(const std::function<std::string(const MemberLine&)>& text, Finding finding);
 
   [[nodiscard]] const MemberProbe& probe(const MemberLine& member) const {
@@ -92,7 +92,7 @@ class Examination {
   std::vector<Finding> findings_;
 };
 
-/// If no peer URL can be reached from here, the members have a network of their own.
+/// Reports unreachable peer URLs. If none is reachable from here, assumes a private network and reports nothing.
 void Examination::look_at_peer_urls() {
   const bool reaches_one = std::ranges::any_of(view_.members, [this](const MemberLine& member) {
     return facts_.probes.contains(member.id) && probe(member).peer_url_error.empty();
@@ -160,7 +160,7 @@ void Examination::look_at_voters() {
   }
 }
 
-/// Members that were removed keep their weights until others take them over.
+/// Reports removed members that still vote for the tree. They keep their weight until a new member takes it over.
 void Examination::look_at_tree() {
   for (const TreeMember& voter : view_.node.tree) {
     if (voter.weight != 0 && view_.find(voter.id) == nullptr) {

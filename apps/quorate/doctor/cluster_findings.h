@@ -14,11 +14,11 @@
 
 namespace quorate {
 
-/// Answers of one member to further questions, beside its own description.
+/// The results of extra requests to one member, beyond the member's own description.
 struct MemberProbe {
   std::string metrics;         ///< the text of /metrics; empty: not known
   std::string peer_url_error;  ///< why its peer URL cannot be reached from here
-  /// The certificate of the member's client port is valid for this long; none: plaintext.
+  /// How long the certificate of the member's client port is still valid. None: the port uses no TLS.
   std::optional<std::chrono::seconds> certificate_validity;
 };
 

@@ -6,7 +6,7 @@
 
 namespace quorate {
 
-/// Returns the exit code: 0 if nothing is wrong, 1 if something is, 2 if it could not look.
+/// Exit codes: 0 nothing is wrong, 1 a problem was found, 2 the examination was not possible.
 [[nodiscard]] int doctor_command(std::span<const std::string> arguments);
 
 }  // namespace quorate

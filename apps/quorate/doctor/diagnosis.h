@@ -21,7 +21,7 @@ struct Diagnosis {
 
 /// Blocking. `link_timeout`: how long members that answer may need to connect to each other.
 [[nodiscard]] Diagnosis examine_running(ClusterClient& cluster, std::chrono::seconds link_timeout);
-/// The same for members that have answered already, at least one of them with a view.
+/// Like examine_running(), but uses answers that the caller already has. At least one of them must have a view.
 [[nodiscard]] Diagnosis examine_answers(const ClusterClient& cluster, std::vector<NodeAnswer> answers);
 
 }  // namespace quorate

@@ -116,7 +116,7 @@ void judge_files(const StoppedDirectory& directory, std::vector<Finding>& findin
   }
 }
 
-/// Members of one cluster agree in everything but their id.
+/// The directories of one cluster must have the same identity, except for the member id.
 void compare_with(const StoppedDirectory& first, const StoppedDirectory& other, std::vector<Finding>& findings) {
   const env_posix::DataIdentity& one = first.identity->who;
   const env_posix::DataIdentity& two = other.identity->who;

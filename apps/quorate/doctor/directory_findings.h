@@ -12,7 +12,7 @@ namespace quorate {
 /// The most urgent first. Directories of one cluster are compared with each other.
 [[nodiscard]] std::vector<Finding> examine_directories(const std::vector<server::StoppedDirectory>& directories);
 
-/// A table: whose directories they are, and how far their logs go.
+/// A table with the member that owns each directory, and how far its log goes.
 [[nodiscard]] std::string describe_directories(const std::vector<server::StoppedDirectory>& directories);
 
 }  // namespace quorate

@@ -11,7 +11,7 @@ namespace quorate {
 using health::Finding;
 using health::Urgency;
 
-/// Numbered, three lines each.
+/// A numbered list with three lines for each finding.
 [[nodiscard]] std::string describe_findings(const std::vector<Finding>& findings);
 /// A JSON list.
 [[nodiscard]] std::string findings_as_json(const std::vector<Finding>& findings);

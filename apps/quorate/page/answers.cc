@@ -19,7 +19,7 @@ namespace quorate {
 namespace {
 
 constexpr int kAskTimeoutMs = 1500;     // a member that does not answer must not stop the page
-constexpr int kOnceTimeoutMs = 10'000;  // logins and keys: asked once, of one member
+constexpr int kOnceTimeoutMs = 10'000;  // for logins and keys, which go to one member only
 
 const ui::Answer kNoSuchQuestion{.status = 404, .json = R"({"error":"there is no such question"})"};
 
@@ -42,7 +42,7 @@ ui::Answer failure(const Error& error) {
   return {.status = needs_login ? 401 : 503, .json = json::Object().text("error", why).done()};
 }
 
-/// If no member answers, the reason of the first. It may be that the user has no right to ask.
+/// If no member answered, returns the error of the first. For example, the user may lack permission.
 ui::Answer from_members(const std::vector<NodeAnswer>& answers,
                         std::string (*as_json)(const std::vector<NodeAnswer>&)) {
   return best_view(answers) != nullptr ? ui::Answer{.json = as_json(answers)} : failure(answers.front().view.error());
@@ -92,7 +92,8 @@ ui::Answer PageAnswers::describe_page() const {
                       .done()};
 }
 
-/// The messages that each member has sent. `after`: for each member the number of the last one, as "ID:NUMBER,...".
+/// The messages that each member has sent. The parameter `after` gives the last known message of each member, as
+/// "ID:NUMBER,...".
 ui::Answer PageAnswers::collect_messages(const ui::Question& question) const {
   v1::DescribeRequest request;
   auto& seen = *request.mutable_seen_messages()->mutable_numbers();
@@ -108,14 +109,14 @@ ui::Answer PageAnswers::collect_messages(const ui::Question& question) const {
   return from_members(cluster.ask_all(request), messages_as_json);
 }
 
-/// "put" and "delete" with `key`, `revision` and `value`, the bytes in hexadecimal; "lead" with `member`.
+/// "put" and "delete" take `key`, `revision` and `value`, with bytes in hexadecimal. "lead" takes `member`.
 ui::Answer PageAnswers::change(const ui::Question& question) const {
   const client::Security security = security_for(question);
   if (question.name == "lead") {
     etcdserverpb::MoveLeaderRequest request;
     request.set_targetid(parse_number(question.parameter("member"), 16).value_or(0));
     ClusterClient cluster(source_.endpoints, security, kAskTimeoutMs);
-    if (const Result<MembershipView> view = cluster.look(); !view) {  // the leader is asked
+    if (const Result<MembershipView> view = cluster.look(); !view) {  // finds the leader, which gets the request
       return failure(view.error());
     }
     const Result<std::string> moved = cluster.change("/etcdserverpb.Maintenance/MoveLeader", request);

@@ -14,8 +14,8 @@ namespace quorate {
 
 struct PageSource {
   std::string endpoints;  ///< as for ClusterClient; keys are read at the first one
-  /// Without a login, only the users of the page have rights. With one, or if `certificate_counts`, questions without a
-  /// token have these rights.
+  /// A question without a token gets the rights of these credentials, if they include a login or `certificate_counts`
+  /// is set. Otherwise the question is sent without a login.
   client::Security security;
   bool certificate_counts = false;
   bool may_write = false;  ///< the page may offer changes; a member's own page decides this itself

@@ -91,7 +91,7 @@ std::string cluster_as_json(const std::vector<NodeAnswer>& answers) {
     const NodeAnswer* answer = answer_of(answers, member.id);
     members.push_back(member_as_json(view, member, answer));
   }
-  // The leader knows best since when it leads, and why.
+  // Prefer the leader's own report of when and why it became leader.
   const NodeAnswer* leader = answer_of(answers, view.leader);
   const NodeView& told = leader == nullptr ? view.node : leader->view->node;
   const auto asked = std::ranges::find_if(answers, [](const NodeAnswer& answer) { return answer.view.has_value(); });

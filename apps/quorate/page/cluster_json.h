@@ -11,9 +11,9 @@
 
 namespace quorate {
 
-/// `answers` must have at least one view. The first is of the node that serves the page.
+/// `answers` must have at least one view. The first view is from the node that serves the page.
 [[nodiscard]] std::string cluster_as_json(const std::vector<NodeAnswer>& answers);
-/// A list with an object for each service. Its leader is named, not numbered.
+/// A list with an object for each service. The leader is given by name, not by id.
 [[nodiscard]] std::string services_as_json(const health::Survey& survey);
 /// Events and samples of all members that answered.
 [[nodiscard]] std::string history_as_json(const std::vector<NodeAnswer>& answers);

@@ -27,9 +27,9 @@ namespace {
 constexpr std::string_view kUi = "quorate ui";
 constexpr std::size_t kMostConnections = 64;
 
-env_posix::EventLoop* g_ui_loop = nullptr;  // the loop that signals stop
+env_posix::EventLoop* g_ui_loop = nullptr;  // a signal stops this loop
 
-/// Answers every path that is not the page's.
+/// Handles all paths that do not belong to the page.
 class Elsewhere final : public rpc::HttpHandler {
  public:
   void on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) override {
@@ -41,7 +41,7 @@ class Elsewhere final : public rpc::HttpHandler {
   }
 };
 
-/// The address contains it, so that other users of this machine cannot use the operator's rights.
+/// The page's URL contains this key, so that other users of this machine cannot use the operator's rights.
 std::string random_key() {
   env_posix::SystemEntropy entropy;
   std::string key(32, '\0');

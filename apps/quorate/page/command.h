@@ -1,6 +1,6 @@
 #pragma once
-// `quorate ui`: the page of a cluster on this machine's loopback, with the rights of the operator who runs the command.
-// And the same page for `quorate serve`, which has no rights of its own.
+// `quorate ui` serves a cluster's page on this machine's loopback, with the rights of the operator who runs it.
+// `quorate serve` also serves this page, but gives it no rights of its own.
 
 #include <memory>
 #include <span>

@@ -18,7 +18,7 @@ struct KeyChange {
   std::int64_t revision = 0;         ///< the revision of the version that the user has seen; 0: there was no such key
 };
 
-/// A key keeps its lease. Returns false, and changes nothing, if somebody else has changed the key since that version.
+/// A key keeps its lease. Returns false, and changes nothing, if the key was changed after `change.revision`.
 [[nodiscard]] Result<bool> change_key(const std::string& endpoint, const client::Security& security, int timeout_ms,
                                       const KeyChange& change);
 

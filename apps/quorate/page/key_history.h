@@ -16,8 +16,8 @@ namespace quorate {
 
 struct KeyList {
   std::string prefix;
-  std::string after;          ///< the last key of the page before; empty: the first page
-  std::int64_t revision = 0;  ///< 0: the present one
+  std::string after;          ///< the last key of the previous page; empty: the first page
+  std::int64_t revision = 0;  ///< 0: the current revision
 };
 
 class KeyReader {

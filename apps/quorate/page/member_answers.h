@@ -1,6 +1,6 @@
 #pragma once
-// Answers for the page of a member that concern only this member, as JSON. The question "page" gets {"writes",
-// "znodes"}: what the page can do. The member's services answer the others.
+// Answers the page's questions that concern only this member, as JSON. The question "page" returns {"writes",
+// "znodes"}, the features that the page may offer. The member's services answer the other questions.
 
 #include <optional>
 #include <string>
@@ -11,7 +11,7 @@
 
 namespace quorate {
 
-/// Returns nothing for all other questions. Called on the loop.
+/// Returns nothing if the question is not one for this member alone. Called on the event loop.
 [[nodiscard]] std::optional<ui::Answer> answer_of_member(const server::MemberView& member,
                                                          const ui::Question& question);
 

@@ -1,6 +1,6 @@
 #pragma once
-// For a replica and the messages to it: the messages that would have an effect if they arrived now. Most messages would
-// not. Many worlds share such a pair, so the result is stored.
+// Finds the messages to a replica that would have an effect if they arrived now. Most messages would have none. Many
+// worlds have the same replica and messages, so the result is cached.
 //
 // Owned by a search.
 

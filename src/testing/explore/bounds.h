@@ -20,11 +20,11 @@ inline constexpr std::size_t kMaxNodes = 5;
 
 /// How often each event may still happen. Part of every world. Each number is at most 15.
 struct Budget {
-  std::uint8_t elections = 0;   ///< election timeouts of candidates; without a log: all of a proposer
+  std::uint8_t elections = 0;   ///< election timeouts; without a log: all timeouts of proposers
   std::uint8_t proposals = 0;   ///< commands given to a leader; without a log: to any node
   std::uint8_t crashes = 0;     ///< each with a restart; the disk keeps any legal part of the unsynced writes
   std::uint8_t heartbeats = 0;  ///< regular heartbeats and commit notifications of a leader
-  std::uint8_t reads = 0;       ///< given to a leader
+  std::uint8_t reads = 0;       ///< reads given to a leader
   std::uint8_t reconfigurations = 0;
 
   [[nodiscard]] std::uint32_t packed() const;
@@ -38,16 +38,16 @@ struct Bounds {
   /// of n1 has that change.
   bool begins_with_change = false;
   Budget budget;
-  std::size_t campaigners = kMaxNodes;  ///< only this many nodes, the first ones, have election timeouts
+  std::size_t campaigners = kMaxNodes;  ///< only the first `campaigners` nodes have election timeouts
   std::size_t crashing = 0;             ///< the only node that may crash, 1 is the first; 0: any may
   std::size_t entries_per_message = 16;
   /// Memberships that a leader may be asked for.
   std::vector<consensus::Membership> targets;
   /// The search ends unfinished if it needs more worlds.
   std::uint64_t max_states = 0;
-  /// So many worlds are first visited in the order of events. A bug found there has a shortest history at once.
+  /// The number of worlds in the first, breadth-first search. A bug found there already has a shortest history.
   std::uint64_t first_look = 200'000;
-  /// Leaves out schedules that are covered by others (README.md). Turned off only to compare.
+  /// Skips schedules that other schedules cover (README.md). Turned off only to compare the results.
   bool reduced = true;
 };
 
@@ -57,14 +57,14 @@ struct Model {
   consensus::Protocol protocol;
   Bounds bounds;
 
-  /// Only the first so many nodes campaign. Where the order of node ids matters, only the order of the candidates does.
-  /// With two elections every history of n1 and n3 is also one of n1 and n2 under other names.
+  /// The number of nodes that campaign, counted from n1. If a protocol compares node ids, only the order of the
+  /// candidates matters. For example, with two elections, candidates n1 and n3 behave like n1 and n2.
   [[nodiscard]] std::size_t campaigners() const;
 };
 
-/// None if there are no bounds of that name for this protocol. Protocols with and without a log have different bounds.
-/// Where each slot is accepted separately, `medium` has one proposal. With the no-op and the change that makes three
-/// entries.
+/// Returns none if this protocol has no bounds of that name. Protocols with and without a log have different bounds. If
+/// a protocol accepts each slot separately, `medium` has only one proposal. With the no-op and the membership change,
+/// that gives three entries.
 [[nodiscard]] std::optional<Bounds> bounds_named(std::string_view name, const consensus::CoreFactory& protocol);
 /// "small, medium or reads": for help and errors.
 [[nodiscard]] std::string names_of_bounds(bool keeps_log);

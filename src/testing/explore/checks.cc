@@ -107,8 +107,8 @@ class Judge {
            " and " + words(replica_.id) + " decides " + words({entry});
   }
 
-  /// Adds the first decision at each index. Earlier entries that are decided together with a last one are decided by
-  /// it.
+  /// Records the first decision at an index. If a step decides several entries, only the last is checked, because it
+  /// decides the earlier ones.
   [[nodiscard]] std::string enter(const Entry& entry, const DecidedUpTo& reached) const {
     history_.decided.push_back({.entry = entry, .term = reached.term});
     if (entry.id.index != reached.up_to) {

@@ -18,8 +18,8 @@ using Replicas = std::span<const Replica* const>;
 /// I-10, election safety: at most one leader per term (paper, figure 3).
 /// I-13, leader completeness: a leader has every entry that was decided in an earlier term (paper 5.4).
 /// I-03, state machine safety: never two entries for one decided index.
-/// I-14, own-term commit: a leader decides by counting only entries of its own term (paper 5.4.2), if ids identify
-/// prefixes.
+/// I-14, own-term commit: a leader counts replicas only for entries of its own term (paper 5.4.2). Checked only if ids
+/// identify prefixes.
 /// I-05: an entry is durable on a majority when it is first decided.
 /// L-01, L-02, linearizable reads: a read includes everything that any node had decided when the read was requested.
 [[nodiscard]] std::string check_note(const Note& note, NodeId node, Replicas replicas, bool ids_identify_prefix,

@@ -1,11 +1,11 @@
 #pragma once
-// Lists the next worlds after a world. Each is reached by a combined step: some quiet steps of one node, followed by
-// one step that others can notice.
+// Lists the successors of a world. Each is reached by a combined step: some quiet steps of one node, followed by one
+// step that others can notice.
 //
-// A quiet step (world.h) of one node and any step of another lead to the same world in either order. The quiet step
-// also leaves everything possible that was possible before. So for every history there is one with the same steps in
-// which each node takes its quiet steps right before its next noticed one. The worlds between them need not be stored.
-// Without reductions each step stands alone.
+// A quiet step (world.h) of one node and any step of another lead to the same world in either order. A quiet step also
+// disables no other step. So every history can be reordered: each node takes its quiet steps right before its next
+// noticed step. The worlds between these steps need not be stored. If the search is not reduced, steps are not
+// combined.
 //
 // Invariant: the order of the combined steps depends only on the world. Owned by a search.
 
@@ -33,7 +33,7 @@ class CombinedSteps {
   [[nodiscard]] std::uint64_t transitions() const { return transitions_; }
 
  private:
-  /// A state that the node can reach unnoticed.
+  /// A state that the node can reach by quiet steps.
   struct Quiet {
     std::uint32_t replica = 0;
     Budget budget;
@@ -52,7 +52,7 @@ class CombinedSteps {
   std::vector<Quiet> quiet_;  ///< states of this node; the first is its state in `world_`
   std::size_t at_ = 0;
   std::vector<Action> actions_;  ///< the actions of quiet_[at_]
-  std::size_t action_ = 0;       ///< the next one
+  std::size_t action_ = 0;       ///< the next index in actions_
   World end_;
   std::string violation_;
   std::uint64_t transitions_ = 0;

@@ -29,7 +29,7 @@ struct History {
   };
 
   std::vector<Decided> decided;                            ///< index p at p - 1
-  std::vector<std::pair<std::string, std::string>> cells;  ///< the decided ones, in the order of decision
+  std::vector<std::pair<std::string, std::string>> cells;  ///< the decided cells, in the order of decision
   std::vector<std::pair<Term, NodeId>> leaders;            ///< all leaders so far, by rising term
   std::vector<OpenRead> reads;
 

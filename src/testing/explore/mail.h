@@ -2,7 +2,7 @@
 // Sets of packets to one node: everything that was sent to it and can still have an effect. Each set is stored once and
 // has a number. A packet may arrive at any later moment, any number of times, or never.
 //
-// Invariants: 1. sets never change; a node that is sent more gets another set.
+// Invariants: 1. a set never changes. When a node is sent a new packet, it gets another set.
 // 2. if the search is reduced, no set has a packet that the node will always ignore (Protocol::ignores), because
 // nothing can depend on it.
 // Owned by a search.
@@ -36,7 +36,7 @@ class MailTable {
  private:
   struct Set {
     std::vector<std::uint32_t> packets;
-    /// Each packet sets one bit or more; shows quickly that a set is no subset of another.
+    /// Each packet sets one bit. This shows quickly that a set is not a subset of another.
     std::uint64_t marks = 0;
   };
 

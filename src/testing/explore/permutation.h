@@ -21,7 +21,7 @@ class Permutation {
     }
   }
 
-  /// All renamings of the first `nodes` nodes, the one that changes nothing first.
+  /// All renamings of the first `nodes` nodes. The identity comes first.
   [[nodiscard]] static std::vector<Permutation> all(std::size_t nodes) {
     std::vector<Permutation> found;
     Permutation one;

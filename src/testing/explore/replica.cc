@@ -6,7 +6,7 @@
 
 namespace quorate::explore {
 
-using namespace consensus;  // NOLINT(google-build-using-namespace): these files speak the contract's words throughout
+using namespace consensus;  // NOLINT(google-build-using-namespace): this file uses these types throughout
 
 namespace {
 
@@ -50,7 +50,7 @@ void add_held(Hasher& hasher, const Executor& executor) {
   }
 }
 
-/// How many writes ago the small state was last written, if that write is not synced; 0: it is durable.
+/// How many writes ago the small state was last written. 0 if that write is durable.
 std::uint64_t unsynced_state(const Replica& replica) {
   const auto holds_state = [](const Persist& write) {
     return std::ranges::any_of(write.ops, [](const PersistOp& op) { return std::holds_alternative<SetState>(op); });
@@ -59,7 +59,7 @@ std::uint64_t unsynced_state(const Replica& replica) {
   return last == replica.unconfirmed.rend() ? 0 : static_cast<std::uint64_t>(last - replica.unconfirmed.rbegin()) + 1;
 }
 
-/// Terms and incarnations weigh most, then the log. Each counts more than everything that can follow from it.
+/// Terms and incarnations weigh most, then the log. An event weighs more than the events that it can cause.
 std::uint32_t rank_of(const Replica& replica, const CoreStatus& status, std::uint64_t round) {
   const std::uint64_t role = replica.role == Role::leader ? 4U : replica.role == Role::candidate ? 1U : 0U;
   const std::uint64_t rank = 8 * (round + replica.incarnation.value()) + 4 * status.last.value() +
@@ -145,7 +145,7 @@ void Replica::seal(std::uint64_t round) {
   core->hash_into(hasher);
   durable.hash_into(hasher);
   if (disk_hangs) {
-    // The next crash removes everything that is not synced, in any order, and messages that wait for it never leave.
+    // The next crash drops all unsynced writes and the messages that wait for them. So their order is not hashed.
     written.hash_into(hasher);
     hasher.add(unsynced_state(*this));
   } else {

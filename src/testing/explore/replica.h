@@ -1,5 +1,5 @@
 #pragma once
-// One replica of an explored cluster: the core, what its disk certainly holds and what it may hold, and what waits for
+// One replica of an explored cluster: its core, its durable and unsynced disk content, and the effects that wait for
 // the disk.
 //
 // Invariants: 1. a replica never changes after seal(); a step makes a new one.
@@ -49,7 +49,7 @@ struct Replica {
   std::uint32_t rank = 0;
 
   [[nodiscard]] Replica copy() const;
-  /// Computes the last three members. `round`: how many times nodes have competed for leadership.
+  /// Computes `hash`, `role` and `rank`. `round`: how many times nodes have competed for leadership.
   void seal(std::uint64_t round);
   [[nodiscard]] bool is_armed(consensus::TimerKind kind) const {
     return (timers >> static_cast<unsigned>(kind) & 1U) != 0;

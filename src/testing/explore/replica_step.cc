@@ -28,7 +28,7 @@ CoreConfig config_of(const Model& model, NodeId id, Incarnation incarnation) {
   // explored.
   config.pre_vote = false;
   config.check_quorum = false;
-  // Later messages carry the commit index. A notification of its own needs a timer, which the budget limits.
+  // Later messages carry the commit index. A separate commit notification needs a timer, which the budget limits.
   config.commit_notice_delay = model.bounds.budget.heartbeats > 0 ? config.heartbeat_interval : Duration::max();
   config.max_entries_per_message = model.bounds.entries_per_message;
   return config;
@@ -110,7 +110,8 @@ class Step {
     give(Persisted{write.write_seq});
   }
 
-  /// The election timer also ends the trust in a leader. A timeout that only does this changes nothing that others see.
+  /// The first timeout may only make the node stop trusting its leader, which no other node can see. So the timer fires
+  /// again until the term or role changes.
   void expire_election_timer() {
     say("its election timer runs out");
     const CoreStatus before = replica_.core->status();

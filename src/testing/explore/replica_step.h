@@ -1,6 +1,5 @@
 #pragma once
-// One step of one replica: carries out the contract's rules on the real core and its disk. Nothing else has an
-// influence.
+// One step of one replica: runs the real core, and applies its effects to the disk as the core's contract requires.
 //
 // Invariants: 1. equal replicas with equal inputs have equal results. So results can be stored.
 // 2. the disk confirms writes in order, and a crash keeps a prefix of the unconfirmed ones.
@@ -40,7 +39,7 @@ struct StepInput {
 struct LeadTaken {
   Term term;
 };
-/// By a replica in `term`; `before` is the index that it had decided before.
+/// A replica in `term` has decided the entries after `before`, up to `up_to`.
 struct DecidedUpTo {
   LogIndex before;
   LogIndex up_to;
@@ -75,7 +74,8 @@ struct StepResult {
 /// A first incarnation with an empty disk.
 [[nodiscard]] Replica first_incarnation(const Model& model, NodeId id);
 
-/// `packet`: the delivered message, else null. `scenario`: gets what happened, line by line, if not null.
+/// `packet`: the delivered message, or null. If `scenario` is not null, it receives a line for each thing that
+/// happened.
 [[nodiscard]] StepResult take_step(const Model& model, const Replica& replica, const StepInput& input,
                                    const Packet* packet, std::vector<std::string>* scenario);
 

@@ -38,7 +38,7 @@ Scenario tell_scenario(Tables& tables, Symmetry& symmetry, std::span<const std::
   Scenario scenario;
   CombinedSteps combined(tables);
   std::vector<Action> how;
-  World kept = beginning(tables, how);  // the world as the search knows it
+  World kept = beginning(tables, how);  // the world with the node names that the search used
   World told = first_incarnations(tables.steps.model());
   Permutation to_told = symmetry.normalise(kept).inverse();
   std::size_t number = 0;

@@ -2,10 +2,10 @@
 // Search through all worlds within bounds.
 //
 // The search has up to three parts:
-// 1. A short search in the order of events. It finds most bugs soon, with a shortest history.
-// 2. A full search that expands the worlds with the fewest events first. A world with more messages covers one with
-// fewer, so most worlds are known to be covered before they are expanded.
-// 3. If the full search finds a violation, another search in the order of events finds a shortest history.
+// 1. A short breadth-first search, by number of events. It finds most bugs soon, with a shortest history.
+// 2. A full search that expands the worlds with the lowest rank (Replica::rank) first. A world with more messages
+// covers one with fewer, so most worlds are known to be covered before they are expanded.
+// 3. If the full search finds a violation, another breadth-first search finds a shortest history.
 //
 // Invariants: 1. the result is "exhausted" only if every world was expanded or covered by another.
 // 2. memory is bounded: a search that reaches max_states ends unfinished.

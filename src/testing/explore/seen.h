@@ -1,8 +1,8 @@
 #pragma once
 // The worlds that a search has found, and how it reached them. Covered worlds are not stored.
 //
-// A world with more messages can do all that an otherwise equal one can, because messages need not arrive. So it covers
-// the other one.
+// If two worlds differ only in that one has more messages, it covers the other. It can do all that the other can,
+// because messages need not arrive.
 //
 // Invariants: 1. no stored world covers another stored one. If a shortest history is wanted, a world covers only those
 // with at least as many events.

@@ -10,14 +10,14 @@ namespace quorate::explore {
 namespace {
 
 std::uint64_t key_of(std::uint32_t replica, const StepInput& input) {
-  Hasher hasher;  // one to one: the low half is the input, the high half the replica, then mixed
+  Hasher hasher;  // no collisions: replica and input are packed into one word, which is then mixed
   hasher.add(std::uint64_t{replica} << 32 | std::uint64_t{input.argument} << 4 |
              static_cast<std::uint64_t>(input.kind));
   return hasher.value();
 }
 
-/// True if the rules about logs can see a difference. A crash that removes only non-durable data shows them nothing
-/// new.
+/// True if the log changed in a way that the log invariants must check. The loss of only unsynced entries in a crash
+/// does not count.
 bool is_log_changed(const Replica& before, const Replica& after) {
   const std::vector<consensus::Entry>& old = before.written.log;
   const std::vector<consensus::Entry>& now = after.written.log;

@@ -4,8 +4,8 @@
 // A cluster with millions of worlds has few states of a single replica. So the real core runs once for each pair of
 // replica and input. After that the step is looked up.
 //
-// Invariants: 1. equal replicas have equal numbers, and so have equal packets.
-// 2. each has an origin. The origins lead back to a first incarnation, so that all steps can be repeated.
+// Invariants: 1. equal replicas have equal numbers, and so do equal packets.
+// 2. each replica and packet has an origin. Origins lead back to a first incarnation, so all steps can be repeated.
 // Numbers never change. Owned by a search.
 
 #include <cstdint>
@@ -24,7 +24,7 @@ class StepTable {
 
   /// A stored step.
   struct Row {
-    std::uint32_t next = 0;        ///< replica
+    std::uint32_t next = 0;        ///< the number of the replica after the step
     std::uint32_t first_sent = 0;  ///< see sent()
     std::uint32_t sent_count = 0;
     std::uint32_t notes = 0;     ///< see notes()

@@ -5,8 +5,8 @@
 // the renamed replica, and nothing needs to know the content of cores or messages. StepTable's origins give the steps.
 // Each renamed replica is made once.
 //
-// Invariants: 1. only bounds that treat all nodes alike have renamings. Bounds with changes of membership do not: a
-// leader that leaves transfers leadership to the first of several equal members.
+// Invariants: 1. nodes are renamed only if the bounds treat all nodes alike. Bounds with membership changes do not,
+// because a leader that leaves transfers leadership to the first of several equal members.
 // 2. the protocol must not depend on names. search_test.cc compares with a search without renamings.
 // Owned by a search.
 

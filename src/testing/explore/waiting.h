@@ -26,7 +26,7 @@ class Waiting {
     ++size_;
   }
 
-  /// False if none waits.
+  /// Returns false if no world is waiting.
   bool pop(World& world, std::uint32_t& number) {
     while (lowest_ < ranks_.size() && ranks_[lowest_].size() == 0) {
       ranks_[lowest_++] = Blocks<std::uint32_t>(World::words_of(nodes_) + 1);  // frees its last block
@@ -51,7 +51,7 @@ class Waiting {
   std::size_t nodes_;
   std::size_t lowest_ = 0;
   std::size_t size_ = 0;
-  std::vector<Blocks<std::uint32_t>> ranks_;  ///< each: the world's number and its words
+  std::vector<Blocks<std::uint32_t>> ranks_;  ///< by rank; a record has a world's number and the packed world
 };
 
 }  // namespace quorate::explore

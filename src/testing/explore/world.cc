@@ -121,7 +121,7 @@ std::string judge(Tables& tables, std::uint32_t number, const Action& action, Wo
   }
   const std::size_t decided_before = tables.histories.at(world.history).decided.size();
   broken = enter_into_history(tables, row, action, replicas, world);
-  // A first decision also depends on the disks of the others; everything else only on the step.
+  // Cache the result, unless the step made a first decision. That check also depends on the other nodes' disks.
   if (broken.empty() && tables.histories.at(world.history).decided.size() == decided_before) {
     tables.history_after.at(hasher.value()) = world.history;
   }

@@ -27,7 +27,7 @@ struct World {
 
   /// A hash of everything but `mail`.
   [[nodiscard]] std::uint64_t hash_but_mail(std::size_t nodes) const;
-  /// The number of words of a world, for a queue of many worlds.
+  /// The size of a packed world in 32-bit words.
   [[nodiscard]] static std::size_t words_of(std::size_t nodes) { return 2 * nodes + 2; }
   void pack(std::size_t nodes, std::span<std::uint32_t> words) const;
   void unpack(std::size_t nodes, std::span<const std::uint32_t> words);
@@ -41,7 +41,7 @@ struct Tables {
   MailTable mail;
   ArrivalTable arrivals;
   HistoryTable histories;
-  NumberMap history_after;  ///< by history and row, where the new history depends on nothing else
+  NumberMap history_after;  ///< caches the next history by history and row, if it depends on nothing else
 };
 
 /// One thing that happens at one node.

@@ -21,7 +21,7 @@
 
 namespace quorate::storage {
 
-/// The content of a disk. A copy of it is a copy of the disk.
+/// The content of a disk. Copying the struct copies the disk.
 struct TestDisk {
   struct Write {
     std::uint64_t offset = 0;
@@ -47,7 +47,7 @@ struct TestDisk {
     }
   };
   std::map<std::string, Content> files;
-  std::map<std::string, Content> removed;  ///< since the last sync of the directory: a crash may bring them back
+  std::map<std::string, Content> removed;  ///< removed since the last directory sync; a crash may bring them back
 
   /// Power loss. For each unsynced write `keep` returns the byte ranges [from, to) that reached the disk.
   using Ranges = std::vector<std::pair<std::size_t, std::size_t>>;
@@ -62,7 +62,7 @@ struct TestDisk {
   }
 };
 
-/// Makes one call of the files fail: number `at`, counted from 1 over all calls that can fail.
+/// Makes call number `at` fail. Calls are counted from 1, and only those that can fail.
 struct TestFailure {
   std::uint64_t at = 0;  ///< 0: none
   ErrorCode code = ErrorCode::io;
@@ -132,7 +132,7 @@ class TestFiles final : public env::FileSystem {
     step();
     return {};
   }
-  /// In the same steps as the real one, so that a crash may come between them.
+  /// Takes the same steps as the real implementation, so that a crash may come between them.
   void prepare_async(std::string path, std::uint64_t size, Callback<Status> done) override {
     work_.push_back([this, path = std::move(path), size, done] { done(prepare(path, size)); });
   }
@@ -234,7 +234,7 @@ class TestFiles final : public env::FileSystem {
       on_step();
     }
   }
-  /// Called first by every function; fails if it is the call that must fail.
+  /// Every function calls this first. Returns an error if this call was chosen to fail.
   [[nodiscard]] Status attempt(bool allocates = false) {
     if (failure.only_allocations && !allocates) {
       return {};

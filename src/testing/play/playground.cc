@@ -173,7 +173,7 @@ bool Playground::step_scenario() {
   return true;
 }
 
-/// Carries out what only prepares, and cuts everything else into small steps.
+/// Runs setup commands at once, and splits all other commands into small steps.
 void Playground::expand(std::string command) {
   if (scenarios::is_quiet(command)) {
     command.erase(0, command.find(' ') + 1);
@@ -181,7 +181,7 @@ void Playground::expand(std::string command) {
   const std::vector<std::string> words = words_of(command);
   const std::string& verb = words.front();
   if (verb == "status" || verb == "network" || verb == "timers") {
-    return;  // output for readers of the text
+    return;  // these commands only print
   }
   if (verb == "nodes" || verb == "node" || verb == "preload" || verb == "forgive") {
     (void)transcript_.run(command);
@@ -208,7 +208,7 @@ void Playground::expand(std::string command) {
 
 // ---- free play --------------------------------------------------------------------------------------------
 
-/// A person takes over from the scenario. From here on, time decides.
+/// A person takes over from the scenario. From now on, events happen in the order of virtual time.
 void Playground::become_free() {
   is_free_ = true;
   has_started_ = true;
@@ -273,8 +273,8 @@ void Playground::start_all() {
   end_step();
 }
 
-/// The adversary of Fischer, Lynch and Paterson loses no message and stops no node. It only delays: the messages of a
-/// leader while it leads, and a proposed value until another node proposes in a higher ballot.
+/// The adversary of Fischer, Lynch and Paterson loses no message and stops no node. It only delays messages. It holds a
+/// leader's messages while that node leads. Without a log, it holds a proposal until there is one in a higher ballot.
 std::set<std::uint64_t> Playground::held_messages() const {
   std::set<std::uint64_t> held;
   if (!has_adversary_) {
@@ -342,7 +342,7 @@ void Playground::carry_out(const Event& event) {
   }
 }
 
-/// Disks sync one batch at a time: what was written meanwhile is in the next one.
+/// A disk syncs one batch at a time. Writes that arrive during a sync go into the next batch.
 void Playground::schedule_work() {
   const auto is_planned = [this](Event::Kind kind, NodeId node) {
     return std::ranges::any_of(events_, [&](const Event& one) { return one.kind == kind && one.node == node; });
@@ -380,14 +380,14 @@ void Playground::stop(NodeId node, bool loses_power) {
   std::erase_if(events_, [node](const Event& event) { return event.node == node; });
   for (const NodeId other : own_cluster().node_ids()) {
     if (other != node && own_cluster().is_alive(other) && !own_cluster().cut_links.contains({node, other})) {
-      // The system of a killed process resets its connections. Without power nobody does.
+      // If a process is killed, its kernel resets the connections. After a power loss, peers notice only by timeout.
       const Duration noticed = loses_power ? kSilenceLimit : travel_time(node, other);
       events_.push_back({.kind = Event::Kind::link_lost, .at = now_ + noticed, .node = other, .other = node});
     }
   }
 }
 
-/// Both nodes learn that the link between them works, if it does.
+/// If the link between the two nodes works, tells both of them.
 void Playground::connect(NodeId one, NodeId other) {
   std::erase_if(events_, [&](const Event& event) {
     return event.kind == Event::Kind::link_lost &&

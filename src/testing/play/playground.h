@@ -1,12 +1,12 @@
 #pragma once
 // A small cluster that a person plays with: real cores in virtual time, and actions such as "crash n1" at any step.
 //
-// A run has two phases. A scenario (src/consensus/*/testdata) is played first, if there is one, in small steps. After
-// it, or from the first action on, time decides: messages travel, disks need time to sync, and timers expire. A run
-// with a seed has only this phase.
+// A run has two phases. First the scenario (src/consensus/*/testdata) is played in small steps. Free play begins after
+// it, or at the first action. Then virtual time orders the events: messages travel, disks sync, and timers expire. A
+// run from a seed has only free play.
 //
 // Invariants: 1. equal beginnings and equal actions at equal steps give equal runs.
-// 2. an action is exactly one step, also if it is impossible. So the steps of a link keep their numbers.
+// 2. an action is exactly one step, even if it is impossible. So the step numbers in a page's URL stay valid.
 // 3. an action of a person can never break an assertion: it is checked before the cluster sees it.
 // Owned by the caller.
 
@@ -60,9 +60,11 @@ class Playground : private scenarios::Law {
   /// Carries out the next event. False if the scenario is over, and nothing happens without an action.
   bool step();
   /// Carries out a person's action:
-  /// crash N, power N (the machine loses power: unsynced writes are lost), restart N, hang N (its disk, until again),
-  /// cut A B, slow A B, heal A B, write N TEXT, read N, expire N (its election timer), drop ID (a message), go (takes
-  /// over from a scenario), add (a new member), remove N (for good), adversary (see held_messages; until again).
+  /// - crash N, restart N, power N (a power loss: unsynced writes are lost)
+  /// - hang N (N's disk hangs; a second "hang" ends that), expire N (N's election timer)
+  /// - cut A B, slow A B, heal A B, drop ID (a message), write N TEXT, read N
+  /// - go (takes over from a scenario), add (a new member), remove N (permanently)
+  /// - adversary (switches it on or off; see held_messages)
   /// Members change as in a real cluster: the leader is asked for one change after the other. A new member gets the log
   /// first, and votes when it has caught up. A removed one stops when the change is committed.
   void act(const std::string& action);
@@ -74,7 +76,7 @@ class Playground : private scenarios::Law {
   using Links = std::set<std::pair<NodeId, NodeId>>;
   [[nodiscard]] const Links& slow_links() const { return slow_; }
   [[nodiscard]] bool hangs(NodeId node) const { return hanging_.contains(node); }
-  /// It was a member, and will never be one again.
+  /// True if the node was a member, and will never be one again.
   [[nodiscard]] bool is_removed(NodeId node) const { return removed_.contains(node); }
   [[nodiscard]] bool can_change_members() const;
   /// False while a scenario decides what happens next.
@@ -94,8 +96,8 @@ class Playground : private scenarios::Law {
     Duration at{};
     NodeId node;
     NodeId other{};                                               ///< link_lost: the other end
-    std::size_t writes = 0;                                       ///< sync: how many
-    consensus::TimerKind timer = consensus::TimerKind::election;  ///< timer
+    std::size_t writes = 0;                                       ///< sync: the number of writes
+    consensus::TimerKind timer = consensus::TimerKind::election;  ///< timer: its kind
     Duration min{};                                               ///< timer: its delay is between min and max
     Duration max{};
     Duration set{};  ///< timer: when it was set
@@ -150,8 +152,8 @@ class Playground : private scenarios::Law {
   scenarios::Transcript transcript_;
   scenarios::Dice dice_;
   std::deque<std::string> script_;    ///< remaining lines of the scenario
-  std::deque<std::string> commands_;  ///< the present command in small steps
-  bool settles_ = false;              ///< the present command is "settle"
+  std::deque<std::string> commands_;  ///< the current command, split into small steps
+  bool settles_ = false;              ///< the current command is "settle"
   bool is_free_ = false;
   bool has_started_ = false;
   Duration now_{};
@@ -159,7 +161,7 @@ class Playground : private scenarios::Law {
   std::string comment_;  ///< the scenario's text before the next step
   std::vector<Event> events_;
   std::map<std::uint64_t, Flight> flights_;
-  std::uint64_t first_id_ = 0;  ///< a scenario may begin another cluster, which counts its messages from 1
+  std::uint64_t first_id_ = 0;  ///< added to message ids, because each new cluster of a scenario counts from 1
   std::map<std::pair<NodeId, NodeId>, Duration> last_due_;  ///< messages of one link arrive in order
   Links slow_;
   std::set<NodeId> hanging_;

@@ -33,7 +33,7 @@ class CellClient {
   void start() { think(); }
   /// Finishes the current operation and starts no other.
   void stop_starting() { stopping_ = true; }
-  /// One last operation at the given node: a proposal if there is a `wish`, else a read.
+  /// Starts one last operation at `node`: proposes `wish` if it is set, else reads.
   void ask(std::uint32_t node, GroupId group, std::string key, std::optional<std::string> wish);
 
   [[nodiscard]] bool is_idle() const { return !current_; }

@@ -1,6 +1,6 @@
 #pragma once
-// A run of a protocol without a log: registers of keys that are written once, and proposers that compete. Nodes,
-// network and faults are those of every run.
+// A run of a protocol without a log: proposers compete for keys that are written once. Nodes, network and faults are
+// the same as in other runs.
 
 #include "testing/runs/run.h"
 

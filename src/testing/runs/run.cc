@@ -229,7 +229,7 @@ class Run final : public RunFrame {
     }
   }
 
-  /// I-04: all replicas of every group executed the same and are equal.
+  /// I-04: in every group, all replicas have executed the same commands and have equal state.
   bool all_equal() {
     for (std::uint32_t i = 1; i <= settings_.nodes.group_count; ++i) {
       const GroupId group(i);
@@ -300,7 +300,7 @@ class Run final : public RunFrame {
   std::vector<std::unique_ptr<Watcher>> watchers_;
 };
 
-/// Weights with which no node decides alone.
+/// Draws weights with which no single node is a quorum.
 std::vector<quorum::VoterWeight> draw_weights(std::uint32_t nodes, Random& random) {
   std::vector<NodeId> voters;
   for (std::uint32_t node = 1; node <= nodes; ++node) {
@@ -362,13 +362,13 @@ RunSettings default_settings(std::uint64_t seed, consensus::CoreFactory factory)
   if (factory.takes_quorum_sizes && settings.nodes.node_count == 5 && random.chance(1, 2)) {
     settings.nodes.core.quorum_sizes = {.phase_1 = 4, .phase_2 = 2};
   }
-  // Draws of their own, so that all other runs stay as they are. With this number, none of those in injected.txt
-  // changes.
+  // The weights use a separate random stream, so that all other runs stay unchanged. The constant was chosen so that no
+  // run in injected.txt changes.
   Random random_of_weights(seed ^ 0x16);
   if (factory.takes_weights && settings.nodes.node_count == 5 && random_of_weights.chance(1, 2)) {
     settings.nodes.weights = draw_weights(settings.nodes.node_count, random_of_weights);
   }
-  if (random.chance(1, 2)) {  // members that catch up keep the log; else it is soon full and they need a snapshot
+  if (random.chance(1, 2)) {  // the log is kept for lagging members; in the else branch they soon need a snapshot
     settings.nodes.away_after = std::chrono::milliseconds(static_cast<std::int64_t>(random.between(1, 1000)));
   } else {
     settings.nodes.log_catch_up_entries = random.between(0, 100);
@@ -377,7 +377,7 @@ RunSettings default_settings(std::uint64_t seed, consensus::CoreFactory factory)
     settings.nodes.max_uncommitted_bytes = random.between(300, 5000);
   }
   settings.nodes.mix = {.versions = true, .flags = factory.keeps_log()};
-  if (random.chance(1, 4)) {  // commands are executed in many parts, different ones on each node
+  if (random.chance(1, 4)) {  // commands are executed in many slices, which differ between the nodes
     settings.nodes.execution_slice_work = random.between(1, 20);
   }
   return settings;

@@ -2,7 +2,7 @@
 // One run of the simulator: a cluster, clients and faults from one seed. In the safety phase everything may fail. Then
 // all faults are healed, and the liveness phase has a time limit. Then every history is checked.
 //
-// Equal seeds and settings give runs that are equal to the byte. A violation ends the run at once.
+// Equal seeds and settings give identical runs. A violation ends the run at once.
 
 #include <cstdint>
 #include <functional>
@@ -38,7 +38,7 @@ enum class Services : std::uint8_t {
 
 struct RunSettings {
   std::uint64_t seed = 1;
-  /// Gives other delays and operations, with the settings and faults of the same seed.
+  /// Another variant has other delays and operations, but keeps the settings and faults of the seed.
   std::uint64_t variant = 0;
   NodeSettings nodes;
   WorkloadSettings workload;
@@ -50,7 +50,7 @@ struct RunSettings {
   std::optional<FaultSchedule> faults;         ///< if set, replaces the faults that the seed draws
   std::shared_ptr<const Beginning> beginning;  ///< null: an empty cluster
   const Scenario* scenario = nullptr;          ///< prints what happens; not owned
-  /// Called for every fault that has happened. Another run with these `faults` has the same faults.
+  /// Called for every fault that has happened. Put these events into `faults` to repeat them in another run.
   std::function<void(const FaultEvent&)> on_fault;
 };
 
@@ -81,7 +81,7 @@ struct RunResult {
   FaultCounts faults{};
   std::map<std::string_view, std::uint64_t> trace_points;  ///< trace events by name
   std::set<RoleChange> role_changes;                       ///< the changes that any replica made
-  std::set<std::string_view> invariants;                   ///< IDs of those that checked every step
+  std::set<std::string_view> invariants;                   ///< IDs of the invariants that checked every step
 };
 
 [[nodiscard]] RunResult run(const RunSettings& settings);

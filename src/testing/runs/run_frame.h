@@ -53,7 +53,7 @@ class RunFrame : public ReplicaObserver, public TraceSink, public Faults::Listen
   virtual void after_step() {}
 
   void tell(const std::string& what);
-  /// `checker`: the ID at the beginning of the text, if it is not given.
+  /// If `checker` is empty, it is taken from `violation`: the text before the first colon.
   void fail_run(std::string violation, std::string_view checker = {});
   void check(const Invariant& invariant, const std::string& wrong);
   void start_nodes();
@@ -68,7 +68,7 @@ class RunFrame : public ReplicaObserver, public TraceSink, public Faults::Listen
   bool run_until(Instant until);
   /// Runs until `done` or `until`. True if done.
   bool run_until(Instant until, const std::function<bool()>& done);
-  /// Before a refused request is repeated. A refusal may come at once: without this pause no time would pass.
+  /// Call before a refused request is repeated. A refusal may come at once, so without this pause no time would pass.
   void pause_before_retry();
   void sum_up();
 
@@ -78,9 +78,9 @@ class RunFrame : public ReplicaObserver, public TraceSink, public Faults::Listen
   std::map<GroupId, History> histories_;
   std::map<GroupId, std::uint32_t> leaders_;
   std::optional<Timeline> timeline_;
-  std::optional<Backup> backup_;  ///< the last one that was taken
+  std::optional<Backup> backup_;  ///< the last backup that was taken
   bool healed_ = false;
-  std::uint64_t events_at_once_ = 0;  ///< since virtual time last moved
+  std::uint64_t events_at_once_ = 0;  ///< the number of events since virtual time last moved
   Ledger ledger_;
   MembershipLedger memberships_;
   std::vector<std::unique_ptr<Invariant>> invariants_;

@@ -20,11 +20,12 @@ class Search {
   [[nodiscard]] std::string summary() const;
   /// Several lines: how often each fault and each trace point occurred.
   [[nodiscard]] std::string report() const;
-  /// Why the search is not clean; empty if it is. It needs on average 500 operations, 2 leader changes, 3 crashes and 1
-  /// power loss per run. From 2,000 runs on, every fault and every one of `trace_points` must have occurred. A protocol
-  /// without a log needs no leader changes and no changes of members. Only clusters that serve etcd's clients are
-  /// restored from backups, and only they have groups that a member can leave. Runs with both services have fewer
-  /// kinds of faults, and need only the averages.
+  /// The reasons why the search tested too little; empty if it tested enough.
+  /// - An average run needs 500 operations, 2 leader changes, 3 crashes and 1 power loss.
+  /// - From 2,000 runs on, every fault and every one of `trace_points` must have occurred.
+  /// - A protocol without a log needs no leader changes and no membership changes.
+  /// - Only runs with etcd's clients need a restore from a backup, and a member that leaves a group.
+  /// - Runs with both services have fewer kinds of faults, and need only the averages.
   [[nodiscard]] std::vector<std::string> not_clean(std::span<const std::string_view> trace_points, bool keeps_log,
                                                    Services services = Services::etcd) const;
 

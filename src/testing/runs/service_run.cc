@@ -51,11 +51,11 @@ class ServiceRun final : public RunFrame {
   struct Client {
     std::optional<ServiceOperation> current;
     std::uint64_t sequence = 0;  ///< number of the current operation; answers with another number are late
-    bool succeeded = false;      ///< the last operation
+    bool succeeded = false;      ///< true if the last operation succeeded
   };
   static constexpr std::uint64_t kClientBits = 8;
 
-  // ---- the cluster tells
+  // ---- calls from the cluster
   void tell_clients_of_end(std::uint32_t node) override {
     for (std::size_t i = 0; i < clients_.size(); ++i) {
       if (clients_[i].current && clients_[i].current->node == node) {
@@ -111,7 +111,7 @@ class ServiceRun final : public RunFrame {
       finish(number, &answer);
     }
   }
-  /// `answer` null: none will come.
+  /// `answer` is null if no answer will come.
   void finish(std::size_t number, const service::Answer* answer) {
     Client& client = clients_[number];
     client.succeeded = answer != nullptr && answer->outcome == service::Outcome::ok;

@@ -1,10 +1,9 @@
 #pragma once
-// A run with a replicated service of somebody else: random commands and queries by several clients, with the nodes,
-// network and faults of every run.
+// A run with a user-defined replicated service: several clients send random commands and queries. Nodes, network and
+// faults are the same as in other runs.
 //
-// The answers are compared with a model: the same state without nodes around it, which executes the log's commands in
-// order. And each answer must come from a state that includes everything that was answered before the request
-// (linearizability).
+// The answers are compared with a model: a single copy of the state, which executes the log's commands in order. Also,
+// each answer must reflect every operation that was answered before the request began (linearizability).
 
 #include <functional>
 #include <memory>
@@ -31,7 +30,7 @@ struct ServiceWorkload {
 
 [[nodiscard]] RunResult run_service(RunSettings settings, const ServiceWorkload& workload);
 
-/// For a service around one value (group/machine/value_machine.h).
+/// The workload for a service whose state is one value (group/machine/value_machine.h).
 template <class Value>
 [[nodiscard]] ServiceWorkload workload_of(std::function<std::string(Random&)> next_command,
                                           std::function<std::string(Random&)> next_query) {

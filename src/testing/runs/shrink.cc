@@ -10,7 +10,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-/// The number of variants that are tried before a run counts as one that does not fail.
+/// A candidate run counts as passing only after this many variants have passed.
 constexpr std::uint64_t kVariants = 6;
 /// Shorter runs than this are no easier to read.
 constexpr std::int64_t kStepMilliseconds = 5;
@@ -51,8 +51,8 @@ class Shrinker {
     return false;
   }
 
-  /// Lowers a number towards `low` as far as the run still fails: at once, else by half of the distance, by a quarter,
-  /// ... by `step`.
+  /// Lowers a number towards `low` while the run still fails. Tries the whole distance first, then half of it, then a
+  /// quarter, and so on down to `step`.
   template <class Number, class Make>
   bool lower(Number present, Number low, Number step, Make make) {
     bool changed = false;

@@ -3,8 +3,8 @@
 // run.
 //
 // The list of faults is reduced by delta debugging (Zeller and Hildebrandt 2002, ddmin). Numbers are reduced towards
-// their minimum. Both repeat until nothing can be removed. A run with one client less differs from its first operation
-// on, so a failure that depends on timing may disappear. Therefore each smaller run is tried in a few variants.
+// their minimum. Both repeat until nothing can be removed. Removing a client changes the whole run, so a failure that
+// depends on timing may disappear. Therefore each smaller run is tried in a few variants.
 // Invariants: 1. the result fails.
 // 2. no single fault, group, client or watcher can be removed from the result, unless `fails` gave up.
 // Pure: equal answers of `fails` give equal results.

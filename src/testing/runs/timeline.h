@@ -3,7 +3,7 @@
 // and faults.
 //
 // Invariants: 1. a run is the same with and without a timeline.
-// 2. lines are printed at once, so that a run that ends in an assertion has printed everything before it.
+// 2. lines are printed at once, so that a failed assertion loses no output.
 // A lane shows the node's role in the first group of the run. Owned by the run.
 
 #include <deque>
@@ -19,7 +19,7 @@
 
 namespace quorate::sim {
 
-/// The caller's part: the texts of the protocol, and a function that receives the lines.
+/// Provided by the caller: functions that describe the protocol's data, and a function that receives the lines.
 struct Scenario {
   /// An empty text means a routine message, which is not printed.
   std::function<std::string(ByteView message)> describe_message;
@@ -44,7 +44,7 @@ class Timeline {
   void on_process_ended(std::uint32_t node);
   void on_operation(GroupId group, const Operation& operation);
   void say(const std::string& text);
-  /// Prints what every disk certainly keeps.
+  /// Prints the durable content of every disk.
   void tell_disks();
 
  private:

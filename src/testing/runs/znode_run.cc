@@ -62,8 +62,8 @@ class ZnodeRun final : public RunFrame {
     }
   }
 
-  /// In a server the key-value store keeps the cluster's version. These runs have none, so they tell it to the nodes.
-  /// Each incarnation learns it at another time.
+  /// In a server, the key-value store keeps the cluster version. These runs have no store, so this function gives the
+  /// version to the nodes. Each incarnation learns it at a different time.
   void spread_cluster_version(std::uint64_t) {
     const auto number = static_cast<std::uint32_t>(version_random_.between(1, cluster_.node_count()));
     if (Node& node = cluster_.node(number); cluster_.is_upgraded() && node.is_alive()) {
@@ -134,8 +134,8 @@ class ZnodeRun final : public RunFrame {
   std::vector<std::unique_ptr<ZnodeTestClient>> clients_;
 };
 
-/// Each incarnation of a node may have other flags. Only the leader's decide what a write does, and a session has the
-/// timeout that the server of its client gave it.
+/// Each incarnation of a node may have different flags. Only the leader's flags decide what a write does. A session's
+/// timeout comes from the server that its client connected to.
 void mix_flags(service::ZnodeConfig& config, Random& random) {
   config.allows_ttl = random.chance(1, 2);
   config.enforces_quota = random.chance(1, 2);

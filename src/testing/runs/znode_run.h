@@ -17,7 +17,7 @@
 
 namespace quorate::sim {
 
-/// As default_settings(), for clients of ZooKeeper. run() carries them out.
+/// Like default_settings(), but for ZooKeeper's clients. Pass the result to run().
 [[nodiscard]] RunSettings znode_settings(std::uint64_t seed, consensus::CoreFactory factory);
 
 /// Counts of the situations that the clients of one or more runs have met.

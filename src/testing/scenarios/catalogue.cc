@@ -14,7 +14,7 @@ namespace {
 
 bool is_alphanumeric(char c) { return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z'); }
 
-/// "R-05" in "R-05, R-06: ...", not in "XR-05" or "R-051".
+/// True if `text` has `id` as a whole word: "R-05" is in "R-05, R-06: ...", but not in "XR-05" or "R-051".
 bool names(std::string_view text, std::string_view id) {
   for (std::size_t at = text.find(id); at != std::string_view::npos; at = text.find(id, at + 1)) {
     const bool begins = at == 0 || !is_alphanumeric(text[at - 1]);
@@ -31,7 +31,7 @@ class Telling {
  public:
   Telling(const consensus::Protocol& protocol, const Lanes::Print& print) : print_(print), transcript_(protocol) {}
 
-  /// A comment line of the scenario. It ends a scene.
+  /// Prints the disks that have changed, then a comment line of the scenario.
   void comment(const std::string& line) {
     if (lanes_) {
       show_disks();

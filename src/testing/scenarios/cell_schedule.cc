@@ -136,7 +136,7 @@ bool CellSchedule::is_unsure(NodeId node) const {
   return cluster_.loss_of(node).kind != Loss::Kind::none || (uncertain_.contains(node) && !is_settled);
 }
 
-/// Damages the durable data of one node at a time. All other disks are whole, which is enough (F-D6).
+/// Damages the durable data of one node at a time. All other disks stay intact, which is enough to recover (F-D6).
 void CellSchedule::damage(NodeId node) {
   if (quorum_sizes_.larger_of(count_) >= count_) {
     return;
@@ -180,7 +180,7 @@ std::string CellSchedule::heal() {
     if (round > 0 && is_healthy()) {
       return {};
     }
-    // The nodes take turns, so that each timeout is alone.
+    // The nodes take turns, so that no two timeouts compete.
     const NodeId node(1 + static_cast<std::uint64_t>(round) % count_);
     for (const TimerKind kind : {TimerKind::heartbeat, TimerKind::retry, TimerKind::election, TimerKind::election}) {
       if (cluster_.is_armed(node, kind)) {

@@ -17,7 +17,7 @@ namespace quorate::scenarios {
 
 class CellSchedule {
  public:
-  /// `words`: records what happens.
+  /// With `words`, the cluster records every event as text.
   CellSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool words,
                Quorums quorums = Quorums::majorities);
 

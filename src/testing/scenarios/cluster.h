@@ -36,7 +36,7 @@ struct Packet {
   NodeId to;
   Buffer message;
   std::vector<consensus::Entry> entries;
-  std::uint64_t id = 0;  ///< counts the messages of a cluster; a repeated one keeps it
+  std::uint64_t id = 0;  ///< numbers the messages of a cluster; a duplicate has the same id
 };
 
 /// A leader wants to send a snapshot to a follower.
@@ -53,7 +53,7 @@ class Law {
   virtual ~Law() = default;
   /// Called before an effect of `node` is carried out. Returns the violation, or an empty text.
   [[nodiscard]] virtual std::string check(const Cluster& cluster, NodeId node, const consensus::Effect& effect) = 0;
-  /// The same for a cell that `node` reports as decided.
+  /// Like check(), for a cell that `node` reports as decided.
   [[nodiscard]] virtual std::string check_chosen(const Cluster& /*cluster*/, NodeId /*node*/,
                                                  const consensus::Chosen& /*chosen*/) {
     return {};
@@ -90,13 +90,13 @@ class Cluster {
   /// Damages the disk of a dead node: it loses the entries after `keep` and, if `forgets`, its term and vote. Messages
   /// from its earlier incarnation that were not received are lost, because connections end with the incarnation.
   void damage(NodeId node, LogIndex keep, bool forgets);
-  /// The same without a log: the disk loses the given cell, or all cells and all promises.
+  /// Like damage(), for protocols without a log. The disk loses `cell`, or all cells and promises if `cell` is empty.
   void damage_cells(NodeId node, const std::string& cell);
   /// Delivers the packet at `index` of the network.
   void deliver(std::size_t index);
-  /// The id of a snapshot that `source` could send. If it has no entry at `index`, the beginning of its log.
+  /// The id of a snapshot of `source` at `index`. If its log has no entry there, the id of its last discarded entry.
   [[nodiscard]] EntryId snapshot_id(NodeId source, LogIndex index) const;
-  /// True if `to` requested the snapshot.
+  /// Offers the snapshot to `to`. Returns true if `to` then requests it.
   bool offer_snapshot(NodeId from, NodeId to, EntryId id);
   void receive_snapshot(NodeId from, NodeId to, EntryId id);
   /// Sends the snapshot at `index` and delivers it. If not `arrives`, it is lost and the leader is told.
@@ -107,7 +107,7 @@ class Cluster {
   bool settle_one();
 
   // ---- queries
-  /// The loss that the next incarnation is told. It remains until the repair is durable.
+  /// The loss that is reported to the node's next incarnation. It remains until the repair is durable.
   [[nodiscard]] const consensus::Loss& loss_of(NodeId node) const { return nodes_.at(node).loss; }
   [[nodiscard]] bool is_alive(NodeId node) const { return nodes_.at(node).core != nullptr; }
   [[nodiscard]] const consensus::Core& core(NodeId node) const { return *nodes_.at(node).core; }
@@ -127,11 +127,11 @@ class Cluster {
   std::deque<SnapshotTask> snapshots;  ///< requested by leaders
   bool carries_snapshots = false;      ///< true if settle() also sends snapshots
 
-  /// Everything since the last call.
+  /// The events since the last call.
   [[nodiscard]] std::vector<NodeEvent> take_node_events() { return std::exchange(node_events_, {}); }
   /// Broken invariants.
   [[nodiscard]] const std::vector<std::string>& violations() const { return violations_; }
-  /// For scenarios of what must never happen: removes the violations so far, which are expected.
+  /// Clears the violations so far. For scenarios that show a violation on purpose.
   void forgive() { violations_.clear(); }
   /// Names of all trace points that were reached so far.
   [[nodiscard]] const std::set<std::string_view>& trace_points() const { return trace_points_; }
@@ -188,7 +188,7 @@ class Cluster {
   std::map<NodeId, Node> nodes_;
   std::map<LogIndex, consensus::Entry> committed_;
   std::map<Term, NodeId> leaders_;
-  std::set<std::pair<NodeId, LogIndex>> asked_;  ///< nodes that sent InstallSnapshot
+  std::set<std::pair<NodeId, LogIndex>> asked_;  ///< nodes that emitted InstallSnapshot, with the snapshot's index
   std::map<RequestId, std::string> request_ids_;
   std::map<std::string, std::string> decided_;
   std::set<std::pair<std::string, std::string>> proposed_;  ///< cell and value

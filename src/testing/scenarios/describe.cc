@@ -12,7 +12,7 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 
 namespace {
 
-/// If a protocol's terms contain the proposer, it is in the lowest bits. This is their number.
+/// The number of low bits of a term that hold the proposer, in protocols whose terms have one.
 constexpr unsigned kProposerBits = 32;
 
 std::string nodes_words(const std::vector<NodeId>& nodes) {
@@ -27,7 +27,7 @@ bool is_text(ByteView bytes) {
   return std::ranges::all_of(bytes, [](char c) { return c >= ' ' && c <= '~'; });
 }
 
-/// The command that `op` puts, if it is not readable text; else null.
+/// Returns the entry that `op` puts if its command is not readable text, else null.
 const Entry* unreadable_command(const PersistOp& op) {
   const auto* put = std::get_if<Put>(&op);
   const bool is_one = put != nullptr && put->entry.kind == EntryKind::command && !is_text(put->entry.payload.view());

@@ -33,7 +33,7 @@ class Lanes {
   void draw_legend();
   /// Prints `when` before the lanes. It must have the same width in every call.
   void draw(const NodeEvent& event, std::string_view when = {});
-  /// Updates the role or the end of a node without printing a line.
+  /// Notes that a node changed its role or ended, without printing a line.
   void note(const NodeEvent& event);
   /// Prints a line without lanes, for the scenario's own words.
   void say(std::string_view words);
@@ -49,7 +49,7 @@ class Lanes {
   std::map<NodeId, char> marks_;  ///< one mark for each role; none while a node is down
   Print print_;
   struct {
-    std::vector<NodeEvent> sends;  ///< equal except for the receiver
+    std::vector<NodeEvent> sends;  ///< pending sends that differ only in the receiver
     std::string when;
   } waiting_;
 };

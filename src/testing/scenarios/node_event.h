@@ -18,18 +18,18 @@ struct NodeEvent {
     arrived,        ///< a message at `node`, from `other`
     missed,         ///< a message from `other` arrives while `node` is down
     wrote,          ///< `node` gives a write to its disk
-    durable,        ///< a write of `node` is on its disk for good
+    durable,        ///< a write of `node` has become durable
     role,           ///< `node` changes its role to `role`, with the reason
     trace_pointed,  ///< `node` passed a trace point of the protocol
-    began,          ///< an incarnation of `node` started, with this content of its disk
-    ended,          ///< an incarnation of `node` ended, with what its disk keeps
+    began,          ///< an incarnation of `node` started; the text is the content of its disk
+    ended,          ///< an incarnation of `node` ended; the text is what its disk keeps
     said,           ///< any other text of `node`, or of the whole cluster if there is no node
   };
   Kind kind = Kind::said;
   NodeId node;
   NodeId other;
   consensus::Role role = consensus::Role::follower;
-  std::string text;  ///< without the names of nodes that the other members have
+  std::string text;  ///< does not repeat the names of `node` and `other`
 };
 
 [[nodiscard]] std::string name_of(NodeId node);

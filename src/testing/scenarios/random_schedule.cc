@@ -42,7 +42,7 @@ RandomSchedule::RandomSchedule(const consensus::Protocol& protocol, std::uint64_
 }
 
 void RandomSchedule::run(int steps) {
-  // In some clusters faults are rare, so they get far; in others they are frequent.
+  // In some clusters faults are rare, so that they make much progress. In others faults are frequent.
   const std::uint64_t peace = 1 + dice_.roll(4);
   for (int i = 0; i < steps && cluster_.violations().empty(); ++i) {
     const std::uint64_t die = dice_.roll(100);
@@ -69,7 +69,7 @@ std::string RandomSchedule::heal() {
       cluster_.fire(node, TimerKind::retry);
     }
     cluster_.settle();
-    // The nodes take turns, so that each timeout is alone.
+    // The nodes take turns, so that no two timeouts compete.
     const NodeId node(1 + static_cast<std::uint64_t>(round) / 2 % count_);
     cluster_.fire(node, TimerKind::election);
     cluster_.settle();
@@ -123,8 +123,8 @@ consensus::Membership RandomSchedule::one_voter_away(const consensus::Membership
   return target;
 }
 
-/// Damages one node at a time: it loses durable entries, and usually its promises. All other disks are whole, and these
-/// nodes can commit without it. So no committed entry is lost (F-D6).
+/// Damages one node at a time: it loses durable entries, and usually its promises. All other disks are intact, and
+/// their nodes can commit without the damaged one. So no committed entry is lost (F-D6).
 void RandomSchedule::damage(NodeId node) {
   for (const NodeId each : cluster_.node_ids()) {
     if (each != node && (cluster_.loss_of(each).kind != consensus::Loss::Kind::none || is_needed(node, each))) {
@@ -136,7 +136,8 @@ void RandomSchedule::damage(NodeId node) {
   cluster_.damage(node, LogIndex(base.value() + dice_.roll(entries + 1)), dice_.roll(2) == 0);
 }
 
-/// True if a leader that did not know of the damage has begun a change to members that need the damaged node.
+/// True if some log has a membership that needs a damaged node. A leader that did not know of the damage may begin such
+/// a change.
 bool RandomSchedule::waits_for_damaged() const {
   return std::ranges::any_of(cluster_.node_ids(), [this](NodeId damaged) {
     return cluster_.loss_of(damaged).kind != consensus::Loss::Kind::none &&
@@ -252,9 +253,8 @@ void RandomSchedule::act_on_links_and_incarnations(std::uint64_t die, NodeId nod
   }
 }
 
-/// Truncates the log. If members change, a returning node gets everything from the log. Otherwise half of the time only
-/// entries that every member has are removed, and half of the time all committed ones, so that some nodes need a
-/// snapshot.
+/// Discards the start of the log. Half of the time it removes only entries that every member has. Otherwise it removes
+/// up to a random committed entry, so that some nodes need a snapshot. Not used in schedules that change members.
 void RandomSchedule::cut_log(NodeId node) {
   const consensus::CoreStatus status = cluster_.core(node).status();
   const LogIndex keep = dice_.roll(2) == 0 ? status.min_match : LogIndex(1 + dice_.roll(status.commit.value() + 1));

@@ -36,7 +36,7 @@ enum class Quorums : std::uint8_t {
 
 class RandomSchedule {
  public:
-  /// `words`: records what happens.
+  /// With `words`, the cluster records every event as text.
   RandomSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool words,
                  Quorums quorums = Quorums::majorities);
 

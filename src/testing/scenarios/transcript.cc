@@ -242,7 +242,7 @@ bool Transcript::do_input(const std::string& verb, const Words& words) {
   return true;
 }
 
-/// Tells the cores about a snapshot of n1 up to index P, as the runtimes do; "sent" tells n1.
+/// Carries out "offer", "receive", "sent" or "not-sent": tells a core about a snapshot, as the runtime does.
 void Transcript::do_snapshot(const std::string& verb, const Words& words) {
   const auto [from, to] = to_link(words.at(1));
   const EntryId id = cluster_->snapshot_id(from, LogIndex(to_number(words.at(2))));

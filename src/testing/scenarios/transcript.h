@@ -4,26 +4,25 @@
 // text for the reader.
 //
 // - nodes 3 [absent n3] [learner n3] [no-pre-vote] [no-check-quorum] [window M E] [per-message E] [manual]
-// [notice-delay MS] [quorums N M] [weight n1 G W]..: n1.. of one group; with weights, n1 has W in group G of the voters
-// - node n3 no-pre-vote|next-version: before start: this one has another setting than the others, or runs as the next
-//   version (kNextVersion)
-// - preload n1 term 2 [vote n2] log 1:x 2:y: before start: n1's disk: the protocol's small state in its own words, then
-//   term:payload from index 1; the payload members=n1,n2 makes a configuration entry
+//   [notice-delay MS] [quorums N M] [weight n1 G W]..: creates a group of n1, n2, n3. "weight" gives n1 the weight W in
+//   voter group G.
+// - node n3 no-pre-vote|next-version: n3 alone has no pre-vote, or runs as kNextVersion. Use it before "start".
+// - preload n1 term 2 [vote n2] log 1:x 2:y: fills n1's disk before "start". The protocol's small state comes first,
+//   then term:payload for each entry from index 1. The payload members=n1,n2 makes a configuration entry.
 // - start [n1..], restart n1 [uncertain], crash n1 [keep K]
 // - damage n1 keep P [forgets]: n1 is down; its disk loses the entries after P, and its term and vote
 // - fire n1 election|heartbeat|notice|retry, up n1 n2, down n1 n2 (n1 learns that the link to n2 works, or not)
 // - in protocols without a log: propose n1 k=x, read n1 k, damage n1 cell k, damage n1 all
 // - propose n1 x y, propose-for n2 n1 x (a client of n2 waits), read n1 r, transfer n1 n2
-// - manual n1, auto n1, persist n1 [K]: whose writes become durable only when told; K of them
+// - manual n1, auto n1, persist n1 [K]: after "manual", n1's writes become durable only by "persist" (all, or K)
 // - deliver n1->n2 [K], drop n1->n2 [K], repeat n1->n2, garble n1->n2, settle, quietly settle
-// - extend n1->n2 [critical [members]]: the messages on that link, or the memberships in them, get a field that no
-//   version has
+// - extend n1->n2 [critical [members]]: adds an unknown field to the messages on that link, or to their memberships
 // - claim n1->n2 n3: the packets on that link say that they come from n3
-// - hold n1->n2 NAME, release NAME: takes packets aside, gives them back later
+// - hold n1->n2 NAME, release NAME: removes the packets from that link, and puts them back later
 // - cut n1 n2, cut-one n1->n2, heal, dropped n1 n2 F L (SendDropped)
 // - snapshot n1 P: n1's log may be cut up to P
-// - offer n1->n2 P, receive n1->n2 P: n1's snapshot of everything up to P: n2 hears of it, n2 has it
-// - sent n1->n2 P, not-sent n1->n2 P: n1 hears what became of it
+// - offer n1->n2 P, receive n1->n2 P: n2 is offered, or has received, n1's snapshot up to index P
+// - sent n1->n2 P, not-sent n1->n2 P: n1 learns whether that snapshot was sent
 // - reconfigure n1 n1,n2 [learners n3]: n1 is asked for that membership
 // - status [n1..], network, timers on|off
 //
@@ -50,7 +49,7 @@ class Transcript {
   void end();
 
   [[nodiscard]] const Cluster& cluster() const { return *cluster_; }
-  /// For players that go on after a scenario. "nodes" begins another cluster.
+  /// For callers that continue after the scenario. The command "nodes" replaces the cluster.
   [[nodiscard]] Cluster& cluster() { return *cluster_; }
   /// Unknown commands and broken invariants.
   [[nodiscard]] const std::vector<std::string>& problems() const { return problems_; }

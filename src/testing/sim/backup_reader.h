@@ -1,7 +1,7 @@
 #pragma once
 // An operator who takes a backup of one group from one node, piece by piece, while the node serves.
 //
-// Invariants: 1. the taker is called once, when the backup is complete; never, if the incarnation ends before.
+// Invariants: 1. the taker is called once, when the backup is complete. It is not called if the incarnation ends first.
 // 2. the reader ends with the incarnation, because its cursors must not outlive the record store.
 // Owned by the incarnation of a node.
 

@@ -46,7 +46,7 @@ class Cluster {
   /// The membership at the start.
   [[nodiscard]] const consensus::Membership& all_voters() const { return all_voters_; }
   [[nodiscard]] std::uint32_t alive_count() const;
-  /// A live node that believes to lead `group`: the first if there are several, 0 if there is none.
+  /// The first live node that believes that it leads `group`; 0 if there is none.
   [[nodiscard]] std::uint32_t leader_of(GroupId group);
   /// See NodeMix::is_upgraded().
   [[nodiscard]] bool is_upgraded() const { return mix_.is_upgraded(); }

@@ -253,8 +253,7 @@ void Disk::on_power_loss() {
 }
 
 void Disk::lose_unsynced(Content& file) {
-  // One of four outcomes for the whole queue, so that the extremes are likely: nothing, half of the sectors, almost
-  // all, everything.
+  // One survival rate is drawn for all unsynced writes of the file, so that the extreme cases are likely.
   static constexpr std::uint64_t kKeepPerCent[] = {0, 50, 95, 100};
   std::uint64_t keep = kKeepPerCent[random_.between(0, 3)];
   for (const Write& write : file.unsynced) {
@@ -283,8 +282,8 @@ void Disk::lose_unsynced(Content& file) {
   file.current = file.durable;
 }
 
-/// The kernel marks the pages clean. Reads give the new bytes or those on the disk, but the new bytes never reach the
-/// disk (F-D4, both variants).
+/// After a failed write, the kernel marks the pages clean, so the new bytes never reach the disk. Reads return either
+/// the new or the old bytes (F-D4, both variants).
 void Disk::fail_write(Content& file) {
   file.unsynced.clear();
   if (random_.chance(1, 2)) {

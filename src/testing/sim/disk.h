@@ -1,5 +1,5 @@
 #pragma once
-// A node's simulated disk. It keeps the promises of POSIX, and after a power loss no more than these.
+// A node's simulated disk. It gives the guarantees of POSIX, and after a power loss nothing more.
 //
 // Invariants: 1. a process crash keeps everything written, because the page cache survives.
 // 2. a power loss keeps what was synced, any subset of the sectors of unsynced writes (F-D1, F-D2), and any prefix of
@@ -38,7 +38,7 @@ struct DiskBehaviour {
   Duration latency_min = std::chrono::microseconds(100);
   Duration latency_max = std::chrono::microseconds(300);
   std::uint64_t fail_writes_per_million = 0;  ///< EIO on write_durably
-  std::uint64_t capacity_bytes = UINT64_MAX;  ///< ENOSPC beyond
+  std::uint64_t capacity_bytes = UINT64_MAX;  ///< a write beyond this size gets ENOSPC
   bool writes_in_order = false;               ///< a power loss keeps no sector that was written after a lost one
 };
 
@@ -71,17 +71,17 @@ class Disk : public env::FileSystem {
   enum class Corruption : std::uint8_t {
     flipped_bit,        ///< F-D6
     lost_write,         ///< F-D7: the old bytes are there again
-    misdirected_write,  ///< F-D8: the same, and the new bytes are at a wrong place
+    misdirected_write,  ///< F-D8: like lost_write, and the new bytes land at a wrong place
   };
   /// Damages confirmed data, whether the node is running or not. `place` selects where. Returns false if there is
   /// nothing to damage.
   ///
-  /// A lost or misdirected write is one of the last kRememberedWrites durable ones. The bytes of the last two writes to
-  /// a directory are spared (writes to the heads of files do not count). A real disk does not spare them. But no log
-  /// can tell a changed end from one that was never written (docs/internals/formats/log.md, "Damage that cannot be
+  /// A lost or misdirected write is one of the last kRememberedWrites durable writes. The last two writes in a
+  /// directory are never damaged (writes to file headers do not count). A real disk may damage them. But no log can
+  /// distinguish a damaged end from one that was never written (docs/internals/formats/log.md, "Damage that cannot be
   /// detected").
   bool corrupt(Corruption how, std::uint64_t place);
-  /// Flips a bit of the byte at `offset`, under the same rules.
+  /// Flips a bit of the byte at `offset`. Like corrupt(), it leaves the last writes alone.
   bool flip_bit_at(std::string_view path, std::uint64_t offset);
   /// Reverts the last damage, except where newer writes have replaced it.
   void make_good();

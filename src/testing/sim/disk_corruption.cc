@@ -27,7 +27,7 @@ bool Disk::was_written_last(const Extent& extent) const {
   std::size_t spared = 0;
   return std::ranges::any_of(last_written_, [&](const Written& written) {
     const bool is_near = written.extent.file->directory == extent.file->directory;
-    const bool is_head = written.extent.to <= kHeadBytes;  // the head of a segment that is prepared: no log ends there
+    const bool is_head = written.extent.to <= kHeadBytes;  // the header of a prepared segment; no log ends there
     return is_near && !is_head && ++spared <= kSparedWrites && written.extent.overlaps(extent);
   });
 }

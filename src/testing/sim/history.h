@@ -43,11 +43,11 @@ struct Operation {
   Instant invoked{};
   Instant returned{};  ///< set if the outcome is ok or refused
   std::string key;
-  std::string end;    ///< ranges and deletes
+  std::string end;    ///< the range end of a range or delete
   std::string value;  ///< unique among all writes of a run
   std::string other;  ///< second key of a compare_and_put
-  std::int64_t argument =
-      0;  ///< expected mod_revision, asked revision, lease id; 1: a delete that asks for the previous values
+  /// The expected mod_revision, the requested revision, or the lease id. For a delete, 1 asks for the previous values.
+  std::int64_t argument = 0;
   std::int64_t revision = 0;  ///< the revision in the answer's header
   AnswerFields answer;
 };

@@ -6,7 +6,7 @@
 //
 // Invariants: 1. a slot is durable if the last write to it is durable.
 // 2. a dead replica keeps what it had; its next incarnation begins with what recovery found.
-// 3. everything at or below `base` is in the replica's records for good.
+// 3. everything at or below `base` is durable in the replica's records.
 // Owned by a run.
 
 #include <deque>
@@ -63,7 +63,8 @@ class Ledger {
 
   std::map<ReplicaName, Log> logs_;
   std::set<std::tuple<ReplicaName, LogIndex, Term>> lost_;
-  std::map<ReplicaName, LogIndex> lost_discarded_;  ///< up to here a lost log had been discarded: all was committed
+  /// For a replica that lost its log: the index up to which that log had been discarded. These entries were committed.
+  std::map<ReplicaName, LogIndex> lost_discarded_;
   std::map<std::tuple<GroupId, LogIndex, Term>, std::uint64_t> values_;
 };
 

@@ -20,7 +20,7 @@ struct LoggedPayload {
   std::uint64_t offset = 0;
   std::uint32_t size = 0;
   consensus::EntryKind kind = consensus::EntryKind::noop;
-  bool is_in_last_batch = false;  ///< if it is damaged, recovery cannot trust anything of that batch
+  bool is_in_last_batch = false;  ///< if this payload is damaged, recovery cannot trust the whole last batch
 };
 
 /// By index: the entries that the group's log has.

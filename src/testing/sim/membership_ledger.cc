@@ -35,7 +35,7 @@ void put(Versions& versions, const consensus::Entry& entry) {
   }
 }
 
-/// The log now begins after `id`. Later memberships stay or are removed.
+/// The log now begins after `id`. Later memberships stay only if `keeps_later` is set.
 void begin_behind(Versions& versions, EntryId id, const consensus::Membership& membership, bool keeps_later) {
   std::erase_if(versions, [&](const auto& version) { return version.id.index <= id.index || !keeps_later; });
   versions.insert(versions.begin(), {id, membership});

@@ -53,7 +53,7 @@ class Network {
 
   /// From now on nothing goes from `from` to `to`. The other direction still works.
   void block(std::uint32_t from, std::uint32_t to);
-  /// The same, but connections stay open, and new ones are accepted.
+  /// Like block(), but connections stay open, and new ones are accepted.
   void swallow(std::uint32_t from, std::uint32_t to);
   void heal_all();
   /// Removes all blocks to and from `node`.

@@ -210,7 +210,7 @@ Status Node::begin_process(NodeDirectory& directory, ReplicaObserver& observer) 
     }
   }
   config.mesh.version = own_settings_.version;
-  config.execution_slice_work *= index_;  // other slices on each node
+  config.execution_slice_work *= index_;  // each node splits its work into different slices
   config.records_quarantined = directory.records_quarantined;
   const group::Environment environment{process_->env,        process_->env,     process_->env, *directory.disk,
                                        *process_->transport, process_->records, traces_};

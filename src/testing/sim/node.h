@@ -72,8 +72,8 @@ class Node {
   [[nodiscard]] Result<backup::Figures> restore(std::string_view file);
   /// Takes a backup of a group from this incarnation. `taker` is not called if the incarnation ends before.
   void take_backup(GroupId group, BackupReader::Taker taker);
-  /// The records of a stopped node are unreadable. They are moved aside, as `server` does. Incarnations know this until
-  /// an operator removes the damaged files.
+  /// Moves the unreadable records of a stopped node aside, as `server` does. Each later incarnation is told about them,
+  /// until an operator removes the damaged files.
   void quarantine_records();
   void remove_what_was_laid_aside() { directory_.records_quarantined = false; }
 
@@ -101,7 +101,7 @@ class Node {
   [[nodiscard]] Owner owner() const { return {index_, incarnations_}; }
   [[nodiscard]] service::KvService& service(GroupId group);
   [[nodiscard]] kv::Store& store(GroupId group);
-  /// With NodeSettings::make_service, in place of the two functions above.
+  /// Replaces service() and store() in runs with NodeSettings::make_service.
   [[nodiscard]] service::ReplicatedService& replicated_service(GroupId group);
   /// For protocols without a log.
   [[nodiscard]] service::RegisterService& register_service(GroupId group);
@@ -134,7 +134,7 @@ class Node {
   ReplicaObserver& observer_;
   NodeDirectory directory_;
   std::unique_ptr<NodeDirectory> impostor_;  ///< null: the current incarnation, if any, uses the node's own directory
-  std::uint32_t incarnations_ = 0;           ///< including impostors; every end counts as well
+  std::uint32_t incarnations_ = 0;           ///< incremented at every start and every end, also of impostors
   peer::ProcessInstance last_instance_;
   NodeSettings own_settings_;  ///< the settings of the last started incarnation
   std::unique_ptr<Process> process_;

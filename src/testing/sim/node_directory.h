@@ -36,7 +36,7 @@ struct NodeDirectory {
   std::unique_ptr<Disk> disk;
   std::unique_ptr<storage::MemoryRecords> records;  ///< the engine's records, as a crash would leave them
   std::uint64_t birth;
-  Incarnation incarnation;  ///< the last one that used this directory
+  Incarnation incarnation;  ///< the last incarnation that used this directory
   bool records_quarantined = false;
 };
 

@@ -5,8 +5,8 @@
 namespace quorate::sim {
 namespace {
 
-/// Any earlier version. A build with the next version tests only the step to that one. `random` is a copy, so that
-/// recorded seeds keep their runs.
+/// Draws any earlier version. A build with the next version tests only the upgrade from the version before it. `random`
+/// is a copy, so that recorded seeds still give the same runs.
 Version draw_old_version(Random random) {
   return kNewestVersion == kNextVersion
              ? kNewestVersion - 1
@@ -50,7 +50,7 @@ Version NodeMix::draw_version(std::uint32_t node) {
   return versions_[node];
 }
 
-/// Only what an operator can set on one node alone. Answers stay small enough for one step.
+/// Changes only settings that an operator can set for a single node. Answers stay small enough for one step.
 void NodeMix::mix_flags(NodeSettings& settings) {
   if (random_.chance(1, 3)) {
     settings.store.recent_bytes = std::size_t{1} << random_.between(8, 20);
@@ -61,7 +61,7 @@ void NodeMix::mix_flags(NodeSettings& settings) {
     settings.core.max_entries_per_message = random_.between(1, 64);
   }
   settings.service.max_txn_ops = random_.chance(1, 8) ? 1 : 128;
-  if (random_.chance(1, 4)) {  // seldom, because the run ends when all leases have expired
+  if (random_.chance(1, 4)) {  // seldom, because the run must wait until all leases have expired
     settings.service.min_lease_ttl += 1;
   }
   settings.store.min_lease_ttl = settings.service.min_lease_ttl;

@@ -1,8 +1,8 @@
 #pragma once
 // Gives each incarnation of a node its version and its flags, so that the nodes of a run differ in them.
 //
-// An operator upgrades the nodes one by one and may go back, but never after the last node has the new version: from
-// then on the cluster's version may rise (docs/internals/decisions/rolling-upgrades.md).
+// An operator upgrades the nodes one by one, and may downgrade them again. Downgrades stop when the last node has the
+// new version, because the cluster version may then rise (docs/internals/decisions/rolling-upgrades.md).
 // Owned by the cluster.
 
 #include <cstdint>

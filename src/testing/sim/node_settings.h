@@ -17,7 +17,7 @@ namespace quorate::sim {
 
 /// Settings that may differ between the nodes of a run, and between the incarnations of a node (node_mix.h).
 struct MixSettings {
-  bool versions = false;  ///< the version that a node runs as. All nodes publish it, as those of a server do
+  bool versions = false;  ///< the version that a node runs as; each node publishes it, as in a real server
   bool flags = false;     ///< settings that must not change what a command does
   friend bool operator==(const MixSettings&, const MixSettings&) = default;
 };

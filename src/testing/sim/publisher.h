@@ -1,5 +1,5 @@
 #pragma once
-// Publishes a node through consensus at every start, as node::Publisher does.
+// Publishes a node's member information through consensus at every start, as node::Publisher does.
 // Owned by the node's incarnation.
 
 #include <utility>

@@ -29,14 +29,14 @@ class CoreObserver {
   /// Called for each effect, in order. `core` has the state after the step.
   virtual void on_core_effect(const ReplicaName& replica, const consensus::Effect& effect,
                               const consensus::Core& core) = 0;
-  /// Called for each cell that the replica takes for decided, after the effects of the step.
+  /// Called for each cell that the replica reports as decided, after the effects of the step.
   virtual void on_core_chosen(const ReplicaName& /*replica*/, const consensus::Chosen& /*chosen*/,
                               const consensus::Core& /*core*/) {}
   /// Every write of the replica up to `write_seq` is durable. The core gets this notice next.
   virtual void on_core_durable(const ReplicaName& replica, WriteSeq write_seq) = 0;
 };
 
-/// The same protocol with an observer. The observer must outlive the cores.
+/// A factory like `factory`, whose cores report to `observer`. The observer must outlive the cores.
 [[nodiscard]] consensus::CoreFactory watched(const consensus::CoreFactory& factory, const ReplicaName& replica,
                                              CoreObserver& observer);
 

@@ -90,7 +90,7 @@ Machine* Ensemble::any(const std::function<bool(const Machine&)>& is) {
   return found.empty() ? nullptr : found[random_.between(0, found.size() - 1)];
 }
 
-/// A machine that was used before may come again, with its old address.
+/// May return a machine that was used before. It keeps its old address.
 Machine& Ensemble::unused_machine() {
   while (true) {
     if (Machine& one = *machines_[random_.between(0, kMachines - 1)]; one.name().empty()) {

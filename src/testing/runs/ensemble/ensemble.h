@@ -1,7 +1,7 @@
 #pragma once
 // The machines of a run with both services, their network, the operator's list of servers, and virtual time.
 //
-// It also breaks them: crashes, power losses, pauses, partitions and lost messages. Each fault heals by itself.
+// The ensemble also injects faults: crashes, power losses, pauses, partitions and lost messages. Each heals by itself.
 // Meanwhile clients without rights call every server (etcd/sim/intruders.h).
 // Owned by the run.
 
@@ -22,7 +22,8 @@ class Ensemble final : private TraceSink {
  public:
   static constexpr std::uint32_t kMachines = 7;
 
-  /// Counts its faults and trace points in `result`, and puts the first violation there. Both outlive it.
+  /// Records faults, trace points and the first violation in `result`. `settings` and `result` must outlive the
+  /// ensemble.
   Ensemble(const RunSettings& settings, Random random, RunResult& result);
 
   /// Carries out events until `done` holds, a violation is found or `time` has passed. True if `done` holds.
@@ -42,7 +43,7 @@ class Ensemble final : private TraceSink {
   [[nodiscard]] Machine& machine(std::uint32_t index) { return *machines_[index - 1]; }
   /// The machines for which `is` holds, such as &Machine::is_member. Unused ones are left out.
   [[nodiscard]] std::vector<Machine*> machines(const std::function<bool(const Machine&)>& is) const;
-  /// A random one of them; null if there is none.
+  /// A random machine for which `is` holds; null if there is none.
   [[nodiscard]] Machine* any(const std::function<bool(const Machine&)>& is);
   [[nodiscard]] Machine& unused_machine();
   /// The state of all servers, a line each.

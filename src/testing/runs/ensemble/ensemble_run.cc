@@ -125,8 +125,8 @@ class EnsembleRun {
   const RunSettings& settings_;
   Random random_;
   RunResult result_;
-  std::set<std::string> keys_;    ///< acknowledged
-  std::set<std::string> znodes_;  ///< acknowledged
+  std::set<std::string> keys_;    ///< the keys whose writes were acknowledged
+  std::set<std::string> znodes_;  ///< the znodes whose writes were acknowledged
   std::uint64_t writes_ = 0;
   Instant end_;  ///< when writes and faults end
   Ensemble ensemble_;

@@ -112,7 +112,7 @@ struct Machine::Process final : node::NodeEvents {
     machine.removed_ = machine.member();
     machine.old_ids_ = node->roster().members().all_ids();
     machine.shared_.tell(machine.name_ + " was removed: " + std::string(why));
-    // Time for the server to answer its last requests.
+    // The delay lets the server answer its last requests.
     env.arm(env.now() + machine.shared_.settings.core.election_timeout / 20,
             Callback<>::to<&Machine::on_begin_again>(&machine, 0));
   }
@@ -165,7 +165,7 @@ void Machine::lose_power() {
   ++incarnations_;
   process_.reset();
   shared_.on_process_ended(index_);
-  // Otherwise the log may get an uncertain end. Together with a replaced disk that is more than a group tolerates.
+  // Otherwise the log may get an uncertain end. A group cannot tolerate that and a replaced disk at the same time.
   directory_->disk->behaviour.writes_in_order = true;
   directory_->disk->on_power_loss();
   shared_.network.on_power_loss(index_);

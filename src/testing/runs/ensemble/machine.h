@@ -1,8 +1,8 @@
 #pragma once
 // One simulated machine that may run a server with both services: etcd's store and ZooKeeper's tree, each in a group.
 //
-// Unlike sim::Node it has no fixed identity. A server with an empty disk asks the others who it is, and a removed one
-// waits until it is added again. It runs the same node::FirstStart and node::Node as the real server.
+// Unlike sim::Node, a machine has no fixed identity. A server with an empty disk asks the others for its identity. A
+// removed server waits until it is added again. The machine runs the real node::FirstStart and node::Node.
 // Owned by the ensemble.
 
 #include <cstdint>
@@ -48,7 +48,7 @@ class Machine {
 
   /// Gives a stopped machine an empty disk, for the server `name`. Without a name the machine is unused.
   void install(std::string name);
-  /// The same with the disk of another stopped machine, which is unused then.
+  /// Like install(), but moves the disk of the stopped machine `other` here. `other` becomes unused.
   void take_disk_of(Machine& other);
   void start();
   void crash();
@@ -56,9 +56,9 @@ class Machine {
 
   [[nodiscard]] std::uint32_t index() const { return index_; }
   [[nodiscard]] std::string urls() const { return "http://" + Network::address_of(index_); }
-  /// Of the server; empty: the machine is unused.
+  /// The server's name. Empty if the machine is unused.
   [[nodiscard]] const std::string& name() const { return name_; }
-  /// True if a process runs, even if it only asks the others.
+  /// True if a process runs, even if it is still asking the other servers for its identity.
   [[nodiscard]] bool is_started() const { return process_ != nullptr; }
   /// True if the process has its groups. Only then may the services be used.
   [[nodiscard]] bool is_member() const;
@@ -84,9 +84,10 @@ class Machine {
   void on_begun(const node::Beginning& beginning);
   [[nodiscard]] node::ClusterIdentity identity_after(const node::Beginning& beginning) const;
   [[nodiscard]] Status open_node();
-  /// Ends the process in a later event, and goes on with what `removed_` and the disk say.
+  /// Restarts the process in a later event.
   void begin_again();
-  /// `opens_node` 0: the disk and `removed_` decide whether the new process asks the others first.
+  /// If `opens_node` is 0, the disk and `removed_` decide whether the new process first asks the others for its
+  /// identity.
   void on_begin_again(std::uint64_t opens_node);
   void on_added_again(std::uint64_t);
 
@@ -96,10 +97,10 @@ class Machine {
   ClockBehaviour clock_;
   std::string name_;
   std::unique_ptr<NodeDirectory> directory_;
-  std::optional<node::ClusterIdentity> identity_;  ///< a part of the disk
-  NodeId removed_;                                 ///< the member that this process was, until it learnt of its removal
-  std::set<NodeId> old_ids_;                       ///< the members that it knew then
-  std::uint32_t incarnations_ = 0;                 ///< every end counts as well
+  std::optional<node::ClusterIdentity> identity_;  ///< counts as part of the disk's content
+  NodeId removed_;                                 ///< this server's former id, once it has learnt of its removal
+  std::set<NodeId> old_ids_;                       ///< the members that it knew at its removal
+  std::uint32_t incarnations_ = 0;                 ///< incremented at every start and every end of a process
   std::unique_ptr<Process> process_;
 };
 

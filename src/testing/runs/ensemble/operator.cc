@@ -107,7 +107,7 @@ void Operator::add_server() {
   wait_until_serving(machine);
 }
 
-/// The old server goes as soon as its removal is accepted, whether the new one serves or not.
+/// The old server is stopped as soon as its removal is accepted, even if the new one does not serve yet.
 void Operator::exchange_server(Machine& machine) {
   Machine& successor = list_new_server();
   ensemble_.tell("the operator adds " + successor.name() + " on n" + std::to_string(successor.index()) +
@@ -134,7 +134,7 @@ void Operator::remove_and_add_again(Machine& machine) {
     ensemble_.fail("a removal: " + machine.name() + " was removed, and has come back although nobody has added it");
   }
   ensemble_.tell("the operator adds " + machine.name() + " again");
-  bool may_be_added = false;  // by an earlier try; otherwise "the URL exists" is only a refusal
+  bool may_be_added = false;  // an earlier try may have succeeded; only then "the URL exists" means success
   retry("add " + machine.name(), [&] {
     const std::optional<service::Outcome> outcome =
         change_members({.kind = MemberChange::Kind::add, .urls = machine.urls()});
@@ -145,7 +145,7 @@ void Operator::remove_and_add_again(Machine& machine) {
   wait_until_serving(machine);
 }
 
-// ---- commands and signs -------------------------------------------------------------------------------------
+// ---- commands and checks ------------------------------------------------------------------------------------
 
 Machine& Operator::list_new_server() {
   Machine& machine = ensemble_.unused_machine();
@@ -158,7 +158,7 @@ void Operator::set_address(const Machine& machine) {
   std::ranges::find(ensemble_.servers, machine.name(), &node::ListedServer::name)->urls = machine.urls();
 }
 
-/// If an earlier try has removed the member without an answer, the sign is that its server stops serving.
+/// An earlier try may have removed the member without an answer. The operator sees that when the server stops serving.
 void Operator::remove_member(Machine& machine) {
   ensemble_.tell("the operator removes " + machine.name());
   retry("remove " + machine.name(), [&, member = machine.member()] {
@@ -176,7 +176,7 @@ std::optional<service::Outcome> Operator::change_members(const MemberChange& cha
   return answer ? std::optional(answer->outcome) : std::nullopt;
 }
 
-/// A member that is restarted between two of its votes cannot know that it is new. Then only `srvr` tells the truth.
+/// A member that restarts between two of its votes cannot know that it is new. So after a restart only `srvr` is used.
 void Operator::wait_until_serving(Machine& machine, bool by_etcd) {
   std::optional<std::uint32_t> first;
   retry("see " + machine.name() + " serve", [&] {

@@ -2,7 +2,7 @@
 // An operator's script for the servers of a zoo.cfg. It wipes disks, replaces, moves, adds and removes servers.
 //
 // It knows only what a real script sees: the answers to its commands, and whether a server says that it serves. It
-// begins the next step at the first such sign. It never wipes a disk of fewer than three servers.
+// begins the next step as soon as these show success. It never wipes a disk if there are fewer than three servers.
 // Its functions let virtual time pass until they are done. A step that does not end is a violation.
 
 #include <cstdint>
@@ -20,14 +20,14 @@ class Operator {
  public:
   Operator(Ensemble& ensemble, Random random) : ensemble_(ensemble), random_(random) {}
 
-  /// Starts so many servers, one after the other, and waits until all serve.
+  /// Starts `servers` servers, one after the other, and waits until all serve.
   void found(std::uint32_t servers);
   /// One random step.
   void work();
 
   /// Sends a request to a server, and waits for its answer. Nothing if the process ends first.
   std::optional<service::Answer> call(Machine& at, const std::function<void(service::AnswerTo)>& send);
-  /// Repeats `attempt` until it succeeds. `what`: for the violation if it never does.
+  /// Repeats `attempt` until it succeeds. If it never does, reports a violation that names `what`.
   void retry(const std::string& what, const std::function<bool()>& attempt);
 
  private:
@@ -42,9 +42,10 @@ class Operator {
   Machine& list_new_server();
   void set_address(const Machine& machine);
   void remove_member(Machine& machine);
-  /// Through any server.
+  /// Sends the change to a random member.
   [[nodiscard]] std::optional<service::Outcome> change_members(const service::MemberChange& change);
-  /// `by_etcd`: the sign is a linearizable read, as in `etcdctl endpoint health`. Otherwise it is the mode in `srvr`.
+  /// With `by_etcd`, tests with a linearizable read, like `etcdctl endpoint health`. Otherwise reads the mode from
+  /// `srvr`.
   void wait_until_serving(Machine& machine, bool by_etcd = false);
   void on_answer(std::uint64_t number, const service::Answer& answer);
 

@@ -68,8 +68,8 @@ bool DiskFaults::all_whole() const {
          all_nodes([](const group::Host& host) { return host.groups_in_repair() == 0; });
 }
 
-/// A replica whose log has an uncertain end after a power loss does not vote, like a damaged one. And while members
-/// change, it is unknown which nodes must be whole: a paused node may have got a request for a change that no other
+/// A replica whose log has an uncertain end after a power loss does not vote, like a damaged one. Also, during a
+/// membership change it is unknown which nodes must be intact. A paused node may hold a change request that no other
 /// node knows of.
 bool DiskFaults::all_well() const {
   for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {

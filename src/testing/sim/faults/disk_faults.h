@@ -3,7 +3,7 @@
 // the log or of the records (F-D6 to F-D8).
 //
 // Invariants: 1. a node stops itself only if its disk has refused or lost something.
-// 2. a node is damaged only while the other replicas are whole and could decide everything without it. So every
+// 2. a node is damaged only while the other replicas are intact and could decide everything without it. So every
 // committed entry has a good copy.
 // Owned by the faults.
 
@@ -41,16 +41,16 @@ class DiskFaults {
 
   /// True if the other nodes can repair everything that this node could lose now.
   [[nodiscard]] bool may_damage(std::uint32_t node) const;
-  /// Updates which damaged nodes have been repaired. To be called before the queries about that.
+  /// Notes which damaged nodes have been repaired. Call it before asking about repairs.
   void look();
   /// True if no replica is known to wait for repair.
   [[nodiscard]] bool all_whole() const;
   /// Damages the log of the node, which may be running. `place` selects what. Returns false if nothing was written that
   /// could be lost.
   [[nodiscard]] bool damage_log(std::uint32_t node, Disk::Corruption how, std::uint64_t place);
-  /// Damages one payload of the group in every log, a different one in each. Selects among the last payloads that all
-  /// logs have. `first` selects the node that loses the last one. To be called while all nodes are healthy and idle.
-  /// Returns false if nothing was damaged.
+  /// Damages a different payload of the group in each node's log, among the last payloads that all logs have. `first`
+  /// selects the node that loses the last payload. Call it while all nodes are healthy and idle. Returns false if
+  /// nothing was damaged.
   [[nodiscard]] bool scatter_damage(GroupId group, std::uint32_t first);
   /// True if all nodes run and no replica waits for anything.
   [[nodiscard]] bool all_well() const;
@@ -66,7 +66,7 @@ class DiskFaults {
  private:
   struct DiskHealth {
     bool is_ill = false;
-    std::optional<ErrorCode> refused_with;  ///< since this incarnation began
+    std::optional<ErrorCode> refused_with;  ///< the error that the disk may have returned to this incarnation
     bool is_corrupted = false;              ///< true until the node's next start
     bool was_damaged = false;               ///< true if the disk was ever damaged in this run
     /// The last known state; a node that is down may have been repaired since it was seen.

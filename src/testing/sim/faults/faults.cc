@@ -10,7 +10,7 @@ namespace {
 std::uint64_t percent_of(Fault fault) {
   switch (fault) {
     case Fault::change_membership:
-    case Fault::take_backup:  // few voters acknowledge little; and a restored cluster takes another run
+    case Fault::take_backup:  // rare: a small membership acknowledges few writes, and a restore costs a second run
     case Fault::lost_directory:
     case Fault::old_copy: return 20;
     case Fault::black_hole:  // nothing is acknowledged while it lasts
@@ -37,8 +37,8 @@ Faults::Faults(Cluster& cluster, Random random, std::optional<FaultSchedule> sch
   }
 }
 
-/// Crashes (with double weight) and power losses are in every run. The others are a random mix; faults of the whole run
-/// are rarer.
+/// Crashes (with double weight) and power losses are in every run. The other faults are a random mix. Faults that last
+/// for the whole run are rarer.
 void Faults::draw_mix() {
   for (std::size_t i = 0; i < kFaultCount; ++i) {
     const auto fault = static_cast<Fault>(i);
@@ -150,7 +150,7 @@ std::uint64_t Faults::detail(std::uint64_t low, std::uint64_t high) {
 
 std::uint32_t Faults::random_node() { return static_cast<std::uint32_t>(random_.between(1, cluster_.node_count())); }
 
-/// Half of the time the victim is a leader, because such faults find the most.
+/// Half of the time the victim is a leader, because such faults find the most bugs.
 std::uint32_t Faults::draw_victim() {
   const std::uint32_t leader = listener_.current_leader();
   return leader != 0 && random_.chance(1, 2) ? leader : random_node();
@@ -276,7 +276,7 @@ void Faults::transfer_leadership() {
   }
 }
 
-/// Not during a repair, because the remaining nodes might be too few for it.
+/// Does nothing during a repair, because the remaining nodes might be too few to finish the repair.
 void Faults::change_membership() {
   if (!disks_.all_whole()) {
     return;
@@ -306,7 +306,7 @@ void Faults::trouble_disk(std::uint32_t node) {
 
 void Faults::cure_disk(std::uint64_t node) { disks_.cure(static_cast<std::uint32_t>(node)); }
 
-/// Damages the log of a stopped node, or of a running one, which continues until it or an operator notices.
+/// Damages the node's log. The node then crashes, or runs on until it or an operator notices the damage.
 void Faults::damage_log(std::uint32_t node) {
   const auto how = event_.fault == Fault::lost_write          ? Disk::Corruption::lost_write
                    : event_.fault == Fault::misdirected_write ? Disk::Corruption::misdirected_write

@@ -30,7 +30,7 @@ class Faults {
    public:
     virtual ~Listener() = default;
     virtual void on_process_ended(std::uint32_t node) = 0;
-    /// The node refused to start although it should: a violation.
+    /// The node refused to start without a good reason. That is a violation.
     virtual void on_start_failed(std::uint32_t node, const Error& why) = 0;
     virtual void on_fault(Fault fault, std::uint32_t node) = 0;
     /// The fault has happened. The event has everything that a schedule needs to repeat it.
@@ -48,7 +48,7 @@ class Faults {
   /// Ends every fault and starts every node, for the liveness phase.
   void heal();
 
-  /// A node has stopped itself. Returns true if its disk gave it this reason. Then the node is started again.
+  /// A node has stopped itself. Returns true if a fault of its disk explains `why`. Then the node is started again.
   [[nodiscard]] bool on_node_stopped(std::uint32_t node, const Error& why);
 
   [[nodiscard]] const FaultCounts& counts() const { return counts_; }
@@ -109,7 +109,7 @@ class Faults {
   Listener& listener_;
   std::optional<FaultSchedule> schedule_;
   std::vector<Fault> enabled_;  ///< the faults to draw from if there is no schedule
-  FaultEvent event_;            ///< the current one
+  FaultEvent event_;            ///< the current event
   bool has_struck_ = false;     ///< the current event had an effect
   std::size_t next_detail_ = 0;
   Instant until_{};

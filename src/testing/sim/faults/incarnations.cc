@@ -105,8 +105,8 @@ void Faults::begin_impostor(std::uint32_t node, NodeDirectory directory, Duratio
   cluster_.queue().schedule(cluster_.now() + until_noticed, Owner{}, Callback<>::to<&Faults::bring_up>(this, node));
 }
 
-/// Crashes and restarts the node several times. Each incarnation has a few milliseconds, so recovery also runs on an
-/// unfinished recovery.
+/// Crashes and restarts the node several times. Each incarnation runs for a few milliseconds, so crashes also interrupt
+/// recovery.
 void Faults::loop_crashes(std::uint32_t node) {
   count(node);
   Duration at{};

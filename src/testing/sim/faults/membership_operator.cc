@@ -6,7 +6,7 @@ namespace quorate::sim {
 namespace {
 
 constexpr std::uint64_t kRoles = 4;  // 0 and 1: voter, 2: learner, 3: not a member
-/// No node leaves this group. A member of no group would be removed from the cluster, and could not come back.
+/// No node leaves this group. A node that is in no group would be removed from the cluster, and could not come back.
 constexpr GroupId kGroupOfAll(1);
 constexpr std::uint64_t kRequestIds = std::uint64_t{1} << 62;  // ids that no service uses
 constexpr Duration kRestoreInterval = std::chrono::milliseconds(20);

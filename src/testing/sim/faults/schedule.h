@@ -46,7 +46,7 @@ enum class Fault : std::uint8_t {
   damaged_records,      // F-D6
   take_backup,          // by an operator: at the end the cluster is lost, and restored from the last backup
   lost_directory,       // F-D11: the node runs with an empty directory until an operator puts the right one back
-  old_copy,             // F-D12: the same with an old copy of the directory
+  old_copy,             // F-D12: like lost_directory, but with an old copy of the directory
   crash_loop,           // F-P4: incarnations that end during their start or while they catch up
   swizzle,              // F-N10: nodes are cut off one by one, and come back in another order
   scattered_damage,     // F-D6, C-15: all nodes crash, and each loses a different payload of its log
@@ -56,7 +56,7 @@ enum class Fault : std::uint8_t {
 inline constexpr std::size_t kFaultCount = 35;
 
 [[nodiscard]] std::string_view fault_name(Fault fault);
-/// True for faults that describe the whole run and not a moment of it.
+/// True for faults that last for the whole run.
 [[nodiscard]] bool is_ambient(Fault fault);
 /// True for faults that need a log, or what only protocols with a log have: leaders, members, records.
 [[nodiscard]] bool needs_log(Fault fault);

@@ -23,7 +23,7 @@ class CommitOfLeader : public Invariant {
     if (commit == nullptr) {
       return {};
     }
-    // The same step may change the role after the commit, so the core's status comes too late.
+    // The role comes from the effects, not from the core's status: the step may change the role after the commit.
     std::map<Term, LogIndex>& by_leaders = committed_[replica.group];
     if (const Term leads = leads_[replica]; !leads.is_none()) {
       by_leaders[leads] = std::max(by_leaders[leads], commit->up_to);

@@ -1,11 +1,11 @@
 #pragma once
-// I-05 What a leader commits is durable on a quorum of the current configuration; of both halves if it is a joint one
-// (Ongaro and Ousterhout 2014, 5.3; thesis 4.3). For protocols that commit by a quorum's disks, which all consensus
-// protocols do.
+// I-05 An entry that a leader commits is durable on a quorum of the current configuration (Ongaro and Ousterhout 2014,
+// 5.3; thesis 4.3). A joint configuration needs a quorum in both halves. For protocols that commit when a quorum has
+// the entry on disk, as all consensus protocols do.
 //
-// Where ids do not identify a prefix, a new leader may learn from others what was decided. That was checked when it was
-// decided. A copy that a damaged disk has lost still counts: it was acknowledged before, and the faults leave enough
-// other copies.
+// If ids do not identify a prefix, a new leader may learn decided entries from others. These were checked when they
+// were first decided. A copy that a damaged disk has lost still counts: it was acknowledged before, and the faults
+// leave enough other copies.
 
 #include <algorithm>
 #include <map>
@@ -19,7 +19,8 @@ namespace quorate::sim {
 
 class DurableOnQuorum : public Invariant {
  public:
-  /// `memberships`: null for protocols that use a membership only when it is committed. Their leaders learn.
+  /// `memberships` is null for protocols that use a membership only when it is committed. Their leaders may commit
+  /// entries that they learnt from others.
   explicit DurableOnQuorum(const Ledger& ledger, const MembershipLedger* memberships, quorum::PhaseSizes sizes = {})
       : ledger_(ledger), memberships_(memberships), sizes_(sizes) {}
   [[nodiscard]] std::string_view id() const override { return "I-05"; }
@@ -33,7 +34,7 @@ class DurableOnQuorum : public Invariant {
     if (commit == nullptr) {
       return {};
     }
-    // The same step may change role and membership after the commit, so the core's status comes too late.
+    // The core's status is from the end of the step, and role and membership may have changed after the commit.
     const EntryId id{commit->up_to, ledger_.term_at(replica, commit->up_to)};
     if (roles_[replica] != consensus::Role::leader || id.term == Term()) {
       return {};
@@ -66,7 +67,7 @@ class DurableOnQuorum : public Invariant {
   const MembershipLedger* const memberships_;
   const quorum::PhaseSizes sizes_;
   std::map<ReplicaName, consensus::Role> roles_;
-  std::map<GroupId, LogIndex> judged_;  ///< up to here a leader's commit was durable on a quorum
+  std::map<GroupId, LogIndex> judged_;  ///< the highest commit index that was found durable on a quorum
 };
 
 }  // namespace quorate::sim

@@ -1,7 +1,7 @@
 #pragma once
-// An invariant checks every step of a run from outside, with access to every node. Each has a file of its own, which is
-// named after the property and gives the source and the protocols that it holds for. all.cc lists them. A check returns
-// an empty text, or one sentence that says what was broken and by which node.
+// An invariant checks every step of a run from outside, with access to every node. Each invariant has its own file,
+// which cites the source and names the protocols that it holds for. all.cc lists them. A check returns an empty text,
+// or one sentence that says what was broken and by which node.
 
 #include <cstdint>
 #include <span>
@@ -43,12 +43,12 @@ class Invariant {
     return {};
   }
   virtual void on_receive(const ReplicaName& /*replica*/, NodeId /*from*/) {}
-  /// The core emits an effect. The ledger has the state before it.
+  /// The core emits an effect. The ledger does not include the effect yet.
   [[nodiscard]] virtual std::string on_effect(const ReplicaName& /*replica*/, const consensus::Effect& /*effect*/,
                                               const consensus::Core& /*core*/) {
     return {};
   }
-  /// The core takes a cell for decided. Only in protocols without a log.
+  /// The core reports a cell as decided. Only in protocols without a log.
   [[nodiscard]] virtual std::string on_chosen(const ReplicaName& /*replica*/, const consensus::Chosen& /*chosen*/,
                                               const consensus::Core& /*core*/) {
     return {};

@@ -31,7 +31,7 @@ class LeaderCompleteness : public Invariant {
   }
 
  private:
-  std::map<GroupId, std::map<Term, LogIndex>> committed_;  ///< by the term of the leader that committed it
+  std::map<GroupId, std::map<Term, LogIndex>> committed_;  ///< the commit index that the leader of each term reached
 };
 
 }  // namespace quorate::sim

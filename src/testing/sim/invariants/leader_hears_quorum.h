@@ -1,6 +1,6 @@
 #pragma once
-// I-17 A leader that hears no quorum steps down (thesis 6.2). So its clients learn that it is cut off, and it does not
-// refuse the votes of others. For every protocol whose leaders check that.
+// I-17 A leader that does not hear from a quorum steps down (thesis 6.2). So its clients learn that it is cut off, and
+// it stops refusing votes to others. For every protocol whose leaders check their quorum.
 //
 // The limit is two election timeouts. It starts when the node begins to lead these voters, or when it continues after a
 // pause.
@@ -53,7 +53,7 @@ class LeaderHearsQuorum : public Invariant {
  private:
   struct Lead {
     consensus::Membership membership;
-    Instant since;  ///< when this invariant first saw it
+    Instant since;  ///< when the leader was first seen with this membership
   };
 
   const Cluster& cluster_;

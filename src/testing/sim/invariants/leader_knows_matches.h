@@ -1,7 +1,7 @@
 #pragma once
-// I-15 What a leader takes for settled is so: every entry up to there is durable at that member (Ongaro and Ousterhout
-// 2014, figure 2, matchIndex). The leader relies on that when it commits, and when it removes entries that all members
-// have. For every protocol whose leaders count.
+// I-15 Every entry up to a member's settled index, as the leader records it, is durable at that member (Ongaro and
+// Ousterhout 2014, figure 2, matchIndex). The leader relies on that when it commits, and when it removes entries that
+// all members have. For every protocol whose leaders count acknowledgements.
 //
 // A member in a later term may have removed entries that it had acknowledged. Then the leader is deposed and does not
 // know it yet.

@@ -1,7 +1,7 @@
 #pragma once
-// I-41 An index and a term name one value: every replica that writes them writes the same value (Lamport 2001, 2.2: a
-// proposal has one value; Ongaro and Ousterhout 2014, 5.3: a leader creates at most one entry with a given index in a
-// given term). For every protocol.
+// I-41 All replicas that write an entry with the same index and term write the same value. See Lamport 2001, 2.2 (a
+// proposal has one value), and Ongaro and Ousterhout 2014, 5.3 (a leader creates at most one entry with a given index
+// in a given term). For every protocol.
 
 #include "testing/sim/invariants/invariant.h"
 #include "testing/sim/ledger.h"

@@ -3,8 +3,8 @@
 // later incarnations too (Lamport 2001, 2.2, P1a; Ongaro and Ousterhout 2014, 5.1). For protocols that say which
 // messages imply a promise (CoreFactory::promise_in).
 //
-// For the incarnation that emitted it, a promise counts from its emission on. For later ones it counts once it has
-// left. The exception is a replica whose damaged disk has lost its promises, and which reports that.
+// A promise binds the current incarnation as soon as the core emits it. It binds later incarnations once the message
+// was sent. The exception is a replica whose damaged disk has lost its promises, and which reports that.
 
 #include <algorithm>
 #include <deque>

@@ -1,12 +1,10 @@
 #pragma once
 // For protocols without a log that say what their messages promise (CoreFactory::promise_in).
-// - I-41 A cell and a ballot have one proposed value.
-// - I-43 A later ballot proposes only a safe value: if a quorum has durably accepted a value, only that one
-//   (Lamport 2001, 2.2, P2b).
+// - I-41 At most one value is proposed for a cell in a ballot.
+// - I-43 If a quorum has durably accepted a value, later ballots propose only that value (Lamport 2001, 2.2, P2b).
 // - I-05 A decided value was accepted by a quorum.
 //
-// A proposer's own acceptor sends no message when it accepts. It is counted as if it had accepted when its value is
-// decided.
+// A proposer's own acceptor sends no message when it accepts. So its acceptance is assumed when the value is decided.
 
 #include <map>
 #include <ranges>
@@ -69,7 +67,7 @@ class SafeCellProposals : public Invariant {
   using Ballot = std::pair<Term, Incarnation>;
   struct Proposal {
     std::string value;
-    std::set<std::uint32_t> accepted;  ///< durably, by other nodes than the proposer
+    std::set<std::uint32_t> accepted;  ///< the nodes that have durably accepted, without the proposer
   };
 
   [[nodiscard]] std::size_t quorum_of(const consensus::Core& core) const {

@@ -51,7 +51,7 @@ class SafeProposals : public Invariant {
 
  private:
   const Ledger& ledger_;
-  std::map<GroupId, std::map<Term, LogIndex>> decided_;  ///< by the term of the leader that committed it
+  std::map<GroupId, std::map<Term, LogIndex>> decided_;  ///< the commit index that the leader of each term reached
 };
 
 }  // namespace quorate::sim

@@ -1,10 +1,10 @@
 #pragma once
-// I-16 A replica votes only for a candidate whose log is at least as up to date as its own, and for one candidate a
-// term. Both also hold over its incarnations (Ongaro and Ousterhout 2014, 5.2 and 5.4.1). For protocols that elect by
-// votes (CoreFactory::vote_of).
+// I-16 A replica votes only for a candidate whose log is at least as up to date as its own. It votes for at most one
+// candidate in a term. Both rules also hold across incarnations (Ongaro and Ousterhout 2014, 5.2 and 5.4.1). For
+// protocols that elect by votes (CoreFactory::vote_of).
 //
-// For the incarnation that emitted it, a vote counts from its emission on. For later ones it counts once it has left.
-// The logs are not compared in these cases:
+// A vote binds the current incarnation as soon as the core emits it. It binds later incarnations once the message was
+// sent. The logs are not compared in these cases:
 // - A repeated vote, also by a later incarnation whose disk may have kept the first one. The voter's log may be longer
 // by then.
 // - A vote for the node that already leads the term, because it changes nothing.
