@@ -147,7 +147,7 @@ struct ImpliedPromise {
   Incarnation incarnation{};
 };
 
-/// The meaning of a message for votes, in protocols that elect a leader by comparing logs.
+/// The vote, or the request for a vote, that a message carries. For protocols that elect a leader by comparing logs.
 struct Vote {
   enum class Kind : std::uint8_t {
     asked,        ///< the sender is a candidate in `term`, its log ends at `last`, and it votes for itself

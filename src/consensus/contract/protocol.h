@@ -38,7 +38,7 @@ struct Protocol {
   std::string (*describe_state)(ByteView blob) = nullptr;
   /// The reverse of describe_state, for scenarios that begin with a disk. Nothing if the text is invalid.
   std::optional<Buffer> (*state_of_words)(std::string_view words) = nullptr;
-  /// Describes a durable cell (SetCell) as text, beginning with its name. May be null.
+  /// Describes a durable cell (SetCell) as text, beginning with its name. A protocol with a log may leave it null.
   std::string (*describe_cell)(ByteView cell, ByteView blob) = nullptr;
 };
 

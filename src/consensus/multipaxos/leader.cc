@@ -293,7 +293,7 @@ void MultiPaxosCore::on(NodeId from, const Noted& message) {
   }
 }
 
-// ---- small questions ------------------------------------------------------------------------------------
+// ---- helpers --------------------------------------------------------------------------------------------
 
 LogIndex MultiPaxosCore::lowest_noted() const {
   LogIndex lowest = noted_;

@@ -176,7 +176,8 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void begin_transfer(NodeId to);
   [[nodiscard]] static bool can_be_succeeded() { return true; }
   [[nodiscard]] static bool counts(const Progress& follower) { return follower.counts; }
-  /// A leader that is no longer a voter steps down once its leadership transfer has succeeded or failed.
+  /// Steps down if this leader is no longer a voter, and that change is committed. Called when the leader has sent
+  /// TimeoutNow, or could not transfer leadership.
   void retire_if_removed();
   void try_transfer();
   void on(NodeId from, const TimeoutNow& message);

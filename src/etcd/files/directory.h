@@ -2,7 +2,7 @@
 // The data directory of a stopped etcd member: its database, and the requests of its log that the database does not
 // have yet.
 //
-// Reading never changes the directory. Used by `quorate import etcd` and by restored_folder.h, blocking.
+// Reading never changes the directory. The calls block. Used by `quorate import etcd` and by restored_folder.h.
 
 #include <cstdint>
 #include <string>

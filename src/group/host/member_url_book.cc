@@ -33,7 +33,7 @@ std::string address_of(const consensus::MemberUrls& member) {
 
 namespace {
 
-/// Marks that quorum sizes follow. A configuration cannot begin with this byte.
+/// In an encoded MembersAnswer, this byte comes before the quorum sizes. No encoded Configuration begins with it.
 constexpr char kSizesFollow = 's';
 /// Marks that the standing follows. It is sent only to nodes that ask to be added, and those all know this byte.
 constexpr char kStandingFollows = 'j';

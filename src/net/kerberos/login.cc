@@ -66,7 +66,7 @@ Result<std::string> text_of(const Gssapi& api, gss_name_t name) {
 
 std::string realm_of(std::string_view principal) { return std::string(principal.substr(principal.rfind('@') + 1)); }
 
-/// The library adds the realm to a name that has none.
+/// Finds the default realm: passes a name without a realm to the library, and reads the realm that the library adds.
 std::string read_default_realm(const Gssapi& api) {
   OM_uint32 minor = 0;
   gss_buffer_desc text = buffer_of("anybody");

@@ -409,7 +409,7 @@ void Members::give_back(Request& request) { parts_.finish(request, Outcome::no_l
 
 void Members::on_deadline(Request& request) {
   if (request.number == active_.ticket) {
-    active_.ticket = 0;  // the core still has the change
+    active_.ticket = 0;  // the change goes on in the core, but no request waits for it any more
   }
   if (!request.origin.is_none()) {
     // The asking node has its own deadline; a refusal would say, perhaps wrongly, that nothing was appended

@@ -18,7 +18,7 @@ std::string_view take_part(std::string_view& text, char separator) {
   return part;
 }
 
-/// Takes "host:" or "[v6]:".
+/// Removes "host:" or "[IPv6 address]:" from the start of `text`, and returns the host without brackets.
 std::string_view take_host(std::string_view& text) {
   if (!text.starts_with('[')) {
     return take_part(text, ':');

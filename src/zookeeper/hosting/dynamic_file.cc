@@ -21,7 +21,7 @@ namespace {
 
 constexpr Duration kDynamicFileInterval = std::chrono::milliseconds(200);
 
-/// `value` of a line server.N, with this role after each of its addresses.
+/// Returns the `value` of a server.N line with the role of each address set: participant if `votes`, else observer.
 std::string with_role(std::string_view value, bool votes) {
   const std::string_view clients = value.substr(std::min(value.find(';'), value.size()));
   std::string_view addresses = value.substr(0, value.size() - clients.size());

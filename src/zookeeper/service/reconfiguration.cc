@@ -233,7 +233,7 @@ void Reconfiguration::on_written(std::uint64_t, const Answer& answer) {
   }
   if (codec::JuteReader(answer.body.view()).int32() != 0) {
     timer_ = parts_.loop.arm(parts_.clock.now() + kRetryInterval, Callback<>::to<&Reconfiguration::write_text>(this));
-    return;  // ConfigNode was quicker
+    return;  // ConfigNode changed the znode first, so the version did not match
   }
   codec::JuteWriter body;
   body.string(znode::kConfigPath);

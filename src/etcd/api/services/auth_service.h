@@ -33,7 +33,7 @@ class AuthService final : public rpc::CallOwner {
   AuthService(const AuthService&) = delete;
   AuthService& operator=(const AuthService&) = delete;
 
-  /// For `authenticate` the state must be the newest.
+  /// Serves one call of the Auth API. Before `authenticate`, the caller must bring this member's state up to date.
   void serve(auth::Operation operation, Request& request);
   void on_call_gone(rpc::Call& call) override;
   void shut_down();

@@ -36,7 +36,7 @@ class Http1Parser {
   [[nodiscard]] int status() const { return status_; }
   /// For the request that is ready: true if the client will send another one on this connection.
   [[nodiscard]] bool keeps_alive() const { return keeps_alive_; }
-  /// The client of the request that is ready cannot read chunks.
+  /// True if the parsed request uses HTTP/1.0. Such a client cannot read a chunked response.
   [[nodiscard]] bool is_http_1_0() const { return is_http_1_0_; }
   /// True once per request, if the client waits for "100 Continue" before it sends the body.
   [[nodiscard]] bool take_expects_continue();
