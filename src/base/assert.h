@@ -34,7 +34,7 @@ struct AssertValue {
   AssertValue(const char* value) : text(value) {}       // NOLINT(google-explicit-constructor)
 };
 
-/// Called with the text of the failure before the process ends. `server` and `sim` use it to print their own state.
+/// Called with the text of the failure before the process ends. The simulator uses it to report the failed run.
 using AssertHook = void (*)(std::string_view report);
 void set_assert_hook(AssertHook hook);
 

@@ -41,7 +41,7 @@ using WriteSeq = StrongId<struct WriteSeqKind>;
 /// Identifies a proposal or a read until it is answered. The caller chooses it; it is unique per replica and
 /// incarnation.
 using RequestId = StrongId<struct RequestIdKind>;
-/// Identifies a cluster. A node refuses connections from nodes with a different cluster id.
+/// Identifies a cluster. A node refuses links from nodes with a different cluster id.
 using ClusterId = StrongId<struct ClusterIdKind>;
 /// Numbers the runs of a node's process. Each restart gets a higher number.
 using Incarnation = StrongId<struct IncarnationKind>;

@@ -51,7 +51,8 @@ class AddedFields {
   UnknownField unknown_;
 };
 
-/// Skips all added fields, for readers that know none. If one is critical, it fails and stores that field in `unknown`.
+/// Skips all added fields, for readers that know none. If one is critical, it fails and stores that field in
+/// `unknown`, if given.
 [[nodiscard]] bool skip_added_fields(Reader& reader, UnknownField* unknown = nullptr);
 /// Like skip_added_fields(), for formats that end in bytes of any length. There the added fields come before those
 /// bytes, and begin with their total size as a varint.

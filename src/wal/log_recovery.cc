@@ -16,7 +16,8 @@ namespace {
 
 /// A new log starts with a small segment, so that the first start does not wait for a large one.
 constexpr std::uint64_t kFirstSegmentBytes = 4U << 20;
-/// Recovery searches this many bytes of an unused file for frames, which would show that the log continues there.
+/// Recovery reads this many bytes after the header of a later segment or an unused file, to look for a frame. A valid
+/// frame would show that the log continues there.
 constexpr std::uint64_t kFirstFrameBytes = 1U << 20;
 constexpr std::string_view kAdvice =
     ". This node must not go on with it: remove its data directory and let it rejoin as a new member, or restore the "

@@ -101,8 +101,8 @@ class LeaderBasedCore : public Core {
   [[nodiscard]] bool check_quorum();
   void watch_own_disk();
   void on_transfer_tick();
-  /// Returns the voter with the longest log among those whose link is not known to be down. If all links are down, it
-  /// returns any other voter. It returns none if there is no other voter.
+  /// Returns the voter with the longest log among those that count for quorums and whose link is not known to be down.
+  /// If there is no such voter, it chooses among the rest. It returns none if there is no other voter.
   [[nodiscard]] NodeId furthest_voter() const;
 
   // ---- the log

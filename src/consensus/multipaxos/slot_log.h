@@ -2,7 +2,7 @@
 // An acceptor's record of its slots, without payloads: the term in which each value was first proposed, and the ballot
 // in which it was accepted last.
 //
-// Invariants: 1. if a slot has a vote, the vote gives its accepted ballot. That ballot is never below the value's term.
+// Invariants: 1. a slot's accepted ballot is the term of its value, or the ballot of its vote if that is higher.
 //             2. a slot has a vote only if its value was accepted again after the ballot that first proposed it. Votes
 //                are few, and are removed once the slot is durably known to be decided.
 // Owned by the core. The log contains every slot that was written, durable or not.

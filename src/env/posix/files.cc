@@ -105,9 +105,9 @@ int write_back(int descriptor, std::uint64_t offset, std::size_t size) {
   return errno == ENOSYS || errno == EPERM || errno == EOPNOTSUPP ? 0 : errno;
 }
 
-/// Fills a file with zeros. It waits for the disk after each chunk, so that the log's writes are not delayed. That is
-/// slower, so it stops waiting when the file may be needed soon. This is the case if the log grows nearly as fast as
-/// the zeros, or does not grow at all. Returns 0 or an errno value.
+/// Fills a file with zeros. It waits for the disk after each chunk, so that the log's writes can pass in between.
+/// That is slower, so it does not wait while the file may be needed soon. This is the case if the log grows nearly as
+/// fast as the zeros, or does not grow at all. Returns 0 or an errno value.
 int write_zeros(int descriptor, std::uint64_t size, const FileStats& stats) {
   const std::string zeros(static_cast<std::size_t>(std::min<std::uint64_t>(kZeroChunk, size)), '\0');
   std::uint64_t logged_before = stats.written_bytes;

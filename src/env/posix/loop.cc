@@ -146,7 +146,7 @@ void EventLoop::run_once(Duration longest) {
       state.wait(Duration::zero());
       state.dispatch();
     }
-    state.fire_timers(began);  // a timer that was armed in this iteration fires only after the iteration's writes
+    state.fire_timers(began);  // a timer that this iteration arms for now() fires only after the iteration's writes
   }
   state.end_iteration();
 }

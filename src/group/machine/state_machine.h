@@ -66,7 +66,8 @@ class StateMachine {
   /// The calls of apply() in this loop iteration took this long together. Only for metrics.
   virtual void on_time_spent(Duration /*took*/) {}
 
-  /// Called instead of apply() for an entry without a command. `index` becomes the applied index.
+  /// Called instead of apply() for an entry without a command, unless configure() gets it. `index` becomes the applied
+  /// index.
   virtual void skip(LogIndex index) = 0;
   /// Called instead of skip() for an entry that changes the membership. `members` has all members from this entry on,
   /// ascending. `member_urls` may have only some of them, or none. A machine that serves membership requests stores

@@ -205,7 +205,7 @@ std::string nearest_name(std::string_view word, const std::vector<std::string>& 
   std::size_t fewest = server::largest_typo(word) + 1;
   std::string nearest;
   for (const std::string& name : names) {
-    // A prefix, such as "--endpoint" for "--endpoints", counts as a distance of 1.
+    // A prefix of at least four characters, such as "--endpoint" for "--endpoints", counts as a distance of 1.
     const std::size_t apart = word.size() > 3 && name.starts_with(word) ? 1 : server::edit_distance(word, name);
     if (apart < fewest) {
       fewest = apart;
