@@ -20,7 +20,7 @@ std::string_view token_of(const rpc::Call& call) {
 
 template <Admission::Wait Waited>
 void on_state(Request& request, const service::Answer& answer) {
-  // A member that has not caught up continues too: the service decides which requests it may answer.
+  // After Wait::catch_up, a member that still lags continues too: the service decides which requests it may answer.
   const bool lags =
       answer.outcome == service::Outcome::waits_for_leader || answer.outcome == service::Outcome::catching_up;
   if (answer.outcome == service::Outcome::ok || (Waited == Admission::Wait::catch_up && lags)) {

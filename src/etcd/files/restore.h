@@ -28,7 +28,7 @@ struct RestoreOptions {
   std::int64_t bump_revision = 0;
   /// Commands that the new cluster executes after the snapshot's state, in order.
   std::vector<Buffer> later;
-  MemberOptions member;  ///< with all defaults filled in; only name, data directory, initial cluster and token are used
+  MemberOptions member;                       ///< with all defaults filled in
   std::optional<ClusterIdentity> identity{};  ///< if set, replaces name, initial cluster and token
   /// If set, replaces the hash of the file. That hash differs between copies that other programs have changed.
   std::optional<std::uint32_t> content_hash{};

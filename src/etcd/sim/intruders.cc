@@ -333,7 +333,7 @@ void Intruders::on_answer(std::uint64_t number, const service::Answer& answer) {
   if (call.is_locked_out && (call.action == Action::put || call.action >= Action::renew_lease)) {
     fail("AU-1", call, "was allowed after the lock-out");
   }
-  // A front end makes these answers from the current state. Any user may see a lease without its keys.
+  // A front end makes these answers from the current state. Any user may see a lease that has no keys.
   const bool shows_state = call.action >= Action::status && call.action <= Action::newest_members;
   const std::int64_t revision = shows_state ? running_.at(call.node)->service.store().revision() : answer.revision;
   if (call.action != Action::lease_keys && (!newest_[call.by] || revision > newest_[call.by]->first)) {

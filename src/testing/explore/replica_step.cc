@@ -111,7 +111,7 @@ class Step {
   }
 
   /// The first timeout may only make the node stop trusting its leader, which no other node can see. So the timer fires
-  /// again until the term or role changes.
+  /// up to three times, until the term or role changes.
   void expire_election_timer() {
     say("its election timer runs out");
     const CoreStatus before = replica_.core->status();

@@ -25,7 +25,8 @@ class Search {
   /// - From 2,000 runs on, every fault and every one of `trace_points` must have occurred.
   /// - A protocol without a log needs no leader changes and no membership changes.
   /// - Only runs with etcd's clients need a restore from a backup, and a member that leaves a group.
-  /// - Runs with both services have fewer kinds of faults, and need only the averages.
+  /// - Runs with both services have fewer kinds of faults, and need only averages: 200 operations, 3 crashes,
+  ///   1 power loss, 4 steps of the operator and 1 intruder that was locked out.
   [[nodiscard]] std::vector<std::string> not_clean(std::span<const std::string_view> trace_points, bool keeps_log,
                                                    Services services = Services::etcd) const;
 

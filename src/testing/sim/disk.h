@@ -38,7 +38,7 @@ struct DiskBehaviour {
   Duration latency_min = std::chrono::microseconds(100);
   Duration latency_max = std::chrono::microseconds(300);
   std::uint64_t fail_writes_per_million = 0;  ///< EIO on write_durably
-  std::uint64_t capacity_bytes = UINT64_MAX;  ///< a write beyond this size gets ENOSPC
+  std::uint64_t capacity_bytes = UINT64_MAX;  ///< ENOSPC if all files together would exceed this size
   bool writes_in_order = false;               ///< a power loss keeps no sector that was written after a lost one
 };
 

@@ -38,7 +38,7 @@ struct ZookeeperSettings {
   /// Identities that may do everything: ("digest", "user:hash"), ("x509", subject of a certificate) or ("sasl", user).
   std::vector<znode::Identity> super_users;
   std::string login_section = "Server";  ///< `sasl.serverconfig`, in the JAAS file
-  std::string super_password;  ///< `SASLAuthenticationProvider.superPassword`; overrides the password in the JAAS file
+  std::string super_password;  ///< `SASLAuthenticationProvider.superPassword`; overrides that of the JAAS user `super`
   bool keeps_failed_sasl_clients = false;     ///< `allowSaslFailedClients`
   bool removes_kerberos_host = false;         ///< `kerberos.removeHostFromPrincipal`
   bool removes_kerberos_realm = false;        ///< `kerberos.removeRealmFromPrincipal`

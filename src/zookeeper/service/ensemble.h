@@ -56,7 +56,7 @@ struct EnsembleMember {
 [[nodiscard]] std::string member_address(std::string_view urls);
 
 /// The servers for `members`. A server that is in `known` keeps the rest of its line. A member without its own id keeps
-/// its id from `known`, or gets the lowest free id if it is new.
+/// its id from `known`, or gets the lowest free id if it is new or that id is taken.
 [[nodiscard]] std::vector<EnsembleServer> keep_known(const Ensemble& known, std::span<const EnsembleMember> members);
 
 }  // namespace quorate::service

@@ -152,7 +152,7 @@ void AuthService::begin_with_password(Waiting& waiting) {
     state.is_enabled() ? check_password(waiting) : finish(waiting, status_of(Refusal::not_enabled));
     return;
   }
-  // Clients other than root are refused first, so that they cannot make the server compute a hash.
+  // While authentication is on, clients without the role root are refused here, before they cost the time of a hash.
   if (const Refusal refusal = state.check_root(waiting.client.caller()); refusal != Refusal::none) {
     finish(waiting, status_of(refusal));
     return;
