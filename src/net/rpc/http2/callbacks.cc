@@ -100,7 +100,7 @@ nghttp2_option* make_options() {
   nghttp2_option* options = nullptr;
   QUORATE_ASSERT(nghttp2_option_new(&options) == 0, "there is memory for nghttp2's options");
   nghttp2_option_set_no_closed_streams(options, 1);
-  nghttp2_option_set_no_http_messaging(options, 1);      // FieldCheck has the rules
+  nghttp2_option_set_no_http_messaging(options, 1);      // FieldCheck checks the headers
   nghttp2_option_set_no_auto_window_update(options, 1);  // the window of a paused call must stay closed
   nghttp2_option_set_max_deflate_dynamic_table_size(options, kHeaderTableBytes);
   nghttp2_option_set_max_outbound_ack(options, kMaxQueuedAcks);
