@@ -238,7 +238,8 @@ Flags member_flags(MemberOptions& options) {
            "only with Raft and ZAB",
            options.force_new_cluster),
       flag("consensus", protocols::default_protocol().name(),
-           "of a new cluster, for good: " + protocols::names() + "; Quorate's own flag", options.consensus)
+           "the protocol that a new cluster gets and keeps: " + protocols::names() + "; Quorate's own flag",
+           options.consensus)
           .common(),
       Flag{
           "phase-1-quorum", "a majority",
