@@ -136,6 +136,9 @@ void Operator::remove_and_add_again(Machine& machine) {
   ensemble_.tell("the operator adds " + machine.name() + " again");
   bool may_be_added = false;  // an earlier try may have succeeded; only then "the URL exists" means success
   retry("add " + machine.name(), [&] {
+    if (machine.member() != former) {
+      return true;  // the server saw a try that a deposed leader had appended, and has asked to be added itself
+    }
     const std::optional<service::Outcome> outcome =
         change_members({.kind = MemberChange::Kind::add, .urls = machine.urls()});
     may_be_added = may_be_added || has_unknown_result(outcome);
