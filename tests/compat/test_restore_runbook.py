@@ -180,4 +180,4 @@ def test_data_of_another_service_stops_the_start(node, snapshots, tmp_path):
     node.extra_flags = []
     (restore(snapshots / "good", tmp_path / "r", node=node) / "member").rename(node.data_dir / "member")
     said = refusal(node)
-    assert "ZooKeeper's tree" in said and "quorate snapshot restore" in said
+    assert "data of the service zookeeper" in said and "quorate snapshot restore" in said
