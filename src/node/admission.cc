@@ -66,6 +66,11 @@ Standing Admission::standing_of(std::string_view urls) {
   const std::vector<MemberUrls> members = members_.urls();
   const auto known = std::ranges::find_if(members, [urls](const auto& one) { return has_common_url(one.urls, urls); });
   const bool has_not_started = known != members.end() && !members_.published_name(known->node);
+  // A new leader may drop an addition that is not committed. The others would then refuse that id as a removed one.
+  if (has_not_started && status.is_changing_members && !status.membership.is_voter(known->node) &&
+      !members_.stored_urls().contains(known->node)) {
+    return Standing::awaited;
+  }
   const ServerList list = config_.read_list();
   const ListedServer* const server = find_by_url(list, urls);
   // This node would refuse a member's new data directory if it knows the old one. The leader may not know the old one.
