@@ -83,6 +83,7 @@ int main(int count, char** arguments) {
        .group = GroupId(1'000'000),
        .make = service::value_service<Counter>,
        .make_front_end = make_page,
-       .flags = {server::flag("counter-limit", "1000000", "the largest number that a request may add", limit)}});
+       .flags = {server::flag("counter-limit", "1000000", "the largest number that a request may add", limit)
+                     .at_least_one()}});
   return server::serve_main({.products = {counter.get()}, .variable_prefix = "COUNTER_"}, std::span(words).subspan(1));
 }
