@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "base/assert.h"
 #include "base/bytes.h"
 #include "base/callback.h"
 #include "base/result.h"
@@ -22,17 +23,34 @@ namespace quorate::env {
 /// Changes that are applied together, in order.
 struct RecordBatch {
   struct Op {
-    enum class Kind : std::uint8_t { put, erase, erase_range };
+    enum class Kind : std::uint8_t { put, erase, erase_range, move };
     Kind kind = Kind::put;
-    Buffer key;    ///< for erase_range: the first key of the range
-    Buffer value;  ///< for erase_range: the end of the range, not included
+    Buffer key;    ///< for erase_range and move: the first key of the range
+    Buffer value;  ///< for erase_range: the end of the range, not included; for move: the new prefix, then that end
   };
   std::vector<Op> ops;
 
   void put(Buffer key, Buffer value) { ops.push_back({Op::Kind::put, std::move(key), std::move(value)}); }
   void erase(Buffer key) { ops.push_back({Op::Kind::erase, std::move(key), {}}); }
   void erase_range(Buffer from, Buffer to) { ops.push_back({Op::Kind::erase_range, std::move(from), std::move(to)}); }
+  /// The records with from <= key < to, all of one space, get the 16-byte prefix `space` instead of theirs. They
+  /// replace the records of that interval there. Nothing is copied. Only MovedRecords takes this operation.
+  void move(Buffer from, const Buffer& to, const Buffer& space) {
+    ops.push_back({Op::Kind::move, std::move(from), Buffer::copy_of(std::string(space.view()).append(to.view()))});
+  }
   [[nodiscard]] bool empty() const { return ops.empty(); }
+};
+
+/// The records that a cursor visits.
+struct Selection {
+  /// The keys with from <= key < to. If `to` is empty: only the key `from`.
+  struct Interval {
+    std::string from{};
+    std::string to{};
+  };
+  std::vector<Interval> intervals{};  ///< in the order of the visit, which may be any order
+  bool is_backward = false;           ///< each interval is visited from its last key down
+  bool fills_cache = true;            ///< false for long scans, which read each block once
 };
 
 /// The result of a read that must not wait: a value, no record, or "ask again after the callback".
@@ -53,6 +71,8 @@ class RecordCursor {
   virtual void next() = 0;
   /// Set if the scan ended early because of a damaged or unreadable record.
   [[nodiscard]] virtual Status status() const = 0;
+  /// Never waits for a disk. True if the following valid() and next() will not wait either, so the loop may call them.
+  [[nodiscard]] virtual bool is_at_hand() { return false; }
 };
 
 /// Consecutive records of a cursor. `bytes` has their keys and values, one after the other.
@@ -92,11 +112,20 @@ class RecordStore {
   [[nodiscard]] virtual Result<std::optional<Buffer>> get_blocking(ByteView key) = 0;
   /// The records with from <= key < to at this moment; later batches are not visible.
   [[nodiscard]] virtual std::unique_ptr<RecordCursor> scan(ByteView from, ByteView to) = 0;
+  /// Like scan(), for the reads of clients. Only the stores that can hold ranges have it.
+  [[nodiscard]] virtual std::unique_ptr<RecordCursor> select(Selection /*selection*/) {
+    QUORATE_UNREACHABLE("this store has only scan()");
+  }
 
   /// Reads the next page of the cursor on another thread, then calls `done` on the loop in a following iteration. Until
   /// then only the store may use the cursor.
   virtual void read_page_async(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
                                Callback<Result<RecordPage>> done) = 0;
+  /// Like read_page_async(), for a client that waits: it does not queue behind snapshots and other long scans.
+  virtual void read_page_for_client(std::shared_ptr<RecordCursor> cursor, std::size_t max_bytes,
+                                    Callback<Result<RecordPage>> done) {
+    read_page_async(std::move(cursor), max_bytes, done);
+  }
 
   /// Reads the records with these keys on another thread, then calls `done` on the loop. If no waiting is needed, it
   /// calls `done` at once. The keys must be in ascending order, and should exist: a missing key shortens the result.

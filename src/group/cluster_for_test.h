@@ -456,6 +456,8 @@ class Cluster {
   std::vector<Node> nodes;
   std::uint64_t incarnations = 0;
   std::uint64_t last_request_id = 0;
+  /// Called with a node whose host is about to start.
+  std::function<void(std::uint64_t)> before_start;
 
  private:
   void settle() {
@@ -526,6 +528,9 @@ inline Status Cluster::start(std::uint64_t index) {
   process.host = std::move(*host);
   for (std::uint64_t group = 1; group <= options.groups; ++group) {
     QUORATE_TRY(add_group(index, group));
+  }
+  if (before_start) {
+    before_start(index);
   }
   return process.host->start();
 }

@@ -154,6 +154,9 @@ class FakeLog final : public storage::Log {
   }
   [[nodiscard]] bool is_payload_of(GroupId, EntryId, ByteView) const override { return false; }
   void verify(Callback<Status> done) override { done(Status()); }
+  void end_batch_of(std::uint64_t) override {}
+  [[nodiscard]] Buffer state_of(GroupId) const override { return {}; }
+  void end_fetches(GroupId) override {}
   void tail_settled() override { events_.push_back("settled"); }
   void damage_noted() override { events_.push_back("damage noted"); }
   [[nodiscard]] std::uint64_t added_frames() const override { return 0; }

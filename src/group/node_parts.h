@@ -25,7 +25,10 @@
 
 namespace quorate::group {
 
+class EngineWriter;
 class ReplicaImpl;
+class SliceBudget;
+class SnapshotSlots;
 
 /// The host as its replicas see it.
 class ReplicaOwner {
@@ -64,6 +67,13 @@ struct NodeParts {
   std::size_t proposed_bytes = 0;        ///< size of all replicas' proposals that are not executed yet
   std::uint64_t postponed_appliers = 0;  ///< appliers that continue in the next loop iteration
   std::vector<storage::LogOp> log_ops;   ///< empty between writes; all replicas use its memory again
+  EngineWriter* engine = nullptr;        ///< for flushes that replicas share
+
+  // Shared by the ranges (range_groups.h).
+  SliceBudget* slices = nullptr;
+  SnapshotSlots* sending_slots = nullptr;
+  SnapshotSlots* receiving_slots = nullptr;
+  std::uint64_t snapshot_sessions = 0;  ///< a range that leaves and comes back must not repeat their numbers
 };
 
 /// Limits for the work and the memory of one replica.

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "group/range_groups.h"
 #include "node/node.h"
 
 namespace quorate::node {
@@ -88,6 +89,9 @@ health::NodeReport HealthMonitor::report() {
     }
   }
   for (const GroupId group : node_.host().absent_groups()) {
+    if (group::is_range(group)) {
+      break;  // a range is not a service
+    }
     health::ServiceReport& absent = report.services.emplace_back(owner_.describe_absent(group));
     absent.first_group = group;
     absent.is_hosted = false;

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/text.h"
+#include "env/moved_records.h"
 #include "node/damage_report.h"
 #include "node/member_group.h"
 
@@ -32,13 +33,22 @@ health::ServiceReport NodeEvents::describe_absent(GroupId group) const {
 
 Node::Node(NodeOptions options, const group::Environment& environment, NodeEvents& events)
     : options_(completed(std::move(options))),
-      environment_(environment),
+      records_(std::make_unique<env::MovedRecords>(environment.records)),
+      environment_{environment.clock,     environment.loop, environment.entropy, environment.files,
+                   environment.transport, *records_,        environment.traces},
       events_(events),
       around_{options_.identity.self, options_.core.election_timeout, environment.clock, environment.loop,
               [&events](const Notice& notice) { events.on_notice(notice); }},
       history_(environment.clock),
       roster_(around_) {
   options_.service.node_groups = &roster_;
+  roster_.set_needs([this](NodeId member) {
+    std::optional<std::string> why;
+    for (const auto& service : services_) {
+      why = why ? why : service->needs(member);
+    }
+    return why;
+  });
   request_budget_.limit_bytes = options_.service.max_pending_bytes;
   options_.service.request_budget = &request_budget_;
 }
@@ -66,6 +76,7 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   if (needs_own_group) {
     options_.host.mesh.consensus += "+members";  // so links refuse a node that keeps the members in another group
   }
+  QUORATE_TRY(records_->open());
   Result<std::unique_ptr<group::Host>> host = group::Host::open(options_.host, environment_, *this);
   QUORATE_TRY(host);
   host_ = std::move(*host);
@@ -143,6 +154,8 @@ void Node::on_part_ready() {
 }
 
 // ---- groups ---------------------------------------------------------------------------------------------
+
+std::vector<GroupId> Node::groups_with_records() const { return records_->groups(); }
 
 group::GroupConfig Node::config_of(const GroupSpec& group) const {
   group::GroupConfig config{group.id, group.cores.value_or(options_.cores), options_.core};

@@ -35,6 +35,10 @@
 #include "service/replicated_service.h"
 #include "service/request_budget.h"
 
+namespace quorate::env {
+class MovedRecords;
+}  // namespace quorate::env
+
 namespace quorate::node {
 
 struct NodeOptions {
@@ -125,6 +129,7 @@ class Node final : private group::HostEvents {
 
   [[nodiscard]] const NodeOptions& options() const { return options_; }
   [[nodiscard]] const ClusterIdentity& identity() const { return options_.identity; }
+  /// Its record store can move the records of groups from 2^32 on (env/moved_records.h).
   [[nodiscard]] const group::Environment& environment() const { return environment_; }
   [[nodiscard]] const Surroundings& surroundings() const { return around_; }
   [[nodiscard]] group::Host& host() const { return *host_; }
@@ -133,6 +138,8 @@ class Node final : private group::HostEvents {
   [[nodiscard]] const std::vector<std::unique_ptr<Service>>& services() const { return services_; }
   /// Ascending.
   [[nodiscard]] std::vector<GroupId> groups_of(const Service& service) const;
+  /// The groups from 2^32 on that have records, ascending. Reads no data. From the services' open() on.
+  [[nodiscard]] std::vector<GroupId> groups_with_records() const;
   /// `group` must have a log.
   [[nodiscard]] const GroupObserver& observer_of(GroupId group) const { return *groups_.at(group).observer; }
   /// The name that the member has published. If there is none: its name in the identity, or else its id.
@@ -175,6 +182,7 @@ class Node final : private group::HostEvents {
   void on_group_removed(std::uint64_t group);
 
   NodeOptions options_;
+  const std::unique_ptr<env::MovedRecords> records_;
   const group::Environment environment_;
   NodeEvents& events_;
   const Surroundings around_;

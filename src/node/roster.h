@@ -33,6 +33,9 @@ class Roster final : public service::NodeGroups {
 
   /// Not called if the members are fixed.
   void set_members(service::ClusterMembers& members) { members_ = &members; }
+  using Needs = std::function<std::optional<std::string>(NodeId member)>;
+  /// `needs` answers for all services of the node.
+  void set_needs(Needs needs) { needs_ = std::move(needs); }
   /// After set_members(). From now on the service's group follows the cluster's members.
   void add(FollowingService service);
   /// Does nothing if the group does not follow.
@@ -51,6 +54,9 @@ class Roster final : public service::NodeGroups {
   [[nodiscard]] std::vector<service::FollowingGroup> following() const override;
   [[nodiscard]] bool lacks_votes() const override { return lacks_votes_; }
   [[nodiscard]] bool is_joining() const override { return lacks_votes_ && is_new_; }
+  [[nodiscard]] std::optional<std::string> needs(NodeId member) const override {
+    return needs_ ? needs_(member) : std::nullopt;
+  }
 
  private:
   [[nodiscard]] bool is_observer() const;
@@ -62,6 +68,7 @@ class Roster final : public service::NodeGroups {
   const Surroundings around_;
   service::ClusterMembers* members_ = nullptr;
   std::vector<std::unique_ptr<MemberFollower>> followers_;
+  Needs needs_;
   std::function<void()> joined_;  ///< empty after it was called
   bool lacks_votes_ = false;
   bool is_new_ = false;

@@ -6,6 +6,7 @@
 // Owned by the node, on its loop.
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "base/ids.h"
@@ -29,6 +30,9 @@ class Service {
   [[nodiscard]] virtual Status open() = 0;
   /// Called when the cluster knows that this member runs. The service calls `ready` once, when it serves requests.
   virtual void start(const std::function<void()>& ready) { ready(); }
+
+  /// Why this service cannot do without that member now; for none: without several at once. The removal is refused.
+  [[nodiscard]] virtual std::optional<std::string> needs(NodeId /*member*/) const { return std::nullopt; }
 
   /// The part of its report that only the service knows. The node adds the name, and the state of its groups.
   [[nodiscard]] virtual health::ServiceReport health() const = 0;

@@ -146,6 +146,13 @@ Status Daemon::open_services() {
     }
     return parts;
   };
+  const auto operator_calls = [this] {
+    service::OperatorCalls calls;
+    for (ServiceFront* front : fronts_) {
+      front->add_operator_calls(calls);
+    }
+    return calls;
+  };
   const ServiceContext context{.node = *node_,
                                .protocol = protocol_,
                                .member = options_.member,
@@ -154,7 +161,8 @@ Status Daemon::open_services() {
                                .home = home_,
                                .log = log_,
                                .metrics = [this] { return metrics_text(); },
-                               .page_parts = page_parts};
+                               .page_parts = page_parts,
+                               .operator_calls = operator_calls};
   std::vector<std::unique_ptr<node::Service>> services;
   for (Product* product : products_) {
     Result<std::unique_ptr<HostedService>> service = product->make_service(context);

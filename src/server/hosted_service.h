@@ -15,6 +15,7 @@
 #include "server/logging/event_log.h"
 #include "server/metrics/metrics.h"
 #include "server/ui/question.h"
+#include "service/operator_call.h"
 
 namespace quorate::server {
 
@@ -27,8 +28,9 @@ struct ServiceContext {
   const ClientOptions& clients;
   NodeHome& home;
   EventLog& log;
-  std::function<std::string()> metrics;   ///< the text of /metrics
-  std::function<ui::Parts()> page_parts;  ///< what all services add to the page
+  std::function<std::string()> metrics;                    ///< the text of /metrics
+  std::function<ui::Parts()> page_parts;                   ///< what all services add to the page
+  std::function<service::OperatorCalls()> operator_calls;  ///< those of all services
 };
 
 /// The side of a service that its clients see.
@@ -42,6 +44,8 @@ class ServiceFront {
   [[nodiscard]] virtual bool has_clients() const = 0;
   virtual void add_metrics(Metrics& metrics) const = 0;
   virtual void add_page_parts(ui::Parts& /*parts*/) const {}
+  /// Called after open(). The member serves them on its client port.
+  virtual void add_operator_calls(service::OperatorCalls& /*calls*/) {}
 };
 
 class HostedService : public node::Service, public ServiceFront {};

@@ -43,8 +43,9 @@ enum class Outcome : std::uint8_t {
   quorums_do_not_fit = 24,  ///< ServiceConfig::quorum_sizes do not fit this number of voters
   waits_for_leader = 25,    ///< this member has not caught up since its start (catch_up.h), and there is no leader
   catching_up = 26,         ///< this member has a leader, but still fetches or applies committed entries
+  member_is_needed = 27,    ///< a service cannot do without that member now; Answer::body says why
 };
-inline constexpr Outcome kLastOutcome = Outcome::catching_up;
+inline constexpr Outcome kLastOutcome = Outcome::member_is_needed;
 
 /// The reason for Outcome::failed: a value of an enumeration of the service's own, in which 0 means none.
 class FailureCode {

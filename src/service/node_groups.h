@@ -3,6 +3,8 @@
 //
 // Implemented by node::Roster, which outlives the services. On the node's loop.
 
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "consensus/contract/core.h"
@@ -25,6 +27,8 @@ class NodeGroups {
   [[nodiscard]] virtual bool lacks_votes() const = 0;
   /// True if it lacks votes, and had none at its start. So it is a new member, and not an old one with a new service.
   [[nodiscard]] virtual bool is_joining() const = 0;
+  /// Why a service of this node cannot do without that member now.
+  [[nodiscard]] virtual std::optional<std::string> needs(NodeId member) const = 0;
 };
 
 }  // namespace quorate::service

@@ -125,6 +125,7 @@ struct LogStats {
   std::uint64_t bytes_written = 0;
   std::uint64_t live_segments = 0;
   std::uint64_t live_records = 0;  ///< entries and other records that are still needed
+  std::uint64_t groups_with_entries = 0;
   std::uint64_t recycled_segments = 0;
   std::uint64_t rewritten_bytes = 0;
 };
@@ -157,6 +158,12 @@ class Log {
   /// the content out of the operations, but the caller keeps the vector's memory.
   virtual void append(GroupId group, WriteSeq write_seq, std::vector<LogOp>&& ops) = 0;
 
+  /// Later frames are not written together with the frame that has this number (see added_frames()). So an uncertain
+  /// tail that has one of them does not have that frame.
+  virtual void end_batch_of(std::uint64_t frame) = 0;
+
+  /// The last state of the group, durable or not; empty if there is none.
+  [[nodiscard]] virtual Buffer state_of(GroupId group) const = 0;
   /// The term at an index, if the log has an entry there, durable or not.
   [[nodiscard]] virtual std::optional<Term> term_of(GroupId group, LogIndex index) const = 0;
 
@@ -171,6 +178,8 @@ class Log {
                                     std::vector<LogEntry>& out) const = 0;
   /// Reads entries from `first` on (at most `max_bytes`) back into memory, then calls `done` on the loop.
   virtual void fetch(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes, Callback<Status> done) = 0;
+  /// Ends all fetches of the group. Their callbacks run in the next loop iteration.
+  virtual void end_fetches(GroupId group) = 0;
 
   /// True if the log has this entry, and `payload` has the recorded size and checksum.
   [[nodiscard]] virtual bool is_payload_of(GroupId group, EntryId id, ByteView payload) const = 0;

@@ -25,8 +25,9 @@ void LogTable::apply(GroupId id, std::vector<LogOp>& ops, std::uint64_t serial,
     remove(id, ops.front().generation, serial);
     return;
   }
-  Group& group = groups_[id];
+  Group& group = find_or_add(id);
   group.is_removed = false;
+  groups_with_entries_ -= group.entries.empty() ? 0U : 1U;
   std::size_t puts = 0;
   for (LogOp& op : ops) {
     switch (op.kind) {
@@ -56,22 +57,37 @@ void LogTable::apply(GroupId id, std::vector<LogOp>& ops, std::uint64_t serial,
       case Kind::remove_group: QUORATE_UNREACHABLE("a group is removed by a frame of its own", id);
     }
   }
+  groups_with_entries_ += group.entries.empty() ? 0U : 1U;
+}
+
+LogTable::Group* LogTable::find(GroupId id) const {
+  const auto found = by_id_.find(id.value());
+  return found == by_id_.end() ? nullptr : found->second;
+}
+
+LogTable::Group& LogTable::find_or_add(GroupId id) {
+  Group*& group = by_id_[id.value()];
+  if (group == nullptr) {
+    group = &groups_[id];
+  }
+  return *group;
 }
 
 void LogTable::remove(GroupId id, Generation generation, std::uint64_t serial) {
-  const auto found = groups_.find(id);
-  if (found != groups_.end()) {
-    Group& group = found->second;
+  if (Group* found = find(id)) {
+    Group& group = *found;
+    groups_with_entries_ -= group.entries.empty() ? 0U : 1U;
     group.entries.truncate_from(LogIndex(0), [this](const EntrySlot& slot) { forget(slot); });
     remove_record(group.state, 0);
     remove_record(group.base, kBaseOverhead);
     for (const auto& [key, cell] : group.cells) {
       remove_record(cell, key.size());
     }
-    groups_.erase(found);
+    by_id_.erase(id.value());
+    groups_.erase(id);
   }
   if (!generation.is_none()) {
-    Group& group = groups_[id];
+    Group& group = find_or_add(id);
     group.is_removed = true;
     group.reset_serial = serial;
     set_base(group, {.kind = LogOp::Kind::remove_group, .generation = generation}, serial);
@@ -145,11 +161,11 @@ void LogTable::remember(GroupId group, LogIndex index, const EntrySlot& slot) {
 }
 
 EntrySlot* LogTable::find(GroupId group, LogIndex index, std::uint64_t serial) {
-  const auto found = groups_.find(group);
-  if (found == groups_.end()) {
+  Group* found = find(group);
+  if (found == nullptr) {
     return nullptr;
   }
-  EntrySlot* slot = found->second.entries.find(index);
+  EntrySlot* slot = found->entries.find(index);
   return slot == nullptr || slot->serial != serial ? nullptr : slot;
 }
 
@@ -188,32 +204,37 @@ void LogTable::evict(std::uint64_t durable, std::optional<std::uint8_t> kept_kin
 }
 
 Generation LogTable::generation_of(GroupId group) const {
-  const auto found = groups_.find(group);
-  return found == groups_.end() ? Generation() : found->second.generation;
+  const Group* found = find(group);
+  return found == nullptr ? Generation() : found->generation;
+}
+
+Buffer LogTable::state_of(GroupId group) const {
+  const Group* found = find(group);
+  return found == nullptr ? Buffer() : found->state.blob;
 }
 
 std::optional<Term> LogTable::term_of(GroupId group, LogIndex index) const {
-  const auto found = groups_.find(group);
-  if (found == groups_.end()) {
+  const Group* found = find(group);
+  if (found == nullptr) {
     return std::nullopt;
   }
-  const EntrySlot* slot = found->second.entries.find(index);
+  const EntrySlot* slot = found->entries.find(index);
   return slot == nullptr ? std::nullopt : std::optional(slot->term);
 }
 
 bool LogTable::is_payload_of(GroupId group, EntryId id, ByteView payload) const {
-  const auto found = groups_.find(group);
-  const EntrySlot* slot = found == groups_.end() ? nullptr : found->second.entries.find(id.index);
+  const Group* found = find(group);
+  const EntrySlot* slot = found == nullptr ? nullptr : found->entries.find(id.index);
   return slot != nullptr && slot->term == id.term && slot->size == payload.size() &&
          slot->checksum == codec::crc32c(payload);
 }
 
 LogIndex LogTable::tail_begin(GroupId group, std::uint64_t max_entries, std::uint64_t max_bytes) const {
-  const auto found = groups_.find(group);
-  if (found == groups_.end() || found->second.entries.empty()) {
+  const Group* found = find(group);
+  if (found == nullptr || found->entries.empty()) {
     return {};
   }
-  const EntryWindow& entries = found->second.entries;
+  const EntryWindow& entries = found->entries;
   LogIndex begin = entries.end();
   for (std::uint64_t bytes = 0; max_entries > 0 && begin > entries.first(); --max_entries) {
     const EntrySlot* slot = entries.find(begin.previous());
@@ -228,13 +249,13 @@ LogIndex LogTable::tail_begin(GroupId group, std::uint64_t max_entries, std::uin
 
 bool LogTable::cached(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes,
                       std::vector<LogEntry>& out) const {
-  const auto found = groups_.find(group);
-  if (found == groups_.end()) {
+  const Group* found = find(group);
+  if (found == nullptr) {
     return false;
   }
   std::size_t bytes = 0;
   for (LogIndex index = first; index <= last; index = index.next()) {
-    const EntrySlot* slot = found->second.entries.find(index);
+    const EntrySlot* slot = found->entries.find(index);
     if (slot == nullptr || !slot->in_memory) {
       return index != first;
     }
@@ -278,13 +299,13 @@ void close_plan(FetchPlan& plan, std::uint64_t high) {
 
 FetchPlan LogTable::plan_fetch(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes) const {
   FetchPlan plan;
-  const auto found = groups_.find(group);
-  if (found == groups_.end()) {
+  const Group* found = find(group);
+  if (found == nullptr) {
     return plan;
   }
   std::uint64_t high = 0;
   for (LogIndex index = first; index <= last; index = index.next()) {
-    const EntrySlot* slot = found->second.entries.find(index);
+    const EntrySlot* slot = found->entries.find(index);
     if (slot == nullptr) {
       break;
     }
@@ -401,11 +422,11 @@ RewritePlan LogTable::plan_group(GroupId id, const Group& group, LogIndex from, 
 }
 
 LogTable::Behind LogTable::stands_behind(GroupId id, std::uint64_t serial) const {
-  const auto found = groups_.find(id);
-  if (found == groups_.end()) {
+  const Group* found = find(id);
+  if (found == nullptr) {
     return {};
   }
-  const Group& group = found->second;
+  const Group& group = *found;
   if (group.is_removed) {
     return {.state = group.reset_serial >= serial, .log = group.reset_serial >= serial};
   }

@@ -14,6 +14,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 #include "base/bytes.h"
@@ -64,6 +65,8 @@ class LogTable {
   void evict(std::uint64_t durable, std::optional<std::uint8_t> kept_kind = std::nullopt);
 
   [[nodiscard]] Generation generation_of(GroupId group) const;
+  [[nodiscard]] Buffer state_of(GroupId group) const;
+  [[nodiscard]] std::uint64_t groups_with_entries() const { return groups_with_entries_; }
   [[nodiscard]] std::optional<Term> term_of(GroupId group, LogIndex index) const;
   [[nodiscard]] bool is_payload_of(GroupId group, EntryId id, ByteView payload) const;
   [[nodiscard]] LogIndex tail_begin(GroupId group, std::uint64_t max_entries, std::uint64_t max_bytes) const;
@@ -122,6 +125,9 @@ class LogTable {
     std::uint64_t serial = 0;
   };
 
+  /// Null if the table has nothing of the group.
+  [[nodiscard]] Group* find(GroupId id) const;
+  [[nodiscard]] Group& find_or_add(GroupId id);
   void remove(GroupId id, Generation generation, std::uint64_t serial);
   void remove_record(const Record& record, std::size_t extra);
   void set_record(Record& record, const Buffer& blob, std::size_t extra, std::uint64_t serial);
@@ -139,6 +145,8 @@ class LogTable {
   Liveness& liveness_;
   const std::uint64_t cache_bytes_;
   std::map<GroupId, Group> groups_;
+  std::unordered_map<std::uint64_t, Group*> by_id_;  ///< the same groups; only for lookups, which each write needs
+  std::uint64_t groups_with_entries_ = 0;
   std::deque<Cached> cached_;  ///< payloads in memory, oldest first; may also list removed ones
   std::uint64_t cached_bytes_ = 0;
   std::uint64_t cached_count_ = 0;

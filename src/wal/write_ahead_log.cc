@@ -65,6 +65,7 @@ Status WriteAheadLog::recover(env::FileSystem& files, env::Entropy& entropy, con
   segments_.prepare(kept_from_);
   stats_.live_segments = segments_.live_count();
   stats_.live_records = liveness_.live_records();
+  stats_.groups_with_entries = index_.groups_with_entries();
   if (recovery.frames != 0) {
     marked_ = false;  // everything that was read is durable now: a mark must record that
     note_activity();
@@ -105,6 +106,7 @@ void WriteAheadLog::append(GroupId group, WriteSeq write_seq, std::vector<LogOp>
   index_.apply(group, ops, serial, batch.add(group, write_seq, serial, ops));
   unsynced_bytes_ += batch.frame_bytes() - before;
   ++stats_.frames;
+  stats_.groups_with_entries = index_.groups_with_entries();
   schedule();
 }
 
@@ -112,17 +114,27 @@ void WriteAheadLog::append(GroupId group, WriteSeq write_seq, std::vector<LogOp>
 LogBatch& WriteAheadLog::open_batch(std::uint64_t more_bytes) {
   const bool is_full =
       !queue_.empty() && queue_.back().has_frames() && queue_.back().frame_bytes() + more_bytes > batch_bytes_;
-  if (is_full) {
-    seal_newest();
-  }
   if (queue_.empty() || is_full) {
-    queue_.emplace_back();
-    if (!unused_.empty()) {
-      queue_.back() = std::move(unused_.back());
-      unused_.pop_back();
-    }
+    begin_batch();
   }
   return queue_.back();
+}
+
+void WriteAheadLog::begin_batch() {
+  if (!queue_.empty()) {
+    seal_newest();
+  }
+  queue_.emplace_back();
+  if (!unused_.empty()) {
+    queue_.back() = std::move(unused_.back());
+    unused_.pop_back();
+  }
+}
+
+void WriteAheadLog::end_batch_of(std::uint64_t frame) {
+  if (!queue_.empty() && queue_.back().has_frames() && queue_.back().frames().front().serial <= frame) {
+    begin_batch();
+  }
 }
 
 /// Writes into the newest batch which segments are needed after it. Call it before any frame of a later batch is
@@ -354,7 +366,7 @@ void WriteAheadLog::start_fetch(GroupId group, FetchPlan plan, Callback<Status> 
   segment->file->read_async(offset, size, callback);
 }
 
-/// Ends the fetches of a removed group. The disk reads continue, but the callers no longer wait for them.
+/// The disk reads continue, but the callers no longer wait for them.
 void WriteAheadLog::end_fetches(GroupId group) {
   std::vector<Callback<Status>> callers;
   for (auto& [token, fetch] : fetches_) {

@@ -36,6 +36,8 @@ class WriteAheadLog final : public Log {
 
   void set_events(LogEvents* events) override;
   void append(GroupId group, WriteSeq write_seq, std::vector<LogOp>&& ops) override;
+  void end_batch_of(std::uint64_t frame) override;
+  [[nodiscard]] Buffer state_of(GroupId group) const override { return index_.state_of(group); }
   [[nodiscard]] std::optional<Term> term_of(GroupId group, LogIndex index) const override;
   [[nodiscard]] LogIndex tail_begin(GroupId group, std::uint64_t max_entries, std::uint64_t max_bytes) const override {
     return index_.tail_begin(group, max_entries, max_bytes);
@@ -44,6 +46,7 @@ class WriteAheadLog final : public Log {
                             std::vector<LogEntry>& out) const override;
   [[nodiscard]] bool is_payload_of(GroupId group, EntryId id, ByteView payload) const override;
   void fetch(GroupId group, LogIndex first, LogIndex last, std::size_t max_bytes, Callback<Status> done) override;
+  void end_fetches(GroupId group) override;
   void verify(Callback<Status> done) override;
   void tail_settled() override;
   void damage_noted() override { pinned_from_ = kNoSegment; }
@@ -76,6 +79,7 @@ class WriteAheadLog final : public Log {
 
   // Writing.
   LogBatch& open_batch(std::uint64_t more_bytes);
+  void begin_batch();
   void seal_newest();
   void schedule(bool gives_way = true);
   void on_iteration_end(std::uint64_t);
@@ -98,7 +102,6 @@ class WriteAheadLog final : public Log {
   [[nodiscard]] std::optional<std::size_t> oldest_to_empty() const;
   void start_fetch(GroupId group, FetchPlan plan, Callback<Status> done);
   void on_nothing_to_fetch(std::uint64_t token);
-  void end_fetches(GroupId group);
   void on_unwanted(std::uint64_t, Status) {}
   void on_fetched(std::uint64_t token, Result<Buffer> bytes);
   [[nodiscard]] Status install(const Fetch& fetch, const Result<Buffer>& bytes);

@@ -47,6 +47,12 @@ struct CoreConfig {
   /// Longest delay before a commit index is sent in a message of its own, if no client of that follower waits. 0: no
   /// delay. Duration::max(): it is sent only with other messages.
   Duration commit_notice_delay{};
+  /// An idle group stops its timers and heartbeats, and relies on PeerDown. A request at any replica wakes it. All
+  /// members must have the same value. Only Raft and ZAB rest.
+  bool may_rest = false;
+  /// The replica starts an election as soon as enough voters are linked, unless it has seen an election already. For
+  /// one member of a new group. Only Raft and ZAB do this.
+  bool campaigns_at_once = false;
 };
 
 /// Describes data that a replica has lost through disk damage, beyond what a crash may lose. This record survives
@@ -107,6 +113,8 @@ struct CoreStatus {
   bool uncertain_tail = false;
   /// The loss from PersistedState::loss. It is cleared when the other members have repaired this replica.
   Loss loss;
+  /// The replica has stopped its heartbeats or its election timer (CoreConfig::may_rest).
+  bool is_resting = false;
 };
 
 /// A leader's knowledge about another member.
@@ -114,6 +122,8 @@ struct MemberProgress {
   NodeId node;
   LogIndex match;    ///< the member has everything up to here durably, or knows that it is decided
   LogIndex settled;  ///< the member will ask for nothing up to here, unless its disk is damaged
+  /// The member has a Loss, as far as the leader knows.
+  bool is_in_repair = false;
 };
 
 class Core {

@@ -57,6 +57,13 @@ std::unique_ptr<env::RecordCursor> MemoryRecordStore::scan(ByteView from, ByteVi
   return records_.scan(from, to);
 }
 
+std::unique_ptr<env::RecordCursor> MemoryRecordStore::select(env::Selection selection) {
+  // Only a reader that fills the cache tries it first. Others draw no random number, so a look at the records from
+  // outside does not change a simulation.
+  const bool must_wait = selection.fills_cache && happens(behaviour.pending_per_million);
+  return records_.select(std::move(selection), must_wait ? entropy_.between(0, 2) : UINT64_MAX);
+}
+
 void MemoryRecordStore::read_page_async(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
                                         Callback<Result<env::RecordPage>> done) {
   const std::uint64_t token = ++last_token_;

@@ -24,7 +24,7 @@ namespace quorate::storage {
 
 /// Delays and failures of the store.
 struct MemoryStoreBehaviour {
-  std::uint64_t pending_per_million = 0;  ///< lookups that answer "pending" first
+  std::uint64_t pending_per_million = 0;  ///< lookups that answer "pending" first, and selections that must wait
   Duration lookup_delay{};                ///< longest delay until such a lookup is ready
   Duration flush_delay{};                 ///< longest delay of a flush
   std::uint64_t fail_flushes_per_million = 0;
@@ -48,6 +48,7 @@ class MemoryRecordStore final : public env::RecordStore {
   [[nodiscard]] env::Lookup get(ByteView key, Callback<> ready) override;
   [[nodiscard]] Result<std::optional<Buffer>> get_blocking(ByteView key) override;
   [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(ByteView from, ByteView to) override;
+  [[nodiscard]] std::unique_ptr<env::RecordCursor> select(env::Selection selection) override;
   void read_page_async(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
                        Callback<Result<env::RecordPage>> done) override;
   [[nodiscard]] Status write(env::RecordBatch batch) override;

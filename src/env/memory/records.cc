@@ -1,16 +1,24 @@
 #include "env/memory/records.h"
 
 #include <algorithm>
+#include <iterator>
 #include <string>
 
 #include "base/assert.h"
 
 namespace quorate::storage {
 
-/// Reads the live map. Records that change ahead of the cursor are kept in `before_` and read from there.
+/// Reads the live map. Records that change while the cursor is open are kept in `before_` and read from there.
 class MemoryRecords::Cursor final : public env::RecordCursor {
  public:
-  Cursor(MemoryRecords& owner, ByteView from, ByteView to) : owner_(owner), next_from_(from), to_(to) {
+  Cursor(MemoryRecords& owner, env::Selection selection, std::uint64_t at_hand)
+      : owner_(owner), rest_(std::move(selection.intervals)), is_backward_(selection.is_backward), at_hand_(at_hand) {
+    for (env::Selection::Interval& interval : rest_) {
+      if (interval.to.empty()) {
+        interval.to = interval.from + '\0';  // the smallest key after this one
+      }
+    }
+    std::ranges::reverse(rest_);
     owner_.cursors_.push_back(this);
     seek();
   }
@@ -18,64 +26,67 @@ class MemoryRecords::Cursor final : public env::RecordCursor {
   Cursor(const Cursor&) = delete;
   Cursor& operator=(const Cursor&) = delete;
 
-  [[nodiscard]] bool valid() const override { return valid_; }
+  [[nodiscard]] bool valid() const override { return !rest_.empty(); }
   [[nodiscard]] ByteView key() const override { return key_.view(); }
   [[nodiscard]] ByteView value() const override { return value_.view(); }
   [[nodiscard]] Status status() const override { return {}; }
+  [[nodiscard]] bool is_at_hand() override { return at_hand_ > 0; }
   void next() override {
-    QUORATE_ASSERT(valid_, "next() needs a valid cursor");
-    next_from_ = key_.view();
-    next_from_.push_back('\0');  // the smallest key after this one
+    QUORATE_ASSERT(valid(), "next() needs a valid cursor");
+    at_hand_ -= std::min<std::uint64_t>(at_hand_, 1);
     seek();
   }
 
   /// A record changes: `before` is the version that this cursor must still return.
   void keep(const Buffer& key, const std::optional<Buffer>& before) {
-    if (valid_ && key.view() > key_.view() && key.view() < ByteView(to_)) {
+    if (std::ranges::any_of(rest_, [&](const auto& rest) { return rest.from <= key.view() && key.view() < rest.to; })) {
       before_.try_emplace(key, before);
     }
   }
 
  private:
+  /// The entry of `map` that comes first in the current interval; null if there is none.
+  template <class Map>
+  [[nodiscard]] const typename Map::value_type* first_of(const Map& map) const {
+    const auto& [from, to] = rest_.back();
+    auto at = map.lower_bound(ByteView(is_backward_ ? to : from));
+    if (is_backward_ ? at == map.begin() : at == map.end()) {
+      return nullptr;
+    }
+    at = is_backward_ ? std::prev(at) : at;
+    return from <= at->first.view() && at->first.view() < to ? &*at : nullptr;
+  }
+
   void seek() {
-    ByteView from = next_from_;
-    auto live = owner_.records_.lower_bound(from);
-    auto kept = before_.lower_bound(from);
-    valid_ = false;
-    while (true) {
-      const bool has_live = live != owner_.records_.end() && live->first.view() < ByteView(to_);
-      const bool has_kept = kept != before_.end();
-      if (!has_live && !has_kept) {
-        return;
-      }
-      if (has_kept && (!has_live || kept->first.view() <= live->first.view())) {
-        if (has_live && kept->first == live->first) {
-          ++live;
-        }
-        if (kept->second.has_value()) {
-          set(kept->first, *kept->second);
-          return;
-        }
-        ++kept;  // there was no such record when the cursor was opened
+    while (!rest_.empty()) {
+      const auto* live = first_of(owner_.records_);
+      const auto* kept = first_of(before_);
+      if (live == nullptr && kept == nullptr) {
+        rest_.pop_back();
         continue;
       }
-      set(live->first, live->second);
-      return;
+      const bool is_kept = kept != nullptr && (live == nullptr || kept->first == live->first ||
+                                               (kept->first.view() > live->first.view()) == is_backward_);
+      key_ = is_kept ? kept->first : live->first;
+      if (is_backward_) {
+        rest_.back().to = key_.view();
+      } else {
+        rest_.back().from.assign(key_.view()).push_back('\0');
+      }
+      if (!is_kept || kept->second.has_value()) {  // otherwise there was no such record when the cursor was opened
+        value_ = is_kept ? *kept->second : live->second;
+        return;
+      }
     }
-  }
-  void set(const Buffer& key, const Buffer& value) {
-    key_ = key;
-    value_ = value;
-    valid_ = true;
   }
 
   MemoryRecords& owner_;
-  std::string next_from_;
-  std::string to_;
+  std::vector<env::Selection::Interval> rest_;  ///< what comes after the current record; the next interval is the last
+  const bool is_backward_;
+  std::uint64_t at_hand_;
   std::map<Buffer, std::optional<Buffer>, Less> before_;
   Buffer key_;
   Buffer value_;
-  bool valid_ = false;
 };
 
 MemoryRecords::~MemoryRecords() { QUORATE_ASSERT(cursors_.empty(), "a cursor outlives its records"); }
@@ -86,7 +97,11 @@ std::optional<Buffer> MemoryRecords::find(ByteView key) const {
 }
 
 std::unique_ptr<env::RecordCursor> MemoryRecords::scan(ByteView from, ByteView to) {
-  return std::make_unique<Cursor>(*this, from, to);
+  return select(from < to ? env::Selection{{{std::string(from), std::string(to)}}} : env::Selection(), 0);
+}
+
+std::unique_ptr<env::RecordCursor> MemoryRecords::select(env::Selection selection, std::uint64_t at_hand) {
+  return std::make_unique<Cursor>(*this, std::move(selection), at_hand);
 }
 
 void MemoryRecords::apply(const env::RecordBatch& batch) {
@@ -106,6 +121,7 @@ void MemoryRecords::apply(const env::RecordBatch& batch) {
           at = erase(at, undo);
         }
         break;
+      case Kind::move: QUORATE_UNREACHABLE("only MovedRecords moves records");
     }
   }
   ++applied_;

@@ -32,6 +32,8 @@ class MemoryRecords {
   void apply(const env::RecordBatch& batch);
   /// The records with from <= key < to, as they are now. Destroy the cursor before the records.
   [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(ByteView from, ByteView to);
+  /// Like scan(). The cursor says of its first `at_hand` records that they need no waiting.
+  [[nodiscard]] std::unique_ptr<env::RecordCursor> select(env::Selection selection, std::uint64_t at_hand);
 
   /// Batches applied since the beginning.
   [[nodiscard]] std::uint64_t applied() const { return applied_; }

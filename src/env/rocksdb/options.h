@@ -1,7 +1,7 @@
 #pragma once
 // RocksDB's options for records whose keys mostly rise, written in batches by one writer.
 //
-// Used by store.cc only, so that RocksDB's headers stay in few files.
+// Used in this folder only, so that RocksDB's headers stay in few files.
 
 #include <memory>
 

@@ -1,6 +1,5 @@
 #include "env/rocksdb/store.h"
 
-#include <array>
 #include <atomic>
 #include <cerrno>
 #include <chrono>
@@ -21,11 +20,17 @@
 #include "base/assert.h"
 #include "env/posix/worker_thread.h"
 #include "env/rocksdb/options.h"
+#include "env/rocksdb/selection.h"
 
 namespace quorate::engine_rocksdb {
 namespace {
 
 constexpr std::size_t kMostFetchedRecords = 1024;
+/// So many reads of clients can wait for the disk at the same time.
+constexpr std::size_t kClientReaders = 4;
+/// After each erased range, the next read sorts all those of the memtable again. So it is flushed when it has this
+/// many.
+constexpr std::size_t kMostErasedRanges = 256;
 /// Pause between two files while all of them are verified.
 constexpr auto kPauseBetweenFiles = std::chrono::milliseconds(500);
 constexpr auto kPauseSlice = std::chrono::milliseconds(50);
@@ -148,6 +153,7 @@ class RocksDbStore final : public env::RecordStore {
     verifier_.reset();
     flusher_.reset();
     scanner_.reset();
+    client_readers_.clear();
     reader_.reset();
   }
   RocksDbStore(const RocksDbStore&) = delete;
@@ -164,6 +170,7 @@ class RocksDbStore final : public env::RecordStore {
       });
     });
     settings.listeners.push_back(watcher_);
+    settings.statistics = make_miss_counter();
     rocksdb::DB* db = nullptr;
     if (const rocksdb::Status status = rocksdb::DB::Open(settings, directory, &db); !status.ok()) {
       return std::unexpected(engine_error("open", status));
@@ -184,6 +191,11 @@ class RocksDbStore final : public env::RecordStore {
   }
   void read_page_async(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
                        Callback<Result<env::RecordPage>> done) override;
+  [[nodiscard]] std::unique_ptr<env::RecordCursor> select(env::Selection selection) override {
+    return open_selection(*db_, std::move(selection));
+  }
+  void read_page_for_client(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
+                            Callback<Result<env::RecordPage>> done) override;
   void read_async(std::vector<Buffer> keys, Callback<Result<env::RecordPage>> done) override;
   [[nodiscard]] Status write(env::RecordBatch batch) override;
   void flush(Callback<Status> done) override;
@@ -216,6 +228,9 @@ class RocksDbStore final : public env::RecordStore {
   std::uint64_t unflushed_bytes_ = 0;
   std::unique_ptr<env_posix::WorkerThread> reader_;
   std::unique_ptr<env_posix::WorkerThread> scanner_;
+  std::vector<std::unique_ptr<env_posix::WorkerThread>> client_readers_;  ///< started when they are first needed
+  std::size_t client_pages_ = 0;
+  std::size_t erased_ranges_ = 0;  ///< since the last flush began
   std::unique_ptr<env_posix::WorkerThread> flusher_;
   std::unique_ptr<env_posix::WorkerThread> verifier_;
   std::atomic<bool> is_closing_ = false;  ///< the verifier stops at the next file
@@ -314,6 +329,25 @@ void RocksDbStore::read_page_async(std::shared_ptr<env::RecordCursor> cursor, st
   });
 }
 
+void RocksDbStore::read_page_for_client(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
+                                        Callback<Result<env::RecordPage>> done) {
+  if (client_readers_.size() < kClientReaders) {
+    client_readers_.push_back(std::make_unique<env_posix::WorkerThread>("engine-client"));
+  }
+  env_posix::WorkerThread& thread = *client_readers_[client_pages_++ % kClientReaders];
+  thread.add([this, cursor = std::move(cursor), max_bytes, done, alive = alive_] {
+    hooks_.post([this, done, alive, page = env::read_page(*cursor, max_bytes)]() mutable {
+      if (!*alive) {
+        return;
+      }
+      if (!page && hooks_.failed) {
+        hooks_.failed(page.error());
+      }
+      done(std::move(page));
+    });
+  });
+}
+
 void RocksDbStore::read_async(std::vector<Buffer> keys, Callback<Result<env::RecordPage>> done) {
   const auto wanted = std::make_shared<const std::vector<Buffer>>(std::move(keys));
   scanner_->add([this, wanted, done, alive = alive_] {
@@ -364,10 +398,12 @@ Status RocksDbStore::write(env::RecordBatch batch) {
       case Kind::put: status = out.Put(key, slice_of(op.value.view())); break;
       case Kind::erase: status = out.Delete(key); break;
       case Kind::erase_range: status = out.DeleteRange(key, slice_of(op.value.view())); break;
+      case Kind::move: QUORATE_UNREACHABLE("only MovedRecords moves records");
     }
     if (!status.ok()) {
       return std::unexpected(engine_error("take a batch", status));
     }
+    erased_ranges_ += op.kind == Kind::erase_range ? 1 : 0;
     if (!fetches_.empty()) {
       const std::string next_key = std::string(op.key.view()) + '\0';
       forget(op.key.view(), op.kind == Kind::erase_range ? op.value.view() : ByteView(next_key));
@@ -377,10 +413,15 @@ Status RocksDbStore::write(env::RecordBatch batch) {
   if (const rocksdb::Status status = db_->Write(write_options_, &out); !status.ok()) {
     return std::unexpected(engine_error("write", status));
   }
+  if (erased_ranges_ >= kMostErasedRanges) {
+    flush({});
+  }
   return {};
 }
 
+/// Without `done`, only the Watcher reports a failure.
 void RocksDbStore::flush(Callback<Status> done) {
+  erased_ranges_ = 0;
   flusher_->add([this, done, covered = unflushed_bytes_, alive = alive_] {
     rocksdb::FlushOptions options;
     options.wait = true;
@@ -389,7 +430,9 @@ void RocksDbStore::flush(Callback<Status> done) {
     hooks_.post([this, done, covered, alive, status] {
       if (*alive) {
         unflushed_bytes_ -= std::min(unflushed_bytes_, covered);
-        done(status.ok() ? Status{} : std::unexpected(engine_error("flush", status)));
+        if (done) {
+          done(status.ok() ? Status{} : std::unexpected(engine_error("flush", status)));
+        }
       }
     });
   });
@@ -397,7 +440,10 @@ void RocksDbStore::flush(Callback<Status> done) {
 
 /// Each thread answers in order, so its last job ends after all earlier callbacks.
 void RocksDbStore::drain(Callback<> done) {
-  const std::array threads = {reader_.get(), scanner_.get(), flusher_.get()};
+  std::vector threads = {reader_.get(), scanner_.get(), flusher_.get()};
+  for (const auto& thread : client_readers_) {
+    threads.push_back(thread.get());
+  }
   const auto left = std::make_shared<std::size_t>(threads.size());  // used on the loop only
   for (env_posix::WorkerThread* thread : threads) {
     thread->add([this, done, left, alive = alive_] {

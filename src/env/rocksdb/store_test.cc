@@ -99,6 +99,39 @@ struct Told {
   void on_flushed(std::uint64_t, Status status) { flushed += status.has_value() ? 1 : 0; }
 };
 
+/// The erased record is in the cache, and the record after it is in a block that is not.
+TEST(RocksDbStore, ASelectionOnTheLoopStopsWhereTheCacheEnds) {
+  TemporaryDirectory directory;
+  Posted posted;
+  const auto store = open_rocksdb_store(directory.path + "/engine", {}, posted.hooks()).value();
+  const Buffer whole_block = Buffer::copy_of(std::string(20'000, 'v'));
+  env::RecordBatch batch;
+  for (const ByteView key : {"a", "b", "c", "d"}) {
+    batch.put(Buffer::copy_of(key), whole_block);
+  }
+  ASSERT_TRUE(store->write(std::move(batch)).has_value());
+  std::unique_ptr<env::RecordCursor> cursor = store->select({{{"a", "z"}}});  // keeps "b" in the file
+  batch = {};
+  batch.erase_range(Buffer::copy_of("b"), Buffer::copy_of("c"));
+  ASSERT_TRUE(store->write(std::move(batch)).has_value());
+  Told told;
+  store->flush(Callback<Status>::to<&Told::on_flushed>(&told));
+  while (told.flushed == 0 && !posted.failure) {
+    posted.run_one();
+  }
+  while (cursor->valid() && cursor->key() != "b") {
+    cursor->next();
+  }
+
+  cursor = store->select({{{"a", "z"}}});
+  ASSERT_TRUE(cursor->is_at_hand());
+  EXPECT_EQ(cursor->key(), "a");
+  cursor->next();
+  EXPECT_FALSE(cursor->is_at_hand());
+  ASSERT_TRUE(cursor->valid());
+  EXPECT_EQ(cursor->key(), "c");
+}
+
 TEST(RocksDbStore, ALookupFromTheDiskIsPendingThenAnswersWhatIsNewest) {
   RocksDbSubject subject;
   Told told;

@@ -16,6 +16,7 @@
 #include "etcd/api/call_times.h"
 #include "etcd/api/headers.h"
 #include "etcd/service/authorizer.h"
+#include "service/operator_call.h"
 
 namespace quorate::history {
 class NodeHistory;
@@ -52,6 +53,7 @@ struct ApiConfig {
   std::size_t max_watchers_per_stream = 65'536;
   std::size_t max_waiting_keep_alives = 4096;  ///< per stream
   std::function<NodeReport()> report_node;     ///< may be empty
+  service::OperatorCalls operator_calls;       ///< of the other services of this member
   const history::NodeHistory* history = nullptr;
   history::SentMessages* sent_messages = nullptr;  ///< null: nobody can watch the sent messages
   Passwords* passwords = nullptr;                  ///< users with passwords need this and `entropy`

@@ -82,6 +82,8 @@ constexpr Method kMethods[] = {
      {.on_learner = served, .is_about_cluster = true}},
     {"/quorate.v1.Membership/AddLearner", Rights::newest, handle::add_learner, {.on_learner = served}},
     {"/quorate.v1.Membership/Set", Rights::newest, handle::set_voters, {.on_learner = served}},
+    {service::kInspectMethod, Rights::members, handle::inspect, {.on_learner = served, .is_about_cluster = true}},
+    {service::kCommandMethod, Rights::newest, handle::command, {.on_learner = served, .is_about_cluster = true}},
     {"/etcdserverpb.Maintenance/Alarm", Rights::newest, forward<&KvService::alarm>},
     {"/etcdserverpb.Maintenance/Status", Rights::status, handle::status, {.on_learner = served}},
     {"/etcdserverpb.Maintenance/Defragment", Rights::maintenance, handle::defragment},

@@ -26,6 +26,9 @@ RpcStatus Responder::status_for(const rpc::Call& call, const service::Answer& an
   if (has_timed_out && call.deadline() != Instant::max() && clock_.now() >= call.deadline()) {
     return kDeadlinePassed;  // the client's own deadline, not the server's
   }
+  if (answer.outcome == service::Outcome::member_is_needed && !answer.body.empty()) {
+    return {rpc::Code::failed_precondition, answer.body.view()};  // the call ends while the answer lives
+  }
   return status_of(answer.outcome, answer.failure.as<kv::Failure>());
 }
 

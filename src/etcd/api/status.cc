@@ -109,6 +109,7 @@ RpcStatus status_of(service::Outcome outcome, kv::Failure failure) {
               "fit so many voters: each must be at most their number, and both together more"};
     case Outcome::waits_for_leader: return kWaitsForLeader;
     case Outcome::catching_up: return kCatchingUp;
+    case Outcome::member_is_needed: return {Code::failed_precondition, "quorate: this member cannot leave now"};
   }
   QUORATE_UNREACHABLE("an outcome without a status", outcome);
 }

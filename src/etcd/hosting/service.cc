@@ -197,6 +197,7 @@ Result<etcd::ApiConfig> EtcdService::api_config() {
   config.max_learners =
       options_.max_learners == 0 ? 0 : options_.max_learners + static_cast<std::uint32_t>(first_learners);
   config.report_node = [this] { return report_node(); };
+  config.operator_calls = context_.operator_calls();
   config.history = &node_.history();
   config.sent_messages = groups_.front()->sent.get();
   config.has_certificate_users = context_.clients.tls.settings.client_cert_auth;

@@ -32,10 +32,9 @@ class StoreImpl final : public Store {
   [[nodiscard]] bool is_applying() const override { return task_.has_value(); }
   void on_time_spent(Duration took) override { execution_counts_.on_time(took, limits_.slow_command, stats_); }
   void skip(LogIndex index) override;
-  void configure(LogIndex index, std::span<const NodeId> members,
-                 std::span<const state::MemberWithUrls> member_urls) override {
+  void configure(LogIndex index, const state::Members& members) override {
     skip(index);
-    members_.configure(index, members, member_urls);
+    members_.configure(index, members.all, members.urls);
   }
   [[nodiscard]] LogIndex applied() const override { return applied_; }
   [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override;

@@ -389,11 +389,11 @@ TEST(StoreScenario, members_have_their_urls_and_a_removed_one_is_remembered) {
   const std::vector<NodeId> three = {NodeId(1), NodeId(2), NodeId(3)};
   const std::vector<state::MemberWithUrls> member_urls = {
       {NodeId(1), "http://a:1"}, {NodeId(2), "http://b:1"}, {NodeId(3), "http://c:1"}};
-  world.store->configure(world.store->applied().next(), three, member_urls);
+  world.store->configure(world.store->applied().next(), {.all = three, .urls = member_urls});
   EXPECT_EQ(world.store->member_urls().at(NodeId(2)).view(), "http://b:1");
   const std::vector<NodeId> two = {NodeId(1), NodeId(3)};
-  world.store->configure(world.store->applied().next(), two, {});
-  world.store->configure(world.store->applied().next(), two, {});
+  world.store->configure(world.store->applied().next(), {.all = two});
+  world.store->configure(world.store->applied().next(), {.all = two});
   EXPECT_EQ(world.store->member_urls().at(NodeId(2)).view(), " http://b:1");
   world.collect_all();
   world.start();

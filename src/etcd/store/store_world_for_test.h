@@ -125,6 +125,7 @@ class FakeRecords final : public env::RecordStore {
         case env::RecordBatch::Op::Kind::erase_range:
           data_.erase(data_.lower_bound(key), data_.lower_bound(std::string(op.value.view())));
           break;
+        case env::RecordBatch::Op::Kind::move: QUORATE_UNREACHABLE("etcd moves no records");
       }
     }
   }

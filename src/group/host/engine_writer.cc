@@ -1,5 +1,6 @@
 #include "group/host/engine_writer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/assert.h"
@@ -7,6 +8,9 @@
 
 namespace quorate::group {
 namespace {
+
+/// While the engine is written, the limits of the logs may shrink. So each flush also visits some parked clients.
+constexpr std::size_t kUnparkedPerFlush = 256;
 
 /// The time until the next batch. In the last batch, `entries` log entries changed `records` records. If many entries
 /// change the same few records, a longer wait saves work and makes the next batch hardly larger.
@@ -31,11 +35,10 @@ EngineWriter::EngineWriter(EngineWriterConfig config, env::Clock& clock, env::Lo
       write_interval_(config.write_interval),
       log_bytes_at_flush_(log.stats().bytes_written) {}
 
-void EngineWriter::add(EngineClient& client, LogIndex recovered) {
-  client.account = {.written = recovered, .flushing = recovered, .durable = recovered};
-  // The engine may contain more than its disk has. Only after the first flush may the log be discarded up to
-  // `recovered`.
-  client.account.durable = LogIndex();
+void EngineWriter::add(EngineClient& client, LogIndex recovered, bool may_park) {
+  // The engine may contain more than its disk has, and a running flush may lack it too. Only after the next flush may
+  // the log be discarded up to `recovered`.
+  client.account = {.written = recovered, .may_park = may_park};
   if (!recovered.is_none()) {
     wait_flush(client);
   }
@@ -43,8 +46,36 @@ void EngineWriter::add(EngineClient& client, LogIndex recovered) {
 
 void EngineWriter::remove(EngineClient& client) {
   QUORATE_ASSERT(round_.empty(), "a client is removed between two rounds", round_.size());
-  std::erase(to_write_, &client);
-  std::erase(to_flush_, &client);
+  if (client.account.waits_write) {
+    std::erase(to_write_, &client);
+  }
+  if (client.account.waits_flush) {
+    std::erase(to_flush_, &client);
+  }
+  parked_.erase(client.account.parked_as);
+}
+
+void EngineWriter::unpark(EngineClient& client) {
+  if (client.account.parked_as != 0) {
+    wait_flush(client);
+  }
+}
+
+void EngineWriter::flush_soon(Callback<Status> done) {
+  await_next_flush_.push_back(done);
+  if (await_next_flush_.size() == 1) {
+    arm_shared_flush();
+  }
+}
+
+void EngineWriter::arm_shared_flush() {
+  if (flush_runs_ || stopped_) {
+    return;
+  }
+  const Duration least = std::min(config_.shared_flush_interval, config_.flush_interval / 4);
+  loop_.cancel(flush_timer_);
+  flush_timer_ = loop_.arm(std::max(clock_.now() + config_.write_interval, flush_began_ + least),
+                           Callback<>::to<&EngineWriter::on_flush_due>(this));
 }
 
 void EngineWriter::on_applied(EngineClient& client) {
@@ -124,6 +155,9 @@ void EngineWriter::write() {
 }
 
 void EngineWriter::wait_flush(EngineClient& client) {
+  if (client.account.parked_as != 0) {
+    parked_.erase(std::exchange(client.account.parked_as, 0));
+  }
   if (!client.account.waits_flush) {
     client.account.waits_flush = true;
     to_flush_.push_back(&client);
@@ -138,14 +172,15 @@ void EngineWriter::on_flush_due(std::uint64_t) {
 }
 
 void EngineWriter::start_flush() {
-  if (stopped_ || flush_runs_ || to_flush_.empty()) {
+  if (stopped_ || flush_runs_ || (to_flush_.empty() && await_next_flush_.empty())) {
     return;
   }
   if (flush_timer_ != 0) {
     loop_.cancel(flush_timer_);
     flush_timer_ = 0;
   }
-  bool anything = false;
+  await_this_flush_.swap(await_next_flush_);
+  bool anything = !await_this_flush_.empty();
   for (EngineClient* client : to_flush_) {
     client->account.flushing = client->account.written;
     anything = anything || client->account.written > client->account.durable;
@@ -167,6 +202,9 @@ void EngineWriter::start_flush() {
 
 void EngineWriter::on_records_flushed(std::uint64_t, Status flushed) {
   flush_times_.add(clock_.now() - flush_began_);
+  for (std::size_t i = 0; i < kUnparkedPerFlush && !parked_.empty(); ++i) {
+    wait_flush(*parked_.begin()->second);
+  }
   on_flushed(0, std::move(flushed));
 }
 
@@ -180,20 +218,34 @@ void EngineWriter::on_flushed(std::uint64_t, Status flushed) {
     return;
   }
   traces_.trace({"group.engine_flushed", to_flush_.size(), 0});
+  discard_logs();
+  if (!await_next_flush_.empty()) {
+    arm_shared_flush();
+  } else if (!to_flush_.empty()) {
+    arm_flush();
+  }
+  for (const Callback<Status>& done : std::exchange(await_this_flush_, {})) {
+    if (!stopped_) {
+      done(Status());
+    }
+  }
+}
+
+void EngineWriter::discard_logs() {
   round_.swap(to_flush_);
   for (EngineClient* client : round_) {
     EngineClient::Account& account = client->account;
     account.durable = account.flushing > account.durable ? account.flushing : account.durable;
     const bool discarded = client->discard(account.durable);
-    account.waits_flush = !discarded || account.written > account.durable;
+    account.waits_flush = (!discarded && !account.may_park) || account.written > account.durable;
     if (account.waits_flush) {
       to_flush_.push_back(client);
+    } else if (!discarded) {
+      account.parked_as = ++last_parked_;
+      parked_.emplace(account.parked_as, client);
     }
   }
   round_.clear();
-  if (!to_flush_.empty()) {
-    arm_flush();
-  }
 }
 
 void EngineWriter::fail(const Error& why) {

@@ -6,9 +6,12 @@
 // Invariants:
 // 1. A replica's records are written only up to what its log has durable.
 // 2. Its log is discarded only up to what a completed flush contains.
-// 3. A replica without anything to write, flush or discard costs nothing.
+// 3. A replica without anything to write, flush or discard costs nothing. Neither does an idle range that keeps
+//    entries for a member that is away: it is parked.
 // Owned by the host, on the node's loop. The first failure is reported, and ends all work.
 
+#include <cstdint>
+#include <map>
 #include <vector>
 
 #include "base/callback.h"
@@ -48,6 +51,8 @@ class EngineClient {
     std::uint64_t additional_writes = 0;  ///< the value of additional_writes() that the writer has counted
     bool waits_write = false;             ///< this client is in the list of those with records to write
     bool waits_flush = false;  ///< this client is in the list of those with records to flush, or a log to discard
+    bool may_park = false;
+    std::uint64_t parked_as = 0;  ///< its key among the parked clients; 0: it is not parked
   } account;
 };
 
@@ -59,6 +64,8 @@ struct EngineWriterConfig {
   /// Flush early also after this many entries or writes. Each takes memory in the log and in the engine until the
   /// flush, however small it is.
   std::uint64_t flush_after_entries = 65'536;
+  /// Least time between the beginnings of two flushes that flush_soon() causes. Each flush makes a file in the engine.
+  Duration shared_flush_interval = std::chrono::milliseconds(200);
 };
 
 class EngineWriter {
@@ -69,12 +76,17 @@ class EngineWriter {
   EngineWriter(const EngineWriter&) = delete;
   EngineWriter& operator=(const EngineWriter&) = delete;
 
-  /// The engine has the client's records up to `recovered` durably. Call this before anything else.
-  void add(EngineClient& client, LogIndex recovered);
+  /// The engine has the client's records up to `recovered` durably. Call this before anything else. `may_park`: the
+  /// client calls unpark() whenever it may be able to discard more.
+  void add(EngineClient& client, LogIndex recovered, bool may_park = false);
   /// Forgets the client. Must not be called from a method of that client.
   void remove(EngineClient& client);
   /// The client has executed something: the next round writes it.
   void on_applied(EngineClient& client);
+  void unpark(EngineClient& client);
+  /// Like env::RecordStore::flush(), but one flush serves many callers, in the order of their calls. When `done` is
+  /// called, the clients' accounts are up to date. It is not called after a failure or stop().
+  void flush_soon(Callback<Status> done);
   void stop();
   /// How long it took to make records durable in the engine.
   [[nodiscard]] const Histogram& flush_times() const { return flush_times_; }
@@ -89,6 +101,8 @@ class EngineWriter {
   void wait_flush(EngineClient& client);
   void arm_write(Duration after);
   void arm_flush();
+  void arm_shared_flush();
+  void discard_logs();
   void fail(const Error& why);
 
   EngineWriterConfig config_;
@@ -100,8 +114,12 @@ class EngineWriter {
   Callback<const Error&> failed_;
   std::vector<EngineClient*> to_write_;
   std::vector<EngineClient*> to_flush_;
-  std::vector<EngineClient*> round_;  ///< a member only to reuse its memory
-  Duration write_interval_;           ///< delay before the next batch
+  std::vector<EngineClient*> round_;               ///< a member only to reuse its memory
+  std::map<std::uint64_t, EngineClient*> parked_;  ///< in the order of parking
+  std::uint64_t last_parked_ = 0;
+  std::vector<Callback<Status>> await_next_flush_;
+  std::vector<Callback<Status>> await_this_flush_;
+  Duration write_interval_;  ///< delay before the next batch
   env::TimerId write_timer_ = 0;
   env::TimerId flush_timer_ = 0;
   bool flush_runs_ = false;

@@ -8,8 +8,10 @@
 #include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
 #include "group/host/recovered_state.h"
+#include "group/host/restored_log.h"
 #include "group/host/sole_member.h"
 #include "group/machine/record_space.h"
+#include "group/range_groups.h"
 #include "group/snapshot/receiver.h"
 
 namespace quorate::group {
@@ -56,6 +58,32 @@ std::vector<storage::LogEntry> lacking(const storage::RecoveredGroup& group, Log
   return entries;
 }
 
+bool never_had_entries(const storage::RecoveredGroup& group) {
+  return group.discarded.index.is_none() && group.entries.empty();
+}
+
+/// How far the log is known to be committed. A replica that has lost its term may since have taken other entries from a
+/// deposed leader, so it knows nothing.
+LogIndex known_commit(LogIndex secured, const consensus::PersistedState& state) {
+  if (state.loss.kind == consensus::Loss::Kind::promises || QUORATE_INJECTED_BUG(secured_commit_forgotten)) {
+    return {};
+  }
+  return std::min(secured, state.log.empty() ? state.discarded.index : state.log.back().id.index);
+}
+
+/// The nodes of every membership that the log still has.
+std::vector<NodeId> members_in(const ReplicaStart& start) {
+  std::vector<NodeId> nodes = start.membership.all_nodes();
+  for (const auto& [index, membership] : start.changes) {
+    std::ranges::copy(membership.all_nodes(), std::back_inserter(nodes));
+  }
+  return nodes;
+}
+
+bool has_records(env::RecordStore& records, GroupId group) {
+  return !highest_generation(records, group, Generation()).is_none();
+}
+
 /// Changes `group` as the log was changed by PayloadRepair::replace_payloads().
 void begin_after_snapshot(storage::RecoveredGroup& group, const consensus::SnapshotReceived& snapshot) {
   const LogIndex last = snapshot.id.index;
@@ -72,75 +100,130 @@ GroupRecovery::GroupRecovery(const HostConfig& config, storage::Recovery found, 
                              const HostedGroups& groups, GroupRemovals& removals, MemberLinks& members,
                              const Router& router)
     : config_(config),
-      found_(std::move(found)),
+      logged_(std::move(found)),
       node_(node),
       groups_(groups),
       removals_(removals),
       members_(members),
       router_(router),
-      payload_repair_({config.mesh.heartbeat_interval, config.mesh.silence_limit}, node, *this) {}
+      payload_repair_({config.mesh.heartbeat_interval, config.mesh.silence_limit}, node, *this),
+      is_tail_open_(logged_.found().uncertain_tail),
+      is_damage_open_(!logged_.found().damage.empty()) {}
 
 // ---- what a replica starts with ---------------------------------------------------------------------------
 
-Result<ReplicaStart> GroupRecovery::recover(const GroupConfig& config, state::StateMachine* machine) {
-  const auto recover_machine = [machine](Generation generation) {
-    return machine == nullptr ? Result<LogIndex>() : machine->recover(generation);
-  };
-  storage::RecoveredGroup* recovered = find_recovered(config.group);
-  Generation generation = generation_of(recovered);
-  Result<LogIndex> applied = recover_machine(generation);
+Result<LogIndex> GroupRecovery::recover_machine(state::StateMachine* machine, Generation generation) {
+  Result<LogIndex> applied = machine == nullptr ? Result<LogIndex>() : machine->recover(generation);
   if (!applied) {
     found_damaged_records_ = applied.error().code == ErrorCode::corrupt;
-    return std::unexpected<Error>(applied.error());
   }
-  if (recovered == nullptr && !applied->is_none()) {
-    recovered = &note_lost_log(config.group);
+  return applied;
+}
+
+Result<ReplicaStart> GroupRecovery::recover(const GroupConfig& config, state::StateMachine* machine) {
+  storage::RecoveredGroup* recovered = logged_.find(config.group);
+  if (recovered == nullptr && logged_.found().lost_frames && !config.is_new) {
+    recovered = &logged_.note_lost(config.group);
   }
-  const Generation highest = highest_generation(node_.records, config.group, generation);
-  if (recovered == nullptr) {
-    return make_start(config, nullptr, {}, {*applied, generation, highest});
+  // A half-removed group has forgotten its promises. With its first members it could vote against them.
+  const bool may_be_born = config.birth && !logged_.half_removed().contains(config.group);
+  const Origin origin{
+      .has_birth = may_be_born && recover_machine(machine, state::kFirstGeneration) == kRestoredEntry.index,
+      .is_fresh = recovered == nullptr || recovered->is_removed || is_tombstone(*recovered)};
+  const Generation generation = generation_of(recovered);
+  const Result<LogIndex> applied = recover_machine(machine, generation);
+  QUORATE_TRY(applied);
+  const Records records{*applied, generation, highest_generation(node_.records, config.group, generation)};
+  const bool has_run =
+      (!applied->is_none() && !origin.has_birth) || (config.may_be_blank && records.highest > generation);
+  if (recovered == nullptr && has_run) {
+    recovered = &logged_.note_lost(config.group);
   }
-  std::vector<storage::LogEntry> lost = lacking(*recovered, *applied);
-  storage::RecoveredGroup whole = lost.empty() ? storage::RecoveredGroup() : *recovered;
-  LogRepair rest = repair_log(*recovered, *applied, config_.records_quarantined);
-  if (rest.blank) {
-    generation = highest.next();
-    begin_blank(*recovered, rest, generation);
-    applied = recover_machine(generation);
-    QUORATE_ASSERT(applied == LogIndex(), "an unused generation is empty", config.group, generation);
+  if (recovered != nullptr) {
+    return recover_logged(config, machine, *recovered, records, origin);
   }
-  if (config_.forgets_other_members) {
-    if (!config.factory.uses_members_before_commit) {
-      return fail(ErrorCode::invalid,
-                  "--force-new-cluster: not possible with --consensus " + std::string(config.factory.protocol) +
-                      "; take a snapshot from this member and restore it (docs/operating/operations.md, \"When the "
-                      "majority is lost for good\")");
-    }
-    if (!lost.empty() || rest.loss.kind != consensus::Loss::Kind::none) {
-      return fail(ErrorCode::corrupt,
-                  "--force-new-cluster: this member's own data are damaged, and without the others "
-                  "they cannot be repaired; restore a backup (quorate snapshot restore)");
-    }
-    keep_only(config.core.self, config.core.initial_membership, *recovered, rest);
+  if (origin.has_birth || (config.may_be_blank && config.core.initial_membership.voters.empty())) {
+    storage::RecoveredGroup nothing{.group = config.group};
+    return recover_logged(config, machine, nothing, records, origin);
   }
-  const Records records{*applied, generation, rest.blank ? generation : highest};
-  if (!lost.empty() && !rest.blank) {
+  return make_start(config, nullptr, {}, records, is_tail_open_);
+}
+
+Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, state::StateMachine* machine,
+                                                   storage::RecoveredGroup& recovered, Records records, Origin origin) {
+  if (machine != nullptr) {
+    records.secured = take_secured_commit(recovered);
+  }
+  if (origin.has_birth && never_had_entries(recovered)) {
+    records.applied = {};  // these records do not come from this log
+  }
+  const bool returns = origin.is_fresh && (config.may_be_blank || is_tombstone(recovered));
+  std::vector<storage::LogEntry> lost = lacking(recovered, records.applied);
+  storage::RecoveredGroup whole = lost.empty() ? storage::RecoveredGroup() : recovered;
+  LogRepair rest = repair_log(recovered, records.applied, config_.records_quarantined || config.may_be_blank);
+  const bool is_born = origin.has_birth && (rest.blank || never_had_entries(recovered));
+  const bool begins_anew = is_born || returns || rest.blank;
+  if (is_born) {
+    records.generation = state::kFirstGeneration;
+    begin_born(recovered, rest, *config.birth, config.factory.state_behind(kRestoredEntry));
+    node_.traces.trace({origin.is_fresh ? "group.born" : "group.born_over_log", config.group.value()});
+  } else if (begins_anew) {
+    records.generation = records.highest = records.highest.next();
+    begin_blank(recovered, rest, records.generation);
+  }
+  if (begins_anew) {
+    records.applied = recovered.discarded.index;
+    const Result<LogIndex> applied = recover_machine(machine, records.generation);
+    QUORATE_TRY(applied);
+    QUORATE_ASSERT(*applied == records.applied, "the records end where the new log begins", config.group, *applied);
+  }
+  if (config_.forgets_other_members && !is_range(config.group)) {
+    QUORATE_TRY(keep_only_self(config, recovered, rest, !lost.empty()));
+  }
+  const bool is_noted_at_once = is_born || returns;
+  const bool is_uncertain = is_tail_open_ && !(is_noted_at_once && origin.is_fresh);
+  Result<ReplicaStart> start = make_start(config, &recovered, std::move(rest), records, is_uncertain);
+  if (start && is_noted_at_once) {
+    node_.log.append(config.group, WriteSeq(0), std::exchange(start->repair_log, {}));
+    start->first_frame = node_.log.added_frames();
+  }
+  if (start && !lost.empty() && !begins_anew) {
     forget_commands(whole);
-    payload_repair_.lacks(config.group, std::move(lost), config.factory.ids_identify_prefix);
+    payload_repair_.lacks(config.group, std::move(lost), config.factory.ids_identify_prefix,
+                          is_range(config.group) ? members_in(*start) : std::vector<NodeId>());
     repairing_.insert_or_assign(config.group, Repairing{config, std::move(whole), records});
   }
-  return make_start(config, recovered, std::move(rest), records);
+  return start;
+}
+
+Status GroupRecovery::keep_only_self(const GroupConfig& config, storage::RecoveredGroup& recovered, LogRepair& rest,
+                                     bool lacks_payloads) const {
+  if (!config.factory.uses_members_before_commit) {
+    return fail(ErrorCode::invalid,
+                "--force-new-cluster: not possible with --consensus " + std::string(config.factory.protocol) +
+                    "; take a snapshot from this member and restore it (docs/operating/operations.md, \"When the "
+                    "majority is lost for good\")");
+  }
+  if (lacks_payloads || rest.loss.kind != consensus::Loss::Kind::none) {
+    return fail(ErrorCode::corrupt,
+                "--force-new-cluster: this member's own data are damaged, and without the others "
+                "they cannot be repaired; restore a backup (quorate snapshot restore)");
+  }
+  keep_only(config.core.self, config.core.initial_membership, recovered, rest);
+  return {};
 }
 
 /// `recovered`: the group's log after repair_log(); null for a group that is new on this node.
 Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, storage::RecoveredGroup* recovered, LogRepair rest,
-                                               const Records& records) {
+                                               const Records& records, bool is_uncertain) {
   Result<consensus::PersistedState> state =
-      make_persisted_state(config.group, recovered, records.applied, found_.uncertain_tail);
+      make_persisted_state(config.group, recovered, records.applied, is_uncertain);
   if (!state) {
     return std::unexpected<Error>(std::move(state).error());
   }
   state->loss = rest.loss;
+  const LogIndex secured = known_commit(records.secured, *state);
+  state->applied = std::max(state->applied, secured);  // the core takes this index as committed
   if (rest.loss.kind == consensus::Loss::Kind::none) {
     QUORATE_TRY(drop_other_generations(node_.records, config.group, records.generation));
   }
@@ -158,7 +241,8 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, storage::Reco
       .changes = {},
       .last_generation = records.highest,
       .repair_log = std::move(rest.ops),
-      .terms_rise = config.factory.ids_identify_prefix};
+      .terms_rise = config.factory.ids_identify_prefix,
+      .secured = secured};
   for (const consensus::PersistedState::Slot& slot : state->log) {
     if (slot.kind != consensus::EntryKind::configuration) {
       continue;
@@ -169,22 +253,11 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, storage::Reco
     }
   }
   members_.add_group(config.group, applied_membership(start));
+  logged_.claim(config.group);
+  watched_.insert(config.group);
   config.core.incarnation = config_.mesh.instance.incarnation;
   start.core = consensus::make_core(config.factory, config.core, std::move(*state));
   return start;
-}
-
-/// The group's data in the log; null if the group is new on this node. All its data may have been in lost frames.
-storage::RecoveredGroup* GroupRecovery::find_recovered(GroupId group) {
-  const auto found = std::ranges::find(found_.groups, group, &storage::RecoveredGroup::group);
-  if (found != found_.groups.end()) {
-    return &*found;
-  }
-  return found_.lost_frames ? &note_lost_log(group) : nullptr;
-}
-
-storage::RecoveredGroup& GroupRecovery::note_lost_log(GroupId group) {
-  return found_.groups.emplace_back(storage::RecoveredGroup{.group = group, .log_lost = true, .state_lost = true});
 }
 
 // ---- payloads from other nodes ------------------------------------------------------------------------------
@@ -215,7 +288,7 @@ void GroupRecovery::on_repaired(GroupId group, std::span<const storage::LogEntry
   Repairing& repairing = node.mapped();
   if (snapshot) {
     begin_after_snapshot(repairing.whole, *snapshot);
-    repairing.records = {snapshot->id.index, snapshot->generation, snapshot->generation};
+    repairing.records = {snapshot->id.index, snapshot->generation, snapshot->generation, repairing.records.secured};
   }
   for (const storage::LogEntry& entry : entries) {
     const auto at = std::ranges::lower_bound(repairing.whole.entries, entry.id.index, {},
@@ -225,7 +298,8 @@ void GroupRecovery::on_repaired(GroupId group, std::span<const storage::LogEntry
   }
   const LogIndex applied = repairing.records.applied;
   LogRepair rest = repair_log(repairing.whole, applied, config_.records_quarantined);
-  Result<ReplicaStart> start = make_start(repairing.config, &repairing.whole, std::move(rest), repairing.records);
+  Result<ReplicaStart> start =
+      make_start(repairing.config, &repairing.whole, std::move(rest), repairing.records, is_tail_open_);
   if (!start) {
     node_.owner.on_fatal(start.error());
     return;
@@ -258,8 +332,6 @@ void GroupRecovery::start_all(bool is_alone) {
       hosted.runtime->start();
     }
   }
-  is_tail_open_ = found_.uncertain_tail;
-  is_damage_open_ = !found_.damage.empty();
   check_recovered(0);
   payload_repair_.start();
 }
@@ -267,11 +339,11 @@ void GroupRecovery::start_all(bool is_alone) {
 void GroupRecovery::start_added(std::uint64_t number) {
   const GroupId group(number);
   const HostedGroups::Hosted* hosted = groups_.find(group);
-  if (hosted == nullptr || groups_.is_stopped()) {
-    return;  // removed in the same loop iteration
+  if (hosted == nullptr || groups_.is_stopped() || hosted->runtime->is_started()) {
+    return;  // removed in the same loop iteration, or added during start_all()
   }
   members_.learn_logged();
-  if (node_.mesh->links().empty()) {
+  if (payload_repair_.is_repairing(group) && node_.mesh->links().empty()) {
     cancel_repair(group);
   }
   if (payload_repair_.is_repairing(group)) {
@@ -286,62 +358,84 @@ void GroupRecovery::start_added(std::uint64_t number) {
 
 // ---- groups that only the log knows ---------------------------------------------------------------------------
 
-std::vector<GroupId> GroupRecovery::unclaimed(bool is_removed) const {
-  std::vector<GroupId> groups;
-  for (const storage::RecoveredGroup& one : found_.groups) {
-    if (one.is_removed == is_removed && groups_.find(one.group) == nullptr && !removals_.contains(one.group)) {
-      groups.push_back(one.group);
+/// A lost frame may have brought the replica back. Then its records may be the last copy, and stay.
+Status GroupRecovery::check_tombstones() {
+  for (const GroupId group : logged_.retired()) {
+    storage::RecoveredGroup& found = *logged_.find(group);
+    if (found.log_lost || found.state_lost) {
+      Tombstone repaired =
+          make_tombstone(group, found.state, loss_of_absent(group), last_generation_of_absent(group).next());
+      node_.traces.trace({"group.tombstone_repaired", group.value()});
+      node_.log.append(group, WriteSeq(0), std::move(repaired.frame));
+      found = std::move(repaired.logged);
+    } else {
+      QUORATE_TRY(drop_other_generations(node_.records, group, found.generation));
     }
   }
-  return groups;
+  return {};
 }
 
-std::vector<GroupId> GroupRecovery::absent_groups() const {
-  std::vector<GroupId> absent = unclaimed(/*is_removed=*/false);
-  std::ranges::sort(absent);
-  return absent;
-}
-
+/// A range may be needed again at once, so its removal does not wait for a flush if no record is left.
 void GroupRecovery::resume_removals() {
-  for (const GroupId group : unclaimed(/*is_removed=*/true)) {
-    removals_.resume(group);
+  for (const GroupId group : std::set(logged_.half_removed())) {
+    logged_.note_removed(group);
+    if (is_range(group) && !has_records(node_.records, group)) {
+      node_.log.append(group, WriteSeq(0), {{.kind = storage::LogOp::Kind::remove_group}});
+    } else {
+      removals_.resume(group);
+    }
   }
 }
 
 Generation GroupRecovery::last_generation_of_absent(GroupId group) {
-  const Generation logged = find_recovered(group)->generation;
+  const Generation logged = logged_.find(group)->generation;
   return highest_generation(node_.records, group, logged.is_none() ? state::kFirstGeneration : logged);
 }
 
-void GroupRecovery::on_removal_ended(std::uint64_t, GroupId group) {
-  std::erase_if(found_.groups, [group](const storage::RecoveredGroup& one) { return one.group == group; });
-  found_.groups.push_back({.group = group, .is_removed = true});
+consensus::Loss GroupRecovery::loss_of_absent(GroupId group) {
+  const consensus::Loss loss = loss_without_entries(*logged_.find(group));
+  const bool is_uncertain = is_tail_open_ && logged_.absent().contains(group);
+  return {.kind = is_uncertain ? consensus::Loss::Kind::promises : loss.kind, .end = loss.end};
 }
 
 // ---- what must be recorded in the log -------------------------------------------------------------------------
 
 std::size_t GroupRecovery::groups_in_repair() const {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(groups_.all(), [](const auto& one) { return one.second.runtime->has_loss(); }));
+  return static_cast<std::size_t>(std::ranges::count_if(watched_, [this](GroupId group) {
+    const HostedGroups::Hosted* hosted = groups_.find(group);
+    return hosted != nullptr && hosted->runtime->has_loss();
+  }));
 }
 
 void GroupRecovery::check_recovered(std::uint64_t) {
   timer_ = 0;
-  for (const auto& [group, hosted] : groups_.all()) {
-    hosted.runtime->report_loss_repaired();
-  }
-  if (groups_.is_stopped() || (!is_tail_open_ && !is_damage_open_ && groups_in_repair() == 0)) {
+  bool any_uncertain = false;
+  bool any_unnoted = false;
+  bool any_loss = false;
+  std::erase_if(watched_, [&](GroupId group) {
+    const HostedGroups::Hosted* hosted = groups_.find(group);
+    if (hosted == nullptr) {
+      return true;
+    }
+    CoreDriver& replica = *hosted->runtime;
+    replica.report_loss_repaired();
+    const bool is_uncertain = is_tail_open_ && replica.core().status().uncertain_tail;
+    any_uncertain |= is_uncertain;
+    any_unnoted |= !replica.has_noted_loss();
+    any_loss |= replica.has_loss();
+    return !is_uncertain && replica.has_noted_loss() && !replica.has_loss();
+  });
+  if (groups_.is_stopped() || (!is_tail_open_ && !is_damage_open_ && !any_loss)) {
     return;
   }
   // An absent group has no replica. So it cannot ask other members where its log ends, or record its losses.
-  const bool is_any_absent = !absent_groups().empty();
-  const auto is_uncertain = [](const CoreDriver& one) { return one.core().status().uncertain_tail; };
-  if (is_tail_open_ && !is_any_absent && !groups_.any(is_uncertain)) {
+  const bool is_any_absent = !logged_.absent().empty();
+  if (is_tail_open_ && !is_any_absent && !any_uncertain) {
     is_tail_open_ = false;
     node_.traces.trace({"group.tail_settled"});
     node_.log.tail_settled();
   }
-  if (is_damage_open_ && !is_any_absent && !groups_.any([](const CoreDriver& one) { return !one.has_noted_loss(); })) {
+  if (is_damage_open_ && !is_any_absent && !any_unnoted) {
     is_damage_open_ = false;
     node_.traces.trace({"group.damage_noted"});
     node_.log.damage_noted();

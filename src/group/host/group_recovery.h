@@ -4,18 +4,23 @@
 //  recover(): checks log and records -> other nodes send lost payloads, if any -> the replica starts
 //    -> all replicas have settled their uncertain ends and recorded their losses -> the log is told
 //
-// Invariant: a replica that waits for payloads does not start.
+// Invariants:
+// 1. A replica that waits for payloads does not start.
+// 2. The first frame of a born or blank replica is in an earlier write of the log than its first promise. So an
+//    uncertain tail has no promise of a group that the log does not know, or of which it has a tombstone.
 // Owned by the host, on the node's loop.
 
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <vector>
 
 #include "group/host/group_removals.h"
 #include "group/host/host.h"
 #include "group/host/hosted_groups.h"
+#include "group/host/logged_groups.h"
 #include "group/host/member_links.h"
 #include "group/host/router.h"
 #include "group/repair/log_repair.h"
@@ -38,18 +43,19 @@ class GroupRecovery final : private PayloadRepairOwner {
   /// Like start_all(), for one group that was added later.
   void start_added(std::uint64_t number);
   void cancel_repair(GroupId group);
-
+  /// Deletes records that a crash has left beside a tombstone, and records the losses of damaged tombstones.
+  [[nodiscard]] Status check_tombstones();
   /// Continues the removals that the last incarnation has not finished.
   void resume_removals();
-  /// Forgets what the log has recovered or lost of the group. If the group is added again, it starts as a new one.
-  void on_removal_ended(std::uint64_t, GroupId group);
-  /// See Host::absent_groups().
-  [[nodiscard]] std::vector<GroupId> absent_groups() const;
-  /// For an absent group: the highest generation of which the engine may have records.
-  [[nodiscard]] Generation last_generation_of_absent(GroupId group);
 
+  /// For an absent or retired group: the highest generation of which the engine may have records.
+  [[nodiscard]] Generation last_generation_of_absent(GroupId group);
+  /// For an absent or retired group: what it has lost once its entries are deleted.
+  [[nodiscard]] consensus::Loss loss_of_absent(GroupId group);
+
+  [[nodiscard]] LoggedGroups& logged() { return logged_; }
+  [[nodiscard]] const LoggedGroups& logged() const { return logged_; }
   [[nodiscard]] PayloadRepair& payload_repair() { return payload_repair_; }
-  [[nodiscard]] const storage::Recovery& found() const { return found_; }
   /// True if damaged records are the reason why recover() failed.
   [[nodiscard]] bool found_damaged_records() const { return found_damaged_records_; }
   [[nodiscard]] std::size_t groups_in_repair() const;
@@ -60,6 +66,12 @@ class GroupRecovery final : private PayloadRepairOwner {
     LogIndex applied;  ///< the records contain everything up to this index
     Generation generation;
     Generation highest;  ///< the highest generation of which there may be records
+    LogIndex secured{};  ///< see Replica::secure_commit()
+  };
+  /// The reasons why a replica may begin anew.
+  struct Origin {
+    bool has_birth = false;  ///< the records of GroupConfig::birth are there
+    bool is_fresh = false;   ///< the log has nothing of the group, or only its removal or its tombstone
   };
   /// A group whose replica starts only after other nodes have sent the payloads that its log lacks.
   struct Repairing {
@@ -78,17 +90,18 @@ class GroupRecovery final : private PayloadRepairOwner {
   void on_needless(GroupId group) override;
 
   [[nodiscard]] Result<ReplicaStart> make_start(GroupConfig config, storage::RecoveredGroup* recovered, LogRepair rest,
-                                                const Records& records);
-  [[nodiscard]] storage::RecoveredGroup* find_recovered(GroupId group);
-  storage::RecoveredGroup& note_lost_log(GroupId group);
-  /// The groups in the log that have neither a replica nor a running removal.
-  [[nodiscard]] std::vector<GroupId> unclaimed(bool is_removed) const;
+                                                const Records& records, bool is_uncertain);
+  [[nodiscard]] Result<LogIndex> recover_machine(state::StateMachine* machine, Generation generation);
+  [[nodiscard]] Result<ReplicaStart> recover_logged(const GroupConfig& config, state::StateMachine* machine,
+                                                    storage::RecoveredGroup& recovered, Records records, Origin origin);
+  [[nodiscard]] Status keep_only_self(const GroupConfig& config, storage::RecoveredGroup& recovered, LogRepair& rest,
+                                      bool lacks_payloads) const;
   /// Runs at intervals until all damage is repaired. Tells the log when every replica knows where its log ends, and
   /// when every replica has recorded its losses. Reports each loss whose repair is durable.
   void check_recovered(std::uint64_t);
 
   const HostConfig& config_;
-  storage::Recovery found_;
+  LoggedGroups logged_;
   NodeParts& node_;
   const HostedGroups& groups_;
   GroupRemovals& removals_;
@@ -96,9 +109,10 @@ class GroupRecovery final : private PayloadRepairOwner {
   const Router& router_;
   PayloadRepair payload_repair_;
   std::map<GroupId, Repairing> repairing_;
+  std::set<GroupId> watched_;  ///< includes every replica with a loss or an uncertain end
   env::TimerId timer_ = 0;
-  bool is_tail_open_ = false;    ///< the log's end is uncertain, and Log::tail_settled() was not called yet
-  bool is_damage_open_ = false;  ///< the log keeps damaged segments until it is told that the losses are recorded
+  bool is_tail_open_;    ///< the log's end is uncertain, and Log::tail_settled() was not called yet
+  bool is_damage_open_;  ///< the log keeps damaged segments until it is told that the losses are recorded
   bool found_damaged_records_ = false;
 };
 

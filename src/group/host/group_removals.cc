@@ -2,7 +2,9 @@
 
 #include <utility>
 
+#include "group/host/engine_writer.h"
 #include "group/machine/record_space.h"
+#include "group/range_groups.h"
 
 namespace quorate::group {
 
@@ -14,6 +16,17 @@ void GroupRemovals::begin(GroupId group, std::unique_ptr<CoreDriver> replica, Ge
   removals_.insert_or_assign(
       group, Removal{.replica = std::move(replica), .removed = removed, .noted_by = node_.log.added_frames()});
   node_.traces.trace({"group.removal_begun", group.value()});
+}
+
+void GroupRemovals::retire(GroupId group, std::unique_ptr<CoreDriver> replica, std::vector<LogOp> tombstone,
+                           Callback<> removed) {
+  node_.log.end_fetches(group);
+  node_.log.append(group, WriteSeq(1), std::move(tombstone));
+  removals_.insert_or_assign(group, Removal{.replica = std::move(replica),
+                                            .removed = removed,
+                                            .noted_by = node_.log.added_frames(),
+                                            .leaves_tombstone = true});
+  node_.traces.trace({"group.retirement_begun", group.value()});
 }
 
 void GroupRemovals::resume(GroupId group) {
@@ -38,7 +51,12 @@ void GroupRemovals::delete_records(GroupId group) {
     node_.owner.on_fatal(written.error());
     return;
   }
-  node_.records.flush(Callback<Status>::to<&GroupRemovals::on_deleted>(this, group.value()));
+  const auto deleted = Callback<Status>::to<&GroupRemovals::on_deleted>(this, group.value());
+  if (is_range(group)) {
+    node_.engine->flush_soon(deleted);
+  } else {
+    node_.records.flush(deleted);
+  }
 }
 
 void GroupRemovals::on_deleted(std::uint64_t group, Status flushed) {
@@ -49,7 +67,9 @@ void GroupRemovals::on_deleted(std::uint64_t group, Status flushed) {
     node_.owner.on_fatal(flushed.error());
     return;
   }
-  node_.log.append(GroupId(group), WriteSeq(0), {{.kind = LogOp::Kind::remove_group}});
+  if (!removals_.at(GroupId(group)).leaves_tombstone) {
+    node_.log.append(GroupId(group), WriteSeq(0), {{.kind = LogOp::Kind::remove_group}});
+  }
   node_.records.drain(Callback<>::to<&GroupRemovals::on_drained>(this, group));
 }
 
@@ -59,7 +79,6 @@ void GroupRemovals::on_drained(std::uint64_t group) {
   }
   const Callback<> removed = removals_.extract(GroupId(group)).mapped().removed;
   node_.traces.trace({"group.removed", group});
-  ended_(GroupId(group));
   if (removed) {
     removed();
   }

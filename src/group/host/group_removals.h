@@ -3,7 +3,7 @@
 //
 //  log: records the removal, and the generation for a new group with this id  (a crash before: the group stays whole)
 //    -> record store: all records are deleted, durably                      (a crash here: the next start continues)
-//    -> log: forgets the group
+//    -> log: forgets the group, unless its first frame was a tombstone
 //    -> the replica is destroyed, and the caller is told
 //
 // Invariants:
@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <vector>
 
 #include "base/callback.h"
 #include "group/node_parts.h"
@@ -24,11 +25,13 @@ namespace quorate::group {
 
 class GroupRemovals {
  public:
-  /// `ended` is called for each group, before the callback of its removal.
-  GroupRemovals(NodeParts& node, Callback<GroupId> ended) : node_(node), ended_(ended) {}
+  explicit GroupRemovals(NodeParts& node) : node_(node) {}
 
   /// `replica` is stopped; null if this node had none. `next`: a generation above all that the group has used.
   void begin(GroupId group, std::unique_ptr<CoreDriver> replica, Generation next, Callback<> removed);
+  /// Like begin(), but the log keeps `tombstone` of the group.
+  void retire(GroupId group, std::unique_ptr<CoreDriver> replica, std::vector<storage::LogOp> tombstone,
+              Callback<> removed);
   /// The log says that the group was removed before this node started.
   void resume(GroupId group);
   /// Called when a log frame of the group has become durable.
@@ -42,6 +45,7 @@ class GroupRemovals {
     std::unique_ptr<CoreDriver> replica;
     Callback<> removed;
     std::uint64_t noted_by = 0;  ///< the log frame that records the removal; 0: that frame is durable
+    bool leaves_tombstone = false;
   };
 
   void delete_records(GroupId group);
@@ -49,7 +53,6 @@ class GroupRemovals {
   void on_drained(std::uint64_t group);
 
   NodeParts& node_;
-  Callback<GroupId> ended_;
   std::map<GroupId, Removal> removals_;
   bool is_stopped_ = false;
 };

@@ -11,13 +11,17 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/injected_bug.h"
 #include "group/host/engine_writer.h"
 #include "group/host/group_recovery.h"
 #include "group/host/group_removals.h"
 #include "group/host/hosted_groups.h"
 #include "group/host/member_links.h"
 #include "group/host/router.h"
+#include "group/range_groups.h"
 #include "group/repair/scrubber.h"
+#include "group/replica/slice_budget.h"
+#include "group/snapshot/slots.h"
 
 namespace quorate::group {
 namespace {
@@ -55,7 +59,13 @@ class HostImpl final : public Host, private ReplicaOwner, private storage::LogEv
 
   Status add_group(GroupConfig config, state::StateMachine& machine, GroupEvents& events) override;
   Status add_cells(GroupConfig config, state::CellMachine& machine, CellEvents& events) override;
-  Status remove_group(GroupId group, Callback<> removed) override;
+  Status remove_group(GroupId group, Callback<> removed) override { return leave(group, {removed, false}); }
+  Status retire_group(GroupId group, Callback<> removed) override { return leave(group, {removed, true}); }
+  [[nodiscard]] std::vector<GroupId> retired_groups() const override {
+    return {logged().retired().begin(), logged().retired().end()};
+  }
+  [[nodiscard]] std::vector<GroupId> groups() const override { return groups_.ids(); }
+  [[nodiscard]] bool has_group(GroupId group) const override { return groups_.find(group) != nullptr; }
   Status start() override;
   Replica& replica(GroupId group) override;
   CellReplica& cells(GroupId group) override;
@@ -64,7 +74,9 @@ class HostImpl final : public Host, private ReplicaOwner, private storage::LogEv
     node_.mesh->set_peer({member.node, address_of(member)});
   }
 
-  [[nodiscard]] std::vector<GroupId> absent_groups() const override { return recovery_.absent_groups(); }
+  [[nodiscard]] std::vector<GroupId> absent_groups() const override {
+    return {logged().absent().begin(), logged().absent().end()};
+  }
   [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const override { return members_.urls(); }
   [[nodiscard]] consensus::CoreStatus status(GroupId group) const override {
     return hosted(group).runtime->core().status();
@@ -78,15 +90,25 @@ class HostImpl final : public Host, private ReplicaOwner, private storage::LogEv
   [[nodiscard]] bool has_met(NodeId member) const override { return router_.has_met(member); }
   [[nodiscard]] const storage::LogStats& log_stats() const override { return log_->stats(); }
   [[nodiscard]] const Histogram& flush_times() const override { return engine_.flush_times(); }
-  [[nodiscard]] const storage::Recovery& recovery() const override { return recovery_.found(); }
+  [[nodiscard]] const storage::Recovery& recovery() const override { return logged().found(); }
   [[nodiscard]] bool found_damaged_records() const override {
     return found_damaged_records_ || recovery_.found_damaged_records();
   }
   [[nodiscard]] std::size_t groups_in_repair() const override { return recovery_.groups_in_repair(); }
 
  private:
+  struct Leaving {
+    Callback<> removed;
+    bool leaves_tombstone = false;
+  };
+
   // ReplicaOwner
-  void on_applied(ReplicaImpl& replica) override { engine_.on_applied(replica); }
+  void on_applied(ReplicaImpl& replica) override {
+    engine_.on_applied(replica);
+    if (log_->stats().groups_with_entries != groups_with_entries_) {
+      share_limits();
+    }
+  }
   void on_configuration_changed(GroupId group, const consensus::ConfigurationChanged& change) override {
     members_.on_configuration_changed(group, change);
   }
@@ -111,12 +133,17 @@ class HostImpl final : public Host, private ReplicaOwner, private storage::LogEv
   void on_durable(GroupId group, WriteSeq write_seq) override;
   void on_log_failed(const Error& error) override;
 
+  [[nodiscard]] const LoggedGroups& logged() const { return recovery_.logged(); }
   [[nodiscard]] const HostedGroups::Hosted& hosted(GroupId group) const;
   /// `machine`: null for a group without a log.
   [[nodiscard]] Result<ReplicaStart> recover(const GroupConfig& config, state::StateMachine* machine);
   void add(GroupId group, HostedGroups::Hosted hosted);
   void share_limits();
-  void begin_removal(std::uint64_t number);
+  [[nodiscard]] Status leave(GroupId group, Leaving how);
+  void stop_leaving(std::uint64_t number);
+  void on_flushed_for_removal(std::uint64_t number, Status) { stop_leaving(number); }
+  /// `replica`: stopped; null for a group that has none. `loss`: for the tombstone.
+  void begin_removal(GroupId group, std::unique_ptr<CoreDriver> replica, const consensus::Loss& loss);
   void on_engine_failed(std::uint64_t, const Error& why);
   void on_damage_found(std::uint64_t, const Scrubber::Damage& damage);
 
@@ -125,7 +152,13 @@ class HostImpl final : public Host, private ReplicaOwner, private storage::LogEv
   HostEvents& events_;
   std::unique_ptr<storage::Log> log_;
   ReplicaLimits limits_;
+  ReplicaLimits range_limits_;
+  std::size_t ranges_ = 0;
+  std::uint64_t groups_with_entries_ = 0;  ///< when the limits were shared
   RateLimiter rate_limiter_;
+  SliceBudget slices_;
+  SnapshotSlots sending_slots_;
+  SnapshotSlots receiving_slots_;
   NodeParts node_;
   EngineWriter engine_;
   Scrubber scrubber_;
@@ -134,8 +167,8 @@ class HostImpl final : public Host, private ReplicaOwner, private storage::LogEv
   MemberLinks members_;
   Router router_;
   GroupRecovery recovery_;
-  std::map<GroupId, Callback<>> leaving_;  ///< to be removed in the next loop iteration
-  bool found_damaged_records_ = false;     ///< damaged records have stopped this host
+  std::map<GroupId, Leaving> leaving_;  ///< their removal has not begun yet
+  bool found_damaged_records_ = false;  ///< damaged records have stopped this host
 };
 
 HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& events, std::unique_ptr<storage::Log> log,
@@ -145,7 +178,11 @@ HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& event
       events_(events),
       log_(std::move(log)),
       limits_(limits_of(config_)),
+      range_limits_(limits_),
       rate_limiter_(config_.snapshot_bytes_per_second),
+      slices_(limits_.slice_time, environment.clock, environment.loop),
+      sending_slots_(config_.snapshots.at_once, environment.clock, environment.loop),
+      receiving_slots_(config_.snapshots.at_once, environment.clock, environment.loop),
       node_{.clock = environment.clock,
             .loop = environment.loop,
             .entropy = environment.entropy,
@@ -154,12 +191,16 @@ HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& event
             .records = environment.records,
             .rate_limiter = rate_limiter_,
             .owner = *this,
-            .version = config_.mesh.version},
+            .version = config_.mesh.version,
+            .engine = &engine_,
+            .slices = &slices_,
+            .sending_slots = &sending_slots_,
+            .receiving_slots = &receiving_slots_},
       engine_(writer_config_of(config_), environment.clock, environment.loop, environment.records, *log_,
               environment.traces, Callback<const Error&>::to<&HostImpl::on_engine_failed>(this)),
       scrubber_(config_.scrub_interval, environment.clock, environment.loop, *log_, environment.records,
                 environment.traces, Callback<const Scrubber::Damage&>::to<&HostImpl::on_damage_found>(this)),
-      removals_(node_, Callback<GroupId>::to<&GroupRecovery::on_removal_ended>(&recovery_)),
+      removals_(node_),
       members_(config_, node_, groups_, events),
       router_(std::move(incarnations), node_, groups_, members_, events),
       recovery_(config_, std::move(recovery), node_, groups_, removals_, members_, router_) {
@@ -168,6 +209,7 @@ HostImpl::HostImpl(HostConfig config, Environment environment, HostEvents& event
 
 Status HostImpl::start() {
   QUORATE_ASSERT(node_.mesh == nullptr, "a host starts once");
+  QUORATE_TRY(recovery_.check_tombstones());
   const peer::MeshConfig mesh = members_.prepare_mesh();
   QUORATE_TRY(router_.start(mesh, transport_, recovery_.payload_repair()));
   recovery_.start_all(/*is_alone=*/mesh.peers.empty());
@@ -216,8 +258,9 @@ Status HostImpl::add_group(GroupConfig config, state::StateMachine& machine, Gro
     return std::unexpected<Error>(std::move(start).error());
   }
   const LogIndex applied = start->applied;
-  auto replica = std::make_unique<ReplicaImpl>(std::move(*start), node_, limits_, machine, events);
-  engine_.add(*replica, applied);
+  const ReplicaLimits& limits = is_range(config.group) ? range_limits_ : limits_;
+  auto replica = std::make_unique<ReplicaImpl>(std::move(*start), node_, limits, machine, events);
+  engine_.add(*replica, applied, /*may_park=*/is_range(config.group));
   add(config.group, {.replica = replica.get(), .runtime = std::move(replica)});
   return {};
 }
@@ -235,59 +278,90 @@ Status HostImpl::add_cells(GroupConfig config, state::CellMachine& machine, Cell
 
 void HostImpl::add(GroupId group, HostedGroups::Hosted hosted) {
   groups_.add(group, std::move(hosted));
+  ranges_ += is_range(group) ? 1U : 0U;
   share_limits();
   if (node_.mesh != nullptr) {
     node_.loop.defer(Callback<>::to<&GroupRecovery::start_added>(&recovery_, group.value()));
   }
 }
 
-/// The groups share the node's limits evenly.
+/// The ranges together have the same limits as all other groups together. Most ranges are idle and have no entries, so
+/// they do not count.
 void HostImpl::share_limits() {
-  const std::size_t count = std::max<std::size_t>(groups_.all().size(), 1);
-  limits_.uncommitted_share_bytes = config_.max_uncommitted_bytes / count;
-  limits_.tail_bytes = config_.log_tail_bytes / count;
-  limits_.catch_up_entries = config_.log_catch_up_entries / count;
-  limits_.catch_up_bytes = config_.log_catch_up_bytes / count;
+  const auto share = [this](ReplicaLimits& limits, std::uint64_t groups) {
+    const std::uint64_t count = std::max<std::uint64_t>(groups, 1);
+    limits.uncommitted_share_bytes = static_cast<std::size_t>(config_.max_uncommitted_bytes / count);
+    limits.tail_bytes = config_.log_tail_bytes / count;
+    limits.catch_up_entries = config_.log_catch_up_entries / count;
+    limits.catch_up_bytes = config_.log_catch_up_bytes / count;
+  };
+  groups_with_entries_ = log_->stats().groups_with_entries;
+  share(limits_, groups_.all().size() - ranges_);
+  share(range_limits_, groups_with_entries_);
 }
 
 /// The caller may be a function of the group's own service, so the work begins in the next loop iteration.
-Status HostImpl::remove_group(GroupId group, Callback<> removed) {
+Status HostImpl::leave(GroupId group, Leaving how) {
   const std::string name = "group " + std::to_string(group.value());
   if (leaving_.contains(group) || removals_.contains(group)) {
     return fail(ErrorCode::busy, name + " is being removed already");
   }
-  if (groups_.find(group) == nullptr && std::ranges::count(absent_groups(), group) == 0) {
+  const HostedGroups::Hosted* found = groups_.find(group);
+  if (found == nullptr && !logged().absent().contains(group) && !logged().retired().contains(group)) {
     return fail(ErrorCode::not_found, "this node has no " + name);
   }
-  leaving_.emplace(group, removed);
-  node_.loop.defer(Callback<>::to<&HostImpl::begin_removal>(this, group.value()));
+  if (found != nullptr && found->replica == nullptr && how.leaves_tombstone) {
+    return fail(ErrorCode::invalid, name + " has no log, so it cannot leave a tombstone");
+  }
+  leaving_.emplace(group, how);
+  node_.loop.defer(Callback<>::to<&HostImpl::stop_leaving>(this, group.value()));
   return {};
 }
 
-void HostImpl::begin_removal(std::uint64_t number) {
+void HostImpl::stop_leaving(std::uint64_t number) {
   const GroupId group(number);
-  const HostedGroups::Hosted* found = groups_.find(group);
-  if (found != nullptr && !groups_.is_stopped()) {
-    found->runtime->drop_requests();
-    found->runtime->stop();
-  }
   if (groups_.is_stopped()) {
     return;
   }
-  const Callback<> removed = leaving_.extract(group).mapped();
+  const HostedGroups::Hosted* found = groups_.find(group);
   if (found == nullptr) {
-    removals_.begin(group, nullptr, recovery_.last_generation_of_absent(group).next(), removed);
+    begin_removal(group, nullptr, recovery_.loss_of_absent(group));
+    return;
+  }
+  if (found->replica != nullptr && found->replica->awaits_secured() && !QUORATE_INJECTED_BUG(parent_removed_early)) {
+    node_.traces.trace({"group.removal_waits", number});
+    engine_.flush_soon(Callback<Status>::to<&HostImpl::on_flushed_for_removal>(this, number));
+    return;
+  }
+  found->runtime->drop_requests();
+  found->runtime->stop();
+  if (groups_.is_stopped()) {
     return;
   }
   HostedGroups::Hosted hosted = groups_.take(group);
+  consensus::Loss loss;
   if (hosted.replica != nullptr) {
     engine_.remove(*hosted.replica);
+    loss = hosted.replica->loss_without_entries();
   }
   recovery_.cancel_repair(group);
   members_.remove_group(group);
+  ranges_ -= is_range(group) ? 1U : 0U;
   share_limits();
-  const Generation next = hosted.runtime->last_generation().next();
-  removals_.begin(group, std::move(hosted.runtime), next, removed);
+  begin_removal(group, std::move(hosted.runtime), loss);
+}
+
+void HostImpl::begin_removal(GroupId group, std::unique_ptr<CoreDriver> replica, const consensus::Loss& loss) {
+  const Leaving how = leaving_.extract(group).mapped();
+  const Generation last = replica == nullptr ? recovery_.last_generation_of_absent(group) : replica->last_generation();
+  if (!how.leaves_tombstone) {
+    recovery_.logged().note_removed(group);
+    removals_.begin(group, std::move(replica), last.next(), how.removed);
+    return;
+  }
+  Tombstone tombstone = make_tombstone(group, log_->state_of(group), loss, last.next());
+  recovery_.logged().note_tombstone(std::move(tombstone.logged));
+  removals_.retire(group, std::move(replica), std::move(tombstone.frame), how.removed);
 }
 
 // ---- log and engine ---------------------------------------------------------------------------------------

@@ -13,6 +13,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -55,6 +56,15 @@ struct GroupConfig {
   GroupId group;
   consensus::CoreFactory factory;
   consensus::CoreConfig core;
+  /// Another group's entry has made the records: they are at index 1, in the first generation, with these members. If
+  /// the log has nothing of the group, or only a blank replica's state, it begins as after a snapshot at that index;
+  /// term and vote stay. If the log has more, it is used as it is.
+  std::optional<consensus::Membership> birth{};
+  /// The caller knows that the frames which damage has destroyed held nothing of this group.
+  bool is_new = false;
+  /// If the log begins after what the records have, the replica starts blank with Loss::tail. If false, the group is
+  /// refused. A blank replica has an empty core.initial_membership. It votes, never campaigns, and gets a snapshot.
+  bool may_be_blank = false;
 };
 
 struct HostConfig {
@@ -163,6 +173,14 @@ class Host {
   /// when everything is deleted, durably; then state machine and service may be destroyed. After a crash before that,
   /// the next start finds the group either whole or removed.
   [[nodiscard]] virtual Status remove_group(GroupId group, Callback<> removed) = 0;
+  /// Like remove_group(), but leaves a tombstone with the term, the vote and the last entry's id. So the group may be
+  /// added again: it then starts blank, with Loss::tail.
+  [[nodiscard]] virtual Status retire_group(GroupId group, Callback<> removed) = 0;
+  /// The groups with a tombstone, ascending. They are not absent. remove_group() deletes a tombstone.
+  [[nodiscard]] virtual std::vector<GroupId> retired_groups() const = 0;
+  /// The groups that have a replica here, ascending.
+  [[nodiscard]] virtual std::vector<GroupId> groups() const = 0;
+  [[nodiscard]] virtual bool has_group(GroupId group) const = 0;
   /// The groups that have data in the log but were not added. The log keeps their data, and so old segments, until they
   /// are added or removed. Until then, each start reports the damage that recovery found.
   [[nodiscard]] virtual std::vector<GroupId> absent_groups() const = 0;

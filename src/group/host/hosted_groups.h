@@ -8,7 +8,9 @@
 #include <map>
 #include <memory>
 #include <utility>
+#include <vector>
 
+#include "group/range_groups.h"
 #include "group/replica/cell_replica_impl.h"
 #include "group/replica/replica_impl.h"
 
@@ -37,10 +39,18 @@ class HostedGroups {
     return hosted == nullptr ? nullptr : hosted->replica;
   }
   [[nodiscard]] const std::map<GroupId, Hosted>& all() const { return groups_; }
-  /// True if `holds(runtime)` for at least one group.
+  [[nodiscard]] std::vector<GroupId> ids() const {
+    std::vector<GroupId> ids;
+    for (const auto& [group, hosted] : groups_) {
+      ids.push_back(group);
+    }
+    return ids;
+  }
+  /// True if `holds(group, runtime)` for at least one group that is not a range.
   template <class Condition>
-  [[nodiscard]] bool any(const Condition& holds) const {
-    return std::ranges::any_of(groups_, [&holds](const auto& one) { return holds(*one.second.runtime); });
+  [[nodiscard]] bool any_but_ranges(const Condition& holds) const {
+    return std::any_of(groups_.begin(), groups_.lower_bound(kFirstRangeGroup),
+                       [&holds](const auto& one) { return holds(one.first, *one.second.runtime); });
   }
 
   /// The node cannot go on: stops all replicas for good.

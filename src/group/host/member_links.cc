@@ -52,13 +52,13 @@ void MemberLinks::remove_peer(NodeId node) {
   }
   // The former member may be the only node that can send its data to a group that has none yet. And a group may need
   // its vote to commit its removal.
-  const auto may_need_it = [&](const auto& one) {
-    const consensus::CoreStatus status = one.second.runtime->core().status();
-    const consensus::Membership& committed = committed_[one.first];
+  const auto may_need_it = [&](GroupId group, const CoreDriver& one) {
+    const consensus::CoreStatus status = one.core().status();
+    const consensus::Membership& committed = committed_[group];
     const bool may_be_member = committed.voters.empty() || committed.contains(node);
     return status.membership.all_nodes().empty() || (status.is_changing_members && may_be_member);
   };
-  if (std::ranges::any_of(groups_.all(), may_need_it)) {
+  if (groups_.any_but_ranges(may_need_it)) {
     former_members_.push_back(node);
     return;
   }
@@ -79,14 +79,15 @@ void MemberLinks::remove_former_members() {
 }
 
 bool MemberLinks::is_member_anywhere(NodeId node) const {
-  return groups_.any([node](const CoreDriver& one) { return one.core().status().membership.contains(node); });
+  return groups_.any_but_ranges(
+      [node](GroupId, const CoreDriver& one) { return one.core().status().membership.contains(node); });
 }
 
 void MemberLinks::on_configuration_changed(GroupId group, const consensus::ConfigurationChanged& change) {
   for (const MemberUrls& member : change.member_urls) {
     set_peer(member);
   }
-  if (!change.committed) {
+  if (!change.committed || is_range(group)) {
     return;
   }
   const std::vector<NodeId> before = std::exchange(committed_[group], change.membership).all_nodes();

@@ -5,6 +5,7 @@
 // Invariants:
 // 1. Only a committed change retires a link: an uncommitted one may still be replaced.
 // 2. A link stays while its node is a member of any group here.
+// 3. Ranges do not count. A blank or stale range would hold a link, or this node's removal, for ever.
 // Owned by the host, on the node's loop.
 
 #include <map>
@@ -17,6 +18,7 @@
 #include "group/host/hosted_groups.h"
 #include "group/host/member_url_book.h"
 #include "group/node_parts.h"
+#include "group/range_groups.h"
 
 namespace quorate::group {
 
@@ -38,7 +40,9 @@ class MemberLinks {
 
   /// Ignored for a known group. After a repair, that group's replica reports the membership changes itself.
   void add_group(GroupId group, consensus::Membership committed) {
-    committed_.try_emplace(group, std::move(committed));
+    if (!is_range(group)) {
+      committed_.try_emplace(group, std::move(committed));
+    }
   }
   void remove_group(GroupId group) { committed_.erase(group); }
   void on_configuration_changed(GroupId group, const consensus::ConfigurationChanged& change);

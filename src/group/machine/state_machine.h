@@ -46,6 +46,15 @@ struct MemberWithUrls {
   ByteView text;
 };
 
+/// A group's membership from some entry on. All lists of nodes ascend.
+struct Members {
+  std::span<const NodeId> all;
+  std::span<const NodeId> voters;  ///< of both sets, if the membership is joint
+  std::span<const NodeId> learners;
+  bool is_joint = false;
+  std::span<const MemberWithUrls> urls;  ///< of some members, or of none
+};
+
 class StateMachine {
  public:
   virtual ~StateMachine() = default;
@@ -69,14 +78,9 @@ class StateMachine {
   /// Called instead of apply() for an entry without a command, unless configure() gets it. `index` becomes the applied
   /// index.
   virtual void skip(LogIndex index) = 0;
-  /// Called instead of skip() for an entry that changes the membership. `members` has all members from this entry on,
-  /// ascending. `member_urls` may have only some of them, or none. A machine that serves membership requests stores
-  /// them.
-  virtual void configure(LogIndex index, std::span<const NodeId> members, std::span<const MemberWithUrls> member_urls) {
-    static_cast<void>(members);
-    static_cast<void>(member_urls);
-    skip(index);
-  }
+  /// Called instead of skip() for an entry that changes the membership. A machine that serves membership requests
+  /// stores the members.
+  virtual void configure(LogIndex index, const Members& /*members*/) { skip(index); }
   [[nodiscard]] virtual LogIndex applied() const = 0;
 
   /// Moves to `batch` the records of entries up to `durable` that were not collected yet, with the applied index that

@@ -77,10 +77,10 @@ class ValueMachine final : public StateMachine {
   }
   void skip(LogIndex index) override { live_.index = index; }
   /// If the value stores the members, each membership change becomes one of its commands.
-  void configure(LogIndex index, std::span<const NodeId> members, std::span<const MemberWithUrls> urls) override {
+  void configure(LogIndex index, const Members& members) override {
     skip(index);
-    if constexpr (requires { Value::command_of(members, urls); }) {
-      unsaved_.push_back({index, Value::command_of(members, urls)});
+    if constexpr (requires { Value::command_of(members.all, members.urls); }) {
+      unsaved_.push_back({index, Value::command_of(members.all, members.urls)});
       observer_.on_reply({}, index, live_.value.execute(unsaved_.back().second.view()));
     }
   }

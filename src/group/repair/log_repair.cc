@@ -2,13 +2,16 @@
 
 #include <algorithm>
 #include <optional>
+#include <string_view>
 #include <utility>
 
+#include "base/injected_bug.h"
 #include "codec/added_fields.h"
 #include "codec/reader.h"
 #include "codec/writer.h"
 #include "consensus/contract/core.h"
 #include "consensus/contract/membership_codec.h"
+#include "group/host/restored_log.h"
 
 namespace quorate::group {
 namespace {
@@ -20,11 +23,13 @@ using storage::LogOp;
 using storage::RecoveredGroup;
 
 constexpr std::uint8_t kNoteVersion = 1;
+constexpr std::uint8_t kTombstoneVersion = 2;  ///< the same fields; the replica has left the node
+constexpr std::string_view kSecuredCommitCell = "commit";
 
 /// The log operation that records a loss. It uses the cell with the empty key, which belongs to the runtime.
-LogOp note_of(const Loss& loss) {
+LogOp note_of(const Loss& loss, std::uint8_t version = kNoteVersion) {
   codec::Writer writer;
-  writer.u8(kNoteVersion);
+  writer.u8(version);
   writer.u8(static_cast<std::uint8_t>(loss.kind));
   writer.varint(loss.end.index.value());
   writer.varint(loss.end.term.value());
@@ -44,16 +49,11 @@ Loss take_note(RecoveredGroup& group) {
   const std::uint8_t kind = reader.u8();
   const LogIndex index(reader.varint());
   const Term term(reader.varint());
-  if (version != kNoteVersion || kind > static_cast<std::uint8_t>(Loss::Kind::promises) ||
-      !codec::skip_added_fields(reader)) {
+  if ((version != kNoteVersion && version != kTombstoneVersion) ||
+      kind > static_cast<std::uint8_t>(Loss::Kind::promises) || !codec::skip_added_fields(reader)) {
     return {.kind = Loss::Kind::promises, .end = {}};
   }
   return {.kind = static_cast<Loss::Kind>(kind), .end = {index, term}};
-}
-
-Loss worse_of(const Loss& a, const Loss& b) {
-  return {.kind = std::max(a.kind, b.kind),
-          .end = std::pair(a.end.term, a.end.index) < std::pair(b.end.term, b.end.index) ? b.end : a.end};
 }
 
 bool is_configuration(const LogEntry& entry) {
@@ -115,6 +115,11 @@ void log_repair_around_payloads(RecoveredGroup& group, LogIndex applied, LogRepa
 
 }  // namespace
 
+Loss worse_of(const Loss& a, const Loss& b) {
+  return {.kind = std::max(a.kind, b.kind),
+          .end = std::pair(a.end.term, a.end.index) < std::pair(b.end.term, b.end.index) ? b.end : a.end};
+}
+
 LogRepair repair_log(RecoveredGroup& group, LogIndex applied, bool records_quarantined) {
   LogRepair result{.loss = take_note(group)};
   if (group.log_lost) {
@@ -156,6 +161,65 @@ void begin_blank(RecoveredGroup& group, LogRepair& repair_log, Generation unused
   repair_log.ops = {{.kind = LogOp::Kind::reset_to, .generation = unused},
                     {.kind = LogOp::Kind::set_state, .blob = group.state},
                     note_of(repair_log.loss)};
+}
+
+void begin_born(RecoveredGroup& group, LogRepair& repair_log, const consensus::Membership& members,
+                Buffer first_state) {
+  if (repair_log.loss.kind == Loss::Kind::tail && repair_log.loss.end.index <= kRestoredEntry.index) {
+    repair_log.loss = {};
+  }
+  if (group.state.empty() || QUORATE_INJECTED_BUG(birth_forgets_vote)) {
+    group.state = std::move(first_state);
+  }
+  group.discarded = kRestoredEntry;
+  group.discarded_blob = consensus::encode_membership(members);
+  group.generation = state::kFirstGeneration;
+  group.entries.clear();
+  group.unreadable.clear();
+  repair_log.ops = restored_log(members, group.state);
+  repair_log.ops.push_back(note_of(repair_log.loss));
+}
+
+Loss loss_without_entries(RecoveredGroup group) {
+  const EntryId end = group.log_lost ? group.lost_end : end_of(group);
+  const bool is_damaged = group.log_lost || group.state_lost;
+  return worse_of(take_note(group), {.kind = is_damaged ? Loss::Kind::promises : Loss::Kind::tail, .end = end});
+}
+
+Tombstone make_tombstone(GroupId group, Buffer state, const Loss& loss, Generation unused) {
+  const bool has_lost_nothing =
+      (loss.kind == Loss::Kind::tail && loss.end.index.is_none()) || QUORATE_INJECTED_BUG(tombstone_forgets_last_entry);
+  if (QUORATE_INJECTED_BUG(tombstone_forgets_vote)) {
+    state = {};
+  }
+  const LogOp note = note_of(has_lost_nothing ? Loss() : loss, kTombstoneVersion);
+  return {.frame = {{.kind = LogOp::Kind::reset_to, .generation = unused},
+                    {.kind = LogOp::Kind::set_state, .blob = state},
+                    note},
+          .logged = {.group = group, .state = state, .generation = unused, .cells = {{note.key, note.blob}}}};
+}
+
+bool is_tombstone(const RecoveredGroup& group) {
+  return std::ranges::any_of(group.cells, [](const auto& cell) {
+    return cell.first.empty() && codec::Reader(cell.second.view()).u8() == kTombstoneVersion;
+  });
+}
+
+std::vector<LogOp> secured_commit_frame(LogIndex index) {
+  codec::Writer writer;
+  writer.varint(index.value());
+  return {{.kind = LogOp::Kind::set_cell, .key = Buffer::copy_of(kSecuredCommitCell), .blob = writer.take_buffer()}};
+}
+
+LogIndex take_secured_commit(RecoveredGroup& group) {
+  const auto cell =
+      std::ranges::find_if(group.cells, [](const auto& one) { return one.first.view() == kSecuredCommitCell; });
+  if (cell == group.cells.end()) {
+    return {};
+  }
+  const LogIndex index(codec::Reader(cell->second.view()).varint());
+  group.cells.erase(cell);
+  return index;
 }
 
 std::vector<LogOp> loss_repaired_frame() { return {note_of({})}; }

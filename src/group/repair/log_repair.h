@@ -14,7 +14,8 @@
 // 2. A loss is remembered until it is repaired: one frame of the log replaces the damaged part and records the loss.
 //    Every later incarnation starts with it.
 // 3. Records are not dropped before the loss is repaired: they may be the last copy.
-// Pure functions, used at start. docs/internals/decisions/damaged-logs.md shows why this is safe.
+// The log of a blank replica also serves as the tombstone of one that has left the node.
+// Pure functions. docs/internals/decisions/damaged-logs.md shows why this is safe.
 
 #include <vector>
 
@@ -34,6 +35,28 @@ struct LogRepair {
 [[nodiscard]] LogRepair repair_log(storage::RecoveredGroup& group, LogIndex applied, bool records_quarantined);
 /// The replica starts empty, in the generation `unused`, which must never have been used.
 void begin_blank(storage::RecoveredGroup& group, LogRepair& repair_log, Generation unused);
+
+/// The replica starts with the records of its birth, and keeps its loss. `first_state`: its state if it has none yet.
+void begin_born(storage::RecoveredGroup& group, LogRepair& repair_log, const consensus::Membership& members,
+                Buffer first_state);
+
+/// The greater kind of loss, and the later end.
+[[nodiscard]] consensus::Loss worse_of(const consensus::Loss& a, const consensus::Loss& b);
+/// What the group has lost once all its entries are deleted.
+[[nodiscard]] consensus::Loss loss_without_entries(storage::RecoveredGroup group);
+
+/// What stays of a replica that leaves the node: the frame, and the group as recovery finds it after that frame.
+struct Tombstone {
+  std::vector<storage::LogOp> frame;
+  storage::RecoveredGroup logged;
+};
+[[nodiscard]] Tombstone make_tombstone(GroupId group, Buffer state, const consensus::Loss& loss, Generation unused);
+[[nodiscard]] bool is_tombstone(const storage::RecoveredGroup& group);
+
+/// The frame of Replica::secure_commit().
+[[nodiscard]] std::vector<storage::LogOp> secured_commit_frame(LogIndex index);
+/// Removes and returns what such a frame has recorded; none if there is nothing. Only for a group with a log.
+[[nodiscard]] LogIndex take_secured_commit(storage::RecoveredGroup& group);
 
 /// The frame that records the end of a loss.
 [[nodiscard]] std::vector<storage::LogOp> loss_repaired_frame();

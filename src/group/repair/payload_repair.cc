@@ -9,11 +9,13 @@
 #include "consensus/contract/membership_codec.h"
 
 namespace quorate::group {
-void PayloadRepair::lacks(GroupId group, std::vector<storage::LogEntry> entries, bool ids_identify_prefix) {
+void PayloadRepair::lacks(GroupId group, std::vector<storage::LogEntry> entries, bool ids_identify_prefix,
+                          std::vector<NodeId> members) {
   QUORATE_ASSERT(!entries.empty(), "a repair needs a missing payload", group);
   Gap& gap = gaps_[group];
   gap.missing = entries.size();
   gap.ids_identify_prefix = ids_identify_prefix;
+  gap.members = std::move(members);
   gap.is_there.assign(entries.size(), false);
   gap.entries = std::move(entries);
 }
@@ -37,6 +39,7 @@ void PayloadRepair::stop() {
 
 void PayloadRepair::ask_again(std::uint64_t) {
   timer_ = 0;
+  ++rounds_;
   end_repaired();
   end_needless();
   if (gaps_.empty() || is_stopped_) {
@@ -54,8 +57,11 @@ void PayloadRepair::ask_again(std::uint64_t) {
 }
 
 void PayloadRepair::on_peer_up(NodeId node) {
+  constexpr std::uint64_t kRoundsForOthers = 32;
   for (const auto& [group, gap] : gaps_) {
-    ask(node, group, gap);
+    if (gap.members.empty() || std::ranges::count(gap.members, node) > 0 || rounds_ % kRoundsForOthers == 0) {
+      ask(node, group, gap);
+    }
   }
 }
 

@@ -18,6 +18,7 @@
 // 4. At most kMostAskedAtOnce answers wait to be sent, over all nodes.
 // Owned by a host, on its loop. docs/internals/decisions/damaged-logs.md shows why this is safe.
 
+#include <cstdint>
 #include <deque>
 #include <map>
 #include <optional>
@@ -67,8 +68,10 @@ class PayloadRepair {
   PayloadRepair& operator=(const PayloadRepair&) = delete;
 
   /// The log has these entries of the group, but not their payloads. Their indexes rise. `ids_identify_prefix`: see
-  /// consensus::CoreFactory.
-  void lacks(GroupId group, std::vector<storage::LogEntry> entries, bool ids_identify_prefix);
+  /// consensus::CoreFactory. `members`: the nodes to ask; empty: all. The others are asked rarely, because the log may
+  /// not know all members.
+  void lacks(GroupId group, std::vector<storage::LogEntry> entries, bool ids_identify_prefix,
+             std::vector<NodeId> members);
   /// Gives up all questions: there is no other node to ask.
   void forget() { gaps_.clear(); }
   void forget(GroupId group) { gaps_.erase(group); }
@@ -92,6 +95,7 @@ class PayloadRepair {
     std::vector<bool> is_there;  ///< by entry: the log has its payload again
     std::size_t missing = 0;
     bool ids_identify_prefix = false;
+    std::vector<NodeId> members;
     std::uint64_t last_frame = 0;           ///< the last frame of the log that contains a repaired payload
     std::optional<Instant> needless_since;  ///< a node has answered PayloadNeedless, and no payload has come since
     std::optional<consensus::SnapshotReceived> snapshot;  ///< has replaced the first entries
@@ -134,6 +138,7 @@ class PayloadRepair {
   bool is_fetching_ = false;  ///< a fetch for the first debt is running
   bool is_stopped_ = false;
   env::TimerId timer_ = 0;
+  std::uint64_t rounds_ = 0;             ///< of questions
   std::vector<storage::LogEntry> read_;  ///< a member only to reuse its memory
 };
 

@@ -6,6 +6,8 @@
 #include "base/assert.h"
 #include "base/injected_bug.h"
 #include "consensus/contract/membership_codec.h"
+#include "group/range_groups.h"
+#include "group/replica/slice_budget.h"
 
 namespace quorate::group {
 
@@ -36,6 +38,7 @@ Applier::Applier(GroupId group, NodeParts& node, const ReplicaLimits& limits, st
       resume_(resume),
       committed_(applied),
       applied_(applied),
+      budget_(is_range(group) ? node.slices : nullptr),
       slice_work_(limits.slice_work, limits.slice_time) {}
 
 void Applier::commit(LogIndex up_to) {
@@ -51,7 +54,11 @@ void Applier::run(std::vector<consensus::Dropped>& dropped) {
   if (waiting_ != Waiting::nothing || stopped_ || applied_ >= committed_) {
     return;
   }
-  const std::uint64_t replicas = node_.postponed_appliers + 1;
+  if (budget_ != nullptr && budget_->is_used_up()) {
+    wait_for_next_iteration();
+    return;
+  }
+  const std::uint64_t replicas = budget_ != nullptr ? 1 : node_.postponed_appliers + 1;
   const std::uint64_t units = slice_work_.share_of(replicas);
   state::Work work{units};
   const Instant began = node_.clock.now();
@@ -59,6 +66,9 @@ void Applier::run(std::vector<consensus::Dropped>& dropped) {
   const Duration took = node_.clock.now() - began;
   slice_work_.on_slice(units - work.left, took, replicas);
   machine_.on_time_spent(took);
+  if (budget_ != nullptr) {
+    budget_->spend(took);
+  }
 }
 
 void Applier::run_slice(state::Work& work, std::vector<consensus::Dropped>& dropped) {
@@ -144,7 +154,12 @@ void Applier::configure(const LogEntry& entry) {
   for (std::size_t i = 0; i < texts.size(); ++i) {
     member_urls.push_back({read->member_urls[i].node, texts[i]});
   }
-  machine_.configure(entry.id.index, members, member_urls);
+  std::vector<NodeId> voters;
+  std::vector<NodeId> learners;
+  for (const NodeId member : members) {
+    (read->membership.is_voter(member) ? voters : learners).push_back(member);
+  }
+  machine_.configure(entry.id.index, {members, voters, learners, read->membership.is_joint(), member_urls});
 }
 
 void Applier::fetch() {
@@ -157,6 +172,11 @@ void Applier::fetch() {
 void Applier::wait_for_next_iteration() {
   waiting_ = Waiting::next_iteration;
   node_.traces.trace({"group.execution_sliced", group_.value(), committed_.value() - applied_.value()});
+  if (budget_ != nullptr) {
+    awaits_budget_ = true;
+    budget_->wait(group_, Callback<>::to<&Applier::on_budget>(this));
+    return;
+  }
   ++node_.postponed_appliers;
   next_iteration_ = node_.loop.arm(node_.clock.now(), Callback<>::to<&Applier::on_next_iteration>(this));
 }
@@ -185,12 +205,20 @@ void Applier::on_next_iteration(std::uint64_t) {
   wake(Waiting::next_iteration);
 }
 
+void Applier::on_budget(std::uint64_t) {
+  awaits_budget_ = false;
+  wake(Waiting::next_iteration);
+}
+
 void Applier::stop() {
   stopped_ = true;
   stop_waiting_for_iteration();
 }
 
 void Applier::stop_waiting_for_iteration() {
+  if (std::exchange(awaits_budget_, false)) {
+    budget_->cancel(group_);
+  }
   if (next_iteration_ != 0) {
     node_.loop.cancel(std::exchange(next_iteration_, 0));
     --node_.postponed_appliers;

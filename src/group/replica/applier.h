@@ -6,10 +6,12 @@
 // 2. An entry that must wait is tried again before any later entry. Waiting never blocks the loop.
 // 3. A loop iteration executes at most one slice, limited in entries, bytes and work: neither a long catch-up nor one
 //    large entry delays heartbeats. The replicas of a node that have a backlog share the work of one slice.
+//    Ranges take turns instead: see slice_budget.h.
 // 4. Payloads come from the log's cache. Missing ones are first read from the disk into it.
 // Owned by the replica's runtime, on the node's loop. After a wait it calls `resume`, and the runtime calls run()
 // again.
 
+#include <algorithm>
 #include <vector>
 
 #include "base/callback.h"
@@ -49,12 +51,15 @@ class Applier {
 
   /// Everything up to `up_to` is committed. A large batch waits for the next loop iteration: see ReplicaLimits.
   void commit(LogIndex up_to);
+  /// Like commit(), before the replica starts. A lower index changes nothing.
+  void know_committed(LogIndex up_to) { committed_ = std::max(committed_, up_to); }
   /// Executes until nothing committed is left, the slice is used up, or an entry must wait. Appends to `dropped` the
   /// proposals that this replica will not execute any more.
   void run(std::vector<consensus::Dropped>& dropped);
   /// The state machine's state was replaced by a snapshot that ends at `index`.
   void reset(LogIndex index);
   void stop();
+  void release_buffers() { slice_ = std::vector<storage::LogEntry>(); }
 
   [[nodiscard]] LogIndex committed() const { return committed_; }
   [[nodiscard]] LogIndex applied() const { return applied_; }
@@ -77,6 +82,7 @@ class Applier {
   void on_ready(std::uint64_t);
   void on_fetched(std::uint64_t, Status fetched);
   void on_next_iteration(std::uint64_t);
+  void on_budget(std::uint64_t);
 
   GroupId group_;
   NodeParts& node_;
@@ -89,6 +95,8 @@ class Applier {
   Term applied_term_;
   Waiting waiting_ = Waiting::nothing;
   bool stopped_ = false;
+  SliceBudget* const budget_;  ///< only for a range
+  bool awaits_budget_ = false;
   env::TimerId next_iteration_ = 0;
   std::vector<storage::LogEntry> slice_;  ///< empty between runs
   SliceWork slice_work_;

@@ -15,7 +15,8 @@ CoreDriver::CoreDriver(ReplicaStart& start, NodeParts& node)
       timers_(node.clock, node.loop, node.entropy, Callback<TimerKind>::to<&CoreDriver::on_timer>(this)),
       has_loss_(core_->status().loss.kind != Loss::Kind::none),
       log_repair_(std::move(start.repair_log)),
-      last_generation_(start.last_generation) {}
+      last_generation_(start.last_generation),
+      first_frame_(start.first_frame) {}
 
 void CoreDriver::start() {
   QUORATE_ASSERT(!started_, "a replica starts once", group_);
@@ -85,6 +86,14 @@ void CoreDriver::carry_out_ready() {
   ready_.clear();
 }
 
+void CoreDriver::release_effects() {
+  ready_ = std::vector<Effect>();
+  effects_ = std::vector<Effect>();
+  core_->take_effects(effects_);  // swaps the buffers
+  QUORATE_ASSERT(effects_.empty(), "all effects were taken", group_);
+  effects_ = std::vector<Effect>();
+}
+
 void CoreDriver::on_message(NodeId from, ByteView core_bytes, std::span<const Entry> entries) {
   handle(Receive{from, core_bytes, entries});
 }
@@ -126,6 +135,9 @@ void CoreDriver::on_iteration_end(std::uint64_t) {
 // ---- losses -----------------------------------------------------------------------------------------------
 
 void CoreDriver::write_log_repair() {
+  if (first_frame_ != 0) {
+    node_.log.end_batch_of(std::exchange(first_frame_, 0));
+  }
   if (!log_repair_.empty()) {
     node_.log.append(group_, WriteSeq(0), std::exchange(log_repair_, {}));
   }

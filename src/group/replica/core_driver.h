@@ -43,6 +43,9 @@ struct ReplicaStart {
   std::vector<storage::LogOp> repair_log;
   /// Terms never fall along the log: see consensus::CoreFactory::ids_identify_prefix.
   bool terms_rise = false;
+  LogIndex secured{};  ///< the log is committed up to here: see Replica::secure_commit()
+  /// The frame with which a born or blank replica begins, or 0. The core's first write goes into a later batch.
+  std::uint64_t first_frame = 0;
 };
 
 class CoreDriver {
@@ -64,6 +67,7 @@ class CoreDriver {
   virtual void on_peer_down(NodeId node, Incarnation incarnation);
 
   [[nodiscard]] const consensus::Core& core() const { return *core_; }
+  [[nodiscard]] bool is_started() const { return started_; }
   /// The highest generation of which the engine may have records.
   [[nodiscard]] virtual Generation last_generation() const { return last_generation_; }
   /// The core has lost data that others must send, or the end of that loss is not durable yet.
@@ -102,7 +106,10 @@ class CoreDriver {
   /// Tells the core that its writes up to `write_seq` are durable, unless it knows that already.
   [[nodiscard]] bool confirm(WriteSeq write_seq);
   void schedule_iteration_end();
+  /// Call it before each write to the log.
   void write_log_repair();
+  /// Frees the buffers that a burst has left, also the core's. Not while effects are carried out.
+  void release_effects();
   void end_loss();
   void trace(std::string_view name, std::uint64_t number = 0) { node_.traces.trace({name, group_.value(), number}); }
 
@@ -128,6 +135,7 @@ class CoreDriver {
   void on_iteration_end(std::uint64_t);
 
   const Generation last_generation_;  ///< the value at the time of recovery
+  std::uint64_t first_frame_;
   consensus::Executor executor_;
   std::optional<std::uint64_t> loss_note_;  ///< frame of the log that ends the loss, until it is durable
   bool iteration_end_scheduled_ = false;

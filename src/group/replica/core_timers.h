@@ -10,6 +10,7 @@
 // 3. Nothing fires after stop().
 // Owned by the replica's runtime, on the node's loop.
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 
@@ -34,6 +35,9 @@ class CoreTimers {
   void set(const consensus::SetTimer& timer);
   void cancel(consensus::TimerKind kind);
   void stop();
+  [[nodiscard]] bool any_armed() const {
+    return std::ranges::any_of(slots_, [](const Slot& slot) { return slot.armed != 0; });
+  }
 
  private:
   struct Slot {

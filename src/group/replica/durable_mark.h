@@ -28,6 +28,12 @@ class DurableMark {
     }
   }
 
+  void release_buffers() {
+    if (unconfirmed_.empty()) {
+      unconfirmed_ = {};
+    }
+  }
+
   /// No unconfirmed write touches an index up to this one.
   [[nodiscard]] LogIndex limit() const {
     LogIndex lowest(std::numeric_limits<std::uint64_t>::max());

@@ -164,7 +164,10 @@ void ReplicaImpl::carry_out(ConfigurationChanged& effect) {
 
 void ReplicaImpl::carry_out(SetTimer& effect) { timers_.set(effect); }
 
-void ReplicaImpl::carry_out(CancelTimer& effect) { timers_.cancel(effect.kind); }
+void ReplicaImpl::carry_out(CancelTimer& effect) {
+  timers_.cancel(effect.kind);
+  may_be_idle_ = true;
+}
 
 void ReplicaImpl::carry_out(RoleChanged& effect) {
   if (effect.from == Role::leader && effect.to != Role::leader) {

@@ -154,6 +154,15 @@ void Outbox::take_dropped(std::vector<consensus::SendDropped>& out) {
   dropped_.clear();
 }
 
+void Outbox::release_buffers() {
+  entries_ = std::vector<storage::LogEntry>();
+  parts_ = std::vector<Buffer>();
+  std::string().swap(scratch_);
+  if (std::ranges::none_of(lanes_, &Lane::fetching)) {
+    lanes_ = std::vector<Lane>();
+  }
+}
+
 void Outbox::stop() {
   stopped_ = true;
   for (Lane& lane : lanes_) {

@@ -10,11 +10,11 @@
 //    core that sends again at once cannot loop forever.
 // Owned by the replica's runtime, on the node's loop. `wake` is called when take_dropped() has something.
 
-#include <deque>
 #include <string>
 #include <vector>
 
 #include "base/callback.h"
+#include "base/fifo.h"
 #include "consensus/contract/effect.h"
 #include "group/node_parts.h"
 
@@ -31,6 +31,8 @@ class Outbox {
   void send(consensus::Send message);
   /// Appends the entries that were not sent, since the last call.
   void take_dropped(std::vector<consensus::SendDropped>& out);
+  /// Frees the memory that no message uses.
+  void release_buffers();
   /// Nothing is sent after this.
   void stop();
 
@@ -39,10 +41,11 @@ class Outbox {
   struct Lane {
     NodeId to;
     bool fetching = false;
-    std::deque<consensus::Send> parked;
+    Fifo<consensus::Send> parked;
   };
   enum class Attempt : std::uint8_t { finished, needs_disk };
 
+  /// Valid until the next call.
   [[nodiscard]] Lane& lane_of(NodeId node);
   [[nodiscard]] Attempt attempt(const consensus::Send& message, LogIndex& missing);
   /// Collects the attached entries into entries_, up to the size limit of a message.
@@ -58,7 +61,7 @@ class Outbox {
   NodeParts& node_;
   const ReplicaLimits& limits_;
   Callback<> wake_;
-  std::deque<Lane> lanes_;  ///< one per node that was ever sent a message
+  std::vector<Lane> lanes_;  ///< one per node that was ever sent a message
   std::vector<consensus::SendDropped> dropped_;
   env::TimerId next_iteration_ = 0;
   bool stopped_ = false;

@@ -119,6 +119,13 @@ void Proposals::forgive_bytes() {
   }
 }
 
+void Proposals::release_buffers() {
+  if (list_.empty() && !has_batch()) {
+    list_ = std::vector<Outstanding>();
+    batch_.batch = std::vector<consensus::Proposal>();
+  }
+}
+
 void Proposals::release(Outstanding& proposal) {
   bytes_ -= proposal.size;
   node_bytes_ -= proposal.size;

@@ -49,6 +49,8 @@ class Proposals {
   void on_applied(EntryId id, std::vector<consensus::Dropped>& dropped);
   /// This replica no longer leads: the proposals that it appended no longer count against the limit for new ones.
   void forgive_bytes();
+  /// Frees the memory that no proposal uses.
+  void release_buffers();
 
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
   [[nodiscard]] std::size_t outstanding() const { return live_; }

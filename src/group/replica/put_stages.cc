@@ -31,7 +31,7 @@ StageTimeline::Times PutStages::during(Instant from, Instant to) const {
 }
 
 void PutStages::on_proposed() {
-  if (phase_ == Phase::idle) {
+  if (phase_ == Phase::idle && is_on_) {
     phase_ = Phase::proposed;
     since_ = clock_.now();
   }
@@ -52,7 +52,7 @@ void PutStages::on_iteration_end() {
 }
 
 void PutStages::on_write(WriteSeq write_seq) {
-  if (write_.is_none()) {
+  if (write_.is_none() && is_on_) {
     write_ = write_seq;
     write_began_ = clock_.now();
   }

@@ -34,7 +34,8 @@ class PutStages {
     Duration total{};
   };
 
-  explicit PutStages(const env::Clock& clock) : clock_(clock) {}
+  /// If not `is_on`, nothing is measured.
+  explicit PutStages(const env::Clock& clock, bool is_on = true) : clock_(clock), is_on_(is_on) {}
 
   void on_proposed();
   void on_appended(LogIndex index);
@@ -58,6 +59,7 @@ class PutStages {
   Duration count(Stage stage, Instant& since);
 
   const env::Clock& clock_;
+  bool is_on_;
   Phase phase_ = Phase::idle;
   LogIndex index_;  ///< index of the batch's first entry, once it is appended
   Instant since_;   ///< when the current stage began

@@ -50,6 +50,12 @@ class Replica {
   /// everything that is executed now. Needs no leader. `to` is not called if the replica stops first.
   virtual void pin_records(Callback<PinnedRecords> to) = 0;
 
+  /// Notes in the log, before anything that is appended later, that the log is committed up to `index`, which is
+  /// applied here. After a restart the replica applies up to there at once, without a leader; if damage has cut the
+  /// log, as far as it reaches. Until the engine has that index durably, no snapshot replaces the replica's state, and
+  /// its removal waits.
+  virtual void secure_commit(LogIndex /*index*/) {}
+
   [[nodiscard]] virtual consensus::CoreStatus status() const = 0;
   /// See consensus::Core::progress().
   [[nodiscard]] virtual std::vector<consensus::MemberProgress> progress() const = 0;

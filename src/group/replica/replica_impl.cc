@@ -6,6 +6,8 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
+#include "group/range_groups.h"
+#include "group/repair/log_repair.h"
 
 namespace quorate::group {
 
@@ -32,7 +34,7 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, NodeParts& node, const ReplicaLimit
       events_(events),
       proposals_(start.terms_rise, node.proposed_bytes),
       throttle_(limits.throttle),
-      stages_(node.clock),
+      stages_(node.clock, /*is_on=*/!is_range(start.group)),
       outbox_(start.group, node, limits, Callback<>::to<&ReplicaImpl::report_unsent>(this)),
       applier_(start.group, node, limits, machine, proposals_, first_applied(start.applied),
                Callback<>::to<&ReplicaImpl::resume_apply>(this)),
@@ -42,10 +44,13 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, NodeParts& node, const ReplicaLimit
       receiver_(start.group, start.generation, start.last_generation, node, limits.snapshots, machine, *this,
                 Callback<const SnapshotNews&>::to<&ReplicaImpl::on_snapshot_news>(this)),
       pins_(node.records),
+      secured_(start.secured),
       told_applied_(applier_.applied()),
       discarded_(start.discarded),
       base_membership_(std::move(start.membership)),
-      changes_(std::move(start.changes)) {}
+      changes_(std::move(start.changes)) {
+  applier_.know_committed(secured_);
+}
 
 void ReplicaImpl::begin_with(ReplicaStart start) {
   QUORATE_ASSERT(!started_ && start.applied >= applier_.applied(), "nothing has happened yet", group_, start.applied,
@@ -58,6 +63,8 @@ void ReplicaImpl::begin_with(ReplicaStart start) {
   if (start.generation != receiver_.present()) {
     adopt_before_start();
   }
+  secured_ = start.secured;
+  applier_.know_committed(secured_);
   if (std::exchange(has_loss_, core_->status().loss.kind != Loss::Kind::none) && !has_loss_) {
     end_loss();
   }
@@ -96,6 +103,10 @@ bool ReplicaImpl::must_replace_payload(const EntryId& entry, NodeId asking) cons
 void ReplicaImpl::start() {
   receiver_.cancel();  // ends any transfer of a snapshot that was to replace lost payloads
   CoreDriver::start();
+  if (secured_ > applier_.applied()) {
+    trace("group.secured_commit_replayed", secured_.value());
+    resume_apply(0);
+  }
   if (reads_.size() > 0 || proposals_.has_batch() || !reconfigurations_.empty()) {
     schedule_iteration_end();
   }
@@ -129,6 +140,27 @@ void ReplicaImpl::stop() {
   pins_.stop();
 }
 
+void ReplicaImpl::finish_input() {
+  tell_applied();
+  if (account.parked_as != 0) {
+    node_.engine->unpark(*this);
+  }
+  if (std::exchange(may_be_idle_, false) && is_range(group_) && !timers_.any_armed()) {
+    release_buffers();
+  }
+}
+
+/// A node has thousands of ranges, and each is busy at some time.
+void ReplicaImpl::release_buffers() {
+  release_effects();
+  proposals_.release_buffers();
+  reads_.release_buffers();
+  durable_.release_buffers();
+  outbox_.release_buffers();
+  applier_.release_buffers();
+  request_ids_ = std::vector<RequestId>();
+}
+
 void ReplicaImpl::tell_applied() {
   while (!stopped_ && applier_.applied() > told_applied_) {
     told_applied_ = applier_.applied();
@@ -142,6 +174,7 @@ void ReplicaImpl::on_durable(WriteSeq write_seq) {
   }
   durable_.on_durable(write_seq);
   stages_.on_durable(write_seq);
+  may_be_idle_ = discarded_.index >= applier_.committed();
   if (confirm(write_seq) && !adopting_.is_none() && write_seq >= adopting_ && !stopped_) {
     adopting_ = WriteSeq();
     receiver_.on_adopted_durable();
@@ -151,6 +184,10 @@ void ReplicaImpl::on_durable(WriteSeq write_seq) {
 
 void ReplicaImpl::on_peer_down(NodeId node, Incarnation incarnation) {
   CoreDriver::on_peer_down(node, incarnation);
+  if (!stopped_ && is_range(group_)) {  // other ranges wait for the slots
+    sender_.on_peer_down(node);
+    receiver_.on_peer_down(node);
+  }
   if (!stopped_) {
     events_.on_peer_down(node);
   }
@@ -188,6 +225,22 @@ void ReplicaImpl::reconfigure(RequestId request_id, Membership target, std::vect
   QUORATE_ASSERT(!request_id.is_none(), "a membership change has a request id", group_);
   reconfigurations_.push_back({request_id, std::move(target), std::move(member_urls)});
   schedule_iteration_end();
+}
+
+void ReplicaImpl::secure_commit(LogIndex index) {
+  QUORATE_ASSERT(index <= applier_.applied(), "only an applied index is secured", group_, index, applier_.applied());
+  if (index > secured_ && !stopped_) {
+    secured_ = index;
+    write_log_repair();
+    node_.log.append(group_, WriteSeq(0), secured_commit_frame(index));
+  }
+}
+
+/// An uncertain tail cannot be settled without a replica, and may have held a vote.
+Loss ReplicaImpl::loss_without_entries() const {
+  const CoreStatus status = core_->status();
+  return worse_of(status.loss, {.kind = status.uncertain_tail ? Loss::Kind::promises : Loss::Kind::tail,
+                                .end = {status.last, term_at(status.last)}});
 }
 
 bool ReplicaImpl::send(NodeId to, peer::Channel channel, Buffer message) {

@@ -59,6 +59,10 @@ class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient
   bool send(NodeId to, peer::Channel channel, Buffer message);
   [[nodiscard]] GroupEvents& events() { return events_; }
   [[nodiscard]] const PutStages& put_stages() const { return stages_; }
+  /// What this replica has lost once its entries are deleted.
+  [[nodiscard]] consensus::Loss loss_without_entries() const;
+  /// True if the engine does not have the index of secure_commit() durably yet, but will.
+  [[nodiscard]] bool awaits_secured() const override { return started_ && secured_ > account.durable; }
 
   // Replica
   [[nodiscard]] bool propose(RequestId request_id, Buffer command, NodeId origin) override;
@@ -70,6 +74,7 @@ class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient
     return send(to, peer::Channel::service, std::move(message));
   }
   void pin_records(Callback<PinnedRecords> to) override;
+  void secure_commit(LogIndex index) override;
   [[nodiscard]] consensus::CoreStatus status() const override { return core_->status(); }
   [[nodiscard]] std::vector<consensus::MemberProgress> progress() const override { return core_->progress(); }
   [[nodiscard]] std::vector<consensus::MemberUrls> member_urls() const override { return node_.owner.member_urls(); }
@@ -94,7 +99,8 @@ class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient
   [[nodiscard]] bool discard(LogIndex durable) override;
 
  private:
-  void finish_input() override { tell_applied(); }
+  void finish_input() override;
+  void release_buffers();
   void tell_applied();
   /// Also drops the records of the damaged state.
   void on_loss_repaired() override;
@@ -112,6 +118,7 @@ class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient
 
   // snapshots: snapshots.cc
   void send_snapshot(NodeId to, bool replaces_payloads);
+  void on_snapshot_slot(std::uint64_t to);
   void on_offer(NodeId from, const SnapshotOffer& offer);
   [[nodiscard]] bool wants(NodeId from, const SnapshotOffer& offer) override;
   [[nodiscard]] bool adopts(const consensus::SnapshotReceived& snapshot) override;
@@ -166,11 +173,13 @@ class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient
   SnapshotReceiver receiver_;
   RecordPins pins_;
 
-  LogIndex told_applied_;  ///< index of the last Applied that the core got
-  Term told_term_;         ///< the term passed to the last on_term_applied
-  EntryId discarded_;      ///< the last entry that the log no longer has
-  EntryId wanted_;         ///< the last snapshot that the core asked for
-  WriteSeq adopting_;      ///< the write that adopts a snapshot; none: no adoption is running
+  bool may_be_idle_ = false;  ///< the present input has stopped a timer or confirmed that the log is empty
+  LogIndex secured_;          ///< see secure_commit()
+  LogIndex told_applied_;     ///< index of the last Applied that the core got
+  Term told_term_;            ///< the term passed to the last on_term_applied
+  EntryId discarded_;         ///< the last entry that the log no longer has
+  EntryId wanted_;            ///< the last snapshot that the core asked for
+  WriteSeq adopting_;         ///< the write that adopts a snapshot; none: no adoption is running
   std::vector<consensus::Reconfigure> reconfigurations_;             ///< collected in this loop iteration
   std::optional<NodeId> transfer_to_;                                ///< asked for in this loop iteration
   consensus::Membership base_membership_;                            ///< in force where the log begins

@@ -9,6 +9,7 @@
 #include "base/injected_bug.h"
 #include "base/match.h"
 #include "group/machine/record_space.h"
+#include "group/range_groups.h"
 #include "group/replica/replica_impl.h"
 
 namespace quorate::group {
@@ -84,7 +85,20 @@ ReplicaImpl::LogNeeds ReplicaImpl::log_needs(const CoreStatus& status) const {
 void ReplicaImpl::carry_out(SendSnapshot& effect) {
   QUORATE_ASSERT(account.written >= effect.at_least, "the engine has everything that the log discarded", group_,
                  account.written, effect.at_least);
-  send_snapshot(effect.to, false);
+  const auto granted = Callback<>::to<&ReplicaImpl::on_snapshot_slot>(this, effect.to.value());
+  if (!is_range(group_) || sender_.claim_slot(effect.to, granted)) {
+    send_snapshot(effect.to, false);
+  }
+}
+
+/// The wait may have been long. The view is pinned only now, so it is as new as it can be.
+void ReplicaImpl::on_snapshot_slot(std::uint64_t number) {
+  const NodeId to(number);
+  if (linked_since(to) && core_->status().membership.contains(to)) {
+    send_snapshot(to, false);
+  } else {
+    sender_.on_peer_down(to);
+  }
 }
 
 void ReplicaImpl::offer_snapshot_for_payloads(NodeId to, LogIndex index) {

@@ -1,6 +1,7 @@
 #include "group/replica/waiting_reads.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace quorate::group {
@@ -16,7 +17,7 @@ std::optional<RequestId> WaitingReads::begin_round() {
   return request_id;
 }
 
-std::deque<WaitingReads::Round>::iterator WaitingReads::find_unanswered(RequestId round) {
+Fifo<WaitingReads::Round>::iterator WaitingReads::find_unanswered(RequestId round) {
   return std::find_if(rounds_.begin(), rounds_.end(), [round](const Round& candidate) {
     return candidate.request_id == round && !candidate.index.has_value();
   });
@@ -62,11 +63,12 @@ void WaitingReads::take_all(std::vector<RequestId>& out) {
   next_.clear();
 }
 
-void WaitingReads::erase(std::deque<Round>::iterator round) {
+void WaitingReads::erase(Fifo<Round>::iterator round) {
   if (spare_.capacity() < round->reads.capacity()) {
     spare_ = std::move(round->reads);
   }
-  rounds_.erase(round);
+  std::move_backward(rounds_.begin(), round, std::next(round));  // it is nearly always the first one
+  rounds_.pop_front();
 }
 
 std::size_t WaitingReads::size() const {

@@ -7,10 +7,10 @@
 // 2. A round has the request id of its first read, so it is as unique as the callers' ids.
 // Owned by the replica's runtime, on the node's loop.
 
-#include <deque>
 #include <optional>
 #include <vector>
 
+#include "base/fifo.h"
 #include "base/ids.h"
 
 namespace quorate::group {
@@ -38,6 +38,13 @@ class WaitingReads {
   /// All reads that are neither served nor dropped.
   [[nodiscard]] std::size_t size() const;
 
+  /// Frees the memory that no read uses.
+  void release_buffers() {
+    if (next_.empty() && rounds_.empty()) {
+      *this = WaitingReads();
+    }
+  }
+
  private:
   struct Round {
     RequestId request_id;
@@ -45,11 +52,11 @@ class WaitingReads {
     std::vector<RequestId> reads;
   };
 
-  [[nodiscard]] std::deque<Round>::iterator find_unanswered(RequestId round);
-  void erase(std::deque<Round>::iterator round);
+  [[nodiscard]] Fifo<Round>::iterator find_unanswered(RequestId round);
+  void erase(Fifo<Round>::iterator round);
 
   std::vector<RequestId> next_;
-  std::deque<Round> rounds_;      ///< oldest first
+  Fifo<Round> rounds_;            ///< oldest first
   std::vector<RequestId> spare_;  ///< memory of a finished round, for the next
 };
 

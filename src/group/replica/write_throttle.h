@@ -14,11 +14,11 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
 #include <span>
 
+#include "base/fifo.h"
 #include "base/ids.h"
 #include "base/time.h"
 
@@ -73,7 +73,7 @@ class WriteThrottle {
   std::uint64_t total_ = 0;   ///< bytes appended since the start; older entries do not count as lag
   std::uint64_t base_ = 0;    ///< the part of total_ before the first mark
   std::uint64_t lowest_ = 0;  ///< the lowest `taken` of a linked follower at the last check
-  std::deque<Mark> marks_;    ///< ascending; one mark for every fixed number of bytes
+  Fifo<Mark> marks_;          ///< ascending; one mark for every fixed number of bytes
   std::map<NodeId, Known> followers_;
   std::optional<Instant> waits_since_;
 };

@@ -14,6 +14,8 @@ struct SnapshotLimits {
   Duration repeat_after = std::chrono::milliseconds(500);  ///< without an answer: ask again
   Duration stall_timeout = std::chrono::seconds(10);       ///< without progress: give up
   Duration news_every = std::chrono::seconds(10);          ///< interval of progress reports in the log
+  /// Snapshots of ranges that a node sends at a time, and that it receives at a time. The others wait.
+  std::uint32_t at_once = 4;
 };
 
 }  // namespace quorate::group

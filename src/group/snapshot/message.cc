@@ -91,7 +91,7 @@ std::optional<SnapshotMessage> decode_chunk(codec::Reader& reader, SnapshotSessi
   SnapshotChunk chunk{.session = session, .number = reader.varint()};
   const std::uint8_t flags = reader.u8();
   if (flags == 1) {
-    chunk.whole.emplace();
+    chunk.whole = SnapshotChunk::Whole{};
     chunk.whole->sum = reader.u32();
     chunk.whole->records = reader.varint();
   }

@@ -5,6 +5,8 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
+#include "group/host/engine_writer.h"
+#include "group/range_groups.h"
 
 namespace quorate::group {
 
@@ -29,13 +31,55 @@ void SnapshotReceiver::on_offer(NodeId from, const SnapshotOffer& offer) {
     node_.traces.trace({"group.snapshot_replaced_by_newer", group_.value(), from.value()});
     give_up(SnapshotEnd::Outcome::failed);
   }
-  begin(from, offer);
+  if (!is_range(group_) || has_slot_for(from, offer)) {
+    begin(from, offer);
+  }
+}
+
+bool SnapshotReceiver::has_slot_for(NodeId from, const SnapshotOffer& offer) {
+  if (slot_ == nullptr) {
+    slot_ = node_.receiving_slots->claim(Callback<>::to<&SnapshotReceiver::on_slot>(this));
+  }
+  if (slot_->is_held()) {
+    return true;
+  }
+  node_.traces.trace({"group.snapshot_waits_for_receiver", group_.value(), from.value()});
+  waiting_ = std::make_unique<Waiting>(Waiting{from, offer, node_.clock.now()});
+  send(from, SnapshotWant{.session = offer.session});
+  return false;
+}
+
+/// A sender that still waits repeats its offer.
+void SnapshotReceiver::on_slot(std::uint64_t) {
+  const std::unique_ptr<Waiting> waiting = std::move(waiting_);
+  if (node_.clock.now() - waiting->heard <= 4 * limits_.repeat_after) {
+    on_offer(waiting->from, waiting->offer);
+  }
+  if (!incoming_) {
+    slot_.reset();
+  }
+}
+
+void SnapshotReceiver::stop_waiting() {
+  if (waiting_) {
+    waiting_.reset();
+    slot_.reset();
+  }
+}
+
+void SnapshotReceiver::on_peer_down(NodeId node) {
+  if (waiting_ && waiting_->from == node) {
+    stop_waiting();
+  }
+  if (incoming_ && incoming_->from == node && incoming_->stage == Stage::arriving) {
+    refuse("the link to the sender has ended");
+  }
 }
 
 void SnapshotReceiver::begin(NodeId from, const SnapshotOffer& offer) {
   last_used_ = last_used_.next();
   const Instant now = node_.clock.now();
-  incoming_.emplace();
+  incoming_ = std::make_unique<Incoming>();
   incoming_->from = from;
   incoming_->offer = offer;
   incoming_->generation = last_used_;
@@ -84,6 +128,9 @@ void SnapshotReceiver::on_chunk(NodeId from, const SnapshotChunk& chunk) {
 }
 
 void SnapshotReceiver::on_end(NodeId from, const SnapshotEnd& end) {
+  if (waiting_ && waiting_->from == from && waiting_->offer.session == end.session) {
+    stop_waiting();
+  }
   if (incoming_ && incoming_->from == from && incoming_->offer.session == end.session &&
       incoming_->stage == Stage::arriving) {
     refuse("the sender stopped");
@@ -133,7 +180,13 @@ void SnapshotReceiver::settle(const SnapshotChunk& last) {
     durable(Status());
     return;
   }
-  node_.records.flush(durable);
+  if (!is_range(group_)) {
+    node_.records.flush(durable);
+    return;
+  }
+  slot_.reset();
+  want(false);  // the sender frees its slot too, so many snapshots can share the flush
+  node_.engine->flush_soon(durable);
 }
 
 void SnapshotReceiver::on_durable(std::uint64_t generation, Status flushed) {
@@ -142,6 +195,11 @@ void SnapshotReceiver::on_durable(std::uint64_t generation, Status flushed) {
   }
   if (!flushed) {
     node_.owner.on_fatal(flushed.error());
+    return;
+  }
+  if (taker_.awaits_secured() && !QUORATE_INJECTED_BUG(snapshot_replaces_parent_early)) {
+    node_.traces.trace({"group.snapshot_waits_for_secured", group_.value()});
+    node_.engine->flush_soon(Callback<Status>::to<&SnapshotReceiver::on_durable>(this, generation));
     return;
   }
   const consensus::SnapshotReceived snapshot{
@@ -190,6 +248,7 @@ void SnapshotReceiver::on_timer(std::uint64_t generation) {
 }
 
 void SnapshotReceiver::cancel() {
+  stop_waiting();
   if (incoming_) {
     QUORATE_ASSERT(incoming_->stage != Stage::adopted, "an adopted snapshot stays", group_);
     refuse("it is not needed any more");
@@ -213,6 +272,7 @@ void SnapshotReceiver::end(SnapshotEnd::Outcome outcome) {
   node_.loop.cancel(incoming_->timer);
   send(incoming_->from, SnapshotEnd{.session = incoming_->offer.session, .outcome = outcome});
   incoming_.reset();
+  slot_.reset();
 }
 
 void SnapshotReceiver::drop(Generation generation) {
@@ -243,6 +303,8 @@ void SnapshotReceiver::send(NodeId to, const SnapshotMessage& message) {
 
 void SnapshotReceiver::stop() {
   stopped_ = true;
+  waiting_.reset();
+  slot_.reset();
   if (incoming_) {
     node_.loop.cancel(incoming_->timer);
     incoming_.reset();

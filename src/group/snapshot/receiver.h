@@ -12,8 +12,10 @@
 // 2. Chunks are accepted only in order, and the snapshot only if the checksum of the whole is right.
 // 3. A snapshot is adopted only after the engine has all of it durably.
 // 4. An incarnation never uses a generation twice. If a crash leaves a part of a generation, the next start drops it.
+// 5. A range has a slot while its chunks arrive. While it waits for one, it answers offers with an empty window.
 // Owned by the replica's runtime, on the node's loop.
 
+#include <memory>
 #include <optional>
 
 #include "consensus/contract/input.h"
@@ -22,6 +24,7 @@
 #include "group/node_parts.h"
 #include "group/snapshot/message.h"
 #include "group/snapshot/sender.h"
+#include "group/snapshot/slots.h"
 
 namespace quorate::group {
 
@@ -33,6 +36,8 @@ class SnapshotTaker {
   [[nodiscard]] virtual bool wants(NodeId from, const SnapshotOffer& offer) = 0;
   /// Gives the core a complete and durable snapshot. True if it was adopted, and on_adopted_durable() follows.
   [[nodiscard]] virtual bool adopts(const consensus::SnapshotReceived& snapshot) = 0;
+  /// True if the present state must not be replaced yet: see Replica::secure_commit().
+  [[nodiscard]] virtual bool awaits_secured() const = 0;
 };
 
 class SnapshotReceiver {
@@ -56,6 +61,7 @@ class SnapshotReceiver {
   void on_offer(NodeId from, const SnapshotOffer& offer);
   void on_chunk(NodeId from, const SnapshotChunk& chunk);
   void on_end(NodeId from, const SnapshotEnd& end);
+  void on_peer_down(NodeId node);
   /// The frame that adopts the snapshot is durable.
   void on_adopted_durable();
   /// Ends the present transfer, if there is one. Must not be called after its snapshot was adopted.
@@ -93,6 +99,16 @@ class SnapshotReceiver {
     env::TimerId timer = 0;
   };
 
+  struct Waiting {
+    NodeId from;
+    SnapshotOffer offer;
+    Instant heard;
+  };
+
+  /// False if the offer must wait.
+  [[nodiscard]] bool has_slot_for(NodeId from, const SnapshotOffer& offer);
+  void on_slot(std::uint64_t);
+  void stop_waiting();
   void begin(NodeId from, const SnapshotOffer& offer);
   void want(bool again);
   [[nodiscard]] Status take(const SnapshotChunk& chunk);
@@ -116,7 +132,9 @@ class SnapshotReceiver {
   Callback<const SnapshotNews&> news_;
   Generation present_;
   Generation last_used_;
-  std::optional<Incoming> incoming_;
+  std::unique_ptr<Incoming> incoming_;
+  std::unique_ptr<Waiting> waiting_;  ///< the latest offer that waits for `slot_`
+  std::unique_ptr<SnapshotSlots::Claim> slot_;
   bool stopped_ = false;
 };
 

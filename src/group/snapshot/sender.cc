@@ -6,12 +6,35 @@
 #include "base/assert.h"
 #include "base/injected_bug.h"
 #include "group/machine/record_space.h"
+#include "group/range_groups.h"
 
 namespace quorate::group {
 
 using consensus::SnapshotSent;
 
-void SnapshotSender::begin(NodeId to, SnapshotOffer content, std::shared_ptr<env::RecordCursor> records) {
+bool SnapshotSender::claim_slot(NodeId to, Callback<> granted) {
+  replace_session(to);
+  std::unique_ptr<SnapshotSlots::Claim>& claim = claims_[to];
+  if (claim == nullptr) {
+    claim = node_.sending_slots->claim(granted);
+  }
+  if (!claim->is_held()) {
+    node_.traces.trace({"group.snapshot_waits_for_sender", group_.value(), to.value()});
+  }
+  return claim->is_held();
+}
+
+void SnapshotSender::on_peer_down(NodeId node) {
+  const auto session = std::ranges::find_if(sessions_, [node](const auto& one) { return one->to == node; });
+  if (session != sessions_.end()) {
+    end(**session, false);
+  }
+  if (claims_.erase(node) > 0) {
+    ended_({.to = node, .delivered = false, .index = LogIndex()});
+  }
+}
+
+void SnapshotSender::replace_session(NodeId to) {
   for (const auto& session : sessions_) {
     if (session->to == to) {
       send(to, SnapshotEnd{.session = session->number});  // the receiver has restarted, or never began
@@ -19,9 +42,16 @@ void SnapshotSender::begin(NodeId to, SnapshotOffer content, std::shared_ptr<env
       break;
     }
   }
+}
+
+void SnapshotSender::begin(NodeId to, SnapshotOffer content, std::shared_ptr<env::RecordCursor> records) {
+  replace_session(to);
   const Instant now = node_.clock.now();
   auto session = std::make_unique<Session>();
-  session->number = ++last_session_;
+  session->number = first_session_ + ++(is_range(group_) ? node_.snapshot_sessions : sessions_begun_);
+  if (!content.replaces_payloads && claims_.contains(to)) {
+    session->slot = std::move(claims_.extract(to).mapped());
+  }
   session->to = to;
   session->id = content.id;
   session->membership = std::move(content.membership);
@@ -88,6 +118,10 @@ void SnapshotSender::on_want(NodeId from, const SnapshotWant& want) {
     session->held.pop_front();
     ++session->first_held;
   }
+  if (session->is_read && session->held.empty()) {
+    session->slot.reset();  // the receiver only waits for its disk
+  }
+  session->is_answered = true;
   session->progressed = node_.clock.now();
   session->wanted_end = std::max(session->wanted_end, want.end);
   if (want.again && session->next > want.next) {
@@ -186,7 +220,9 @@ void SnapshotSender::on_timer(std::uint64_t number) {
   }
   session->timer = 0;
   const Instant now = node_.clock.now();
-  if (now - session->progressed > limits_.stall_timeout) {
+  // The receiver may have no replica of the range any more, and others wait for the slot.
+  const bool is_in_the_way = session->slot != nullptr && !session->is_answered;
+  if (now - session->progressed > (is_in_the_way ? 4 * limits_.repeat_after : limits_.stall_timeout)) {
     node_.traces.trace({"group.snapshot_given_up", group_.value(), session->to.value()});
     send(session->to, SnapshotEnd{.session = number});
     end(*session, false);
@@ -239,6 +275,7 @@ void SnapshotSender::erase(Session& session) {
 }
 
 void SnapshotSender::cancel_all() {
+  claims_.clear();
   while (!sessions_.empty()) {
     Session& session = *sessions_.back();
     send(session.to, SnapshotEnd{.session = session.number});
@@ -248,6 +285,7 @@ void SnapshotSender::cancel_all() {
 }
 
 void SnapshotSender::stop() {
+  claims_.clear();
   while (!sessions_.empty()) {
     erase(*sessions_.back());
   }

@@ -8,9 +8,11 @@
 // 2. Each session that the core asked for ends once, delivered or not. A session that a newer view replaces ends
 //    without a report.
 // 3. The log keeps all entries after a snapshot that is being sent: see oldest().
+// 4. A range has a slot from before its session begins until all chunks have arrived.
 // Owned by the replica's runtime, on the node's loop.
 
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -20,6 +22,7 @@
 #include "group/host/host.h"
 #include "group/node_parts.h"
 #include "group/snapshot/message.h"
+#include "group/snapshot/slots.h"
 
 namespace quorate::group {
 
@@ -33,11 +36,16 @@ class SnapshotSender {
         limits_(limits),
         ended_(ended),
         news_(news),
-        last_session_(incarnation.value() << 24) {}
+        first_session_(incarnation.value() << 24) {}
   ~SnapshotSender() { stop(); }
   SnapshotSender(const SnapshotSender&) = delete;
   SnapshotSender& operator=(const SnapshotSender&) = delete;
 
+  /// For a range, before begin(). Ends an earlier session with that node. If the result is false, `granted` is called
+  /// when there is a slot.
+  [[nodiscard]] bool claim_slot(NodeId to, Callback<> granted);
+  /// Ends the session with that node, or the wait for one, as not delivered.
+  void on_peer_down(NodeId node);
   /// `records` reads all records of the state at `content.id`. The sender chooses the session's number.
   void begin(NodeId to, SnapshotOffer content, std::shared_ptr<env::RecordCursor> records);
   void on_want(NodeId from, const SnapshotWant& want);
@@ -67,6 +75,8 @@ class SnapshotSender {
     std::uint64_t first_held = 0;
     std::uint64_t next = 0;  ///< the next chunk to send
     std::uint64_t wanted_end = 0;
+    std::unique_ptr<SnapshotSlots::Claim> slot;
+    bool is_answered = false;
     bool is_reading = false;
     bool is_read = false;  ///< all records were read
     std::uint32_t sum = 0;
@@ -80,6 +90,7 @@ class SnapshotSender {
   };
 
   [[nodiscard]] Session* find(SnapshotSession number);
+  void replace_session(NodeId to);
   void offer(Session& session);
   void pump(Session& session);
   void read_ahead(Session& session);
@@ -97,8 +108,10 @@ class SnapshotSender {
   const SnapshotLimits& limits_;
   Callback<const consensus::SnapshotSent&> ended_;
   Callback<const SnapshotNews&> news_;
-  SnapshotSession last_session_;
-  std::vector<std::unique_ptr<Session>> sessions_;  ///< at most one per follower
+  const SnapshotSession first_session_;
+  std::uint64_t sessions_begun_ = 0;
+  std::map<NodeId, std::unique_ptr<SnapshotSlots::Claim>> claims_;  ///< for sessions that have not begun
+  std::vector<std::unique_ptr<Session>> sessions_;                  ///< at most one per follower
 };
 
 }  // namespace quorate::group

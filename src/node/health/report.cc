@@ -73,6 +73,7 @@ void each_field(ServiceReport& service, const auto& visit) {
   visit(19, service.quorum_sizes.phase_1);
   visit(20, service.quorum_sizes.phase_2);
   visit(21, service.progress);
+  visit(22, service.policy);
 }
 
 void each_field(NodeReport& node, const auto& visit) {

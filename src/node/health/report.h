@@ -55,6 +55,7 @@ struct ServiceReport {
   std::string name{};
   std::string start_with{};  ///< completes "start it with ...", for a member that does not run the service
   std::string setup{};       ///< settings in which all members must agree, in words
+  std::string policy{};      ///< settings in which they should agree; a difference does not harm the data
   bool needs_leader = true;
   quorum::PhaseSizes quorum_sizes{};
   std::vector<ReachedLimit> limits{};

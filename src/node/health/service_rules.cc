@@ -115,21 +115,38 @@ void judge_idle_members(const Survey& survey, const ServiceState& service, std::
                       .advice = "start " + names + " with " + service.report->start_with});
 }
 
-/// Returns true if the members differ.
-bool judge_setups(const Survey& survey, const ServiceState& service, std::vector<Finding>& findings) {
+/// Each value of `settings` with the members that have it. Empty if the members agree.
+std::string describe_differences(const Survey& survey, const ServiceState& service,
+                                 std::string ServiceReport::* settings) {
   std::map<std::string, std::vector<NodeId>> members;
   for (const NodeReport& node : survey.reports()) {
     const ServiceReport* its = node.find_service(*service.report);
-    if (its != nullptr && !its->setup.empty()) {
-      members[its->setup].push_back(node.self);
+    if (its != nullptr && !(its->*settings).empty()) {
+      members[its->*settings].push_back(node.self);
     }
-  }
-  if (members.size() < 2) {
-    return false;
   }
   std::string all;
   for (const auto& [setup, nodes] : members) {
     all += (all.empty() ? "" : "; ") + setup + " (" + survey.names_of(nodes) + ")";
+  }
+  return members.size() < 2 ? "" : all;
+}
+
+void judge_policies(const Survey& survey, const ServiceState& service, std::vector<Finding>& findings) {
+  if (const std::string all = describe_differences(survey, service, &ServiceReport::policy); !all.empty()) {
+    findings.push_back({.urgency = Urgency::later,
+                        .kind = "settings_differ",
+                        .headline = "the members have different settings for " + service.report->name + ": " + all,
+                        .means = "the data are safe, but what the service does depends on which member leads",
+                        .advice = "nothing during a rolling change; else start all members with the same values"});
+  }
+}
+
+/// Returns true if the members differ.
+bool judge_setups(const Survey& survey, const ServiceState& service, std::vector<Finding>& findings) {
+  const std::string all = describe_differences(survey, service, &ServiceReport::setup);
+  if (all.empty()) {
+    return false;
   }
   findings.push_back({.urgency = Urgency::now,
                       .kind = "setups_differ",
@@ -201,7 +218,11 @@ void judge_replica(const NodeReport& node, const ServiceReport& service, std::ve
          .member = node.self});
   }
   for (const Finding& alarm : service.alarms) {
-    if (std::ranges::find(findings, alarm.headline, &Finding::headline) == findings.end()) {
+    // Members may count differently for a moment, so the same problem may have different headlines.
+    const auto is_same = [&alarm](const Finding& one) {
+      return one.headline == alarm.headline || (!alarm.over.empty() && one.over == alarm.over);
+    };
+    if (std::ranges::none_of(findings, is_same)) {
       findings.push_back(alarm);
     }
   }
@@ -243,6 +264,7 @@ void judge_service(const Survey& survey, const ServiceState& service, std::vecto
     judge_idle_members(survey, service, findings);
     judge_followers(survey, service, findings);
   }
+  judge_policies(survey, service, findings);
   judge_progress(survey, service, findings);
   for (const NodeReport& node : survey.reports()) {
     if (const ServiceReport* its = node.find_service(*service.report)) {

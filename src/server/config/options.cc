@@ -93,6 +93,21 @@ Status check_cluster(const MemberOptions& options) {
   return {};
 }
 
+/// Data make --join unnecessary, so a unit file may keep it.
+Status complete_join(MemberOptions& member) {
+  if (member.has_restored_data) {
+    member.join.clear();
+    return {};
+  }
+  member.initial_cluster_state = "existing";
+  return has_begun(member.data_dir) ||
+                 (member.initial_cluster.size() == 1 && !member.server_file && !member.force_new_cluster)
+             ? Status()
+             : fail(ErrorCode::invalid,
+                    "--join learns the members from the cluster; leave out --initial-cluster, --zookeeper-config and "
+                    "--force-new-cluster");
+}
+
 }  // namespace
 
 Status complete_options(MemberOptions& member) {
@@ -104,6 +119,9 @@ Status complete_options(MemberOptions& member) {
   }
   if (member.initial_cluster.empty()) {
     member.initial_cluster = {InitialMember{member.name, member.advertise_peer_urls}};
+  }
+  if (!member.join.empty()) {
+    QUORATE_TRY(complete_join(member));
   }
   if (const std::string objection = protocols::objection_to(member.consensus);
       !member.consensus.empty() && !objection.empty()) {

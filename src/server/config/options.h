@@ -42,6 +42,8 @@ struct MemberOptions {
   std::vector<InitialMember> initial_cluster;
   std::string initial_cluster_token = "etcd-cluster";
   std::string initial_cluster_state = "new";
+  /// --join: client addresses of a running cluster. The node takes the members as that cluster tells them.
+  std::vector<std::string> join;
   bool force_new_cluster = false;               ///< this member goes on alone with its data
   std::string consensus;                        ///< the protocol; empty: that of the data directory, or the default
   std::optional<std::uint32_t> phase_1_quorum;  ///< 0: a majority; not set: that of the existing cluster, or a majority

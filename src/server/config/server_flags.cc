@@ -233,6 +233,11 @@ Flags member_flags(MemberOptions& options) {
           .one_of({"new", "existing"},
                   "must be `new` (the cluster begins with all of --initial-cluster) or `existing` (this node joins, or "
                   "has joined, one that runs)"),
+      flag("join", "",
+           "client addresses of a running cluster, HOST:PORT or https://HOST:PORT, separated by commas: a node without "
+           "data becomes a learner there; with authentication it needs ETCDCTL_USER; Quorate's own flag",
+           options.join)
+          .common(),
       flag("force-new-cluster", "false",
            "start a cluster of one with this member's data, after all others are lost for good; set it for one start; "
            "only with Raft and ZAB",

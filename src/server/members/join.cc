@@ -14,6 +14,7 @@
 #include "server/members/kept_identity.h"
 #include "server/members/listed_start.h"
 #include "server/members/members_response.h"
+#include "server/members/self_join.h"
 
 namespace quorate::server {
 namespace {
@@ -27,22 +28,6 @@ std::string describe(const std::vector<MemberIdentity>& members) {
     text += (text.empty() ? "" : ", ") + hex(member.id.value()) + " at " + join(member.peer_urls, ",");
   }
   return text;
-}
-
-std::vector<peer::Inquiry::Outcome> ask(const std::vector<std::string>& addresses, const PeerOptions& peers) {
-  Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
-  if (!loop) {
-    return {{"", std::unexpected(loop.error())}};
-  }
-  env_posix::TcpTransport transport(**loop);
-  const Result<std::unique_ptr<tls::TlsTransport>> tls = add_tls_to_join(peers, **loop, transport);
-  if (!tls) {
-    return {{"", std::unexpected(tls.error())}};
-  }
-  peer::Inquiry inquiry(**loop, **loop, **tls, [&loop] { (*loop)->stop(); });
-  inquiry.ask(addresses, kTimeout);
-  (*loop)->run();
-  return inquiry.outcomes();
 }
 
 /// etcd's rule: --initial-cluster must match the cluster's members. The quorum sizes must match too.
@@ -93,7 +78,7 @@ Result<ClusterIdentity> ask_to_join(const MemberOptions& options, const PeerOpti
   for (int attempt = 0; attempt < kAttempts; ++attempt) {
     std::string silent;
     std::optional<ClusterId> cluster;
-    for (const peer::Inquiry::Outcome& outcome : ask(addresses, peers)) {
+    for (const peer::Inquiry::Outcome& outcome : ask_for_members(addresses, peers)) {
       const Result<MembersResponse> told = read_members_response(outcome, options);
       if (!told) {
         silent += (silent.empty() ? "" : ", ") + host_and_port(outcome.address) + " " + told.error().text;
@@ -121,6 +106,23 @@ Result<ClusterIdentity> ask_to_join(const MemberOptions& options, const PeerOpti
 
 }  // namespace
 
+std::vector<peer::Inquiry::Outcome> ask_for_members(const std::vector<std::string>& addresses,
+                                                    const PeerOptions& peers) {
+  Result<std::unique_ptr<env_posix::EventLoop>> loop = env_posix::EventLoop::make();
+  if (!loop) {
+    return {{"", std::unexpected(loop.error())}};
+  }
+  env_posix::TcpTransport transport(**loop);
+  const Result<std::unique_ptr<tls::TlsTransport>> tls = add_tls_to_join(peers, **loop, transport);
+  if (!tls) {
+    return {{"", std::unexpected(tls.error())}};
+  }
+  peer::Inquiry inquiry(**loop, **loop, **tls, [&loop] { (*loop)->stop(); });
+  inquiry.ask(addresses, kTimeout);
+  (*loop)->run();
+  return inquiry.outcomes();
+}
+
 Result<ClusterIdentity> found_cluster(const MemberOptions& options, const consensus::Protocol& protocol) {
   Result<ClusterIdentity> identity = identify(options);
   if (!identity) {
@@ -138,6 +140,10 @@ Result<ClusterIdentity> find_identity(const ServerOptions& server, const consens
   const bool is_new = options.initial_cluster_state == "new";
   const Result<std::optional<env_posix::StoredIdentity>> stored = env_posix::DataDirectory::look(options.data_dir);
   QUORATE_TRY(stored);
+  if (!options.join.empty() && !has_begun(options.data_dir)) {
+    const bool has_joined = stored->has_value() && (*stored)->origin.kind == env_posix::DataOrigin::Kind::joined;
+    return join_by_itself(server, has_joined ? (*stored)->who.member : NodeId(), log);
+  }
   if (!stored->has_value()) {
     return asks_before_founding(options) ? join_or_found(server, protocol, std::nullopt, log)
            : is_new                      ? found_cluster(options, protocol)

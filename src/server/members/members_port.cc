@@ -45,10 +45,11 @@ std::optional<service::MemberChange> read_member_change(ChangeKind kind, ByteVie
   return fields.ok() ? std::optional(std::move(change)) : std::nullopt;
 }
 
-std::pair<rpc::Code, std::string_view> refusal_of(service::Outcome outcome) {
+std::pair<rpc::Code, std::string_view> refusal_of(const service::Answer& answer) {
   using service::Outcome;
   constexpr rpc::Code kRefused = rpc::Code::failed_precondition;
-  switch (outcome) {
+  switch (answer.outcome) {
+    case Outcome::member_is_needed: return {kRefused, answer.body.view()};
     case Outcome::bad_member_change: return {rpc::Code::invalid_argument, "this change of the members is not possible"};
     case Outcome::member_not_found: return {rpc::Code::not_found, "member not found"};
     case Outcome::peer_url_exists: return {kRefused, "another member has this peer URL"};
@@ -129,7 +130,7 @@ class MembersPort final : public ServiceFront, private rpc::Handler, private rpc
     if (call != nullptr && answer.outcome == service::Outcome::ok) {
       succeed(*call, "");
     } else if (call != nullptr) {
-      const auto [code, text] = refusal_of(answer.outcome);
+      const auto [code, text] = refusal_of(answer);
       call->finish(code, "quorate: " + std::string(text));
     }
   }

@@ -18,7 +18,7 @@ bool is_sound(const MemberChange& change) {
   const bool may_lack_node = is_set || change.adds_member();
   const bool has_urls = change.adds_member() || change.kind == Kind::update;
   const bool is_printable = std::ranges::all_of(change.urls, [](char c) { return c > 0x20 && c < 0x7F; });
-  return change.kind >= Kind::add && change.kind <= Kind::replace && (may_lack_node || !change.node.is_none()) &&
+  return change.kind >= Kind::add && change.kind <= Kind::demote && (may_lack_node || !change.node.is_none()) &&
          has_urls == !change.urls.empty() && change.urls.size() <= consensus::kMaxMemberUrlsBytes && is_printable &&
          is_set == !change.voters.empty();
 }
@@ -38,6 +38,9 @@ Buffer encode_member_change(const MemberChange& change) {
   }
   if (change.kind == MemberChange::Kind::replace) {
     writer.varint(change.replaced.value());
+  }
+  if (change.kind == MemberChange::Kind::demote) {
+    writer.varint(change.successor.value());
   }
   if (!change.caller.empty()) {
     codec::write_added_field(writer, kChangeCallerField, change.caller);
@@ -59,6 +62,9 @@ std::optional<MemberChange> decode_member_change(ByteView bytes, codec::UnknownF
   }
   if (change.kind == MemberChange::Kind::replace) {
     change.replaced = NodeId(reader.varint());
+  }
+  if (change.kind == MemberChange::Kind::demote) {
+    change.successor = NodeId(reader.varint());
   }
   codec::AddedFields added;
   change.caller = std::string(added.find(reader, kChangeCallerField).value_or(ByteView()));

@@ -6,7 +6,7 @@
 // - varints `node` and `max_learners`
 // - varint length and `urls`
 // - varint count and varint ids of the voters, ascending; for `follow` also of the learners
-// - for `replace`: varint `replaced`
+// - for `replace`: varint `replaced`; for `demote`: varint `successor`
 // - the fields that later versions added (codec/added_fields.h); field 1 is `caller`
 // Pure.
 
@@ -35,6 +35,8 @@ struct MemberChange {
     /// `replaced` has lost its data and leaves. In the same step `node` at `urls` is added in its place, with or
     /// without a vote as before.
     replace = 8,
+    /// `node` loses its vote and stays a learner. If there is a `successor`, that learner gets a vote in the same step.
+    demote = 9,
   };
 
   Kind kind = Kind::add;
@@ -45,7 +47,8 @@ struct MemberChange {
   std::vector<NodeId> learners;    ///< only for `follow`, ascending
   /// The client that asks, for ServiceState::check_caller(). Empty: a node, or a client whose node has checked it.
   std::string caller{};
-  NodeId replaced{};  ///< only for `replace`
+  NodeId replaced{};   ///< only for `replace`
+  NodeId successor{};  ///< only for `demote`; may be none
 
   [[nodiscard]] bool adds_member() const {
     return kind == Kind::add || kind == Kind::add_learner || kind == Kind::replace;

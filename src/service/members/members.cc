@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <string>
 #include <utility>
 
 #include "base/injected_bug.h"
@@ -12,10 +13,11 @@ namespace {
 /// The most election timeouts that a working group needs to elect a leader or to follow a change.
 constexpr int kElectionTimeoutsToFollow = 3;
 
-/// The result of a change, as an answer to another node's service.
-Buffer encode_outcome(Outcome outcome) {
+/// The result of a change, as an answer to another node's service. `text` explains a refusal.
+Buffer encode_outcome(Outcome outcome, std::string_view text = {}) {
   codec::Writer writer;
   writer.u8(static_cast<std::uint8_t>(outcome));
+  writer.bytes(text);
   return writer.take_buffer();
 }
 
@@ -170,7 +172,12 @@ MemberView Members::look() const {
                        parts_.leadership.is_quiet_since(node, parts_.clock.now() - 6 * parts_.config.steady_link_after);
               },
           .is_strict = parts_.config.strict_reconfiguration,
-          .following = following()};
+          .following = following(),
+          .needs =
+              [&config = parts_.config](NodeId node) {
+                return config.node_groups == nullptr || config.follows_members ? std::nullopt
+                                                                               : config.node_groups->needs(node);
+              }};
 }
 
 std::vector<FollowingGroup> Members::following() const {
@@ -201,7 +208,7 @@ void Members::plan(Request& request) {
     return;
   }
   if (next.refusal != Outcome::ok) {
-    fail(request, next.refusal);
+    fail(request, next.refusal, next.why);
     return;
   }
   if (next.target == view.membership && change->kind != MemberChange::Kind::update) {
@@ -368,8 +375,8 @@ void Members::answer_done() {
     }
     const std::optional<MemberChange> change = decode_member_change(request->bytes.view());
     QUORATE_ASSERT(change.has_value(), "the request was decoded when it arrived", number);
-    const bool changes_votes =
-        change->kind == Kind::remove || change->kind == Kind::promote || change->kind == Kind::set;
+    const bool changes_votes = change->kind == Kind::remove || change->kind == Kind::demote ||
+                               change->kind == Kind::promote || change->kind == Kind::set;
     if (changes_votes && !have_groups_followed(request->began)) {
       return false;
     }
@@ -395,10 +402,14 @@ bool Members::have_groups_followed(Instant since) const {
   });
 }
 
-void Members::fail(Request& request, Outcome why) {
+void Members::fail(Request& request, Outcome why, std::string_view text) {
   parts_.trace(TracePoint::member_change_refused, static_cast<std::uint64_t>(why));
   if (!request.origin.is_none()) {
-    parts_.finish(request, {.body = encode_outcome(why)});
+    parts_.finish(request, {.body = encode_outcome(why, text)});
+    return;
+  }
+  if (why == Outcome::member_is_needed) {
+    parts_.finish(request, {.outcome = why, .body = Buffer::adopt(std::string(text))});
     return;
   }
   parts_.finish(request, why);
@@ -446,7 +457,7 @@ void Members::on_answer(Request& request, const Item& item) {
     return;
   }
   const Outcome outcome = decode_outcome(item.bytes);
-  outcome == Outcome::ok ? succeed(request) : fail(request, outcome);
+  outcome == Outcome::ok ? succeed(request) : fail(request, outcome, item.bytes.substr(item.bytes.empty() ? 0 : 1));
 }
 
 void Members::on_refused(Request& request, const Item& item) {

@@ -19,6 +19,7 @@
 // Owned by the group's service, on the loop.
 
 #include <optional>
+#include <string_view>
 #include <vector>
 
 #include "service/forwarder.h"
@@ -83,7 +84,7 @@ class Members {
   [[nodiscard]] std::vector<FollowingGroup> following() const;
   /// The change has happened: answers the request.
   void succeed(Request& request);
-  void fail(Request& request, Outcome why);
+  void fail(Request& request, Outcome why, std::string_view text = {});
   void give_back(Request& request);
   [[nodiscard]] Request* end_active();
 

@@ -111,6 +111,10 @@ bool is_in_sync(NodeId node, const MemberView& view) {
   return found != view.progress.end() && found->match.value() * 10 >= view.commit.value() * 9;
 }
 
+/// True if a service spreads its data over the members. Learners then have work of their own, and are not future
+/// voters. One may be needed just because a voter is dead.
+bool has_work_for_learners(const MemberView& view) { return view.needs && view.needs(NodeId()); }
+
 Outcome plan_addition(const MemberChange& change, const MemberView& view, Membership& target) {
   if (view.membership.contains(change.node)) {
     return Outcome::ok;  // a repeated request: the member exists already
@@ -124,10 +128,13 @@ Outcome plan_addition(const MemberChange& change, const MemberView& view, Member
   const std::vector<NodeId> voters = present_and_future_voters(view);
   if (change.kind == Kind::add_learner) {
     const std::size_t learners = view.membership.all_nodes().size() - voters.size();
+    insert(target.learners, change.node);
+    if (has_work_for_learners(view)) {
+      return Outcome::ok;
+    }
     if (change.max_learners != 0 && learners >= change.max_learners) {
       return Outcome::too_many_learners;
     }
-    insert(target.learners, change.node);
     return view.is_strict ? check_steady_for_addition(voters, view) : Outcome::ok;
   }
   insert(target.learners, change.node);
@@ -189,6 +196,25 @@ Outcome plan_set(const MemberChange& change, const MemberView& view, Membership&
 }
 
 bool has(const std::vector<NodeId>& nodes, NodeId node) { return std::ranges::binary_search(nodes, node); }
+
+/// With a successor the number of voters stays. So no crash can leave the group with one voter more or less.
+Outcome plan_demotion(const MemberChange& change, const MemberView& view, Membership& target) {
+  if (!view.membership.contains(change.node)) {
+    return Outcome::member_not_found;
+  }
+  std::vector<NodeId> voters = view.membership.voters;
+  if (std::erase(voters, change.node) == 0) {
+    return Outcome::ok;  // a repeated request
+  }
+  if (!change.successor.is_none()) {
+    if (view.membership.is_voter(change.successor)) {
+      return Outcome::not_a_learner;
+    }
+    insert(voters, change.successor);
+  }
+  insert(target.learners, change.node);
+  return voters.empty() ? Outcome::not_enough_started : plan_set({.kind = Kind::set, .voters = voters}, view, target);
+}
 
 /// The members of the followed group that have no vote in `membership`.
 std::vector<NodeId> others(const Membership& membership, const std::vector<NodeId>& voters,
@@ -274,6 +300,7 @@ Outcome plan_target(const MemberChange& change, const MemberView& view, Membersh
     case Kind::add_learner: return plan_addition(change, view, target);
     case Kind::replace: return plan_replacement(change, view, target);
     case Kind::promote: return plan_promotion(change, view, target);
+    case Kind::demote: return plan_demotion(change, view, target);
     case Kind::set: return plan_set(change, view, target);
     case Kind::follow: return plan_following(change, view, target);
     case Kind::remove:
@@ -315,6 +342,16 @@ bool is_safe_for_other_groups(const Membership& target, const MemberView& view) 
          std::ranges::all_of(view.following, [&](const auto& group) { return is_safe_for(group, target, view); });
 }
 
+/// Why a service needs one of the members that would leave.
+std::optional<std::string> find_need(const Membership& target, const MemberView& view) {
+  std::vector<NodeId> leaving = view.membership.all_nodes();
+  std::erase_if(leaving, [&target](NodeId node) { return target.contains(node); });
+  if (leaving.empty() || !view.needs) {
+    return std::nullopt;
+  }
+  return view.needs(leaving.size() == 1 ? leaving.front() : NodeId());
+}
+
 }  // namespace
 
 bool is_in_step(const consensus::CoreStatus& group, const Membership& members) {
@@ -351,6 +388,7 @@ bool has_happened(const MemberChange& change, const Membership& committed) {
     case Kind::add_learner: return committed.contains(change.node);
     case Kind::remove: return !committed.contains(change.node);
     case Kind::promote: return committed.is_voter(change.node);
+    case Kind::demote: return has(committed.learners, change.node) && !committed.is_voter(change.node);
     case Kind::set: return committed.voters == change.voters;
     case Kind::follow: return follows(committed, change.voters, change.learners);
     case Kind::update: return false;
@@ -372,6 +410,10 @@ NodeId successor_of(NodeId self, const MemberChange& change, const MemberView& v
 MemberPlan plan_member_change(const MemberChange& change, const MemberView& view) {
   MemberPlan plan{.refusal = Outcome::ok, .target = view.membership, .member_urls = {}};
   plan.refusal = plan_target(change, view, plan.target);
+  if (std::optional<std::string> why = plan.refusal == Outcome::ok ? find_need(plan.target, view) : std::nullopt) {
+    plan.refusal = Outcome::member_is_needed;
+    plan.why = std::move(*why);
+  }
   if (plan.refusal == Outcome::ok && !is_safe_for_other_groups(plan.target, view)) {
     plan.refusal = Outcome::unhealthy_cluster;
     plan.is_unsafe_for_other_group = true;
@@ -396,6 +438,7 @@ MemberPlan plan_member_change(const MemberChange& change, const MemberView& view
     // and clients may send requests to the member meanwhile.
     member.will_vote &= std::ranges::binary_search(plan.target.learners, node) ||
                         std::ranges::binary_search(view.membership.learners, node);
+    member.will_vote &= change.kind != Kind::demote || node != change.node;
     plan.member_urls.push_back(std::move(member));
   }
   return plan;

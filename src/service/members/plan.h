@@ -7,7 +7,9 @@
 // A voter may leave only if that is also safe for every group that follows this one. Pure.
 
 #include <functional>
+#include <optional>
 #include <span>
+#include <string>
 
 #include "consensus/contract/core.h"
 #include "consensus/contract/entry.h"
@@ -32,6 +34,7 @@ struct MemberView {
   std::function<bool(NodeId)> is_gone;  ///< not connected for a long time
   bool is_strict = true;                ///< ServiceConfig::strict_reconfiguration; applies to additions and removals
   std::vector<FollowingGroup> following{};  ///< the other groups of this node, if they follow this one
+  std::function<std::optional<std::string>(NodeId)> needs{};  ///< NodeGroups::needs(); empty: no member is needed
 };
 
 struct MemberPlan {
@@ -39,6 +42,7 @@ struct MemberPlan {
   bool is_unsafe_for_other_group = false;  ///< the only reason for the refusal; that group may be ready in a moment
   consensus::Membership target;
   std::vector<consensus::MemberUrls> member_urls;  ///< the URLs of all members before or after the change, ascending
+  std::string why{};                               ///< only for Outcome::member_is_needed
 };
 
 /// True if `group` has the members of the group that it follows, as far as possible. A group with weights keeps its

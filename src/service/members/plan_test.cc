@@ -69,6 +69,38 @@ TEST_F(MemberPlanTest, AVoterStaysWhileAnotherGroupNeedsIt) {
   EXPECT_EQ(refusal(of(Kind::remove, 2)), Outcome::ok);
 }
 
+TEST_F(MemberPlanTest, ADemotedVoterStaysALearnerAndItsSuccessorVotes) {
+  const MemberChange demote{.kind = Kind::demote, .node = NodeId(2), .successor = NodeId(9)};
+  EXPECT_EQ(decode_member_change(encode_member_change(demote).view()), demote);
+  view_.member_urls[1].will_vote = true;  // the last change has promoted it
+  const MemberPlan next = plan(demote);
+  EXPECT_EQ(next.refusal, Outcome::ok);
+  EXPECT_EQ(next.target.voters, (std::vector{NodeId(1), NodeId(3), NodeId(9)}));
+  EXPECT_EQ(next.target.learners, std::vector{NodeId(2)});
+  EXPECT_FALSE(next.member_urls[1].will_vote);
+  EXPECT_TRUE(has_happened(demote, next.target));
+  view_.progress[2].match = LogIndex(1);
+  EXPECT_EQ(refusal(demote), Outcome::learner_not_ready);
+  cut_off_ = {NodeId(3)};
+  EXPECT_EQ(refusal(of(Kind::demote, 2)), Outcome::unhealthy_cluster);
+}
+
+TEST_F(MemberPlanTest, AServiceKeepsTheMembersThatItNeedsAndTakesAnyLearner) {
+  const MemberChange learner{.kind = Kind::add_learner, .node = NodeId(5), .max_learners = 1, .urls = "http://e:1"};
+  cut_off_ = {NodeId(9)};
+  just_linked_ = {NodeId(3)};
+  EXPECT_EQ(refusal(learner), Outcome::too_many_learners);
+  view_.needs = [](NodeId node) {
+    return node == NodeId(9) || node.is_none() ? std::optional<std::string>("why") : std::nullopt;
+  };
+  EXPECT_EQ(refusal(learner), Outcome::ok);
+  EXPECT_EQ(plan(of(Kind::remove, 9)).why, "why");
+  EXPECT_EQ(refusal({.kind = Kind::replace, .node = NodeId(5), .urls = "http://e:1", .replaced = NodeId(9)}),
+            Outcome::member_is_needed);
+  EXPECT_EQ(refusal({.kind = Kind::set, .voters = {NodeId(1)}}), Outcome::member_is_needed);
+  EXPECT_EQ(refusal({.kind = Kind::set, .voters = {NodeId(1), NodeId(2)}}), Outcome::ok);
+}
+
 TEST_F(MemberPlanTest, ALostVoterStaysIfAnotherGroupCouldNotFollow) {
   cut_off_ = {NodeId(2)};
   view_.following = {group_of({NodeId(1), NodeId(2), NodeId(3)})};

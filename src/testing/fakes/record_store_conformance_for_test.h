@@ -47,8 +47,10 @@ class ConformanceRun {
         read_one();
       } else if (choice < 75) {
         read_several();
-      } else if (choice < 88) {
+      } else if (choice < 81) {
         scan_while_writing();
+      } else if (choice < 88) {
+        select_while_writing();
       } else if (choice < 97) {
         flush();
       } else {
@@ -169,6 +171,42 @@ class ConformanceRun {
     }
     ASSERT_FALSE(cursor->valid()) << "the scan goes on to " << cursor->key();
     ASSERT_TRUE(cursor->status().has_value());
+  }
+
+  /// Intervals and single keys in any order. The loop reads what is at hand, and another thread the rest.
+  void select_while_writing() {
+    env::Selection selection{.is_backward = random_() % 2 == 0};
+    std::string wanted;
+    for (std::uint64_t i = random_() % 4; i > 0; --i) {
+      const std::string from = random_key();
+      const std::string to = random_() % 3 == 0 ? "" : random_key();
+      selection.intervals.push_back({from, to});
+      std::string part;
+      for (const auto& [key, value] : model()) {
+        if (to.empty() ? key == from : from <= key && key < to) {
+          part.insert(selection.is_backward ? 0 : part.size(), key + value);
+        }
+      }
+      wanted += part;
+    }
+    const std::shared_ptr<env::RecordCursor> cursor = subject_.store().select(std::move(selection));
+    write_batch();
+    std::string got;
+    for (; random_() % 16 != 0 && cursor->is_at_hand() && cursor->valid(); cursor->next()) {
+      got.append(cursor->key()).append(cursor->value());
+    }
+    do {
+      page_.reset();
+      subject_.store().read_page_for_client(cursor, 200,
+                                            Callback<Result<env::RecordPage>>::to<&ConformanceRun::on_page>(this));
+      write_batch();
+      for (int iteration = 0; !page_.has_value() && iteration < 100000; ++iteration) {
+        subject_.let_run();
+      }
+      ASSERT_TRUE(page_.has_value() && page_->has_value()) << "a page is not read";
+      got += (*page_)->bytes;
+    } while (!(*page_)->is_last);
+    ASSERT_EQ(got, wanted);
   }
 
   void flush() {

@@ -93,10 +93,7 @@ class WatchedMachine : public state::StateMachine {
   bool is_applying() const override { return machine_.is_applying(); }
   std::uint64_t additional_writes() const override { return machine_.additional_writes(); }
   void skip(LogIndex index) override { machine_.skip(index); }
-  void configure(LogIndex index, std::span<const NodeId> members,
-                 std::span<const state::MemberWithUrls> member_urls) override {
-    machine_.configure(index, members, member_urls);
-  }
+  void configure(LogIndex index, const state::Members& members) override { machine_.configure(index, members); }
   LogIndex applied() const override { return machine_.applied(); }
   LogIndex collect(LogIndex durable, env::RecordBatch& batch) override { return machine_.collect(durable, batch); }
   void begin_restore(Generation generation) override { machine_.begin_restore(generation); }

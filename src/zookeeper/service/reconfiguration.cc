@@ -30,6 +30,7 @@ std::optional<ErrorCode> error_of(Outcome outcome) {
     case Outcome::not_enough_started:
     case Outcome::unhealthy_cluster:
     case Outcome::learner_not_ready:
+    case Outcome::member_is_needed:
     case Outcome::quorums_do_not_fit: return ErrorCode::new_config_no_quorum;
     default: return std::nullopt;
   }

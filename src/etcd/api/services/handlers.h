@@ -27,5 +27,9 @@ void hash(Request& request);
 void move_leader(Request& request);
 void downgrade(Request& request);
 
+// operator_service.cc
+void inspect(Request& request);
+void command(Request& request);
+
 }  // namespace handle
 }  // namespace quorate::etcd

@@ -1,0 +1,176 @@
+#include "env/rocksdb/selection.h"
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include "env/rocksdb/options.h"
+
+namespace quorate::engine_rocksdb {
+namespace {
+
+/// The loop steps over at most so many erased or overwritten records to find the next one.
+constexpr std::uint64_t kMostSkippedOnTheLoop = 1000;
+
+thread_local std::uint64_t cache_misses_of_thread = 0;
+
+/// An iterator that may read only the cache should report a miss in its status. RocksDB 7.8 loses that status at the
+/// end of a file and after an erased range, and goes on without the rest of that level. So we count the misses.
+class MissCounter final : public rocksdb::Statistics {
+ public:
+  MissCounter() { set_stats_level(rocksdb::StatsLevel::kExceptHistogramOrTimers); }
+  void recordTick(std::uint32_t ticker, std::uint64_t count) override {
+    cache_misses_of_thread += ticker == rocksdb::BLOCK_CACHE_MISS ? count : 0;
+  }
+  std::uint64_t getTickerCount(std::uint32_t) const override { return 0; }
+  std::uint64_t getAndResetTickerCount(std::uint32_t) override { return 0; }
+  void setTickerCount(std::uint32_t, std::uint64_t) override {}
+  void histogramData(std::uint32_t, rocksdb::HistogramData*) const override {}
+  void recordInHistogram(std::uint32_t, std::uint64_t) override {}
+  bool HistEnabledForType(std::uint32_t) const override { return false; }
+};
+
+/// The position in a selection. It reads nothing before settle().
+class SelectionWalk {
+ public:
+  SelectionWalk(rocksdb::DB& db, env::Selection selection)
+      : db_(db), selection_(std::move(selection)), snapshot_(is_over() ? nullptr : db.GetSnapshot()) {}
+  ~SelectionWalk() {
+    iterator_.reset();
+    if (snapshot_ != nullptr) {
+      db_.ReleaseSnapshot(snapshot_);
+    }
+  }
+  SelectionWalk(const SelectionWalk&) = delete;
+  SelectionWalk& operator=(const SelectionWalk&) = delete;
+
+  [[nodiscard]] bool is_over() const { return at_ == selection_.intervals.size(); }
+  [[nodiscard]] ByteView key() const {
+    return iterator_ ? iterator_->key().ToStringView() : ByteView(selection_.intervals[at_].from);
+  }
+  [[nodiscard]] ByteView value() const { return iterator_ ? iterator_->value().ToStringView() : value_.ToStringView(); }
+  [[nodiscard]] const Status& status() const { return status_; }
+
+  /// Finds the next record or the end. False if that needs the disk, and `may_wait` is false.
+  [[nodiscard]] bool settle(bool may_wait) {
+    while (!is_settled_ && !is_over()) {
+      env::Selection::Interval& interval = selection_.intervals[at_];
+      const rocksdb::Status status = interval.to.empty() ? look_up(interval.from, may_wait) : step(interval, may_wait);
+      is_settled_ = status.ok();
+      if (is_settled_) {
+        break;
+      }
+      iterator_.reset();
+      if (status.IsNotFound()) {
+        passed_key_.clear();
+        ++at_;
+      } else if (!may_wait) {
+        return false;  // also after an error: the thread that may wait meets it again, and reports it
+      } else {
+        status_ = std::unexpected(engine_error("read", status));
+        at_ = selection_.intervals.size();
+      }
+    }
+    return true;
+  }
+
+  void pass() {
+    is_settled_ = false;
+    if (iterator_) {
+      passed_key_ = key();
+    } else {
+      ++at_;
+    }
+  }
+
+ private:
+  [[nodiscard]] rocksdb::ReadOptions options(bool may_wait) const {
+    rocksdb::ReadOptions out;
+    out.snapshot = snapshot_;
+    out.fill_cache = selection_.fills_cache;
+    out.read_tier = may_wait ? rocksdb::kReadAllTier : rocksdb::kBlockCacheTier;
+    out.max_skippable_internal_keys = may_wait ? 0 : kMostSkippedOnTheLoop;
+    out.background_purge_on_iterator_cleanup = true;  // otherwise the loop could delete files
+    return out;
+  }
+
+  [[nodiscard]] rocksdb::Status look_up(const std::string& key, bool may_wait) {
+    value_.Reset();
+    return db_.Get(options(may_wait), db_.DefaultColumnFamily(), key, &value_);
+  }
+
+  /// NotFound: the interval has no more.
+  [[nodiscard]] rocksdb::Status step(env::Selection::Interval& interval, bool may_wait) {
+    const std::uint64_t misses = cache_misses_of_thread;
+    if (iterator_ && iterator_may_wait_ == may_wait) {
+      selection_.is_backward ? iterator_->Prev() : iterator_->Next();
+    } else if (!open_iterator(interval, may_wait)) {
+      return rocksdb::Status::NotFound();
+    }
+    if (!may_wait && cache_misses_of_thread != misses) {
+      return rocksdb::Status::Incomplete();
+    }
+    return iterator_->Valid() || !iterator_->status().ok() ? iterator_->status() : rocksdb::Status::NotFound();
+  }
+
+  /// Opens an iterator on the rest of the interval. False if that is empty.
+  [[nodiscard]] bool open_iterator(env::Selection::Interval& interval, bool may_wait) {
+    iterator_.reset();
+    if (!passed_key_.empty() && selection_.is_backward) {
+      interval.to = passed_key_;
+    } else if (!passed_key_.empty()) {
+      interval.from = passed_key_ + '\0';
+    }
+    if (interval.to <= interval.from) {
+      return false;
+    }
+    lower_ = interval.from;
+    upper_ = interval.to;
+    rocksdb::ReadOptions bounded = options(may_wait);
+    bounded.iterate_lower_bound = &lower_;
+    bounded.iterate_upper_bound = &upper_;
+    iterator_.reset(db_.NewIterator(bounded));
+    iterator_may_wait_ = may_wait;
+    selection_.is_backward ? iterator_->SeekToLast() : iterator_->Seek(lower_);
+    return true;
+  }
+
+  rocksdb::DB& db_;
+  env::Selection selection_;
+  std::size_t at_ = 0;  ///< the current interval
+  const rocksdb::Snapshot* const snapshot_;
+  bool is_settled_ = false;
+  std::string passed_key_;  ///< the last key that was passed in the current interval; empty: none
+  rocksdb::Slice lower_;
+  rocksdb::Slice upper_;
+  std::unique_ptr<rocksdb::Iterator> iterator_;  ///< null at a single key
+  bool iterator_may_wait_ = false;
+  rocksdb::PinnableSlice value_;  ///< of a single key
+  Status status_;
+};
+
+class SelectionCursor final : public env::RecordCursor {
+ public:
+  SelectionCursor(rocksdb::DB& db, env::Selection selection) : walk_(db, std::move(selection)) {}
+
+  [[nodiscard]] bool valid() const override { return walk_.settle(true) && !walk_.is_over(); }
+  [[nodiscard]] ByteView key() const override { return walk_.key(); }
+  [[nodiscard]] ByteView value() const override { return walk_.value(); }
+  void next() override { walk_.pass(); }
+  [[nodiscard]] Status status() const override { return walk_.status(); }
+  [[nodiscard]] bool is_at_hand() override { return walk_.settle(false); }
+
+ private:
+  mutable SelectionWalk walk_;
+};
+
+}  // namespace
+
+std::shared_ptr<rocksdb::Statistics> make_miss_counter() { return std::make_shared<MissCounter>(); }
+
+std::unique_ptr<env::RecordCursor> open_selection(rocksdb::DB& db, env::Selection selection) {
+  return std::make_unique<SelectionCursor>(db, std::move(selection));
+}
+
+}  // namespace quorate::engine_rocksdb

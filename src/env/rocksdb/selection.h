@@ -1,0 +1,21 @@
+#pragma once
+// The cursor of RecordStore::select() on RocksDB. The loop reads with it as far as the block cache reaches. Then
+// another thread goes on from there, on the same snapshot.
+//
+// Used by store.cc only. One thread at a time uses a cursor; it must not outlive the database.
+
+#include <memory>
+
+#include <rocksdb/db.h>
+#include <rocksdb/statistics.h>
+
+#include "env/record_store.h"
+
+namespace quorate::engine_rocksdb {
+
+/// The database must have this as its statistics: it tells the cursors of misses in the block cache.
+[[nodiscard]] std::shared_ptr<rocksdb::Statistics> make_miss_counter();
+
+[[nodiscard]] std::unique_ptr<env::RecordCursor> open_selection(rocksdb::DB& db, env::Selection selection);
+
+}  // namespace quorate::engine_rocksdb

@@ -1,0 +1,60 @@
+// quorate.v1.Operator: passes the calls of operators to the other services of this member, after a check of the user.
+
+#include <memory>
+#include <utility>
+
+#include "etcd/api/services/handlers.h"
+#include "service/operator_call.h"
+
+namespace quorate::etcd {
+namespace {
+
+/// A call that waits for another service. That service owns it.
+class OperatorsCall final : public rpc::CallOwner {
+ public:
+  OperatorsCall(Responder& responder, rpc::Call& call) : responder_(responder), call_(&call) { call.owner = this; }
+  ~OperatorsCall() override {
+    if (call_ != nullptr) {
+      responder_.finish(*call_, kStopped);
+    }
+  }
+  OperatorsCall(const OperatorsCall&) = delete;
+  OperatorsCall& operator=(const OperatorsCall&) = delete;
+
+  void answer(const Result<std::string>& answer) {
+    if (call_ != nullptr) {
+      responder_.send(*call_, Buffer::adopt(service::encode_operator_answer(answer)));
+      responder_.finish(*std::exchange(call_, nullptr), {});
+    }
+  }
+  void on_call_gone(rpc::Call& /*call*/) override { call_ = nullptr; }
+
+ private:
+  Responder& responder_;
+  rpc::Call* call_;  ///< null: it has ended. All calls end before the responder does
+};
+
+void pass_to_service(Request& request, bool is_root) {
+  const auto call = std::make_shared<OperatorsCall>(request.api.responder, request.call);
+  service::serve_operator_request(request.api.config.operator_calls, request.message, is_root,
+                                  [call](const Result<std::string>& answer) { call->answer(answer); });
+}
+
+void pass_if_root(Request& request, const service::Answer& /*round*/) {
+  const service::Answer verdict =
+      request.group.authorizer->check(service::Authorizer::Subject::maintenance, request.client);
+  verdict.outcome == service::Outcome::ok ? pass_to_service(request, true) : request.fail(verdict);
+}
+
+}  // namespace
+
+void handle::inspect(Request& request) { pass_to_service(request, false); }
+
+/// After the read round, this member knows every right that was withdrawn before the call.
+void handle::command(Request& request) {
+  request.ask(pass_if_root, [](Request& kept, service::AnswerTo to) {
+    return kept.group.service->barrier_read(kept.call.deadline(), to);
+  });
+}
+
+}  // namespace quorate::etcd

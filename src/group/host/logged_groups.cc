@@ -1,0 +1,60 @@
+#include "group/host/logged_groups.h"
+
+#include <utility>
+
+#include "group/repair/log_repair.h"
+
+namespace quorate::group {
+
+LoggedGroups::LoggedGroups(storage::Recovery found) : found_(std::move(found)) {
+  for (const storage::RecoveredGroup& one : found_.groups) {
+    places_.emplace(one.group, places_.size());
+    (one.is_removed ? half_removed_ : is_tombstone(one) ? retired_ : absent_).insert(one.group);
+  }
+}
+
+storage::RecoveredGroup* LoggedGroups::find(GroupId group) {
+  const auto place = places_.find(group);
+  return place == places_.end() ? nullptr : &found_.groups[place->second];
+}
+
+storage::RecoveredGroup& LoggedGroups::put(storage::RecoveredGroup group) {
+  const auto [place, is_new] = places_.try_emplace(group.group, found_.groups.size());
+  if (is_new) {
+    return found_.groups.emplace_back(std::move(group));
+  }
+  return found_.groups[place->second] = std::move(group);
+}
+
+storage::RecoveredGroup& LoggedGroups::note_lost(GroupId group) {
+  return put({.group = group, .log_lost = true, .state_lost = true});
+}
+
+void LoggedGroups::claim(GroupId group) {
+  absent_.erase(group);
+  retired_.erase(group);
+  half_removed_.erase(group);
+}
+
+void LoggedGroups::note_tombstone(storage::RecoveredGroup tombstone) {
+  claim(tombstone.group);
+  retired_.insert(tombstone.group);
+  put(std::move(tombstone));
+}
+
+void LoggedGroups::note_removed(GroupId group) {
+  claim(group);
+  if (found_.lost_frames) {
+    put({.group = group, .is_removed = true});  // an unknown group would count as lost
+    return;
+  }
+  if (const auto place = places_.extract(group)) {
+    std::swap(found_.groups[place.mapped()], found_.groups.back());
+    found_.groups.pop_back();
+    if (place.mapped() < found_.groups.size()) {
+      places_[found_.groups[place.mapped()].group] = place.mapped();
+    }
+  }
+}
+
+}  // namespace quorate::group

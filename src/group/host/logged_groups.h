@@ -1,0 +1,45 @@
+#pragma once
+// What the log has of the groups that have no replica on this node.
+//
+// Invariant: a group is in at most one of absent(), retired() and half_removed(), and in none while it has a replica.
+// Owned by the host's recovery, on the node's loop.
+
+#include <cstddef>
+#include <map>
+#include <set>
+
+#include "wal/log.h"
+
+namespace quorate::group {
+
+class LoggedGroups {
+ public:
+  explicit LoggedGroups(storage::Recovery found);
+
+  /// Null if the log has nothing of the group. Valid until the next change of this object.
+  [[nodiscard]] storage::RecoveredGroup* find(GroupId group);
+  /// Records that the log has lost everything of the group.
+  storage::RecoveredGroup& note_lost(GroupId group);
+  /// The group has a replica now, or its removal has begun.
+  void claim(GroupId group);
+  void note_tombstone(storage::RecoveredGroup tombstone);
+  /// If the group is added again, it starts as a new one.
+  void note_removed(GroupId group);
+
+  [[nodiscard]] const storage::Recovery& found() const { return found_; }
+  [[nodiscard]] const std::set<GroupId>& absent() const { return absent_; }
+  [[nodiscard]] const std::set<GroupId>& retired() const { return retired_; }
+  /// An earlier incarnation has begun to remove these groups.
+  [[nodiscard]] const std::set<GroupId>& half_removed() const { return half_removed_; }
+
+ private:
+  storage::RecoveredGroup& put(storage::RecoveredGroup group);
+
+  storage::Recovery found_;
+  std::map<GroupId, std::size_t> places_;  ///< positions in found_.groups
+  std::set<GroupId> absent_;
+  std::set<GroupId> retired_;
+  std::set<GroupId> half_removed_;
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,72 @@
+#pragma once
+// The time that all ranges of a node may spend on execution in one loop iteration.
+//
+// Invariants:
+// 1. Ranges that wait continue in the order in which they began to wait.
+// 2. At least one of them continues in each iteration.
+// Owned by the host, on the node's loop.
+
+#include <cstddef>
+#include <cstdint>
+
+#include "base/callback.h"
+#include "base/fifo.h"
+#include "base/ids.h"
+#include "base/time.h"
+#include "env/clock.h"
+#include "env/loop.h"
+
+namespace quorate::group {
+
+class SliceBudget {
+ public:
+  SliceBudget(Duration time, env::Clock& clock, env::Loop& loop) : time_(time), clock_(clock), loop_(loop) {}
+  ~SliceBudget() { loop_.cancel(timer_); }
+  SliceBudget(const SliceBudget&) = delete;
+  SliceBudget& operator=(const SliceBudget&) = delete;
+
+  /// The budget is renewed only when somebody waits. So a light load is delayed by one iteration now and then, and
+  /// needs no timer otherwise.
+  [[nodiscard]] bool is_used_up() const { return spent_ >= time_; }
+  void spend(Duration took) { spent_ += took; }
+
+  /// Calls `resume` in a later iteration, when there is time. A group waits at most once at a time.
+  void wait(GroupId group, Callback<> resume) {
+    waiting_.push_back({group, resume});
+    arm();
+  }
+  void cancel(GroupId group) {
+    waiting_.erase_if([group](const Waiting& one) { return one.group == group; });
+  }
+
+ private:
+  struct Waiting {
+    GroupId group;
+    Callback<> resume;
+  };
+
+  void arm() {
+    if (timer_ == 0 && !waiting_.empty()) {
+      timer_ = loop_.arm(clock_.now(), Callback<>::to<&SliceBudget::on_next_iteration>(this));
+    }
+  }
+  void on_next_iteration(std::uint64_t) {
+    timer_ = 0;
+    spent_ = {};
+    for (std::size_t left = waiting_.size(); left > 0 && !waiting_.empty() && !is_used_up(); --left) {
+      const Callback<> resume = waiting_.front().resume;
+      waiting_.pop_front();
+      resume();
+    }
+    arm();
+  }
+
+  const Duration time_;
+  env::Clock& clock_;
+  env::Loop& loop_;
+  Duration spent_{};
+  Fifo<Waiting> waiting_;
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace quorate::group

@@ -1,0 +1,36 @@
+#include "group/snapshot/slots.h"
+
+namespace quorate::group {
+
+std::unique_ptr<SnapshotSlots::Claim> SnapshotSlots::claim(Callback<> granted) {
+  ++last_number_;
+  if (free_ > 0 && waiting_.empty()) {
+    --free_;
+  } else {
+    waiting_.emplace(last_number_, granted);
+  }
+  return std::make_unique<Claim>(*this, last_number_);
+}
+
+void SnapshotSlots::give_up(std::uint64_t number) {
+  if (waiting_.erase(number) > 0) {
+    return;
+  }
+  ++free_;
+  if (!waiting_.empty() && timer_ == 0) {
+    timer_ = loop_.arm(clock_.now(), Callback<>::to<&SnapshotSlots::grant>(this));
+  }
+}
+
+/// Slots that become free meanwhile are given in the next iteration. So this function is short, even if thousands of
+/// callers need their slot no longer.
+void SnapshotSlots::grant(std::uint64_t) {
+  timer_ = 0;
+  for (std::uint32_t left = free_; left > 0 && free_ > 0 && !waiting_.empty(); --left) {
+    --free_;
+    const Callback<> granted = waiting_.extract(waiting_.begin()).mapped();
+    granted();
+  }
+}
+
+}  // namespace quorate::group

@@ -1,0 +1,45 @@
+#include "service/operator_call.h"
+
+#include <cstdint>
+#include <utility>
+
+#include "codec/field_writer.h"
+#include "codec/proto_fields.h"
+
+namespace quorate::service {
+
+std::string encode_operator_request(std::string_view name, ByteView request) {
+  return codec::FieldWriter().bytes(1, name).bytes(2, request).take();
+}
+
+void serve_operator_request(const OperatorCalls& calls, const Buffer& message, bool is_root, OperatorCall::Done done) {
+  ByteView name;
+  ByteView request;
+  if (!codec::read_fields<1, 2>(message.view(), name, request)) {
+    done(fail(ErrorCode::invalid, "the request is malformed"));
+  } else if (const auto call = calls.find(name); call == calls.end()) {
+    done(fail(ErrorCode::foreign, "this member runs no service with that call"));
+  } else if (call->second.needs_root && !is_root) {
+    done(fail(ErrorCode::invalid, "the call " + call->first + " needs the method " + std::string(kCommandMethod)));
+  } else {
+    call->second.serve(request.empty() ? Buffer() : message.slice_of(request), std::move(done));
+  }
+}
+
+std::string encode_operator_answer(const Result<std::string>& answer) {
+  codec::FieldWriter message;
+  return answer ? message.bytes(1, *answer).take()
+                : message.number(2, std::to_underlying(answer.error().code) + 1U).bytes(3, answer.error().text).take();
+}
+
+Result<std::string> decode_operator_answer(ByteView message) {
+  ByteView answer;
+  std::uint8_t code = 0;
+  ByteView why;
+  if (!codec::read_fields<1, 2, 3>(message, answer, code, why)) {
+    return fail(ErrorCode::invalid, "the member's answer is malformed");
+  }
+  return code == 0 ? Result<std::string>(answer) : fail(static_cast<ErrorCode>(code - 1), std::string(why));
+}
+
+}  // namespace quorate::service

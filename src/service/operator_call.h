@@ -1,0 +1,38 @@
+#pragma once
+// The calls that a service offers to operators' commands. They share the cluster's client port, with its certificates
+// and users. So a service needs no port and no users of its own for them.
+//
+// Values. Layout: docs/internals/formats/operator_calls.md.
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "base/bytes.h"
+#include "base/result.h"
+
+namespace quorate::service {
+
+/// Any user may call the first method, also on a member without a leader. Only root may call the second.
+inline constexpr std::string_view kInspectMethod = "/quorate.v1.Operator/Inspect";
+inline constexpr std::string_view kCommandMethod = "/quorate.v1.Operator/Command";
+
+struct OperatorCall {
+  /// Call it at most once, on the loop. If it is destroyed before, the client learns that the member stops.
+  using Done = std::function<void(const Result<std::string>&)>;
+
+  bool needs_root = true;
+  std::function<void(Buffer request, Done done)> serve{};
+};
+/// By their names, such as "ranges/list".
+using OperatorCalls = std::map<std::string, OperatorCall, std::less<>>;
+
+[[nodiscard]] std::string encode_operator_request(std::string_view name, ByteView request);
+/// Passes an encoded request to its call. ErrorCode::foreign: this member has no such call.
+void serve_operator_request(const OperatorCalls& calls, const Buffer& message, bool is_root, OperatorCall::Done done);
+
+[[nodiscard]] std::string encode_operator_answer(const Result<std::string>& answer);
+[[nodiscard]] Result<std::string> decode_operator_answer(ByteView message);
+
+}  // namespace quorate::service
