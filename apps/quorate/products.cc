@@ -2,6 +2,7 @@
 
 #include "etcd/hosting/product.h"
 #include "page/command.h"
+#include "ranges/hosting/product.h"
 #include "register/hosting/product.h"
 #include "server/serve.h"
 #include "zookeeper/hosting/product.h"
@@ -11,9 +12,10 @@ namespace quorate {
 int serve_command(std::span<const std::string> arguments, std::string_view data_suffix) {
   const auto etcd = server::make_etcd_product(make_operator_page);
   const auto zookeeper = server::make_zookeeper_product();
+  const auto ranges = server::make_ranges_product();
   const auto write_once = server::make_register_product();
   return server::serve_main(
-      {.products = {etcd.get(), zookeeper.get(), write_once.get()},
+      {.products = {etcd.get(), zookeeper.get(), ranges.get(), write_once.get()},
        .variable_prefix = "ETCD_",
        .data_suffix = data_suffix,
        .help_head = "quorate serve: one member of a cluster, with the APIs of etcd and ZooKeeper\n\n"

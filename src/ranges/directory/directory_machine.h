@@ -1,0 +1,78 @@
+#pragma once
+// The state machine of the directory. All of it is in memory. Each range and each node has a record, so a command
+// writes only what it changes.
+//
+// Owned by the directory's service, on the loop.
+
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <utility>
+
+#include "env/record_store.h"
+#include "group/machine/command.h"
+#include "group/machine/state_machine.h"
+#include "ranges/directory/commands.h"
+
+namespace quorate::ranges {
+
+class DirectoryObserver {
+ public:
+  virtual ~DirectoryObserver() = default;
+  /// `result`: see commands.h; none for the other commands.
+  virtual void on_executed(const state::RequestOrigin& origin, RangeId result) = 0;
+  /// The range has a new entry, or is gone. Called in the middle of a command: look at the directory later.
+  virtual void on_entry_changed(RangeId range) = 0;
+  virtual void on_nodes_changed() = 0;
+  /// A snapshot has replaced the directory.
+  virtual void on_replaced() = 0;
+};
+
+class DirectoryMachine final : public state::StateMachine {
+ public:
+  DirectoryMachine(GroupId group, env::RecordStore& records, DirectoryObserver& observer)
+      : records_(records), observer_(observer), group_(group) {}
+
+  [[nodiscard]] const Directory& directory() const { return live_.directory; }
+
+  // state::StateMachine
+  [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
+  [[nodiscard]] state::Execution apply(const EntryId& id, const Buffer& command, state::Work& work,
+                                       Callback<> ready) override;
+  void skip(LogIndex index) override { live_.applied = index; }
+  [[nodiscard]] LogIndex applied() const override { return live_.applied; }
+  [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override;
+  void begin_restore(Generation generation) override { restored_ = {.generation = generation}; }
+  [[nodiscard]] Status restore(ByteView key, ByteView value) override { return load(key, value, restored_); }
+  [[nodiscard]] Result<LogIndex> finish_restore() override { return restored_.applied; }
+  void adopt_restored() override;
+  void abandon_restore() override { restored_ = {}; }
+  void hash_into(Hasher& hasher) const override;
+
+ private:
+  struct State {
+    Generation generation = state::kFirstGeneration;
+    LogIndex applied{};
+    Directory directory{};
+  };
+
+  [[nodiscard]] static Status load(ByteView key, ByteView value, State& state);
+  [[nodiscard]] RangeId execute(DirectoryCommand& command);
+  void set_node(NodeEntry node);
+  void report(Descriptor range);
+  [[nodiscard]] RangeId replace(const Replace& command);
+  [[nodiscard]] RangeId take_ids(std::uint64_t count);
+  void set_entry(RangeEntry entry);
+  void set_gone(RangeId range, bool is_replaced);
+  [[nodiscard]] Buffer key_of(char kind, std::uint64_t id) const;
+  void save(char kind, std::uint64_t id, std::string value);
+
+  env::RecordStore& records_;
+  DirectoryObserver& observer_;
+  const GroupId group_;
+  State live_;
+  State restored_;
+  std::deque<std::pair<LogIndex, env::RecordBatch::Op>> unsaved_;  ///< with the entries that made them
+};
+
+}  // namespace quorate::ranges

@@ -1,0 +1,52 @@
+#pragma once
+// The key space in ranges on a node, with the port for TiKV's clients.
+//
+// Only with --tikv-raw-listen. Owned by the node, on its loop.
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "ranges/hosting/settings.h"
+#include "ranges/service/key_space.h"
+#include "server/hosted_service.h"
+
+namespace quorate::server {
+
+inline constexpr std::string_view kRangesName = "ranges";
+inline constexpr std::string_view kRangesFlag = "--tikv-raw-listen";
+
+class TikvPort;
+
+class RangesService final : public HostedService {
+ public:
+  /// `settings` outlive the service.
+  RangesService(const ServiceContext& context, const RangesSettings& settings);
+  ~RangesService() override;
+  RangesService(const RangesService&) = delete;
+  RangesService& operator=(const RangesService&) = delete;
+
+  [[nodiscard]] std::string name() const override { return std::string(kRangesName); }
+  [[nodiscard]] Status open() override;
+  void start(const std::function<void()>& ready) override { key_space_.start(ready); }
+  [[nodiscard]] std::optional<std::string> needs(NodeId member) const override { return key_space_.needs(member); }
+  [[nodiscard]] health::ServiceReport health() const override;
+  [[nodiscard]] bool is_answering() const override;
+  void shut_down() override { key_space_.shut_down(); }
+  void close() override;
+
+  [[nodiscard]] Status listen() override;
+  void begin_to_stop() override;
+  [[nodiscard]] bool has_clients() const override;
+  void add_metrics(Metrics& metrics) const override;
+
+ private:
+  const ServiceContext context_;
+  const RangesSettings& settings_;
+  ranges::KeySpace key_space_;
+  std::unique_ptr<TikvPort> port_;  ///< from listen() until close()
+};
+
+}  // namespace quorate::server

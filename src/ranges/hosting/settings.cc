@@ -1,0 +1,141 @@
+#include "ranges/hosting/settings.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <vector>
+
+#include "consensus/protocols/protocols.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr std::uint64_t kSmallestRangeLimit = 1024;
+constexpr std::size_t kMostReplicas = 9;
+
+Flag::Setter set_host_and_port(std::optional<Url>& address) {
+  return [&address](std::string_view flag, std::string_view value) -> Status {
+    const Result<Url> url = parse_url(flag, "http://" + std::string(value));
+    if (!url || url->port == 0) {
+      return bad_value(flag, value, "must be HOST:PORT, as in 127.0.0.1:20160");
+    }
+    address = *url;
+    return {};
+  };
+}
+
+Status complete_tikv_tls(tls::Settings& tls, const tls::Settings& of_client_port) {
+  if (tls.cert_file.empty() != tls.key_file.empty()) {
+    return fail(ErrorCode::invalid, "--tikv-cert-file and --tikv-key-file need each other");
+  }
+  if (!tls.allowed_cns.empty() && tls.trusted_ca_file.empty()) {
+    return fail(ErrorCode::invalid, "--tikv-cert-allowed-cn needs --tikv-trusted-ca-file");
+  }
+  if (!tls.trusted_ca_file.empty() && !tls.has_certificate()) {
+    return fail(ErrorCode::invalid, "--tikv-trusted-ca-file needs --tikv-cert-file and --tikv-key-file");
+  }
+  tls.crl_file = of_client_port.crl_file;
+  tls.cipher_suites = of_client_port.cipher_suites;
+  tls.min_version = of_client_port.min_version;
+  tls.max_version = of_client_port.max_version;
+  return {};
+}
+
+/// Several nodes may share a machine, so etcd's fixed default ports will not do. A node's peer URL is enough: it
+/// listens there, and has its client port one below, as etcd has 2379 below 2380. No default leaves loopback.
+void complete_ports(ServerOptions& server) {
+  std::vector<Url>& advertised = server.member.advertise_peer_urls;
+  const std::vector<InitialMember>& members = server.member.initial_cluster;
+  const auto self = std::ranges::find(members, server.member.name, &InitialMember::name);
+  if (advertised.empty() && self != members.end()) {
+    advertised = self->peer_urls;
+  } else if (advertised.empty() && std::ranges::none_of(server.peers.listen_urls, [](const Url& url) {
+               return url.is_wildcard() || url.port == 0;
+             })) {
+    advertised = server.peers.listen_urls;
+  }
+  if (server.peers.listen_urls.empty() && std::ranges::all_of(advertised, &Url::is_loopback)) {
+    server.peers.listen_urls = advertised;
+  }
+  ClientOptions& clients = server.clients;
+  if (clients.listen_urls.empty() && clients.advertise_urls.empty() && !advertised.empty() &&
+      advertised.front().port > 1) {
+    const Url& peer = advertised.front();
+    clients.listen_urls = {
+        Url{"http", peer.is_loopback() ? peer.host : "localhost", static_cast<std::uint16_t>(peer.port - 1)}};
+  }
+  if (clients.advertise_urls.empty() && std::ranges::none_of(clients.listen_urls, &Url::is_wildcard)) {
+    clients.advertise_urls = clients.listen_urls;
+  }
+}
+
+}  // namespace
+
+Flags ranges_flags(RangesSettings& settings) {
+  ranges::KeySpaceOptions& options = settings.key_space;
+  ranges::PlacementOptions& placement = options.placement;
+  Flags flags = {
+      Flag{"tikv-raw-listen", "", "HOST:PORT for TiKV's RawKV clients, the same choice on all members",
+           set_host_and_port(settings.listen)},
+      Flag{"tikv-raw-advertise", "", "that HOST:PORT as clients can reach it, if it differs",
+           set_host_and_port(settings.advertise)},
+      flag("tikv-cert-file", "", "certificate of the port for TiKV's clients; with it the port has only TLS",
+           settings.tls.cert_file),
+      flag("tikv-key-file", "", "key of that certificate", settings.tls.key_file),
+      flag("tikv-trusted-ca-file", "", "TiKV's clients need a certificate from one of these authorities",
+           settings.tls.trusted_ca_file),
+      flag("tikv-cert-allowed-cn", "", "common names of which a TiKV client's certificate must have one",
+           settings.tls.allowed_cns),
+      flag("range-max-bytes", "100663296", "a larger range splits; a quiet one below a twelfth of it merges",
+           placement.range_max_bytes)
+          .require([&placement] { return placement.range_max_bytes >= kSmallestRangeLimit; }, "must be at least 1024"),
+      flag("range-replicas", "3", "replicas of each range, the same on all members", placement.replicas)
+          .require([&placement] { return placement.replicas >= 1 && placement.replicas <= kMostReplicas; },
+                   "must be 1 to 9"),
+      flag("range-zone", "", "this node's zone; the replicas of a range are spread over zones", options.zone),
+      flag("range-host", "", "this node's machine, if several nodes share one; replicas are spread over machines",
+           options.host),
+      flag("range-dead-after", "5m", "the replicas of a node that is silent for so long are replaced",
+           options.dead_after)
+          .require([&options] { return options.dead_after >= std::chrono::seconds(1); }, "must be at least 1s"),
+      flag("range-merge-after", "1m", "a small range that is quiet for so long merges into its left neighbour",
+           options.quiet_after),
+      flag("range-split-load", "3000", "requests a second at which a range splits; 0: never", options.split_load),
+      flag("range-balance", "true", "false: ranges move and merge only for a repair, a drain or an operator",
+           placement.balances),
+  };
+  for (Flag& own : flags) {
+    own.meaning += "; Quorate's own flag";
+  }
+  return flags;
+}
+
+Status complete_ranges_settings(RangesSettings& settings, ServerOptions& server) {
+  const Url advertised = settings.advertise.value_or(*settings.listen);
+  if (advertised.is_wildcard()) {
+    return fail(ErrorCode::invalid, "clients cannot connect to " + advertised.address() +
+                                        ": add --tikv-raw-advertise=HOST:" + std::to_string(advertised.port) +
+                                        ", with this machine's name or address as HOST");
+  }
+  QUORATE_TRY(complete_tikv_tls(settings.tls, server.clients.tls.settings));
+  settings.listen->scheme = settings.tls.has_certificate() ? "https" : "http";
+
+  ranges::KeySpaceOptions& options = settings.key_space;
+  options.address = advertised.address();
+  options.cores = protocols::find("raft")->cores;
+  // In proportion, but never above the default: the range's keys wait while a merge copies them.
+  const ranges::PlacementOptions usual;
+  options.placement.merge_max_bytes = std::min(
+      usual.merge_max_bytes, options.placement.range_max_bytes / (usual.range_max_bytes / usual.merge_max_bytes));
+
+  complete_ports(server);
+  const std::vector<Url>& client_urls = server.clients.listen_urls;
+  if (constexpr std::uint16_t kEtcdPort = 2379; client_urls.empty() && settings.listen->port == kEtcdPort) {
+    return fail(ErrorCode::invalid,
+                "--tikv-raw-listen has port 2379, where etcd's API and the operators' commands are by default: choose "
+                "another port, such as 20160, or move them with --listen-client-urls");
+  }
+  return {};
+}
+
+}  // namespace quorate::server

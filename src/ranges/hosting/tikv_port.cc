@@ -1,0 +1,83 @@
+#include "ranges/hosting/tikv_port.h"
+
+#include <string>
+
+#include "server/config/node_config.h"
+#include "server/listen/tls_setup.h"
+
+namespace quorate::server {
+namespace {
+
+constexpr std::size_t kMaxTikvConnections = 10'000;
+
+}  // namespace
+
+TikvPort::TikvPort(const ServiceContext& context, const RangesSettings& settings, ranges::KeySpace& key_space)
+    : settings_(settings),
+      key_space_(key_space),
+      loop_(*context.home.loop),
+      log_(context.log),
+      api_({.ranges = *this,
+            .loop = loop_,
+            .clock = loop_,
+            .cluster = context.node.identity().cluster,
+            .self = context.node.identity().self},
+           {.name = context.member.name,
+            .address = settings.key_space.address,
+            .has_tls = settings.listen->is_secure()}),
+      clients_(tikv::port_limits(client_limits_of(context.clients)), api_, api_, loop_, loop_, kMaxTikvConnections),
+      transport_(std::make_unique<env_posix::TcpTransport>(loop_)) {}
+
+Status TikvPort::listen() {
+  const Url& url = *settings_.listen;
+  if (url.is_secure()) {
+    TlsTransportOrError tls = add_tls(settings_.tls, loop_, *transport_, log_, "rejected connection of a TiKV client",
+                                      [this] { clients_.count_rejected_handshake(); });
+    QUORATE_TRY(tls);
+    tls_ = std::move(*tls);
+    QUORATE_TRY(tls_->listen(url.transport_address(), clients_));
+  } else {
+    QUORATE_TRY(transport_->listen(url.address(), clients_));
+  }
+  log_.info("listening", {{"service", "ranges"}, {url.is_secure() ? "clients with TLS" : "clients", url.address()}});
+  if (!url.is_loopback() && !settings_.tls.needs_client_certificate()) {
+    log_.warn("everybody who reaches the port for TiKV's clients can read and change all its keys",
+              {{"address", url.address()},
+               {"next", "ask for client certificates: --tikv-cert-file, --tikv-key-file and --tikv-trusted-ca-file"}});
+  }
+  return {};
+}
+
+void TikvPort::begin_to_stop() {
+  transport_.reset();
+  if (tls_ != nullptr) {
+    tls_->stop_accepting();
+  }
+  clients_.shut_down();
+  api_.begin_to_stop();
+}
+
+void TikvPort::add_metrics(Metrics& metrics) const {
+  const tikv::CommandCounts& counts = api_.commands().counts();
+  metrics.gauge("quorate_service_connections", "Open connections to a hosted service.",
+                static_cast<double>(clients_.connection_count()), {{"service", "ranges"}});
+  for (const auto& [reason, count] : clients_.ended_connections()) {
+    metrics.counter("quorate_tikv_connections_ended_total",
+                    "Connections of TiKV's clients that this server ended, by reason.", static_cast<double>(count),
+                    {{"reason", std::string(reason)}});
+  }
+  for (std::size_t i = 0; i < tikv::kCommandCount; ++i) {
+    metrics.counter("quorate_tikv_commands_total", "Raw commands of TiKV's clients.",
+                    static_cast<double>(counts.commands[i]), {{"command", std::string(tikv::kCommandNames[i])}});
+  }
+  for (const auto& [error, count] : counts.region_errors) {
+    metrics.counter("quorate_tikv_region_errors_total", "Raw commands that the client had to send again, by error.",
+                    static_cast<double>(count), {{"error", std::string(error)}});
+  }
+  metrics.counter("quorate_tikv_failed_commands_total", "Raw commands that ended with an error for the caller.",
+                  static_cast<double>(counts.failures));
+  metrics.gauge("quorate_tikv_pending_commands", "Raw commands that wait for an answer.",
+                static_cast<double>(api_.commands().pending()));
+}
+
+}  // namespace quorate::server

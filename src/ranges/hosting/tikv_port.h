@@ -1,0 +1,59 @@
+#pragma once
+// The port for TiKV's clients: its socket, TLS, connections and metrics.
+//
+// Owned by the service, on the loop. The key space and the settings outlive it.
+
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "env/posix/tcp_transport.h"
+#include "net/tls/transport.h"
+#include "ranges/hosting/settings.h"
+#include "ranges/tikv/api.h"
+#include "server/hosted_service.h"
+#include "server/listen/client_listener.h"
+
+namespace quorate::server {
+
+class TikvPort final : private tikv::Ranges {
+ public:
+  TikvPort(const ServiceContext& context, const RangesSettings& settings, ranges::KeySpace& key_space);
+
+  /// Reads the certificates. Logs a warning if everybody on the network may use the port.
+  [[nodiscard]] Status listen();
+  /// Accepts no more connections, and asks the clients to leave.
+  void begin_to_stop();
+
+  [[nodiscard]] bool is_answering() const { return api_.commands().pending() > 0; }
+  [[nodiscard]] const ClientListener& clients() const { return clients_; }
+  void add_metrics(Metrics& metrics) const;
+
+ private:
+  // tikv::Ranges
+  ranges::Ticket submit(ranges::Request request, Instant deadline, ranges::ReplyTo to) override {
+    return key_space_.submit(std::move(request), deadline, to);
+  }
+  ranges::Ticket split(ranges::SplitOrder order, Instant deadline, Callback<const Status&> to) override {
+    return key_space_.order(std::move(order), deadline, to);
+  }
+  void abandon(ranges::Ticket ticket) override { key_space_.abandon(ticket); }
+  [[nodiscard]] const ranges::Directory& directory() const override { return key_space_.directory(); }
+  [[nodiscard]] ranges::RangeView view_of(const ranges::RangeEntry& entry) const override {
+    return key_space_.view_of(entry);
+  }
+  [[nodiscard]] std::optional<ranges::RangeView> locate(ByteView key) const override { return key_space_.locate(key); }
+  [[nodiscard]] std::vector<ranges::NodeView> nodes() const override { return key_space_.nodes(); }
+
+  const RangesSettings& settings_;
+  ranges::KeySpace& key_space_;
+  env_posix::EventLoop& loop_;
+  EventLog& log_;
+  tikv::Api api_;
+  std::unique_ptr<tls::TlsTransport> tls_;  ///< outlives the connections; null: the port has no TLS
+  ClientListener clients_;
+  std::unique_ptr<env_posix::TcpTransport> transport_;  ///< null: accepts no more connections
+};
+
+}  // namespace quorate::server

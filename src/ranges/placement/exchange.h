@@ -1,0 +1,31 @@
+#pragma once
+// Evens out an amount between two nodes, and keeps their counts as even as they are. The amount is the size of
+// replicas, or the load of leaders. The node with more gives a heavy range, and takes a light one back unless it also
+// has more ranges.
+//
+// An exchange lowers the sum of the squares of the nodes' amounts, and never raises that of their counts. So it cannot
+// undo the balance by count, and exchanges come to an end.
+
+#include <cstdint>
+#include <span>
+
+#include "ranges/placement/layout.h"
+
+namespace quorate::ranges::placement {
+
+/// A range that one node could give to the other.
+struct Offer {
+  Range* range = nullptr;
+  std::int64_t amount = 0;
+};
+
+struct Exchange {
+  Range* given = nullptr;  ///< null: no exchange is worth its cost
+  Range* taken = nullptr;  ///< may be null
+};
+
+/// `gap`: the difference of the nodes' amounts. `least`: an exchange must shift at least this much; above 0.
+[[nodiscard]] Exchange choose_exchange(std::span<const Offer> to_give, std::span<const Offer> to_take, bool must_take,
+                                       std::int64_t gap, std::int64_t least);
+
+}  // namespace quorate::ranges::placement

@@ -1,0 +1,118 @@
+#pragma once
+// The cluster as it will be when all steps are done: those under way, and those that this plan has added so far.
+//
+// Invariants:
+//   1. The sums of a node include the effect of every step.
+//   2. A range with a step is not free, so it gets no second one. Its own fields show the state before that step.
+// Lives for one call of plan(), and points into its arguments.
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "ranges/placement/placement.h"
+
+namespace quorate::ranges::placement {
+
+struct Node {
+  const NodeView* view = nullptr;
+  std::size_t index = 0;  ///< in Layout::nodes()
+  std::size_t zone = 0;   ///< the index of the first node in the same zone
+  std::size_t host = 0;   ///< likewise
+  std::int64_t replicas = 0;
+  std::int64_t size_bytes = 0;
+  std::int64_t leaders = 0;
+  std::int64_t load = 0;     ///< of the ranges that it leads
+  std::size_t arrivals = 0;  ///< replicas that it is to receive
+
+  [[nodiscard]] bool is_up() const { return view->health == NodeView::Health::up; }
+  [[nodiscard]] bool is_dead() const { return view->health == NodeView::Health::dead; }
+  /// True if it may get replicas and leaders.
+  [[nodiscard]] bool is_usable() const { return is_up() && !view->is_draining; }
+  /// False if its replicas are to be replaced.
+  [[nodiscard]] bool stays() const { return !is_dead() && !view->is_draining; }
+  [[nodiscard]] std::string name() const;
+};
+using Nodes = std::span<Node* const>;
+
+struct Range {
+  const RangeView* view = nullptr;
+  Nodes voters{};          ///< without those that have left the cluster
+  Node* leader = nullptr;  ///< null: unknown, or not up
+  std::size_t voters_up = 0;
+  /// True if it has a leader and a majority that is up, no step, and no joint change. That change ends by itself.
+  bool is_free = false;
+
+  [[nodiscard]] const Descriptor& descriptor() const { return *view->descriptor; }
+  [[nodiscard]] std::int64_t size_bytes() const { return static_cast<std::int64_t>(view->size_bytes); }
+  [[nodiscard]] bool has_voter(const Node& node) const;
+  /// True if it is free, and neither a change of its members nor a merge has begun.
+  [[nodiscard]] bool is_idle() const { return is_free && descriptor().is_steady() && !view->is_merging; }
+  /// Spreads the choice among equal ranges over the key space. Neighbours are often hot at the same time.
+  [[nodiscard]] std::uint64_t lot() const { return descriptor().id.value() * 0x9E3779B97F4A7C15ULL; }
+};
+
+[[nodiscard]] constexpr std::size_t majority_of(std::size_t voters) { return voters / 2 + 1; }
+
+/// A search for a good range looks at a sample of the candidates. So its time does not grow with their number.
+[[nodiscard]] constexpr std::size_t sample_stride(std::size_t candidates) { return 1 + candidates / 256; }
+
+/// For the reasons of steps: "512 bytes", "96 MiB".
+[[nodiscard]] std::string size_text(std::int64_t bytes);
+
+/// How much `node` has in common with `others`, without itself and `left_out`. A zone weighs more than all hosts.
+[[nodiscard]] int closeness(const Node& node, Nodes others, const Node* left_out = nullptr);
+
+class Layout {
+ public:
+  Layout(std::span<const NodeView> nodes, std::span<const RangeView> ranges, std::span<const Step> under_way,
+         const PlacementOptions& options);
+  Layout(const Layout&) = delete;
+  Layout& operator=(const Layout&) = delete;
+
+  [[nodiscard]] const PlacementOptions& options() const { return options_; }
+  [[nodiscard]] std::span<Node> nodes() { return nodes_; }
+  [[nodiscard]] Nodes usable() const { return usable_; }
+  /// Ascending by key.
+  [[nodiscard]] std::span<Range> ranges() { return ranges_; }
+  /// Null if it is not in the cluster.
+  [[nodiscard]] Node* find(NodeId id);
+  /// False while many leaders are unknown. The sums of sizes, leaders and load are then too small.
+  [[nodiscard]] bool knows_leaders() const { return knows_leaders_; }
+
+  [[nodiscard]] bool may_move() const { return moves_ < options_.moves_per_node * nodes_.size(); }
+  [[nodiscard]] bool may_receive(const Node& node) const { return node.arrivals < options_.moves_per_node; }
+  [[nodiscard]] bool may_transfer() const { return transfers_ < options_.most_transfers; }
+  [[nodiscard]] bool may_merge() const { return merges_ < options_.most_merges; }
+
+  // Each adds a step. The ranges must be free.
+  void move(Range& range, Nodes voters, std::string why);
+  void move(Range& range, const Node& from, Node& to, std::string why);
+  void lead(Range& range, const Node& leader, std::string why);
+  void merge(Range& range, Range& source, std::string why);
+
+  [[nodiscard]] std::vector<Step> take_steps() { return std::move(steps_); }
+
+ private:
+  void add_nodes(std::span<const NodeView> nodes);
+  void add_ranges(std::span<const RangeView> ranges);
+  void count_under_way(std::span<const Step> under_way);
+  /// Adds the effect of `step` to the sums. `source` is null unless it is a merge whose source still exists.
+  void count(const Step& step, Range& range, Range* source);
+
+  const PlacementOptions& options_;
+  std::vector<Node> nodes_;
+  std::vector<Node*> usable_;
+  std::vector<Node*> voters_;  ///< the voters of all ranges, in one allocation
+  std::vector<Range> ranges_;
+  bool knows_leaders_ = true;
+  std::size_t moves_ = 0;  ///< this and the next two: under way, or added
+  std::size_t transfers_ = 0;
+  std::size_t merges_ = 0;
+  std::vector<Step> steps_;
+};
+
+}  // namespace quorate::ranges::placement

@@ -1,0 +1,80 @@
+#include "ranges/placement/placement.h"
+
+#include <algorithm>
+
+#include "base/injected_bug.h"
+#include "ranges/placement/layout.h"
+#include "ranges/placement/leaders.h"
+#include "ranges/placement/repair.h"
+#include "ranges/placement/replicas.h"
+
+namespace quorate::ranges {
+namespace placement {
+namespace {
+
+/// The merged range is far from a split by size, and a hot range is not paused for a merge.
+bool should_merge(const Range& left, const Range& right, const PlacementOptions& options) {
+  return right.view->is_quiet && right.view->size_bytes <= options.merge_max_bytes && left.is_idle() &&
+         right.is_idle() && left.view->size_bytes + right.view->size_bytes <= options.range_max_bytes / 2 &&
+         left.view->load < options.hot_load && !right.descriptor().is_split_by_hand &&
+         left.descriptor().end == right.descriptor().start;
+}
+
+void merge_small_ranges(Layout& layout) {
+  const std::span<Range> ranges = layout.ranges();
+  for (std::size_t i = 1; i < ranges.size() && layout.may_merge(); ++i) {
+    if (should_merge(ranges[i - 1], ranges[i], layout.options())) {
+      layout.merge(ranges[i - 1], ranges[i],
+                   "range " + std::to_string(ranges[i].descriptor().id.value()) + " is quiet, and has only " +
+                       size_text(ranges[i].size_bytes()));
+    }
+  }
+}
+
+/// The directory does not say which voters of a joint change are old and which are new. So each of them counts.
+bool depends_on(const Range& range, const Node& node) {
+  const Descriptor& descriptor = range.descriptor();
+  return range.has_voter(node) && (descriptor.is_joint || range.voters_up <= majority_of(descriptor.voters.size()));
+}
+
+}  // namespace
+}  // namespace placement
+
+std::vector<Step> plan(std::span<const NodeView> nodes, std::span<const RangeView> ranges,
+                       std::span<const Step> under_way, const PlacementOptions& options) {
+  placement::Layout layout(nodes, ranges, under_way, options);
+  const bool is_repaired = placement::repair(layout);
+  placement::drain_leaders(layout);
+  if (options.balances) {
+    placement::merge_small_ranges(layout);
+    if (is_repaired) {
+      placement::balance_replicas(layout);
+    }
+    placement::balance_leaders(layout);
+  }
+  return layout.take_steps();
+}
+
+std::optional<std::string> needs(std::span<const NodeView> nodes, std::span<const RangeView> ranges, NodeId node) {
+  if (node.is_none() && !ranges.empty()) {
+    return "members with ranges must leave one at a time";
+  }
+  const PlacementOptions options;
+  placement::Layout layout(nodes, ranges, {}, options);
+  const placement::Node* const leaving = layout.find(node);
+  if (leaving == nullptr || !leaving->is_up()) {
+    return std::nullopt;  // no majority that works now has it
+  }
+  const auto depends = [leaving](const placement::Range& range) { return placement::depends_on(range, *leaving); };
+  const auto first = std::ranges::find_if(layout.ranges(), depends);
+  if (first == layout.ranges().end() || QUORATE_INJECTED_BUG(needed_node_is_removed)) {
+    return std::nullopt;
+  }
+  const auto others = std::ranges::count_if(layout.ranges(), depends) - 1;
+  return "range " + std::to_string(first->descriptor().id.value()) +
+         (others == 0 ? " needs " : " and " + std::to_string(others) + " more need ") + leaving->name() +
+         " for a majority; start the nodes that are down, or move its replicas first: quorate range drain " +
+         leaving->name();
+}
+
+}  // namespace quorate::ranges

@@ -1,0 +1,188 @@
+#include "ranges/placement/placement.h"
+
+#include <gtest/gtest.h>
+
+#include "ranges/placement/cluster_for_test.h"
+
+namespace quorate::ranges {
+namespace {
+
+using enum NodeView::Health;
+using enum Step::Kind;
+using Share = ModelCluster::Share;
+
+ModelCluster cluster_on_first_three(std::size_t nodes, int ranges) {
+  ModelCluster cluster(nodes);
+  for (int i = 0; i < ranges; ++i) {
+    cluster.add_range(node_ids({1, 2, 3}));
+  }
+  return cluster;
+}
+
+TEST(Placement, RepairsTheMostEndangeredRangeFirstAndNoneWithoutAMajority) {
+  ModelCluster cluster(6);
+  cluster.options = {.moves_per_node = 1, .balances = false};
+  cluster.node(1).is_draining = true;
+  cluster.node(2).health = cluster.node(6).health = dead;
+  cluster.add_range(node_ids({3, 1, 4}));
+  cluster.add_range(node_ids({3, 2, 6}));
+  cluster.add_range(node_ids({3, 2, 4}));
+  EXPECT_EQ(cluster.plan(),
+            (std::vector<Step>{{.range = RangeId(3), .voters = node_ids({3, 4, 5}), .why = "n2 is dead"}}));
+  cluster.under_way = cluster.plan();
+  EXPECT_TRUE(cluster.plan().empty()) << "n5 receives one range at a time";
+  cluster.under_way.clear();
+  cluster.settle();
+  EXPECT_EQ(cluster.range(1).descriptor.voters, node_ids({3, 4, 5}));
+  EXPECT_EQ(cluster.range(2).descriptor.voters, node_ids({2, 3, 6}));
+}
+
+TEST(Placement, KeepsTheReplicasOfANodeThatIsOnlyDown) {
+  ModelCluster cluster = cluster_on_first_three(5, 10);
+  cluster.node(3).health = down;
+  EXPECT_EQ(cluster.settle()[move], 0);
+}
+
+TEST(Placement, WithTooFewNodesKeepsWhatCannotBeReplaced) {
+  ModelCluster cluster(2);
+  const Descriptor& range = cluster.add_range(node_ids({1})).descriptor;
+  cluster.settle();
+  EXPECT_EQ(range.voters, node_ids({1, 2}));
+  cluster.add_node();
+  cluster.settle();
+  cluster.node(1).is_draining = true;
+  cluster.node(3).health = dead;
+  cluster.settle();
+  EXPECT_EQ(range.voters, node_ids({1, 2, 3}));
+  EXPECT_EQ(cluster.range(1).view.leader, NodeId(2));
+  cluster.nodes.pop_back();
+  EXPECT_EQ(cluster.plan().at(0).why, "3 has left the cluster");
+  cluster.settle();
+  EXPECT_EQ(range.voters, node_ids({1, 2}));
+}
+
+TEST(Placement, FinishesAnAbandonedMoveOnlyIfItStillHelps) {
+  ModelCluster cluster = cluster_on_first_three(4, 1);
+  cluster.options.balances = false;
+  cluster.range(1).descriptor.learners = node_ids({4});
+  EXPECT_EQ(cluster.plan().at(0).voters, node_ids({1, 2, 3}));
+  cluster.add_range(node_ids({1, 2, 3}));
+  EXPECT_EQ(cluster.plan().at(0).voters, node_ids({1, 3, 4}));
+  cluster.node(4).health = down;
+  EXPECT_EQ(cluster.plan().at(0).voters, node_ids({1, 2, 3}));
+}
+
+TEST(Placement, ANewNodeTakesItsShareWithoutOtherMoves) {
+  ModelCluster cluster = cluster_on_first_three(5, 1000);
+  cluster.settle();
+  EXPECT_LE(cluster.gap(&Share::replicas), 12);
+  EXPECT_LE(cluster.gap(&Share::leaders), 6);
+  cluster.add_node();
+  const int moves = cluster.settle()[move];
+  EXPECT_EQ(moves, cluster.shares(&Share::replicas).back());
+  EXPECT_LE(cluster.gap(&Share::replicas), 10);
+
+  cluster.node(2).health = down;
+  cluster.settle();
+  cluster.node(2).health = up;
+  cluster.settle();
+  EXPECT_LE(cluster.gap(&Share::leaders), 5) << "it gets its leaders back after a restart";
+}
+
+TEST(Placement, PassesLeadersOnBetweenNodesWithoutACommonRange) {
+  ModelCluster cluster(3);
+  cluster.options.replicas = 2;
+  cluster.options.moves_per_node = 0;
+  cluster.add_range(node_ids({1, 2}));
+  cluster.add_range(node_ids({1, 2}));
+  cluster.add_range(node_ids({2, 3}));
+  cluster.settle();
+  EXPECT_EQ(cluster.gap(&Share::leaders), 0);
+}
+
+TEST(Placement, ZonesCountMoreThanEvenShares) {
+  ModelCluster cluster = cluster_on_first_three(5, 30);
+  for (NodeView& node : cluster.nodes) {
+    node.zone = node.id.value() <= 3 ? "a" : node.name;
+  }
+  EXPECT_EQ(cluster.plan().at(0).why, "n1 and another replica are in zone a");
+  cluster.settle();
+  EXPECT_EQ(cluster.shares(&Share::replicas), (std::vector<std::int64_t>{10, 10, 10, 30, 30}));
+}
+
+TEST(Placement, ExchangesLargeRangesForSmallOnes) {
+  ModelCluster cluster(6);
+  for (int i = 0; i < 40; ++i) {
+    cluster.add_range(node_ids({1, 2, 3}), 90U << 20);
+    cluster.add_range(node_ids({4, 5, 6}), 10U << 20);
+  }
+  cluster.settle();
+  EXPECT_EQ(cluster.gap(&Share::replicas), 0);
+  EXPECT_LE(cluster.gap(&Share::size_bytes), 200 << 20);
+}
+
+TEST(Placement, SpreadsHotRangesAndIgnoresNoise) {
+  ModelCluster cluster = cluster_on_first_three(3, 9);
+  cluster.settle();
+  for (auto& [id, range] : cluster.ranges) {
+    range.view.load = range.view.leader == NodeId(1) ? 600 : 0;
+  }
+  EXPECT_TRUE(cluster.plan().empty()) << "no node is hot";
+  for (auto& [id, range] : cluster.ranges) {
+    range.view.load *= 5;
+  }
+  cluster.settle();
+  EXPECT_EQ(cluster.shares(&Share::load), (std::vector<std::int64_t>{3000, 3000, 3000}));
+  EXPECT_EQ(cluster.gap(&Share::leaders), 0);
+  for (auto& [id, range] : cluster.ranges) {
+    range.view.load = range.view.leader == NodeId(1) ? 1400 : 900;
+  }
+  EXPECT_TRUE(cluster.plan().empty()) << "no range is clearly hotter than another";
+}
+
+TEST(Placement, WaitsWhileLeadersAreUnknown) {
+  ModelCluster cluster = cluster_on_first_three(3, 9);
+  std::vector<RangeView> views = cluster.views();
+  views[0].leader = views[1].leader = NodeId();
+  EXPECT_TRUE(plan(cluster.nodes, views, {}, cluster.options).empty());
+}
+
+TEST(Placement, MergesOnlySmallQuietNeighbours) {
+  ModelCluster cluster = cluster_on_first_three(3, 11);
+  for (auto& [id, range] : cluster.ranges) {
+    range.view.is_quiet = id != RangeId(4);
+  }
+  cluster.range(3).descriptor.is_split_by_hand = true;
+  cluster.range(5).view.size_bytes = cluster.options.range_max_bytes / 2;
+  cluster.range(6).view.size_bytes = 1;
+  cluster.range(7).view.is_merging = true;
+  cluster.range(8).descriptor.end += "split";
+  std::vector<std::uint64_t> sources;
+  for (const Step& step : cluster.plan()) {
+    if (step.kind == merge) {
+      sources.push_back(step.source.value());
+    }
+  }
+  EXPECT_EQ(sources, (std::vector<std::uint64_t>{2, 10}));
+}
+
+TEST(Placement, NeedsANodeThatIsUpForAMajority) {
+  ModelCluster cluster = cluster_on_first_three(4, 2);
+  const auto why = [&](std::uint64_t node) { return needs(cluster.nodes, cluster.views(), NodeId(node)).value_or(""); };
+  EXPECT_EQ(why(1), "");
+  EXPECT_NE(why(0), "") << "several at once";
+  cluster.node(3).health = down;
+  EXPECT_TRUE(why(1).starts_with("range 1 and 1 more need n1 for a majority")) << why(1);
+  EXPECT_EQ(why(3) + why(4), "");
+  cluster.node(2).health = dead;
+  EXPECT_NE(why(1), "") << "it has the last copy";
+  EXPECT_EQ(why(2), "");
+}
+
+TEST(Placement, PlansForAHundredThousandRanges) {
+  ModelCluster cluster = cluster_on_first_three(10, 100'000);
+  EXPECT_EQ(cluster.plan().size(), 7 * cluster.options.moves_per_node + cluster.options.most_transfers);
+}
+
+}  // namespace
+}  // namespace quorate::ranges

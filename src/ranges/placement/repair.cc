@@ -1,0 +1,168 @@
+#include "ranges/placement/repair.h"
+
+#include <algorithm>
+#include <iterator>
+#include <map>
+#include <string>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+
+namespace quorate::ranges::placement {
+namespace {
+
+bool needs_repair(const Range& range, std::size_t replicas) {
+  const Descriptor& descriptor = range.descriptor();
+  return descriptor.voters.size() != replicas || !descriptor.learners.empty() ||
+         std::cmp_not_equal(std::ranges::count_if(range.voters, &Node::stays), replicas);
+}
+
+/// Less is more urgent: the failures that the range still survives, its copies, and the copies that stay.
+using Safety = std::tuple<std::size_t, std::size_t, std::ptrdiff_t>;
+Safety safety_of(const Range& range) {
+  return {range.voters_up - majority_of(range.descriptor().voters.size()), range.voters_up,
+          std::ranges::count_if(range.voters, &Node::stays)};
+}
+
+std::string reason_for_repair(const Range& range, Layout& layout) {
+  const Descriptor& descriptor = range.descriptor();
+  for (const NodeId id : descriptor.voters) {
+    const Node* const voter = layout.find(id);
+    if (voter == nullptr || voter->is_dead()) {
+      return voter == nullptr ? hex(id.value()) + " has left the cluster" : voter->name() + " is dead";
+    }
+  }
+  if (const auto draining = std::ranges::find_if_not(range.voters, &Node::stays); draining != range.voters.end()) {
+    return (*draining)->name() + " is draining";
+  }
+  if (descriptor.voters.size() != layout.options().replicas) {
+    return "it has " + std::to_string(descriptor.voters.size()) + " replicas, and should have " +
+           std::to_string(layout.options().replicas);
+  }
+  return "an earlier move was not finished";
+}
+
+/// Chooses the voters of one range.
+class VoterChoice {
+ public:
+  VoterChoice(Layout& layout, const Range& range)
+      : layout_(layout), range_(range), wanted_(layout.options().replicas) {}
+
+  /// False if the range must wait until a node may receive it.
+  [[nodiscard]] bool make() {
+    std::ranges::copy_if(range_.voters, std::back_inserter(voters_), &Node::stays);
+    if (voters_.size() == wanted_) {
+      add_learners();
+    }
+    while (voters_.size() > wanted_) {
+      std::erase(voters_, worst_voter());
+    }
+    while (Node* const next = voters_.size() < wanted_ ? best_newcomer() : nullptr) {
+      if (!layout_.may_receive(*next)) {
+        return false;
+      }
+      voters_.push_back(next);
+    }
+    keep_irreplaceable();
+    return true;
+  }
+
+  [[nodiscard]] Nodes voters() const { return voters_; }
+
+ private:
+  /// The learners of an unfinished move compete with the voters. So that move is either finished or undone.
+  void add_learners() {
+    for (const NodeId id : range_.descriptor().learners) {
+      if (Node* const learner = layout_.find(id);
+          learner != nullptr && learner->is_usable() && layout_.may_receive(*learner)) {
+        voters_.push_back(learner);
+      }
+    }
+  }
+
+  [[nodiscard]] Node* worst_voter() const {
+    return std::ranges::max(voters_, {}, [this](const Node* node) {
+      const bool is_new = !range_.has_voter(*node);
+      return std::tuple(!node->is_up(), closeness(*node, voters_), node->replicas + (is_new ? 1 : 0), is_new,
+                        node != range_.leader);
+    });
+  }
+
+  /// Labels count most: a range waits for a busy node rather than move twice. A learner may have the data already.
+  [[nodiscard]] Node* best_newcomer() const {
+    const auto cost = [this](const Node& node) {
+      return std::tuple(closeness(node, voters_), !layout_.may_receive(node),
+                        !range_.descriptor().has_member(node.view->id), node.replicas, node.size_bytes);
+    };
+    Node* best = nullptr;
+    for (Node* const node : layout_.usable()) {
+      if (std::ranges::find(voters_, node) == voters_.end() && (best == nullptr || cost(*node) < cost(*best))) {
+        best = node;
+      }
+    }
+    return best;
+  }
+
+  /// With too few nodes, draining voters stay. A dead one may come back, so it stays if it does not raise the majority.
+  void keep_irreplaceable() {
+    for (const NodeView::Health health : {NodeView::Health::up, NodeView::Health::down}) {
+      for (Node* const voter : range_.voters) {
+        if (voters_.size() < wanted_ && voter->view->is_draining && voter->view->health == health) {
+          voters_.push_back(voter);
+        }
+      }
+    }
+    for (Node* const voter : range_.voters) {
+      if (voters_.size() < wanted_ && voters_.size() % 2 == 0 && voter->is_dead() && !voter->view->is_draining) {
+        voters_.push_back(voter);
+      }
+    }
+  }
+
+  Layout& layout_;
+  const Range& range_;
+  const std::size_t wanted_;
+  std::vector<Node*> voters_;
+};
+
+bool changes_members(const Range& range, Nodes voters) {
+  return !range.descriptor().learners.empty() || voters.size() != range.descriptor().voters.size() ||
+         !std::ranges::all_of(voters, [&range](const Node* voter) { return range.has_voter(*voter); });
+}
+
+}  // namespace
+
+bool repair(Layout& layout) {
+  std::map<Safety, std::vector<Range*>> by_safety;
+  for (Range& range : layout.ranges()) {
+    if (range.is_free && needs_repair(range, layout.options().replicas)) {
+      by_safety[safety_of(range)].push_back(&range);
+    }
+  }
+  bool is_done = true;
+  for (const auto& [safety, ranges] : by_safety) {
+    for (Range* const range : ranges) {
+      if (!layout.may_move()) {
+        return false;
+      }
+      VoterChoice choice(layout, *range);
+      if (!choice.make()) {
+        is_done = false;
+        if (std::ranges::none_of(layout.usable(), [&](const Node* node) { return layout.may_receive(*node); })) {
+          return false;
+        }
+        continue;
+      }
+      const Nodes voters = choice.voters();
+      if (changes_members(*range, voters) &&
+          std::cmp_greater_equal(std::ranges::count_if(voters, &Node::is_up), majority_of(voters.size()))) {
+        layout.move(*range, voters, reason_for_repair(*range, layout));
+      }
+    }
+  }
+  return is_done;
+}
+
+}  // namespace quorate::ranges::placement

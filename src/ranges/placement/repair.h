@@ -1,0 +1,16 @@
+#pragma once
+// Gives each range the right number of voters on nodes that stay. That repairs ranges and drains nodes. It also ends a
+// move that has left learners behind.
+//
+// Invariants:
+//   1. A majority of the new voters is up.
+//   2. A drain never lowers the number of replicas below the wanted one. It waits for another node instead.
+
+#include "ranges/placement/layout.h"
+
+namespace quorate::ranges::placement {
+
+/// The most endangered ranges come first. False if some must wait because of the limits on moves.
+[[nodiscard]] bool repair(Layout& layout);
+
+}  // namespace quorate::ranges::placement

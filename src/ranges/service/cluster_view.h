@@ -1,0 +1,82 @@
+#pragma once
+// What this node knows about all nodes and all ranges: the directory, its own replicas, and the bulletins of the
+// others.
+//
+// Leaders, sizes and load are hints in memory. Each node sends the changes of the ranges that it leads to all others. A
+// receiver that misses a bulletin asks for everything again. So an idle node sends one empty bulletin per election
+// timeout. Owned by the key space, on the loop.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include "ranges/service/directory_service.h"
+#include "ranges/service/local_ranges.h"
+
+namespace quorate::ranges {
+
+class ClusterView {
+ public:
+  ClusterView(Context& context, DirectoryService& directory, const LocalRanges& ranges);
+
+  // ---- what this node tells
+  void start() { timer_.fire_after(Duration()); }
+  void set_serving(bool is_serving);
+  /// Sends `news` to all nodes, unless they have it.
+  void publish(const RangeNews& news);
+  /// Only on the directory's leader.
+  void publish(std::vector<Step> steps);
+
+  // ---- what it hears
+  void on_bulletin(NodeId from, const Bulletin& bulletin);
+  void on_want_all(NodeId from);
+  /// See DirectoryEvents.
+  void on_entry_changed(RangeId range);
+
+  // ---- see KeySpace
+  [[nodiscard]] RangeView view_of(const Descriptor& listed) const;
+  [[nodiscard]] std::optional<RangeView> locate(ByteView key) const;
+  [[nodiscard]] std::vector<NodeView> nodes() const;
+  /// All ranges of the directory, by key.
+  [[nodiscard]] std::vector<RangeView> ranges() const;
+  [[nodiscard]] const std::vector<Step>& steps() const { return steps_; }
+  /// None if it is not known.
+  [[nodiscard]] NodeId leader_of(RangeId range) const;
+  [[nodiscard]] NodeView::Health health_of(NodeId node) const;
+
+ private:
+  struct Heard {
+    NodeId leader;
+    RangeNews news;
+  };
+  struct Peer {
+    Incarnation incarnation;
+    std::uint64_t received = 0;  ///< sequence number of its last bulletin; 0: this node lacks some
+    std::uint64_t sent = 0;
+    bool has_all = false;  ///< it was sent everything that this node leads
+    bool is_serving = false;
+    std::optional<Instant> heard_at;
+    NodeView::Health health = NodeView::Health::down;  ///< at the last bulletin of this node
+  };
+
+  void take(NodeId from, const RangeNews& news);
+  void send_bulletins(std::uint64_t);
+  void send_to(NodeId node, Peer& peer);
+
+  Context& context_;
+  DirectoryService& directory_;
+  const LocalRanges& ranges_;
+  const Instant started_at_;
+  std::map<RangeId, Heard> heard_;
+  std::map<NodeId, Peer> peers_;
+  std::map<RangeId, RangeNews> led_;  ///< the ranges that this node leads
+  std::set<RangeId> unsent_;
+  std::vector<Step> steps_;
+  bool are_steps_unsent_ = false;
+  bool is_serving_ = false;
+  Timer timer_;
+};
+
+}  // namespace quorate::ranges

@@ -1,0 +1,160 @@
+#include "ranges/service/coordinator.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+#include <vector>
+
+namespace quorate::ranges {
+namespace {
+
+constexpr int kLooksPerElectionTimeout = 20;
+constexpr int kIdleLooksPerElectionTimeout = 4;
+/// After a plan, a pause of this length for each range. So planning takes a small share of the loop.
+constexpr Duration kPauseForARange = std::chrono::microseconds(20);
+
+// In election timeouts:
+constexpr int kUntilFirstPlan = 2;  // the bulletins of all nodes have come by then
+constexpr int kUntilFoundingWithoutAll = 5;
+constexpr int kUntilStepIsRepeated = 1;
+constexpr int kLongestTransfer = 3;
+constexpr int kLongestMerge = 5;
+constexpr int kLongestMove = 600;
+
+}  // namespace
+
+bool is_done(const Step& step, const Directory& directory, const ClusterView& cluster) {
+  const RangeEntry* entry = directory.find(step.range);
+  switch (step.kind) {
+    case Step::Kind::move:
+      return entry != nullptr && entry->descriptor.voters == step.voters && entry->descriptor.is_steady();
+    case Step::Kind::lead: return cluster.leader_of(step.range) == step.leader;
+    case Step::Kind::merge: return directory.gone.contains(step.source);
+  }
+  return false;
+}
+
+Coordinator::Coordinator(Context& context, DirectoryService& directory, ClusterView& cluster)
+    : context_(context),
+      directory_(directory),
+      cluster_(cluster),
+      timer_(context, Callback<>::to<&Coordinator::look>(this)) {}
+
+void Coordinator::adopt(Step step) {
+  const auto known = under_way_.find(step.range);
+  if (directory_.is_leader() && (known == under_way_.end() || known->second.step != step)) {
+    const RangeId range = step.range;
+    under_way_.insert_or_assign(range, UnderWay{std::move(step), context_.now()});
+    timer_.fire_after(Duration());
+  }
+}
+
+void Coordinator::look(std::uint64_t) {
+  const Instant now = context_.now();
+  timer_.fire_after(context_.election_timeout / kIdleLooksPerElectionTimeout);
+  if (!directory_.is_leader() || context_.is_stopping) {
+    leads_since_.reset();
+    under_way_.clear();
+    return;
+  }
+  leads_since_ = leads_since_.value_or(now);
+  if (directory_.directory().ranges.empty()) {
+    found_first_range();
+  } else {
+    drop_ended_steps();
+    if (planned_changes_ != context_.changes && now >= next_plan_ &&
+        now >= *leads_since_ + kUntilFirstPlan * context_.election_timeout) {
+      add_planned_steps();
+    }
+    send_steps();
+  }
+  if (!under_way_.empty() || directory_.directory().ranges.empty()) {
+    timer_.fire_after(context_.election_timeout / kLooksPerElectionTimeout);
+  }
+}
+
+/// A member that has started but is not in the directory may run an older program. It must not get replicas, and could
+/// not follow the changes of voters that ranges make.
+void Coordinator::found_first_range() {
+  const service::ClusterMembers& members = context_.node.roster().members();
+  const consensus::Membership membership = members.status().membership;
+  const service::PublishedMembers started = members.published();
+  const bool has_waited = context_.now() >= *leads_since_ + kUntilFoundingWithoutAll * context_.election_timeout;
+  FoundFirst found;
+  for (const NodeId node : membership.all_nodes()) {
+    if (!directory_.directory().nodes.contains(node) && (started.contains(node) || !has_waited)) {
+      return;
+    }
+    if (directory_.directory().nodes.contains(node) && cluster_.health_of(node) == NodeView::Health::up) {
+      found.voters.push_back(node);
+    }
+  }
+  const std::size_t wanted = std::min(context_.options.placement.replicas, membership.all_nodes().size());
+  if (is_founding_ || found.voters.size() < (has_waited ? wanted / 2 + 1 : wanted)) {
+    return;
+  }
+  found.voters.resize(std::min(found.voters.size(), wanted));
+  is_founding_ = true;
+  directory_.execute(std::move(found), service::AnswerTo::to<&Coordinator::on_founded>(this));
+}
+
+void Coordinator::drop_ended_steps() {
+  for (auto next = under_way_.begin(); next != under_way_.end();) {
+    const bool is_over = has_ended(next->second);
+    context_.changes += is_over ? 1U : 0U;
+    next = is_over ? under_way_.erase(next) : std::next(next);
+  }
+}
+
+bool Coordinator::has_ended(UnderWay& one) const {
+  const Step& step = one.step;
+  const RangeEntry* entry = directory_.directory().find(step.range);
+  if (entry == nullptr || is_done(step, directory_.directory(), cluster_)) {
+    return true;
+  }
+  const auto has_lasted = [&](int timeouts) {
+    return context_.now() >= one.began + timeouts * context_.election_timeout;
+  };
+  if (step.kind != Step::Kind::move) {
+    return has_lasted(step.kind == Step::Kind::lead ? kLongestTransfer : kLongestMerge);
+  }
+  const auto is_up = [this](NodeId node) { return cluster_.health_of(node) == NodeView::Health::up; };
+  const auto cannot_join = [&](NodeId node) { return !entry->descriptor.has_voter(node) && !is_up(node); };
+  const auto up = static_cast<std::size_t>(std::ranges::count_if(step.voters, is_up));
+  const bool is_stuck = std::ranges::any_of(step.voters, cannot_join) || 2 * up <= step.voters.size() ||
+                        cluster_.leader_of(step.range).is_none();
+  one.possible_at = is_stuck ? one.possible_at : context_.now();
+  return has_lasted(kLongestMove) || context_.now() >= one.possible_at + kLongestTransfer * context_.election_timeout;
+}
+
+void Coordinator::add_planned_steps() {
+  const std::vector<RangeView> ranges = cluster_.ranges();
+  std::vector<Step> steps;
+  for (const auto& [range, one] : under_way_) {
+    steps.push_back(one.step);
+  }
+  for (Step& step : plan(cluster_.nodes(), ranges, steps, context_.options.placement)) {
+    const RangeId range = step.range;
+    context_.trace("ranges.step_planned", range, std::to_underlying(step.kind));
+    under_way_.try_emplace(range, UnderWay{std::move(step), context_.now()});
+  }
+  planned_changes_ = context_.changes;
+  next_plan_ = context_.now() + kPauseForARange * static_cast<Duration::rep>(ranges.size());
+}
+
+void Coordinator::send_steps() {
+  const Instant now = context_.now();
+  std::vector<Step> steps;
+  for (auto& [range, one] : under_way_) {
+    steps.push_back(one.step);
+    const NodeId leader = cluster_.leader_of(range);
+    const bool is_due = leader != one.sent_to || now >= one.sent_at + kUntilStepIsRepeated * context_.election_timeout;
+    if (is_due && directory_.send(leader, DoStep{one.step})) {
+      one.sent_to = leader;
+      one.sent_at = now;
+    }
+  }
+  cluster_.publish(std::move(steps));
+}
+
+}  // namespace quorate::ranges

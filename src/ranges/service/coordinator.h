@@ -1,0 +1,56 @@
+#pragma once
+// On the directory's leader: founds the first range, asks placement for steps, and sends them to the ranges' leaders
+// until they are done.
+//
+// Steps are not stored. The next leader plans again, and placement finds half-done moves by their learners.
+// Invariant: placement runs only after a change, so an idle cluster costs nothing.
+// Owned by the key space, on the loop.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "ranges/service/cluster_view.h"
+
+namespace quorate::ranges {
+
+/// True if this node's view shows the result of `step`.
+[[nodiscard]] bool is_done(const Step& step, const Directory& directory, const ClusterView& cluster);
+
+class Coordinator {
+ public:
+  Coordinator(Context& context, DirectoryService& directory, ClusterView& cluster);
+
+  void start() { timer_.fire_after(Duration()); }
+  /// Takes an operator's step, in place of another one for that range.
+  void adopt(Step step);
+
+ private:
+  struct UnderWay {
+    Step step;
+    Instant began;
+    Instant possible_at = began;  ///< when the nodes that a move needs were last up
+    NodeId sent_to{};
+    Instant sent_at{};
+  };
+
+  void look(std::uint64_t);
+  void found_first_range();
+  void on_founded(std::uint64_t, const service::Answer&) { is_founding_ = false; }
+  void drop_ended_steps();
+  [[nodiscard]] bool has_ended(UnderWay& one) const;
+  void add_planned_steps();
+  void send_steps();
+
+  Context& context_;
+  DirectoryService& directory_;
+  ClusterView& cluster_;
+  std::map<RangeId, UnderWay> under_way_;
+  std::optional<Instant> leads_since_;
+  std::uint64_t planned_changes_ = 0;  ///< Context::changes at the last plan
+  Instant next_plan_;
+  bool is_founding_ = false;
+  Timer timer_;
+};
+
+}  // namespace quorate::ranges

@@ -1,0 +1,206 @@
+#include "ranges/service/key_space.h"
+
+#include <utility>
+
+#include "base/match.h"
+#include "ranges/service/coordinator.h"
+#include "ranges/service/leaderships.h"
+#include "ranges/service/orders.h"
+#include "ranges/service/reporter.h"
+#include "ranges/service/voters.h"
+
+namespace quorate::ranges {
+
+/// Connects the parts (README.md), and registers the node in the directory.
+struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
+  Parts(node::Node& node, const node::Service& the_owner, KeySpaceOptions options)
+      : context(node, std::move(options)), owner(the_owner) {}
+
+  // RangeEvents
+  void on_executed(LocalRange& range, const state::RequestOrigin& origin, Reply reply) override {
+    requests.on_executed(origin, std::move(reply));
+    if (range.is_leader) {
+      leaderships.on_executed(range);
+    }
+  }
+  void on_dropped(Ticket ticket, consensus::Dropped::Outcome outcome) override { requests.on_dropped(ticket, outcome); }
+  void on_read_ready(LocalRange& range, Ticket ticket) override { requests.on_read_ready(range, ticket); }
+  void on_leader_changed(LocalRange& range) override {
+    const bool has_none = range.replica != nullptr && range.leader.is_none();
+    context.counts.without_leader -= std::exchange(range.is_counted_without_leader, has_none) ? 1U : 0U;
+    context.counts.without_leader += has_none ? 1U : 0U;
+    ++context.changes;
+    leaderships.on_changed(range);
+    reporter.note(range);
+    requests.on_leader_changed(range);
+  }
+  void on_changed(LocalRange& range) override {
+    if (range.replica != nullptr) {
+      ranges.index_start(range);
+      ranges.compare_soon(range.id);
+      leaderships.on_changed(range);
+      reporter.note(range);
+    }
+  }
+  bool on_birth(LocalRange& parent, const Descriptor& child, LogIndex index) override {
+    return ranges.bear(parent, child, index);
+  }
+  void on_leaving(LocalRange& range) override {
+    on_leader_changed(range);
+    reader.forget(range.machine);
+  }
+
+  // DirectoryEvents
+  void on_entry_changed(RangeId range) override {
+    ranges.compare_soon(range);
+    cluster.on_entry_changed(range);
+    if (ready) {
+      timer.fire_after(Duration());
+    }
+  }
+  void on_message(NodeId from, Message message) override {
+    std::visit(
+        Match{[&](const Bulletin& one) { cluster.on_bulletin(from, one); },
+              [&](const WantAll&) { cluster.on_want_all(from); },
+              [&](const DoStep& one) { leaderships.carry_out(one.step); },
+              [&](AdoptStep& one) { coordinator.adopt(std::move(one.step)); },
+              [&](const Call& one) { calls.on_call(from, one); }, [&](const CallReply& one) { calls.on_reply(one); }},
+        message);
+  }
+
+  void register_node() {
+    const NodeEntry self{.id = context.self,
+                         .name = context.node.options().published.name,
+                         .address = context.options.address,
+                         .zone = context.options.zone,
+                         .host = context.options.host};
+    directory.execute(Register{self}, service::AnswerTo::to<&Parts::on_registered>(this));
+  }
+  void on_registered(std::uint64_t, const service::Answer& answer) {
+    is_registering = false;
+    is_registered = answer.outcome == service::Outcome::ok;
+    if (is_registered) {
+      ranges.follow_directory();
+      cluster.set_serving(!context.is_stopping);
+      coordinator.start();
+    }
+    timer.fire_after(is_registered ? Duration() : context.election_timeout / 10);
+  }
+  void on_timer(std::uint64_t) {
+    if (!is_registered) {
+      if (!std::exchange(is_registering, true)) {
+        register_node();
+      }
+      return;
+    }
+    if (!directory.directory().ranges.empty()) {
+      if (ready) {
+        std::exchange(ready, nullptr)();
+      }
+      voters->look(cluster.nodes());
+    }
+    timer.fire_after(context.election_timeout);
+  }
+
+  Context context;
+  const node::Service& owner;
+  DirectoryService directory{context, context.node.place_of({.id = kDirectoryGroup}), *this};
+  LocalRanges ranges{context, directory.directory(), *this};
+  RangeReader reader{context.node.environment().records, context.clock, context.loop, context.options.page_bytes};
+  ClusterView cluster{context, directory, ranges};
+  Reporter reporter{context, directory, ranges};
+  Requests requests{context, directory.directory(), ranges, cluster, reader};
+  Calls calls{context, directory, cluster, requests};
+  Splitter splitter{context, directory, calls};
+  Leaderships leaderships{context, {directory, cluster, requests, calls, splitter, reader}};
+  Coordinator coordinator{context, directory, cluster};
+  Orders orders{context, directory, cluster, splitter};
+  std::optional<Voters> voters{context.node};
+  std::function<void()> ready;  ///< set from start() until it is called
+  bool is_registering = false;
+  bool is_registered = false;
+  Timer timer{context, Callback<>::to<&Parts::on_timer>(this)};
+};
+
+KeySpace::KeySpace(node::Node& node, const node::Service& owner, KeySpaceOptions options)
+    : parts_(std::make_unique<Parts>(node, owner, std::move(options))) {}
+
+KeySpace::~KeySpace() = default;
+
+Status KeySpace::open() {
+  QUORATE_TRY(parts_->context.node.start_following_group(parts_->owner, {.id = kDirectoryGroup}, parts_->directory));
+  QUORATE_TRY(parts_->ranges.open());
+  parts_->cluster.start();
+  return {};
+}
+
+void KeySpace::start(const std::function<void()>& ready) {
+  parts_->ready = ready;
+  parts_->timer.fire_after(Duration());
+}
+
+health::ServiceReport KeySpace::health() const {
+  return {.quorum_sizes = parts_->context.node.options().service.quorum_sizes};
+}
+
+std::optional<std::string> KeySpace::needs(NodeId member) const {
+  return ranges::needs(parts_->cluster.nodes(), parts_->cluster.ranges(), member);
+}
+
+void KeySpace::begin_to_stop() {
+  parts_->context.is_stopping = true;
+  parts_->cluster.set_serving(false);
+  parts_->leaderships.begin_to_stop();
+}
+
+bool KeySpace::is_answering() const {
+  return parts_->requests.is_answering() || (parts_->context.is_stopping && parts_->leaderships.leads_others());
+}
+
+void KeySpace::shut_down() {
+  parts_->orders.shut_down();
+  parts_->calls.shut_down();
+  parts_->requests.shut_down();
+  parts_->directory.shut_down();
+}
+
+void KeySpace::close() {
+  parts_->context.is_closed = true;
+  parts_->voters.reset();
+}
+
+Ticket KeySpace::submit(Request request, Instant deadline, ReplyTo to) {
+  parts_->leaderships.on_request(request);
+  return parts_->requests.submit(std::move(request), deadline, to);
+}
+
+Ticket KeySpace::route(Request request, Instant deadline, ReplyTo to) {
+  return parts_->calls.route(request, deadline, to);
+}
+
+Ticket KeySpace::order(Order order, Instant deadline, Callback<const Status&> to) {
+  return parts_->orders.add(std::move(order), deadline, to);
+}
+
+void KeySpace::abandon(Ticket ticket) {
+  parts_->requests.abandon(ticket);
+  parts_->calls.abandon(ticket);
+  parts_->orders.abandon(ticket);
+}
+
+const KeySpaceOptions& KeySpace::options() const { return parts_->context.options; }
+const Directory& KeySpace::directory() const { return parts_->directory.directory(); }
+RangeView KeySpace::view_of(const RangeEntry& entry) const { return parts_->cluster.view_of(entry.descriptor); }
+std::optional<RangeView> KeySpace::locate(ByteView key) const { return parts_->cluster.locate(key); }
+std::vector<NodeView> KeySpace::nodes() const { return parts_->cluster.nodes(); }
+std::span<const Step> KeySpace::steps() const { return parts_->cluster.steps(); }
+KeySpaceCounts KeySpace::counts() const { return parts_->context.counts; }
+std::uint64_t KeySpace::changes() const { return parts_->context.changes; }
+std::vector<RangeId> KeySpace::local_ranges() const { return parts_->ranges.ids(); }
+
+const RangeMachine* KeySpace::machine_of(RangeId range) const {
+  const LocalRange* local = parts_->ranges.find(range);
+  return local == nullptr ? nullptr : &local->machine;
+}
+
+}  // namespace quorate::ranges

@@ -1,0 +1,60 @@
+#include "ranges/service/load.h"
+
+#include <algorithm>
+#include <span>
+#include <utility>
+
+namespace quorate::ranges {
+namespace {
+
+constexpr std::uint32_t kSamplesPerPeriod = 16;
+constexpr std::uint32_t kHotPeriodsUntilSplit = 5;
+constexpr std::size_t kMostSamples = 4 * kSamplesPerPeriod * kHotPeriodsUntilSplit;
+
+bool halves(std::span<const std::string> sample, const std::string& key) {
+  const auto left = static_cast<std::size_t>(std::ranges::count_if(sample, [&](const auto& one) { return one < key; }));
+  return 4 * left >= sample.size() && 4 * left <= 3 * sample.size();
+}
+
+}  // namespace
+
+bool Load::count(Instant now, ByteView key) {
+  if (is_idle()) {
+    since_ = now;
+  }
+  if (sample_every_ != 0 && requests_ % sample_every_ == 0 && sample_.size() < kMostSamples) {
+    sample_.emplace_back(key);
+  }
+  return requests_++ == 0;
+}
+
+void Load::end_period(Instant now, std::uint32_t hot) {
+  const Duration::rep length = std::max<Duration::rep>((now - since_).count(), 1);
+  per_second_ = static_cast<std::uint32_t>(requests_ * Duration(std::chrono::seconds(1)).count() / length);
+  if (hot != 0 && per_second_ >= hot) {
+    ++hot_periods_;
+    sample_every_ = std::max(requests_ / kSamplesPerPeriod, 1U);
+  } else {
+    hot_periods_ = 0;
+    sample_every_ = 0;
+    sample_ = std::vector<std::string>();
+  }
+  requests_ = 0;
+  since_ = now;
+}
+
+std::optional<std::string> Load::take_split_key() {
+  if (hot_periods_ <= kHotPeriodsUntilSplit || sample_.size() < 2) {
+    return std::nullopt;
+  }
+  hot_periods_ = 0;
+  const std::vector<std::string> sample = std::exchange(sample_, {});
+  std::vector<std::string> sorted = sample;
+  std::ranges::sort(sorted);
+  const std::string& median = sorted[sorted.size() / 2];
+  const std::span<const std::string> all = sample;
+  const bool is_stable = halves(all.first(all.size() / 2), median) && halves(all.subspan(all.size() / 2), median);
+  return is_stable ? std::optional(median) : std::nullopt;
+}
+
+}  // namespace quorate::ranges

@@ -1,0 +1,43 @@
+#pragma once
+// The load of one range on its leader, and a key that halves it.
+//
+// A value, owned by the range's entry in Leaderships.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/time.h"
+
+namespace quorate::ranges {
+
+class Load {
+ public:
+  /// `per_second`: what the former leader has measured.
+  Load(Instant now, std::uint32_t per_second) : since_(now), per_second_(per_second) {}
+
+  /// Counts a request. True if it is the first of its period.
+  [[nodiscard]] bool count(Instant now, ByteView key);
+  /// Ends a period. `hot`: the requests a second from which keys are sampled; 0: never.
+  void end_period(Instant now, std::uint32_t hot);
+
+  [[nodiscard]] Instant period_began() const { return since_; }
+  [[nodiscard]] bool is_idle() const { return requests_ == 0 && per_second_ == 0; }
+  /// In the last period.
+  [[nodiscard]] std::uint32_t per_second() const { return per_second_; }
+  /// Once the range has been hot for some periods: a key with at least a quarter of the requests on each side. A single
+  /// hot key has none, and neither have keys that rise all the time. Begins a new sample.
+  [[nodiscard]] std::optional<std::string> take_split_key();
+
+ private:
+  Instant since_;
+  std::uint32_t requests_ = 0;
+  std::uint32_t per_second_ = 0;
+  std::uint32_t sample_every_ = 0;  ///< 0: the range is not hot
+  std::uint32_t hot_periods_ = 0;
+  std::vector<std::string> sample_;  ///< in the order of the requests
+};
+
+}  // namespace quorate::ranges

@@ -1,0 +1,79 @@
+#pragma once
+// This node's replica of one range: its machine, and what the key space knows about it. There may be 100,000 of them,
+// so it has no timer and no queue of its own.
+//
+// Owned by LocalRanges, on the loop. It outlives its replica.
+
+#include <cstdint>
+#include <vector>
+
+#include "group/host/host.h"
+#include "ranges/service/context.h"
+#include "ranges/store/range_machine.h"
+
+namespace quorate::ranges {
+
+class LocalRange;
+
+/// The events of all replicas of a node. They come from inside a replica or a machine.
+class RangeEvents {
+ public:
+  virtual ~RangeEvents() = default;
+  virtual void on_executed(LocalRange& range, const state::RequestOrigin& origin, Reply reply) = 0;
+  virtual void on_dropped(Ticket ticket, consensus::Dropped::Outcome outcome) = 0;
+  virtual void on_read_ready(LocalRange& range, Ticket ticket) = 0;
+  virtual void on_leader_changed(LocalRange& range) = 0;
+  /// See RangeObserver.
+  virtual void on_changed(LocalRange& range) = 0;
+  [[nodiscard]] virtual bool on_birth(LocalRange& parent, const Descriptor& child, LogIndex index) = 0;
+  /// The replica is removed from now on.
+  virtual void on_leaving(LocalRange& range) = 0;
+};
+
+class LocalRange final : public group::GroupEvents, private RangeObserver {
+ public:
+  LocalRange(RangeId the_id, env::RecordStore& records, RangeEvents& events)
+      : id(the_id), machine(the_id, records, *this), events_(events) {}
+
+  [[nodiscard]] const RangeState& state() const { return machine.state(); }
+  [[nodiscard]] const Descriptor& descriptor() const { return machine.state().descriptor; }
+
+  const RangeId id;
+  RangeMachine machine;
+  group::Replica* replica = nullptr;  ///< null once it is being removed
+  Term term;
+  NodeId leader;  ///< none: unknown
+  bool is_leader = false;
+  bool is_counted_without_leader = false;  ///< see KeySpaceCounts
+  std::vector<Ticket> held;                ///< requests that wait for a leader; some may have ended
+
+ private:
+  // group::GroupEvents
+  void on_role_changed(const consensus::RoleChanged& change) override {
+    term = change.term;
+    leader = change.leader;
+    is_leader = change.to == consensus::Role::leader;
+    if (replica != nullptr) {
+      events_.on_leader_changed(*this);
+    }
+  }
+  void on_dropped(RequestId request, consensus::Dropped::Outcome outcome) override {
+    events_.on_dropped(request.value(), outcome);
+  }
+  void on_read_ready(RequestId request) override { events_.on_read_ready(*this, request.value()); }
+  void on_service_message(NodeId /*from*/, Buffer /*message*/) override {}
+  void on_peer_down(NodeId /*node*/) override {}
+
+  // RangeObserver
+  void on_executed(const state::RequestOrigin& origin, Reply reply) override {
+    events_.on_executed(*this, origin, std::move(reply));
+  }
+  void on_changed() override { events_.on_changed(*this); }
+  [[nodiscard]] bool on_birth(const Descriptor& child, LogIndex index) override {
+    return events_.on_birth(*this, child, index);
+  }
+
+  RangeEvents& events_;
+};
+
+}  // namespace quorate::ranges

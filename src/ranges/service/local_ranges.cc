@@ -1,0 +1,330 @@
+#include "ranges/service/local_ranges.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/injected_bug.h"
+
+namespace quorate::ranges {
+namespace {
+
+constexpr std::size_t kComparisonsPerSlice = 64;
+constexpr int kComparisonsPerElectionTimeout = 10;
+
+}  // namespace
+
+LocalRanges::LocalRanges(Context& context, const Directory& directory, RangeEvents& events)
+    : context_(context),
+      directory_(directory),
+      events_(events),
+      timer_(context, Callback<>::to<&LocalRanges::compare_some>(this)),
+      later_timer_(context, Callback<>::to<&LocalRanges::compare_again>(this)) {}
+
+Status LocalRanges::open() {
+  for (const GroupId group : context_.node.groups_with_records()) {
+    if (const RangeId range = range_of(group); !range.is_none()) {
+      QUORATE_TRY(add({.range = range}));
+    }
+  }
+  const auto note = [this](const std::vector<GroupId>& groups, Remains remains) {
+    for (const GroupId group : groups) {
+      if (const RangeId range = range_of(group); !range.is_none()) {
+        remains_[range] = remains;
+      }
+    }
+  };
+  note(context_.node.host().absent_groups(), Remains::log);
+  note(context_.node.host().retired_groups(), Remains::tombstone);
+  return {};
+}
+
+LocalRange* LocalRanges::find(RangeId range) const {
+  const auto found = replicas_.find(range);
+  return found == replicas_.end() || found->second->replica == nullptr ? nullptr : found->second.get();
+}
+
+const LocalRange* LocalRanges::find(ByteView key) const {
+  const auto after = by_start_.upper_bound(key);
+  return after == by_start_.begin() ? nullptr : find(std::prev(after)->second);
+}
+
+std::vector<RangeId> LocalRanges::ids() const {
+  std::vector<RangeId> ids;
+  for (const auto& [id, range] : replicas_) {
+    if (range->replica != nullptr) {
+      ids.push_back(id);
+    }
+  }
+  std::ranges::sort(ids);
+  return ids;
+}
+
+void LocalRanges::index_start(const LocalRange& range) {
+  if (!range.state().is_blank() && range.replica != nullptr) {
+    RangeId& indexed = by_start_[range.descriptor().start];
+    indexed = std::max(indexed, range.id);
+  }
+}
+
+// ---- adding -------------------------------------------------------------------------------------------------
+
+/// The records decide how the replica begins: born, blank, or where it was.
+Status LocalRanges::add(const Birth& birth) {
+  auto range = std::make_unique<LocalRange>(birth.range, context_.node.environment().records, events_);
+  group::GroupConfig config{.group = group_of(birth.range),
+                            .factory = context_.options.cores,
+                            .core = context_.node.options().core,
+                            .is_new = birth.is_new,
+                            .may_be_blank = true};
+  config.core.initial_membership = {};
+  config.core.quorum_sizes = {};
+  config.core.may_rest = true;
+  config.core.campaigns_at_once = birth.campaigns;
+  if (const Result<LogIndex> applied = range->machine.recover(state::kFirstGeneration); applied == LogIndex(1)) {
+    config.birth = consensus::Membership{.voters = range->descriptor().voters, .outgoing_voters = {}, .learners = {}};
+  }
+  if (context_.options.on_replica) {
+    context_.options.on_replica(range->machine, config);
+  }
+  group::Host& host = context_.node.host();
+  QUORATE_TRY(host.add_group(std::move(config), range->machine, *range));
+  range->replica = &host.replica(group_of(birth.range));
+  remains_.erase(birth.range);
+  ++context_.counts.replicas;
+  LocalRange& added = *(replicas_[birth.range] = std::move(range));
+  events_.on_changed(added);
+  events_.on_leader_changed(added);
+  return {};
+}
+
+void LocalRanges::add_or_stop(const Birth& birth) {
+  if (const Status added = add(birth); !added) {
+    context_.node.stop_with(added.error());
+  }
+}
+
+/// The child's log may become durable before its records. After a crash the parent must then give birth again, without
+/// waiting for a leader who might send a snapshot instead.
+bool LocalRanges::bear(LocalRange& parent, const Descriptor& child, LogIndex index) {
+  if (parent.replica == nullptr && !context_.node.host().has_group(group_of(parent.id))) {
+    return false;
+  }
+  if (replicas_.contains(child.id) || removing_.contains(child.id)) {
+    context_.trace("ranges.child_exists", child.id);
+    return QUORATE_INJECTED_BUG(child_born_twice);
+  }
+  group::Replica& replica = context_.node.host().replica(group_of(parent.id));
+  if (!QUORATE_INJECTED_BUG(split_not_secured)) {
+    replica.secure_commit(index);
+  }
+  context_.trace(remains_.contains(child.id) ? "ranges.born_again" : "ranges.born", child.id);
+  if (births_.empty()) {
+    context_.loop.defer(Callback<>::to<&LocalRanges::add_born>(this));
+  }
+  births_.push_back({.range = child.id,
+                     .is_new = replica.status().loss.kind == consensus::Loss::Kind::none,
+                     .campaigns = parent.is_leader});
+  return true;
+}
+
+void LocalRanges::add_born(std::uint64_t) {
+  for (const Birth& birth : std::exchange(births_, {})) {
+    if (!context_.is_closed) {
+      add_or_stop(birth);
+    }
+  }
+}
+
+/// No parent could give birth again, so the records are durable before the log begins.
+bool LocalRanges::found(const RangeEntry& entry) {
+  const LocalRange* lost = find(entry.heir_of);
+  if (lost != nullptr && !lost->machine.is_collected()) {
+    return false;
+  }
+  env::RecordBatch batch;
+  RangeMachine::found(entry.descriptor, lost == nullptr || lost->state().is_blank() ? nullptr : &lost->machine, batch);
+  env::RecordStore& records = context_.node.environment().records;
+  if (const Status written = records.write(std::move(batch)); !written) {
+    context_.node.stop_with(written.error());
+    return true;
+  }
+  context_.trace("ranges.founded", entry.descriptor.id, entry.heir_of.value());
+  founding_.insert(entry.descriptor.id);
+  records.flush(Callback<Status>::to<&LocalRanges::on_founded>(this, entry.descriptor.id.value()));
+  return true;
+}
+
+void LocalRanges::on_founded(std::uint64_t range, Status flushed) {
+  const RangeId id(range);
+  founding_.erase(id);
+  if (context_.is_closed) {
+    return;
+  }
+  if (!flushed) {
+    context_.node.stop_with(flushed.error());
+    return;
+  }
+  const RangeEntry* entry = directory_.find(id);
+  add_or_stop({.range = id,
+               .is_new = entry != nullptr && !entry->heir_of.is_none(),
+               .campaigns = entry != nullptr && entry->descriptor.voters.front() == context_.self});
+}
+
+// ---- following the directory --------------------------------------------------------------------------------
+
+void LocalRanges::follow_directory() {
+  follows_directory_ = true;
+  compare_soon(RangeId());
+}
+
+void LocalRanges::compare_soon(RangeId range) {
+  if (!follows_directory_) {
+    return;
+  }
+  timer_.fire_after(Duration());
+  if (!range.is_none()) {
+    to_compare_.insert(range);
+    return;
+  }
+  for (const auto& [id, entry] : directory_.by_id) {
+    to_compare_.insert(id);
+  }
+  for (const auto& [id, replica] : replicas_) {
+    to_compare_.insert(id);
+  }
+  for (const auto& [id, remains] : remains_) {
+    to_compare_.insert(id);
+  }
+}
+
+void LocalRanges::compare_some(std::uint64_t) {
+  for (std::size_t done = 0; done < kComparisonsPerSlice && !to_compare_.empty() && births_.empty(); ++done) {
+    const RangeId range = to_compare_.extract(to_compare_.begin()).value();
+    if (!compare(range)) {
+      to_compare_later_.insert(range);
+      later_timer_.fire_after(context_.election_timeout / kComparisonsPerElectionTimeout);
+    }
+  }
+  if (!to_compare_.empty()) {
+    timer_.fire_after(Duration());
+  }
+}
+
+void LocalRanges::compare_again(std::uint64_t) {
+  to_compare_.merge(to_compare_later_);
+  to_compare_later_.clear();
+  compare_some(0);
+}
+
+bool LocalRanges::compare(RangeId range) {
+  if (removing_.contains(range) || founding_.contains(range)) {
+    return true;  // it is compared again when that has ended
+  }
+  const LocalRange* local = find(range);
+  const auto remains = remains_.find(range);
+  const bool has_log = remains != remains_.end() && remains->second == Remains::log;
+  const RangeEntry* entry = directory_.find(range);
+  if (entry == nullptr) {
+    const bool is_stray = directory_.gone.contains(range) && (local != nullptr || remains != remains_.end());
+    if (is_stray && has_heir_here(range)) {
+      return false;
+    }
+    if (is_stray) {
+      remove(range, /*leaves_tombstone=*/false);
+    }
+    return true;
+  }
+  const Descriptor& listed = entry->descriptor;
+  if (!listed.has_member(context_.self)) {
+    if (local == nullptr ? has_log : has_left(*local, listed)) {
+      remove(range, /*leaves_tombstone=*/!QUORATE_INJECTED_BUG(no_tombstone));
+    }
+    return true;
+  }
+  if (local != nullptr) {
+    return true;
+  }
+  if (entry->is_founded && (entry->heir_of.is_none() || !has_log)) {
+    return found(*entry);
+  }
+  if (may_be_born_here(listed) && !QUORATE_INJECTED_BUG(blank_before_birth)) {
+    return false;
+  }
+  context_.trace(remains == remains_.end() || has_log ? "ranges.added_blank" : "ranges.replica_returned", range);
+  // A learner has promised nothing since it was added, so damage cannot have destroyed such a promise.
+  add_or_stop({.range = range, .is_new = !listed.has_voter(context_.self)});
+  return true;
+}
+
+/// `listed` lacks this node. But the range may have added the node again since then.
+bool LocalRanges::has_left(const LocalRange& range, const Descriptor& listed) const {
+  if (QUORATE_INJECTED_BUG(removed_by_older_members)) {
+    return true;
+  }
+  const consensus::CoreStatus status = range.replica->status();
+  return range.descriptor().members_index <= listed.members_index &&
+         (status.commit < listed.members_index || !status.membership.is_voter(context_.self));
+}
+
+/// A blank start discards the range's log. So if there is one, all replicas are searched for an ancestor. Otherwise a
+/// wrong answer only costs a snapshot.
+bool LocalRanges::may_be_born_here(const Descriptor& range) const {
+  const auto is_ancestor = [&range](const LocalRange& other) {
+    const Descriptor& older = other.descriptor();
+    return other.machine.gives_birth_to(range.start) ||
+           (!other.state().is_blank() && older.contains(range.start) && older.version < range.version);
+  };
+  if (const auto remains = remains_.find(range.id); remains != remains_.end() && remains->second == Remains::log) {
+    return std::ranges::any_of(replicas_, [&](const auto& other) { return is_ancestor(*other.second); });
+  }
+  const LocalRange* left = find(range.start);
+  return range.members_index == LogIndex(1) && left != nullptr && is_ancestor(*left);
+}
+
+/// True if a range that replaces `range` has not taken its records yet.
+bool LocalRanges::has_heir_here(RangeId range) const {
+  const LocalRange* lost = find(range);
+  if (lost == nullptr || !directory_.replaced.contains(range)) {
+    return false;
+  }
+  const RangeEntry* heir = directory_.find(lost->descriptor().start);
+  return heir->heir_of == range && heir->descriptor.has_voter(context_.self) && find(heir->descriptor.id) == nullptr;
+}
+
+// ---- removing -----------------------------------------------------------------------------------------------
+
+void LocalRanges::remove(RangeId range, bool leaves_tombstone) {
+  group::Host& host = context_.node.host();
+  const Callback<> removed = Callback<>::to<&LocalRanges::on_removed>(this, range.value());
+  if (const Status begun =
+          leaves_tombstone ? host.retire_group(group_of(range), removed) : host.remove_group(group_of(range), removed);
+      !begun) {
+    context_.node.stop_with(begun.error());
+    return;
+  }
+  context_.trace(leaves_tombstone ? "ranges.replica_left" : "ranges.replica_of_gone_range", range);
+  removing_.insert(range);
+  remains_.erase(range);
+  if (leaves_tombstone) {
+    remains_[range] = Remains::tombstone;
+  }
+  if (LocalRange* local = find(range); local != nullptr) {
+    if (const auto indexed = by_start_.find(local->descriptor().start);
+        indexed != by_start_.end() && indexed->second == range) {
+      by_start_.erase(indexed);
+    }
+    --context_.counts.replicas;
+    local->replica = nullptr;
+    local->is_leader = false;
+    events_.on_leaving(*local);
+  }
+}
+
+void LocalRanges::on_removed(std::uint64_t range) {
+  removing_.erase(RangeId(range));
+  replicas_.erase(RangeId(range));
+  compare_soon(RangeId(range));
+}
+
+}  // namespace quorate::ranges

@@ -1,0 +1,88 @@
+#pragma once
+// The replicas of ranges on this node. It adds and removes them until they are those that the directory lists for the
+// node. Messages never create a replica.
+//
+// Invariants:
+//   1. It acts on the directory only after this incarnation has written to it. So it never acts on an older directory
+//      than an earlier incarnation did.
+//   2. A replica leaves only for a later membership than its own, or if its range is gone. Unless the range is gone, a
+//      tombstone keeps its promises.
+//   3. A range does not begin blank while a replica here may still give birth to it.
+// Owned by the key space, on the loop.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "ranges/service/local_range.h"
+
+namespace quorate::ranges {
+
+class LocalRanges {
+ public:
+  LocalRanges(Context& context, const Directory& directory, RangeEvents& events);
+
+  /// Blocking: starts every range that has records.
+  [[nodiscard]] Status open();
+  /// The directory is recent enough from now on (invariant 1).
+  void follow_directory();
+  /// The range has changed, here or in the directory. None: any range may have.
+  void compare_soon(RangeId range);
+  /// See RangeObserver::on_birth().
+  [[nodiscard]] bool bear(LocalRange& parent, const Descriptor& child, LogIndex index);
+  /// Call it when the range has a new descriptor.
+  void index_start(const LocalRange& range);
+
+  /// Null if there is no replica, or it is being removed.
+  [[nodiscard]] LocalRange* find(RangeId range) const;
+  /// The replica with the last first key at or before `key`; null if there is none. It may end before `key`.
+  [[nodiscard]] const LocalRange* find(ByteView key) const;
+  /// Ascending.
+  [[nodiscard]] std::vector<RangeId> ids() const;
+
+ private:
+  /// What the log has of a range without a replica.
+  enum class Remains : std::uint8_t { log, tombstone };
+  struct Birth {
+    RangeId range;
+    bool is_new = false;  ///< see group::GroupConfig
+    bool campaigns = false;
+  };
+
+  [[nodiscard]] Status add(const Birth& birth);
+  void add_or_stop(const Birth& birth);
+  void add_born(std::uint64_t);
+  void compare_some(std::uint64_t);
+  void compare_again(std::uint64_t);
+  /// False: try again later.
+  [[nodiscard]] bool compare(RangeId range);
+  [[nodiscard]] bool has_left(const LocalRange& range, const Descriptor& listed) const;
+  [[nodiscard]] bool may_be_born_here(const Descriptor& range) const;
+  [[nodiscard]] bool has_heir_here(RangeId range) const;
+  [[nodiscard]] bool found(const RangeEntry& entry);
+  void on_founded(std::uint64_t range, Status flushed);
+  void remove(RangeId range, bool leaves_tombstone);
+  void on_removed(std::uint64_t range);
+
+  Context& context_;
+  const Directory& directory_;
+  RangeEvents& events_;
+  std::unordered_map<RangeId, std::unique_ptr<LocalRange>> replicas_;
+  std::map<std::string, RangeId, std::less<>> by_start_;  ///< of two replicas with one first key, the younger
+  std::map<RangeId, Remains> remains_;
+  std::vector<Birth> births_;   ///< their records are written; they start at the end of this loop iteration
+  std::set<RangeId> founding_;  ///< their first records are being flushed
+  std::set<RangeId> removing_;
+  std::set<RangeId> to_compare_;
+  std::set<RangeId> to_compare_later_;
+  bool follows_directory_ = false;
+  Timer timer_;
+  Timer later_timer_;
+};
+
+}  // namespace quorate::ranges

@@ -1,0 +1,85 @@
+#include "ranges/service/merger.h"
+
+#include <utility>
+
+#include "base/injected_bug.h"
+
+namespace quorate::ranges {
+
+Merger::Merger(Context& context, const Directory& directory, Requests& requests, Calls& calls, const LocalRange& target)
+    : context_(context),
+      directory_(directory),
+      requests_(requests),
+      calls_(calls),
+      target_(target),
+      merge_(*target.state().merge),
+      timer_(context, Callback<>::to<&Merger::begin>(this)) {
+  timer_.fire_after(Duration());
+}
+
+/// If this very merge has made the source gone, the target is not reserved any more and refuses the release.
+void Merger::begin(std::uint64_t) {
+  if (directory_.gone.contains(merge_.source)) {
+    write(Release{merge_});
+    return;
+  }
+  // The source may have grown a little since placement chose it.
+  const Seal seal{merge_, 2 * context_.options.placement.merge_max_bytes};
+  call_ =
+      calls_.route({merge_.source, merge_.source_version, seal}, Instant::max(), ReplyTo::to<&Merger::on_sealed>(this));
+}
+
+void Merger::on_sealed(std::uint64_t, const Reply& reply) {
+  if (reply.verdict == Verdict::done) {
+    export_from(Buffer::copy_of(target_.state().absorbed_to));
+  } else if (reply.verdict == Verdict::mismatch || reply.verdict == Verdict::other_version ||
+             QUORATE_INJECTED_BUG(released_without_proof)) {
+    context_.trace("ranges.seal_refused", merge_.source);
+    write(Release{merge_});
+  } else {
+    begin_again();
+  }
+}
+
+void Merger::export_from(Buffer from) {
+  exporting_from_ = from;
+  call_ = calls_.route({merge_.source, merge_.source_version, Export{std::move(from)}}, Instant::max(),
+                       ReplyTo::to<&Merger::on_exported>(this));
+}
+
+void Merger::on_exported(std::uint64_t, const Reply& reply) {
+  if (reply.verdict != Verdict::done) {
+    begin_again();
+    return;
+  }
+  write(Absorb{merge_, exporting_from_, reply.records, reply.next});
+  if (!reply.next.empty()) {
+    export_from(reply.next);
+  }
+}
+
+void Merger::write(Operation operation) {
+  writes_.push_back(requests_.submit({merge_.target, target_.descriptor().version, std::move(operation)},
+                                     Instant::max(), ReplyTo::to<&Merger::on_written>(this)));
+}
+
+/// The last write ends the reservation. The owner then destroys this object.
+void Merger::on_written(std::uint64_t, const Reply& reply) {
+  if (reply.verdict != Verdict::done) {
+    begin_again();
+  }
+}
+
+void Merger::begin_again() {
+  abandon_all();
+  timer_.fire_after(context_.election_timeout / 20);
+}
+
+void Merger::abandon_all() {
+  calls_.abandon(call_);
+  for (const Ticket ticket : std::exchange(writes_, {})) {
+    requests_.abandon(ticket);
+  }
+}
+
+}  // namespace quorate::ranges

@@ -1,0 +1,48 @@
+#pragma once
+// Drives one merge, on the leader of its reserved target: seals the source, and sends its records through the target's
+// log.
+//
+// Every request can be repeated, and the target's state says what is left. So a new leader begins again with the seal.
+// The target is released only on a proof that the seal can never succeed.
+// Owned by the node's Leaderships, on the loop.
+
+#include <cstdint>
+#include <vector>
+
+#include "ranges/service/calls.h"
+
+namespace quorate::ranges {
+
+class Merger {
+ public:
+  /// `target` is reserved, and outlives this object.
+  Merger(Context& context, const Directory& directory, Requests& requests, Calls& calls, const LocalRange& target);
+  ~Merger() { abandon_all(); }
+  Merger(const Merger&) = delete;
+  Merger& operator=(const Merger&) = delete;
+
+  [[nodiscard]] const Merge& merge() const { return merge_; }
+
+ private:
+  void begin(std::uint64_t);
+  void on_sealed(std::uint64_t, const Reply& reply);
+  void export_from(Buffer from);
+  void on_exported(std::uint64_t, const Reply& reply);
+  void on_written(std::uint64_t, const Reply& reply);
+  void write(Operation operation);
+  void begin_again();
+  void abandon_all();
+
+  Context& context_;
+  const Directory& directory_;
+  Requests& requests_;
+  Calls& calls_;
+  const LocalRange& target_;
+  const Merge merge_;
+  Ticket call_ = 0;
+  Buffer exporting_from_;
+  std::vector<Ticket> writes_;  ///< the next page is fetched while earlier ones are in the log
+  Timer timer_;
+};
+
+}  // namespace quorate::ranges

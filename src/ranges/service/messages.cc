@@ -1,0 +1,141 @@
+#include "ranges/service/messages.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/match.h"
+#include "codec/field_writer.h"
+#include "codec/proto_fields.h"
+
+namespace quorate::ranges {
+namespace {
+
+/// The first byte is this plus the position in Message.
+constexpr unsigned char kFirstMessageKind = 0x80;
+enum MessageKind : unsigned char { kBulletin = kFirstMessageKind, kWantAll, kDoStep, kAdoptStep, kCall, kCallReply };
+
+std::string encode_step(const Step& step) {
+  codec::FieldWriter out;
+  out.number(1, std::to_underlying(step.kind)).number(2, step.range.value()).number_if_set(3, step.leader.value());
+  out.number_if_set(4, step.source.value()).bytes_if_set(5, step.why);
+  for (const NodeId voter : step.voters) {
+    out.number(6, voter.value());
+  }
+  return out.take();
+}
+
+std::optional<Step> decode_step(ByteView bytes) {
+  Step step;
+  std::uint64_t kind = 0;
+  std::uint64_t range = 0;
+  std::uint64_t leader = 0;
+  std::uint64_t source = 0;
+  const bool is_valid = codec::read_fields<1, 2, 3, 4, 5>(bytes, kind, range, leader, source, step.why);
+  for (codec::FieldReader field(bytes); field.next();) {
+    if (field.is_varint(6)) {
+      step.voters.emplace_back(field.value());
+    }
+  }
+  if (!is_valid || kind == 0 || kind > std::to_underlying(Step::Kind::merge) || !std::ranges::is_sorted(step.voters)) {
+    return std::nullopt;
+  }
+  step.kind = static_cast<Step::Kind>(kind);
+  step.range = RangeId(range);
+  step.leader = NodeId(leader);
+  step.source = RangeId(source);
+  return step;
+}
+
+void write_bulletin(const Bulletin& bulletin, codec::FieldWriter& out) {
+  out.number(1, bulletin.incarnation.value()).number(2, bulletin.sequence).number_if_set(3, bulletin.begins_anew);
+  out.number_if_set(4, bulletin.is_serving).number_if_set(5, bulletin.steps.has_value());
+  for (const RangeNews& news : bulletin.ranges) {
+    codec::FieldWriter one;
+    one.number(1, news.range.value()).number_if_set(2, news.term.value()).number_if_set(3, news.size_bytes);
+    out.bytes(6,
+              one.number_if_set(4, news.load).number_if_set(5, news.is_quiet).number_if_set(6, news.is_merging).take());
+  }
+  if (bulletin.steps) {
+    for (const Step& step : *bulletin.steps) {
+      out.bytes(7, encode_step(step));
+    }
+  }
+}
+
+std::optional<Message> decode_bulletin(ByteView bytes) {
+  Bulletin bulletin;
+  std::uint64_t incarnation = 0;
+  bool has_steps = false;
+  bool is_valid = codec::read_fields<1, 2, 3, 4, 5>(bytes, incarnation, bulletin.sequence, bulletin.begins_anew,
+                                                    bulletin.is_serving, has_steps);
+  bulletin.incarnation = Incarnation(incarnation);
+  if (has_steps) {
+    bulletin.steps.emplace();
+  }
+  for (codec::FieldReader field(bytes); is_valid && field.next();) {
+    if (field.is_bytes(6)) {
+      RangeNews& news = bulletin.ranges.emplace_back();
+      std::uint64_t range = 0;
+      std::uint64_t term = 0;
+      is_valid = codec::read_fields<1, 2, 3, 4, 5, 6>(field.bytes(), range, term, news.size_bytes, news.load,
+                                                      news.is_quiet, news.is_merging);
+      news.range = RangeId(range);
+      news.term = Term(term);
+    } else if (field.is_bytes(7) && has_steps) {
+      if (std::optional<Step> step = decode_step(field.bytes())) {
+        bulletin.steps->push_back(std::move(*step));
+      }
+    }
+  }
+  return is_valid ? std::optional<Message>(std::move(bulletin)) : std::nullopt;
+}
+
+}  // namespace
+
+bool is_key_space_message(ByteView bytes) {
+  return !bytes.empty() && static_cast<unsigned char>(bytes.front()) >= kFirstMessageKind;
+}
+
+Buffer encode_key_space_message(const Message& message) {
+  codec::FieldWriter out;
+  std::visit(Match{[&](const Bulletin& one) { write_bulletin(one, out); }, [](const WantAll&) {},
+                   [&](const DoStep& one) { out.bytes(3, encode_step(one.step)); },
+                   [&](const AdoptStep& one) { out.bytes(3, encode_step(one.step)); },
+                   [&](const Call& one) {
+                     out.number(1, one.incarnation.value()).number(2, one.number).bytes(3, one.request.view());
+                   },
+                   [&](const CallReply& one) {
+                     out.number(1, one.incarnation.value()).number(2, one.number).bytes(3, one.reply.view());
+                   }},
+             message);
+  return Buffer::adopt(static_cast<char>(kFirstMessageKind + message.index()) + out.take());
+}
+
+std::optional<Message> decode_key_space_message(const Buffer& bytes) {
+  const auto kind = static_cast<unsigned char>(bytes.view().front());
+  const ByteView fields = bytes.view().substr(1);
+  if (kind == kBulletin) {
+    return decode_bulletin(fields);
+  }
+  std::uint64_t incarnation = 0;
+  std::uint64_t number = 0;
+  ByteView nested = fields.substr(0, 0);
+  if (!codec::read_fields<1, 2, 3>(fields, incarnation, number, nested)) {
+    return std::nullopt;
+  }
+  switch (kind) {
+    case kWantAll: return WantAll{};
+    case kCall: return Call{Incarnation(incarnation), number, bytes.slice_of(nested)};
+    case kCallReply: return CallReply{Incarnation(incarnation), number, bytes.slice_of(nested)};
+    case kDoStep:
+    case kAdoptStep:
+      if (std::optional<Step> step = decode_step(nested)) {
+        return kind == kDoStep ? Message(DoStep{std::move(*step)}) : Message(AdoptStep{std::move(*step)});
+      }
+      return std::nullopt;
+    default: return std::nullopt;
+  }
+}
+
+}  // namespace quorate::ranges

@@ -1,0 +1,64 @@
+#pragma once
+// The messages between the key spaces of two nodes. They use the service channel of the directory's group. Any of them
+// may be lost, late or repeated. Layout: docs/internals/formats/ranges.md.
+
+#include <cstdint>
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "ranges/placement/placement.h"
+#include "ranges/store/request.h"
+
+namespace quorate::ranges {
+
+/// What a range's leader knows and the directory does not store.
+struct RangeNews {
+  RangeId range{};
+  Term term{};  ///< none: the sender no longer leads the range
+  std::uint64_t size_bytes = 0;
+  std::uint32_t load = 0;
+  bool is_quiet = false;
+  bool is_merging = false;
+  friend bool operator==(const RangeNews&, const RangeNews&) = default;
+};
+
+/// Each node sends it to all others when it has news, and once per election timeout.
+struct Bulletin {
+  Incarnation incarnation{};
+  std::uint64_t sequence = 0;  ///< rises by one for each receiver
+  bool begins_anew = false;    ///< the sender leads only the ranges of this bulletin and the following ones
+  bool is_serving = false;     ///< false while the sender starts or stops
+  std::vector<RangeNews> ranges{};
+  std::optional<std::vector<Step>> steps{};  ///< from the directory's leader: all steps under way
+};
+/// The sender has missed a bulletin.
+struct WantAll {};
+/// From the directory's leader to the range's leader.
+struct DoStep {
+  Step step{};
+};
+/// To the directory's leader: an operator wants this step.
+struct AdoptStep {
+  Step step{};
+};
+/// A request for a range that the receiver may lead.
+struct Call {
+  Incarnation incarnation{};  ///< the caller's
+  std::uint64_t number = 0;
+  Buffer request{};
+};
+struct CallReply {
+  Incarnation incarnation{};  ///< as in the call
+  std::uint64_t number = 0;
+  Buffer reply{};
+};
+using Message = std::variant<Bulletin, WantAll, DoStep, AdoptStep, Call, CallReply>;
+
+/// False for the messages of the request engine, which use the same channel.
+[[nodiscard]] bool is_key_space_message(ByteView bytes);
+[[nodiscard]] Buffer encode_key_space_message(const Message& message);
+/// Nothing if it is malformed, or of an unknown kind.
+[[nodiscard]] std::optional<Message> decode_key_space_message(const Buffer& bytes);
+
+}  // namespace quorate::ranges

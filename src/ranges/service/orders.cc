@@ -1,0 +1,225 @@
+#include "ranges/service/orders.h"
+
+#include <algorithm>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "ranges/service/coordinator.h"
+
+namespace quorate::ranges {
+namespace {
+
+constexpr int kLooksAtOrdersPerElectionTimeout = 100;
+constexpr std::size_t kMostOrders = 256;
+
+std::string text_of_range(RangeId range) { return "range " + std::to_string(range.value()); }
+
+std::unexpected<Error> no_such_range(RangeId range) {
+  return fail(ErrorCode::not_found, "there is no " + text_of_range(range) + "; it may have been merged");
+}
+
+}  // namespace
+
+Orders::Orders(Context& context, DirectoryService& directory, const ClusterView& cluster, Splitter& splitter)
+    : context_(context),
+      directory_(directory),
+      cluster_(cluster),
+      splitter_(splitter),
+      timer_(context, Callback<>::to<&Orders::look>(this)) {}
+
+Ticket Orders::add(Order order, Instant deadline, Callback<const Status&> to) {
+  if (auto* split = std::get_if<SplitOrder>(&order)) {
+    std::ranges::sort(split->keys, std::greater());  // the next key is the last one
+    split->keys.erase(std::ranges::unique(split->keys).begin(), split->keys.end());
+  }
+  const Ticket ticket = context_.new_ticket();
+  orders_.emplace(ticket, Running{std::move(order), orders_.size() < kMostOrders ? deadline : Instant(), to});
+  timer_.fire_after(Duration());
+  return ticket;
+}
+
+void Orders::shut_down() {
+  is_stopped_ = true;
+  look(0);
+}
+
+void Orders::look(std::uint64_t) {
+  std::vector<std::pair<Ticket, Status>> ended;
+  for (auto& entry : orders_) {
+    const Ticket ticket = entry.first;
+    Running& running = entry.second;
+    if (is_stopped_ || context_.now() >= running.deadline) {
+      ended.emplace_back(ticket, fail(ErrorCode::busy, is_stopped_ ? "this node stops" : "the order is not done yet"));
+    } else if (End end = std::visit([&](auto& order) { return advance(ticket, running, order); }, running.order)) {
+      ended.emplace_back(ticket, std::move(*end));
+    }
+  }
+  for (const auto& [ticket, status] : ended) {
+    if (const auto order = orders_.extract(ticket)) {
+      order.mapped().to(status);
+    }
+  }
+  if (!orders_.empty()) {
+    timer_.fire_after(context_.election_timeout / kLooksAtOrdersPerElectionTimeout);
+  }
+}
+
+Orders::End Orders::advance(Ticket /*ticket*/, Running& running, SplitOrder& order) {
+  std::vector<std::string>& keys = order.keys;
+  const auto& entries = directory_.directory().ranges;
+  const auto begins_range = [&entries](const std::string& key) {
+    const auto found = entries.find(key);
+    return found != entries.end() && (found == entries.begin() || std::prev(found)->second.descriptor.end == key);
+  };
+  while (!keys.empty() && begins_range(keys.back())) {
+    keys.pop_back();
+    running.repeat_at = Instant();
+  }
+  if (keys.empty()) {
+    return Status();
+  }
+  const std::optional<RangeView> range = cluster_.locate(keys.back());
+  if (!range || range->descriptor->start == keys.back() || context_.now() < running.repeat_at) {
+    return std::nullopt;
+  }
+  std::vector<Buffer> inside;
+  for (auto key = keys.rbegin();
+       key != keys.rend() && inside.size() < Splitter::kMostKeys && range->descriptor->contains(*key); ++key) {
+    if (key->size() > kMaxKeyBytes) {
+      return fail(ErrorCode::invalid, "a key to split at has " + std::to_string(key->size()) + " bytes; the limit is " +
+                                          std::to_string(kMaxKeyBytes));
+    }
+    inside.push_back(Buffer::copy_of(*key));
+  }
+  running.repeat_at = context_.now() + context_.election_timeout / 4;
+  splitter_.split(*range->descriptor, std::move(inside), order.is_by_hand);
+  return std::nullopt;
+}
+
+Orders::End Orders::advance(Ticket /*ticket*/, Running& running, StepOrder& order) {
+  const bool has_begun = running.repeat_at != Instant();
+  if (const Status valid = has_begun ? Status() : check(order.step); !valid) {
+    return valid;
+  }
+  if (is_done(order.step, directory_.directory(), cluster_)) {
+    return Status();
+  }
+  if (directory_.directory().find(order.step.range) == nullptr) {
+    return no_such_range(order.step.range);
+  }
+  if (context_.now() >= running.repeat_at) {
+    running.repeat_at = context_.now() + context_.election_timeout / 2;
+    directory_.send(directory_.leader(), AdoptStep{order.step});
+  }
+  return std::nullopt;
+}
+
+Status Orders::check_is_up(NodeId node) const {
+  if (!directory_.directory().nodes.contains(node) || cluster_.health_of(node) != NodeView::Health::up) {
+    return fail(ErrorCode::invalid, context_.node.name_of(node) + " does not serve ranges now");
+  }
+  return {};
+}
+
+Status Orders::check(const Step& step) const {
+  const RangeEntry* entry = directory_.directory().find(step.range);
+  if (entry == nullptr) {
+    return no_such_range(step.range);
+  }
+  const Descriptor& range = entry->descriptor;
+  if (step.kind == Step::Kind::lead) {
+    if (!range.has_voter(step.leader)) {
+      return fail(ErrorCode::invalid,
+                  context_.node.name_of(step.leader) + " is no voter of " + text_of_range(range.id));
+    }
+    return check_is_up(step.leader);
+  }
+  if (step.kind == Step::Kind::move) {
+    if (step.voters.empty() || std::ranges::adjacent_find(step.voters, std::greater_equal()) != step.voters.end()) {
+      return fail(ErrorCode::invalid, "a range needs at least one voter, and no node twice");
+    }
+    for (const NodeId node : step.voters) {
+      QUORATE_TRY(range.has_voter(node) ? Status() : check_is_up(node));
+    }
+    return {};
+  }
+  const RangeEntry* source = directory_.directory().find(step.source);
+  if (source == nullptr) {
+    return no_such_range(step.source);
+  }
+  if (range.end.empty() || source->descriptor.start != range.end) {
+    return fail(ErrorCode::invalid,
+                text_of_range(step.source) + " is not the right neighbour of " + text_of_range(range.id));
+  }
+  const std::uint64_t most = context_.options.placement.merge_max_bytes;
+  if (const std::uint64_t size = cluster_.view_of(source->descriptor).size_bytes; size > most) {
+    return fail(ErrorCode::invalid, text_of_range(step.source) + " has " + std::to_string(size) +
+                                        " bytes; the limit for a merge is " + std::to_string(most));
+  }
+  return {};
+}
+
+Orders::End Orders::advance(Ticket ticket, Running& running, DrainOrder& order) {
+  if (!running.has_written) {
+    write(ticket, running, SetDraining{order.node, order.is_draining});
+    return std::nullopt;
+  }
+  if (!directory_.directory().nodes.contains(order.node)) {
+    return fail(ErrorCode::not_found, context_.node.name_of(order.node) + " has never served ranges");
+  }
+  return Status();
+}
+
+Orders::End Orders::advance(Ticket ticket, Running& running, RecoverOrder& order) {
+  if (directory_.directory().replaced.contains(order.range)) {
+    return Status();
+  }
+  const RangeEntry* entry = directory_.directory().find(order.range);
+  if (entry == nullptr) {
+    return no_such_range(order.range);
+  }
+  if (const Status valid = check(order, entry->descriptor); !valid) {
+    return valid;
+  }
+  write(ticket, running, Replace{entry->descriptor, order.survivor});
+  return std::nullopt;
+}
+
+Status Orders::check(const RecoverOrder& order, const Descriptor& range) const {
+  QUORATE_TRY(check_is_up(order.survivor));
+  for (const NodeId node : order.lost) {
+    if (node == context_.self || directory_.is_linked(node)) {
+      return fail(ErrorCode::invalid, context_.node.name_of(node) + " is not lost: it runs");
+    }
+  }
+  if (const NodeId leader = cluster_.leader_of(range.id); !leader.is_none()) {
+    return fail(ErrorCode::invalid, text_of_range(range.id) + " has a leader: " + context_.node.name_of(leader));
+  }
+  const consensus::Membership members = context_.node.roster().members().status().membership;
+  const auto lost = static_cast<std::size_t>(std::ranges::count_if(range.voters, [&](NodeId voter) {
+    return !members.contains(voter) || std::ranges::count(order.lost, voter) > 0;
+  }));
+  // A joint membership needs a majority of each of its two sets, and each has one voter less than both together.
+  if (2 * lost + (range.is_joint ? 1 : 0) < range.voters.size()) {
+    return fail(ErrorCode::invalid, text_of_range(range.id) + " has lost only " + std::to_string(lost) + " of " +
+                                        std::to_string(range.voters.size()) + " voters; start the others");
+  }
+  return {};
+}
+
+void Orders::write(Ticket ticket, Running& running, const DirectoryCommand& command) {
+  if (!std::exchange(running.is_writing, true)) {
+    directory_.execute(command, service::AnswerTo::to<&Orders::on_written>(this, ticket));
+  }
+}
+
+void Orders::on_written(std::uint64_t ticket, const service::Answer& answer) {
+  if (const auto found = orders_.find(ticket); found != orders_.end()) {
+    found->second.is_writing = false;
+    found->second.has_written = answer.outcome == service::Outcome::ok;
+  }
+}
+
+}  // namespace quorate::ranges

@@ -1,0 +1,59 @@
+#include "ranges/service/voters.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "ranges/placement/votes.h"
+
+namespace quorate::ranges {
+namespace {
+
+constexpr int kElectionTimeoutsToChangeVote = 5;
+
+}  // namespace
+
+Voters::~Voters() {
+  if (changing_ != 0) {
+    node_.roster().members().abandon(changing_);
+  }
+}
+
+void Voters::look(std::span<const NodeView> nodes) {
+  service::ClusterMembers& members = node_.roster().members();
+  const consensus::CoreStatus status = members.status();
+  const bool has_listed_roles = node_.options().admission.has_value();
+  if (changing_ != 0 || status.role != consensus::Role::leader || status.is_changing_members || node_.is_stopping() ||
+      has_listed_roles) {
+    return;
+  }
+  const auto serves_ranges = [nodes](const auto& started) {
+    return std::ranges::binary_search(nodes, started.first, {}, &NodeView::id);
+  };
+  const std::optional<VoteChange> next = plan_vote(nodes, status.membership.voters);
+  if (!next || !std::ranges::all_of(members.published(), serves_ranges)) {
+    return;
+  }
+  using Kind = service::MemberChange::Kind;
+  const bool grows = next->from.is_none();
+  if (grows && !node_.identity().quorum_sizes.are_majorities()) {
+    return;  // the operator has chosen the sizes for this number of voters
+  }
+  why_ = node_.name_of(next->to) + (grows ? " votes" : " votes in place of " + node_.name_of(next->from)) + ": " +
+         next->why;
+  const node::Surroundings& around = node_.surroundings();
+  changing_ = members.change({.kind = grows ? Kind::promote : Kind::demote,
+                              .node = grows ? next->to : next->from,
+                              .successor = grows ? NodeId() : next->to},
+                             around.clock.now() + kElectionTimeoutsToChangeVote * around.election_timeout,
+                             service::AnswerTo::to<&Voters::on_changed>(this));
+}
+
+/// After a refusal the next look() tries again. The learner may still be catching up.
+void Voters::on_changed(std::uint64_t, const service::Answer& answer) {
+  changing_ = 0;
+  if (answer.outcome == service::Outcome::ok) {
+    node_.surroundings().notify({.message = "the cluster has changed its voters", .fields = {{"change", why_}}});
+  }
+}
+
+}  // namespace quorate::ranges

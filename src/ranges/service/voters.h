@@ -1,0 +1,37 @@
+#pragma once
+// Changes the voters of the group that keeps the cluster's members, as ranges/placement/votes.h says. The directory and
+// other groups follow that group.
+//
+// Invariants:
+//   1. Only the leader of that group acts, and only while every member that has started serves ranges.
+//   2. If a file lists the servers (node/admission.h), that file decides who votes.
+// Pure. Owned by the key space, on the node's loop. Destroy it in node::Service::close().
+
+#include <cstdint>
+#include <span>
+#include <string>
+
+#include "node/node.h"
+#include "ranges/placement/placement.h"
+
+namespace quorate::ranges {
+
+class Voters {
+ public:
+  explicit Voters(node::Node& node) : node_(node) {}
+  ~Voters();
+  Voters(const Voters&) = delete;
+  Voters& operator=(const Voters&) = delete;
+
+  /// Begins at most one change. Call it about once per election timeout, on every node. `nodes` ascend by id.
+  void look(std::span<const NodeView> nodes);
+
+ private:
+  void on_changed(std::uint64_t, const service::Answer& answer);
+
+  node::Node& node_;
+  service::Ticket changing_ = 0;
+  std::string why_;  ///< describes `changing_`, for the notice
+};
+
+}  // namespace quorate::ranges

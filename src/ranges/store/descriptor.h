@@ -1,0 +1,59 @@
+#pragma once
+// A range is an interval of keys with a consensus group of its own. Its descriptor has its interval and its members.
+//
+// Invariants:
+//   1. A range keeps its first key for ever: the left part of a split keeps the id, and a merge grows the left range.
+//   2. The version of the range that has a key rises with each split and each merge. So of two descriptors that
+//      overlap, the one with the greater version is the later one.
+// Values.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+
+namespace quorate::ranges {
+
+/// Counts from 1, and is never used again. TiKV's clients know it as the id of a region.
+using RangeId = StrongId<struct RangeIdKind>;
+
+/// The groups of ranges have the ids above this one.
+inline constexpr std::uint64_t kRangeGroups = 1ULL << 32;
+[[nodiscard]] constexpr GroupId group_of(RangeId range) { return GroupId(kRangeGroups + range.value()); }
+/// None if `group` is not that of a range.
+[[nodiscard]] constexpr RangeId range_of(GroupId group) {
+  return group.value() / kRangeGroups == 1 ? RangeId(group.value() - kRangeGroups) : RangeId();
+}
+
+struct Descriptor {
+  RangeId id{};
+  std::string start{};  ///< the first key
+  std::string end{};    ///< the first key after the range; empty: there is none
+  std::uint64_t version = 0;
+  std::vector<NodeId> voters{};    ///< ascending; during a joint change, the old and the new voters
+  std::vector<NodeId> learners{};  ///< ascending
+  bool is_joint = false;
+  LogIndex members_index{};       ///< the entry that set the members; 1 for those of the range's birth
+  bool is_split_by_hand = false;  ///< only an operator merges this range into its left neighbour
+
+  [[nodiscard]] bool contains(ByteView key) const { return key >= start && (end.empty() || key < end); }
+  [[nodiscard]] bool has_voter(NodeId node) const;
+  [[nodiscard]] bool has_member(NodeId node) const;
+  /// True if no change of the members is under way.
+  [[nodiscard]] bool is_steady() const { return learners.empty() && !is_joint; }
+  /// `other` describes the same range.
+  [[nodiscard]] bool is_later_than(const Descriptor& other) const {
+    return version > other.version || members_index > other.members_index;
+  }
+  friend bool operator==(const Descriptor&, const Descriptor&) = default;
+};
+
+/// Layout: docs/internals/formats/ranges.md.
+[[nodiscard]] std::string encode_descriptor(const Descriptor& descriptor);
+/// Nothing if the bytes are malformed.
+[[nodiscard]] std::optional<Descriptor> decode_descriptor(ByteView bytes);
+
+}  // namespace quorate::ranges

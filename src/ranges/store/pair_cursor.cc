@@ -1,0 +1,66 @@
+#include "ranges/store/pair_cursor.h"
+
+#include "ranges/store/record_format.h"
+
+namespace quorate::ranges {
+
+bool PairCursor::settle(bool may_wait) const {
+  constexpr std::size_t kStepsOnTheLoop = 512;
+  while (!at_.is_settled) {
+    if (filter_.limit == 0) {
+      at_.key = {};
+      break;
+    }
+    if (!may_wait && (++at_.steps > kStepsOnTheLoop || !stored_->is_at_hand())) {
+      return false;
+    }
+    look_at_next_key();
+    if (at_.key.empty()) {
+      break;
+    }
+    const std::optional<records::Value> value = records::decode_value(at_.value);
+    if (!value && !at_.uses_change) {
+      at_.is_malformed = true;
+      at_.key = {};
+      break;
+    }
+    if (value && !(filter_.now && value->is_expired(*filter_.now))) {
+      at_.value.remove_suffix(filter_.keys_only ? value->bytes.size() : 0);
+      break;
+    }
+    pass_key();
+  }
+  at_.is_settled = true;
+  return true;
+}
+
+void PairCursor::look_at_next_key() const {
+  at_.uses_stored = stored_->valid();
+  at_.uses_change = at_.change < changes_.size();
+  if (at_.uses_stored && at_.uses_change) {
+    const int order = changes_[at_.change].key.view().compare(stored_->key());
+    at_.uses_change = order == 0 || (order > 0) == filter_.is_backward;
+    at_.uses_stored = order == 0 || !at_.uses_change;
+  }
+  at_.key = at_.uses_change ? changes_[at_.change].key.view() : at_.uses_stored ? stored_->key() : ByteView();
+  at_.value = at_.uses_change ? changes_[at_.change].value.view() : at_.uses_stored ? stored_->value() : ByteView();
+}
+
+void PairCursor::pass_key() const {
+  if (at_.uses_stored) {
+    stored_->next();
+  }
+  at_.change += at_.uses_change ? 1 : 0;
+  at_.is_settled = false;
+}
+
+void PairCursor::next() {
+  --filter_.limit;
+  pass_key();
+}
+
+Status PairCursor::status() const {
+  return at_.is_malformed ? fail(ErrorCode::corrupt, "the record of a pair has no time of expiry") : stored_->status();
+}
+
+}  // namespace quorate::ranges

@@ -1,0 +1,68 @@
+#pragma once
+// A cursor over a range's pairs at one moment: the records of the store, with the unwritten changes on top.
+//
+// It needs neither the machine nor the loop, so a reader thread may use it. Keys and values are those of the records.
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "base/time.h"
+#include "env/record_store.h"
+
+namespace quorate::ranges {
+
+struct PairFilter {
+  std::optional<WallTime> now{};  ///< pairs that are expired at this time are left out
+  std::uint64_t limit = UINT64_MAX;
+  bool is_backward = false;
+  bool keys_only = false;  ///< each value keeps only its time of expiry
+  bool fills_cache = true;
+};
+
+class PairCursor final : public env::RecordCursor {
+ public:
+  struct Change {
+    Buffer key;
+    Buffer value;  ///< empty: the pair is erased. The record of a pair is never empty
+  };
+
+  /// `changes` and `stored` have the same order.
+  PairCursor(std::unique_ptr<env::RecordCursor> stored, std::vector<Change> changes, const PairFilter& filter)
+      : stored_(std::move(stored)), changes_(std::move(changes)), filter_(filter) {}
+
+  [[nodiscard]] bool valid() const override { return settle(true) && !at_.key.empty(); }
+  [[nodiscard]] ByteView key() const override { return at_.key; }
+  [[nodiscard]] ByteView value() const override { return at_.value; }
+  void next() override;
+  [[nodiscard]] Status status() const override;
+  /// False for good after a few hundred records, so that a long scan leaves the loop.
+  [[nodiscard]] bool is_at_hand() override { return settle(false); }
+
+ private:
+  struct Position {
+    bool is_settled = false;
+    ByteView key{};  ///< empty: the end
+    ByteView value{};
+    bool uses_stored = false;  ///< the current stored record has `key`
+    bool uses_change = false;  ///< the current change has `key`
+    std::size_t change = 0;
+    std::size_t steps = 0;
+    bool is_malformed = false;
+  };
+
+  /// Finds the next pair to show, or the end. False if that would take a wait, and `may_wait` is false.
+  [[nodiscard]] bool settle(bool may_wait) const;
+  void look_at_next_key() const;
+  void pass_key() const;
+
+  const std::unique_ptr<env::RecordCursor> stored_;
+  const std::vector<Change> changes_;
+  PairFilter filter_;
+  mutable Position at_;
+};
+
+}  // namespace quorate::ranges

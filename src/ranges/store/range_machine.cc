@@ -1,0 +1,305 @@
+#include "ranges/store/range_machine.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <utility>
+#include <variant>
+
+#include "base/assert.h"
+#include "base/injected_bug.h"
+#include "codec/varint.h"
+#include "ranges/store/executor.h"
+
+namespace quorate::ranges {
+namespace {
+
+/// One call of collect() ends with the entry that passes one of these.
+constexpr std::size_t kCollectedBytes = 4U << 20;
+constexpr std::size_t kCollectedRecords = 8192;
+
+Buffer first_space_of(RangeId range) { return state::RecordSpace{group_of(range), state::kFirstGeneration}.first(); }
+
+void write_applied(const Buffer& space, const records::Applied& applied, env::RecordBatch& batch) {
+  batch.put(Buffer::adopt(records::key_of(space, records::Kind::applied)), records::encode_applied(applied));
+}
+
+void move_pairs(const Buffer& space, ByteView from, ByteView to, RangeId heir, env::RecordBatch& batch) {
+  auto [first, end] = records::interval_of(space, from, to);
+  if (first < end) {
+    batch.move(Buffer::adopt(std::move(first)), Buffer::adopt(std::move(end)), first_space_of(heir));
+  }
+}
+
+void write_first_state(const RangeState& first, env::RecordBatch& batch) {
+  const Buffer space = first_space_of(first.descriptor.id);
+  batch.put(Buffer::adopt(records::key_of(space, records::Kind::descriptor)), records::encode_descriptor_record(first));
+  write_applied(space, {LogIndex(1), first}, batch);
+}
+
+std::unexpected<Error> bad_records(ErrorCode code, RangeId range, const std::string& what) {
+  return fail(code, "the records of range " + std::to_string(range.value()) + " have " + what);
+}
+
+}  // namespace
+
+struct RangeMachine::Reading {
+  state::CommandHeader header;
+  Request request;
+  std::vector<Buffer> values{};  ///< of the first records that the request depends on
+};
+
+/// A state as its records have it.
+struct RangeMachine::Loaded {
+  Generation generation;
+  RangeState state{};
+  records::Applied applied{};
+};
+
+RangeMachine::RangeMachine(RangeId range, env::RecordStore& records, RangeObserver& observer)
+    : range_(range), store_(records), observer_(observer), records_(records) {
+  records_.reset({group_of(range), state::kFirstGeneration});
+}
+
+RangeMachine::~RangeMachine() = default;
+
+void RangeMachine::found(const Descriptor& range, const RangeMachine* heir_of, env::RecordBatch& batch) {
+  RangeState first;
+  if (heir_of != nullptr && !heir_of->state_.is_blank()) {
+    QUORATE_ASSERT(heir_of->is_collected(), "the store has all records of the old range", heir_of->range_);
+    const Descriptor& old = heir_of->state_.descriptor;
+    const ByteView end = range.end.empty() || (!old.end.empty() && old.end < range.end) ? old.end : range.end;
+    move_pairs(heir_of->records_.space(), std::max(range.start, old.start), end, range.id, batch);
+    static_cast<RangeEstimates&>(first) = heir_of->state_;
+    first.changed_bytes += first.size_bytes;
+  }
+  first.descriptor = range;
+  write_first_state(first, batch);
+}
+
+bool RangeMachine::gives_birth_to(ByteView key) const {
+  return std::ranges::any_of(uncollected_, [key](const Uncollected& entry) {
+    return std::ranges::any_of(entry.children, [key](const auto& child) { return child.descriptor.contains(key); });
+  });
+}
+
+// ---- entries ------------------------------------------------------------------------------------------------
+
+state::Execution RangeMachine::apply(const EntryId& id, const Buffer& command, state::Work& work, Callback<> ready) {
+  if (reading_ != nullptr) {
+    return continue_reading(id.index, work, ready);
+  }
+  work.spend(1);
+  const Result<state::Command> decoded = state::decode_command(command.view());
+  if (!decoded) {
+    QUORATE_ASSERT(decoded.error().code != ErrorCode::newer_format, decoded.error().text, id.index);
+    skip(id.index);
+    return state::Execution::done;
+  }
+  std::optional<Request> request =
+      decoded->header.kind == kRequestCommand ? decode_request(command.slice_of(decoded->request)) : std::nullopt;
+  std::optional<Reply> refusal =
+      request ? state_.refusal_of(*request) : Reply{.verdict = Verdict::invalid, .why = "the command is malformed"};
+  if (refusal) {
+    skip(id.index);
+    if (watcher_ != nullptr && request) {
+      watcher_->on_executed(*this, decoded->header.time, *request, *refusal);
+    }
+    observer_.on_executed(decoded->header.request, std::move(*refusal));
+  } else if (WriteExecutor::keys_to_read(request->operation).empty()) {
+    execute(id.index, decoded->header, *request, {}, work);
+  } else {
+    reading_ = std::make_unique<Reading>(Reading{decoded->header, std::move(*request)});
+    return continue_reading(id.index, work, ready);
+  }
+  return state::Execution::done;
+}
+
+state::Execution RangeMachine::continue_reading(LogIndex index, state::Work& work, Callback<> ready) {
+  const std::span<const Buffer> keys = WriteExecutor::keys_to_read(reading_->request.operation);
+  const bool needs_only_expiry = std::holds_alternative<Measured>(reading_->request.operation);
+  std::vector<Buffer>& values = reading_->values;
+  while (values.size() < keys.size()) {
+    const env::Lookup found = records_.get(keys[values.size()].view(), ready);
+    if (found.state == env::Lookup::State::pending) {
+      return state::Execution::pending;
+    }
+    values.push_back(needs_only_expiry ? Buffer::copy_of(found.value.view().substr(0, codec::kMaxVarintBytes))
+                                       : found.value);
+    work.spend(1);
+    if (work.is_used_up() && values.size() < keys.size()) {
+      return state::Execution::paused;
+    }
+  }
+  const std::unique_ptr<Reading> read = std::move(reading_);
+  execute(index, read->header, read->request, read->values, work);
+  return state::Execution::done;
+}
+
+void RangeMachine::execute(LogIndex index, const state::CommandHeader& header, const Request& request,
+                           std::span<const Buffer> read, state::Work& work) {
+  skip(index);
+  const std::uint64_t before = records_.changes();
+  WriteExecutor executor(state_, records_, header.time, read);
+  Reply reply = executor.run(request.operation);
+  const std::uint64_t additional = std::max<std::uint64_t>(records_.changes() - before, 1) - 1;
+  additional_writes_ += additional;
+  work.spend(additional);
+  if (watcher_ != nullptr) {
+    watcher_->on_executed(*this, header.time, request, reply);
+  }
+  note_entry(executor.has_changed_descriptor(), std::move(executor.children()));
+  observer_.on_executed(header.request, std::move(reply));
+}
+
+void RangeMachine::skip(LogIndex index) {
+  QUORATE_ASSERT(index > applied_, "an entry is executed once", range_, index, applied_);
+  applied_ = index;
+}
+
+void RangeMachine::configure(LogIndex index, const state::Members& members) {
+  skip(index);
+  if (state_.is_blank()) {
+    return;
+  }
+  Descriptor& range = state_.descriptor;
+  range.voters.assign(members.voters.begin(), members.voters.end());
+  range.learners.assign(members.learners.begin(), members.learners.end());
+  range.is_joint = members.is_joint;
+  range.members_index = index;
+  if (watcher_ != nullptr) {
+    watcher_->on_configured(*this);
+  }
+  note_entry(true, {});
+}
+
+void RangeMachine::note_entry(bool has_changed_descriptor, std::vector<RangeState> children) {
+  if (has_changed_descriptor) {
+    records_.put_descriptor(state_);
+    descriptor_index_ = applied_;
+  }
+  uncollected_.push_back({{applied_, state_}, records_.changes(), std::move(children)});
+  if (has_changed_descriptor) {
+    observer_.on_changed();
+  }
+}
+
+// ---- the record store ---------------------------------------------------------------------------------------
+
+LogIndex RangeMachine::collect(LogIndex durable, env::RecordBatch& batch) {
+  QUORATE_ASSERT(durable <= applied_, "only executed entries are collected", range_, durable, applied_);
+  if (durable <= collected_.index) {
+    return collected_.index;
+  }
+  const auto is_due = [&] { return !uncollected_.empty() && uncollected_.front().after.index <= durable; };
+  const std::size_t most_ops = batch.ops.size() + kCollectedRecords;
+  for (std::size_t bytes = 0; is_due() && bytes < kCollectedBytes && batch.ops.size() < most_ops;) {
+    const Uncollected& entry = uncollected_.front();
+    for (const RangeState& child : entry.children) {
+      if (observer_.on_birth(child.descriptor, entry.after.index)) {
+        move_pairs(records_.space(), child.descriptor.start, child.descriptor.end, child.descriptor.id, batch);
+        write_first_state(child, batch);
+      }
+    }
+    bytes += records_.collect(entry.mark, batch);
+    collected_ = entry.after;
+    uncollected_.pop_front();
+  }
+  if (!is_due()) {
+    collected_.index = durable;
+  }
+  if (uncollected_.empty()) {
+    uncollected_ = {};  // an idle range keeps no memory
+  }
+  if (QUORATE_INJECTED_BUG(range_state_ahead_of_index)) {
+    collected_.estimates = state_;
+  }
+  if (!state_.is_blank()) {
+    write_applied(records_.space(), collected_, batch);
+  }
+  return collected_.index;
+}
+
+void RangeMachine::on_saved(LogIndex index) { saved_ = std::max(saved_, index); }
+
+Status RangeMachine::load(Loaded& into, records::Kind kind, ByteView value) const {
+  const Buffer record = Buffer::copy_of(value);
+  const bool is_valid = kind == records::Kind::applied ? records::decode_applied(record, into.applied)
+                                                       : records::decode_descriptor_record(record, into.state) &&
+                                                             into.state.descriptor.id == range_;
+  return is_valid ? Status() : bad_records(ErrorCode::corrupt, range_, "a state that is not readable");
+}
+
+void RangeMachine::adopt(Loaded loaded) {
+  state_ = std::move(loaded.state);
+  static_cast<RangeEstimates&>(state_) = loaded.applied.estimates;
+  records_.reset({group_of(range_), loaded.generation});
+  uncollected_ = {};
+  reading_.reset();
+  collected_ = loaded.applied;
+  applied_ = descriptor_index_ = collected_.index;
+  if (watcher_ != nullptr) {
+    watcher_->on_recovered(*this);
+  }
+}
+
+Result<LogIndex> RangeMachine::recover(Generation generation) {
+  Loaded loaded{generation};
+  const Buffer space = state::RecordSpace{group_of(range_), generation}.first();
+  for (const records::Kind kind : {records::Kind::descriptor, records::Kind::applied}) {
+    const Result<std::optional<Buffer>> record = store_.get_blocking(records::key_of(space, kind));
+    QUORATE_TRY(record);
+    if (*record) {
+      QUORATE_TRY(load(loaded, kind, (*record)->view()));
+    }
+  }
+  if (loaded.state.is_blank() != loaded.applied.index.is_none()) {
+    return bad_records(ErrorCode::corrupt, range_, "only a part of its state");
+  }
+  adopt(std::move(loaded));
+  saved_ = LogIndex();  // a birth may be in the store's memory only
+  return applied_;
+}
+
+// ---- snapshots ----------------------------------------------------------------------------------------------
+
+void RangeMachine::begin_restore(Generation generation) { restored_ = std::make_unique<Loaded>(Loaded{generation}); }
+
+Status RangeMachine::restore(ByteView key, ByteView value) {
+  const auto kind = static_cast<records::Kind>(key.empty() ? '\0' : key.front());
+  if (kind == records::Kind::pair) {
+    return records::decode_value(value) ? Status() : bad_records(ErrorCode::corrupt, range_, "a malformed pair");
+  }
+  if (key.size() == 1 && (kind == records::Kind::descriptor || kind == records::Kind::applied)) {
+    return load(*restored_, kind, value);
+  }
+  return kind >= records::Kind::first_optional
+             ? Status()
+             : bad_records(ErrorCode::newer_format, range_, "a kind of record that this program does not know");
+}
+
+Result<LogIndex> RangeMachine::finish_restore() {
+  if (restored_->state.is_blank() || restored_->applied.index.is_none()) {
+    return bad_records(ErrorCode::corrupt, range_, "no state in this snapshot");
+  }
+  return restored_->applied.index;
+}
+
+void RangeMachine::adopt_restored() {
+  adopt(std::move(*restored_));
+  restored_.reset();
+  saved_ = applied_;  // a snapshot is flushed before it is adopted
+  observer_.on_changed();
+}
+
+void RangeMachine::abandon_restore() { restored_.reset(); }
+
+void RangeMachine::hash_into(Hasher& hasher) const {
+  hasher.add(records::encode_descriptor_record(state_).view());
+  hasher.add(records::encode_applied({.estimates = state_}).view());
+  for (const auto cursor = records_.scan({}, {}, {.fills_cache = false}); cursor->valid(); cursor->next()) {
+    hasher.add(cursor->key().substr(records::kPrefixBytes));
+    hasher.add(cursor->value());
+  }
+}
+
+}  // namespace quorate::ranges

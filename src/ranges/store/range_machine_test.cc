@@ -1,0 +1,181 @@
+// What the model test does not reach: refusals, members, limits, dumps, checksums and the keys for a split.
+
+#include "ranges/store/range_machine.h"
+
+#include <array>
+#include <string>
+
+#include <gtest/gtest.h>
+
+#include "ranges/store/world_for_test.h"
+
+namespace quorate::ranges {
+namespace {
+
+constexpr RangeId kLeft(1);
+constexpr RangeId kRight(2);
+
+Put put_of(ByteView key, ByteView value, std::uint64_t ttl_s = 0) {
+  return {{{bytes_of(key), bytes_of(value), ttl_s}}};
+}
+
+std::size_t stored_pairs(RangeWorld& world, RangeId range) {
+  std::size_t count = 0;
+  for (const auto at = world.machine(range).records().scan({}, {}, {}); at->valid(); at->next()) {
+    ++count;
+  }
+  return count;
+}
+
+/// Keys from "m" on are in the right range.
+Merge split_in_two(RangeWorld& world) {
+  world.execute(kLeft, Split{{bytes_of("m")}, kRight});
+  world.collect(kLeft);
+  return {kLeft, 2, kRight, 2, "m", ""};
+}
+
+TEST(RangeRequest, HasTheDocumentedBytesAndSkipsUnknownFields) {
+  const std::string bytes("\x08\x07\x10\x03\x6a\x0a\x0a\x08\x0a\x01k\x12\x01v\x18\x09");
+  EXPECT_EQ(encode_request({RangeId(7), 3, put_of("k", "v", 9)}).view(), bytes);
+  EXPECT_EQ(encode_request(decode_request(bytes_of(bytes + "\x18\x01")).value()).view(), bytes);
+  for (std::size_t size = 0; size < bytes.size(); ++size) {
+    EXPECT_FALSE(decode_request(bytes_of(bytes.substr(0, size))).has_value()) << size;
+  }
+}
+
+TEST(RangeMachine, ARefusedCommandChangesNothing) {
+  RangeWorld world(1);
+  const Merge merge = split_in_two(world);
+  const std::uint64_t before = world.replicas.at(kLeft).hashes.rbegin()->second;
+  EXPECT_EQ(world.execute_bytes(kLeft, "\xff\xff").verdict, Verdict::invalid);
+  EXPECT_EQ(world.execute(kLeft, put_of("", "v")).verdict, Verdict::invalid);
+  EXPECT_EQ(world.execute(kLeft, put_of("a", std::string(kMaxWriteBytes, 'v'))).verdict, Verdict::invalid);
+  EXPECT_EQ(world.execute(kLeft, Get{{bytes_of("a")}}).verdict, Verdict::invalid);
+  EXPECT_EQ(world.execute(kLeft, Put{{{bytes_of("a")}, {bytes_of("m")}}}).next.view(), "m");
+  EXPECT_EQ(world.execute(kLeft, EraseRange{bytes_of("a"), bytes_of("n")}).verdict, Verdict::outside);
+  EXPECT_EQ(world.execute(kLeft, Reserve{{kLeft, 2, kRight, 2, "n", ""}}).verdict, Verdict::mismatch);
+  EXPECT_EQ(world.execute(kLeft, Absorb{merge, bytes_of("m")}).verdict, Verdict::mismatch);
+  EXPECT_EQ(world.read(kRight, Export{bytes_of("m")}).verdict, Verdict::mismatch);
+  EXPECT_EQ(world.replicas.at(kLeft).hashes.rbegin()->second, before);
+}
+
+TEST(RangeMachine, SplitsOnlyWithSteadyMembersAndPassesThemOn) {
+  RangeWorld world(1);
+  const std::array members = {NodeId(1), NodeId(2)};
+  const auto configure = [&](std::size_t voters) {
+    world.replicas.at(kLeft).log.emplace_back();
+    world.machine(kLeft).configure(
+        world.machine(kLeft).applied().next(),
+        {members, std::span(members).first(voters), std::span(members).subspan(voters), false, {}});
+  };
+  const Split split{{bytes_of("m"), bytes_of("t")}, kRight, true};
+  configure(1);
+  EXPECT_EQ(world.execute(kLeft, split).verdict, Verdict::busy);
+  configure(2);
+  const Reply reply = world.execute(kLeft, split);
+  EXPECT_TRUE(world.machine(kLeft).gives_birth_to("x"));
+  world.collect(kLeft);
+  EXPECT_FALSE(world.machine(kLeft).gives_birth_to("x"));
+
+  const Descriptor child{kRight, "m", "t", 3, {NodeId(1), NodeId(2)}, {}, false, LogIndex(1), true};
+  EXPECT_EQ(reply.ranges.at(1), child);
+  EXPECT_EQ(world.machine(kRight).state().descriptor, child);
+  EXPECT_EQ(world.machine(kLeft).state().descriptor.members_index, LogIndex(4));
+  EXPECT_FALSE(world.machine(kRight).is_descriptor_saved());
+  world.machine(kRight).on_saved(LogIndex(1));
+  EXPECT_TRUE(world.machine(kRight).is_descriptor_saved());
+}
+
+TEST(RangeMachine, ErasesThePairsOfAChildThatExistsAlready) {
+  RangeWorld world(1);
+  world.execute(kLeft, Put{{{bytes_of("a")}, {bytes_of("x")}}});
+  world.has_children_already = true;
+  split_in_two(world);
+  EXPECT_EQ(stored_pairs(world, kLeft), 1U);
+  EXPECT_EQ(world.store->groups(), std::vector{group_of(kLeft)});
+}
+
+TEST(RangeMachine, AReleaseErasesWhatWasAbsorbed) {
+  RangeWorld world(1, 1);
+  world.execute(kLeft, Put{{{bytes_of("a")}, {bytes_of("x")}, {bytes_of("y")}}});
+  const Merge merge = split_in_two(world);
+  world.execute(kLeft, Reserve{merge});
+  world.execute(kRight, Seal{merge, 100});
+  const Reply page = world.read(kRight, Export{bytes_of("m")});
+  EXPECT_EQ(world.execute(kLeft, Absorb{merge, bytes_of("m"), page.records, bytes_of("x")}).verdict, Verdict::invalid);
+  world.execute(kLeft, Absorb{merge, bytes_of("m"), page.records, page.next});
+  world.collect(kLeft);
+  EXPECT_EQ(stored_pairs(world, kLeft), 2U);
+  world.execute(kLeft, Release{merge});
+  EXPECT_EQ(stored_pairs(world, kLeft), 1U);
+}
+
+TEST(RangeMachine, AnHeirGetsThePairsOfItsIntervalButNoSeal) {
+  RangeWorld world(1);
+  world.execute(kLeft, Put{{{bytes_of("a")}, {bytes_of("x")}, {bytes_of("y")}}});
+  world.execute(kRight, Seal{split_in_two(world), 100});
+  world.collect(kRight);
+  env::RecordBatch batch;
+  RangeMachine::found({.id = RangeId(3), .start = "y", .version = 9}, &world.machine(kRight), batch);
+  world.write(std::move(batch));
+  world.open(RangeId(3));
+  EXPECT_EQ(stored_pairs(world, RangeId(3)), 1U);
+  EXPECT_FALSE(world.machine(RangeId(3)).state().is_sealed());
+}
+
+TEST(RangeMachine, CollectsManyEntriesInSeveralCalls) {
+  RangeWorld world(1);
+  for (const ByteView key : {"a", "a", "a"}) {
+    world.execute(kLeft, put_of(key, std::string(2U << 20, 'v')));
+  }
+  env::RecordBatch batch;
+  EXPECT_EQ(world.machine(kLeft).collect(LogIndex(4), batch), LogIndex(3));
+  EXPECT_EQ(world.machine(kLeft).collect(LogIndex(4), batch), LogIndex(4));
+  EXPECT_LT(sizeof(RangeMachine), 1024U) << "a node has thousands of idle ones";
+}
+
+TEST(RangeReader, ADumpShowsOneMomentAndGivesNoPageTwice) {
+  RangeWorld world(1, 1);
+  world.execute(kLeft, Put{{{bytes_of("a")}, {bytes_of("x"), bytes_of("old")}, {bytes_of("y")}}});
+  const Reply first = world.read(kLeft, Dump{});
+  world.execute(kLeft, put_of("x", "new"));
+  split_in_two(world);
+  const Reply second = world.read(kLeft, Dump{.view = first.view});
+  EXPECT_EQ(second.pairs.at(0).value.view(), "old");
+  EXPECT_EQ(second.ranges.at(0).version, 1U);
+  EXPECT_EQ(world.read(kLeft, Dump{.view = first.view}).verdict, Verdict::mismatch);
+  world.loop.pass(std::chrono::seconds(31));
+  EXPECT_EQ(world.read(kLeft, Dump{.view = second.view}).verdict, Verdict::mismatch);
+}
+
+TEST(RangeReader, ComputesChecksumsAndLimitsReplies) {
+  RangeWorld world(1);
+  world.execute(kLeft, put_of("1234", "56789"));
+  EXPECT_EQ(world.read(kLeft, Checksum{}).checksum.crc, 0x995DC9BBDF1939FAULL);  // the check value of CRC-64/XZ
+  world.execute(kLeft, put_of("big", std::string(1U << 20, 'v')));
+  EXPECT_EQ(world.read(kLeft, Get{std::vector(63, bytes_of("big"))}).pairs.size(), 63U);
+  EXPECT_EQ(world.read(kLeft, Get{std::vector(65, bytes_of("big"))}).verdict, Verdict::invalid);
+}
+
+TEST(RangeReader, MeasuresEvenPartsAndABoundedNumberOfExpiredKeys) {
+  RangeWorld world(1);
+  Put put;
+  for (int key = 10'000; key < 20'000; ++key) {
+    put.pairs.push_back({bytes_of(std::to_string(key)), bytes_of("12345"), 5});
+  }
+  world.execute(kLeft, put);
+  EXPECT_TRUE(world.measure(kLeft, 100'000).split_keys.empty());
+  const std::vector<Buffer> keys = world.measure(kLeft, 30'000).split_keys;
+  ASSERT_EQ(keys.size(), 3U);
+  EXPECT_NEAR(std::stoi(std::string(keys[1].view())), 15'000, 100);
+
+  world.unix_ms += 5'000;
+  world.collect(kLeft);
+  Measured measured = world.measure(kLeft, 1).measured;
+  EXPECT_EQ(measured.size_bytes, 0U);
+  EXPECT_LT(measured.expired.size(), put.pairs.size());
+  EXPECT_EQ(measured.next_expiry_s, world.unix_ms / 1000);
+}
+
+}  // namespace
+}  // namespace quorate::ranges

@@ -1,0 +1,321 @@
+#include "ranges/store/range_reader.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/hash.h"
+#include "base/match.h"
+
+namespace quorate::ranges {
+namespace {
+
+constexpr std::size_t kClientPageBytes = 64U << 10;
+constexpr std::size_t kMostHeldBytes = 128U << 20;
+constexpr std::size_t kMostDumpViews = 64;
+constexpr Duration kDumpViewLifetime = std::chrono::seconds(30);
+
+using PageCallback = Callback<Result<env::RecordPage>>;
+
+/// CRC-64/XZ of the parts, one after the other.
+std::uint64_t crc64_of(ByteView first, ByteView second) {
+  static constexpr std::array<std::uint64_t, 256> kTable = [] {
+    std::array<std::uint64_t, 256> table{};
+    for (std::size_t byte = 0; byte < table.size(); ++byte) {
+      table[byte] = byte;
+      for (int bit = 0; bit < 8; ++bit) {
+        table[byte] = table[byte] >> 1 ^ ((table[byte] & 1) != 0 ? 0xC96C5795D7870F42ULL : 0);
+      }
+    }
+    return table;
+  }();
+  std::uint64_t crc = UINT64_MAX;
+  for (const ByteView part : {first, second}) {
+    for (const char byte : part) {
+      crc = kTable[static_cast<unsigned char>(crc ^ static_cast<unsigned char>(byte))] ^ crc >> 8;
+    }
+  }
+  return ~crc;
+}
+
+/// Calls `use` with the user's key and the record's value of each pair. A PairCursor has checked the values.
+void for_each_pair(ByteView bytes, const std::vector<env::RecordPage::Sizes>& all, const auto& use) {
+  for (const env::RecordPage::Sizes& sizes : all) {
+    use(bytes.substr(records::kPrefixBytes, sizes.key - records::kPrefixBytes), bytes.substr(sizes.key, sizes.value));
+    bytes.remove_prefix(sizes.key + sizes.value);
+  }
+}
+
+/// Like env::read_page(), but only as far as the cursor need not wait.
+Result<env::RecordPage> read_page_at_hand(env::RecordCursor& cursor) {
+  env::RecordPage page;
+  for (; cursor.is_at_hand(); cursor.next()) {
+    page.is_last = !cursor.valid();
+    if (page.is_last || page.bytes.size() >= kClientPageBytes) {
+      break;
+    }
+    page.sizes.push_back(
+        {static_cast<std::uint32_t>(cursor.key().size()), static_cast<std::uint32_t>(cursor.value().size())});
+    page.bytes.append(cursor.key()).append(cursor.value());
+  }
+  QUORATE_TRY(cursor.status());
+  return page;
+}
+
+bool ascend_strictly(const std::vector<Buffer>& keys) {
+  return std::ranges::adjacent_find(keys, std::ranges::greater_equal(), &Buffer::view) == keys.end();
+}
+
+std::unique_ptr<env::RecordCursor> cursor_for(const Operation& operation, const RangeMachine& machine, WallTime now) {
+  const Descriptor& range = machine.state().descriptor;
+  const auto interval = [&](const Buffer& from, const Buffer& to, const PairFilter& filter) {
+    return machine.records().scan(std::max<ByteView>(from.view(), range.start),
+                                  !to.empty() && (range.end.empty() || to.view() < range.end) ? to.view() : range.end,
+                                  filter);
+  };
+  const auto of_get = [&](const Get& get) {
+    if (ascend_strictly(get.keys)) {
+      return machine.records().select(get.keys, now);
+    }
+    std::vector<Buffer> keys = get.keys;
+    std::ranges::sort(keys, {}, &Buffer::view);
+    keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+    return machine.records().select(keys, now);
+  };
+  const auto of_scan = [&](const Scan& scan) {
+    return interval(scan.from, scan.to, {now, scan.limit, scan.is_backward, scan.keys_only});
+  };
+  const PairFilter all_live{.now = now, .fills_cache = false};
+  return std::visit(Match{of_get, of_scan, [&](const Checksum& sum) { return interval(sum.from, sum.to, all_live); },
+                          [&](const Dump& dump) { return interval(dump.from, {}, all_live); },
+                          [&](const Export& page) { return interval(page.from, {}, {.fills_cache = false}); },
+                          [](const auto& /*write*/) { return std::unique_ptr<env::RecordCursor>(); }},
+                    operation);
+}
+
+/// `found` ascends. Returns the pair of each key that has one, and adds up their bytes.
+std::vector<Pair> in_order_of(const std::vector<Buffer>& keys, const std::vector<Pair>& found, std::uint64_t& bytes) {
+  std::vector<Pair> pairs;
+  bytes = 0;
+  for (const Buffer& key : keys) {
+    const auto at = std::ranges::lower_bound(found, key.view(), {}, [](const Pair& pair) { return pair.key.view(); });
+    if (at != found.end() && at->key == key) {
+      pairs.push_back(*at);
+      bytes += key.size() + at->value.size();
+    }
+  }
+  return pairs;
+}
+
+void add_to_digest(const env::RecordPage& page, Digest& digest) {
+  for_each_pair(page.bytes, page.sizes, [&](ByteView key, ByteView record) {
+    const ByteView value = records::decode_value(record)->bytes;
+    digest.crc ^= crc64_of(key, value);
+    ++digest.pairs;
+    digest.bytes += key.size() + value.size();
+  });
+}
+
+void export_page(env::RecordPage page, Reply& reply) {
+  const Buffer block = Buffer::adopt(std::move(page.bytes));
+  records::Exported exported;
+  for_each_pair(block.view(), page.sizes, [&](ByteView key, ByteView record) {
+    exported.pairs.push_back({block.slice_of(key), block.slice_of(record)});
+  });
+  reply.records = records::encode_exported(exported);
+  if (!page.is_last) {
+    reply.next = Buffer::adopt(std::string(exported.pairs.back().key.view()) + '\0');
+  }
+}
+
+bool is_short_read(const Request& request) {
+  return std::holds_alternative<Get>(request.operation) || std::holds_alternative<Scan>(request.operation);
+}
+
+std::uint64_t hash_of_time(const env::Clock& clock) {
+  Hasher hasher;
+  hasher.add(static_cast<std::uint64_t>(clock.wall().unix_ms));
+  hasher.add(static_cast<std::uint64_t>(clock.now().time_since_epoch().count()));
+  return hasher.value();
+}
+
+Reply too_many_reads() { return {.verdict = Verdict::busy, .why = "too many reads wait for this node's disk"}; }
+
+}  // namespace
+
+RangeReader::RangeReader(env::RecordStore& records, const env::Clock& clock, env::Loop& loop, std::size_t page_bytes)
+    : records_(records), clock_(clock), loop_(loop), page_bytes_(page_bytes), last_number_(hash_of_time(clock) >> 1) {}
+
+RangeReader::~RangeReader() {
+  for (const auto& [number, view] : views_) {
+    loop_.cancel(view.timer);
+  }
+}
+
+// ---- reads --------------------------------------------------------------------------------------------------
+
+void RangeReader::read(const RangeMachine& machine, Request request, Callback<Reply&&> done) {
+  Read read{std::move(request), done, clock_.wall()};
+  if (!begin(machine, read) || (is_short_read(read.request) && take(read, read_page_at_hand(*read.cursor)))) {
+    read.cursor.reset();
+    done(std::move(read.reply));
+    return;
+  }
+  const std::uint64_t number = ++last_number_;
+  read_next_page(number, reads_.emplace(number, std::move(read)).first->second);
+}
+
+bool RangeReader::begin(const RangeMachine& machine, Read& read) {
+  const Dump* dump = std::get_if<Dump>(&read.request.operation);
+  if (held_bytes_ > kMostHeldBytes || (dump != nullptr && dump->view == 0 && views_.size() >= kMostDumpViews)) {
+    read.reply = too_many_reads();
+  } else if (dump != nullptr && dump->view != 0) {
+    return resume_dump(dump->view, read);
+  } else if (!read.request.is_read()) {
+    read.reply = {.verdict = Verdict::invalid, .why = "a write must go through the log"};
+  } else if (std::optional<Reply> refusal = machine.state().refusal_of(read.request)) {
+    read.reply = std::move(*refusal);
+  } else {
+    read.cursor = cursor_for(read.request.operation, machine, read.now);
+    if (dump != nullptr) {
+      read.reply.ranges = {machine.state().descriptor};
+    }
+  }
+  return read.cursor != nullptr;
+}
+
+void RangeReader::read_next_page(std::uint64_t number, Read& read) {
+  const Operation& operation = read.request.operation;
+  // The loop computes a checksum, so its pages are small too.
+  const bool is_small = is_short_read(read.request) || std::holds_alternative<Checksum>(operation);
+  const std::size_t page_bytes = is_small ? std::min(page_bytes_, kClientPageBytes) : page_bytes_;
+  // Most gets have one small value, and many of them may wait.
+  read.held_bytes = (std::holds_alternative<Get>(operation) ? page_bytes / 8 : page_bytes) + read.request.size_bytes() +
+                    static_cast<std::size_t>(read.reply_bytes) + read.reply.pairs.capacity() * sizeof(Pair);
+  held_bytes_ += read.held_bytes;
+  const auto done = PageCallback::to<&RangeReader::on_page>(this, number);
+  if (is_short_read(read.request)) {
+    records_.read_page_for_client(read.cursor, page_bytes, done);
+  } else {
+    records_.read_page_async(read.cursor, page_bytes, done);
+  }
+}
+
+void RangeReader::on_page(std::uint64_t number, Result<env::RecordPage> page) {
+  Read& read = reads_.at(number);
+  held_bytes_ -= read.held_bytes;
+  if (!take(read, std::move(page))) {
+    if (held_bytes_ <= kMostHeldBytes) {
+      read_next_page(number, read);
+      return;
+    }
+    read.reply = too_many_reads();
+  }
+  const auto ended = reads_.extract(number);
+  ended.mapped().done(std::move(ended.mapped().reply));
+}
+
+bool RangeReader::take(Read& read, Result<env::RecordPage> page) {
+  const Operation& operation = read.request.operation;
+  if (!page) {
+    read.reply = {.verdict = Verdict::unavailable, .why = page.error().text};
+    return true;
+  }
+  if (std::holds_alternative<Checksum>(operation)) {
+    add_to_digest(*page, read.reply.checksum);
+    return page->is_last;
+  }
+  if (std::holds_alternative<Export>(operation)) {
+    export_page(std::move(*page), read.reply);
+    return true;
+  }
+  const Buffer block = Buffer::adopt(std::move(page->bytes));
+  for_each_pair(block.view(), page->sizes, [&](ByteView key, ByteView record) {
+    const records::Value value = *records::decode_value(record);
+    read.reply.pairs.push_back({block.slice_of(key), block.slice_of(value.bytes), value.seconds_left(read.now)});
+    read.reply_bytes += key.size() + value.bytes.size();
+  });
+  if (const Get* get = std::get_if<Get>(&operation); get != nullptr && page->is_last && !ascend_strictly(get->keys)) {
+    read.reply.pairs = in_order_of(get->keys, read.reply.pairs, read.reply_bytes);
+  }
+  if (read.reply_bytes > kMaxReplyBytes) {
+    read.reply = {.verdict = Verdict::invalid,
+                  .why = "the reply has more than " + std::to_string(kMaxReplyBytes) +
+                         " bytes of keys and values, which is the limit; ask for fewer keys"};
+    return true;
+  }
+  if (std::holds_alternative<Dump>(operation) && !page->is_last) {
+    keep_view(read);
+    return true;
+  }
+  return page->is_last;
+}
+
+// ---- the views of dumps -------------------------------------------------------------------------------------
+
+/// Each page has a new number. So a request that is repeated gets an error, and not the page after its own.
+void RangeReader::keep_view(Read& read) {
+  read.reply.view = ++last_number_;
+  const env::TimerId timer =
+      loop_.arm(clock_.now() + kDumpViewLifetime, Callback<>::to<&RangeReader::end_view>(this, read.reply.view));
+  views_.emplace(read.reply.view, View{std::move(read.cursor), read.reply.ranges.front(), timer});
+}
+
+bool RangeReader::resume_dump(std::uint64_t view, Read& read) {
+  const auto found = views_.find(view);
+  if (found == views_.end() || found->second.range.id != read.request.range) {
+    read.reply = {.verdict = Verdict::mismatch, .why = "this node does not have the view of that dump any more"};
+    return false;
+  }
+  read.cursor = found->second.cursor;
+  read.reply.ranges = {found->second.range};
+  end_view(view);
+  return true;
+}
+
+void RangeReader::end_view(std::uint64_t view) { loop_.cancel(views_.extract(view).mapped().timer); }
+
+void RangeReader::forget(const RangeMachine& machine) {
+  for (auto at = views_.begin(); at != views_.end();) {
+    const auto& [number, view] = *at++;
+    if (view.range.id == machine.state().descriptor.id) {
+      end_view(number);
+    }
+  }
+}
+
+// ---- measurements -------------------------------------------------------------------------------------------
+
+void RangeReader::measure(const RangeMachine& machine, std::uint64_t part_bytes, Callback<Result<Measurement>> done) {
+  const Descriptor& range = machine.state().descriptor;
+  measurings_.emplace(++last_number_, Measuring{machine.records().scan(range.start, range.end, {.fills_cache = false}),
+                                                Measurer(machine.state(), clock_.wall(), part_bytes), done});
+  measure_next_page(last_number_);
+}
+
+void RangeReader::measure_next_page(std::uint64_t number) {
+  records_.read_page_async(measurings_.at(number).cursor, page_bytes_ / 4,
+                           PageCallback::to<&RangeReader::on_measured_page>(this, number));
+}
+
+void RangeReader::on_measured_page(std::uint64_t number, Result<env::RecordPage> page) {
+  if (!page) {
+    measurings_.extract(number).mapped().done(std::unexpected(page.error()));
+    return;
+  }
+  Measurer& measurer = measurings_.at(number).measurer;
+  for_each_pair(page->bytes, page->sizes,
+                [&](ByteView key, ByteView record) { measurer.add(key, *records::decode_value(record)); });
+  if (!page->is_last) {
+    measure_next_page(number);
+    return;
+  }
+  const auto ended = measurings_.extract(number);
+  ended.mapped().done(ended.mapped().measurer.finish());
+}
+
+}  // namespace quorate::ranges

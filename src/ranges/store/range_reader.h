@@ -1,0 +1,87 @@
+#pragma once
+// Answers the reads of all ranges of a node, from the record store and the changes that it does not have yet.
+//
+// Invariants:
+//   1. A read checks the range's version on the same state from which it answers. It fixes that state when it begins,
+//      and does not need the machine afterwards.
+//   2. The loop never waits for a disk. The memory of all replies in progress is bounded; further reads are `busy`.
+// Owned by the node's key space, on the loop. The record store must call nothing back after the reader is destroyed.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+
+#include "base/callback.h"
+#include "env/clock.h"
+#include "env/loop.h"
+#include "ranges/store/measurement.h"
+#include "ranges/store/range_machine.h"
+
+namespace quorate::ranges {
+
+class RangeReader {
+ public:
+  static constexpr std::size_t kPageBytes = 1U << 20;
+
+  /// `page_bytes`: the size of a page of a Dump or an Export, at most kPageBytes. Other reads use smaller pages.
+  RangeReader(env::RecordStore& records, const env::Clock& clock, env::Loop& loop, std::size_t page_bytes = kPageBytes);
+  ~RangeReader();
+
+  /// Answers from what `machine` has executed now. The caller has confirmed that this is recent enough. Calls
+  /// `done` exactly once, possibly before it returns. The view of a Dump ends when it is not used for 30 s.
+  void read(const RangeMachine& machine, Request request, Callback<Reply&&> done);
+  /// Scans the whole range, off the loop. Calls `done` exactly once, in a later loop iteration.
+  void measure(const RangeMachine& machine, std::uint64_t part_bytes, Callback<Result<Measurement>> done);
+  /// `machine` is about to be destroyed. This ends the views of its dumps. Reads in progress go on.
+  void forget(const RangeMachine& machine);
+
+ private:
+  using Cursor = std::shared_ptr<env::RecordCursor>;
+  /// A read in progress.
+  struct Read {
+    Request request;
+    Callback<Reply&&> done;
+    WallTime now;
+    Cursor cursor{};
+    Reply reply{};
+    std::uint64_t reply_bytes = 0;  ///< keys and values
+    std::size_t held_bytes = 0;     ///< its part of `held_bytes_`
+  };
+  /// A dump between two pages.
+  struct View {
+    Cursor cursor;
+    Descriptor range;
+    env::TimerId timer = 0;
+  };
+  struct Measuring {
+    Cursor cursor;
+    Measurer measurer;
+    Callback<Result<Measurement>> done;
+  };
+
+  /// Gives the read its cursor. False if its reply is a refusal instead.
+  [[nodiscard]] bool begin(const RangeMachine& machine, Read& read);
+  [[nodiscard]] bool resume_dump(std::uint64_t view, Read& read);
+  /// Adds the page to the reply. True if that is complete.
+  [[nodiscard]] bool take(Read& read, Result<env::RecordPage> page);
+  void keep_view(Read& read);
+  void read_next_page(std::uint64_t number, Read& read);
+  void on_page(std::uint64_t number, Result<env::RecordPage> page);
+  void measure_next_page(std::uint64_t number);
+  void on_measured_page(std::uint64_t number, Result<env::RecordPage> page);
+  void end_view(std::uint64_t view);
+
+  env::RecordStore& records_;
+  const env::Clock& clock_;
+  env::Loop& loop_;
+  const std::size_t page_bytes_;
+  /// Numbers reads and views. It begins with a hash of the time, so the views of other nodes and incarnations differ.
+  std::uint64_t last_number_;
+  std::map<std::uint64_t, Read> reads_;  ///< those that wait for a page
+  std::map<std::uint64_t, View> views_;
+  std::map<std::uint64_t, Measuring> measurings_;
+  std::size_t held_bytes_ = 0;  ///< the memory of `reads_`
+};
+
+}  // namespace quorate::ranges

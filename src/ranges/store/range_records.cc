@@ -1,0 +1,174 @@
+#include "ranges/store/range_records.h"
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+#include <string>
+#include <utility>
+
+#include "base/injected_bug.h"
+#include "codec/varint.h"
+
+namespace quorate::ranges {
+
+void RangeRecords::reset(const state::RecordSpace& space) {
+  space_ = space.first();
+  last_changes_.clear();
+  erased_ranges_ = {};
+  unwritten_ = {};
+  collected_ = indexed_ = 0;
+}
+
+// ---- changes ------------------------------------------------------------------------------------------------
+
+void RangeRecords::put(ByteView key, const records::Value& value) {
+  const char kind = static_cast<char>(records::Kind::pair);
+  std::array<char, codec::kMaxVarintBytes> expiry{};
+  const char* end = codec::store_varint(expiry.data(), static_cast<std::uint64_t>(value.expiry_ms));
+  const std::array parts = {space_.view(), ByteView(&kind, 1), key,
+                            ByteView(expiry.data(), static_cast<std::size_t>(end - expiry.data())), value.bytes};
+  const Buffer both = Buffer::concat(parts);
+  const std::size_t key_size = records::kPrefixBytes + key.size();
+  unwritten_.push_back({Op::Kind::put, both.slice(0, key_size), both.slice(key_size, both.size() - key_size)});
+}
+
+void RangeRecords::erase(ByteView key) {
+  unwritten_.push_back({Op::Kind::erase, Buffer::adopt(records::key_of(space_, records::Kind::pair, key)), {}});
+}
+
+void RangeRecords::erase_range(ByteView from, ByteView to) {
+  auto [first, end] = records::interval_of(space_, from, to);
+  if (first < end) {
+    unwritten_.push_back({Op::Kind::erase_range, Buffer::adopt(std::move(first)), Buffer::adopt(std::move(end))});
+  }
+}
+
+void RangeRecords::put_descriptor(const RangeState& state) {
+  unwritten_.push_back({Op::Kind::put, Buffer::adopt(records::key_of(space_, records::Kind::descriptor)),
+                        records::encode_descriptor_record(state)});
+}
+
+std::size_t RangeRecords::collect(std::uint64_t mark, env::RecordBatch& batch) {
+  std::size_t bytes = 0;
+  for (; collected_ < mark; ++collected_, unwritten_.pop_front()) {
+    Op& op = unwritten_.front();
+    if (collected_ < indexed_ && op.kind == Op::Kind::erase_range) {
+      erased_ranges_.pop_front();
+    } else if (collected_ < indexed_) {
+      const auto last = last_changes_.find(op.key.view());
+      if (last != last_changes_.end() && last->second == collected_) {
+        last_changes_.erase(last);
+      }
+    }
+    bytes += op.key.size() + op.value.size();
+    batch.ops.push_back(std::move(op));
+  }
+  if (unwritten_.empty()) {  // an idle range keeps no memory
+    unwritten_ = {};
+    erased_ranges_ = {};
+  }
+  return bytes;
+}
+
+// ---- reads --------------------------------------------------------------------------------------------------
+
+void RangeRecords::update_index() const {
+  for (indexed_ = std::max(indexed_, collected_); indexed_ < changes(); ++indexed_) {
+    const Op& op = change(indexed_);
+    auto at = last_changes_.lower_bound(op.key.view());
+    if (op.kind == Op::Kind::erase_range) {
+      last_changes_.erase(at, last_changes_.lower_bound(op.value.view()));
+      erased_ranges_.push_back(indexed_);
+      continue;
+    }
+    if (at != last_changes_.end() && at->first == op.key.view()) {
+      at = last_changes_.erase(at);  // its key points into the earlier change
+    }
+    last_changes_.emplace_hint(at, op.key.view(), indexed_);
+  }
+}
+
+const RangeRecords::Op* RangeRecords::last_change(ByteView record_key) const {
+  update_index();
+  if (const auto last = last_changes_.find(record_key); last != last_changes_.end()) {
+    return &change(last->second);
+  }
+  for (const std::uint64_t number : erased_ranges_) {
+    if (const Op& op = change(number); op.key.view() <= record_key && record_key < op.value.view()) {
+      return &op;
+    }
+  }
+  return nullptr;
+}
+
+env::Lookup RangeRecords::get(ByteView key, Callback<> ready) const {
+  const std::string record_key = records::key_of(space_, records::Kind::pair, key);
+  const Op* op = last_change(record_key);
+  if (op == nullptr || QUORATE_INJECTED_BUG(swap_ignores_unwritten)) {
+    return store_.get(record_key, ready);
+  }
+  return op->kind == Op::Kind::put ? env::Lookup{env::Lookup::State::value, op->value} : env::Lookup();
+}
+
+std::unique_ptr<env::RecordCursor> RangeRecords::select(std::span<const Buffer> keys, WallTime now) const {
+  env::Selection stored;
+  std::vector<PairCursor::Change> changed;
+  for (const Buffer& key : keys) {
+    std::string record_key = records::key_of(space_, records::Kind::pair, key.view());
+    if (const Op* op = last_change(record_key); op == nullptr) {
+      stored.intervals.push_back({.from = std::move(record_key)});
+    } else if (op->kind == Op::Kind::put) {
+      changed.push_back({op->key, op->value});
+    }
+  }
+  return std::make_unique<PairCursor>(store_.select(std::move(stored)), std::move(changed), PairFilter{.now = now});
+}
+
+std::vector<env::Selection::Interval> RangeRecords::without_erased(env::Selection::Interval whole) const {
+  std::vector<std::pair<ByteView, ByteView>> erased;
+  for (const std::uint64_t number : erased_ranges_) {
+    if (change(number).key.view() < whole.to && !QUORATE_INJECTED_BUG(scan_ignores_erased_range)) {
+      erased.emplace_back(change(number).key.view(), change(number).value.view());
+    }
+  }
+  std::ranges::sort(erased);
+  std::vector<env::Selection::Interval> parts;
+  for (const auto& [from, to] : erased) {
+    if (whole.from < from) {
+      parts.push_back({whole.from, std::string(from)});
+    }
+    if (whole.from < to) {
+      whole.from = to;
+    }
+  }
+  if (whole.from < whole.to) {
+    parts.push_back(std::move(whole));
+  }
+  return parts;
+}
+
+std::unique_ptr<env::RecordCursor> RangeRecords::scan(ByteView from, ByteView to, const PairFilter& filter) const {
+  update_index();
+  env::Selection::Interval whole = records::interval_of(space_, from, to);
+  std::vector<PairCursor::Change> changed;
+  const auto copy_changes = [&](auto at, auto end) {
+    // The scan ends at its limit, so later changes do not matter. Only a pair that never expires surely counts.
+    for (std::uint64_t counted = 0; at != end && counted < filter.limit; ++at) {
+      const Op& op = change(at->second);
+      changed.push_back({op.key, op.value});
+      counted += op.value.view().starts_with('\0') ? 1U : 0U;
+    }
+  };
+  const auto first = last_changes_.lower_bound(whole.from);
+  const auto end = whole.from < whole.to ? last_changes_.lower_bound(whole.to) : first;
+  env::Selection stored{without_erased(std::move(whole)), filter.is_backward, filter.fills_cache};
+  if (filter.is_backward) {
+    copy_changes(std::reverse_iterator(end), std::reverse_iterator(first));
+    std::ranges::reverse(stored.intervals);
+  } else {
+    copy_changes(first, end);
+  }
+  return std::make_unique<PairCursor>(store_.select(std::move(stored)), std::move(changed), filter);
+}
+
+}  // namespace quorate::ranges

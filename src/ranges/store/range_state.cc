@@ -1,0 +1,95 @@
+#include "ranges/store/range_state.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "base/injected_bug.h"
+
+namespace quorate::ranges {
+namespace {
+
+/// Finds a key of an operation that is not in the range; null if there is none.
+struct FindKeyOutside {
+  const Descriptor& range;
+
+  const Buffer* key(const Buffer& one) const { return range.contains(one.view()) ? nullptr : &one; }
+  const Buffer* end(const Buffer& to) const { return to.empty() || to.view() == range.end ? nullptr : key(to); }
+  const Buffer* keys(const std::vector<Buffer>& all) const {
+    const auto found = std::ranges::find_if(all, [this](const Buffer& one) { return key(one) != nullptr; });
+    return found == all.end() ? nullptr : &*found;
+  }
+
+  const Buffer* operator()(const Get& get) const { return keys(get.keys); }
+  const Buffer* operator()(const Scan& scan) const { return scan.is_backward ? end(scan.to) : key(scan.from); }
+  const Buffer* operator()(const Checksum& checksum) const { return key(checksum.from); }
+  const Buffer* operator()(const Dump& dump) const { return key(dump.from); }
+  const Buffer* operator()(const Export& page) const { return key(page.from); }
+  const Buffer* operator()(const Put& put) const {
+    const auto found = std::ranges::find_if(put.pairs, [this](const Pair& pair) { return key(pair.key) != nullptr; });
+    return found == put.pairs.end() ? nullptr : &found->key;
+  }
+  const Buffer* operator()(const Erase& erase) const { return keys(erase.keys); }
+  const Buffer* operator()(const EraseRange& erase) const {
+    return key(erase.from) != nullptr ? &erase.from : end(erase.to);
+  }
+  const Buffer* operator()(const CompareAndSwap& swap) const { return key(swap.pair.key); }
+  const Buffer* operator()(const Split& split) const {
+    return split.keys.front().view() == range.start ? &split.keys.front() : keys(split.keys);
+  }
+  const Buffer* operator()(const Measured& measured) const { return keys(measured.expired); }
+  const Buffer* operator()(const auto& /*step_of_a_merge*/) const { return nullptr; }
+};
+
+const Merge* merge_named_by(const Operation& operation) {
+  return std::visit(
+      [](const auto& one) -> const Merge* {
+        if constexpr (requires { one.merge; }) {
+          return &one.merge;
+        } else {
+          return nullptr;
+        }
+      },
+      operation);
+}
+
+}  // namespace
+
+std::optional<Reply> RangeState::refusal_of(const Request& request) const {
+  if (Status valid = validate(request); !valid) {
+    return Reply{.verdict = Verdict::invalid, .why = std::move(valid.error().text)};
+  }
+  if (is_blank() || request.range != descriptor.id) {
+    return Reply{.verdict = Verdict::no_replica};
+  }
+  if (std::holds_alternative<Seal>(request.operation)) {
+    return std::nullopt;  // its sender must learn whether it can ever succeed
+  }
+  const bool is_export = std::holds_alternative<Export>(request.operation);
+  if (is_export && !is_sealed()) {
+    return reply_with(Verdict::mismatch);
+  }
+  if (!is_export && is_sealed() && !QUORATE_INJECTED_BUG(sealed_range_serves)) {
+    return reply_with(Verdict::sealed);
+  }
+  if (is_reserved()) {
+    if (const Merge* named = merge_named_by(request.operation); named != nullptr && *named == *merge) {
+      return std::nullopt;
+    }
+  }
+  if (request.is_read()
+          ? QUORATE_INJECTED_BUG(range_read_ignores_version)
+          : QUORATE_INJECTED_BUG(range_write_ignores_version) && std::holds_alternative<Put>(request.operation)) {
+    return std::nullopt;
+  }
+  if (request.version != descriptor.version) {
+    return reply_with(Verdict::other_version);
+  }
+  if (const Buffer* key = std::visit(FindKeyOutside{descriptor}, request.operation)) {
+    return Reply{.verdict = Verdict::outside, .ranges = {descriptor}, .next = *key};
+  }
+  return std::nullopt;
+}
+
+}  // namespace quorate::ranges

@@ -1,0 +1,80 @@
+#pragma once
+// The keys and values of a range's records. Layout: docs/internals/formats/ranges.md.
+//
+// The records of pairs are ordered by the user's key, so each interval of keys is one interval of records.
+// Pure functions.
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/time.h"
+#include "codec/varint.h"
+#include "env/record_store.h"
+#include "group/machine/record_space.h"
+#include "ranges/store/range_state.h"
+
+namespace quorate::ranges::records {
+
+/// The byte after the space's prefix.
+enum class Kind : std::uint8_t { descriptor = 1, applied = 2, pair = 3, after_pairs = 4, first_optional = 0x80 };
+
+/// The user's key follows after so many bytes.
+inline constexpr std::size_t kPrefixBytes = state::kSpaceBytes + 1;
+
+[[nodiscard]] std::string key_of(const Buffer& space, Kind kind, ByteView user_key = {});
+/// The records of the pairs with from <= key < to. An empty `to` means no end.
+[[nodiscard]] env::Selection::Interval interval_of(const Buffer& space, ByteView from, ByteView to);
+
+/// The value of a pair's record.
+struct Value {
+  std::int64_t expiry_ms = 0;  ///< Unix time; 0: never
+  ByteView bytes{};
+
+  [[nodiscard]] bool is_expired(WallTime now) const { return expiry_ms != 0 && expiry_ms <= now.unix_ms; }
+  /// Rounded up.
+  [[nodiscard]] std::int64_t expiry_s() const { return (expiry_ms + 999) / 1000; }
+  /// As Pair::ttl_s in a reply. A dump may show a value that has expired since its moment: then 1.
+  [[nodiscard]] std::uint64_t seconds_left(WallTime now) const {
+    return expiry_ms == 0 ? 0
+                          : static_cast<std::uint64_t>(std::max<std::int64_t>(expiry_ms - now.unix_ms, 1) + 999) / 1000;
+  }
+};
+
+/// The value that a write at `now` stores.
+[[nodiscard]] Value value_of(const Pair& pair, WallTime now);
+/// Nothing if the record is malformed.
+[[nodiscard]] inline std::optional<Value> decode_value(ByteView record) {
+  std::uint64_t expiry_ms = 0;
+  const std::size_t size = codec::read_varint(record, expiry_ms);
+  if (size == 0 || expiry_ms >> 62 != 0) {
+    return std::nullopt;
+  }
+  return Value{static_cast<std::int64_t>(expiry_ms), record.substr(size)};
+}
+
+/// The record of Kind::descriptor: all of the state but its estimates.
+[[nodiscard]] Buffer encode_descriptor_record(const RangeState& state);
+[[nodiscard]] bool decode_descriptor_record(const Buffer& record, RangeState& state);
+
+/// The record of Kind::applied.
+struct Applied {
+  LogIndex index{};
+  RangeEstimates estimates{};
+};
+[[nodiscard]] Buffer encode_applied(const Applied& applied);
+[[nodiscard]] bool decode_applied(const Buffer& record, Applied& applied);
+
+/// What an Export sends to an Absorb. Each pair has the user's key and the whole value of its record.
+struct Exported {
+  std::vector<Pair> pairs{};
+};
+[[nodiscard]] Buffer encode_exported(const Exported& page);
+[[nodiscard]] bool decode_exported(const Buffer& bytes, Exported& page);
+
+}  // namespace quorate::ranges::records

@@ -1,0 +1,129 @@
+#include "ranges/store/request.h"
+
+#include <algorithm>
+#include <string_view>
+
+#include "base/match.h"
+
+namespace quorate::ranges {
+namespace {
+
+/// A page of an Export may end with the largest pair.
+constexpr std::size_t kMaxAbsorbBytes = kMaxWriteBytes + (2U << 20);
+
+std::size_t bytes_of_keys(const std::vector<Buffer>& keys) {
+  std::size_t bytes = 0;
+  for (const Buffer& key : keys) {
+    bytes += key.size();
+  }
+  return bytes;
+}
+
+Status check_at_most(std::string_view field, std::size_t value, std::string_view unit, std::size_t limit) {
+  if (value <= limit) {
+    return {};
+  }
+  return fail(ErrorCode::invalid, std::string(field) + " has " + std::to_string(value) + " " + std::string(unit) +
+                                      "; the limit is " + std::to_string(limit));
+}
+
+Status validate_key(const Buffer& key) {
+  return key.empty() ? fail(ErrorCode::invalid, "a key is empty; it needs at least 1 byte")
+                     : check_at_most("a key", key.size(), "bytes", kMaxKeyBytes);
+}
+
+Status validate_keys(const std::vector<Buffer>& keys) {
+  for (const Buffer& key : keys) {
+    QUORATE_TRY(validate_key(key));
+  }
+  return check_at_most("the request", keys.size(), "keys", kMaxKeys);
+}
+
+/// A client continues a scan with the last key and a zero byte.
+Status validate_bounds(const Buffer& from, const Buffer& to) {
+  return check_at_most("a bound of the interval", std::max(from.size(), to.size()), "bytes", kMaxKeyBytes + 1);
+}
+
+Status validate_put(const Put& put) {
+  for (const Pair& pair : put.pairs) {
+    QUORATE_TRY(validate_key(pair.key));
+  }
+  return check_at_most("the request", put.pairs.size(), "keys", kMaxKeys);
+}
+
+Status validate_split(const Split& split) {
+  if (split.keys.empty() ||
+      std::ranges::adjacent_find(split.keys, std::ranges::greater_equal(), &Buffer::view) != split.keys.end()) {
+    return fail(ErrorCode::invalid, "a split needs at least one key, and its keys must ascend");
+  }
+  if (split.first_id.is_none() || split.first_id.value() > kRangeGroups - split.keys.size()) {
+    return fail(ErrorCode::invalid, "the ids of new ranges must be from 1 to " + std::to_string(kRangeGroups - 1));
+  }
+  return validate_keys(split.keys);
+}
+
+Status validate_merge(const Merge& merge) {
+  if (merge.target.is_none() || merge.source.is_none() || merge.source == merge.target || merge.source_start.empty() ||
+      (!merge.source_end.empty() && merge.source_end <= merge.source_start)) {
+    return fail(ErrorCode::invalid, "a merge needs two different ranges, and the interval of the right one");
+  }
+  return {};
+}
+
+}  // namespace
+
+bool Request::is_read() const {
+  return std::holds_alternative<Get>(operation) || std::holds_alternative<Scan>(operation) ||
+         std::holds_alternative<Checksum>(operation) || std::holds_alternative<Dump>(operation) ||
+         std::holds_alternative<Export>(operation);
+}
+
+std::size_t Request::size_bytes() const {
+  const auto of_put = [](const Put& put) {
+    std::size_t bytes = 0;
+    for (const Pair& pair : put.pairs) {
+      bytes += pair.key.size() + pair.value.size();
+    }
+    return bytes;
+  };
+  const auto of_swap = [](const CompareAndSwap& swap) {
+    return swap.pair.key.size() + swap.pair.value.size() + (swap.expected ? swap.expected->size() : 0);
+  };
+  const auto of_others = [](const auto& other) -> std::size_t {
+    if constexpr (requires { other.keys; }) {
+      return bytes_of_keys(other.keys);
+    } else if constexpr (requires { other.to; }) {
+      return other.from.size() + other.to.size();
+    } else if constexpr (requires { other.from; }) {
+      return other.from.size();
+    } else {
+      return 0;
+    }
+  };
+  return std::visit(Match{of_put, of_swap, [](const Measured& measured) { return bytes_of_keys(measured.expired); },
+                          [](const Absorb& absorb) { return absorb.records.size(); }, of_others},
+                    operation);
+}
+
+Status validate(const Request& request) {
+  const auto of_others = [](const auto& other) {
+    if constexpr (requires { other.keys; }) {
+      return validate_keys(other.keys);
+    } else if constexpr (requires { other.merge; }) {
+      return validate_merge(other.merge);
+    } else if constexpr (requires { other.to; }) {
+      return validate_bounds(other.from, other.to);
+    } else {
+      return validate_bounds(other.from, {});
+    }
+  };
+  QUORATE_TRY(std::visit(Match{[](const Put& put) { return validate_put(put); },
+                               [](const CompareAndSwap& swap) { return validate_key(swap.pair.key); },
+                               [](const Split& split) { return validate_split(split); },
+                               [](const Measured& measured) { return validate_keys(measured.expired); }, of_others},
+                         request.operation));
+  return check_at_most("the request", request.size_bytes(), "bytes of keys and values",
+                       std::holds_alternative<Absorb>(request.operation) ? kMaxAbsorbBytes : kMaxWriteBytes);
+}
+
+}  // namespace quorate::ranges

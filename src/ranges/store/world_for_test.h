@@ -1,0 +1,210 @@
+#pragma once
+// One node's replicas of some ranges on one record store, without consensus: each range's log is a list that survives.
+//
+// It checks that a replica has the same state and gives the same reply each time it reaches an index, also after a
+// crash or a snapshot.
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "env/memory/record_store.h"
+#include "env/moved_records.h"
+#include "ranges/store/range_reader.h"
+#include "testing/fakes/loop.h"
+
+namespace quorate::ranges {
+
+inline Buffer bytes_of(ByteView text) { return Buffer::copy_of(text); }
+
+class RangeWorld final : public env::Clock, private RangeObserver {
+ public:
+  struct Replica {
+    std::vector<Buffer> log{};  ///< from index 2 on
+    std::map<LogIndex, std::uint64_t> hashes{};
+    std::map<LogIndex, Buffer> replies{};
+    Generation generation = state::kFirstGeneration;
+    std::unique_ptr<RangeMachine> machine{};  ///< null until its parent is collected
+  };
+
+  /// Begins with range 1, which has all keys.
+  explicit RangeWorld(std::uint64_t seed, std::size_t page_bytes = RangeReader::kPageBytes)
+      : random(seed), page_bytes_(page_bytes) {
+    crash();
+    env::RecordBatch batch;
+    RangeMachine::found({.id = RangeId(1), .version = 1, .voters = {NodeId(1)}, .members_index = LogIndex(1)}, nullptr,
+                        batch);
+    write(std::move(batch));
+    flush();
+    open(RangeId(1));
+  }
+
+  [[nodiscard]] Instant now() const override { return loop.now(); }
+  [[nodiscard]] WallTime wall() const override { return {unix_ms}; }
+  [[nodiscard]] RangeMachine& machine(RangeId range) { return *replicas.at(range).machine; }
+  [[nodiscard]] Request request(RangeId range, Operation operation) {
+    return {range, machine(range).state().descriptor.version, std::move(operation)};
+  }
+
+  Reply execute(RangeId range, Operation operation) { return execute(request(range, std::move(operation))); }
+  Reply execute(const Request& request) { return execute_bytes(request.range, encode_request(request).view()); }
+  Reply execute_bytes(RangeId range, ByteView request) {
+    replicas.at(range).log.push_back(state::encode_command({kRequestCommand, {}, wall()}, request));
+    catch_up(replicas.at(range));
+    return reply_;
+  }
+  Reply read(RangeId range, Operation operation) {
+    std::optional<Reply> reply;
+    reader->read(machine(range), request(range, std::move(operation)), store_in<Reply&&>(reply));
+    return wait_for(reply);
+  }
+  Measurement measure(RangeId range, std::uint64_t part_bytes) {
+    std::optional<Result<Measurement>> result;
+    reader->measure(machine(range), part_bytes, store_in<Result<Measurement>>(result));
+    return wait_for(result).value();
+  }
+
+  void collect(RangeId range, LogIndex durable) {
+    env::RecordBatch batch;
+    EXPECT_LE(machine(range).collect(durable, batch), machine(range).applied());
+    write(std::move(batch));
+    for (const RangeId child : std::exchange(born_, {})) {
+      open(child);
+    }
+  }
+  void collect(RangeId range) {
+    while (!machine(range).is_collected()) {
+      collect(range, machine(range).applied());
+    }
+  }
+
+  /// The replica gets its own records as a snapshot, and executes the rest of its log again.
+  void send_snapshot(RangeId range) {
+    Replica& replica = replicas.at(range);
+    const state::RecordSpace old{group_of(range), replica.generation};
+    replica.generation = old.generation.next();
+    replica.machine->begin_restore(replica.generation);
+    env::RecordBatch batch;
+    for (const auto at = store->scan(old.first().view(), old.end_key().view()); at->valid(); at->next()) {
+      const ByteView key = at->key().substr(state::kSpaceBytes);
+      ASSERT_TRUE(replica.machine->restore(key, at->value()).has_value());
+      batch.put(bytes_of(std::string(old.end_key().view()).append(key)), bytes_of(at->value()));
+    }
+    write(std::move(batch));
+    ASSERT_TRUE(replica.machine->finish_restore().has_value());
+    replica.machine->adopt_restored();
+    erase(old);
+    catch_up(replica);
+  }
+  void remove(RangeId range) {
+    reader->forget(machine(range));
+    erase({group_of(range), replicas.at(range).generation});
+    replicas.erase(range);
+  }
+
+  void crash() {
+    for (auto& [range, replica] : replicas) {
+      replica.machine.reset();
+    }
+    reader.reset();
+    base_.reset();
+    loop.crash();
+    records.crash(random.between(0, records.unflushed()));
+    base_ = std::make_unique<storage::MemoryRecordStore>(records, loop, loop, random);
+    base_->behaviour = {.pending_per_million = 300'000, .lookup_delay = std::chrono::milliseconds(3)};
+    store = std::make_unique<env::MovedRecords>(*base_);
+    ASSERT_TRUE(store->open().has_value());
+    reader = std::make_unique<RangeReader>(*store, *this, loop, page_bytes_);
+    for (const GroupId group : store->groups()) {
+      open(range_of(group));
+    }
+  }
+
+  void open(RangeId range) {
+    Replica& replica = replicas[range];
+    replica.machine = std::make_unique<RangeMachine>(range, *store, static_cast<RangeObserver&>(*this));
+    ASSERT_TRUE(replica.machine->recover(replica.generation).has_value());
+    catch_up(replica);
+  }
+  void write(env::RecordBatch batch) { ASSERT_TRUE(store->write(std::move(batch)).has_value()); }
+
+  storage::TestEntropy random;
+  storage::TestLoop loop;
+  storage::MemoryRecords records;
+  std::int64_t unix_ms = 1'000'000;
+  bool has_children_already = false;
+  std::unique_ptr<env::MovedRecords> store;
+  std::map<RangeId, Replica> replicas;
+  std::unique_ptr<RangeReader> reader;
+
+ private:
+  void on_executed(const state::RequestOrigin&, Reply reply) override { reply_ = std::move(reply); }
+  void on_changed() override {}
+  bool on_birth(const Descriptor& child, LogIndex) override {
+    if (!has_children_already) {
+      born_.push_back(child.id);
+    }
+    return !has_children_already;
+  }
+  void on_ready(std::uint64_t) {}
+
+  template <class Given, class Value>
+  void keep(std::uint64_t place, Given given) {
+    *reinterpret_cast<std::optional<Value>*>(place) = std::move(given);
+  }
+  template <class Given, class Value>
+  Callback<Given> store_in(std::optional<Value>& place) {
+    return Callback<Given>::template to<&RangeWorld::keep<Given, Value>>(this, reinterpret_cast<std::uint64_t>(&place));
+  }
+  template <class Value>
+  Value wait_for(std::optional<Value>& place) {
+    while (!place && loop.fire_next(Instant::max())) {
+    }
+    return std::move(place.value());
+  }
+
+  void flush() { records.set_flushed(records.applied()); }
+  void erase(const state::RecordSpace& space) {
+    env::RecordBatch batch;
+    batch.erase_range(space.first(), space.end_key());
+    write(std::move(batch));
+    flush();
+  }
+
+  static void check_state(Replica& replica) {
+    Hasher hasher;
+    replica.machine->hash_into(hasher);
+    const LogIndex index = replica.machine->applied();
+    EXPECT_EQ(replica.hashes.emplace(index, hasher.value()).first->second, hasher.value()) << "at " << index.value();
+  }
+  void catch_up(Replica& replica) {
+    RangeMachine& machine = *replica.machine;
+    while (machine.applied().value() <= replica.log.size()) {
+      check_state(replica);
+      const LogIndex index = machine.applied().next();
+      state::Work work{random.between(1, 3)};
+      if (machine.apply({index, Term(1)}, replica.log[index.value() - 2], work,
+                        Callback<>::to<&RangeWorld::on_ready>(this)) != state::Execution::done) {
+        loop.pass(std::chrono::milliseconds(3));
+        continue;
+      }
+      const Buffer reply = encode_reply(reply_);
+      EXPECT_EQ(replica.replies.emplace(index, reply).first->second, reply) << "at " << index.value();
+      reply_ = decode_reply(reply).value();
+    }
+    check_state(replica);
+  }
+
+  const std::size_t page_bytes_;
+  std::unique_ptr<storage::MemoryRecordStore> base_;
+  std::vector<RangeId> born_;
+  Reply reply_;
+};
+
+}  // namespace quorate::ranges

@@ -1,0 +1,265 @@
+#include "ranges/tikv/api.h"
+
+#include <chrono>
+#include <deque>
+#include <initializer_list>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "codec/field_writer.h"
+#include "ranges/tikv/fake_node_for_test.h"
+
+namespace quorate::tikv {
+namespace {
+
+using codec::FieldWriter;
+using ranges::Verdict;
+using testing::FakeCall;
+using Texts = std::vector<std::string>;
+
+/// All values at a path of field numbers. Numbers are decimal.
+Texts at(ByteView message, std::initializer_list<std::uint32_t> path) {
+  Texts found{std::string(message)};
+  for (const std::uint32_t number : path) {
+    for (const std::string& outer : std::exchange(found, {})) {
+      for (codec::FieldReader field(outer); field.next();) {
+        if (field.number() == number) {
+          found.push_back(field.is_bytes(number) ? std::string(field.bytes()) : std::to_string(field.value()));
+        }
+      }
+    }
+  }
+  return found;
+}
+
+/// The beginning of a request to version 5 of range 2.
+FieldWriter to_range(std::uint64_t store = 1, std::uint64_t api = 0) {
+  FieldWriter context;
+  context.number(1, 2).bytes(2, FieldWriter().number(1, 1234).number(2, 5).take());
+  context.bytes(3, encode_peer(NodeId(store))).number(21, api);
+  return FieldWriter().bytes(1, context.take());
+}
+
+std::string get_request() { return to_range().bytes(2, "k").take(); }
+std::string put_request() { return to_range().bytes(2, "k").bytes(3, "v").take(); }
+
+std::string in_batch(std::uint64_t id, std::uint32_t kind, const std::string& request) {
+  return FieldWriter().bytes(1, FieldWriter().bytes(kind, request).take()).number(2, id).take();
+}
+
+ranges::Reply found(std::string value) {
+  return {.pairs = {{.key = Buffer::copy_of("k"), .value = Buffer::adopt(std::move(value))}}};
+}
+
+class TikvApiTest : public ::testing::Test, public testing::FakeNode {
+ protected:
+  FakeCall& call(const std::string& path, const std::string& message) {
+    FakeCall& made = calls.emplace_back(*api.find(path));
+    api.on_call(made);
+    api.on_message(made, Buffer::copy_of(message));
+    return made;
+  }
+  FakeCall& raw(const std::string& name, const std::string& message) { return call("/tikvpb.Tikv/" + name, message); }
+  std::string pd(const std::string& name, FieldWriter& request) {
+    return call("/pdpb.PD/" + name, request.take()).messages.at(0);
+  }
+  std::string put_with(const ranges::Reply& reply) {
+    const FakeCall& put = raw("RawPut", put_request());
+    ranges.reply(reply);
+    return put.messages.at(0);
+  }
+  template <class Operation>
+  const Operation& newest() {
+    return std::get<Operation>(ranges.asked.rbegin()->second.first.operation);
+  }
+
+  std::deque<FakeCall> calls;
+};
+
+TEST_F(TikvApiTest, RequestsKeepTheirMeaning) {
+  raw("RawScan", to_range().bytes(2, "m").number(3, 10).flag(6, true).bytes(7, "h").take());
+  EXPECT_EQ(newest<ranges::Scan>().from.view(), "h");
+  EXPECT_EQ(newest<ranges::Scan>().to.view(), "m");
+  EXPECT_EQ(ranges.asked.begin()->second.first.version, 5U);
+
+  const std::string pair = FieldWriter().bytes(2, "k").bytes(3, "v").take();
+  const auto ttl_of_second = [&](FieldWriter& ttls) {
+    raw("RawBatchPut", to_range().bytes(2, pair).bytes(2, pair).number(4, 3).take() + ttls.take());
+    return newest<ranges::Put>().pairs.at(1).ttl_s;
+  };
+  EXPECT_EQ(ttl_of_second(FieldWriter().flag(5, true)), 3U);
+  EXPECT_EQ(ttl_of_second(FieldWriter().number(6, 7)), 7U);
+  EXPECT_EQ(ttl_of_second(FieldWriter().bytes(6, "\x07\x08")), 8U);
+
+  raw("RawCompareAndSwap", put_request());
+  EXPECT_EQ(newest<ranges::CompareAndSwap>().expected, Buffer());
+  raw("RawCompareAndSwap", put_request() + FieldWriter().flag(4, true).take());
+  EXPECT_FALSE(newest<ranges::CompareAndSwap>().expected);
+}
+
+TEST_F(TikvApiTest, WhatIsMissingIsRefusedWithAText) {
+  const auto error_of = [&](const std::string& put) { return at(raw("RawPut", put).messages.at(0), {2}).at(0); };
+  EXPECT_EQ(error_of(to_range(1, 2).take()), kNoApiV2);
+  EXPECT_TRUE(error_of(to_range().bytes(4, "lock").take()).contains("column families"));
+  EXPECT_TRUE(error_of("\x0a\x7f").contains("malformed"));
+  EXPECT_EQ(raw("RawScan", to_range(1, 2).take()).code, rpc::Code::invalid_argument);
+  EXPECT_EQ(raw("KvPrewrite", "").text, kNoTransactions);
+  EXPECT_EQ(call("/pdpb.PD/Tso", "").code, rpc::Code::unimplemented);
+
+  const FakeCall& stream = raw("BatchCommands", in_batch(1, 3, "") + in_batch(2, 19, to_range(1, 2).take()));
+  loop.end_iteration();
+  EXPECT_EQ(at(stream.messages.at(0), {1, 3, 1, 1}), Texts{std::string(kNoTransactions)});
+  EXPECT_EQ(at(stream.messages.at(0), {1, 19, 1, 1}), Texts{std::string(kNoApiV2)});
+  EXPECT_FALSE(stream.code);
+  EXPECT_TRUE(ranges.asked.empty());
+}
+
+TEST_F(TikvApiTest, RegionErrorsTellWhereToGo) {
+  const ranges::Descriptor range = ranges.table.find("k")->descriptor;
+  EXPECT_EQ(at(put_with({.verdict = Verdict::not_leader, .leader = NodeId(3)}), {1, 2, 2, 2}), Texts{"3"});
+  EXPECT_EQ(at(put_with({.verdict = Verdict::other_version, .ranges = {range}}), {1, 5, 1, 3}), Texts{"p"});
+  EXPECT_EQ(at(put_with({.verdict = Verdict::outside, .ranges = {range}}), {1, 4, 3}), Texts{"g"});
+  EXPECT_EQ(at(put_with({.verdict = Verdict::no_replica}), {1, 3, 1}), Texts{"2"});
+  EXPECT_EQ(at(raw("RawGet", to_range(8).take()).messages.at(0), {1, 8, 1}), Texts{"8"});
+}
+
+TEST_F(TikvApiTest, AWriteWithAnUnknownOutcomeIsNotSentAgain) {
+  const FakeCall& stream = raw("BatchCommands", in_batch(1, 15, put_request()));
+  ranges.reply({.verdict = Verdict::unknown});
+  loop.end_iteration();
+  EXPECT_EQ(at(stream.messages.at(0), {1, 15, 1}), Texts{});
+  EXPECT_TRUE(at(stream.messages.at(0), {1, 15, 2}).at(0).contains("may still take effect"));
+  EXPECT_FALSE(stream.code);
+}
+
+TEST_F(TikvApiTest, ASealedRangeIsAskedAgainForALimitedTime) {
+  const FakeCall& put = raw("RawPut", put_request());
+  int attempts = 0;
+  for (; !ranges.asked.empty() && attempts < 100; ++attempts) {
+    ranges.reply({.verdict = Verdict::sealed});
+    loop.pass(std::chrono::seconds(1));
+  }
+  EXPECT_GT(attempts, 10);
+  EXPECT_EQ(at(put.messages.at(0), {1, 12, 1}), Texts{"2"});
+}
+
+TEST_F(TikvApiTest, OnlyANodeThatReachesMostOthersSaysThatARangeIsDown) {
+  ranges.members[1].health = ranges.members[2].health = ranges::NodeView::Health::down;
+  EXPECT_EQ(at(put_with({.verdict = Verdict::unavailable}), {1, 2, 1}), Texts{"2"});
+
+  ranges.members.push_back({.id = NodeId(4)});
+  ranges.members.push_back({.id = NodeId(5)});
+  EXPECT_EQ(at(raw("RawPut", put_request()).messages.at(0), {2}),
+            Texts{"quorate: range 2 has no majority: this node cannot reach n2 and n3"});
+
+  ranges.members[1].health = ranges::NodeView::Health::up;
+  EXPECT_EQ(put_with({}), "");
+}
+
+TEST_F(TikvApiTest, AStreamAnswersOutOfOrderInOneMessage) {
+  const FakeCall& stream = raw("BatchCommands", in_batch(7, 13, get_request()) + in_batch(8, 13, get_request()) +
+                                                    in_batch(9, 255, FieldWriter().number(1, 42).take()));
+  const std::string large(100'000, 'x');
+  ranges.reply(found(large));
+  ranges.reply(found("small"));
+  loop.end_iteration();
+  ASSERT_EQ(stream.messages.size(), 1U);
+  EXPECT_EQ(at(stream.messages[0], {2}), Texts{"\x09\x07\x08"});
+  EXPECT_EQ(at(stream.messages[0], {1, 255, 1}), Texts{"42"});
+  EXPECT_EQ(at(stream.messages[0], {1, 13, 3}), (Texts{large, "small"}));
+}
+
+TEST_F(TikvApiTest, AStreamWithManyCommandsWaitsAndLeavesNothingBehind) {
+  std::string batch;
+  for (std::size_t i = 0; i < BatchStreams::kMaxPending; ++i) {
+    batch += in_batch(i, 13, get_request());
+  }
+  FakeCall& stream = raw("BatchCommands", batch);
+  EXPECT_TRUE(stream.is_paused);
+  while (ranges.asked.size() > BatchStreams::kMaxPending / 2) {
+    ranges.reply({});
+  }
+  ranges.reply({.verdict = Verdict::busy});
+  ranges.reply({});
+  loop.end_iteration();
+  EXPECT_FALSE(stream.is_paused);
+  api.on_call_gone(stream);
+  loop.pass(std::chrono::seconds(1));
+  EXPECT_TRUE(ranges.asked.empty());
+  EXPECT_EQ(api.commands().pending(), 0U);
+}
+
+TEST_F(TikvApiTest, AStreamEndsOnlyAfterItsLastAnswer) {
+  FakeCall& broken = raw("BatchCommands", in_batch(1, 15, put_request()));
+  api.on_message(broken, Buffer::copy_of(in_batch(2, 15, put_request()) + FieldWriter().number(2, 3).take()));
+  const FakeCall& stopped = raw("BatchCommands", in_batch(1, 15, put_request()));
+  api.begin_to_stop();
+  loop.end_iteration();
+  EXPECT_FALSE(broken.code || stopped.code);
+  ASSERT_EQ(ranges.asked.size(), 2U);
+  ranges.reply({});
+  ranges.reply({});
+  loop.end_iteration();
+  EXPECT_EQ(broken.code, rpc::Code::invalid_argument);
+  EXPECT_EQ(stopped.code, rpc::Code::unavailable);
+  EXPECT_EQ(broken.messages.size() + stopped.messages.size(), 2U);
+}
+
+TEST_F(TikvApiTest, AClientThatDoesNotReadGetsNoMoreLargeAnswers) {
+  FakeCall& first = raw("RawGet", get_request());
+  const FakeCall& second = raw("RawGet", get_request());
+  ranges.reply(found(std::string(UnreadAnswers::kMaxBytes, 'x')));
+  ranges.reply(found(std::string(UnreadAnswers::kLargeBytes, 'x')));
+  loop.pass(std::chrono::milliseconds(100));
+  EXPECT_TRUE(second.messages.empty() && ranges.asked.empty());
+  first.unread.clear();
+  loop.pass(std::chrono::seconds(1));
+  ASSERT_EQ(ranges.asked.size(), 1U);
+  ranges.reply(found("v"));
+  EXPECT_EQ(at(second.messages.at(0), {3}), Texts{"v"});
+}
+
+TEST_F(TikvApiTest, KeysAreLimitedInACommandAndOnTheNode) {
+  FieldWriter request = to_range();
+  for (std::size_t i = 0; i < kMaxKeysInCommand; ++i) {
+    request.bytes(2, "k");
+  }
+  const std::string most = request.take();
+  EXPECT_EQ(raw("RawBatchGet", most + FieldWriter().bytes(2, "k").take()).code, rpc::Code::invalid_argument);
+  while (calls.size() < 40 && !raw("RawBatchGet", most).code) {
+    ranges.asked.rbegin()->second.first = {};
+  }
+  EXPECT_EQ(at(calls.back().messages.at(0), {1, 11, 2}), Texts{"2"});
+}
+
+TEST_F(TikvApiTest, PdNamesALeaderThatIsUp) {
+  const auto leader = [&] { return at(pd("GetRegion", FieldWriter().bytes(2, "k")), {3, 2}); };
+  EXPECT_EQ(leader(), Texts{"1"});
+  ranges.leader = NodeId(3);
+  EXPECT_EQ(leader(), Texts{"3"});
+  ranges.members[0].health = ranges.members[2].health = ranges::NodeView::Health::down;
+  EXPECT_EQ(leader(), Texts{"2"});
+}
+
+TEST_F(TikvApiTest, PdFindsNeighboursAndWaitsForAGap) {
+  EXPECT_EQ(at(pd("GetPrevRegion", FieldWriter().bytes(2, "p")), {2, 1}), Texts{"2"});
+  EXPECT_EQ(at(pd("GetPrevRegion", FieldWriter().bytes(2, "a")), {2}), Texts{});
+  EXPECT_EQ(at(pd("ScanRegions", FieldWriter().bytes(2, "a").bytes(4, "p")), {4, 1, 1}), (Texts{"1", "2"}));
+  EXPECT_EQ(at(pd("ScanRegions", FieldWriter().number(3, 1)), {2, 1}), Texts{"1"});
+
+  ranges.add(2, "g", "k");
+  const FakeCall& scan = call("/pdpb.PD/ScanRegions", "");
+  const FakeCall& store = call("/pdpb.PD/GetStore", FieldWriter().number(2, 8).take());
+  loop.pass(std::chrono::milliseconds(100));
+  EXPECT_FALSE(scan.code);
+  ranges.add(4, "k", "p");
+  loop.pass(std::chrono::seconds(2));
+  EXPECT_EQ(at(scan.messages.at(0), {4, 1, 1}), (Texts{"1", "2", "4", "3"}));
+  EXPECT_EQ(at(store.messages.at(0), {1, 2, 2}), Texts{"invalid store ID 8, not found"});
+}
+
+}  // namespace
+}  // namespace quorate::tikv

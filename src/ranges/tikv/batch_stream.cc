@@ -1,0 +1,221 @@
+#include "ranges/tikv/batch_stream.h"
+
+#include <utility>
+
+#include "codec/field_writer.h"
+#include "codec/varint.h"
+
+namespace quorate::tikv {
+namespace {
+
+// Field numbers in BatchCommandsRequest.Request, and in the response.
+constexpr std::uint32_t kRawBatchScan = 21;
+constexpr std::uint32_t kCoprocessor = 22;
+constexpr std::uint32_t kRawCoprocessor = 34;
+constexpr std::uint32_t kHealthFeedback = 39;
+constexpr std::uint32_t kEmpty = 255;
+
+/// A response message ends when it has this size.
+constexpr std::size_t kFullResponse = 1U << 20;
+
+constexpr std::uint32_t bytes_tag(std::uint32_t field) { return field << 3 | 2U; }
+
+/// The response to a command that is not a raw one.
+std::string answer_other(std::uint32_t kind, ByteView request) {
+  if (std::uint64_t test_id = 0; kind == kEmpty && codec::read_fields<1>(request, test_id)) {
+    return codec::FieldWriter().number(1, test_id).take();
+  }
+  if (kind == kEmpty || kind == kHealthFeedback) {
+    return {};
+  }
+  const std::string_view text = kind == kRawBatchScan ? "quorate: RawBatchScan is not implemented; use RawScan"
+                                : kind == kCoprocessor || kind == kRawCoprocessor
+                                    ? "quorate: coprocessors are not implemented"
+                                    : kNoTransactions;
+  return codec::FieldWriter().bytes(kind == kCoprocessor ? 2 : 1, fatal_error(text).bytes).take();
+}
+
+}  // namespace
+
+class BatchStreams::BatchStream final : public rpc::CallOwner, public Commands::Stream {
+ public:
+  BatchStream(BatchStreams& streams, std::uint64_t number, rpc::Call& call)
+      : streams_(streams), number_(number), call_(call) {
+    call_.owner = this;
+  }
+  ~BatchStream() override { streams_.commands_.abandon(*this); }
+  BatchStream(const BatchStream&) = delete;
+  BatchStream& operator=(const BatchStream&) = delete;
+
+  void on_message(rpc::Call& /*call*/, Buffer message) override {
+    if (!read_ids(message.view())) {
+      end_after_answers(rpc::Code::invalid_argument, "quorate: a batch must be well-formed, with one id for each of " +
+                                                         std::to_string(kMaxCommandsInMessage) + " commands at most");
+      return;
+    }
+    auto id = streams_.ids_.begin();
+    for (codec::FieldReader field(message.view()); field.next();) {
+      if (field.is_bytes(1)) {
+        start(*id++, message, field.bytes());
+      }
+    }
+    if (pending() >= kMaxPending) {
+      is_paused_ = true;
+      call_.pause_messages();
+    }
+  }
+  void on_half_close(rpc::Call& /*call*/) override { end_after_answers(rpc::Code::ok, {}); }
+  void on_call_gone(rpc::Call& /*call*/) override { streams_.streams_.erase(std::uint64_t{number_}); }
+
+  void on_answer(std::uint64_t id, Command command, std::string response) override {
+    add(id, static_cast<std::uint32_t>(command), std::move(response));
+  }
+
+  void end_after_answers(rpc::Code code, std::string text) {
+    if (!std::exchange(is_ending_, true)) {
+      code_ = code;
+      text_ = std::move(text);
+      call_.pause_messages();
+      request_flush();
+    }
+  }
+
+  /// False if the stream has ended.
+  [[nodiscard]] bool flush() {
+    is_flush_requested_ = false;
+    send();
+    if (is_ending_ && pending() == 0) {
+      call_.finish(code_, text_);
+      return false;
+    }
+    if (!is_ending_ && pending() <= kMaxPending / 2 && std::exchange(is_paused_, false)) {
+      call_.resume_messages();
+    }
+    return true;
+  }
+
+ private:
+  /// Checks the whole message, so that none of its commands begins if it is malformed.
+  [[nodiscard]] bool read_ids(ByteView message) {
+    std::vector<std::uint64_t>& ids = streams_.ids_;
+    ids.clear();
+    std::size_t commands = 0;
+    codec::FieldReader field(message);
+    while (field.next()) {
+      commands += field.is_bytes(1) ? 1 : 0;
+      if (field.number() == 2 && !read_numbers(field, kMaxCommandsInMessage, ids)) {
+        return false;
+      }
+    }
+    return field.ok() && commands == ids.size();
+  }
+
+  void start(std::uint64_t id, const Buffer& message, ByteView request) {
+    codec::FieldReader one(request);
+    if (!one.next() || one.type() != codec::WireType::bytes) {
+      add(id, kEmpty, {});
+    } else if (one.number() >= static_cast<std::uint32_t>(Command::get) &&
+               one.number() <= static_cast<std::uint32_t>(Command::erase_range)) {
+      streams_.commands_.start(static_cast<Command>(one.number()), message.slice_of(one.bytes()), call_, this, id);
+    } else {
+      add(id, one.number(), answer_other(one.number(), one.bytes()));
+    }
+  }
+
+  void add(std::uint64_t id, std::uint32_t kind, std::string response) {
+    const std::size_t size = response.size();
+    codec::append_varint(ids_, id);
+    codec::append_varint(small_, bytes_tag(1));
+    codec::append_varint(small_, codec::varint_size(bytes_tag(kind)) + codec::varint_size(size) + size);
+    codec::append_varint(small_, bytes_tag(kind));
+    codec::append_varint(small_, size);
+    if (size < UnreadAnswers::kLargeBytes) {
+      small_ += response;
+    } else {
+      parts_bytes_ += small_.size() + size;
+      end_small_part();
+      parts_.push_back(streams_.context_.answers.counted(call_, std::move(response)));
+    }
+    if (parts_bytes_ + small_.size() >= kFullResponse) {
+      send();
+    }
+    request_flush();
+  }
+
+  void end_small_part() {
+    parts_.push_back(Buffer::copy_of(small_));
+    small_.clear();
+  }
+
+  void send() {
+    if (ids_.empty()) {
+      return;
+    }
+    codec::append_varint(small_, bytes_tag(2));
+    codec::append_varint(small_, ids_.size());
+    small_ += ids_;
+    end_small_part();
+    call_.send(parts_);
+    parts_.clear();
+    parts_bytes_ = 0;
+    ids_.clear();
+    if (constexpr std::size_t kKeptBytes = 32U << 10; small_.capacity() > kKeptBytes) {
+      small_.shrink_to_fit();
+      ids_.shrink_to_fit();
+    }
+  }
+
+  void request_flush() {
+    if (!std::exchange(is_flush_requested_, true)) {
+      streams_.flush_later(number_);
+    }
+  }
+
+  BatchStreams& streams_;
+  const std::uint64_t number_;
+  rpc::Call& call_;
+
+  // The next response: `parts_`, then `small_`, then the ids. A large answer is a part of its own, and is not copied.
+  std::vector<Buffer> parts_;
+  std::size_t parts_bytes_ = 0;
+  std::string small_;
+  std::string ids_;
+
+  bool is_flush_requested_ = false;
+  bool is_paused_ = false;
+  bool is_ending_ = false;  ///< the stream ends with the next two fields, when all is answered
+  rpc::Code code_ = rpc::Code::ok;
+  std::string text_;
+};
+
+BatchStreams::BatchStreams(Context& context, Commands& commands) : context_(context), commands_(commands) {}
+BatchStreams::~BatchStreams() = default;
+
+void BatchStreams::open(rpc::Call& call) {
+  ++last_stream_;
+  streams_.emplace(last_stream_, std::make_unique<BatchStream>(*this, last_stream_, call));
+}
+
+void BatchStreams::drain() {
+  for (const auto& [number, stream] : streams_) {
+    stream->end_after_answers(rpc::Code::unavailable, std::string(kStopping));
+  }
+}
+
+void BatchStreams::flush_later(std::uint64_t stream) {
+  to_flush_.push_back(stream);
+  if (to_flush_.size() == 1) {
+    context_.loop.defer(Callback<>::to<&BatchStreams::flush>(this));
+  }
+}
+
+void BatchStreams::flush(std::uint64_t) {
+  for (const std::uint64_t number : to_flush_) {
+    if (const auto found = streams_.find(number); found != streams_.end() && !found->second->flush()) {
+      streams_.erase(found);
+    }
+  }
+  to_flush_.clear();
+}
+
+}  // namespace quorate::tikv

@@ -1,0 +1,49 @@
+#pragma once
+// Tikv.BatchCommands: a stream whose messages each have many commands. An id pairs a command with its answer.
+//
+// Invariants:
+//   1. Answers leave in the order in which they are ready. One message has those of a loop iteration.
+//   2. A command that fails does not end the stream. The client would repeat all other commands in progress.
+//   3. A stream takes no message while it has kMaxPending commands in progress.
+// Owned by the Api, on the loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "ranges/tikv/commands.h"
+
+namespace quorate::tikv {
+
+class BatchStreams {
+ public:
+  static constexpr std::size_t kMaxPending = 4096;
+  static constexpr std::size_t kMaxCommandsInMessage = 16'384;
+
+  BatchStreams(Context& context, Commands& commands);
+  ~BatchStreams();
+  BatchStreams(const BatchStreams&) = delete;
+  BatchStreams& operator=(const BatchStreams&) = delete;
+
+  void open(rpc::Call& call);
+  /// The node stops. Each stream takes no more messages, and ends after its last answer.
+  void drain();
+
+ private:
+  class BatchStream;
+
+  void flush_later(std::uint64_t stream);
+  void flush(std::uint64_t);
+
+  Context& context_;
+  Commands& commands_;
+  std::map<std::uint64_t, std::unique_ptr<BatchStream>> streams_;
+  std::uint64_t last_stream_ = 0;
+  std::vector<std::uint64_t> to_flush_;  ///< not empty while flush() is deferred
+  std::vector<std::uint64_t> ids_;       ///< those of the message that is being read; kept for its memory
+};
+
+}  // namespace quorate::tikv

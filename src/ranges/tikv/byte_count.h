@@ -1,0 +1,47 @@
+#pragma once
+// Counts the bytes of buffers for as long as any slice of them exists, whoever holds it.
+//
+// Used on the loop. A counted buffer may be released on any thread, and may outlive its count.
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "base/bytes.h"
+#include "net/rpc/server.h"
+
+namespace quorate::tikv {
+
+class ByteCount {
+ public:
+  /// The same bytes, without a copy.
+  [[nodiscard]] Buffer counted(Buffer buffer);
+  [[nodiscard]] std::size_t bytes() const { return bytes_->load(std::memory_order_relaxed); }
+
+ private:
+  std::shared_ptr<std::atomic<std::size_t>> bytes_ = std::make_shared<std::atomic<std::size_t>>(0);
+};
+
+/// The large answers that each connection has not sent yet. A connection only stops new calls when it is full. But each
+/// call that has begun may still bring an answer of many megabytes.
+class UnreadAnswers {
+ public:
+  /// Smaller answers are not counted: the number of commands in progress limits them.
+  static constexpr std::size_t kLargeBytes = 4U << 10;
+  static constexpr std::size_t kMaxBytes = 64U << 20;
+
+  [[nodiscard]] Buffer counted(const rpc::Call& call, std::string answer);
+  /// True if the call's connection must not get another large answer now.
+  [[nodiscard]] bool is_full(const rpc::Call& call) const;
+  /// Sends the answer of a unary call, and ends the call.
+  void finish(rpc::Call& call, std::string answer);
+
+ private:
+  std::map<std::string, ByteCount, std::less<>> by_client_;  ///< by address and port
+  std::size_t clean_at_ = 0;                                 ///< at this size, empty counts are dropped
+};
+
+}  // namespace quorate::tikv

@@ -1,0 +1,118 @@
+#pragma once
+// The raw commands in progress on a node, whether unary or from a stream.
+//
+// Invariants:
+//   1. A region error means that the command had no effect, because clients send it again. A write with an unknown
+//      outcome gets an error in its own response. A gRPC error would not do: client-go repeats the write after it.
+//   2. A command that meets a merge or a full queue is tried again here, for about two seconds.
+//   3. The memory of requests is bounded for the node, and that of unread answers for each connection.
+//   4. Waiting allocates nothing, because the slots are reused.
+// Owned by the Api, on the loop.
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "net/rpc/server.h"
+#include "ranges/tikv/context.h"
+#include "ranges/tikv/raw_messages.h"
+#include "ranges/tikv/regions.h"
+
+namespace quorate::tikv {
+
+struct CommandCounts {
+  std::array<std::uint64_t, kCommandCount> commands{};
+  std::map<std::string_view, std::uint64_t> region_errors{{"epoch_not_match", 0}, {"not_leader", 0}};
+  std::uint64_t failures = 0;
+};
+
+class Commands {
+  struct Slot;
+
+ public:
+  /// Further commands get a region error at once. A command counts once more for each kKeysLikeCommand keys.
+  static constexpr std::size_t kMaxCommands = 65'536;
+  static constexpr std::size_t kKeysLikeCommand = 32;
+  static constexpr std::size_t kMaxRequestBytes = 256U << 20;
+
+  /// Gets the answers to the commands of one stream.
+  class Stream {
+   public:
+    virtual ~Stream() = default;
+    /// May be called inside start().
+    virtual void on_answer(std::uint64_t id, Command command, std::string response) = 0;
+    [[nodiscard]] std::size_t pending() const { return slots_.size(); }
+
+   private:
+    friend class Commands;
+    std::list<Slot> slots_;
+  };
+
+  explicit Commands(Context& context) : context_(context) {}
+  ~Commands() { abandon(unary_); }
+  Commands(const Commands&) = delete;
+  Commands& operator=(const Commands&) = delete;
+
+  /// `stream` is null for a unary call, which is then ended with the answer.
+  void start(Command command, Buffer message, rpc::Call& call, Stream* stream = nullptr, std::uint64_t id = 0);
+  /// The stream gets no more answers.
+  void abandon(Stream& stream) { abandon(stream.slots_); }
+
+  [[nodiscard]] std::size_t pending() const { return pending_; }
+  [[nodiscard]] const CommandCounts& counts() const { return counts_; }
+
+ private:
+  struct Slot final : rpc::CallOwner {
+    void on_reply(std::uint64_t, const ranges::Reply& reply) { commands->handle_reply(*this, reply); }
+    void on_pause_over(std::uint64_t) { commands->resume(*this); }
+    void on_call_gone(rpc::Call& /*call*/) override { commands->abandon(*this); }
+
+    Commands* commands = nullptr;
+    std::list<Slot>::iterator self;
+    rpc::Call* call = nullptr;
+    Stream* stream = nullptr;
+    std::uint64_t id = 0;
+    Command command = Command::get;
+    Buffer message;  ///< kept for another attempt
+    ranges::RangeId range;
+    bool is_read = false;
+    std::size_t weight = 0;
+    int pauses = 0;
+    ranges::Ticket ticket = 0;  ///< at most one of these two is set
+    env::TimerId timer = 0;
+  };
+
+  void submit(Slot& slot);
+  void handle_reply(Slot& slot, const ranges::Reply& reply);
+  void handle_result(Slot& slot, const ranges::Reply& reply);
+  /// Tries again after a pause. After the last pause the client gets `otherwise`.
+  void pause(Slot& slot, const RegionError& otherwise);
+  void resume(Slot& slot);
+  /// Answers the command, if this node cannot reach a majority of its range.
+  [[nodiscard]] bool refuse_without_majority(Slot& slot);
+
+  // Each of these ends the command.
+  void answer(Slot& slot, std::string response);
+  void redirect(Slot& slot, const RegionError& error);
+  void fail(Slot& slot, rpc::Code code, std::string_view text);
+  void abandon(Slot& slot);
+  void release(Slot& slot);
+
+  void abandon(std::list<Slot>& slots);
+
+  Context& context_;
+  std::list<Slot> unary_;
+  std::list<Slot> free_;
+  std::size_t pending_ = 0;
+  std::size_t weight_ = 0;  ///< of the pending commands
+  /// Ranges for which a command has waited in vain. While they lack a majority, further commands do not wait.
+  std::set<ranges::RangeId> unavailable_;
+  CommandCounts counts_;
+};
+
+}  // namespace quorate::tikv

@@ -1,0 +1,62 @@
+#pragma once
+// The calls of PD, TiKV's placement driver: which region has a key, and where a store is.
+//
+// A call waits for a moment if the directory has no answer yet, as after a split.
+// Owned by the Api, on the loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+
+#include "net/rpc/server.h"
+#include "ranges/tikv/context.h"
+#include "ranges/tikv/pd_responses.h"
+
+namespace quorate::tikv {
+
+class Pd {
+ public:
+  static constexpr std::size_t kMaxRequestBytes = 64U << 10;  ///< of a call that waits, except SplitRegions
+  static constexpr std::size_t kMaxSplitBytes = 1U << 20;
+  static constexpr std::size_t kMaxWaiting = 1024;
+  static constexpr std::size_t kMaxSplits = 16;
+
+  Pd(Context& context, PdMember self);
+  ~Pd();
+  Pd(const Pd&) = delete;
+  Pd& operator=(const Pd&) = delete;
+
+  /// Ends the call, now or later.
+  void serve(PdCall kind, rpc::Call& call, Buffer message);
+
+ private:
+  struct Waiting final : rpc::CallOwner {
+    void on_timer(std::uint64_t);
+    void on_split(std::uint64_t, const Status& status);
+    void on_call_gone(rpc::Call& call) override;
+    /// Destroys this object.
+    void end();
+
+    Pd* pd = nullptr;
+    std::list<Waiting>::iterator self;
+    PdCall kind = PdCall::region;
+    rpc::Call* call = nullptr;
+    Buffer message;
+    Instant until;
+    env::TimerId timer = 0;
+    ranges::Ticket ticket = 0;
+  };
+
+  /// True if it has ended the call. It always does so if `is_last`.
+  bool answer(PdCall kind, rpc::Call& call, ByteView message, bool is_last);
+  Waiting& keep(PdCall kind, rpc::Call& call, Buffer message);
+  void look_again(Waiting& waiting);
+  void split(rpc::Call& call, Buffer message);
+
+  Context& context_;
+  const PdResponses responses_;
+  std::list<Waiting> waiting_;
+  std::size_t splits_ = 0;  ///< among `waiting_`
+};
+
+}  // namespace quorate::tikv

@@ -1,0 +1,197 @@
+#include "ranges/tikv/pd_responses.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "codec/field_writer.h"
+#include "codec/proto_fields.h"
+#include "ranges/tikv/regions.h"
+
+namespace quorate::tikv {
+namespace {
+
+using codec::FieldWriter;
+
+/// Clients choose features by it.
+constexpr std::string_view kTikvVersion = "8.5.0";
+
+bool is_up(const std::vector<ranges::NodeView>& nodes, NodeId id) {
+  const auto node = std::ranges::lower_bound(nodes, id, {}, &ranges::NodeView::id);
+  return node != nodes.end() && node->id == id && node->health == ranges::NodeView::Health::up;
+}
+
+/// Without a leader that is up, any voter that is up will do: it keeps the request until the election has ended.
+std::string encode_leader(const ranges::RangeView& view, const std::vector<ranges::NodeView>& nodes) {
+  const std::vector<NodeId>& voters = view.descriptor->voters;
+  if (view.descriptor->has_voter(view.leader) && is_up(nodes, view.leader)) {
+    return encode_peer(view.leader);
+  }
+  const auto up = std::ranges::find_if(voters, [&](NodeId voter) { return is_up(nodes, voter); });
+  return encode_peer(up != voters.end() ? *up : voters.empty() ? NodeId() : voters.front());
+}
+
+std::string encode_store(const ranges::NodeEntry& node) {
+  constexpr std::uint64_t kServing = 1;
+  FieldWriter store;
+  store.number(1, node.id.value()).bytes(2, node.address);
+  for (const auto& [label, value] : {std::pair("zone", node.zone), std::pair("host", node.host)}) {
+    if (!value.empty()) {
+      store.bytes(4, FieldWriter().bytes(1, label).bytes(2, value).take());
+    }
+  }
+  return store.bytes(5, kTikvVersion).bytes(7, node.address).number(13, kServing).take();
+}
+
+}  // namespace
+
+std::vector<std::string> split_keys_of(ByteView message) {
+  std::vector<std::string> keys;
+  for (codec::FieldReader field(message); field.next();) {
+    if (field.is_bytes(2) && !field.bytes().empty()) {
+      keys.emplace_back(field.bytes());
+    }
+  }
+  std::ranges::sort(keys);
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  return keys;
+}
+
+PdResponses::PdResponses(const Context& context, PdMember self)
+    : context_(context),
+      self_(std::move(self)),
+      header_(FieldWriter().bytes(1, FieldWriter().number(1, context.cluster.value()).take()).take()) {}
+
+std::optional<std::string> PdResponses::respond(PdCall kind, ByteView message, bool is_last) const {
+  constexpr std::uint64_t kPdServesTimestamps = 1;  // and no separate service
+  ByteView key;
+  std::uint64_t id = 0;
+  static_cast<void>(codec::read_fields<2, 2>(message, key, id));
+  switch (kind) {
+    case PdCall::members: return members();
+    case PdCall::cluster_info: return header_ + FieldWriter().number(2, kPdServesTimestamps).take();
+    case PdCall::region: return region(context_.ranges.locate(key), is_last);
+    case PdCall::previous_region: return previous_region(key, is_last);
+    case PdCall::region_by_id: return region_by_id(ranges::RangeId(id), is_last);
+    case PdCall::scan_regions: return scan_regions(message, is_last);
+    case PdCall::store: return store(NodeId(id), is_last);
+    case PdCall::all_stores: return all_stores();
+    case PdCall::split_regions: return split_result(message);
+  }
+  return header_;
+}
+
+/// Clients turn to the other members when this node fails.
+std::string PdResponses::members() const {
+  const auto encode = [this](NodeId id, const std::string& name, const std::string& address) {
+    const std::string url = (self_.has_tls ? "https://" : "http://") + address;
+    return FieldWriter().bytes(1, name).number(2, id.value()).bytes(3, url).bytes(4, url).take();
+  };
+  const std::string self = encode(context_.self, self_.name, self_.address);
+  FieldWriter response;
+  response.bytes(2, self);
+  for (const auto& [id, node] : context_.ranges.directory().nodes) {
+    if (id != context_.self) {
+      response.bytes(2, encode(id, node.name, node.address));
+    }
+  }
+  return header_ + response.bytes(3, self).bytes(4, self).take();
+}
+
+/// A response without a region makes the client ask again.
+std::optional<std::string> PdResponses::region(const std::optional<ranges::RangeView>& view, bool is_last) const {
+  if (!view) {
+    return is_last ? std::optional(header_) : std::nullopt;
+  }
+  FieldWriter response;
+  response.bytes(2, encode_region(*view->descriptor)).bytes(3, encode_leader(*view, context_.ranges.nodes()));
+  return header_ + response.take();
+}
+
+/// The region before the one that has `key`.
+std::optional<std::string> PdResponses::previous_region(ByteView key, bool is_last) const {
+  std::optional<ranges::RangeView> view = context_.ranges.locate(key);
+  if (!view) {
+    return region(view, is_last);
+  }
+  const std::string& start = view->descriptor->start;
+  const auto& entries = context_.ranges.directory().ranges;
+  const auto after = entries.lower_bound(start);
+  if (after == entries.begin()) {
+    return header_;
+  }
+  // This node's replicas may know parts of that entry which the directory does not have yet.
+  view = context_.ranges.locate(std::prev(after)->first);
+  while (view && !view->descriptor->end.empty() && view->descriptor->end < start) {
+    view = context_.ranges.locate(view->descriptor->end);
+  }
+  return region(view, is_last);
+}
+
+std::optional<std::string> PdResponses::region_by_id(ranges::RangeId id, bool is_last) const {
+  const ranges::Directory& directory = context_.ranges.directory();
+  const ranges::RangeEntry* const entry = directory.find(id);
+  return region(entry == nullptr ? std::nullopt : std::optional(context_.ranges.view_of(*entry)),
+                is_last || directory.gone.contains(id));
+}
+
+/// The regions have no gaps. If the list is short, the client continues at its end.
+std::optional<std::string> PdResponses::scan_regions(ByteView message, bool is_last) const {
+  ByteView key, end;
+  std::int32_t limit = 0;
+  static_cast<void>(codec::read_fields<2, 3, 4>(message, key, limit, end));
+  const std::vector<ranges::NodeView> nodes = context_.ranges.nodes();
+  std::string response = header_;
+  for (std::int32_t count = 0; (limit <= 0 || count < limit) && response.size() < kMaxScanBytes; ++count) {
+    const std::optional<ranges::RangeView> view = context_.ranges.locate(key);
+    if (!view) {
+      return is_last ? std::optional(std::move(response)) : std::nullopt;
+    }
+    const std::string meta = encode_region(*view->descriptor);
+    const std::string leader = encode_leader(*view, nodes);
+    const std::string both = FieldWriter().bytes(1, meta).bytes(2, leader).take();
+    response += FieldWriter().bytes(2, meta).bytes(3, leader).bytes(4, both).take();  // old clients read 2 and 3
+    key = view->descriptor->end;
+    if (key.empty() || (!end.empty() && key >= end)) {
+      break;
+    }
+  }
+  return response;
+}
+
+std::optional<std::string> PdResponses::store(NodeId id, bool is_last) const {
+  const auto& nodes = context_.ranges.directory().nodes;
+  if (const auto node = nodes.find(id); node != nodes.end()) {
+    return header_ + FieldWriter().bytes(2, encode_store(node->second)).take();
+  }
+  if (!is_last) {
+    return std::nullopt;
+  }
+  // By PD's text, clients know that the store is gone for good.
+  constexpr std::uint64_t kUnknownError = 1;
+  const std::string text = "invalid store ID " + std::to_string(id.value()) + ", not found";
+  const std::string error = FieldWriter().number(1, kUnknownError).bytes(2, text).take();
+  return FieldWriter().bytes(1, FieldWriter().number(1, context_.cluster.value()).bytes(2, error).take()).take();
+}
+
+std::string PdResponses::all_stores() const {
+  FieldWriter response;
+  for (const auto& [id, node] : context_.ranges.directory().nodes) {
+    response.bytes(2, encode_store(node));
+  }
+  return header_ + response.take();
+}
+
+std::string PdResponses::split_result(ByteView message) const {
+  constexpr std::uint64_t kAllDone = 100;  // per cent
+  FieldWriter response;
+  response.number(2, kAllDone);
+  for (const std::string& key : split_keys_of(message)) {
+    if (const ranges::RangeEntry* const entry = context_.ranges.directory().find(key)) {
+      response.number(3, entry->descriptor.id.value());
+    }
+  }
+  return header_ + response.take();
+}
+
+}  // namespace quorate::tikv

@@ -1,0 +1,40 @@
+#pragma once
+// Ranges as TiKV's clients know them: the messages metapb.Region, metapb.Peer and errorpb.Error. Pure functions.
+//
+// A node's id is the id of its store, and of each of its peers. The epoch's conf_ver is Descriptor::members_index.
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "ranges/store/descriptor.h"
+
+namespace quorate::tikv {
+
+[[nodiscard]] std::string encode_region(const ranges::Descriptor& range);
+[[nodiscard]] std::string encode_peer(NodeId node);
+
+/// Tells the client that its request had no effect.
+struct RegionError {
+  std::string_view name;  ///< a literal, for metrics
+  std::string bytes;
+};
+
+// After these errors all clients try again. That is not so after server_is_busy: the Rust client gives up.
+
+/// `leader` may be none: the client then asks the other replicas, or PD.
+[[nodiscard]] RegionError not_leader(ranges::RangeId range, NodeId leader, std::string_view why);
+[[nodiscard]] RegionError region_not_found(ranges::RangeId range);
+[[nodiscard]] RegionError key_not_in_region(const ranges::Descriptor& range, ByteView key);
+/// `current` is not empty. Otherwise the Rust client would keep its old route.
+[[nodiscard]] RegionError epoch_not_match(std::span<const ranges::Descriptor> current);
+[[nodiscard]] RegionError store_not_match(NodeId asked, NodeId self);
+[[nodiscard]] RegionError merging(ranges::RangeId range);
+[[nodiscard]] RegionError not_ready(ranges::RangeId range, std::string_view why);
+
+/// For answers that have no field for an error. It is raft_entry_too_large: the only region error that all clients pass
+/// to their caller at once, with its text.
+[[nodiscard]] RegionError fatal_error(std::string_view text);
+
+}  // namespace quorate::tikv

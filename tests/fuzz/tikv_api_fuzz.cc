@@ -1,0 +1,51 @@
+// Hostile messages to the port for TiKV's clients. Any message to any method gets an answer or an error, whatever the
+// ranges reply, and leaves nothing behind when the client goes. Input: the method, then for each message a verdict, its
+// length in one byte, and the message.
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <iterator>
+#include <string>
+#include <string_view>
+
+#include "base/assert.h"
+#include "codec/proto_fields.h"
+#include "ranges/tikv/fake_node_for_test.h"
+
+using namespace quorate;
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  if (size < 1) {
+    return 0;
+  }
+  tikv::testing::FakeNode node;
+  node.ranges.add(2, "g", "k");  // leaves a gap, as after a split
+  const auto& methods = node.api.methods();
+  const rpc::Method& method = std::next(methods.begin(), static_cast<std::ptrdiff_t>(data[0] % methods.size()))->second;
+
+  tikv::testing::FakeCall call(method);
+  node.api.on_call(call);
+  std::string_view rest(reinterpret_cast<const char*>(data) + 1, size - 1);
+  for (bool is_first = true; !call.code && !call.is_paused && rest.size() >= 2 && (is_first || method.client_streams);
+       is_first = false) {
+    const unsigned verdict = static_cast<unsigned char>(rest[0]) % 16U;
+    const std::size_t length = std::min<std::size_t>(static_cast<unsigned char>(rest[1]), rest.size() - 2);
+    node.api.on_message(call, Buffer::copy_of(rest.substr(2, length)));
+    rest.remove_prefix(2 + length);
+    if (verdict <= static_cast<unsigned>(ranges::Verdict::unknown) && !node.ranges.asked.empty()) {
+      node.ranges.reply({.verdict = static_cast<ranges::Verdict>(verdict), .pairs = {{}}});
+    }
+    node.loop.pass(std::chrono::milliseconds(10));
+  }
+  if (!call.code) {
+    node.api.on_call_gone(call);
+  }
+  node.loop.pass(std::chrono::seconds(2));
+  QUORATE_ASSERT(node.ranges.asked.empty() && node.ranges.splits.empty(), "a call's requests go with it");
+  QUORATE_ASSERT(node.api.commands().pending() == 0, "no command is left");
+  for (const std::string& message : call.messages) {
+    QUORATE_ASSERT(codec::read_fields<>(message), "each answer is well-formed");
+  }
+  return 0;
+}

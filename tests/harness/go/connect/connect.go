@@ -1,0 +1,28 @@
+// Package connect makes the clients of the programs in this module.
+package connect
+
+import (
+	"context"
+	"log"
+	"os"
+	"strings"
+
+	clientlog "github.com/pingcap/log"
+	"github.com/tikv/client-go/v2/config"
+	"github.com/tikv/client-go/v2/rawkv"
+)
+
+// Raw connects to comma-separated HOST:PORT addresses, or ends the program. client-go logs to standard output by default;
+// here its errors go to standard error.
+func Raw(addresses string) *rawkv.Client {
+	logger, properties, err := clientlog.InitLoggerWithWriteSyncer(&clientlog.Config{Level: "error"}, os.Stderr, os.Stderr)
+	if err != nil {
+		log.Fatal(err)
+	}
+	clientlog.ReplaceGlobals(logger, properties)
+	client, err := rawkv.NewClient(context.Background(), strings.Split(addresses, ","), config.DefaultConfig().Security)
+	if err != nil {
+		log.Fatal(err)
+	}
+	return client
+}

@@ -1,0 +1,112 @@
+// Puts of distinct random keys with client-go, for the benchmarks. A key is a number of 8 bytes, most significant first.
+//
+//	load -pd 127.0.0.1:2479 -clients 300 -total 100000
+//
+// It ends after -total puts, or when its input is closed. Prints one line of key=value pairs: operations, seconds, rate,
+// p50, p99 and worst in microseconds, errors.
+package main
+
+import (
+	"bufio"
+	"context"
+	"encoding/binary"
+	"flag"
+	"fmt"
+	"io"
+	"log"
+	"math"
+	"math/rand/v2"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/tikv/client-go/v2/rawkv"
+
+	"quorate/tests/harness/connect"
+)
+
+var (
+	addresses = flag.String("pd", "127.0.0.1:2479", "comma-separated host:port")
+	clients   = flag.Int("clients", 1, "concurrent clients")
+	total     = flag.Int64("total", math.MaxInt64, "puts")
+	valueSize = flag.Int("value", 256, "bytes of a value; they are random, so they cannot be compressed")
+	pause     = flag.Duration("pause", 0, "of each client after each put")
+	timeout   = flag.Duration("timeout", 30*time.Second, "of one put")
+	trace     = flag.String("trace", "", "a file for a line for each put: its key, and its start and end in Unix nanoseconds")
+)
+
+type put struct {
+	key   uint64
+	began time.Time
+	took  time.Duration
+}
+
+var left, failed atomic.Int64
+
+func main() {
+	flag.Parse()
+	client := connect.Raw(*addresses)
+	left.Store(*total)
+	go func() {
+		io.Copy(io.Discard, os.Stdin)
+		left.Store(0)
+	}()
+	puts := make([][]put, *clients)
+	var group sync.WaitGroup
+	began := time.Now()
+	for number := range puts {
+		group.Go(func() { puts[number] = work(client) })
+	}
+	group.Wait()
+	elapsed := time.Since(began)
+	all := slices.Concat(puts...)
+	if *trace != "" {
+		writeTrace(all)
+	}
+	report(all, elapsed)
+}
+
+func work(client *rawkv.Client) (puts []put) {
+	var seed [32]byte
+	binary.BigEndian.PutUint64(seed[:], rand.Uint64())
+	random := rand.NewChaCha8(seed)
+	for left.Add(-1) >= 0 {
+		value := make([]byte, *valueSize)
+		random.Read(value)
+		key, began := random.Uint64(), time.Now()
+		ctx, cancel := context.WithTimeout(context.Background(), *timeout)
+		err := client.Put(ctx, binary.BigEndian.AppendUint64(nil, key), value)
+		cancel()
+		puts = append(puts, put{key, began, time.Since(began)})
+		if err != nil && failed.Add(1) == 1 {
+			log.Print(err)
+		}
+		time.Sleep(*pause)
+	}
+	return puts
+}
+
+func writeTrace(puts []put) {
+	file, err := os.Create(*trace)
+	if err != nil {
+		log.Fatal(err)
+	}
+	defer file.Close()
+	out := bufio.NewWriter(file)
+	defer out.Flush()
+	for _, one := range puts {
+		fmt.Fprintln(out, one.key, one.began.UnixNano(), one.began.Add(one.took).UnixNano())
+	}
+}
+
+func report(puts []put, elapsed time.Duration) {
+	if len(puts) == 0 {
+		log.Fatal("no put was made")
+	}
+	slices.SortFunc(puts, func(a, b put) int { return int(a.took - b.took) })
+	at := func(share float64) int64 { return puts[int(share*float64(len(puts)-1))].took.Microseconds() }
+	fmt.Printf("operations=%d seconds=%.3f rate=%.0f p50=%d p99=%d worst=%d errors=%d\n", len(puts), elapsed.Seconds(),
+		float64(len(puts))/elapsed.Seconds(), at(0.5), at(0.99), at(1), failed.Load())
+}

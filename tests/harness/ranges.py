@@ -1,0 +1,143 @@
+"""A cluster of real processes that serve ranges, and the Go programs that use it. As a program: builds those of `go`."""
+
+import json
+import pathlib
+import subprocess
+
+from processes import ROOT, Cluster, Node, free_ports, wait_for
+
+GO_MODULE = pathlib.Path(__file__).resolve().parent / "go"
+GO_PROGRAMS = ROOT / "build" / "go"
+
+
+def go_program(name, module=GO_MODULE):
+    """Builds the program in the folder `name` of a Go module, unless it is up to date. Returns its path."""
+    folder = module / name
+    subprocess.run(["go", "build", "-buildvcs=false", "-o", GO_PROGRAMS / folder.name, "."], cwd=folder, check=True)
+    return GO_PROGRAMS / folder.name
+
+
+def figures_of(line):
+    """The numbers in a line of NAME=NUMBER pairs."""
+    return {name: float(value) for name, value in (pair.split("=") for pair in line.split())}
+
+
+class RangeNode(Node):
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.tikv_port = free_ports(1)[0]
+        self.joins = ""  # the client addresses through which it joins; empty for a founding member
+
+    @property
+    def tikv_address(self):
+        return f"127.0.0.1:{self.tikv_port}"
+
+    def arguments(self):
+        words = [*super().arguments(), f"--tikv-raw-listen={self.tikv_address}"]
+        if self.joins:
+            return [*(word for word in words if not word.startswith("--initial-cluster")), f"--join={self.joins}"]
+        return words
+
+    def exact_cpu_seconds(self):
+        """Like cpu_seconds(), but not in ticks of 10 ms. It misses threads that have ended."""
+        return sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{self.process.pid}/task").glob("*/schedstat")) / 1e9
+
+
+class RangeCluster(Cluster):
+    """Takes the arguments of Cluster. `quorate range` asks the nodes that run."""
+
+    def __init__(self, directory, size=3, extra_flags=(), node_type=RangeNode, **others):
+        super().__init__(directory, size, extra_flags, node_type=node_type, **others)
+        self.node_type = node_type
+        self.founders = super().initial_cluster()
+
+    def initial_cluster(self):
+        return self.founders
+
+    @property
+    def running(self):
+        return [node for node in self.nodes if node.alive]
+
+    @property
+    def tikv_addresses(self):
+        """Clients take these as the addresses of PD."""
+        return [node.tikv_address for node in self.running]
+
+    def node(self, name):
+        return next(node for node in self.known if node.name == name)
+
+    def start(self):
+        """Returns when each range has a leader."""
+        super().start()
+        wait_for(lambda: (ranges := self.ask("list")) and all(one["leader"] for one in ranges), 60, "a leader for each range")
+        return self
+
+    def add_node(self):
+        """A new node, not started. It joins by itself."""
+        name = f"n{1 + max(node.number for node in self.known)}"
+        node = self.node_type(self, name, *free_ports(2), self.directory / name)
+        node.joins = ",".join(other.endpoint for other in self.running)
+        self.nodes.append(node)
+        self.known.append(node)
+        return node
+
+    def run_range(self, *words, at=None):
+        """Runs `quorate range WORD...` against the nodes `at`, and returns the ended process."""
+        endpoints = ",".join(node.endpoint for node in at or self.running)
+        return subprocess.run([self.binary, "range", *map(str, words), f"--endpoints={endpoints}"], capture_output=True, text=True)
+
+    def range(self, *words, at=None):
+        """Like run_range(), but it must succeed. Returns its output."""
+        ended = self.run_range(*words, at=at)
+        assert ended.returncode == 0, f"quorate range {' '.join(map(str, words))}: {ended.stderr[-1500:]}"
+        return ended.stdout
+
+    def ask(self, *words, at=None):
+        """The answer of `quorate range WORD... -w json`; None if it fails."""
+        ended = self.run_range(*words, "-w", "json", at=at)
+        return json.loads(ended.stdout) if ended.returncode == 0 else None
+
+    def ranges(self):
+        return wait_for(lambda: self.ask("list"), 60, "the list of ranges")
+
+    def shares(self):
+        """`quorate range nodes`, by name."""
+        return {node["name"]: node for node in wait_for(lambda: self.ask("nodes"), 60, "the list of nodes")}
+
+    def split_at(self, keys, seconds=300):
+        """`keys` are bytes."""
+        path = self.directory / "split-keys"
+        path.write_text("".join(key.hex() + "\n" for key in keys))
+        self.range("split", "--hex", "--file", path, "--wait", seconds)
+
+    def split_evenly(self, count, seconds=300):
+        """Cuts the keys of go/load into `count` ranges."""
+        if count > 1:
+            self.split_at([(part * 2**64 // count).to_bytes(8, "big") for part in range(1, count)], seconds)
+
+
+class GoClient:
+    """A Go program that works until its input is closed. Use as a context manager: it is killed at the end."""
+
+    def __init__(self, command, log_path):
+        self.log_path = log_path
+        with open(log_path, "ab") as log:
+            self.process = subprocess.Popen(list(map(str, command)), stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, text=True)
+
+    def finish(self, seconds=300):
+        """Ends its work, and returns its output. It must succeed."""
+        output = self.process.communicate(timeout=seconds)[0]
+        assert self.process.returncode == 0, f"{self.process.args[0]}: {output[-6000:]}{self.log_path.read_text()[-1500:]}"
+        return output
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.process.kill()
+        self.process.wait()
+
+
+if __name__ == "__main__":
+    for main in sorted(GO_MODULE.glob("*/main.go")):
+        go_program(main.parent.name)
