@@ -114,6 +114,9 @@ bool LocalRanges::bear(LocalRange& parent, const Descriptor& child, LogIndex ind
     context_.trace("ranges.child_exists", child.id);
     return QUORATE_INJECTED_BUG(child_born_twice);
   }
+  if (directory_.gone.contains(child.id) && !remains_.contains(child.id)) {
+    return false;  // it may have been here, and has left no tombstone
+  }
   group::Replica& replica = context_.node.host().replica(group_of(parent.id));
   if (!QUORATE_INJECTED_BUG(split_not_secured)) {
     replica.secure_commit(index);
