@@ -13,15 +13,20 @@ namespace {
 /// The loop steps over at most so many erased or overwritten records to find the next one.
 constexpr std::uint64_t kMostSkippedOnTheLoop = 1000;
 
-thread_local std::uint64_t cache_misses_of_thread = 0;
+/// Blocks that this thread has missed in the cache, and has not loaded into it.
+thread_local std::uint64_t blocks_not_loaded = 0;
 
-/// An iterator that may read only the cache should report a miss in its status. RocksDB 7.8 loses that status at the
-/// end of a file and after an erased range, and goes on without the rest of that level. So we count the misses.
+/// An iterator should say in its status that it could not get a block, from the cache or from the disk. RocksDB 7.8 can
+/// lose that status, for example after an erased range, and goes on without the rest of that level. So we count.
 class MissCounter final : public rocksdb::Statistics {
  public:
   MissCounter() { set_stats_level(rocksdb::StatsLevel::kExceptHistogramOrTimers); }
   void recordTick(std::uint32_t ticker, std::uint64_t count) override {
-    cache_misses_of_thread += ticker == rocksdb::BLOCK_CACHE_MISS ? count : 0;
+    if (ticker == rocksdb::BLOCK_CACHE_DATA_MISS) {
+      blocks_not_loaded += count;
+    } else if (ticker == rocksdb::BLOCK_CACHE_DATA_ADD) {
+      blocks_not_loaded -= count;
+    }
   }
   std::uint64_t getTickerCount(std::uint32_t) const override { return 0; }
   std::uint64_t getAndResetTickerCount(std::uint32_t) override { return 0; }
@@ -88,7 +93,8 @@ class SelectionWalk {
   [[nodiscard]] rocksdb::ReadOptions options(bool may_wait) const {
     rocksdb::ReadOptions out;
     out.snapshot = snapshot_;
-    out.fill_cache = selection_.fills_cache;
+    // Also for long scans, because MissCounter needs it. Blocks that are read once replace only half of the cache.
+    out.fill_cache = true;
     out.read_tier = may_wait ? rocksdb::kReadAllTier : rocksdb::kBlockCacheTier;
     out.max_skippable_internal_keys = may_wait ? 0 : kMostSkippedOnTheLoop;
     out.background_purge_on_iterator_cleanup = true;  // otherwise the loop could delete files
@@ -102,14 +108,14 @@ class SelectionWalk {
 
   /// NotFound: the interval has no more.
   [[nodiscard]] rocksdb::Status step(env::Selection::Interval& interval, bool may_wait) {
-    const std::uint64_t misses = cache_misses_of_thread;
+    const std::uint64_t not_loaded = blocks_not_loaded;
     if (iterator_ && iterator_may_wait_ == may_wait) {
       selection_.is_backward ? iterator_->Prev() : iterator_->Next();
     } else if (!open_iterator(interval, may_wait)) {
       return rocksdb::Status::NotFound();
     }
-    if (!may_wait && cache_misses_of_thread != misses) {
-      return rocksdb::Status::Incomplete();
+    if (blocks_not_loaded != not_loaded && iterator_->status().ok()) {
+      return may_wait ? rocksdb::Status::Corruption("a block is not readable") : rocksdb::Status::Incomplete();
     }
     return iterator_->Valid() || !iterator_->status().ok() ? iterator_->status() : rocksdb::Status::NotFound();
   }

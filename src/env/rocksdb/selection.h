@@ -13,7 +13,7 @@
 
 namespace quorate::engine_rocksdb {
 
-/// The database must have this as its statistics: it tells the cursors of misses in the block cache.
+/// The database must have this as its statistics: it tells the cursors of blocks that were not read.
 [[nodiscard]] std::shared_ptr<rocksdb::Statistics> make_miss_counter();
 
 [[nodiscard]] std::unique_ptr<env::RecordCursor> open_selection(rocksdb::DB& db, env::Selection selection);

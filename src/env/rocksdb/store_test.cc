@@ -7,6 +7,7 @@
 #include <deque>
 #include <filesystem>
 #include <fstream>
+#include <iterator>
 #include <mutex>
 
 #include <gtest/gtest.h>
@@ -99,37 +100,54 @@ struct Told {
   void on_flushed(std::uint64_t, Status status) { flushed += status.has_value() ? 1 : 0; }
 };
 
-/// The erased record is in the cache, and the record after it is in a block that is not.
-TEST(RocksDbStore, ASelectionOnTheLoopStopsWhereTheCacheEnds) {
-  TemporaryDirectory directory;
-  Posted posted;
-  const auto store = open_rocksdb_store(directory.path + "/engine", {}, posted.hooks()).value();
-  const Buffer whole_block = Buffer::copy_of(std::string(20'000, 'v'));
-  env::RecordBatch batch;
-  for (const ByteView key : {"a", "b", "c", "d"}) {
-    batch.put(Buffer::copy_of(key), whole_block);
-  }
-  ASSERT_TRUE(store->write(std::move(batch)).has_value());
-  std::unique_ptr<env::RecordCursor> cursor = store->select({{{"a", "z"}}});  // keeps "b" in the file
-  batch = {};
-  batch.erase_range(Buffer::copy_of("b"), Buffer::copy_of("c"));
-  ASSERT_TRUE(store->write(std::move(batch)).has_value());
-  Told told;
-  store->flush(Callback<Status>::to<&Told::on_flushed>(&told));
-  while (told.flushed == 0 && !posted.failure) {
-    posted.run_one();
-  }
-  while (cursor->valid() && cursor->key() != "b") {
-    cursor->next();
+/// One file with a block for each record. "b" is in it, under an erased range. The cache has only "a" and "b".
+class RocksDbSelection : public ::testing::Test {
+ protected:
+  void SetUp() override {
+    env::RecordBatch batch;
+    for (const ByteView key : {"a", "b", "c-target", "d"}) {
+      batch.put(Buffer::copy_of(key), Buffer::copy_of(std::string(20'000, 'v')));
+    }
+    ASSERT_TRUE(store_->write(std::move(batch)).has_value());
+    const auto earlier = store_->select({{{"a"}, {"b"}}});
+    batch = {};
+    batch.erase_range(Buffer::copy_of("b"), Buffer::copy_of("c"));
+    ASSERT_TRUE(store_->write(std::move(batch)).has_value());
+    Told told;
+    store_->flush(Callback<Status>::to<&Told::on_flushed>(&told));
+    while (told.flushed == 0 && !posted_.failure) {
+      posted_.run_one();
+    }
+    ASSERT_EQ(env::read_page(*earlier, SIZE_MAX)->sizes.size(), 2U);
   }
 
-  cursor = store->select({{{"a", "z"}}});
+  TemporaryDirectory directory_;
+  Posted posted_;
+  std::unique_ptr<env::RecordStore> store_ =
+      open_rocksdb_store(directory_.path + "/engine", {}, posted_.hooks()).value();
+};
+
+TEST_F(RocksDbSelection, StopsOnTheLoopWhereTheCacheEnds) {
+  const auto cursor = store_->select({{{"a", "z"}}});
   ASSERT_TRUE(cursor->is_at_hand());
   EXPECT_EQ(cursor->key(), "a");
   cursor->next();
   EXPECT_FALSE(cursor->is_at_hand());
   ASSERT_TRUE(cursor->valid());
-  EXPECT_EQ(cursor->key(), "c");
+  EXPECT_EQ(cursor->key(), "c-target");
+}
+
+TEST_F(RocksDbSelection, FailsAtADamagedBlockAfterAnErasedRange) {
+  for (const auto& entry : std::filesystem::directory_iterator(directory_.path + "/engine")) {
+    if (entry.path().extension() == ".sst") {
+      std::fstream file(entry.path(), std::ios::in | std::ios::out | std::ios::binary);
+      const std::string bytes(std::istreambuf_iterator<char>(file), {});
+      file.seekp(static_cast<std::streamoff>(bytes.find("target"))).put('T');
+    }
+  }
+  const Result<env::RecordPage> page = env::read_page(*store_->select({{{"a", "z"}}}), SIZE_MAX);
+  ASSERT_FALSE(page.has_value());
+  EXPECT_EQ(page.error().code, ErrorCode::corrupt);
 }
 
 TEST(RocksDbStore, ALookupFromTheDiskIsPendingThenAnswersWhatIsNewest) {
