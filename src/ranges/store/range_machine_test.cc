@@ -134,6 +134,15 @@ TEST(RangeMachine, CollectsManyEntriesInSeveralCalls) {
   EXPECT_LT(sizeof(RangeMachine), 1024U) << "a node has thousands of idle ones";
 }
 
+TEST(RangeReader, RefusesKeysThatTheRangeHasGivenAway) {
+  RangeWorld world(1);
+  split_in_two(world);
+  EXPECT_EQ(world.read(kLeft, Get{{bytes_of("x")}}).verdict, Verdict::outside);
+  EXPECT_EQ(world.read(kLeft, Scan{.to = bytes_of("x"), .limit = 1, .is_backward = true}).verdict, Verdict::outside);
+  EXPECT_EQ(world.read(kLeft, Scan{.to = bytes_of("m"), .limit = 1, .is_backward = true}).verdict, Verdict::done);
+  EXPECT_EQ(world.machine(kLeft).state().refusal_of({kLeft, 1, Scan{}}).value().verdict, Verdict::other_version);
+}
+
 TEST(RangeReader, ADumpShowsOneMomentAndGivesNoPageTwice) {
   RangeWorld world(1, 1);
   world.execute(kLeft, Put{{{bytes_of("a")}, {bytes_of("x"), bytes_of("old")}, {bytes_of("y")}}});
