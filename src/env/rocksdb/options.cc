@@ -9,6 +9,8 @@
 #include <rocksdb/filter_policy.h>
 #include <rocksdb/table.h>
 
+#include "env/rocksdb/selection.h"
+
 namespace quorate::engine_rocksdb {
 namespace {
 
@@ -63,6 +65,7 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   out.keep_log_file_num = 2;
   out.max_log_file_size = 4U << 20;
   out.stats_dump_period_sec = 0;
+  out.statistics = make_miss_counter();
   return out;
 }
 

@@ -1,6 +1,6 @@
 #pragma once
-// The cursor of RecordStore::select() on RocksDB. The loop reads with it as far as the block cache reaches. Then
-// another thread goes on from there, on the same snapshot.
+// The cursor of RecordStore::select() and scan() on RocksDB. The loop reads with it as far as the block cache reaches.
+// Then another thread goes on from there, on the same snapshot.
 //
 // Used by store.cc only. One thread at a time uses a cursor; it must not outlive the database.
 

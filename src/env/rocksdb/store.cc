@@ -90,43 +90,6 @@ Status make_directory(const std::string& directory) {
   return {};
 }
 
-/// Pins the view at once. The first record is read only when it is asked for, on the caller's thread, because that may
-/// read the disk.
-class Cursor final : public env::RecordCursor {
- public:
-  Cursor(rocksdb::DB& db, ByteView from, ByteView to) : from_(from), to_(to), upper_(to_) {
-    rocksdb::ReadOptions options;
-    options.iterate_upper_bound = &upper_;
-    options.verify_checksums = true;
-    options.fill_cache = false;  // a scan reads each block once
-    // Otherwise the end of a long scan could delete files on the loop.
-    options.background_purge_on_iterator_cleanup = true;
-    iterator_.reset(db.NewIterator(options));
-  }
-  Cursor(const Cursor&) = delete;
-  Cursor& operator=(const Cursor&) = delete;
-  [[nodiscard]] bool valid() const override {
-    if (!std::exchange(is_appended_, true)) {
-      iterator_->Seek(slice_of(from_));
-    }
-    return iterator_->Valid();
-  }
-  [[nodiscard]] ByteView key() const override { return view_of(iterator_->key()); }
-  [[nodiscard]] ByteView value() const override { return view_of(iterator_->value()); }
-  void next() override { iterator_->Next(); }
-  [[nodiscard]] Status status() const override {
-    const rocksdb::Status status = iterator_->status();
-    return status.ok() ? Status{} : std::unexpected(engine_error("scan", status));
-  }
-
- private:
-  const std::string from_;
-  const std::string to_;
-  const rocksdb::Slice upper_;
-  mutable bool is_appended_ = false;
-  std::unique_ptr<rocksdb::Iterator> iterator_;
-};
-
 /// Reads the whole file and compares its checksums.
 rocksdb::Status verify_file(const rocksdb::DB& db, const rocksdb::LiveFileMetaData& file) {
   rocksdb::SstFileReader reader(db.GetOptions());
@@ -170,7 +133,6 @@ class RocksDbStore final : public env::RecordStore {
       });
     });
     settings.listeners.push_back(watcher_);
-    settings.statistics = make_miss_counter();
     rocksdb::DB* db = nullptr;
     if (const rocksdb::Status status = rocksdb::DB::Open(settings, directory, &db); !status.ok()) {
       return std::unexpected(engine_error("open", status));
@@ -187,7 +149,11 @@ class RocksDbStore final : public env::RecordStore {
   [[nodiscard]] env::Lookup get(ByteView key, Callback<> ready) override;
   [[nodiscard]] Result<std::optional<Buffer>> get_blocking(ByteView key) override;
   [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(ByteView from, ByteView to) override {
-    return std::make_unique<Cursor>(*db_, from, to);
+    env::Selection selection;
+    if (from < to) {
+      selection.intervals.push_back({std::string(from), std::string(to)});
+    }
+    return open_selection(*db_, std::move(selection));
   }
   void read_page_async(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
                        Callback<Result<env::RecordPage>> done) override;

@@ -145,9 +145,11 @@ TEST_F(RocksDbSelection, FailsAtADamagedBlockAfterAnErasedRange) {
       file.seekp(static_cast<std::streamoff>(bytes.find("target"))).put('T');
     }
   }
-  const Result<env::RecordPage> page = env::read_page(*store_->select({{{"a", "z"}}}), SIZE_MAX);
-  ASSERT_FALSE(page.has_value());
-  EXPECT_EQ(page.error().code, ErrorCode::corrupt);
+  for (const auto& cursor : {store_->scan("a", "z"), store_->select({{{"a", "z"}}})}) {
+    const Result<env::RecordPage> page = env::read_page(*cursor, SIZE_MAX);
+    ASSERT_FALSE(page.has_value());
+    EXPECT_EQ(page.error().code, ErrorCode::corrupt);
+  }
 }
 
 TEST(RocksDbStore, ALookupFromTheDiskIsPendingThenAnswersWhatIsNewest) {
