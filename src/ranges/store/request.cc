@@ -27,10 +27,8 @@ Status check_at_most(std::string_view field, std::size_t value, std::string_view
                                       "; the limit is " + std::to_string(limit));
 }
 
-Status validate_key(const Buffer& key) {
-  return key.empty() ? fail(ErrorCode::invalid, "a key is empty; it needs at least 1 byte")
-                     : check_at_most("a key", key.size(), "bytes", kMaxKeyBytes);
-}
+/// A key may be empty. TiKV's Java client writes that one at each start.
+Status validate_key(const Buffer& key) { return check_at_most("a key", key.size(), "bytes", kMaxKeyBytes); }
 
 Status validate_keys(const std::vector<Buffer>& keys) {
   for (const Buffer& key : keys) {

@@ -224,8 +224,8 @@ TEST_F(TikvApiTest, AClientThatDoesNotReadGetsNoMoreLargeAnswers) {
 
 TEST_F(TikvApiTest, KeysAreLimitedInACommandAndOnTheNode) {
   FieldWriter request = to_range();
-  for (std::size_t i = 0; i < kMaxKeysInCommand; ++i) {
-    request.bytes(2, "k");
+  for (std::size_t i = 0; i < ranges::kMaxKeys; ++i) {
+    request.bytes(2, "");
   }
   const std::string most = request.take();
   EXPECT_EQ(raw("RawBatchGet", most + FieldWriter().bytes(2, "k").take()).code, rpc::Code::invalid_argument);

@@ -58,13 +58,14 @@ class CommandReader {
 
   [[nodiscard]] Buffer shared(ByteView bytes) const { return bytes.empty() ? Buffer() : message_.slice_of(bytes); }
 
-  /// Calls `take` for each occurrence of a repeated field.
+  /// Calls `take` for each occurrence of a repeated field. The limit is checked here already: a key takes two
+  /// bytes on the wire, and many more in memory.
   template <class Take>
   void for_each(std::uint32_t number, Take take) {
     raw_.keys = 0;
     for (codec::FieldReader field(message_.view()); is_ok_ && field.next();) {
-      if (field.is_bytes(number) && ++raw_.keys > kMaxKeysInCommand) {
-        objection_ = "quorate: a request may have " + std::to_string(kMaxKeysInCommand) + " keys at most";
+      if (field.is_bytes(number) && ++raw_.keys > ranges::kMaxKeys) {
+        objection_ = "quorate: a request may have " + std::to_string(ranges::kMaxKeys) + " keys at most";
         return;
       }
       if (field.is_bytes(number)) {
@@ -102,7 +103,7 @@ class CommandReader {
     is_ok_ = read_fields<1, 3, 4>(message_.view(), context_, family_, ttl_of_old_clients);
     std::vector<std::uint64_t> ttls;
     for (codec::FieldReader field(message_.view()); is_ok_ && field.next();) {
-      is_ok_ = field.number() != 6 || read_numbers(field, kMaxKeysInCommand, ttls);
+      is_ok_ = field.number() != 6 || read_numbers(field, ranges::kMaxKeys, ttls);
     }
     ranges::Put all;
     for_each(2, [&](ByteView pair) {

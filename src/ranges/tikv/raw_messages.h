@@ -36,9 +36,6 @@ inline constexpr std::string_view kCommandNames[kCommandCount] = {
     "RawGet",  "RawBatchGet",    "RawPut",       "RawBatchPut",       "RawDelete",  "RawBatchDelete",
     "RawScan", "RawDeleteRange", "RawGetKeyTTL", "RawCompareAndSwap", "RawChecksum"};
 
-/// A key takes two bytes on the wire, and many more in memory.
-inline constexpr std::size_t kMaxKeysInCommand = 65'536;
-
 inline constexpr std::string_view kNoTransactions = "quorate: transactions are not implemented; use the RawKV client";
 inline constexpr std::string_view kNoApiV2 = "quorate: API v2 and key spaces are not implemented; use API v1";
 
