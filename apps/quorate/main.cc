@@ -27,6 +27,7 @@
 #include "page/command.h"
 #include "paxos_command.h"
 #include "products.h"
+#include "range/command.h"
 #include "server/command_line/command_line.h"
 #include "server/serve.h"
 #include "simulator_program.h"
@@ -43,6 +44,7 @@ constexpr const char* kHelp =
     "  quorate doctor   problems of a cluster, or of the data of stopped members, and what to do\n"
     "  quorate ui       the page of a cluster in your browser, with your certificate\n"
     "  quorate member   the members of a cluster, and how to change them, several at once\n"
+    "  quorate range    the ranges for TiKV's clients: list, split, merge, move, drain a node, back up\n"
     "  quorate paxos propose|learn\n"
     "                   keys that are written once, in a cluster with --consensus paxos\n"
     "  quorate snapshot save|status|restore\n"
@@ -100,6 +102,7 @@ constexpr Command kCommands[] = {
     {"doctor", quorate::doctor_command},
     {"ui", quorate::ui_command},
     {"member", quorate::member_command},
+    {"range", quorate::range_cli::range_main},
     {"paxos", quorate::paxos_command},
     {"snapshot", quorate::snapshot_command},
     {"import", quorate::import_command},

@@ -10,18 +10,6 @@
 namespace quorate {
 namespace {
 
-std::string size_text(std::uint64_t bytes) {
-  static constexpr const char* kUnits[] = {"B", "KiB", "MiB", "GiB", "TiB"};
-  auto size = static_cast<double>(bytes);
-  std::size_t unit = 0;
-  for (; size >= 1024 && unit + 1 < std::size(kUnits); ++unit) {
-    size /= 1024;
-  }
-  char text[32];
-  std::snprintf(text, sizeof text, unit == 0 ? "%.0f %s" : "%.1f %s", size, kUnits[unit]);
-  return text;
-}
-
 std::string state_of_member(const MembershipView& view, const health::Survey& survey, const MemberLine& member,
                             const NodeAnswer* answer) {
   if (survey.refusal_of(NodeId(member.id)) != nullptr) {
@@ -64,6 +52,18 @@ std::string log_of(const MembershipView& view, const MemberStatus& status) {
 }
 
 }  // namespace
+
+std::string size_text(std::uint64_t bytes) {
+  static constexpr const char* kUnits[] = {"B", "KiB", "MiB", "GiB", "TiB"};
+  auto size = static_cast<double>(bytes);
+  std::size_t unit = 0;
+  for (; size >= 1024 && unit + 1 < std::size(kUnits); ++unit) {
+    size /= 1024;
+  }
+  char text[32];
+  std::snprintf(text, sizeof text, unit == 0 ? "%.0f %s" : "%.1f %s", size, kUnits[unit]);
+  return text;
+}
 
 ClusterStatus judge_cluster(const std::vector<NodeAnswer>& answers) {
   ClusterStatus status;

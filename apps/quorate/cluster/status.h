@@ -1,6 +1,7 @@
 #pragma once
 // Summarises the answers of a cluster's nodes: a line for each member and each service, and all problems. Pure.
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,6 +23,9 @@ struct ClusterStatus {
   std::vector<MemberStatus> members;
   std::vector<std::string> problems;  ///< empty: all is well
 };
+
+/// "12 B", "1.5 MiB".
+[[nodiscard]] std::string size_text(std::uint64_t bytes);
 
 /// The result points into `answers`.
 [[nodiscard]] ClusterStatus judge_cluster(const std::vector<NodeAnswer>& answers);

@@ -14,6 +14,8 @@
 #include "page/key_change.h"
 #include "page/key_history.h"
 #include "page/member_answers.h"
+#include "ranges/admin/messages.h"
+#include "service/operator_call.h"
 
 namespace quorate {
 namespace {
@@ -71,6 +73,20 @@ ui::Answer find_problems(ClusterClient& cluster) {
                       .add("not_seen", json::texts(diagnosis.not_seen))
                       .add("not_looked_at", json::texts(diagnosis.not_looked_at))
                       .done()};
+}
+
+/// Gives null if the member serves no ranges.
+ui::Answer map_ranges(const std::string& endpoint, const client::Security& security, const ui::Question& question) {
+  const auto number = [&question](std::string_view name) { return parse_number(question.parameter(name)).value_or(0); };
+  const ranges::MapQuery query{.first = number("first"), .count = number("count"), .columns = number("columns")};
+  const std::string request = service::encode_operator_request(ranges::kMapCall, ranges::encode_call(query));
+  const Result<std::string> sent =
+      client::call_node(endpoint, service::kInspectMethod, request, kOnceTimeoutMs, security);
+  const Result<std::string> map = sent ? service::decode_operator_answer(*sent) : sent;
+  if (!map && (map.error().code == ErrorCode::foreign || map.error().text.contains("unknown service"))) {
+    return {.json = "null"};
+  }
+  return map ? ui::Answer{.json = *map} : failure(map.error());
 }
 
 }  // namespace
@@ -163,6 +179,9 @@ ui::Answer PageAnswers::answer(const ui::Question& question) const {
   }
   if (question.name == "findings") {
     return find_problems(cluster);
+  }
+  if (question.name == "ranges") {
+    return map_ranges(first_endpoint(), cluster.security(), question);
   }
   if (question.name == "login") {
     return log_in(first_endpoint(), source_.security, question);

@@ -1,11 +1,34 @@
 #include "ranges/hosting/service.h"
 
+#include <chrono>
+
+#include "ranges/admin/findings.h"
+#include "ranges/hosting/metrics.h"
 #include "ranges/hosting/tikv_port.h"
 
 namespace quorate::server {
+namespace {
+
+constexpr int kElectionTimeoutsBeforeFinding = 3;
+
+std::string policy_of(const ranges::KeySpaceOptions& options) {
+  const auto seconds = [](Duration time) { return std::to_string(time / std::chrono::seconds(1)) + "s"; };
+  return "--range-replicas " + std::to_string(options.placement.replicas) + " --range-max-bytes " +
+         std::to_string(options.placement.range_max_bytes) + " --range-dead-after " + seconds(options.dead_after) +
+         " --range-merge-after " + seconds(options.quiet_after) + " --range-split-load " +
+         std::to_string(options.split_load) + (options.placement.balances ? "" : " --range-balance=false");
+}
+
+}  // namespace
 
 RangesService::RangesService(const ServiceContext& context, const RangesSettings& settings)
-    : context_(context), settings_(settings), key_space_(context.node, *this, settings.key_space) {}
+    : context_(context),
+      settings_(settings),
+      key_space_(context.node, *this, settings.key_space),
+      census_(key_space_, settings.key_space.placement, *context.home.loop,
+              kElectionTimeoutsBeforeFinding * context.node.options().core.election_timeout),
+      admin_(std::make_unique<ranges::AdminCalls>(key_space_, census_, *context.home.loop,
+                                                  settings.key_space.placement.replicas)) {}
 RangesService::~RangesService() = default;
 
 Status RangesService::open() {
@@ -24,12 +47,19 @@ Status RangesService::listen() {
 health::ServiceReport RangesService::health() const {
   health::ServiceReport report = key_space_.health();
   report.start_with = kRangesFlag;
-  report.setup = "--range-replicas " + std::to_string(settings_.key_space.placement.replicas);
+  report.policy = policy_of(settings_.key_space);
+  // A node that is cut off would take all ranges for lost. The finding about the directory says what is wrong then.
+  if (context_.node.is_ready() && !context_.node.host().status(ranges::kDirectoryGroup).leader.is_none()) {
+    report.alarms = ranges::judge_ranges(census_.lasting(), settings_.key_space.placement);
+  }
   report.limits = port_->clients().reached_limits();
   return report;
 }
 
-void RangesService::add_metrics(Metrics& metrics) const { port_->add_metrics(metrics); }
+void RangesService::add_metrics(Metrics& metrics) const {
+  add_range_metrics(metrics, key_space_, census_.present(), context_.node.identity().self);
+  port_->add_metrics(metrics);
+}
 
 bool RangesService::is_answering() const { return key_space_.is_answering() || port_->is_answering(); }
 
@@ -42,6 +72,7 @@ void RangesService::begin_to_stop() {
 
 void RangesService::close() {
   port_.reset();
+  admin_.reset();
   key_space_.close();
 }
 

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 
+#include "ranges/admin/calls.h"
 #include "ranges/hosting/settings.h"
 #include "ranges/service/key_space.h"
 #include "server/hosted_service.h"
@@ -41,12 +42,15 @@ class RangesService final : public HostedService {
   void begin_to_stop() override;
   [[nodiscard]] bool has_clients() const override;
   void add_metrics(Metrics& metrics) const override;
+  void add_operator_calls(service::OperatorCalls& calls) override { admin_->add_to(calls); }
 
  private:
   const ServiceContext context_;
   const RangesSettings& settings_;
   ranges::KeySpace key_space_;
-  std::unique_ptr<TikvPort> port_;  ///< from listen() until close()
+  mutable ranges::CensusTaker census_;
+  std::unique_ptr<ranges::AdminCalls> admin_;  ///< until close()
+  std::unique_ptr<TikvPort> port_;             ///< from listen() until close()
 };
 
 }  // namespace quorate::server

@@ -9,11 +9,13 @@ import { showPlots } from "./plots.js";
 import { noteLeader, showEvents } from "./events.js";
 import { followMessages, forgetMembers, showMembers } from "./traffic.js";
 import { allowChanges, showKeys } from "./keys.js";
+import { followRanges, lookForRanges } from "./ranges.js";
 import { showZnode } from "./znodes.js";
 
 const QUESTIONS = [
   { every: 1000, ask: askCluster },
   { every: 1000, ask: followMessages },
+  { every: 2000, ask: followRanges },
   { every: 5000, ask: async () => showHour(await ask("history", { since: since() })) },
   { every: 20000, ask: askFindings },
 ];
@@ -59,9 +61,9 @@ function onFailure(error) {
 function showLogin(isNeeded) {
   const wasNeeded = !$("login").hidden;
   for (const section of document.querySelectorAll("main > section")) {
-    if (!["problems", "znodes", "play"].includes(section.id)) section.hidden = (section.id === "login") !== isNeeded;
+    if (!["problems", "ranges", "znodes", "play"].includes(section.id)) section.hidden = (section.id === "login") !== isNeeded;
   }
-  if (isNeeded) $("problems").hidden = $("znodes").hidden = true;
+  if (isNeeded) $("problems").hidden = $("ranges").hidden = $("znodes").hidden = true;
   $("log-out").hidden = !isLoggedIn();
   if (isNeeded && !wasNeeded) $("user").focus();
 }
@@ -88,6 +90,7 @@ async function learnAbilities() {
 
 async function enter() {
   showLogin(false);
+  lookForRanges();
   for (const question of QUESTIONS) question.ask().catch(onFailure);
   await learnAbilities().catch(onFailure);
   await showKeys();

@@ -1,0 +1,76 @@
+#pragma once
+// The file of a backup of ranges. Layout: docs/internals/formats/range_backup.md.
+//
+// Invariants:
+//   1. The keys of the file ascend, so each is there once. Writer and reader both check it.
+//   2. The file gets its name only when it is complete and on disk.
+//   3. Only one frame is in memory at a time.
+// In a file, Pair::ttl_s is the Unix time at which the key expires. Blocking; owned by the command.
+
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "env/posix/files.h"
+#include "ranges/store/request.h"
+
+namespace quorate::range_cli {
+
+/// The contents of a file up to some point.
+struct BackupTotals {
+  std::uint64_t ranges = 0;
+  std::uint64_t keys = 0;
+  std::uint64_t bytes = 0;  ///< keys and values
+  std::string last_key{};
+
+  /// False unless the keys ascend.
+  [[nodiscard]] bool add(std::span<const ranges::Pair> pairs);
+};
+
+class BackupWriter {
+ public:
+  explicit BackupWriter(std::string path) : path_(std::move(path)), part_(path_ + ".part") {}
+  /// Deletes an unfinished file.
+  ~BackupWriter();
+  BackupWriter(const BackupWriter&) = delete;
+  BackupWriter& operator=(const BackupWriter&) = delete;
+
+  [[nodiscard]] Status open();
+  [[nodiscard]] Status begin_range(ByteView start, bool is_split_by_hand);
+  [[nodiscard]] Status add(std::span<const ranges::Pair> pairs);
+  void end_range() { ended_ = now_; }
+  /// Drops everything after the last end_range().
+  [[nodiscard]] Status drop_open_range();
+  [[nodiscard]] Status finish();
+
+  [[nodiscard]] const BackupTotals& totals() const { return now_.totals; }
+
+ private:
+  struct Place {
+    BackupTotals totals;
+    std::uint64_t offset = 0;
+    std::uint32_t checksum = 0;  ///< of the frames before `offset`
+  };
+
+  [[nodiscard]] Status write_frame(char kind, ByteView content);
+  [[nodiscard]] Status write(ByteView bytes);
+
+  const std::string path_;
+  const std::string part_;
+  env_posix::Descriptor file_;
+  Place now_;
+  Place ended_;
+};
+
+/// Both may be empty. Their errors end the reading.
+struct BackupVisitor {
+  std::function<Status(ByteView start, bool is_split_by_hand)> on_range{};
+  std::function<Status(std::vector<ranges::Pair> pairs)> on_pairs{};
+};
+
+/// ErrorCode::corrupt: the file is damaged or incomplete. The visitor has then seen the part before the damage.
+[[nodiscard]] Result<BackupTotals> read_backup(const std::string& path, const BackupVisitor& visitor);
+
+}  // namespace quorate::range_cli

@@ -1,0 +1,229 @@
+#include "range/client.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <thread>
+#include <utility>
+
+#include "base/text.h"
+#include "ranges/admin/range_map.h"
+#include "service/operator_call.h"
+
+namespace quorate::range_cli {
+namespace {
+
+constexpr int kConnectTimeoutMs = 5000;
+constexpr int kCallTimeoutMs = 15'000;  // a member needs at most a request timeout and the call's own
+constexpr auto kLongestPause = std::chrono::milliseconds(250);
+
+/// RpcClient gives only the text of a refusal.
+bool is_about_rights(const Error& error) {
+  return error.text.contains("permission denied") || error.text.contains("user name is empty") ||
+         error.text.contains("authentication failed");
+}
+
+template <class Answer>
+Status take_answer(std::optional<Answer> decoded, Answer& answer) {
+  if (!decoded) {
+    return fail(ErrorCode::invalid, "the member's answer is malformed");
+  }
+  answer = std::move(*decoded);
+  return {};
+}
+
+}  // namespace
+
+RangeClient::RangeClient(std::string_view endpoints, client::Security security, std::chrono::seconds timeout)
+    : security_(ClusterClient(endpoints, std::move(security)).security()), timeout_(timeout) {
+  for (const std::string_view endpoint : split_items(endpoints)) {
+    endpoints_.push_back(endpoint_of_url(std::string(endpoint)));
+  }
+}
+
+Status RangeClient::connect() {
+  std::vector<std::string> whys;
+  while (whys.size() < endpoints_.size()) {
+    const Status asked = ask_for_nodes();
+    if (asked || asked.error().code != ErrorCode::busy) {
+      QUORATE_TRY(asked);
+      learn_endpoints();
+      return {};
+    }
+    whys.push_back(asked.error().text);
+  }
+  return fail(ErrorCode::io, join(whys, "; ") + (whys.empty() ? "" : ". ") +
+                                 "--endpoints needs the client URL of a member, as for `quorate status`, not its "
+                                 "address for TiKV's clients");
+}
+
+void RangeClient::learn_endpoints() {
+  const Result<std::string> answer = send("/quorate.v1.Membership/Describe", "");
+  const std::optional<MembershipView> view = answer ? read_membership_view(*answer) : std::nullopt;
+  for (const MemberLine& member : view ? view->members : std::vector<MemberLine>()) {
+    const std::string endpoint = member.client_urls.empty() ? "" : endpoint_of_url(member.client_urls.front());
+    if (!endpoint.empty() && std::ranges::find(endpoints_, endpoint) == endpoints_.end()) {
+      endpoints_.push_back(endpoint);
+    }
+  }
+}
+
+void RangeClient::choose_next_endpoint() {
+  connection_.reset();
+  current_ = (current_ + 1) % endpoints_.size();
+}
+
+Result<std::string> RangeClient::send(std::string_view path, std::string_view message) {
+  if (connection_ == nullptr) {
+    const Result<client::Endpoint> endpoint = client::Endpoint::parse(endpoints_[current_], security_);
+    QUORATE_TRY(endpoint);
+    Result<client::Socket> socket = client::connect_to(*endpoint, kConnectTimeoutMs);
+    QUORATE_TRY(socket);
+    socket->set_timeout(kCallTimeoutMs);
+    connection_ = std::make_unique<client::RpcClient>(std::move(*socket), *endpoint);
+  }
+  std::string answer;
+  QUORATE_TRY(connection_->call(path, message, [&answer](std::string_view one) {
+    answer = one;
+    return Status();
+  }));
+  return answer;
+}
+
+Result<std::string> RangeClient::call(Access access, std::string_view name, std::string_view request) {
+  const std::string endpoint = endpoints_[current_];
+  const Result<std::string> sent = send(access == Access::root ? service::kCommandMethod : service::kInspectMethod,
+                                        service::encode_operator_request(name, request));
+  if (!sent) {
+    choose_next_endpoint();
+    return fail(is_about_rights(sent.error()) ? ErrorCode::invalid : ErrorCode::busy, sent.error().text);
+  }
+  Result<std::string> answer = service::decode_operator_answer(*sent);
+  if (!answer && answer.error().code == ErrorCode::foreign) {
+    choose_next_endpoint();
+    return fail(ErrorCode::busy, endpoint + " serves no ranges: start all members with --tikv-raw-listen HOST:PORT");
+  }
+  return answer;
+}
+
+Status RangeClient::repeat(const std::function<Status()>& attempt) const {
+  const auto deadline = std::chrono::steady_clock::now() + timeout_;
+  Progress progress;
+  for (auto pause = std::chrono::milliseconds(10);; pause = std::min(2 * pause, kLongestPause)) {
+    Status done = attempt();
+    if (done || done.error().code != ErrorCode::busy) {
+      return done;
+    }
+    if (std::chrono::steady_clock::now() >= deadline) {
+      return fail(ErrorCode::busy, "no progress within " + std::to_string(timeout_.count()) +
+                                       " s (--wait): " + done.error().text + ". `quorate doctor` looks for the cause");
+    }
+    progress.tell("waiting: " + done.error().text);
+    std::this_thread::sleep_for(pause);
+  }
+}
+
+Status RangeClient::order(const ranges::Order& order) {
+  const std::string request = ranges::encode_call(order);
+  Status done = repeat([&]() -> Status {
+    QUORATE_TRY(call(Access::root, ranges::kOrderCall, request));
+    return {};
+  });
+  if (!done && done.error().code == ErrorCode::busy) {
+    done.error().text += ". The change may still happen, and it is safe to repeat the command";
+  }
+  return done;
+}
+
+Result<ranges::RangeList> RangeClient::list(const ranges::ListQuery& query) {
+  ranges::RangeList page;
+  const auto ask = [&]() -> Status {
+    const Result<std::string> answer = call(Access::any_user, ranges::kListCall, ranges::encode_call(query));
+    QUORATE_TRY(answer);
+    return take_answer(ranges::decode_range_list(*answer), page);
+  };
+  QUORATE_TRY(repeat(ask));
+  return page.ranges.empty() ? fail(ErrorCode::invalid, "the member's answer has no range")
+                             : Result<ranges::RangeList>(std::move(page));
+}
+
+Status RangeClient::for_each_range(ranges::ListQuery query,
+                                   const std::function<void(const ranges::RangeReport&)>& visit) {
+  for (ranges::RangeId last; query.limit > 0;) {
+    const Result<ranges::RangeList> page = list(query);
+    QUORATE_TRY(page);
+    for (const ranges::RangeReport& range : page->ranges) {
+      // After a merge, a page begins with the last range of the page before it.
+      if (std::exchange(last, range.descriptor.id) != range.descriptor.id && query.limit > 0) {
+        visit(range);
+        --query.limit;
+      }
+    }
+    query = {.from = page->next, .limit = page->next.empty() ? 0 : query.limit};
+  }
+  return {};
+}
+
+Status RangeClient::ask_for_nodes() {
+  const Result<std::string> answer = call(Access::any_user, ranges::kNodesCall, "");
+  QUORATE_TRY(answer);
+  return take_answer(ranges::decode_node_list(*answer), nodes_);
+}
+
+Status RangeClient::refresh_nodes() {
+  return repeat([this] { return ask_for_nodes(); });
+}
+
+Result<const ranges::NodeTotals*> RangeClient::find_node(std::string_view name) const {
+  std::vector<const ranges::NodeTotals*> found;
+  for (const ranges::NodeTotals& one : nodes_.nodes) {
+    if (one.node.name == name || hex(one.node.id.value()) == name) {
+      found.push_back(&one);
+    }
+  }
+  if (found.size() > 1) {
+    return fail(ErrorCode::invalid,
+                "several nodes are called " + std::string(name) + "; give the id that `quorate range nodes` shows");
+  }
+  if (found.empty()) {
+    return fail(ErrorCode::not_found, "the cluster has no node " + std::string(name) + ", or not any more; it has " +
+                                          join(nodes_.nodes, ", ", [](const auto& one) { return one.node.name; }));
+  }
+  return found.front();
+}
+
+Result<std::vector<NodeId>> RangeClient::find_nodes(std::string_view names) const {
+  std::vector<NodeId> ids;
+  for (const std::string_view name : split_items(names)) {
+    const Result<const ranges::NodeTotals*> node = find_node(name);
+    QUORATE_TRY(node);
+    ids.push_back((*node)->node.id);
+  }
+  std::ranges::sort(ids);
+  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+  return ids;
+}
+
+std::string RangeClient::name_of(NodeId node) const {
+  return node.is_none() ? "" : ranges::node_name(node, nodes_.nodes);
+}
+
+std::string RangeClient::names_of(const std::vector<NodeId>& nodes) const {
+  std::vector<std::string> names;
+  for (const NodeId node : nodes) {
+    names.push_back(name_of(node));
+  }
+  std::ranges::sort(names);
+  return join(names, ",");
+}
+
+ClusterClient RangeClient::cluster() const { return ClusterClient(join(endpoints_, ","), security_); }
+
+void Progress::tell(const std::string& line) {
+  if (const auto now = std::chrono::steady_clock::now(); now >= next_ && line != told_) {
+    std::fprintf(stderr, "%s\n", line.c_str());
+    next_ = now + std::chrono::seconds(1);
+    told_ = line;
+  }
+}
+
+}  // namespace quorate::range_cli

@@ -1,0 +1,132 @@
+#include "range/command.h"
+
+#include <chrono>
+#include <map>
+#include <optional>
+
+#include <CLI/CLI.hpp>
+
+#include "range/commands.h"
+#include "server/command_line/command_line.h"
+#include "server/command_line/output.h"
+
+namespace quorate::range_cli {
+namespace {
+
+constexpr std::string_view kRangeCommand = "quorate range";
+constexpr std::uint32_t kMostEvenRanges = 1'000'000;
+
+CLI::Option* add_range_id(CLI::App& command, Options& options) {
+  return command.add_option("ID", options.range, "as `quorate range list` shows it")
+      ->check(whole_number())
+      ->check(above_zero());
+}
+
+void add_views(CLI::App& app, Options& options) {
+  CLI::App* list = app.add_subcommand("list", "the ranges by key: state, leader, voters, size, load");
+  list->add_option("--from", options.key, "begin with the range of this key");
+  list->add_option("--limit", options.limit, "at most so many ranges")->check(whole_number());
+  CLI::App* show = app.add_subcommand("show", "one range, and what placement does with it and why");
+  CLI::Option* id = add_range_id(*show, options);
+  show->add_option("--key", options.key, "the range of this key, in place of an ID")->excludes(id);
+  app.add_subcommand("nodes", "the nodes: state, labels, replicas, leaders, size, load");
+}
+
+void add_changes(CLI::App& app, Options& options) {
+  CLI::App* split = app.add_subcommand("split", "let a range begin at each key; such a range merges only by hand");
+  split->add_option("KEY", options.keys, "any number of keys");
+  split->add_option("--file", options.file, "more keys, one a line; - is the standard input");
+  CLI::Option* count = split->add_option("--count", options.count, "the keys that give so many even ranges")
+                           ->check(CLI::Range(1U, kMostEvenRanges));
+  split->add_option("--prefix", options.key, "--count divides the keys that begin with this")->needs(count);
+  split->add_flag("--digits", options.uses_digits, "--count divides decimal digits, not all bytes")->needs(count);
+  add_range_id(*app.add_subcommand("merge", "merge a small range into its left neighbour"), options)->required();
+  CLI::App* move = app.add_subcommand("move", "move a range's replicas or its leader; balancing may move them again");
+  add_range_id(*move, options)->required();
+  CLI::Option* from = move->add_option("--from", options.from, "the node that loses its replica");
+  CLI::Option* to = move->add_option("--to", options.to, "the node that gets it")->needs(from);
+  from->needs(to);
+  move->add_option("--voters", options.voters, "all nodes of the range, separated by commas")->excludes(from);
+  move->add_option("--leader", options.leader, "the voter that shall lead");
+}
+
+void add_repairs(CLI::App& app, Options& options) {
+  CLI::App* drain = app.add_subcommand("drain", "move all replicas away from a node");
+  drain->add_option("NODE", options.node, "its name or id, as `quorate range nodes` shows them")->required();
+  CLI::Option* remove = drain->add_flag("--remove", options.removes, "then remove it from the cluster, for good");
+  drain->add_flag("--no-wait", options.returns_at_once, "only begin it")->excludes(remove);
+  drain->add_flag("--undo", options.undoes, "let the node get replicas again")->excludes(remove);
+  CLI::App* recover =
+      app.add_subcommand("recover", "bring back ranges whose majority is lost for good; may lose writes");
+  recover->add_option("ID", options.ranges, "only these ranges")->check(whole_number());
+  recover->add_option("--lost", options.lost, "the nodes that will never start again, separated by commas");
+  recover->add_flag("--accept-data-loss", options.accepts_loss,
+                    "do it; without this flag it only says what may be lost");
+  app.add_subcommand("backup", "save all keys to one file, each range at a moment of its own")
+      ->add_option("FILE", options.file, "it is replaced when the backup is complete")
+      ->required();
+  CLI::App* load = app.add_subcommand("restore", "check a backup, and write its keys to a running cluster");
+  load->add_option("FILE", options.file, "of `quorate range backup`")->required();
+  load->add_flag("--overwrite", options.overwrites, "also if the cluster has keys; those that the backup lacks stay");
+  load->add_flag("--dry-run", options.is_dry_run, "only check the file; needs no cluster");
+}
+
+/// Empty if the command has the arguments that it needs.
+std::string_view missing_arguments(const CLI::App& command, const Options& options) {
+  const std::string& name = command.get_name();
+  if (name == "show" && options.range == 0 && command.count("--key") == 0) {
+    return "show needs an ID or --key KEY";
+  }
+  if (name == "split" && options.keys.empty() && options.file.empty() && options.count == 0) {
+    return "split needs a KEY, --file FILE or --count N";
+  }
+  if (name == "move" && options.voters.empty() && options.from.empty() && options.leader.empty()) {
+    return "move needs --from NODE --to NODE, --voters NODES or --leader NODE";
+  }
+  return "";
+}
+
+}  // namespace
+
+int range_main(std::span<const std::string> arguments) {
+  Options options;
+  std::string endpoints = "127.0.0.1:2379";
+  client::Security security;
+  int wait_s = 60;
+  CLI::App app("the ranges of the key space for TiKV's clients: show, change, back up", std::string(kRangeCommand));
+  app.require_subcommand(1);
+  add_security_flags(app, security);
+  app.add_option("--endpoints", endpoints, "the client URL of one node or several, separated by commas")
+      ->envname("ETCDCTL_ENDPOINTS")
+      ->capture_default_str();
+  app.add_option("-w,--write-out", options.format, "simple or json")
+      ->capture_default_str()
+      ->check(CLI::IsMember({"simple", "json"}));
+  app.add_flag("--hex", options.is_hex, "keys are hexadecimal; otherwise they are text, with \\xNN for any byte");
+  app.add_option("--wait", wait_s, "give up after so many seconds without progress")
+      ->capture_default_str()
+      ->check(CLI::Range(1, 86'400));
+  app.fallthrough();
+  add_views(app, options);
+  add_changes(app, options);
+  add_repairs(app, options);
+  if (const std::optional<int> ended = parse_command_line(app, arguments)) {
+    return *ended;
+  }
+  const CLI::App& command = *app.get_subcommands().front();
+  if (const std::string_view missing = missing_arguments(command, options); !missing.empty()) {
+    return complain(kRangeCommand, std::string(missing), 2);
+  }
+  const std::map<std::string, Status (*)(RangeClient&, const Options&)> commands = {
+      {"list", list_ranges},  {"show", show_range}, {"nodes", list_nodes}, {"split", split_ranges},
+      {"merge", merge_range}, {"move", move_range}, {"drain", drain_node}, {"recover", recover_ranges},
+      {"backup", back_up},    {"restore", restore}};
+  RangeClient client(endpoints, security, std::chrono::seconds(wait_s));
+  Status done = command.get_name() == "restore" ? Status() : client.connect();
+  if (done) {
+    done = commands.at(command.get_name())(client, options);
+  }
+  return done ? 0 : complain(kRangeCommand, done.error().text);
+}
+
+}  // namespace quorate::range_cli

@@ -1,0 +1,63 @@
+#pragma once
+// The commands of `quorate range`. Each prints its result on stdout and its progress on stderr, and can be repeated.
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "range/client.h"
+
+namespace quorate::range_cli {
+
+struct Options {
+  std::string format = "simple";
+  bool is_hex = false;            ///< the keys in the arguments
+  std::uint64_t range = 0;        ///< show, merge, move
+  std::string key;                ///< show; the first key of list; the prefix of split
+  std::uint64_t limit = ~0ULL;    ///< list
+  std::vector<std::string> keys;  ///< split
+  std::string file;               ///< split, backup, restore
+  std::uint32_t count = 0;        ///< split
+  bool uses_digits = false;       ///< split
+  std::string voters;             ///< this and the next three: move
+  std::string from;
+  std::string to;
+  std::string leader;
+  std::string node;  ///< this and the next three: drain
+  bool removes = false;
+  bool undoes = false;
+  bool returns_at_once = false;
+  std::vector<std::uint64_t> ranges;  ///< this and the next two: recover
+  std::string lost;
+  bool accepts_loss = false;
+  bool overwrites = false;  ///< restore
+  bool is_dry_run = false;  ///< restore
+
+  [[nodiscard]] bool is_json() const { return format == "json"; }
+};
+
+// show.cc
+[[nodiscard]] Status list_ranges(RangeClient& client, const Options& options);
+[[nodiscard]] Status show_range(RangeClient& client, const Options& options);
+[[nodiscard]] Status list_nodes(RangeClient& client, const Options& options);
+/// A key of the command line.
+[[nodiscard]] Result<std::string> parse_key(std::string_view text, const Options& options);
+/// As in "[a, b)" or "[b, the end)".
+[[nodiscard]] std::string interval_text(const ranges::Descriptor& range);
+
+// change.cc
+[[nodiscard]] Status split_ranges(RangeClient& client, const Options& options);
+[[nodiscard]] Status merge_range(RangeClient& client, const Options& options);
+[[nodiscard]] Status move_range(RangeClient& client, const Options& options);
+/// The keys of `all` ascend. There may be any number of them.
+[[nodiscard]] Status split_at(RangeClient& client, const ranges::SplitOrder& all);
+
+[[nodiscard]] Status drain_node(RangeClient& client, const Options& options);
+[[nodiscard]] Status recover_ranges(RangeClient& client, const Options& options);
+
+// backup.cc
+[[nodiscard]] Status back_up(RangeClient& client, const Options& options);
+/// Connects the client itself, after it has checked the file.
+[[nodiscard]] Status restore(RangeClient& client, const Options& options);
+
+}  // namespace quorate::range_cli

@@ -1,0 +1,113 @@
+// `quorate range drain`: empties a node, and removes it from the cluster.
+
+#include <algorithm>
+#include <chrono>
+#include <thread>
+
+#include "base/text.h"
+#include "cluster/status.h"
+#include "codec/json.h"
+#include "etcd/rpc.pb.h"
+#include "range/commands.h"
+#include "server/command_line/output.h"
+
+namespace quorate::range_cli {
+namespace {
+
+Status check_room(const RangeClient& client, const ranges::NodeTotals& drained) {
+  const auto others = static_cast<std::uint64_t>(std::ranges::count_if(
+      client.nodes().nodes, [&drained](const auto& one) { return one.is_usable() && one.node.id != drained.node.id; }));
+  if (drained.replicas == 0 || others >= client.nodes().replicas) {
+    return {};
+  }
+  return fail(ErrorCode::invalid,
+              "the " + std::to_string(drained.replicas) + " replicas of " + drained.node.name +
+                  " have nowhere to go: each range needs " + std::to_string(client.nodes().replicas) + " nodes, and " +
+                  std::to_string(others) + " others can take replicas. Add a node first: `quorate serve --join`");
+}
+
+/// The timeout begins again with each replica that leaves.
+Status wait_until_empty(RangeClient& client, const std::string& id, std::uint64_t at_first) {
+  Progress progress;
+  for (std::uint64_t least = at_first; least > 0;) {
+    const auto look = [&]() -> Status {
+      std::this_thread::sleep_for(std::chrono::milliseconds(100));
+      QUORATE_TRY(client.refresh_nodes());
+      const Result<const ranges::NodeTotals*> found = client.find_node(id);
+      QUORATE_TRY(found);
+      const ranges::NodeTotals& node = **found;
+      QUORATE_TRY(check_room(client, node));
+      const std::string left = node.node.name + " has " + std::to_string(node.replicas) + " of " +
+                               std::to_string(at_first) + " replicas left (" + size_text(node.size_bytes) +
+                               "), and leads " + std::to_string(node.leaders);
+      if (node.replicas >= least) {
+        return fail(ErrorCode::busy, left);
+      }
+      least = node.replicas;
+      progress.tell(left);
+      return {};
+    };
+    QUORATE_TRY(client.repeat(look));
+  }
+  return {};
+}
+
+/// The cluster gives the vote of a draining node to a learner. Without a usable learner, the node leaves as a voter.
+Status try_to_remove(RangeClient& client, NodeId node, const std::string& name) {
+  ClusterClient cluster = client.cluster();
+  const Result<MembershipView> view = cluster.look();
+  if (!view) {
+    return fail(ErrorCode::busy, view.error().text);
+  }
+  if (view->find(node.value()) == nullptr) {
+    return {};
+  }
+  QUORATE_TRY(client.refresh_nodes());
+  const bool has_successor = std::ranges::any_of(client.nodes().nodes, [&view](const ranges::NodeTotals& one) {
+    return one.is_usable() && one.node.health == ranges::NodeView::Health::up && !view->votes(one.node.id.value());
+  });
+  if (view->votes(node.value()) && has_successor) {
+    return fail(ErrorCode::busy, name + " is empty; its vote in the cluster goes to another node");
+  }
+  etcdserverpb::MemberRemoveRequest request;
+  request.set_id(node.value());
+  const Result<std::string> removed = cluster.change("/etcdserverpb.Cluster/MemberRemove", request);
+  return removed ? Status() : fail(ErrorCode::busy, name + " is empty, but not removed yet: " + removed.error().text);
+}
+
+}  // namespace
+
+Status drain_node(RangeClient& client, const Options& options) {
+  const Result<const ranges::NodeTotals*> found = client.find_node(options.node);
+  QUORATE_TRY(found);
+  const ranges::NodeTotals before = **found;
+  const std::string& name = before.node.name;
+  const std::string id = hex(before.node.id.value());
+  const auto finish = [&](std::string_view state, const std::string& text) {
+    print_line(options.is_json() ? json::Object().text("id", id).text("name", name).text("state", state).done()
+                                 : name + text);
+    return Status();
+  };
+  QUORATE_TRY(options.undoes ? Status() : check_room(client, before));
+  QUORATE_TRY(client.order(ranges::DrainOrder{.node = before.node.id, .is_draining = !options.undoes}));
+  if (options.undoes) {
+    return finish("serving", " gets replicas again");
+  }
+  if (options.returns_at_once) {
+    return finish("draining", " is being drained; `quorate range nodes` shows how far it is");
+  }
+  // Replicas may have been on their way to the node, so look at least once after the order.
+  if (const Status empty = wait_until_empty(client, id, std::max<std::uint64_t>(before.replicas, 1)); !empty) {
+    return fail(empty.error().code,
+                empty.error().text + ". The drain goes on: repeat this command, or end it with --undo");
+  }
+  if (!options.removes) {
+    return finish("drained",
+                  " has no replicas, and gets none. Repeat this command with --remove to remove it from the "
+                  "cluster, or with --undo to use it again");
+  }
+  QUORATE_TRY(client.repeat([&] { return try_to_remove(client, before.node.id, name); }));
+  return finish("removed", " is removed from the cluster, and stops by itself. Its data directory can be deleted");
+}
+
+}  // namespace quorate::range_cli

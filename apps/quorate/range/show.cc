@@ -1,0 +1,175 @@
+// `quorate range list`, `show` and `nodes`.
+
+#include <algorithm>
+#include <cstdio>
+#include <utility>
+
+#include "base/text.h"
+#include "cluster/status.h"
+#include "codec/json.h"
+#include "range/commands.h"
+#include "ranges/admin/key_text.h"
+#include "ranges/admin/range_map.h"
+#include "server/command_line/output.h"
+
+namespace quorate::range_cli {
+namespace {
+
+using ranges::RangeReport;
+
+std::string or_dash(const std::string& text) { return text.empty() ? "-" : text; }
+
+std::string names_json(const RangeClient& client, const std::vector<NodeId>& nodes) {
+  const std::string names = client.names_of(nodes);
+  return json::list(split_items(names), json::text);
+}
+
+std::string step_json(const RangeClient& client, const ranges::Step& step) {
+  using Kind = ranges::Step::Kind;
+  return json::Object()
+      .text("kind", step.kind == Kind::move   ? "move"
+                    : step.kind == Kind::lead ? "lead"
+                                              : "merge")
+      .add("voters", names_json(client, step.voters))
+      .text("leader", client.name_of(step.leader))
+      .number("source", step.source.value())
+      .text("why", step.why)
+      .done();
+}
+
+std::string range_json(const RangeClient& client, const RangeReport& range) {
+  const ranges::Descriptor& descriptor = range.descriptor;
+  return json::Object()
+      .number("id", descriptor.id.value())
+      .text("start", ranges::key_text(descriptor.start))
+      .text("end", ranges::key_text(descriptor.end))
+      .text("start_hex", bytes_to_hex(descriptor.start))
+      .text("end_hex", bytes_to_hex(descriptor.end))
+      .number("version", descriptor.version)
+      .add("voters", names_json(client, descriptor.voters))
+      .add("learners", names_json(client, descriptor.learners))
+      .flag("is_joint", descriptor.is_joint)
+      .flag("is_split_by_hand", descriptor.is_split_by_hand)
+      .text("leader", client.name_of(range.leader))
+      .number("size_bytes", range.size_bytes)
+      .number("load", range.load)
+      .text("state", ranges::name_of(range.condition))
+      .add("step", range.step ? step_json(client, *range.step) : "null")
+      .done();
+}
+
+std::string replicas_text(const RangeClient& client, const std::vector<NodeId>& replicas) {
+  std::vector<std::string> texts;
+  for (const NodeId replica : replicas) {
+    const Result<const ranges::NodeTotals*> found = client.find_node(hex(replica.value()));
+    std::string text =
+        client.name_of(replica) + " (" + std::string(found ? ranges::name_of((*found)->node.health) : "removed");
+    if (found) {
+      const ranges::NodeView& node = (*found)->node;
+      text += (node.is_draining ? ", draining" : "") + (node.zone.empty() ? "" : ", zone " + node.zone) +
+              (node.host.empty() ? "" : ", host " + node.host);
+    }
+    texts.push_back(text + ")");
+  }
+  std::ranges::sort(texts);
+  return or_dash(join(texts, ", "));
+}
+
+std::string placement_text(const RangeClient& client, const RangeReport& range) {
+  if (range.step) {
+    return "range " + std::to_string(range.step->range.value()) + " " +
+           ranges::step_text(*range.step, client.nodes().nodes) + "; why: " + range.step->why;
+  }
+  switch (range.condition) {
+    case ranges::Condition::no_majority:
+      return "it can do nothing without a majority; `quorate doctor` says what to do";
+    case ranges::Condition::no_leader: return "it waits for a leader";
+    case ranges::Condition::few_replicas: return "it waits for a node that can take a replica";
+    default: return "nothing is under way";
+  }
+}
+
+}  // namespace
+
+Result<std::string> parse_key(std::string_view text, const Options& options) {
+  const std::optional<std::string> key = options.is_hex ? bytes_from_hex(text) : ranges::parse_key_text(text);
+  if (!key || (options.is_hex && 2 * key->size() != text.size())) {
+    return fail(ErrorCode::invalid,
+                "`" + std::string(text) + "` is not a key: " +
+                    (options.is_hex ? "--hex needs two hexadecimal digits for each byte"
+                                    : "a backslash must begin \\xNN; \\x5c is the backslash itself"));
+  }
+  if (key->size() > ranges::kMaxKeyBytes) {
+    return fail(ErrorCode::invalid, "a key has " + std::to_string(key->size()) + " bytes; the limit is " +
+                                        std::to_string(ranges::kMaxKeyBytes));
+  }
+  return *key;
+}
+
+std::string interval_text(const ranges::Descriptor& range) {
+  return "[" + (range.start.empty() ? "the beginning" : ranges::key_text(range.start)) + ", " +
+         (range.end.empty() ? "the end" : ranges::key_text(range.end)) + ")";
+}
+
+Status list_ranges(RangeClient& client, const Options& options) {
+  const Result<std::string> from = parse_key(options.key, options);
+  QUORATE_TRY(from);
+  std::vector<std::string> objects;
+  std::vector<std::vector<std::string>> rows = {{"ID", "STATE", "LEADER", "VOTERS", "SIZE", "REQUESTS/S", "FIRST KEY"}};
+  QUORATE_TRY(client.for_each_range({.from = *from, .limit = options.limit}, [&](const RangeReport& range) {
+    const ranges::Descriptor& descriptor = range.descriptor;
+    if (options.is_json()) {
+      objects.push_back(range_json(client, range));
+      return;
+    }
+    rows.push_back({std::to_string(descriptor.id.value()), std::string(ranges::name_of(range.condition)),
+                    or_dash(client.name_of(range.leader)), client.names_of(descriptor.voters),
+                    size_text(range.size_bytes), std::to_string(range.load),
+                    or_dash(options.is_hex ? bytes_to_hex(descriptor.start) : ranges::key_text(descriptor.start))});
+  }));
+  std::fputs((options.is_json() ? json::list(objects) + "\n" : table_of(std::move(rows))).c_str(), stdout);
+  return {};
+}
+
+Status show_range(RangeClient& client, const Options& options) {
+  const Result<std::string> key = parse_key(options.key, options);
+  QUORATE_TRY(key);
+  const Result<ranges::RangeList> list = client.list({.from = *key, .range = ranges::RangeId(options.range)});
+  QUORATE_TRY(list);
+  const RangeReport& range = list->ranges.front();
+  const ranges::Descriptor& descriptor = range.descriptor;
+  if (options.is_json()) {
+    print_line(range_json(client, range));
+    return {};
+  }
+  const std::string table = table_of(
+      {{"range", std::to_string(descriptor.id.value()) + ", version " + std::to_string(descriptor.version) +
+                     (descriptor.is_split_by_hand ? "; split by hand, so it merges only by hand" : "")},
+       {"keys", interval_text(descriptor)},
+       {"state", std::string(ranges::name_of(range.condition))},
+       {"size", size_text(range.size_bytes) + ", " + std::to_string(range.load) + " requests a second"},
+       {"leader", or_dash(client.name_of(range.leader))},
+       {"voters", replicas_text(client, descriptor.voters) + (descriptor.is_joint ? "; old and new ones" : "")},
+       {"learners", replicas_text(client, descriptor.learners)},
+       {"placement", placement_text(client, range)}});
+  std::fputs(table.c_str(), stdout);
+  return {};
+}
+
+Status list_nodes(RangeClient& client, const Options& options) {
+  std::vector<ranges::NodeTotals> nodes = client.nodes().nodes;
+  std::ranges::sort(nodes, {}, [](const ranges::NodeTotals& one) { return one.node.name; });
+  std::vector<std::vector<std::string>> rows = {
+      {"NAME", "STATE", "ZONE", "HOST", "REPLICAS", "LEADERS", "SIZE", "REQUESTS/S", "ADDRESS", "ID"}};
+  for (const ranges::NodeTotals& one : nodes) {
+    const ranges::NodeView& node = one.node;
+    rows.push_back({node.name, std::string(ranges::name_of(node.health)) + (node.is_draining ? ", draining" : ""),
+                    or_dash(node.zone), or_dash(node.host), std::to_string(one.replicas), std::to_string(one.leaders),
+                    size_text(one.size_bytes), std::to_string(one.load), one.address, hex(node.id.value())});
+  }
+  std::fputs((options.is_json() ? json::list(nodes, ranges::node_json) + "\n" : table_of(std::move(rows))).c_str(),
+             stdout);
+  return {};
+}
+
+}  // namespace quorate::range_cli

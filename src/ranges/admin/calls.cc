@@ -1,0 +1,227 @@
+#include "ranges/admin/calls.h"
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <utility>
+
+#include "ranges/admin/key_text.h"
+#include "ranges/admin/range_map.h"
+
+namespace quorate::ranges {
+namespace {
+
+constexpr Duration kAdminCallTimeout = std::chrono::seconds(5);
+constexpr std::size_t kMostListedRanges = 2000;
+constexpr std::size_t kMostListedKeyBytes = 1U << 20;
+constexpr std::size_t kMostUploadBytes = kMaxWriteBytes + kMaxCallBytes;
+
+std::unexpected<Error> malformed_call() { return fail(ErrorCode::invalid, "the request is malformed"); }
+
+std::unexpected<Error> range_not_known(ByteView key) {
+  return fail(ErrorCode::busy, "this node does not know the range of the key `" + key_text(key) + "` yet");
+}
+
+std::unexpected<Error> refusal_by_range(const Reply& reply) {
+  return fail(ErrorCode::busy, !reply.why.empty()               ? reply.why
+                               : reply.verdict == Verdict::busy ? "the range is busy"
+                                                                : "the range or its leader has changed");
+}
+
+}  // namespace
+
+AdminCalls::~AdminCalls() {
+  for (const auto& [number, call] : waiting_) {
+    for (const Ticket ticket : call.tickets) {
+      space_.abandon(ticket);
+    }
+  }
+}
+
+void AdminCalls::add_to(service::OperatorCalls& calls) {
+  const auto add = [&](std::string_view name, bool needs_root, void (AdminCalls::*serve)(const Buffer&, Done)) {
+    calls[std::string(name)] = {
+        needs_root, [this, serve](const Buffer& request, Done done) { (this->*serve)(request, std::move(done)); }};
+  };
+  add(kNodesCall, false, &AdminCalls::serve_nodes);
+  add(kListCall, false, &AdminCalls::serve_list);
+  add(kMapCall, false, &AdminCalls::serve_map);
+  add(kOrderCall, true, &AdminCalls::serve_order);
+  add(kDumpCall, true, &AdminCalls::serve_dump);
+  add(kLoadCall, true, &AdminCalls::serve_load);
+}
+
+// ---- what this node knows -------------------------------------------------------------------------------
+
+NodeList AdminCalls::list_nodes() {
+  const Census& census = census_.present();
+  return {.nodes = census.nodes, .replicas = replicas_, .ranges = census.ranges};
+}
+
+Result<RangeList> AdminCalls::list_ranges(const ListQuery& query) const {
+  const Directory& directory = space_.directory();
+  const RangeEntry* first = query.range.is_none() ? directory.find(query.from) : directory.find(query.range);
+  if (first == nullptr && query.range.is_none()) {
+    return fail(ErrorCode::busy, "there is no range yet: ranges begin when all members run with --tikv-raw-listen");
+  }
+  if (first == nullptr) {
+    return fail(ErrorCode::not_found, "there is no range " + std::to_string(query.range.value()) +
+                                          (directory.gone.contains(query.range) ? " any more" : "") +
+                                          "; `quorate range list` shows all");
+  }
+  const std::vector<NodeView> nodes = space_.nodes();
+  std::map<RangeId, const Step*> steps;
+  for (const Step& step : space_.steps()) {
+    steps.emplace(step.range, &step);
+    steps.emplace(step.source, &step);
+  }
+  RangeList list;
+  std::size_t key_bytes = 0;
+  for (auto at = directory.ranges.find(first->descriptor.start); at != directory.ranges.end(); ++at) {
+    if (list.ranges.size() >= std::clamp<std::uint64_t>(query.limit, 1, kMostListedRanges) ||
+        key_bytes > kMostListedKeyBytes) {
+      list.next = at->first;
+      break;
+    }
+    const RangeView view = space_.view_of(at->second);
+    const auto step = steps.find(view.descriptor->id);
+    list.ranges.push_back({.descriptor = *view.descriptor,
+                           .left = at == directory.ranges.begin() ? RangeId() : std::prev(at)->second.descriptor.id,
+                           .leader = view.leader,
+                           .size_bytes = view.size_bytes,
+                           .load = view.load,
+                           .condition = condition_of(view, nodes, replicas_),
+                           .step = step == steps.end() ? std::nullopt : std::optional(*step->second)});
+    key_bytes += at->first.size();
+  }
+  return list;
+}
+
+void AdminCalls::serve_nodes(const Buffer& /*request*/, Done done) { done(encode_call(list_nodes())); }
+
+void AdminCalls::serve_list(const Buffer& request, Done done) {
+  const std::optional<ListQuery> query = decode_list_query(request.view());
+  const Result<RangeList> list = query ? list_ranges(*query) : malformed_call();
+  done(list ? Result<std::string>(encode_call(*list)) : std::unexpected(list.error()));
+}
+
+void AdminCalls::serve_map(const Buffer& request, Done done) {
+  const std::optional<MapQuery> query = decode_map_query(request.view());
+  done(query ? Result<std::string>(draw_map(*query, list_nodes(), all_ranges(space_), space_.steps()))
+             : malformed_call());
+}
+
+// ---- calls that wait for the key space ------------------------------------------------------------------
+
+void AdminCalls::serve_order(const Buffer& request, Done done) {
+  std::optional<Order> order = decode_order_call(request.view());
+  if (!order) {
+    done(malformed_call());
+    return;
+  }
+  Waiting& call = wait(std::move(done));
+  call.tickets.push_back(space_.order(std::move(*order), clock_.now() + kAdminCallTimeout,
+                                      Callback<const Status&>::to<&AdminCalls::on_ordered>(this, last_number_)));
+}
+
+void AdminCalls::on_ordered(std::uint64_t number, const Status& status) {
+  finish(number, status ? Result<std::string>() : std::unexpected(status.error()));
+}
+
+/// The request for a first page names no range: this node finds it.
+void AdminCalls::serve_dump(const Buffer& request, Done done) {
+  std::optional<Request> wanted = decode_request(request);
+  const Dump* dump = wanted ? std::get_if<Dump>(&wanted->operation) : nullptr;
+  if (dump == nullptr) {
+    done(malformed_call());
+    return;
+  }
+  if (dump->view == 0) {
+    const std::optional<RangeView> range = space_.locate(dump->from.view());
+    if (!range) {
+      done(range_not_known(dump->from.view()));
+      return;
+    }
+    wanted->range = range->descriptor->id;
+    wanted->version = range->descriptor->version;
+  }
+  Waiting& call = wait(std::move(done));
+  call.tickets.push_back(space_.route(std::move(*wanted), clock_.now() + kAdminCallTimeout,
+                                      ReplyTo::to<&AdminCalls::on_dumped>(this, last_number_)));
+}
+
+void AdminCalls::on_dumped(std::uint64_t number, const Reply& reply) {
+  finish(number,
+         reply.verdict == Verdict::done ? Result<std::string>(encode_reply(reply).view()) : refusal_by_range(reply));
+}
+
+void AdminCalls::serve_load(const Buffer& request, Done done) {
+  const std::optional<LoadPiece> piece = decode_load_piece(request.view());
+  if (!piece || piece->offset > kMostUploadBytes) {
+    done(malformed_call());
+    return;
+  }
+  if (piece->offset == 0) {
+    upload_ = piece->upload;
+    uploaded_.clear();
+  } else if (piece->upload != upload_ || piece->offset != uploaded_.size()) {
+    done(fail(ErrorCode::busy, "this node lacks the first part of the keys; is another restore running?"));
+    return;
+  }
+  uploaded_ += piece->bytes;
+  if (!piece->is_last) {
+    done("");
+  } else if (std::optional<std::vector<Pair>> pairs = decode_pairs(Buffer::adopt(std::exchange(uploaded_, {})))) {
+    load(std::move(*pairs), std::move(done));
+  } else {
+    done(malformed_call());
+  }
+}
+
+/// Writes to all ranges of the pairs at once.
+void AdminCalls::load(std::vector<Pair> pairs, Done done) {
+  std::vector<Request> puts;
+  const Descriptor* range = nullptr;
+  for (Pair& pair : pairs) {
+    if (range == nullptr || !range->contains(pair.key.view())) {
+      const std::optional<RangeView> found = space_.locate(pair.key.view());
+      if (!found) {
+        done(range_not_known(pair.key.view()));
+        return;
+      }
+      range = found->descriptor;
+      puts.push_back({.range = range->id, .version = range->version, .operation = Put{}});
+    }
+    std::get<Put>(puts.back().operation).pairs.push_back(std::move(pair));
+  }
+  if (puts.empty()) {
+    done("");
+    return;
+  }
+  Waiting& call = wait(std::move(done));
+  call.unanswered = puts.size();
+  for (Request& put : puts) {
+    call.tickets.push_back(space_.route(std::move(put), clock_.now() + kAdminCallTimeout,
+                                        ReplyTo::to<&AdminCalls::on_loaded>(this, last_number_)));
+  }
+}
+
+/// The call ends only with its last write. So no write of a failed attempt is still under way here when the next
+/// begins.
+void AdminCalls::on_loaded(std::uint64_t number, const Reply& reply) {
+  Waiting& call = waiting_.at(number);
+  if (reply.verdict != Verdict::done) {
+    call.answer = reply.verdict == Verdict::invalid ? fail(ErrorCode::invalid, reply.why) : refusal_by_range(reply);
+  }
+  if (--call.unanswered == 0) {
+    finish(number, call.answer);
+  }
+}
+
+AdminCalls::Waiting& AdminCalls::wait(Done done) { return waiting_[++last_number_] = {.done = std::move(done)}; }
+
+void AdminCalls::finish(std::uint64_t number, const Result<std::string>& answer) {
+  waiting_.extract(number).mapped().done(answer);
+}
+
+}  // namespace quorate::ranges

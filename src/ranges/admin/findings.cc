@@ -1,0 +1,129 @@
+#include "ranges/admin/findings.h"
+
+#include <algorithm>
+#include <span>
+#include <string>
+
+#include "base/text.h"
+
+namespace quorate::ranges {
+namespace {
+
+using health::Finding;
+using health::Urgency;
+
+/// "range 7 has", or "12 ranges (7, 9, 11, ...) have".
+std::string ranges_have(const std::vector<RangeId>& ranges) {
+  constexpr std::size_t kNamed = 3;
+  const std::string ids = join(std::span(ranges).first(std::min(ranges.size(), kNamed)), ", ",
+                               [](RangeId range) { return std::to_string(range.value()); });
+  return ranges.size() == 1
+             ? "range " + ids + " has"
+             : std::to_string(ranges.size()) + " ranges (" + ids + (ranges.size() > kNamed ? ", ...)" : ")") + " have";
+}
+
+std::string show_first(const std::vector<RangeId>& ranges) {
+  return "`quorate range show " + std::to_string(ranges.front().value()) + "`";
+}
+
+void judge_availability(const Census& census, std::vector<Finding>& findings) {
+  if (!census.no_majority.empty()) {
+    std::string silent;
+    for (const NodeTotals& one : census.nodes) {
+      if (one.node.health != NodeView::Health::up && one.replicas > 0) {
+        silent += (silent.empty() ? "" : ",") + one.node.name;
+      }
+    }
+    findings.push_back(
+        {.urgency = Urgency::now,
+         .kind = "ranges_no_majority",
+         .headline = ranges_have(census.no_majority) + " no majority",
+         .means = "these keys can be neither read nor written; all other ranges work",
+         .advice = silent.empty() ? "the missing nodes were removed: `quorate range recover` says what may be lost"
+                                  : "start " + silent + ", or repair the network. Only if they are lost for good: " +
+                                        "`quorate range recover --lost " + silent + "` says what may be lost",
+         .over = "all ranges have a majority again"});
+  }
+  if (!census.no_leader.empty()) {
+    findings.push_back({.urgency = Urgency::now,
+                        .kind = "ranges_no_leader",
+                        .headline = ranges_have(census.no_leader) + " no leader",
+                        .means = "requests for these keys wait, and fail at their deadline",
+                        .advice = "nothing if a node has just failed. Else " + show_first(census.no_leader) +
+                                  " names the voters: can they reach each other, and do their disks work?",
+                        .over = "no range waits for a leader any more"});
+  }
+}
+
+void judge_layout(const Census& census, const PlacementOptions& options, bool has_room,
+                  std::vector<Finding>& findings) {
+  if (!census.few_replicas.empty()) {
+    findings.push_back({.kind = "ranges_few_replicas",
+                        .headline = ranges_have(census.few_replicas) + " too few replicas",
+                        .means = "one more failure may stop these keys",
+                        .advice = has_room ? "nothing while their number falls: they are being repaired"
+                                           : "fewer than " + std::to_string(options.replicas) +
+                                                 " nodes can take replicas: start the missing node, or add one with "
+                                                 "`quorate serve --join`",
+                        .over = "all ranges have their replicas again"});
+  }
+  if (!census.not_apart.empty()) {
+    findings.push_back({.urgency = Urgency::later,
+                        .kind = "ranges_not_apart",
+                        .headline = ranges_have(census.not_apart) + " two replicas in one zone or on one host",
+                        .means = "the failure of that zone or host may stop these keys",
+                        .advice = "nothing while their number falls. Else start the nodes that are down, and check the "
+                                  "labels: `quorate range nodes`",
+                        .over = "the replicas of all ranges are apart again"});
+  }
+  if (!census.too_large.empty()) {
+    findings.push_back({.urgency = Urgency::later,
+                        .kind = "ranges_too_large",
+                        .headline = ranges_have(census.too_large) + " more than four times --range-max-bytes",
+                        .means = "moves and repairs take longer",
+                        .advice = "a range does not split while it moves or merges, or if it has only one key: " +
+                                  show_first(census.too_large),
+                        .over = "no range is far too large any more"});
+  }
+}
+
+void judge_node(const NodeTotals& totals, bool has_room, std::vector<Finding>& findings) {
+  const std::string& name = totals.node.name;
+  const std::string remove = "`quorate range drain " + name + " --remove`";
+  const bool is_stuck = totals.replicas > 0 && !has_room;
+  const std::string replicas = totals.replicas == 0 ? "it has no replicas any more"
+                                                    : "its replicas (" + std::to_string(totals.replicas) + ") " +
+                                                          (is_stuck ? "have nowhere to go" : "move to other nodes");
+  if (totals.node.health == NodeView::Health::dead) {
+    findings.push_back({.kind = "node_dead",
+                        .headline = "node " + name + " has been silent for so long that it counts as dead",
+                        .means = replicas,
+                        .advice = "start it. If it is lost for good: " +
+                                  std::string(is_stuck ? "add a node with `quorate serve --join`, then " : "") + remove,
+                        .over = "node " + name + " no longer counts as dead"});
+  } else if (totals.node.is_draining) {
+    findings.push_back({.urgency = Urgency::later,
+                        .kind = "node_draining",
+                        .headline = "node " + name + (totals.replicas == 0 ? " is drained" : " is being drained"),
+                        .means = replicas,
+                        .advice = (is_stuck ? "add a node with `quorate serve --join`" : "finish with " + remove) +
+                                  ", or use it again: `quorate range drain " + name + " --undo`",
+                        .over = "node " + name + " is no longer being drained"});
+  }
+}
+
+}  // namespace
+
+std::vector<Finding> judge_ranges(const Census& census, const PlacementOptions& options) {
+  const bool has_room =
+      static_cast<std::size_t>(std::ranges::count_if(census.nodes, &NodeTotals::is_usable)) >= options.replicas;
+  std::vector<Finding> findings;
+  judge_availability(census, findings);
+  judge_layout(census, options, has_room, findings);
+  for (const NodeTotals& totals : census.nodes) {
+    judge_node(totals, has_room, findings);
+  }
+  return findings;
+}
+
+}  // namespace quorate::ranges

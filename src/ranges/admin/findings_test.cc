@@ -1,0 +1,89 @@
+#include "ranges/admin/findings.h"
+
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "base/text.h"
+
+namespace quorate::ranges {
+namespace {
+
+class RangeFindings : public testing::Test {
+ protected:
+  RangeFindings() {
+    for (std::uint64_t id = 1; id <= 4; ++id) {
+      nodes.push_back({.id = NodeId(id), .name = "n" + std::to_string(id)});
+    }
+  }
+
+  RangeView& add_range(const std::vector<std::uint64_t>& voters, std::uint64_t leader) {
+    Descriptor& descriptor = descriptors.emplace_back(Descriptor{.id = RangeId(ranges.size() + 1)});
+    for (const std::uint64_t voter : voters) {
+      descriptor.voters.emplace_back(voter);
+    }
+    return ranges.emplace_back(RangeView{.descriptor = &descriptor, .leader = NodeId(leader)});
+  }
+  [[nodiscard]] Census census() const { return take_census(nodes, ranges, {}); }
+  [[nodiscard]] std::vector<health::Finding> findings() const { return judge_ranges(census(), {}); }
+  [[nodiscard]] std::string kinds() const { return join(findings(), " ", &health::Finding::kind); }
+
+  std::vector<NodeView> nodes;
+  std::deque<Descriptor> descriptors;
+  std::vector<RangeView> ranges;
+};
+
+TEST_F(RangeFindings, TroubleGrowsWithEachLostNode) {
+  add_range({1, 2, 3}, 1);
+  add_range({2, 3, 4}, 2);
+  EXPECT_EQ(kinds(), "");
+  nodes[0].health = NodeView::Health::down;
+  EXPECT_EQ(kinds(), "ranges_no_leader");
+  ranges[0].leader = NodeId(2);
+  EXPECT_EQ(kinds(), "") << "the platform tells of a silent member";
+  nodes[0].health = NodeView::Health::dead;
+  EXPECT_EQ(kinds(), "ranges_few_replicas node_dead");
+  EXPECT_EQ(findings()[1].means, "its replicas (1) move to other nodes");
+  nodes[2].health = NodeView::Health::down;
+  EXPECT_EQ(findings()[0].headline, "range 1 has no majority");
+  EXPECT_TRUE(findings()[0].advice.contains("`quorate range recover --lost n1,n3`"));
+}
+
+TEST_F(RangeFindings, ADrainWithoutRoomSaysSo) {
+  add_range({1, 2, 3}, 1);
+  add_range({1, 2, 3}, 1).size_bytes = 1U << 30;
+  nodes[0].is_draining = nodes[3].is_draining = true;
+  EXPECT_EQ(kinds(), "ranges_too_large node_draining node_draining");
+  EXPECT_EQ(findings()[1].means, "its replicas (2) have nowhere to go");
+  EXPECT_EQ(findings()[2].headline, "node n4 is drained");
+}
+
+TEST_F(RangeFindings, ReplicasAreNotApartOnlyIfTheyCouldBe) {
+  add_range({1, 2, 3}, 1);
+  nodes[0].zone = nodes[1].zone = "a";
+  nodes[2].zone = nodes[3].zone = "b";
+  EXPECT_EQ(kinds(), "");
+  nodes[3].zone = "c";
+  EXPECT_EQ(kinds(), "ranges_not_apart");
+}
+
+TEST_F(RangeFindings, ShortTroubleOfOneRangeAfterAnotherIsNone) {
+  using std::chrono::seconds;
+  LastingTrouble trouble(seconds(3));
+  const auto lasting = [&](int second) { return trouble.filter(census(), Instant() + seconds(second)).no_leader; };
+  add_range({1, 2, 3}, 0);
+  EXPECT_TRUE(lasting(1).empty());
+  ranges[0].leader = NodeId(1);
+  add_range({1, 2, 3}, 0);
+  EXPECT_TRUE(lasting(4).empty());
+  EXPECT_TRUE(trouble.is_waiting());
+  EXPECT_EQ(lasting(7), std::vector<RangeId>{RangeId(2)});
+  EXPECT_FALSE(trouble.is_waiting());
+}
+
+}  // namespace
+}  // namespace quorate::ranges

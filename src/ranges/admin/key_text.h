@@ -1,0 +1,23 @@
+#pragma once
+// Keys as operators read and type them. Pure functions.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/bytes.h"
+
+namespace quorate::ranges {
+
+/// Printable ASCII stays. A backslash, a space and all other bytes become \xNN.
+[[nodiscard]] std::string key_text(ByteView key);
+/// The reverse of key_text(). Nothing if a backslash does not begin \xNN.
+[[nodiscard]] std::optional<std::string> parse_key_text(std::string_view text);
+
+enum class Alphabet : std::uint8_t { bytes, digits };
+/// The `parts` - 1 ascending keys that cut the keys after `prefix` into even parts. `parts`: at most 10,000,000.
+[[nodiscard]] std::vector<std::string> even_keys(ByteView prefix, std::uint32_t parts, Alphabet alphabet);
+
+}  // namespace quorate::ranges

@@ -1,0 +1,92 @@
+#pragma once
+// The calls of `quorate range`, with their requests and answers.
+//
+// Values. Layout: docs/internals/formats/operator_calls.md. Each decoder returns nothing if the bytes are malformed.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "ranges/admin/census.h"
+#include "ranges/service/key_space.h"
+
+namespace quorate::ranges {
+
+// Any user may make these calls.
+inline constexpr std::string_view kNodesCall = "ranges/nodes";  ///< answer: NodeList
+inline constexpr std::string_view kListCall = "ranges/list";    ///< ListQuery; answer: RangeList
+inline constexpr std::string_view kMapCall = "ranges/map";      ///< MapQuery; answer: JSON
+// These need root. After ErrorCode::busy they may be repeated.
+inline constexpr std::string_view kOrderCall = "ranges/order";  ///< Order
+inline constexpr std::string_view kDumpCall = "ranges/dump";    ///< a Request with a Dump; answer: Reply
+inline constexpr std::string_view kLoadCall = "ranges/load";    ///< LoadPiece
+
+/// Requests of this size pass the client port, whatever --max-request-bytes is.
+inline constexpr std::size_t kMaxCallBytes = 400U << 10;
+
+struct NodeList {
+  std::vector<NodeTotals> nodes{};
+  std::uint64_t replicas = 0;  ///< the setting
+  std::uint64_t ranges = 0;
+};
+
+struct ListQuery {
+  std::string from{};  ///< a key of the first range
+  RangeId range{};     ///< if set, the first range
+  std::uint64_t limit = 1;
+};
+
+struct RangeReport {
+  Descriptor descriptor{};
+  RangeId left{};  ///< its left neighbour; none for the first range
+  NodeId leader{};
+  std::uint64_t size_bytes = 0;
+  std::uint64_t load = 0;
+  Condition condition = Condition::ok;
+  std::optional<Step> step{};
+};
+
+struct RangeList {
+  std::vector<RangeReport> ranges{};
+  std::string next{};  ///< the `from` of the next page; empty: this is the last one
+};
+
+/// `count` ranges from the one with the position `first`, in at most `columns` columns. A count of 0 means all.
+struct MapQuery {
+  std::uint64_t first = 0;
+  std::uint64_t count = 0;
+  std::uint64_t columns = 0;
+};
+
+/// A part of the result of encode_pairs(). One value may be larger than a request to the client port.
+struct LoadPiece {
+  std::uint64_t upload = 0;  ///< the client's random number
+  std::uint64_t offset = 0;
+  ByteView bytes{};
+  bool is_last = true;  ///< the member now writes the pairs
+};
+
+[[nodiscard]] std::string encode_call(const NodeList& list);
+[[nodiscard]] std::string encode_call(const ListQuery& query);
+[[nodiscard]] std::string encode_call(const RangeList& list);
+[[nodiscard]] std::string encode_call(const MapQuery& query);
+[[nodiscard]] std::string encode_call(const Order& order);
+[[nodiscard]] std::string encode_call(const LoadPiece& piece);
+[[nodiscard]] std::optional<NodeList> decode_node_list(ByteView bytes);
+[[nodiscard]] std::optional<ListQuery> decode_list_query(ByteView bytes);
+[[nodiscard]] std::optional<RangeList> decode_range_list(ByteView bytes);
+[[nodiscard]] std::optional<MapQuery> decode_map_query(ByteView bytes);
+[[nodiscard]] std::optional<Order> decode_order_call(ByteView bytes);
+/// The result points into `bytes`.
+[[nodiscard]] std::optional<LoadPiece> decode_load_piece(ByteView bytes);
+
+/// Backups have the same bytes.
+[[nodiscard]] std::string encode_pairs(std::span<const Pair> pairs);
+/// The results share the block of `bytes`.
+[[nodiscard]] std::optional<std::vector<Pair>> decode_pairs(const Buffer& bytes);
+
+}  // namespace quorate::ranges

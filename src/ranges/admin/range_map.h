@@ -1,0 +1,24 @@
+#pragma once
+// The map of ranges over nodes, for the cluster's page (src/ranges/hosting/page/ranges.js).
+//
+// Neighbouring ranges share a column, so the size of the map does not depend on the number of ranges. Pure.
+
+#include <span>
+#include <string>
+
+#include "ranges/admin/messages.h"
+
+namespace quorate::ranges {
+
+/// JSON. `ranges`: all, by key.
+[[nodiscard]] std::string draw_map(const MapQuery& query, const NodeList& nodes, std::span<const RangeView> ranges,
+                                   std::span<const Step> steps);
+
+/// Completes "Range 7 ...", as in "moves to n1, n2, n4".
+[[nodiscard]] std::string step_text(const Step& step, std::span<const NodeTotals> nodes);
+/// The id, if the node is not among `nodes`.
+[[nodiscard]] std::string node_name(NodeId node, std::span<const NodeTotals> nodes);
+/// A JSON object.
+[[nodiscard]] std::string node_json(const NodeTotals& totals);
+
+}  // namespace quorate::ranges
