@@ -65,7 +65,7 @@ class OwnCluster {
     if (!consensus.empty()) {
       flags.push_back("--consensus=" + consensus);
     }
-    Result<dev::Cluster> cluster = dev::Cluster::open(directory_, std::move(flags), false, notes);
+    Result<dev::Cluster> cluster = dev::Cluster::open(directory_, std::move(flags), false, 0, notes);
     QUORATE_TRY(cluster);
     cluster_ = std::move(*cluster);
     for (const dev::NodePlan& node : cluster_->nodes()) {

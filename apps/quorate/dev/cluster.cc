@@ -1,5 +1,6 @@
 #include "dev/cluster.h"
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <string_view>
@@ -8,6 +9,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include "base/text.h"
 #include "cluster/http_get.h"
 #include "dev/process.h"
 #include "env/posix/port_owner.h"
@@ -17,6 +19,8 @@ namespace quorate::dev {
 namespace {
 
 constexpr int kHttpTimeoutMs = 300;
+constexpr int kZookeeperPort = 2181;  // this and the next: of the first node
+constexpr int kTikvPort = 20'160;
 
 env_posix::SocketAddress loopback(std::uint16_t port) {
   env_posix::SocketAddress address;
@@ -42,7 +46,7 @@ namespace {
 
 /// Call this before a node starts. Otherwise another process on the node's port could answer in its place.
 Status check_ports(const NodePlan& node) {
-  for (const std::uint16_t port : {node.client_port, node.peer_port, node.zookeeper_port}) {
+  for (const std::uint16_t port : {node.client_port, node.peer_port, node.zookeeper_port, node.tikv_port}) {
     if (port != 0 && !port_is_free(port)) {
       const std::string owner = env_posix::owner_of_port(loopback(port));
       return fail(ErrorCode::busy, "cannot start " + node.name + ": its port " + std::to_string(port) +
@@ -53,14 +57,17 @@ Status check_ports(const NodePlan& node) {
   return {};
 }
 
-/// The first node gets etcd's usual port. The second and third get the ports from etcd's own examples.
+/// The first node gets etcd's usual port. The second and third get the ports from etcd's own examples. The others
+/// get 23379, 24379 and so on, which the kernel does not use for outgoing connections.
 std::uint16_t usual_client_port(int index) {
-  return static_cast<std::uint16_t>(index == 0 ? 2379 : 2379 + (index + 1) * 10'000);
+  return static_cast<std::uint16_t>(index == 0  ? 2379
+                                    : index < 3 ? 2379 + (index + 1) * 10'000
+                                                : 20'379 + index * 1000);
 }
 
 Result<NodePlan> plan_node(int index, std::vector<std::string>& notes) {
   NodePlan node;
-  node.name = kNodeNames.at(static_cast<std::size_t>(index));
+  node.name = name_of_node(static_cast<std::size_t>(index));
   const std::uint16_t usual = usual_client_port(index);
   for (int step = 0; step < 100; ++step) {
     const auto port = static_cast<std::uint16_t>(usual + step * 10);
@@ -79,28 +86,36 @@ Result<NodePlan> plan_node(int index, std::vector<std::string>& notes) {
                                    "; `ss -ltnp` shows who listens");
 }
 
-/// ZooKeeper's usual port for the first node, and the next ones for the others.
-Status plan_zookeeper_port(int index, NodePlan& node, std::vector<std::string>& notes) {
-  const int usual = 2181 + index;
+/// Sets `planned` to `usual`, or to another port if that is taken. `product`: "ZooKeeper".
+Status plan_port(int usual, const std::string& product, const std::string& node, std::uint16_t& planned,
+                 std::vector<std::string>& notes) {
   for (int port = usual; port < usual + 1000; port += 10) {
     if (port_is_free(static_cast<std::uint16_t>(port))) {
-      node.zookeeper_port = static_cast<std::uint16_t>(port);
+      planned = static_cast<std::uint16_t>(port);
       if (port != usual) {
-        notes.push_back("port " + std::to_string(usual) + " is taken: " + node.name + " uses " + std::to_string(port));
+        notes.push_back("port " + std::to_string(usual) + " is taken: " + node + " uses " + std::to_string(port));
       }
       return {};
     }
   }
-  return fail(ErrorCode::busy, "no free port for ZooKeeper's clients of " + node.name + ": tried " +
+  return fail(ErrorCode::busy, "no free port for " + product + "'s clients of " + node + ": tried " +
                                    std::to_string(usual) + ", " + std::to_string(usual + 10) + " and so on");
+}
+
+/// The flag that tells the node of the other members.
+std::string members_argument(const Cluster& cluster, const NodePlan& node) {
+  std::vector<std::string> members;
+  for (const NodePlan& member : cluster.nodes()) {
+    if (!member.joins) {
+      members.push_back(node.joins ? "127.0.0.1:" + std::to_string(member.client_port)
+                                   : member.name + "=" + member.peer_url());
+    }
+  }
+  return (node.joins ? "--join=" : "--initial-cluster=") + join(members, ",");
 }
 
 std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan& node,
                                          const std::vector<std::string>& flags) {
-  std::string members;
-  for (const NodePlan& member : cluster.nodes()) {
-    members += (members.empty() ? "" : ",") + member.name + "=" + member.peer_url();
-  }
   std::vector<std::string> arguments = {own_program(),
                                         "serve",
                                         "--name=" + node.name,
@@ -109,10 +124,16 @@ std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan&
                                         "--advertise-client-urls=" + node.client_url(),
                                         "--listen-peer-urls=" + node.peer_url(),
                                         "--initial-advertise-peer-urls=" + node.peer_url(),
-                                        "--initial-cluster=" + members,
-                                        "--initial-cluster-token=quorate-dev"};
+                                        members_argument(cluster, node)};
+  if (!node.joins) {
+    arguments.emplace_back("--initial-cluster-token=quorate-dev");
+  }
   if (node.zookeeper_port != 0) {
     arguments.push_back("--zookeeper-listen=" + node.zookeeper_address());
+  }
+  if (node.tikv_port != 0) {
+    arguments.push_back("--tikv-raw-listen=" + node.tikv_address());
+    arguments.emplace_back("--range-dead-after=30s");  // short enough to watch a repair
   }
   arguments.insert(arguments.end(), flags.begin(), flags.end());
   return arguments;
@@ -120,23 +141,32 @@ std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan&
 
 }  // namespace
 
-Result<Cluster> Cluster::open(const std::string& directory, std::vector<std::string> flags, bool with_zookeeper,
-                              std::vector<std::string>& notes) {
+Result<Cluster> Cluster::open(const std::string& directory, std::vector<std::string> flags, bool with_all_apis,
+                              std::size_t size, std::vector<std::string>& notes) {
   Result<DevFolder> folder = DevFolder::make_and_lock(directory);
   QUORATE_TRY(folder);
   Cluster cluster(std::move(*folder));
   cluster.flags_ = std::move(flags);
-  if (!cluster.nodes().empty()) {
+  std::vector<NodePlan> nodes = cluster.nodes();
+  cluster.is_new_ = nodes.empty();
+  if (!cluster.is_new_ && (size == 0 || size == nodes.size())) {
     return cluster;
   }
-  cluster.is_new_ = true;
-  std::vector<NodePlan> nodes;
-  for (int i = 0; i < static_cast<int>(kNodeNames.size()); ++i) {
-    Result<NodePlan> made = plan_node(i, notes);
+  if (!cluster.is_new_ && (size < nodes.size() || nodes.front().tikv_port == 0)) {
+    return fail(ErrorCode::invalid, "--nodes " + std::to_string(size) + ": the cluster has " +
+                                        std::to_string(nodes.size()) + " nodes, and cannot " +
+                                        (size < nodes.size() ? "shrink" : "grow") +
+                                        " here; delete it with `quorate dev reset`, or choose another --data-dir");
+  }
+  while (nodes.size() < std::max(size, kLeastNodes)) {
+    const int index = static_cast<int>(nodes.size());
+    Result<NodePlan> made = plan_node(index, notes);
     QUORATE_TRY(made);
-    if (with_zookeeper) {
-      QUORATE_TRY(plan_zookeeper_port(i, *made, notes));
+    if (with_all_apis || !cluster.is_new_) {
+      QUORATE_TRY(plan_port(kZookeeperPort + index, "ZooKeeper", made->name, made->zookeeper_port, notes));
+      QUORATE_TRY(plan_port(kTikvPort + index, "TiKV", made->name, made->tikv_port, notes));
     }
+    made->joins = !cluster.is_new_;
     nodes.push_back(*made);
   }
   QUORATE_TRY(cluster.folder_.write_nodes(std::move(nodes)));

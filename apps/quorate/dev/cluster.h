@@ -1,8 +1,9 @@
 #pragma once
-// A local cluster to try things out: three `quorate serve` processes in the folder of folder.h.
+// A local cluster to try things out: three or more `quorate serve` processes in the folder of folder.h.
 //
 // There is no supervisor process, so every `quorate dev` command works from any terminal.
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -28,9 +29,10 @@ class Cluster {
  public:
   /// Opens the cluster in `directory`, or creates one with the usual ports. If these are in use, it takes others and
   /// adds a note. New nodes get `flags`, which are flags of `quorate serve`; the nodes themselves check them.
-  /// `with_zookeeper`: a new cluster also serves clients of ZooKeeper.
+  /// `with_all_apis`: a new cluster also serves clients of ZooKeeper and of TiKV. `size`: the number of nodes; a
+  /// smaller cluster grows to it. 0: as it is, or three.
   [[nodiscard]] static Result<Cluster> open(const std::string& directory, std::vector<std::string> flags,
-                                            bool with_zookeeper, std::vector<std::string>& notes);
+                                            bool with_all_apis, std::size_t size, std::vector<std::string>& notes);
   /// `folder` must already list its nodes.
   explicit Cluster(DevFolder folder) : folder_(std::move(folder)) {}
 

@@ -229,7 +229,7 @@ void announce_changes(const Cluster& cluster, std::map<std::string, std::string>
 }
 
 int run_foreground(Cluster& cluster, const std::string& program) {
-  std::printf("\nCtrl-C ends all three.\n");
+  std::printf("\nCtrl-C ends all %s.\n", cluster.nodes().size() == 3 ? "three" : "nodes");
   std::fflush(stdout);
   cluster.folder().unlock();
   std::map<std::string, std::string> last;
@@ -249,8 +249,8 @@ int run_foreground(Cluster& cluster, const std::string& program) {
 
 // ---- commands -------------------------------------------------------------------------------------------
 
-/// ZooKeeper's tree needs a protocol with a log.
-bool can_serve_zookeeper(const DevOptions& options) {
+/// ZooKeeper's tree and ranges need a protocol with a log.
+bool has_log(const DevOptions& options) {
   return std::ranges::none_of(options.node_flags, [](std::string_view flag) {
     constexpr std::string_view kConsensus = "--consensus=";
     return flag.starts_with(kConsensus) &&
@@ -260,7 +260,8 @@ bool can_serve_zookeeper(const DevOptions& options) {
 
 int bring_up(const DevOptions& options) {
   std::vector<std::string> notes;
-  Result<Cluster> cluster = Cluster::open(options.directory, options.node_flags, can_serve_zookeeper(options), notes);
+  Result<Cluster> cluster =
+      Cluster::open(options.directory, options.node_flags, has_log(options), options.nodes, notes);
   if (!cluster) {
     return fail_with(cluster.error().text);
   }

@@ -41,17 +41,20 @@ std::optional<std::vector<NodePlan>> parse_nodes(const std::string& text) {
     std::istringstream words(line);
     NodePlan node;
     words >> node.name;
-    const std::vector<std::uint16_t> ports{std::istream_iterator<std::uint16_t>(words), {}};
-    if (!words.eof() || ports.size() < 2 || ports.size() > 3 || nodes.size() == kNodeNames.size() ||
-        node.name != kNodeNames.at(nodes.size())) {
+    std::vector<std::uint16_t> ports{std::istream_iterator<std::uint16_t>(words), {}};
+    if (!words.eof() || ports.size() < 2 || ports.size() > 5 || nodes.size() == kMostNodes ||
+        node.name != name_of_node(nodes.size())) {
       return std::nullopt;
     }
+    ports.resize(5);
     node.client_port = ports[0];
     node.peer_port = ports[1];
-    node.zookeeper_port = ports.size() == 3 ? ports[2] : std::uint16_t{0};
+    node.zookeeper_port = ports[2];
+    node.tikv_port = ports[3];
+    node.joins = ports[4] != 0;
     nodes.push_back(std::move(node));
   }
-  return nodes.empty() || nodes.size() == kNodeNames.size() ? std::optional(std::move(nodes)) : std::nullopt;
+  return nodes.empty() || nodes.size() >= kLeastNodes ? std::optional(std::move(nodes)) : std::nullopt;
 }
 
 /// The nodes that the marker file lists, or none if there is no marker file.
@@ -177,6 +180,7 @@ std::string absolute_path(const std::string& path) {
 
 std::string NodePlan::client_url() const { return "http://127.0.0.1:" + std::to_string(client_port); }
 std::string NodePlan::zookeeper_address() const { return "127.0.0.1:" + std::to_string(zookeeper_port); }
+std::string NodePlan::tikv_address() const { return "127.0.0.1:" + std::to_string(tikv_port); }
 std::string NodePlan::peer_url() const { return "http://127.0.0.1:" + std::to_string(peer_port); }
 
 std::optional<DevFolder> DevFolder::find(const std::string& path) {
@@ -233,17 +237,26 @@ Status DevFolder::write_nodes(std::vector<NodePlan> nodes) {
   std::string text(kMark);
   for (const NodePlan& node : nodes) {
     text += node.name + " " + std::to_string(node.client_port) + " " + std::to_string(node.peer_port) +
-            (node.zookeeper_port == 0 ? "" : " " + std::to_string(node.zookeeper_port)) + "\n";
+            (node.zookeeper_port == 0 ? "" : " " + std::to_string(node.zookeeper_port)) +
+            (node.tikv_port == 0 ? "" : " " + std::to_string(node.tikv_port)) + (node.joins ? " 1\n" : "\n");
   }
   QUORATE_TRY(write_whole(path_ + "/cluster", text));
   nodes_ = std::move(nodes);
   return {};
 }
 
+std::vector<std::string> DevFolder::node_names() const {
+  std::vector<std::string> names;
+  while (names.size() < std::max(nodes_.size(), kLeastNodes)) {
+    names.push_back(name_of_node(names.size()));
+  }
+  return names;
+}
+
 Status DevFolder::forget_nodes() {
   Remover remover;
-  for (const std::string_view name : kNodeNames) {
-    const std::string path = path_ + "/" + std::string(name);
+  for (const std::string& name : node_names()) {
+    const std::string path = path_ + "/" + name;
     remover.node_data(path);
     remover.file(path + ".pid");
   }
@@ -253,8 +266,8 @@ Status DevFolder::forget_nodes() {
 
 Result<std::vector<std::string>> DevFolder::remove() {
   Remover remover;
-  for (const std::string_view name : kNodeNames) {
-    const std::string path = path_ + "/" + std::string(name);
+  for (const std::string& name : node_names()) {
+    const std::string path = path_ + "/" + name;
     remover.node_data(path);
     remover.file(path + ".pid");
     remover.file(path + ".log");
@@ -264,11 +277,12 @@ Result<std::vector<std::string>> DevFolder::remove() {
   QUORATE_TRY(remover.outcome());
   remover.file(path_ + "/cluster.new");
   remover.file(path_ + "/cluster");
+  const std::vector<std::string> nodes = node_names();
   std::vector<std::string> left;
   for (const std::string& name : names_in(path_)) {
     const std::string path = path_ + "/" + name;
     const std::vector<std::string> below =
-        std::ranges::find(kNodeNames, name) == kNodeNames.end() ? std::vector<std::string>() : names_in(path);
+        std::ranges::find(nodes, name) == nodes.end() ? std::vector<std::string>() : names_in(path);
     for (const std::string& one : below) {
       left.push_back(path + "/" + one);
     }

@@ -2,7 +2,8 @@
 // The folder of a local cluster: which folders `quorate dev` may use, and what it may delete there.
 //
 // cluster                 the marker file: a fixed first line, then one line for each node with its name, client
-//                         port, peer port and optional ZooKeeper port
+//                         port and peer port; optionally its ports for ZooKeeper's and TiKV's clients, and 1 if it
+//                         has joined later
 // n1/  n1.log  n1.pid     for each node: its data directory, its output, its process id
 // play.log  play.pid      output and process id of the Play page's server (play.h)
 //
@@ -11,7 +12,7 @@
 // 3. one command at a time changes the folder.
 // The previous version wrote the marker file without its first line, and also into folders with other files.
 
-#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -28,13 +29,20 @@ struct NodePlan {
   std::uint16_t client_port = 0;
   std::uint16_t peer_port = 0;
   std::uint16_t zookeeper_port = 0;  ///< 0: the cluster has no tree for ZooKeeper's clients
+  std::uint16_t tikv_port = 0;       ///< 0: the cluster has no ranges
+  bool joins = false;                ///< it was added to a cluster that existed
 
   [[nodiscard]] std::string client_url() const;
   [[nodiscard]] std::string peer_url() const;
   [[nodiscard]] std::string zookeeper_address() const;
+  [[nodiscard]] std::string tikv_address() const;
 };
 
-inline constexpr std::array<std::string_view, 3> kNodeNames = {"n1", "n2", "n3"};
+inline constexpr std::size_t kLeastNodes = 3;
+inline constexpr std::size_t kMostNodes = 9;
+
+/// "n1" for the index 0.
+[[nodiscard]] inline std::string name_of_node(std::size_t index) { return "n" + std::to_string(index + 1); }
 
 /// Removes ".", ".." and a slash at the end.
 [[nodiscard]] std::string absolute_path(const std::string& path);
@@ -72,6 +80,9 @@ class DevFolder {
 
  private:
   explicit DevFolder(std::string path) : path_(std::move(path)) {}
+
+  /// The listed nodes, or else those of a first start that has failed.
+  [[nodiscard]] std::vector<std::string> node_names() const;
 
   std::string path_;  ///< absolute
   std::vector<NodePlan> nodes_;

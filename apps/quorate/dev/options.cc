@@ -23,9 +23,10 @@ constexpr const char* kDevHelp =
     "\n"
     "  --data-dir DIR          the cluster's folder: a new or an empty one, or one of an earlier run\n"
     "                          (.quorate-dev)\n"
+    "  --nodes N               3 to 9 nodes; if the cluster has fewer, new ones join it (3)\n"
     "  --consensus NAME        the protocol of a new cluster, which keeps it; `quorate protocols` lists them\n"
     "  --phase-1-quorum N      of a new cluster of a protocol with two phases: how many nodes elect,\n"
-    "  --phase-2-quorum M      and how many decide; N + M is more than 3 (2 and 2)\n";
+    "  --phase-2-quorum M      and how many decide; N + M is more than all nodes (majorities)\n";
 
 struct NodeFlag {
   const char* name;
@@ -59,6 +60,7 @@ std::optional<DevOptions> parse_dev_options(std::span<const std::string> words, 
   app.require_subcommand(0, 1);
   app.fallthrough();
   app.add_option("--data-dir", options.directory);
+  app.add_option("--nodes", options.nodes)->check(CLI::Range(kLeastNodes, kMostNodes));
   for (NodeFlag& flag : flags) {
     app.add_option(flag.name, flag.value);
   }
@@ -78,6 +80,9 @@ std::optional<DevOptions> parse_dev_options(std::span<const std::string> words, 
     options.command = app.get_subcommands().front()->get_name();
   }
   std::string objection = objection_to_flags(options.command, flags);
+  if (options.nodes != 0 && !options.command.empty() && options.command != "up") {
+    objection = "--nodes is for a start: quorate dev up --nodes " + std::to_string(options.nodes);
+  }
   if (objection.empty() && options.directory.empty()) {
     objection = "--data-dir needs the path of a folder";
   }

@@ -1,6 +1,7 @@
 #pragma once
 // The command line of `quorate dev`.
 
+#include <cstddef>
 #include <optional>
 #include <span>
 #include <string>
@@ -15,6 +16,7 @@ struct DevOptions {
   std::string directory = kDefaultDirectory;
   std::vector<std::string> node_names;  ///< the arguments of `start` and `stop`
   std::vector<std::string> node_flags;  ///< flags of `quorate serve` for a new cluster
+  std::size_t nodes = 0;                ///< 0: not given
   bool yes = false;
 };
 

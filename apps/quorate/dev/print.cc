@@ -72,9 +72,9 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
       page = node.client_url();
     }
   }
+  const std::string quorate = program.substr(0, program.rfind(" dev"));
   std::printf("\nTry:\n");
   if (!keeps_log(cluster)) {
-    const std::string quorate = program.substr(0, program.rfind(" dev"));
     for (const char* words : {"propose colour red", "propose colour blue", "learn colour"}) {
       std::printf("  %s paxos %s --endpoints %s\n", quorate.c_str(), words, endpoints.c_str());
     }
@@ -87,6 +87,13 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
   std::printf("  etcdctl get greeting\n");
   if (!trees.empty()) {
     std::printf("  zkCli.sh -server %s create /greeting hello\n", trees.c_str());
+  }
+  if (const NodePlan& first = cluster.nodes().front(); first.tikv_port != 0) {
+    std::printf(
+        "  python3 -c \"import tikv_client; c = tikv_client.RawClient.connect(['%s']); c.put(b'k', b'v'); "
+        "print(c.get(b'k'))\"\n",
+        first.tikv_address().c_str());
+    std::printf("  %s range split --count 100 && %s range nodes\n", quorate.c_str(), quorate.c_str());
   }
   if (leader != 0) {
     std::printf("  kill -9 %-8d                  # the leader, %s; then put again\n", static_cast<int>(leader),
