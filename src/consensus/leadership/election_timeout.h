@@ -37,7 +37,8 @@ template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::expect_leader(LeaderSign sign) {
   leader_sign_ = sign;
   if (self().may_campaign()) {
-    output_.set_timer(TimerKind::election, config_.election_timeout, 2 * config_.election_timeout);
+    const Duration longest = 2 * self().election_back_off() * config_.election_timeout;
+    output_.set_timer(TimerKind::election, config_.election_timeout, longest);
   }
 }
 

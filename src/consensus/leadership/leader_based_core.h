@@ -89,6 +89,8 @@ class LeaderBasedCore : public Core {
   void hear_leader();
   /// Restarts the election timer with a full random time-out.
   void expect_leader(LeaderSign sign);
+  /// The factor by which expect_leader() widens the time-out. A protocol may define its own.
+  [[nodiscard]] static Duration::rep election_back_off() { return 1; }
   void shorten_timeout_after_peer_down(NodeId node);
   void shorten_timeout_when_connected();
   /// True while this node must not help to replace a leader that it believes to be alive.

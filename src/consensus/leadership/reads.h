@@ -54,6 +54,7 @@ class ReadQueue {
 class ForwardedReads {
  public:
   [[nodiscard]] bool is_full() const { return reads_.size() >= kMaxWaitingReads; }
+  [[nodiscard]] bool is_empty() const { return reads_.empty(); }
   /// Returns the number for the request to the leader.
   [[nodiscard]] std::uint64_t add(RequestId request_id);
   [[nodiscard]] std::uint64_t last_number() const { return last_number_; }

@@ -50,6 +50,7 @@ void PrefixLogCore<Types>::send_append(Progress& follower) {
   }
   output_.send(follower.node(), encoded_append({previous, *previous_term}), attach);
   follower.commit_sent = commit_;
+  follower.rests_at = LogIndex();
   follower.on_sent(last);
 }
 
@@ -83,6 +84,7 @@ void PrefixLogCore<Types>::on(NodeId from, const AppendAccepted& message) {
   } else if (message.match < follower->match()) {
     trace(Point::late_ack_ignored, from.value(), message.match.value());
   }
+  follower->has_loss = message.loss != 0;
   const bool counts_now = update_counts_for_quorum(*follower, message.uncounted);
   if (follower->on_accepted(message.match) || counts_now) {
     advance_commit();
@@ -95,6 +97,15 @@ void PrefixLogCore<Types>::on(NodeId from, const AppendAccepted& message) {
 template <class Types>
 void PrefixLogCore<Types>::on(NodeId from, const AppendRejected& message) {
   Progress* follower = lead_ ? find_follower(from) : nullptr;
+  if (follower != nullptr && message.loss != 0) {
+    follower->has_loss = true;
+    if (has_lost_log(*follower, message)) {
+      trace(Point::follower_lost_log, from.value(), follower->match().value());
+      follower->on_restarted();
+      replicate_to(*follower, true);
+      return;
+    }
+  }
   if (follower == nullptr || !follower->is_news(message.rejected)) {
     trace(Point::late_reject_ignored, from.value(), message.rejected.value());
     return;
@@ -145,7 +156,7 @@ void PrefixLogCore<Types>::take_entries(NodeId from, EntryId previous, LogIndex 
   learn_commit(leader_commit);
   const bool is_early = QUORATE_INJECTED_BUG(ack_before_sync) ||
                         (QUORATE_INJECTED_BUG(adopted_history_acked_early) && !has_own_of_term);  // ZOOKEEPER-4646
-  send(from, AppendAccepted{.term = hard_.term, .match = covered, .uncounted = !may_vote()},
+  send(from, AppendAccepted{.term = hard_.term, .match = covered, .uncounted = !may_vote(), .loss = loss_to_report()},
        is_early ? WriteSeq() : log_write_seq_);
 }
 
@@ -161,7 +172,8 @@ void PrefixLogCore<Types>::reject_append(NodeId from, EntryId previous) {
   }
   send(from, AppendRejected{.term = hard_.term,
                             .rejected = previous.index,
-                            .hint = log_.last_at_or_below(previous.index, previous.term)});
+                            .hint = log_.last_at_or_below(previous.index, previous.term),
+                            .loss = loss_to_report()});
 }
 
 template <class Types>

@@ -19,6 +19,7 @@ struct AppendAccepted {
   Term term;
   LogIndex match;
   bool uncounted = false;  ///< the sender has lost promises: it gets entries, but counts for no majority
+  std::uint64_t loss = 0;  ///< the sender's Loss::Kind; sent only with CoreConfig::may_rest
 };
 struct AppendRejected {
   Term term;
@@ -26,6 +27,7 @@ struct AppendRejected {
   /// The logs cannot agree after this entry. It is the sender's last entry up to `rejected` whose term is at most that
   /// of the append's previous entry.
   EntryId hint;
+  std::uint64_t loss = 0;  ///< as in AppendAccepted
 };
 
 /// Sent at regular intervals, and for each round of reads.
@@ -43,6 +45,7 @@ struct HeartbeatResponse {
   LogIndex verified;       ///< up to here the sender's log equals the leader's
   bool regular = false;    ///< copied from the heartbeat
   bool uncounted = false;  ///< the sender has lost promises, and counts for no majority
+  std::uint64_t loss = 0;  ///< as in AppendAccepted
 };
 /// A commit index in a message of its own, so that a follower with waiting clients need not wait for a heartbeat.
 struct CommitNotice {
@@ -70,6 +73,21 @@ struct TimeoutNow {
   Term term;
 };
 
+/// The leader's last message before it stops its heartbeats. The receiver stops its election timer, and does not
+/// answer. This message and the next are sent only with CoreConfig::may_rest.
+struct Rest {
+  Term term;
+  LogIndex commit;     ///< the end of the leader's log
+  LogIndex min_match;  ///< as in Heartbeat
+};
+/// The sender's election timer runs, and it asks for a message from the leader.
+struct Wake {
+  Term term;
+};
+
+/// The number of the added field `loss`.
+inline constexpr std::uint64_t kLossField = 2;
+
 /// Lists the fields of a common message after its term, for both encoding and decoding: `io` is a writer or a reader.
 template <class Fields, class M>
 void common_fields(Fields& io, M& m) {
@@ -77,9 +95,11 @@ void common_fields(Fields& io, M& m) {
   if constexpr (std::is_same_v<One, AppendAccepted>) {
     io.number(m.match);
     io.rare_flag(m.uncounted);
+    io.added(kLossField, 0, m.loss);
   } else if constexpr (std::is_same_v<One, AppendRejected>) {
     io.number(m.rejected);
     io.entry(m.hint);
+    io.added(kLossField, 0, m.loss);
   } else if constexpr (std::is_same_v<One, Heartbeat>) {
     io.number(m.round);
     io.number(m.commit);
@@ -91,6 +111,7 @@ void common_fields(Fields& io, M& m) {
     io.number(m.verified);
     io.flag(m.regular);
     io.rare_flag(m.uncounted);
+    io.added(kLossField, 0, m.loss);
   } else if constexpr (std::is_same_v<One, CommitNotice>) {
     io.number(m.commit);
   } else if constexpr (std::is_same_v<One, ReadRequest>) {
@@ -101,8 +122,11 @@ void common_fields(Fields& io, M& m) {
     io.number(m.number);
     io.number(m.index);
     io.flag(m.served);
+  } else if constexpr (std::is_same_v<One, Rest>) {
+    io.number(m.commit);
+    io.number(m.min_match);
   } else {
-    static_assert(std::is_same_v<One, TimeoutNow>);
+    static_assert(is_one_of<One, TimeoutNow, Wake>);
   }
 }
 

@@ -62,6 +62,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
 
   // ---- inputs
   using Base::handle;
+  void handle(const TimerFired& input);
   void handle(const Receive& input);
   void handle(const Propose& input);
   void handle(const Reconfigure& input);
@@ -72,6 +73,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void handle(const SnapshotSent& input);
   void handle(const SendDropped& input);
   void handle(const PeerUp& input);
+  void handle(const PeerDown& input);
 
   // ---- messages. admit returns false if the message is stale.
   template <class One>
@@ -102,6 +104,8 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void count_vote(NodeId from, bool granted, bool conditional);
   void check_campaign();
   void retry_split_vote();
+  /// Implements CoreConfig::campaigns_at_once.
+  void hasten_first_election(Duration delay);
   /// True if the voters for which `is_there(node)` holds are enough to elect a leader.
   template <class Condition>
   [[nodiscard]] bool can_elect(const Condition& is_there) const;
@@ -126,6 +130,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   // ---- follower.h
   [[nodiscard]] bool follow(NodeId from);
   void on(NodeId from, const Heartbeat& message);
+  void answer_heartbeat(NodeId from, std::uint64_t round, bool regular);
   void on(NodeId from, const CommitNotice& message);
   void settle_tail(LogIndex leader_commit);
   void learn_commit(LogIndex leader_commit);
@@ -140,6 +145,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void send_notices(LogIndex due);
   void start_heartbeats();
   void on_heartbeat_timer();
+  [[nodiscard]] Heartbeat heartbeat(bool regular) const;
   void send_heartbeats(bool regular);
   /// The minimum match index, as far as this leader knows.
   [[nodiscard]] LogIndex lowest_match() const;
@@ -149,7 +155,10 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void confirm_round();
   void ask_leader_to_read(std::uint64_t number);
   void answer_read(const ReadQueue::Read& read, bool served);
-  void on(NodeId from, const ReadRequest& message) { take_read_request(from, message); }
+  void on(NodeId from, const ReadRequest& message) {
+    note_awake(from);
+    take_read_request(from, message);
+  }
   void on(NodeId from, const ReadResponse& message) { take_read_answer(from, message); }
   [[nodiscard]] bool has_committed_own() const;
   /// Reads see everything up to here.
@@ -196,6 +205,42 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void check_repaired();
   /// On the leader: records whether a follower counts for majorities. True if it has just begun to count again.
   [[nodiscard]] bool update_counts_for_quorum(Progress& follower, bool uncounted);
+  /// The field `loss` of this replica's answers.
+  [[nodiscard]] std::uint64_t loss_to_report() const;
+  /// On the leader: true if the rejection shows that a follower has lost entries that it had acknowledged.
+  [[nodiscard]] static bool has_lost_log(const Progress& follower, const AppendRejected& message);
+
+  // ---- rest_of_leader.h
+  [[nodiscard]] bool is_caught_up(const Progress& follower) const;
+  /// True if the follower is linked, and cannot rest yet.
+  [[nodiscard]] bool is_awaited(const Progress& follower) const;
+  [[nodiscard]] bool awaits_follower() const;
+  /// True if this is a leader that may rest now.
+  [[nodiscard]] bool is_idle() const;
+  void rest_in_place_of_notice();
+  void on_idle_heartbeat_timer();
+  void begin_leader_rest();
+  void set_pause(std::uint64_t heartbeats);
+  void shorten_pause_for(NodeId node);
+  /// The election timer of `node` runs, so it needs another Rest.
+  void note_awake(NodeId node);
+  void send_rest();
+  void follow_up_on_leader_rest();
+
+  // ---- rest_of_follower.h
+  void on(NodeId from, const Rest& message);
+  void on(NodeId from, const Wake& /*message*/) { on_leader_sought(from); }
+  void stop_election_timer();
+  void wake(Duration::rep timeouts);
+  void wake_and_ask_leader(Duration::rep timeouts);
+  void wake_for_request(const Input& input);
+  void on_leader_sought(NodeId from);
+  void distrust_leader();
+  void on_link_to_leader(bool has_restarted);
+  [[nodiscard]] bool can_find_leader() const;
+  void go_on_without_leader();
+  void follow_up_on_rest();
+  [[nodiscard]] Duration::rep election_back_off() const;
 
   // ---- small questions
   [[nodiscard]] std::uint64_t round() const { return hard_.term.value(); }
@@ -237,6 +282,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   using Base::role_;
   using Base::self;
   using Base::serve_confirmed_reads;
+  using Base::shorten_timeout_after_peer_down;
   using Base::shorten_timeout_when_connected;
   using Base::take_read_answer;
   using Base::take_read_request;
@@ -255,6 +301,9 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   /// Up to here the log equals that of the current term's leader; at least commit_. A follower commits only up to here,
   /// and truncates nothing up to here.
   LogIndex verified_;
+  /// A leader sends no regular heartbeats to followers that have its log. Another replica has no election timer.
+  bool is_resting_ = false;
+  std::uint64_t quick_campaigns_ = 0;  ///< how many more attempts CoreConfig::campaigns_at_once hastens
 
   // ---- while a damaged log is being repaired (repair.h)
   Loss loss_;
@@ -294,12 +343,14 @@ void PrefixLogCore<Types>::begin(const PersistedState& state) {
   QUORATE_ASSERT(commit_ <= log_.last_index(), "applied entries are in the log or discarded", commit_,
                  log_.last_index());
   verified_ = commit_;
+  is_resting_ = config_.may_rest;  // until enough voters are linked
+  quick_campaigns_ = config_.campaigns_at_once ? heartbeats_per_election_timeout(config_) : 0;
 
   if (!may_campaign()) {
     role_ = Role::learner;
   } else if (is_sole_voter()) {
     campaign();
-  } else {
+  } else if (!is_resting_) {
     expect_leader(LeaderSign::none);
   }
 }
@@ -307,8 +358,10 @@ void PrefixLogCore<Types>::begin(const PersistedState& state) {
 template <class Types>
 void PrefixLogCore<Types>::step(Instant /*now*/, const Input& input) {
   output_.begin_step();
+  wake_for_request(input);
   std::visit([this](const auto& one) { this->handle(one); }, input);
   follow_up_on_membership();
+  follow_up_on_rest();
   QUORATE_ASSERT(commit_ <= log_.last_index(), "only what is in the log is committed", commit_, log_.last_index());
   QUORATE_ASSERT(verified_ >= commit_, "committed entries equal the log of every later leader", verified_, commit_);
 }
@@ -324,7 +377,8 @@ CoreStatus PrefixLogCore<Types>::status() const {
           .is_changing_members = memberships_.latest().id.index > commit_,
           .min_match = is_leader() ? std::max(min_match_, lowest_match()) : min_match_,
           .uncertain_tail = uncertain_tail_,
-          .loss = loss_};
+          .loss = loss_,
+          .is_resting = is_resting_};
 }
 
 template <class Types>
@@ -332,7 +386,10 @@ std::vector<MemberProgress> PrefixLogCore<Types>::progress() const {
   std::vector<MemberProgress> result;
   if (lead_) {
     for (const Progress& follower : lead_->followers) {
-      result.push_back({.node = follower.node(), .match = follower.match(), .settled = follower.match()});
+      result.push_back({.node = follower.node(),
+                        .match = follower.match(),
+                        .settled = follower.match(),
+                        .is_in_repair = follower.is_in_repair()});
     }
   }
   return result;
@@ -344,6 +401,24 @@ bool PrefixLogCore<Types>::is_sole_voter() const {
 }
 
 // ---- inputs ---------------------------------------------------------------------------------------------
+
+template <class Types>
+void PrefixLogCore<Types>::handle(const TimerFired& input) {
+  const bool is_election = input.kind == TimerKind::election && !lead_;
+  if (is_election) {
+    is_resting_ = false;
+  } else if (input.kind == TimerKind::notice) {
+    rest_in_place_of_notice();
+  }
+  Base::handle(input);
+  if (is_election && leader_.is_none()) {
+    if (config_.may_rest) {
+      go_on_without_leader();
+    }
+    quick_campaigns_ -= quick_campaigns_ > 0 ? 1 : 0;
+    hasten_first_election(config_.heartbeat_interval);
+  }
+}
 
 template <class Types>
 void PrefixLogCore<Types>::handle(const Persisted& input) {
@@ -388,7 +463,12 @@ void PrefixLogCore<Types>::handle(const PeerUp& input) {
     }
     replicate_to(*follower, true);
   }
-  shorten_timeout_when_connected();
+  if (!config_.may_rest) {
+    shorten_timeout_when_connected();
+  } else if (input.node == leader_) {
+    on_link_to_leader(is_new_incarnation);
+  }
+  hasten_first_election(Duration());
   ask_for_terms();
 }
 
@@ -407,6 +487,9 @@ void PrefixLogCore<Types>::handle(const Receive& input) {
 template <class Types>
 template <class One>
 void PrefixLogCore<Types>::take(NodeId from, const One& message, Entries entries) {
+  if constexpr (Types::template kAsksVoters<One>) {
+    on_leader_sought(from);
+  }
   if constexpr (Types::template kHandlesTerm<One>) {
     self().on(from, message);
   } else if (!admit(from, message)) {
@@ -421,18 +504,19 @@ void PrefixLogCore<Types>::take(NodeId from, const One& message, Entries entries
   } else {
     self().on(from, message);
   }
+  shorten_pause_for(from);
 }
 
 template <class Types>
 template <class One>
 bool PrefixLogCore<Types>::admit(NodeId from, const One& message) {
   note_term_told(from, message);
-  constexpr bool is_of_leader = Types::template kHasEntries<One> || is_one_of<One, Heartbeat, CommitNotice>;
+  constexpr bool is_of_leader = Types::template kHasEntries<One> || is_one_of<One, Heartbeat, CommitNotice, Rest>;
   if (message.term > hard_.term) {
     adopt_term(message.term, is_of_leader ? from : NodeId(), RoleCause::higher_message);
     return true;
   }
-  if (message.term == hard_.term || Types::template kAnswersVoters<One> || std::is_same_v<One, ReadRequest>) {
+  if (message.term == hard_.term || Types::template kAnswersVoters<One> || is_one_of<One, ReadRequest, Wake>) {
     return true;
   }
   tell_deposed_leader(from, message);
@@ -450,6 +534,9 @@ void PrefixLogCore<Types>::tell_deposed_leader(NodeId from, const One& message) 
   } else if constexpr (std::is_same_v<One, Heartbeat>) {
     trace(Point::deposed_leader_told, from.value(), message.term.value());
     send(from, HeartbeatResponse{.term = hard_.term, .round = message.round});
+  } else if constexpr (std::is_same_v<One, Rest>) {
+    trace(Point::deposed_leader_told, from.value(), message.term.value());
+    send(from, HeartbeatResponse{.term = hard_.term});
   } else {
     trace(Point::stale_message_ignored, from.value(), message.term.value());
   }
@@ -464,6 +551,8 @@ void PrefixLogCore<Types>::tell_deposed_leader(NodeId from, const One& message) 
 #include "consensus/prefix_log/reads.h"
 #include "consensus/prefix_log/repair.h"
 #include "consensus/prefix_log/replication.h"
+#include "consensus/prefix_log/rest_of_follower.h"
+#include "consensus/prefix_log/rest_of_leader.h"
 #include "consensus/prefix_log/snapshot.h"
 #include "consensus/prefix_log/state_hash.h"
 #include "consensus/prefix_log/transfer.h"

@@ -10,6 +10,8 @@ std::string text_of(std::uint64_t value) { return std::to_string(value); }
 
 std::string uncounted_words(bool uncounted) { return uncounted ? ", does not count" : ""; }
 
+std::string in_repair_words(std::uint64_t loss) { return loss != 0 ? ", in repair" : ""; }
+
 }  // namespace
 
 std::string entry_words(const EntryId& id) { return text_of(id.index.value()) + "@" + text_of(id.term.value()); }
@@ -19,12 +21,13 @@ std::string answer_words(bool granted, bool conditional) {
 }
 
 std::string words_of(const AppendAccepted& message, const std::string& term) {
-  return "accepted" + term + " up to " + text_of(message.match.value()) + uncounted_words(message.uncounted);
+  return "accepted" + term + " up to " + text_of(message.match.value()) + uncounted_words(message.uncounted) +
+         in_repair_words(message.loss);
 }
 
 std::string words_of(const AppendRejected& message, const std::string& term) {
   return "rejected" + term + ": " + text_of(message.rejected.value()) + ", logs match at most up to " +
-         entry_words(message.hint);
+         entry_words(message.hint) + in_repair_words(message.loss);
 }
 
 std::string words_of(const Heartbeat& message, const std::string& term) {
@@ -34,7 +37,7 @@ std::string words_of(const Heartbeat& message, const std::string& term) {
 
 std::string words_of(const HeartbeatResponse& message, const std::string& term) {
   return "heartbeat answered" + term + ", round " + text_of(message.round) + ", log matches up to " +
-         text_of(message.verified.value()) + uncounted_words(message.uncounted);
+         text_of(message.verified.value()) + uncounted_words(message.uncounted) + in_repair_words(message.loss);
 }
 
 std::string words_of(const CommitNotice& message, const std::string& term) {
@@ -51,6 +54,13 @@ std::string words_of(const ReadResponse& message, const std::string& term) {
 }
 
 std::string words_of(const TimeoutNow& /*message*/, const std::string& term) { return "campaign now" + term; }
+
+std::string words_of(const Rest& message, const std::string& term) {
+  return "rest" + term + ", commit " + text_of(message.commit.value()) + ", minimum match " +
+         text_of(message.min_match.value());
+}
+
+std::string words_of(const Wake& /*message*/, const std::string& term) { return "wake" + term; }
 
 std::string describe_state(ByteView blob) {
   const HardState hard = decode_hard_state(blob).value_or(HardState{});

@@ -24,6 +24,8 @@ namespace quorate::consensus {
 [[nodiscard]] std::string words_of(const ReadRequest& message, const std::string& term);
 [[nodiscard]] std::string words_of(const ReadResponse& message, const std::string& term);
 [[nodiscard]] std::string words_of(const TimeoutNow& message, const std::string& term);
+[[nodiscard]] std::string words_of(const Rest& message, const std::string& term);
+[[nodiscard]] std::string words_of(const Wake& message, const std::string& term);
 
 /// "term 2 vote n3", "term 0 vote none"
 [[nodiscard]] std::string describe_state(ByteView blob);

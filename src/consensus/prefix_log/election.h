@@ -49,6 +49,7 @@ void PrefixLogCore<Types>::adopt_term(Term term, NodeId leader, RoleCause cause)
   write_state();
   verified_ = commit_;  // the new leader has another log: only committed entries are known to be in it
   leader_commit_ = LogIndex();
+  is_resting_ = config_.may_rest && !may_campaign();  // expect_leader() starts no timer for a learner
   become_follower(leader, cause);
   expect_leader(LeaderSign::none);
 }
@@ -81,6 +82,7 @@ void PrefixLogCore<Types>::begin_campaign(Term term, bool by_transfer) {
   trace(Point::campaign_started, hard_.term.value());
   write_state();
   verified_ = commit_;
+  is_resting_ = false;
   change_role(Role::candidate, NodeId(), by_transfer ? RoleCause::transferred_leadership : RoleCause::would_be_elected);
   campaign_.emplace();
   campaign_->by_transfer = by_transfer;
@@ -95,6 +97,7 @@ void PrefixLogCore<Types>::become_leader() {
   change_role(Role::leader, config_.self, RoleCause::elected);
   leader_sign_ = LeaderSign::none;
   heard_any_leader_ = true;
+  is_resting_ = false;
   uncertain_tail_ = false;
   lead_.emplace();
   for (const NodeId node : membership().all_nodes()) {
@@ -105,6 +108,15 @@ void PrefixLogCore<Types>::become_leader() {
   verified_ = log_.last_index();
   start_heartbeats();
   append_noop();
+}
+
+/// The other members of a new group may not exist yet, so the first attempts are repeated soon.
+template <class Types>
+void PrefixLogCore<Types>::hasten_first_election(Duration delay) {
+  if (quick_campaigns_ > 0 && !heard_any_leader_ && hard_.vote.is_none() && may_campaign() && can_find_leader()) {
+    is_resting_ = false;
+    output_.set_timer(TimerKind::election, delay, delay);
+  }
 }
 
 // ---- votes ----------------------------------------------------------------------------------------------

@@ -15,13 +15,16 @@ bool PrefixLogCore<Types>::follow(NodeId from) {
   if (leader_ != from || campaign_) {
     become_follower(from, RoleCause::leader_heard);
   }
+  is_resting_ = false;
   hear_leader();
   return true;
 }
 
 template <class Types>
 void PrefixLogCore<Types>::on(NodeId from, const Heartbeat& message) {
-  if (!follow(from)) {
+  // A round for reads does not wake a follower, so the leader need not send another Rest.
+  const bool rests_on = is_resting_ && from == leader_ && !message.regular && message.commit == commit_;
+  if (!rests_on && !follow(from)) {
     return;
   }
   if (message.next_version != 0) {
@@ -32,11 +35,17 @@ void PrefixLogCore<Types>::on(NodeId from, const Heartbeat& message) {
   if (message.regular) {
     resend_reads();
   }
+  answer_heartbeat(from, message.round, message.regular);
+}
+
+template <class Types>
+void PrefixLogCore<Types>::answer_heartbeat(NodeId from, std::uint64_t round, bool regular) {
   send(from, HeartbeatResponse{.term = hard_.term,
-                               .round = message.round,
+                               .round = round,
                                .verified = verified_,
-                               .regular = message.regular,
-                               .uncounted = !may_vote()});
+                               .regular = regular,
+                               .uncounted = !may_vote(),
+                               .loss = loss_to_report()});
 }
 
 template <class Types>

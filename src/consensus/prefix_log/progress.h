@@ -7,8 +7,9 @@
 //           <------------------                          <------------------------------------------
 //       rejected, stalled, link up                  delivered or not; accepted after the log's begin
 //
-// Invariants: 1. match < next (I-15). 2. match never falls until the follower restarts. 3. in flight are at most
-//                window_messages appends and window_entries entries, but always at least one append.
+// Invariants: 1. match < next (I-15). 2. match never falls until the follower restarts or loses its log.
+//             3. in flight are at most window_messages appends and window_entries entries, but always at least one
+//             append.
 // A value inside a leader's state.
 
 #include <cstddef>
@@ -41,6 +42,7 @@ class Progress {
   [[nodiscard]] LogIndex match() const { return match_; }
   /// The next index to send.
   [[nodiscard]] LogIndex next() const { return next_; }
+  [[nodiscard]] bool is_in_repair() const { return has_loss || !counts; }
   [[nodiscard]] bool has_in_flight() const { return !in_flight_.empty(); }
 
   /// True if an append may be sent now.
@@ -75,6 +77,8 @@ class Progress {
   [[nodiscard]] bool take_stalled();
 
   bool counts = true;                    ///< false: the follower has lost promises and counts for no majority
+  bool has_loss = false;                 ///< the follower's last answer reported a Loss
+  LogIndex rests_at;                     ///< the index in the last Rest; none: the follower has been woken since
   std::uint64_t acknowledged_round = 0;  ///< the last heartbeat round that the follower answered
   LogIndex commit_sent;                  ///< the last commit index that was sent to the follower
   LogIndex awaited;                      ///< the last index for which a client of the follower waits

@@ -11,6 +11,10 @@
 //  - The leader also knows the commits of its own term that counted this replica's earlier acknowledgements. It forgets
 //    those acknowledgements when it hears of the new incarnation.
 //
+// With CoreConfig::may_rest a replica may also lose its log without a new incarnation: it was removed from its node,
+// and is added again (Loss::tail). The leader may then still count the former replica's acknowledgements. So the
+// replica reports its loss in its answers. And in the term of its former last entry, it is repaired only at that entry.
+//
 // After lost promises one more thing must be certain: no candidate of a later term still holds a vote of the earlier
 // incarnation. Only that candidate knows, so the replica asks every other voter for its term. Scenarios C-01, C-02,
 // C-16, F-D6. "Protocol-Aware Recovery for Consensus-Based Storage" (FAST '18) shows the errors that this avoids.
@@ -118,7 +122,9 @@ void PrefixLogCore<Types>::check_repaired() {
   const EntryId last = log_.last();
   const bool reaches_former_end =
       loss_.kind == Loss::Kind::tail && std::pair(last.term, last.index) >= std::pair(loss_.end.term, loss_.end.index);
-  if (!reaches_former_end && (!has_all_committed || !(may_vote() || knows_all_terms()))) {
+  const bool may_still_be_counted = config_.may_rest && loss_.kind == Loss::Kind::tail &&
+                                    loss_.end.term == hard_.term && !QUORATE_INJECTED_BUG(blank_repaired_early);
+  if (!reaches_former_end && (!has_all_committed || may_still_be_counted || !(may_vote() || knows_all_terms()))) {
     return;
   }
   trace(Point::damage_repaired, last.index.value());
@@ -131,7 +137,19 @@ void PrefixLogCore<Types>::check_repaired() {
   terms_told_.clear();
 }
 
+template <class Types>
+std::uint64_t PrefixLogCore<Types>::loss_to_report() const {
+  return config_.may_rest ? static_cast<std::uint64_t>(loss_.kind) : 0;
+}
+
 // ---- the leader's side ----------------------------------------------------------------------------------
+
+/// Such a rejection would otherwise count as late, and the follower would never get its snapshot.
+template <class Types>
+bool PrefixLogCore<Types>::has_lost_log(const Progress& follower, const AppendRejected& message) {
+  return follower.mode() != Progress::Mode::snapshot && message.hint.index < follower.match() &&
+         !QUORATE_INJECTED_BUG(blank_rejection_ignored);
+}
 
 template <class Types>
 bool PrefixLogCore<Types>::update_counts_for_quorum(Progress& follower, bool uncounted) {

@@ -120,6 +120,10 @@ void PrefixLogCore<Types>::start_heartbeats() {
 
 template <class Types>
 void PrefixLogCore<Types>::on_heartbeat_timer() {
+  if (is_idle()) {
+    on_idle_heartbeat_timer();
+    return;
+  }
   if (!lead_ || !check_quorum()) {
     return;
   }
@@ -134,18 +138,26 @@ void PrefixLogCore<Types>::on_heartbeat_timer() {
 }
 
 template <class Types>
+Heartbeat PrefixLogCore<Types>::heartbeat(bool regular) const {
+  return {.term = hard_.term,
+          .round = lead_->round,
+          .commit = commit_,
+          .min_match = min_match_,
+          .regular = regular,
+          .next_version = next_version_field(config_.version)};
+}
+
+template <class Types>
 void PrefixLogCore<Types>::send_heartbeats(bool regular) {
   ++lead_->round;
   mark_reads_begun();
-  const Buffer bytes = encode(Message(Heartbeat{.term = hard_.term,
-                                                .round = lead_->round,
-                                                .commit = commit_,
-                                                .min_match = min_match_,
-                                                .regular = regular,
-                                                .next_version = next_version_field(config_.version)}));
+  const Buffer bytes = encode(Message(heartbeat(regular)));
   for (Progress& follower : lead_->followers) {
     if (follower.mode() == Progress::Mode::replicate) {
       follower.commit_sent = commit_;
+    }
+    if (regular) {
+      follower.rests_at = LogIndex();
     }
     output_.send(follower.node(), bytes);
   }
@@ -159,6 +171,7 @@ void PrefixLogCore<Types>::on(NodeId from, const HeartbeatResponse& message) {
     trace(Point::stale_message_ignored, from.value(), message.term.value());
     return;
   }
+  follower->has_loss = message.loss != 0;
   if (update_counts_for_quorum(*follower, message.uncounted)) {
     advance_commit();
   }
@@ -177,6 +190,9 @@ void PrefixLogCore<Types>::on(NodeId from, const HeartbeatResponse& message) {
   }
   // A follower that restarted unnoticed does not know how far its log equals the leader's, and commits nothing.
   must_ask |= !follower->has_in_flight() && message.verified < follower->match();
+  if (is_resting_ && is_caught_up(*follower) && message.verified < follower->match()) {
+    follower->on_reconnected();  // it has refused Rest, and gets no other before it has confirmed its log
+  }
   replicate_to(*follower, must_ask);
 }
 

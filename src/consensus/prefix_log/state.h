@@ -30,12 +30,14 @@ struct OwnWrite {
   LogIndex last;
 };
 
-/// The state that only a leader has (replication.h, reads.h).
+/// The state that only a leader has (replication.h, reads.h, rest_of_leader.h).
 struct Leadership : LeaderState {
   std::vector<Progress> followers;  ///< sorted by node, without self
   LogIndex own_match;               ///< the leader's own log is durable up to here: it counts itself only so far
   Fifo<OwnWrite> own_writes;
   LogIndex settled_membership;  ///< the last membership whose commit was handled
+  /// While the leader rests: the delay of its heartbeat timer, in heartbeat intervals. 0: the timer is off.
+  std::uint64_t pause = 0;
 
   /// The last AppendEntries encoded: followers with the same next index get the same bytes.
   struct {

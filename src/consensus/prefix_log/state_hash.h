@@ -45,6 +45,10 @@ void PrefixLogCore<Types>::hash_into(Hasher& hasher) const {
   if (lead_) {
     add_leadership(hasher, *lead_, output_.durable());
   }
+  if (config_.may_rest || config_.campaigns_at_once) {
+    hasher.add(quick_campaigns_ << 1 | (is_resting_ ? 1U : 0U));
+    hasher.add(lead_ ? lead_->pause : 0);
+  }
   hash_shared(hasher);
 }
 

@@ -81,7 +81,7 @@ QUORATE_TRACE_POINTS(PrefixLogPoint,
                      follower_counts_again,     ///< leader: a: the follower, b: its match index
 
                      // The following need a malformed message, an uncertain tail, a runtime that wants to discard
-                     // uncommitted entries, or a log and a snapshot that reach a follower at the same time.
+                     // uncommitted entries, a log and a snapshot that reach a follower at the same time, or rest.
                      late_snapshot_outcome_ignored,  ///< a: the receiver of the snapshot
                      snapshot_outrun_by_log,         ///< a: the snapshot's index, b: own commit index
                      malformed_message,              ///< a: the sender, b: size in bytes
@@ -94,7 +94,14 @@ QUORATE_TRACE_POINTS(PrefixLogPoint,
                      stale_read_answer,              ///< a: the sender, b: number of the read request
                      membership_from_snapshot,       ///< a: index
                      own_disk_hangs,                 ///< leader: a: sequence number of the write (R-29)
-                     discard_refused                 ///< a: the index, which is not committed or not in the log
+                     discard_refused,                ///< a: the index, which is not committed or not in the log
+                     leader_rests,                   ///< a: commit index
+                     leader_wakes,                   ///< a: commit index
+                     follower_wakes,                 ///< a: the leader
+                     leader_distrusted,              ///< a: the leader, which is down, has restarted or campaigns
+                     rest_refused,                   ///< a: the leader, b: the log equals the leader's up to here
+                     waits_for_links,                ///< a: term; too few voters are linked for an election
+                     follower_lost_log               ///< leader: a: the follower, b: its match index before the loss
 )
 
 inline constexpr auto kCommonPrefixLogPoints = static_cast<std::size_t>(PrefixLogPoint::late_snapshot_outcome_ignored);

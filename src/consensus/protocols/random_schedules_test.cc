@@ -20,17 +20,20 @@ INSTANTIATE_TEST_SUITE_P(All, RandomSchedules, each_ordered(), name_of_case);
 
 /// Runs `count` schedules. They must commit at least `least_committed` entries on average.
 void play(const consensus::Protocol& protocol, scenarios::Quorums quorums, std::uint64_t count,
-          std::size_t least_committed) {
+          std::size_t least_committed, bool may_rest = false) {
   std::size_t committed = 0;
   std::set<std::string_view> trace_points;
   const RandomRuns runs = choose_runs(count);
   for (std::uint64_t seed = runs.first; seed < runs.first + runs.count; ++seed) {
     SCOPED_TRACE(RandomRuns::command(seed));
-    scenarios::RandomSchedule schedule(protocol, seed, runs.are_told(), quorums);
+    scenarios::RandomSchedule schedule(protocol, seed, runs.are_told(), quorums, may_rest);
     const std::unique_ptr<scenarios::Law> law = law_of(protocol);
     schedule.cluster().law = law.get();
     schedule.run(1800);
-    const std::string unhealed = schedule.heal();
+    std::string unhealed = schedule.heal();
+    if (may_rest && unhealed.empty()) {
+      unhealed = schedule.come_to_rest();
+    }
     if (runs.are_told()) {
       tell(schedule.cluster());
     }
@@ -47,6 +50,13 @@ void play(const consensus::Protocol& protocol, scenarios::Quorums quorums, std::
 }
 
 TEST_P(RandomSchedules, BreakNoInvariantAndHeal) { play(*GetParam(), scenarios::Quorums::majorities, 120, 8); }
+
+TEST_P(RandomSchedules, BreakNoInvariantWithRestAndBlankReplicas) {
+  if (!GetParam()->cores.ids_identify_prefix) {
+    GTEST_SKIP() << "it does not rest";
+  }
+  play(*GetParam(), scenarios::Quorums::majorities, 120, 5, true);
+}
 
 TEST_P(RandomSchedules, BreakNoInvariantWithQuorumsOfAnySize) {
   if (!GetParam()->takes_quorum_sizes()) {

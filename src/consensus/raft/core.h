@@ -24,6 +24,8 @@ struct Types {
   /// leader.
   template <class One>
   static constexpr bool kHandlesTerm = consensus::is_one_of<One, PreVoteRequest, VoteRequest>;
+  template <class One>
+  static constexpr bool kAsksVoters = kHandlesTerm<One>;
   /// Answers to a candidate. The candidate itself decides whether they are stale.
   template <class One>
   static constexpr bool kAnswersVoters = consensus::is_one_of<One, PreVoteResponse, VoteResponse>;
@@ -53,6 +55,7 @@ class RaftCore final : public consensus::PrefixLogCore<Types> {
   void become_pre_candidate();
   void become_candidate(bool by_transfer);
   [[nodiscard]] bool is_up_to_date(const EntryId& last) const;
+  void give_way_to(NodeId from, const PreVoteRequest& message);
   using PrefixLogCore::on;
   void on(NodeId from, const PreVoteRequest& message);
   void on(NodeId from, const PreVoteResponse& message);

@@ -50,6 +50,19 @@ void RaftCore::on(NodeId from, const PreVoteRequest& message) {
   // The response carries this node's term, so that a node that fell behind can campaign with a higher one.
   send(from, PreVoteResponse{
                  .term = hard_.term, .requested = message.term, .granted = granted, .conditional = uncertain_tail_});
+  if (granted && config_.may_rest) {
+    give_way_to(from, message);
+  }
+}
+
+/// When a node with thousands of leaders dies, messages take longer than the random delays of the followers. So a voter
+/// that has granted a pre-vote does not compete. Of two pre-candidates with equal logs, the higher id goes on.
+void RaftCore::give_way_to(NodeId from, const PreVoteRequest& message) {
+  if (role_ == Role::follower && leader_sign_ == LeaderSign::silent) {
+    expect_leader(LeaderSign::none);  // only once, so a hopeless candidate cannot delay this node for ever
+  } else if (role_ == Role::pre_candidate && (message.last != log_.last() || from > config_.self)) {
+    become_follower(NodeId(), RoleCause::would_not_be_elected);
+  }
 }
 
 void RaftCore::on(NodeId from, const PreVoteResponse& message) {

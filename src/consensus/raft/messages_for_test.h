@@ -24,7 +24,9 @@ inline std::vector<Message> one_of_each() {
           CommitNotice{term, LogIndex(4)},
           ReadRequest{term, Incarnation(0xFFFFFFFFFFFFFFFF), 3},
           ReadResponse{term, Incarnation(0xFFFFFFFFFFFFFFFF), 3, LogIndex(2), true},
-          TimeoutNow{term}};
+          TimeoutNow{term},
+          Rest{term, LogIndex(8), LogIndex(7)},
+          Wake{term}};
 }
 
 }  // namespace quorate::raft

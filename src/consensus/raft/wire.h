@@ -60,11 +60,13 @@ using consensus::Heartbeat;
 using consensus::HeartbeatResponse;
 using consensus::ReadRequest;
 using consensus::ReadResponse;
+using consensus::Rest;
 using consensus::TimeoutNow;
+using consensus::Wake;
 
-using Message =
-    std::variant<PreVoteRequest, PreVoteResponse, VoteRequest, VoteResponse, AppendEntries, AppendAccepted,
-                 AppendRejected, Heartbeat, HeartbeatResponse, CommitNotice, ReadRequest, ReadResponse, TimeoutNow>;
+using Message = std::variant<PreVoteRequest, PreVoteResponse, VoteRequest, VoteResponse, AppendEntries, AppendAccepted,
+                             AppendRejected, Heartbeat, HeartbeatResponse, CommitNotice, ReadRequest, ReadResponse,
+                             TimeoutNow, Rest, Wake>;
 
 [[nodiscard]] Buffer encode(const Message& message);
 

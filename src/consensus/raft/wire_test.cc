@@ -28,6 +28,9 @@ TEST(raft_wire, reads_back_every_message) {
 TEST(raft_wire, the_bytes_are_these) {
   EXPECT_EQ(encode(TimeoutNow{Term(300)}).view(), std::string("\1\15\xAC\2", 4));
   EXPECT_EQ(encode(AppendEntries{Term(2), {LogIndex(1), Term(1)}, LogIndex(1)}).view(), std::string("\1\5\2\1\1\1", 6));
+  EXPECT_EQ(encode(Rest{Term(2), LogIndex(4), LogIndex(3)}).view(), std::string("\1\16\2\4\3", 5));
+  EXPECT_EQ(encode(AppendAccepted{.term = Term(2), .match = LogIndex(3), .loss = 1}).view(),
+            std::string("\1\6\2\3\4\1\1", 7));
 }
 
 TEST(raft_wire, refuses_prefixes_and_trailing_bytes) {
@@ -58,7 +61,7 @@ TEST(raft_wire, a_field_may_follow_a_rare_flag) {
 TEST(raft_wire, refuses_what_no_replica_sends) {
   EXPECT_FALSE(decode(std::string("\2\15\1", 3)));                                       // another version
   EXPECT_FALSE(decode(std::string("\1\0\1", 3)));                                        // no such type
-  EXPECT_FALSE(decode(std::string("\1\16\1", 3)));                                       // no such type
+  EXPECT_FALSE(decode(std::string("\1\20\1", 3)));                                       // no such type
   EXPECT_FALSE(decode(std::string("\1\15\0", 3)));                                       // no term
   EXPECT_FALSE(decode(std::string("\1\4\1\2\0", 5)));                                    // a flag of 2
   EXPECT_FALSE(decode(std::string("\1\15\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\xFF\1", 12)));  // no plausible term

@@ -28,6 +28,8 @@ struct Types {
   /// leader.
   template <class One>
   static constexpr bool kHandlesTerm = consensus::is_one_of<One, Notification, NotificationResponse, NewEpoch>;
+  template <class One>
+  static constexpr bool kAsksVoters = consensus::is_one_of<One, Notification, NewEpoch>;
   /// Answers to a prospective leader. The prospective leader itself decides whether they are stale.
   template <class One>
   static constexpr bool kAnswersVoters = consensus::is_one_of<One, AckEpoch>;

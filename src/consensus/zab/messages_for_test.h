@@ -25,7 +25,9 @@ inline std::vector<Message> one_of_each() {
           CommitNotice{epoch, LogIndex(4)},
           ReadRequest{epoch, Incarnation(0xFFFFFFFFFFFFFFFF), 3},
           ReadResponse{epoch, Incarnation(0xFFFFFFFFFFFFFFFF), 3, LogIndex(2), true},
-          TimeoutNow{epoch}};
+          TimeoutNow{epoch},
+          Rest{epoch, LogIndex(8), LogIndex(7)},
+          Wake{epoch}};
 }
 
 }  // namespace quorate::zab

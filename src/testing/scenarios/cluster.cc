@@ -24,8 +24,8 @@ std::string Cluster::status_words(NodeId id) const {
   return name_of(id) + " " + std::string(name_of(status.role)) + ", term " + words(status.term) + ", leader " +
          (status.leader.is_none() ? "none" : name_of(status.leader)) + ", commit " +
          std::to_string(status.commit.value()) + ", minimum match " + std::to_string(status.min_match.value()) +
-         (status.uncertain_tail ? ", tail uncertain" : "") + std::string(loss_words(status.loss)) + ", " +
-         node.written.log_words();
+         (status.uncertain_tail ? ", tail uncertain" : "") + std::string(loss_words(status.loss)) +
+         (status.is_resting ? ", rests, " : ", ") + node.written.log_words();
 }
 
 std::string Cluster::describe_message(const Packet& packet) const {
@@ -120,6 +120,40 @@ void Cluster::damage(NodeId id, LogIndex keep, bool forgets) {
   node.written = disk;
   std::erase_if(network, [id](const Packet& packet) { return packet.from == id; });
   say(id, "its disk is damaged; what is left: " + disk_words(id));
+}
+
+void Cluster::make_blank(NodeId id, bool keeps_members) {
+  persist(id);
+  crash(id);
+  Node& node = nodes_.at(id);
+  const EntryId last = node.durable.log.empty() ? node.durable.discarded : node.durable.log.rbegin()->second.id;
+  if (std::pair(last.term, last.index) > std::pair(node.loss.end.term, node.loss.end.index)) {
+    node.loss = {std::max(node.loss.kind, Loss::Kind::tail), last};
+  }
+  Disk blank;
+  blank.state = node.durable.state;
+  node.durable = node.written = blank;
+  CoreConfig& config = node.options.core;
+  if (!keeps_members) {
+    config.initial_membership = {};
+  }
+  config.incarnation = config.incarnation.previous();
+  start(id);
+  for (const NodeId other : node_ids()) {
+    if (other != id && is_alive(other)) {
+      step(id, PeerUp{other, incarnation_of(other)});
+    }
+  }
+}
+
+void Cluster::link_all() {
+  for (const NodeId id : node_ids()) {
+    for (const NodeId other : node_ids()) {
+      if (other != id && is_alive(other)) {
+        step(id, PeerUp{other, incarnation_of(other)});
+      }
+    }
+  }
 }
 
 void Cluster::damage_cells(NodeId id, const std::string& cell) {

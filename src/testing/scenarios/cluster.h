@@ -90,6 +90,11 @@ class Cluster {
   /// Damages the disk of a dead node: it loses the entries after `keep` and, if `forgets`, its term and vote. Messages
   /// from its earlier incarnation that were not received are lost, because connections end with the incarnation.
   void damage(NodeId node, LogIndex keep, bool forgets);
+  /// Removes the replica of a live node and adds it again, in the same incarnation. It keeps its term and vote. Its
+  /// messages stay in the network. Unless it `keeps_members`, it needs a snapshot to learn the first membership.
+  void make_blank(NodeId node, bool keeps_members);
+  /// Gives every live node PeerUp for every other.
+  void link_all();
   /// Like damage(), for protocols without a log. The disk loses `cell`, or all cells and promises if `cell` is empty.
   void damage_cells(NodeId node, const std::string& cell);
   /// Delivers the packet at `index` of the network.

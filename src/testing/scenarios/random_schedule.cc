@@ -17,13 +17,16 @@ quorum::PhaseSizes roll_quorum_sizes(Quorums quorums, std::uint64_t voters, Dice
   return {static_cast<std::uint32_t>(phase_1), static_cast<std::uint32_t>(phase_2)};
 }
 
-RandomSchedule::RandomSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool words, Quorums quorums)
+RandomSchedule::RandomSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool words, Quorums quorums,
+                               bool may_rest)
     : dice_(seed),
       cluster_(protocol, words),
       count_(dice_.roll(3) == 0 ? 5 : 3),
-      quorum_sizes_(roll_quorum_sizes(quorums, count_, dice_)) {
+      quorum_sizes_(roll_quorum_sizes(quorums, count_, dice_)),
+      may_rest_(may_rest) {
   Cluster::Options options;
   options.core.quorum_sizes = quorum_sizes_;
+  options.core.may_rest = may_rest;
   options.manual_disk = true;
   options.core.pre_vote = dice_.roll(4) != 0;
   options.core.check_quorum = dice_.roll(4) != 0;
@@ -59,6 +62,9 @@ std::string RandomSchedule::heal() {
       restart(node);
     }
   }
+  if (may_rest_) {
+    cluster_.link_all();
+  }
   for (int round = 0; round < 60 && cluster_.violations().empty(); ++round) {
     cluster_.settle();
     if (is_healthy()) {
@@ -88,6 +94,25 @@ std::string RandomSchedule::heal() {
     text += "\n" + cluster_.status_words(node);
   }
   return cluster_.violations().empty() && !waits_for_damaged() ? text : std::string();
+}
+
+std::string RandomSchedule::come_to_rest() {
+  for (int tick = 0; tick < 10; ++tick) {
+    // The leader may still step down, because no quorum answered it during the faults.
+    if (std::string unhealed = is_healthy() ? "" : heal(); !is_healthy()) {
+      return unhealed;
+    }
+    cluster_.fire(cluster_.core(NodeId(1)).status().leader, TimerKind::heartbeat);
+    cluster_.settle();
+  }
+  for (const NodeId node : cluster_.node_ids()) {
+    const consensus::CoreStatus status = cluster_.core(node).status();
+    if (!status.is_resting || status.min_match != status.last || cluster_.is_armed(node, TimerKind::election) ||
+        cluster_.is_armed(node, TimerKind::heartbeat)) {
+      return "does not rest: " + cluster_.status_words(node);
+    }
+  }
+  return {};
 }
 
 consensus::Membership RandomSchedule::everybody() const {
@@ -125,11 +150,15 @@ consensus::Membership RandomSchedule::one_voter_away(const consensus::Membership
 
 /// Damages one node at a time: it loses durable entries, and usually its promises. All other disks are intact, and
 /// their nodes can commit without the damaged one. So no committed entry is lost (F-D6).
+bool RandomSchedule::may_lose_data(NodeId node) const {
+  return std::ranges::none_of(cluster_.node_ids(), [&](NodeId each) {
+    return each != node && (cluster_.loss_of(each).kind != consensus::Loss::Kind::none || is_needed(node, each));
+  });
+}
+
 void RandomSchedule::damage(NodeId node) {
-  for (const NodeId each : cluster_.node_ids()) {
-    if (each != node && (cluster_.loss_of(each).kind != consensus::Loss::Kind::none || is_needed(node, each))) {
-      return;
-    }
+  if (!may_lose_data(node)) {
+    return;
   }
   const LogIndex base = cluster_.written(node).discarded.index;
   const std::uint64_t entries = cluster_.written(node).log.size();
@@ -229,7 +258,9 @@ void RandomSchedule::act_on_links_and_incarnations(std::uint64_t die, NodeId nod
       cluster_.network.push_back(cluster_.network[dice_.roll(cluster_.network.size())]);
     }
   } else if (die < 96) {
-    if (cluster_.is_alive(node)) {
+    if (may_rest_ && cluster_.is_alive(node) && dice_.roll(3) == 0 && may_lose_data(node)) {
+      cluster_.make_blank(node, /*keeps_members=*/true);
+    } else if (cluster_.is_alive(node)) {
       cluster_.crash(node, dice_.roll(3));
       if (dice_.roll(4) == 0) {
         damage(node);
@@ -243,13 +274,21 @@ void RandomSchedule::act_on_links_and_incarnations(std::uint64_t die, NodeId nod
     } else {
       const NodeId other = any_node();
       if (other != node) {
-        cluster_.step(node, consensus::PeerDown{other, cluster_.incarnation_of(other)});
+        lose_link(node, other);
       }
     }
   } else if (die < 99) {
     toggle_isolation(node);
   } else if (cluster_.is_alive(node) && !changes_members_) {
     cut_log(node);
+  }
+}
+
+/// Replicas that may rest rely on their links, so for them most links come back.
+void RandomSchedule::lose_link(NodeId node, NodeId other) {
+  cluster_.step(node, consensus::PeerDown{other, cluster_.incarnation_of(other)});
+  if (may_rest_ && dice_.roll(4) != 0) {
+    cluster_.step(node, consensus::PeerUp{other, cluster_.incarnation_of(other)});
   }
 }
 

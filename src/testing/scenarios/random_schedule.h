@@ -38,11 +38,13 @@ class RandomSchedule {
  public:
   /// With `words`, the cluster records every event as text.
   RandomSchedule(const consensus::Protocol& protocol, std::uint64_t seed, bool words,
-                 Quorums quorums = Quorums::majorities);
+                 Quorums quorums = Quorums::majorities, bool may_rest = false);
 
   void run(int steps);
   /// Ends all faults. Returns what is wrong in the end, or an empty text.
   [[nodiscard]] std::string heal();
+  /// After heal(), for replicas that may rest: all must rest, and know that all have the whole log.
+  [[nodiscard]] std::string come_to_rest();
 
   [[nodiscard]] Cluster& cluster() { return cluster_; }
 
@@ -51,6 +53,7 @@ class RandomSchedule {
   void change_members();
   consensus::Membership one_voter_away(const consensus::Membership& from);
   NodeId any_node() { return NodeId(1 + dice_.roll(count_)); }
+  [[nodiscard]] bool may_lose_data(NodeId node) const;
   void damage(NodeId node);
   [[nodiscard]] bool waits_for_damaged() const;
   [[nodiscard]] bool is_needed(NodeId node, NodeId witness) const;
@@ -58,6 +61,7 @@ class RandomSchedule {
   void toggle_isolation(NodeId node);
   void act(std::uint64_t die);
   void act_on_links_and_incarnations(std::uint64_t die, NodeId node);
+  void lose_link(NodeId node, NodeId other);
   void cut_log(NodeId node);
   [[nodiscard]] bool is_healthy() const;
 
@@ -67,6 +71,7 @@ class RandomSchedule {
   quorum::PhaseSizes quorum_sizes_;
   std::uint64_t proposals_ = 0;
   bool changes_members_ = false;
+  bool may_rest_;
 };
 
 }  // namespace quorate::scenarios

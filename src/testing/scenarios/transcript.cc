@@ -117,6 +117,8 @@ void Transcript::make_nodes(const Words& words) {
     } else if (words[i] == "quorums") {
       options.core.quorum_sizes.phase_1 = static_cast<std::uint32_t>(to_number(words.at(i + 1)));
       options.core.quorum_sizes.phase_2 = static_cast<std::uint32_t>(to_number(words.at(i + 2)));
+    } else if (words[i] == "rest") {
+      options.core.may_rest = true;
     } else if (words[i] == "manual") {
       options.manual_disk = true;
     } else if (words[i] == "learner") {
@@ -167,6 +169,7 @@ bool Transcript::preload(const Words& words) {
 void Transcript::make_odd_node(const Words& words) {
   Cluster::Options odd = options_;
   odd.core.pre_vote = words.at(2) != "no-pre-vote";
+  odd.core.campaigns_at_once = words.at(2) == "at-once";
   odd.core.version = words.at(2) == "next-version" ? kNextVersion : odd.core.version;
   cluster_->add_node(to_node(words.at(1)), odd);
 }
@@ -185,6 +188,10 @@ bool Transcript::do_incarnation(const std::string& verb, const Words& words) {
     }
   } else if (verb == "restart") {
     cluster_->start(to_node(words.at(1)), words.size() > 2 && words[2] == "uncertain");
+  } else if (verb == "blank") {
+    cluster_->make_blank(to_node(words.at(1)), words.back() == "keeps-members");
+  } else if (verb == "link") {
+    cluster_->link_all();
   } else if (verb == "crash") {
     cluster_->crash(to_node(words.at(1)), words.size() > 3 ? to_number(words[3]) : 0);
   } else if (verb == "damage" && (words.at(2) == "all" || words.at(2) == "cell")) {

@@ -5,12 +5,15 @@
 //
 // - nodes 3 [absent n3] [learner n3] [no-pre-vote] [no-check-quorum] [window M E] [per-message E] [manual]
 //   [notice-delay MS] [quorums N M] [weight n1 G W]..: creates a group of n1, n2, n3. "weight" gives n1 the weight W in
-//   voter group G.
-// - node n3 no-pre-vote|next-version: n3 alone has no pre-vote, or runs as kNextVersion. Use it before "start".
+//   voter group G. With [rest] the group may rest.
+// - node n3 no-pre-vote|next-version|at-once: n3 alone has no pre-vote, runs as kNextVersion, or campaigns at once. Use
+//   it before "start".
 // - preload n1 term 2 [vote n2] log 1:x 2:y: fills n1's disk before "start". The protocol's small state comes first,
 //   then term:payload for each entry from index 1. The payload members=n1,n2 makes a configuration entry.
 // - start [n1..], restart n1 [uncertain], crash n1 [keep K]
 // - damage n1 keep P [forgets]: n1 is down; its disk loses the entries after P, and its term and vote
+// - blank n1 [keeps-members]: n1's replica is removed and added again, without its log, in the same incarnation
+// - link: all live nodes learn that their links to each other work
 // - fire n1 election|heartbeat|notice|retry, up n1 n2, down n1 n2 (n1 learns that the link to n2 works, or not)
 // - in protocols without a log: propose n1 k=x, read n1 k, damage n1 cell k, damage n1 all
 // - propose n1 x y, propose-for n2 n1 x (a client of n2 waits), read n1 r, transfer n1 n2

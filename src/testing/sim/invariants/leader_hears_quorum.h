@@ -3,10 +3,11 @@
 // it stops refusing votes to others. For every protocol whose leaders check their quorum.
 //
 // The limit is two election timeouts. It starts when the node begins to lead these voters, or when it continues after a
-// pause.
+// pause or a rest. A resting leader hears nothing, so it needs links to a quorum instead.
 
 #include <algorithm>
 #include <map>
+#include <vector>
 
 #include "testing/sim/cluster.h"
 #include "testing/sim/invariants/invariant.h"
@@ -16,7 +17,7 @@ namespace quorate::sim {
 
 class LeaderHearsQuorum : public Invariant {
  public:
-  LeaderHearsQuorum(const Cluster& cluster, const consensus::CoreConfig& config)
+  LeaderHearsQuorum(Cluster& cluster, const consensus::CoreConfig& config)
       : cluster_(cluster), bound_(2 * config.election_timeout), sizes_(config.quorum_sizes) {}
   [[nodiscard]] std::string_view id() const override { return "I-17"; }
 
@@ -33,6 +34,9 @@ class LeaderHearsQuorum : public Invariant {
     Lead& lead = leads_[replica];
     if (lead.membership != status.membership) {
       lead = {.membership = status.membership, .since = now};
+    }
+    if (status.is_resting) {
+      lead.since = has_linked_quorum(node, status.membership) ? now : lead.since;
     }
     if (now - bound_ < std::max(lead.since, cluster_.wakes_at(node))) {
       return {};
@@ -56,7 +60,15 @@ class LeaderHearsQuorum : public Invariant {
     Instant since;  ///< when the leader was first seen with this membership
   };
 
-  const Cluster& cluster_;
+  [[nodiscard]] bool has_linked_quorum(std::uint32_t node, const consensus::Membership& membership) const {
+    const std::vector<peer::LinkStatus> links = cluster_.node(node).host().links();
+    return is_phase_2_quorum(membership, sizes_, [&](NodeId other) {
+      return other == NodeId(node) ||
+             std::ranges::any_of(links, [other](const auto& link) { return link.node == other && link.up; });
+    });
+  }
+
+  Cluster& cluster_;
   const Duration bound_;
   const quorum::PhaseSizes sizes_;
   std::map<ReplicaName, Lead> leads_;
