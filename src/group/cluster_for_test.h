@@ -310,6 +310,8 @@ class Cluster {
     std::uint64_t nodes = 3;
     std::uint64_t groups = 3;
     consensus::CoreFactory factory;
+    std::uint64_t ids_after = 0;   ///< group n has the id ids_after + n
+    consensus::CoreConfig core{};  ///< the node and the members are filled in
     storage::LogOptions log{.segment_bytes = 64U << 10, .cache_bytes = 32U << 10};
     Duration flush_interval = std::chrono::milliseconds(200);
     std::uint64_t tail_entries = 1'000'000;
@@ -414,6 +416,7 @@ class Cluster {
     }
     return true;
   }
+  [[nodiscard]] GroupId id_of(std::uint64_t group) const { return GroupId(options.ids_after + group); }
   [[nodiscard]] Process& process(std::uint64_t index) { return *nodes[index - 1].process; }
   [[nodiscard]] JournalMachine& machine(std::uint64_t index, std::uint64_t group) {
     return *process(index).machines[group - 1];
@@ -422,7 +425,7 @@ class Cluster {
   bool propose(std::uint64_t group, const std::string& command) {
     const std::uint64_t leader = leader_of(group);
     return leader != 0 && process(leader)
-                              .host->replica(GroupId(group))
+                              .host->replica(id_of(group))
                               .propose(RequestId(++last_request_id), Buffer::copy_of(command), {});
   }
   /// The same at any node, for a protocol without a log.
@@ -537,7 +540,7 @@ inline Status Cluster::start(std::uint64_t index) {
 
 inline Status Cluster::add_group(std::uint64_t index, std::uint64_t group) {
   Process& process = *nodes[index - 1].process;
-  GroupConfig config{GroupId(group), options.factory, {}};
+  GroupConfig config{id_of(group), options.factory, options.core};
   config.core.self = NodeId(index);
   for (std::uint64_t i = 1; i <= nodes.size(); ++i) {
     config.core.initial_membership.voters.emplace_back(i);
@@ -552,7 +555,7 @@ inline Status Cluster::add_group(std::uint64_t index, std::uint64_t group) {
     store(process.cells, std::move(cells));
     return {};
   }
-  auto machine = std::make_unique<JournalMachine>(GroupId(group), *process.records);
+  auto machine = std::make_unique<JournalMachine>(id_of(group), *process.records);
   auto service = std::make_unique<CountingService>();
   QUORATE_TRY(process.host->add_group(config, *machine, *service));
   store(process.machines, std::move(machine));

@@ -98,7 +98,7 @@ void begin_after_snapshot(storage::RecoveredGroup& group, const consensus::Snaps
 
 GroupRecovery::GroupRecovery(const HostConfig& config, storage::Recovery found, NodeParts& node,
                              const HostedGroups& groups, GroupRemovals& removals, MemberLinks& members,
-                             const Router& router)
+                             Router& router)
     : config_(config),
       logged_(std::move(found)),
       node_(node),

@@ -32,7 +32,7 @@ class GroupRecovery final : private PayloadRepairOwner {
  public:
   /// `found`: what the log has recovered.
   GroupRecovery(const HostConfig& config, storage::Recovery found, NodeParts& node, const HostedGroups& groups,
-                GroupRemovals& removals, MemberLinks& members, const Router& router);
+                GroupRemovals& removals, MemberLinks& members, Router& router);
   ~GroupRecovery() override { node_.loop.cancel(timer_); }
 
   /// Checks the group's log and records, and finds out what its state machine and core start with. `machine`: null for
@@ -106,7 +106,7 @@ class GroupRecovery final : private PayloadRepairOwner {
   const HostedGroups& groups_;
   GroupRemovals& removals_;
   MemberLinks& members_;
-  const Router& router_;
+  Router& router_;
   PayloadRepair payload_repair_;
   std::map<GroupId, Repairing> repairing_;
   std::set<GroupId> watched_;  ///< includes every replica with a loss or an uncertain end

@@ -338,6 +338,7 @@ void HostImpl::stop_leaving(std::uint64_t number) {
   if (groups_.is_stopped()) {
     return;
   }
+  router_.announce_change(group);
   HostedGroups::Hosted hosted = groups_.take(group);
   consensus::Loss loss;
   if (hosted.replica != nullptr) {

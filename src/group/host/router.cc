@@ -2,9 +2,17 @@
 
 #include <utility>
 
+#include "base/injected_bug.h"
+#include "group/range_groups.h"
 #include "group/snapshot/message.h"
 
 namespace quorate::group {
+namespace {
+
+/// A consensus message without core bytes and entries: see Router::announce_change().
+constexpr ByteView kReplicaChanged("\0\0", 2);
+
+}  // namespace
 
 Router::Router(std::unique_ptr<peer::KnownIncarnations> known_incarnations, NodeParts& node, const HostedGroups& groups,
                MemberLinks& members, HostEvents& events)
@@ -12,7 +20,8 @@ Router::Router(std::unique_ptr<peer::KnownIncarnations> known_incarnations, Node
       node_(node),
       groups_(groups),
       members_(members),
-      events_(events) {
+      events_(events),
+      link_events_(node, groups) {
   known_incarnations_->set_events(Callback<NodeId>::to<&Router::on_incarnation_noted>(this),
                                   Callback<const Error&>::to<&Router::on_incarnations_failed>(this));
 }
@@ -30,12 +39,32 @@ Status Router::start(const peer::MeshConfig& config, env::Transport& transport, 
   return {};
 }
 
-void Router::start_late(CoreDriver& replica) const {
+void Router::start_late(CoreDriver& replica) {
+  const GroupId group = replica.group();
+  link_events_.skip(group);
   replica.start();
   for (const auto& [node, incarnation] : latest_) {
     if (mesh_->is_up(node)) {
       replica.on_peer_up(node, incarnation);
     }
+  }
+  if (replica.core().status().membership.voters.empty()) {
+    announce_change(group);
+  }
+  for (EarlyMessages::Message& early : early_.take(node_.clock.now(), group)) {
+    node_.traces.trace({"group.early_message_delivered", group.value(), early.from.value()});
+    on_message(early.from, peer::Channel::consensus, group, std::move(early.bytes));
+  }
+}
+
+/// All nodes are told, because a blank replica does not know the members.
+void Router::announce_change(GroupId group) {
+  if (!is_range(group) || QUORATE_INJECTED_BUG(replica_change_not_announced)) {
+    return;
+  }
+  const Buffer message = Buffer::copy_of(kReplicaChanged);
+  for (const auto& [node, incarnation] : latest_) {
+    (void)mesh_->send(node, peer::Channel::consensus, group, {&message, 1});
   }
 }
 
@@ -49,13 +78,25 @@ bool Router::is_down_for(NodeId node, Duration time) const {
 
 void Router::on_message(NodeId from, peer::Channel channel, GroupId group, Buffer message) {
   const HostedGroups::Hosted* hosted = groups_.find(group);
+  const bool has_started = hosted != nullptr && hosted->runtime->is_started();
+  if (!has_started && channel == peer::Channel::consensus && is_range(group)) {
+    if (message.view() != kReplicaChanged) {
+      early_.keep(node_.clock.now(), from, group, message.view());
+    }
+    return;
+  }
   if (hosted == nullptr || groups_.is_stopped()) {
     node_.traces.trace({"group.message_for_unknown_group", group.value(), from.value()});
     return;
   }
+  link_events_.catch_up(group);
   codec::UnknownField unknown;
   switch (channel) {
     case peer::Channel::consensus:
+      if (is_range(group) && message.view() == kReplicaChanged) {
+        hosted->runtime->on_peer_up(from, latest_[from]);
+        return;
+      }
       if (decode_message(message, received_, &unknown)) {
         hosted->runtime->on_message(from, received_.core_bytes, received_.entries);
         received_.entries.clear();
@@ -96,9 +137,8 @@ void Router::on_peer_up(NodeId node, Incarnation incarnation) {
     return;
   }
   latest = incarnation;
-  for (const auto& [group, hosted] : groups_.all()) {
-    hosted.runtime->on_peer_up(node, incarnation);
-  }
+  early_.drop_from(node);
+  link_events_.add(node, incarnation, /*is_up=*/true);
   repair_->on_peer_up(node);
 }
 
@@ -108,9 +148,7 @@ void Router::on_peer_down(NodeId node, Incarnation incarnation, std::string_view
     return;
   }
   lost_at_[node] = node_.clock.now();
-  for (const auto& [group, hosted] : groups_.all()) {
-    hosted.runtime->on_peer_down(node, incarnation);
-  }
+  link_events_.add(node, incarnation, /*is_up=*/false);
 }
 
 void Router::on_incarnation_noted(std::uint64_t, NodeId node) {

@@ -2,16 +2,20 @@
 // Owns the links of a node, and routes their messages and events to the replicas.
 //
 // Invariants:
-// 1. A message that names an unknown group or breaks the format is dropped and traced.
+// 1. A message that names an unknown group or breaks the format is dropped and traced. But a consensus message for a
+//    range is kept for a moment, until its replica starts.
 // 2. A link event of an earlier incarnation of a node never reaches a core.
+// 3. A replica gets the pending link events before any message.
 // Owned by the host, on the node's loop.
 
 #include <map>
 #include <memory>
 #include <string_view>
 
+#include "group/host/early_messages.h"
 #include "group/host/host.h"
 #include "group/host/hosted_groups.h"
+#include "group/host/link_events.h"
 #include "group/host/member_links.h"
 #include "group/message.h"
 #include "group/node_parts.h"
@@ -27,7 +31,10 @@ class Router final : private peer::MeshEvents {
   /// Listens and connects. Sets NodeParts::mesh.
   [[nodiscard]] Status start(const peer::MeshConfig& config, env::Transport& transport, PayloadRepair& repair);
   /// Starts a replica later than the others, and tells it which nodes are linked.
-  void start_late(CoreDriver& replica) const;
+  void start_late(CoreDriver& replica);
+  /// Tells the other nodes that this node's replica of a range has stopped, or has started blank. Their
+  /// replicas get PeerUp, because a group that rests would not notice the change.
+  void announce_change(GroupId group);
 
   /// See Host::has_met().
   [[nodiscard]] bool has_met(NodeId node) const { return known_incarnations_->find(node) != nullptr; }
@@ -52,6 +59,8 @@ class Router final : private peer::MeshEvents {
   const HostedGroups& groups_;
   MemberLinks& members_;
   HostEvents& events_;
+  LinkEvents link_events_;
+  EarlyMessages early_;
   PayloadRepair* repair_ = nullptr;       ///< set by start()
   std::map<NodeId, Incarnation> latest_;  ///< the latest incarnation seen of each node
   std::map<NodeId, Instant> lost_at_;     ///< when the last link to each node ended

@@ -67,6 +67,7 @@ class CoreDriver {
   virtual void on_peer_down(NodeId node, Incarnation incarnation);
 
   [[nodiscard]] const consensus::Core& core() const { return *core_; }
+  [[nodiscard]] GroupId group() const { return group_; }
   [[nodiscard]] bool is_started() const { return started_; }
   /// The highest generation of which the engine may have records.
   [[nodiscard]] virtual Generation last_generation() const { return last_generation_; }

@@ -1,0 +1,46 @@
+#pragma once
+// Keeps messages for a replica that this node is about to start. The replicas of a new group start at slightly
+// different times, and the first request for a vote would otherwise be lost.
+//
+// Invariants: 1. a message is kept for at most kKeepFor. 2. above the limits the oldest messages are dropped.
+// Owned by the router, on the node's loop.
+
+#include <chrono>
+#include <cstddef>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/fifo.h"
+#include "base/ids.h"
+#include "base/time.h"
+
+namespace quorate::group {
+
+class EarlyMessages {
+ public:
+  static constexpr Duration kKeepFor = std::chrono::milliseconds(100);
+  static constexpr std::size_t kMaxMessages = 4096;
+  static constexpr std::size_t kMaxBytes = 1U << 20;
+
+  struct Message {
+    Instant arrived;
+    NodeId from;
+    GroupId group;
+    Buffer bytes;
+  };
+
+  /// Copies the bytes, so that the block in which they arrived is not kept.
+  void keep(Instant now, NodeId from, GroupId group, ByteView bytes);
+  /// Removes and returns the group's messages, in their order.
+  [[nodiscard]] std::vector<Message> take(Instant now, GroupId group);
+  /// Drops the messages of a node whose link is new. They may be from an earlier incarnation.
+  void drop_from(NodeId node);
+
+ private:
+  void drop_old(Instant now);
+
+  Fifo<Message> messages_;  ///< one that was taken or dropped stays in its place, without a group
+  std::size_t bytes_ = 0;
+};
+
+}  // namespace quorate::group

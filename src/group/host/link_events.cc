@@ -1,0 +1,64 @@
+#include "group/host/link_events.h"
+
+#include <iterator>
+
+namespace quorate::group {
+
+void LinkEvents::add(NodeId node, Incarnation incarnation, bool is_up) {
+  std::erase_if(events_, [&](const Event& event) { return event.node == node && event.is_up == is_up; });
+  events_.push_back({.number = ++last_number_, .node = node, .incarnation = incarnation, .is_up = is_up});
+  for (const auto& [group, hosted] : groups_.all()) {
+    behind_.try_emplace(behind_.end(), group, last_number_);
+  }
+  tell_slice(GroupId());
+  if (behind_.empty() || timer_ != 0) {
+    return;
+  }
+  // Each node goes on at another group. So the survivors of a dead leader seldom begin the same election together.
+  const auto skipped = static_cast<std::ptrdiff_t>(node_.entropy.between(0, behind_.size() - 1));
+  next_ = std::next(behind_.begin(), skipped)->first;
+  node_.traces.trace({"group.link_event_in_slices", node.value(), behind_.size()});
+  arm();
+}
+
+void LinkEvents::catch_up(GroupId group) {
+  const auto behind = behind_.extract(group);
+  const HostedGroups::Hosted* hosted = behind.empty() ? nullptr : groups_.find(group);
+  if (hosted == nullptr) {
+    return;
+  }
+  // A copy, because a replica that sends may cause another event.
+  for (const Event& event : std::vector(events_)) {
+    if (event.number < behind.mapped()) {
+      continue;
+    }
+    if (event.is_up) {
+      hosted->runtime->on_peer_up(event.node, event.incarnation);
+    } else {
+      hosted->runtime->on_peer_down(event.node, event.incarnation);
+    }
+  }
+}
+
+GroupId LinkEvents::tell_slice(GroupId first) {
+  for (std::size_t told = 0; told < kSliceGroups && !behind_.empty(); ++told) {
+    const auto found = behind_.lower_bound(first);
+    first = (found == behind_.end() ? behind_.begin() : found)->first;
+    catch_up(first);
+  }
+  return first;
+}
+
+void LinkEvents::on_timer(std::uint64_t) {
+  next_ = tell_slice(next_);
+  timer_ = 0;
+  if (!behind_.empty()) {
+    arm();
+  }
+}
+
+void LinkEvents::arm() {
+  timer_ = node_.loop.arm(node_.clock.now() + kSliceInterval, Callback<>::to<&LinkEvents::on_timer>(this));
+}
+
+}  // namespace quorate::group

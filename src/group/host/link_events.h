@@ -1,0 +1,60 @@
+#pragma once
+// Tells the replicas of a node that a link went up or down. With many groups it does so in slices, because each replica
+// may answer with an election or a probe.
+//
+// Invariants:
+// 1. The groups of the first slice, those with the lowest ids, are told at once.
+// 2. A replica gets events in their order. It may miss one only if it gets a later one of the same kind and node.
+// 3. Every replica is told of every node, so its core knows the link of a member that is added later.
+// Owned by the router, on the node's loop.
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "group/host/hosted_groups.h"
+#include "group/node_parts.h"
+
+namespace quorate::group {
+
+class LinkEvents {
+ public:
+  static constexpr std::size_t kSliceGroups = 256;
+  static constexpr Duration kSliceInterval = std::chrono::milliseconds(10);
+
+  LinkEvents(NodeParts& node, const HostedGroups& groups) : node_(node), groups_(groups) {}
+  ~LinkEvents() { node_.loop.cancel(timer_); }
+  LinkEvents(const LinkEvents&) = delete;
+  LinkEvents& operator=(const LinkEvents&) = delete;
+
+  void add(NodeId node, Incarnation incarnation, bool is_up);
+  /// Gives the group the events that it has not got yet. Call it before each message for the group.
+  void catch_up(GroupId group);
+  /// The group needs no earlier event: it has just been told the present state of the links.
+  void skip(GroupId group) { behind_.erase(group); }
+
+ private:
+  struct Event {
+    std::uint64_t number = 0;
+    NodeId node;
+    Incarnation incarnation;
+    bool is_up = false;
+  };
+
+  /// Tells one slice, from `first` on. Returns the group at which the next slice begins.
+  GroupId tell_slice(GroupId first);
+  void on_timer(std::uint64_t);
+  void arm();
+
+  NodeParts& node_;
+  const HostedGroups& groups_;
+  std::vector<Event> events_;  ///< the last event of each node and kind, by rising number
+  std::uint64_t last_number_ = 0;
+  std::map<GroupId, std::uint64_t> behind_;  ///< the groups that lack events, with the number of the first one
+  GroupId next_;
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace quorate::group
