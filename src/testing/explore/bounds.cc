@@ -52,6 +52,18 @@ std::vector<Bounds> all_bounds() {
        .targets = {voters({n1, n2, n3}), voters({n2, n3, n4})},
        .max_states = 60'000'000,
        .first_look = 2'000'000},
+      {.name = "rest",
+       .may_rest = true,
+       .budget = {.elections = 2, .proposals = 1, .heartbeats = 1},
+       .targets = {},
+       .max_states = 20'000'000},
+      {.name = "blank",
+       .may_rest = true,
+       .returns_blank = true,
+       .budget = {.elections = 2, .crashes = 1},
+       .entries_per_message = 1,
+       .targets = {},
+       .max_states = 20'000'000},
   };
 }
 
@@ -101,7 +113,7 @@ std::size_t Model::campaigners() const {
 std::optional<Bounds> bounds_named(std::string_view name, const consensus::CoreFactory& protocol) {
   std::vector<Bounds> known = protocol.keeps_log() ? all_bounds() : bounds_of_cells();
   for (Bounds& bounds : known) {
-    if (bounds.name == name) {
+    if (bounds.name == name && (!bounds.may_rest || protocol.ids_identify_prefix)) {
       const bool is_wide = protocol.keeps_log() && !protocol.ids_identify_prefix && bounds.name == "medium";
       bounds.budget.proposals = is_wide ? 1 : bounds.budget.proposals;
       return std::move(bounds);

@@ -37,6 +37,10 @@ struct Bounds {
   /// The search begins when n1 has been elected, all nodes know it, and n1 was asked for the first target. Only the log
   /// of n1 has that change.
   bool begins_with_change = false;
+  /// The cores may rest. They know from their start that all links are up.
+  bool may_rest = false;
+  /// A crash removes the replica and adds it again: it has the same incarnation, its term and its vote, but no log.
+  bool returns_blank = false;
   Budget budget;
   std::size_t campaigners = kMaxNodes;  ///< only the first `campaigners` nodes have election timeouts
   std::size_t crashing = 0;             ///< the only node that may crash, 1 is the first; 0: any may

@@ -11,9 +11,17 @@ using namespace consensus;  // NOLINT(google-build-using-namespace)
 
 namespace {
 
+/// A replica that has lost an entry still counts for it, as long as it votes for no log without that entry.
+bool answers_for(const Replica& replica, EntryId id) {
+  if (replica.durable.has(id)) {
+    return true;
+  }
+  return std::ranges::count(replica.durable.removed, id) > 0 && replica.core->status().loss.kind != Loss::Kind::none;
+}
+
 bool is_durable_on_majority(EntryId id, const Membership& membership, Replicas replicas) {
   const auto answer_of = [&](NodeId node) {
-    const bool has = node.value() <= replicas.size() && replicas[node.value() - 1]->durable.has(id);
+    const bool has = node.value() <= replicas.size() && answers_for(*replicas[node.value() - 1], id);
     return has ? quorum::Answer::granted : quorum::Answer::none;
   };
   const quorum::Voters voters{membership.voters, membership.outgoing_voters};

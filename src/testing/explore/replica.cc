@@ -115,6 +115,9 @@ void Disk::hash_into(Hasher& hasher) const {
   for (const Entry& entry : log) {
     hasher.add(hash_of(entry));
   }
+  for (const EntryId& id : removed) {
+    hasher.add(id.term);
+  }
   for (const auto& [name, blob] : cells) {
     hasher.add(name);
     hasher.add(blob.view());

@@ -25,6 +25,9 @@ struct Disk {
   std::vector<consensus::Entry> log;    ///< index p at p - 1; an entry without an index is a hole
   std::map<std::string, Buffer> cells;  ///< by key
 
+  /// The entries that the replica had when it was removed. It may have acknowledged them.
+  std::vector<EntryId> removed;
+
   void apply(const consensus::Persist& write);
   [[nodiscard]] const consensus::Entry* find(LogIndex index) const;
   [[nodiscard]] bool has(EntryId id) const;

@@ -30,6 +30,7 @@ CoreConfig config_of(const Model& model, NodeId id, Incarnation incarnation) {
   config.check_quorum = false;
   // Later messages carry the commit index. A separate commit notification needs a timer, which the budget limits.
   config.commit_notice_delay = model.bounds.budget.heartbeats > 0 ? config.heartbeat_interval : Duration::max();
+  config.may_rest = model.bounds.may_rest;
   config.max_entries_per_message = model.bounds.entries_per_message;
   return config;
 }
@@ -52,6 +53,19 @@ std::string check_sends(const Replica& replica, const std::vector<Effect>& emitt
     }
   }
   return "";
+}
+
+/// With all links up, a replica may be without a timer only if its group has nothing left to do, as far as it knows.
+std::string check_rest(const Replica& replica) {
+  const CoreStatus status = replica.core->status();
+  if (replica.is_armed(status.role == Role::leader ? TimerKind::heartbeat : TimerKind::election)) {
+    return "";
+  }
+  const auto has_all = [&](const MemberProgress& other) { return other.match == status.last && !other.is_in_repair; };
+  const bool is_done = status.is_resting && !status.leader.is_none() && status.loss.kind == Loss::Kind::none &&
+                       std::ranges::all_of(replica.core->progress(), has_all) &&
+                       (status.role != Role::leader || status.commit == status.last);
+  return is_done ? "" : "rest: " + words(replica.id) + " has no timer, although its group has work left";
 }
 
 class Step {
@@ -121,6 +135,16 @@ class Step {
       const CoreStatus now = replica_.core->status();
       if (now.term != before.term || now.role != before.role) {
         return;
+      }
+    }
+  }
+
+  /// Takes the first effects of a new core.
+  void begin() {
+    take_effects();
+    for (std::size_t n = 1; model_.bounds.may_rest && n <= model_.bounds.nodes; ++n) {
+      if (NodeId(n) != replica_.id) {
+        give(PeerUp{NodeId(n), Incarnation(1)});
       }
     }
   }
@@ -267,6 +291,9 @@ class Step {
 Replica new_incarnation(const Model& model, NodeId id, Incarnation incarnation, Disk disk) {
   PersistedState state;
   state.state = disk.state;
+  if (!disk.removed.empty()) {
+    state.loss = {Loss::Kind::tail, disk.removed.back()};
+  }
   for (const Entry& entry : disk.log) {
     if (entry.id.index.is_none()) {
       continue;
@@ -288,6 +315,22 @@ Disk disk_after_crash(const Replica& replica, std::size_t kept) {
     disk.apply(replica.unconfirmed[i]);
   }
   return disk;
+}
+
+Replica after_crash(const Model& model, const Replica& replica, std::size_t kept) {
+  Disk disk = disk_after_crash(replica, kept);
+  if (!model.bounds.returns_blank) {
+    return new_incarnation(model, replica.id, replica.incarnation.next(), std::move(disk));
+  }
+  const std::vector<Entry> log = std::exchange(disk.log, {});
+  const auto order = [](const EntryId& id) { return std::pair(id.term, id.index); };
+  if (!log.empty() && (disk.removed.empty() || order(log.back().id) > order(disk.removed.back()))) {
+    disk.removed.clear();
+    for (const Entry& entry : log) {
+      disk.removed.push_back(entry.id);
+    }
+  }
+  return new_incarnation(model, replica.id, replica.incarnation, std::move(disk));
 }
 
 void act(const Model& model, const StepInput& input, const Packet* packet, const Replica& replica, Step& step) {
@@ -331,8 +374,8 @@ void act(const Model& model, const StepInput& input, const Packet* packet, const
       break;
     case InputKind::crash:
       step.say("crashes; of ", std::uint64_t{replica.unconfirmed.size()}, " unsynced writes its disk kept ",
-               std::uint64_t{input.argument}, "; restarts");
-      step.take_effects();
+               std::uint64_t{input.argument}, model.bounds.returns_blank ? "; returns without its log" : "; restarts");
+      step.begin();
       break;
   }
 }
@@ -347,7 +390,7 @@ void seal(const Model& model, Replica& replica) {
 Replica first_incarnation(const Model& model, NodeId id) {
   StepResult result;
   result.next = new_incarnation(model, id, Incarnation(1), Disk());
-  Step(model, result, nullptr).take_effects();
+  Step(model, result, nullptr).begin();
   seal(model, result.next);
   return std::move(result.next);
 }
@@ -355,13 +398,14 @@ Replica first_incarnation(const Model& model, NodeId id) {
 StepResult take_step(const Model& model, const Replica& replica, const StepInput& input, const Packet* packet,
                      std::vector<std::string>* scenario) {
   StepResult result;
-  result.next = input.kind == InputKind::crash ? new_incarnation(model, replica.id, replica.incarnation.next(),
-                                                                 disk_after_crash(replica, input.argument))
-                                               : replica.copy();
+  result.next = input.kind == InputKind::crash ? after_crash(model, replica, input.argument) : replica.copy();
   Step step(model, result, scenario);
   act(model, input, packet, replica, step);
   while (model.bounds.reduced && !result.next.disk_hangs && !result.next.unconfirmed.empty()) {
     step.confirm_one();
+  }
+  if (std::string broken = model.bounds.may_rest ? check_rest(result.next) : ""; !broken.empty()) {
+    result.notes.emplace_back(RuleBroken{std::move(broken)});
   }
   seal(model, result.next);
   return result;

@@ -101,6 +101,16 @@ TEST(SearchTest, RaftIsCleanWithACrash) {
   EXPECT_GT(found.reached.states, 1000U);
 }
 
+TEST(SearchTest, RaftIsCleanWithRestAndABlankReplica) {
+  for (const Budget budget : {Budget{.elections = 1, .heartbeats = 1}, Budget{.elections = 1, .crashes = 1}}) {
+    Model model = model_of(raft::protocol().cores, budget, true);
+    model.bounds.may_rest = true;
+    model.bounds.returns_blank = true;
+    const Result found = search(model, [](const Progress&) { return true; });
+    EXPECT_TRUE(found.exhausted) << found.violation;
+  }
+}
+
 TEST(SearchTest, FindsAMessageBeforeItsStateIsDurable) {  // I-02
   for (const bool reduced : {true, false}) {
     const Result found = searched(spoilt(&speak_before_durable), {.elections = 1}, reduced);
