@@ -1,5 +1,8 @@
 """A cluster of real processes that serve ranges, and the Go programs that use it. As a program: builds those of `go`."""
 
+import bisect
+import collections
+import functools
 import json
 import pathlib
 import subprocess
@@ -10,11 +13,12 @@ GO_MODULE = pathlib.Path(__file__).resolve().parent / "go"
 GO_PROGRAMS = ROOT / "build" / "go"
 
 
+@functools.cache
 def go_program(name, module=GO_MODULE):
     """Builds the program in the folder `name` of a Go module, unless it is up to date. Returns its path."""
-    folder = module / name
-    subprocess.run(["go", "build", "-buildvcs=false", "-o", GO_PROGRAMS / folder.name, "."], cwd=folder, check=True)
-    return GO_PROGRAMS / folder.name
+    program = GO_PROGRAMS / module.relative_to(ROOT) / name
+    subprocess.run(["go", "build", "-buildvcs=false", "-o", program, "."], cwd=module / name, check=True)
+    return program
 
 
 def figures_of(line):
@@ -37,10 +41,6 @@ class RangeNode(Node):
         if self.joins:
             return [*(word for word in words if not word.startswith("--initial-cluster")), f"--join={self.joins}"]
         return words
-
-    def exact_cpu_seconds(self):
-        """Like cpu_seconds(), but not in ticks of 10 ms. It misses threads that have ended."""
-        return sum(int(path.read_text().split()[0]) for path in pathlib.Path(f"/proc/{self.process.pid}/task").glob("*/schedstat")) / 1e9
 
 
 class RangeCluster(Cluster):
@@ -127,7 +127,7 @@ class GoClient:
     def finish(self, seconds=300):
         """Ends its work, and returns its output. It must succeed."""
         output = self.process.communicate(timeout=seconds)[0]
-        assert self.process.returncode == 0, f"{self.process.args[0]}: {output[-6000:]}{self.log_path.read_text()[-1500:]}"
+        assert self.process.returncode == 0, f"{self.process.args[0]}: {output[-6000:] or self.log_path.read_text()[-1500:]}"
         return output
 
     def __enter__(self):
@@ -136,6 +136,30 @@ class GoClient:
     def __exit__(self, *_):
         self.process.kill()
         self.process.wait()
+
+
+#: `began` and `ended` are Unix times in seconds. `error` is empty after a success.
+Put = collections.namedtuple("Put", "key began ended error")
+
+
+class Load(GoClient):
+    """go/load with these flags."""
+
+    def __init__(self, cluster, **flags):
+        self.trace = cluster.directory / "load.trace"
+        super().__init__([go_program("load"), f"-pd={','.join(cluster.tikv_addresses)}", f"-trace={self.trace}",
+                          *(f"-{name}={value}" for name, value in flags.items())], cluster.directory / "load.log")
+
+    def puts(self):
+        """After finish()."""
+        lines = (line.split(" ", 3) for line in self.trace.read_text().splitlines())
+        return [Put(int(key).to_bytes(8, "big"), int(began) / 1e9, int(ended) / 1e9, "".join(error)) for key, began, ended, *error in lines]
+
+
+def range_finder(ranges):
+    """Returns a function from a key to its element of `ranges`."""
+    starts = [bytes.fromhex(one["start_hex"]) for one in ranges]
+    return lambda key: ranges[bisect.bisect_right(starts, key) - 1]
 
 
 if __name__ == "__main__":

@@ -2,7 +2,7 @@
 //
 //	load -pd 127.0.0.1:2479 -clients 300 -total 100000
 //
-// It ends after -total puts, or when its input is closed. Prints one line of key=value pairs: operations, seconds, rate,
+// Without -total it ends when its input is closed. Prints one line of key=value pairs: operations, seconds, rate,
 // p50, p99 and worst in microseconds, errors.
 package main
 
@@ -34,13 +34,14 @@ var (
 	valueSize = flag.Int("value", 256, "bytes of a value; they are random, so they cannot be compressed")
 	pause     = flag.Duration("pause", 0, "of each client after each put")
 	timeout   = flag.Duration("timeout", 30*time.Second, "of one put")
-	trace     = flag.String("trace", "", "a file for a line for each put: its key, and its start and end in Unix nanoseconds")
+	trace     = flag.String("trace", "", "a file for a line for each put: its key, its start and end in Unix nanoseconds, and its error")
 )
 
 type put struct {
 	key   uint64
 	began time.Time
 	took  time.Duration
+	err   error
 }
 
 var left, failed atomic.Int64
@@ -49,10 +50,12 @@ func main() {
 	flag.Parse()
 	client := connect.Raw(*addresses)
 	left.Store(*total)
-	go func() {
-		io.Copy(io.Discard, os.Stdin)
-		left.Store(0)
-	}()
+	if *total == math.MaxInt64 {
+		go func() {
+			io.Copy(io.Discard, os.Stdin)
+			left.Store(0)
+		}()
+	}
 	puts := make([][]put, *clients)
 	var group sync.WaitGroup
 	began := time.Now()
@@ -79,7 +82,7 @@ func work(client *rawkv.Client) (puts []put) {
 		ctx, cancel := context.WithTimeout(context.Background(), *timeout)
 		err := client.Put(ctx, binary.BigEndian.AppendUint64(nil, key), value)
 		cancel()
-		puts = append(puts, put{key, began, time.Since(began)})
+		puts = append(puts, put{key, began, time.Since(began), err})
 		if err != nil && failed.Add(1) == 1 {
 			log.Print(err)
 		}
@@ -97,7 +100,11 @@ func writeTrace(puts []put) {
 	out := bufio.NewWriter(file)
 	defer out.Flush()
 	for _, one := range puts {
-		fmt.Fprintln(out, one.key, one.began.UnixNano(), one.began.Add(one.took).UnixNano())
+		fmt.Fprint(out, one.key, one.began.UnixNano(), one.began.Add(one.took).UnixNano())
+		if one.err != nil {
+			fmt.Fprintf(out, " %q", one.err.Error())
+		}
+		fmt.Fprintln(out)
 	}
 }
 
