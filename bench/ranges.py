@@ -1,0 +1,229 @@
+"""Measures a key space in many ranges. Nothing is asserted; each figure is printed beside its goal or its rival.
+
+All nodes and the client share one machine, so the rows compare CPU, not rates. bench/README.md explains the rows.
+
+    bench/run ranges [--row NAME] [--quick] [--ranges 100000]
+"""
+
+import argparse
+import os
+import pathlib
+import statistics
+import sys
+import tempfile
+import time
+
+from pairs import ROOT, cpu_seconds, print_heading
+
+sys.path.insert(0, str(ROOT / "tests" / "harness"))  # first, because its module has the name of this file
+
+import idle_groups  # noqa: E402
+from processes import Cluster, wait_for  # noqa: E402
+from ranges import GoClient, Load, RangeCluster, figures_of, go_program, range_finder  # noqa: E402
+
+CLIENTS = 300
+FIXED_RANGES = ["--range-split-load=0", "--range-merge-after=1h"]
+
+
+def show(name, value, note=""):
+    print(f"   {name:44} {value:10.2f}   {note}".rstrip(), flush=True)
+
+
+def finished(load, seconds=3600):
+    figures = figures_of(load.finish(seconds))
+    assert not figures["errors"], f"{figures}: {load.log_path.read_text()[-1000:]}"
+    return figures
+
+
+def put(cluster, **flags):
+    with Load(cluster, **flags) as load:
+        return finished(load)
+
+
+def p99_ms(puts):
+    took = sorted(one.ended - one.began for one in puts)
+    return 1e3 * took[int(0.99 * (len(took) - 1))]
+
+
+def wait_balanced(cluster):
+    def is_balanced():
+        time.sleep(0.5)
+        shares = cluster.shares().values()
+        return len(shares) == len(cluster.nodes) and all(
+            max(counts) - min(counts) <= max(0.1 * max(counts), 2) for counts in ([one[field] for one in shares] for field in ("replicas", "leaders")))
+
+    wait_for(is_balanced, 600, "even shares")
+    wait_for(lambda: not any(one["step"] for one in cluster.ranges()), 600, "no step is under way")
+
+
+def row_idle(directory, options):
+    """idle ranges on three nodes; kill -9 of one, and its restart"""
+    goals = {"idle_core_percent": "goal: under 1", "kb_per_group": "goal: under 20", "failover_s": "goal: under 2",
+             "elections_by_restart": "goal: 0"}
+    show("ranges", options.ranges)
+    for name, value in idle_groups.of_ranges(directory, options.ranges, options.seconds).items():
+        show(name, value, goals.get(name, ""))
+
+
+def row_dragonboat(directory, options):
+    """the same with fewer groups, beside dragonboat"""
+    show("groups", options.peer_groups)
+    ours = idle_groups.of_ranges(directory / "quorate", options.peer_groups, options.seconds)
+    for name, theirs in idle_groups.of_dragonboat(directory / "dragonboat", options.peer_groups, options.seconds).items():
+        show(name, ours[name], f"dragonboat {theirs:.2f}" + (f", ratio {ours[name] / theirs:.3f}" if theirs else ""))
+
+
+def cpu_us_per_put(cluster, work):
+    before = cpu_seconds(cluster)
+    return 1e6 / work()["operations"] * (cpu_seconds(cluster) - before)
+
+
+def cpu_of_etcd_put(directory, total):
+    """With four connections, as client-go has to each node."""
+    program = go_program("load", ROOT / "bench" / "peers")
+    with Cluster(directory, extra_flags=["--quota-backend-bytes=-1"]) as cluster:
+        command = [program, f"-endpoints={cluster.start().leader().endpoint}", "-connections=4", f"-clients={CLIENTS}", f"-total={total}"]
+        return cpu_us_per_put(cluster, lambda: finished(GoClient(command, directory / "load.log")))
+
+
+def cpu_of_raw_put(directory, total, ranges):
+    with RangeCluster(directory, extra_flags=FIXED_RANGES) as cluster:
+        cluster.start().split_evenly(ranges)
+        wait_balanced(cluster)
+        return cpu_us_per_put(cluster, lambda: put(cluster, clients=CLIENTS, total=total))
+
+
+def row_put(directory, options):
+    """CPU of three servers together for a put of 256 bytes, in microseconds; Go clients, distinct keys"""
+    total, many = int(150_000 * options.scale), options.load_ranges
+    rounds = [(cpu_of_etcd_put(directory / "etcd", total), cpu_of_raw_put(directory / "one", total, 1),
+               cpu_of_raw_put(directory / "many", total, many)) for _ in range(options.rounds)]
+    for name, values in zip(("etcd's API", "one range", f"{many} ranges"), zip(*rounds)):
+        show(name, statistics.median(values), f"({min(values):.1f}..{max(values):.1f})")
+    show("one range / etcd's API", statistics.median(one / etcd for etcd, one, _ in rounds), "goal: at most 1.3")
+    show(f"{many} ranges / one range", statistics.median(spread / one for _, one, spread in rounds), "goal: at most 2")
+
+
+def row_nodes(directory, options):
+    """the same load on 3, 5 and 7 nodes: a node's CPU for each put of the cluster, in microseconds"""
+    cpu = {}
+    for size in (3, 5, 7):
+        with RangeCluster(directory / str(size), size, FIXED_RANGES) as cluster:
+            cluster.start().split_evenly(options.load_ranges)
+            wait_balanced(cluster)
+            cpu[size] = cpu_us_per_put(cluster, lambda: put(cluster, clients=CLIENTS, total=int(100_000 * options.scale))) / size
+        show(f"{size} nodes", cpu[size])
+    for size in (5, 7):
+        show(f"{size} nodes / 3 nodes", cpu[size] / cpu[3], f"goal: {3 / size:.2f}, at most {1.2 * 3 / size:.2f}")
+
+
+def during(cluster, orders):
+    """Runs each order, which returns the first key of its range, under a steady load. Returns the puts before the first order,
+    those to the range of a running order, and the other ones beside them."""
+    range_of, periods = range_finder(cluster.ranges()), []
+    with Load(cluster, clients=32, pause="10ms") as load:
+        time.sleep(1)
+        warm = time.time()
+        time.sleep(4)
+        for order in orders:
+            began = time.time()
+            periods.append((began, range_of(order())["id"], time.time()))
+        finished(load)
+    calm, own, others = [], [], []
+    for one in load.puts():
+        if running := [id_ for began, id_, ended in periods if began <= one.ended and one.began <= ended]:
+            (own if range_of(one.key)["id"] in running else others).append(one)
+        elif warm <= one.began and one.ended < periods[0][0]:
+            calm.append(one)
+    return calm, own, others
+
+
+def filled(cluster, ranges, megabytes):
+    cluster.start().split_evenly(ranges)
+    put(cluster, clients=32, value=4000, total=int(250 * megabytes))
+    time.sleep(6)  # for the engine's flush
+    return cluster
+
+
+def row_split(directory, options):
+    """splits under load: the p99 of puts in milliseconds"""
+    def split(number):
+        key = ((2 * number + 1) * 2**64 // (2 * count)).to_bytes(8, "big")
+        cluster.range("split", "--hex", key.hex())
+        return key
+
+    count = 16
+    with RangeCluster(directory, extra_flags=[*FIXED_RANGES, "--range-balance=false"]) as cluster:
+        calm, own, others = during(filled(cluster, count, 128 * options.scale), (lambda number=number: split(number) for number in range(count)))
+    show("without splits", p99_ms(calm))
+    show("other ranges", p99_ms(others))
+    show("the range that splits", p99_ms(own), f"goal: at most 50; {len(own)} puts in {count} splits")
+
+
+def row_move(directory, options):
+    """moves of replicas under load, on four nodes: the p99 of puts in milliseconds"""
+    def move(one):
+        free = next(node.name for node in cluster.nodes if node.name not in one["voters"])
+        cluster.range("move", one["id"], "--from", one["voters"][one["id"] % 3], "--to", free)
+        return bytes.fromhex(one["start_hex"])
+
+    with RangeCluster(directory, 4, [*FIXED_RANGES, "--range-balance=false"]) as cluster:
+        ranges = filled(cluster, 16, 256 * options.scale).ranges()
+        began = time.monotonic()
+        calm, own, others = during(cluster, (lambda one=one: move(one) for one in ranges))
+    show("without moves", p99_ms(calm))
+    show("the range that moves", p99_ms(own))
+    show("other ranges", p99_ms(others), f"{len(ranges)} moves in {time.monotonic() - began - 5:.1f} s")
+    show("other ranges / without moves", p99_ms(others) / p99_ms(calm), "goal: at most 1.5")
+
+
+def field_of(node, file, name):
+    return next(int(line.split()[1]) for line in open(f"/proc/{node.process.pid}/{file}") if line.startswith(name))
+
+
+def row_large(directory, options):
+    """much data on each of three nodes, in values of 16 KB that cannot be compressed"""
+    with RangeCluster(directory, extra_flags=["--range-split-load=0"]) as cluster:
+        figures = put(cluster.start(), clients=32, value=16_000, total=int(options.gigabytes * 1e9 / 16_000), timeout="2m")
+        show("gigabytes", options.gigabytes, f"in {figures['seconds']:.0f} s; {len(cluster.ranges())} ranges")
+        show("highest resident memory, MB", max(field_of(node, "status", "VmHWM") for node in cluster.nodes) / 1024, "goal: at most 512")
+        for node in cluster.nodes:
+            node.stop()
+        began = time.monotonic()
+        cluster.start()
+        show("seconds of a start", time.monotonic() - began)
+        time.sleep(options.seconds)
+        show(f"MB read until {options.seconds} s after it", max(field_of(node, "io", "rchar") for node in cluster.nodes) / 1e6,
+             "goal: not the data")
+
+
+ROWS = {row.__name__.removeprefix("row_"): row for row in (row_idle, row_dragonboat, row_put, row_nodes, row_split, row_move, row_large)}
+
+
+def parse():
+    parser = argparse.ArgumentParser(prog="./dev bench ranges", description=__doc__.splitlines()[0])
+    parser.add_argument("--row", action="append", choices=ROWS, help="only these rows")
+    parser.add_argument("--ranges", type=int, default=10_000, help="of the row idle")
+    parser.add_argument("--peer-groups", type=int, default=1000, help="of the row dragonboat")
+    parser.add_argument("--load-ranges", type=int, default=1000, help="of the rows put and nodes")
+    parser.add_argument("--gigabytes", type=float, default=5, help="of the row large")
+    parser.add_argument("--seconds", type=int, default=8, help="for which idle nodes are watched")
+    parser.add_argument("--rounds", type=int, default=3, help="of the row put")
+    parser.add_argument("--scale", type=float, default=1, help="of the number of puts")
+    parser.add_argument("--quick", action="store_true", help="small sizes, which only show that the rows run")
+    if parser.parse_args().quick:
+        parser.set_defaults(ranges=300, peer_groups=50, load_ranges=50, gigabytes=0.2, seconds=2, rounds=1, scale=0.05)
+    return parser.parse_args()
+
+
+def main():
+    options = parse()
+    print_heading("ranges", "dragonboat v4")
+    for name in options.row or ROWS:
+        print(f"{name}: {ROWS[name].__doc__}", flush=True)
+        with tempfile.TemporaryDirectory(prefix="quorate-bench-", dir=os.environ.get("QUORATE_BENCH_DIR")) as directory:
+            ROWS[name](pathlib.Path(directory) / name, options)
+
+
+if __name__ == "__main__":
+    main()
