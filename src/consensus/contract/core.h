@@ -48,10 +48,10 @@ struct CoreConfig {
   /// delay. Duration::max(): it is sent only with other messages.
   Duration commit_notice_delay{};
   /// An idle group stops its timers and heartbeats, and relies on PeerDown. A request at any replica wakes it. All
-  /// members must have the same value. Only Raft and ZAB rest.
+  /// members must have the same value. Only protocols with ids_identify_prefix rest.
   bool may_rest = false;
   /// The replica starts an election as soon as enough voters are linked, unless it has seen an election already. For
-  /// one member of a new group. Only Raft and ZAB do this.
+  /// one member of a new group. Only protocols with ids_identify_prefix do this.
   bool campaigns_at_once = false;
 };
 
