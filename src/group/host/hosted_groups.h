@@ -5,8 +5,10 @@
 // Owned by the host, on the node's loop.
 
 #include <algorithm>
+#include <cstdint>
 #include <map>
 #include <memory>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -25,13 +27,18 @@ class HostedGroups {
     std::unique_ptr<CoreDriver> runtime;
   };
 
-  void add(GroupId group, Hosted hosted) { groups_.emplace(group, std::move(hosted)); }
+  void add(GroupId group, Hosted hosted) {
+    by_id_[group.value()] = &groups_.emplace(group, std::move(hosted)).first->second;
+  }
   /// The group must exist.
-  [[nodiscard]] Hosted take(GroupId group) { return std::move(groups_.extract(group).mapped()); }
+  [[nodiscard]] Hosted take(GroupId group) {
+    by_id_.erase(group.value());
+    return std::move(groups_.extract(group).mapped());
+  }
 
   [[nodiscard]] const Hosted* find(GroupId group) const {
-    const auto found = groups_.find(group);
-    return found == groups_.end() ? nullptr : &found->second;
+    const auto found = by_id_.find(group.value());
+    return found == by_id_.end() ? nullptr : found->second;
   }
   /// Null if there is no such group, or if it has no log.
   [[nodiscard]] ReplicaImpl* replica(GroupId group) const {
@@ -64,6 +71,7 @@ class HostedGroups {
 
  private:
   std::map<GroupId, Hosted> groups_;
+  std::unordered_map<std::uint64_t, const Hosted*> by_id_;  ///< only for lookups, which each message needs
   bool is_stopped_ = false;
 };
 
