@@ -42,10 +42,10 @@ void begin_born(storage::RecoveredGroup& group, LogRepair& repair_log, const con
 
 /// The greater kind of loss, and the later end.
 [[nodiscard]] consensus::Loss worse_of(const consensus::Loss& a, const consensus::Loss& b);
-/// What the group has lost once all its entries are deleted.
+/// The group's loss once all its entries are deleted.
 [[nodiscard]] consensus::Loss loss_without_entries(storage::RecoveredGroup group);
 
-/// What stays of a replica that leaves the node: the frame, and the group as recovery finds it after that frame.
+/// The remains of a replica that leaves the node: the frame, and the group as recovery finds it after that frame.
 struct Tombstone {
   std::vector<storage::LogOp> frame;
   storage::RecoveredGroup logged;

@@ -59,7 +59,7 @@ class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient
   bool send(NodeId to, peer::Channel channel, Buffer message);
   [[nodiscard]] GroupEvents& events() { return events_; }
   [[nodiscard]] const PutStages& put_stages() const { return stages_; }
-  /// What this replica has lost once its entries are deleted.
+  /// This replica's loss once its entries are deleted.
   [[nodiscard]] consensus::Loss loss_without_entries() const;
   /// True if the engine does not have the index of secure_commit() durably yet, but will.
   [[nodiscard]] bool awaits_secured() const override { return started_ && secured_ > account.durable; }
