@@ -9,10 +9,7 @@
 namespace quorate::sim {
 
 Ensemble::Ensemble(const RunSettings& settings, Random random, RunResult& result)
-    : settings_(settings),
-      random_(random),
-      result_(result),
-      network_(queue_, random_.split("network")),
+    : DataCenter(settings, random, result, kMachines),
       shared_{.settings = settings.nodes,
               .queue = queue_,
               .network = network_,
@@ -22,13 +19,11 @@ Ensemble::Ensemble(const RunSettings& settings, Random random, RunResult& result
               .tell = [this](const std::string& what) { tell(what); },
               .fail = [this](const std::string& violation) { fail(violation); },
               .on_process_ended = [this](std::uint32_t index) { intruders_.on_process_ended(index); }},
-      paused_until_(kMachines + 1),
       intruders_({.queue = queue_,
                   .node_count = kMachines,
                   .service_of =
                       [this](std::uint32_t index) {
-                        return machine(index).is_member() && paused_until_[index] <= now() ? &machine(index).store()
-                                                                                           : nullptr;
+                        return machine(index).is_member() && !is_paused(index) ? &machine(index).store() : nullptr;
                       },
                   .fail = [this](const std::string& violation) { fail(violation); }},
                  random_.split("intruders")) {
@@ -37,40 +32,10 @@ Ensemble::Ensemble(const RunSettings& settings, Random random, RunResult& result
   }
 }
 
-// ---- time ---------------------------------------------------------------------------------------------------
-
-bool Ensemble::run_until(Duration time, const std::function<bool()>& done) {
-  const Instant until = now() + time;
-  while (result_.violation.empty() && !done()) {
-    if (queue_.empty() || queue_.next_at() > until) {
-      queue_.advance_to(until);
-      return false;
-    }
-    carry_out(queue_.pop());
-  }
-  return result_.violation.empty();
-}
-
-void Ensemble::carry_out(const Event& event) {
-  if (const std::uint32_t index = event.owner.node; index != 0 && index <= kMachines) {
-    if (event.owner.incarnation != kAnyIncarnation && !machine(index).runs(event.owner.incarnation)) {
-      return;
-    }
-    if (paused_until_[index] > now()) {
-      queue_.schedule(paused_until_[index], event.owner, event.action);
-      return;
-    }
-  }
-  hasher_.add(static_cast<std::uint64_t>(event.at.time_since_epoch().count()));
-  hasher_.add(event.owner.node);
-  event.action();
-}
-
 void Ensemble::sum_up() {
   result_.trace_points["sim.intruder_locked_out"] += intruders_.locked_out();
   result_.trace_points["sim.intruder_refused"] += intruders_.refusals();
-  result_.events = queue_.happened();
-  result_.trace_hash = hasher_.value();
+  sum_up_events();
 }
 
 // ---- machines -----------------------------------------------------------------------------------------------
@@ -105,19 +70,6 @@ std::string Ensemble::describe() const {
     text += "\n  " + machine->describe();
   }
   return text;
-}
-
-void Ensemble::tell(const std::string& what) const {
-  if (settings_.scenario != nullptr) {
-    settings_.scenario->print(std::to_string(now().time_since_epoch() / std::chrono::milliseconds(1)) + " ms  " + what);
-  }
-}
-
-void Ensemble::fail(const std::string& violation) {
-  if (result_.violation.empty()) {
-    result_.checker = violation.substr(0, violation.find(':'));
-    result_.violation = violation;
-  }
 }
 
 // ---- faults -------------------------------------------------------------------------------------------------
@@ -160,7 +112,7 @@ void Ensemble::inject_fault(std::uint64_t) {
       fault == Fault::crash ? victim->crash() : victim->lose_power();
       schedule(lasts, Callback<>::to<&Ensemble::restart>(this, index));
       return;
-    case Fault::pause: paused_until_[index] = now() + lasts; return;
+    case Fault::pause: pause(index, lasts); return;
     case Fault::reset_links: network_.reset_streams(index, other); return;
     case Fault::one_way_partition: network_.block(index, other); break;
     case Fault::lossy_network: network_.behaviour.loss_per_mille = 30; break;
