@@ -76,8 +76,8 @@ bool print_run(sim::RunSettings settings, const consensus::Protocol& protocol, b
   sim::FaultSchedule faults;
   settings.on_fault = [&faults](const sim::FaultEvent& fault) { faults.push_back(fault); };
   const sim::RunResult result = sim::run(settings);
-  // A run with both services has printed its faults already.
-  if (tells && settings.services != sim::Services::both) {
+  // The other runs have printed their faults already.
+  if (tells && (settings.services == sim::Services::etcd || settings.services == sim::Services::znode)) {
     print(summary_of(faults, result, protocol.keeps_log()));
   }
   print(result_line(settings, result));

@@ -6,6 +6,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "ranges/sim/range_run.h"
 #include "server/command_line/command_line.h"
 #include "simulated_protocols.h"
 #include "testing/runs/ensemble/ensemble_run.h"
@@ -28,11 +29,11 @@ void add_options(CLI::App& app, SimOptions& options) {
       ->check(above_zero());
   app.add_option("--protocol", options.protocol, "the consensus protocol: " + protocols::names(simulated_protocols()))
       ->type_name("NAME");
-  app.add_option(
-         "--service", options.service,
-         "the clients' service: etcd, znode for ZooKeeper's tree, or both with an operator who replaces servers")
+  app.add_option("--service", options.service,
+                 "the clients' service: etcd, znode for ZooKeeper's tree, both with an operator who replaces servers, "
+                 "or ranges")
       ->capture_default_str()
-      ->check(CLI::IsMember({"etcd", "znode", "both"}));
+      ->check(CLI::IsMember({"etcd", "znode", "both", "ranges"}));
   app.add_option("--inject-bug", options.injected_bug, "activate an injected bug (only in the build `injected-bugs`)")
       ->envname("QUORATE_INJECTED_BUG");
   app.add_flag("--list", options.list, "list the named scenarios");
@@ -79,6 +80,11 @@ std::string objection_to(const SimOptions& options) {
   if (options.service == "both" && (options.shrinks || !overrides.faults.empty() || overrides.nodes > 5U)) {
     return "--service both begins with at most 5 nodes, and has neither --shrink nor --faults; --scenario prints its "
            "run";
+  }
+  if (options.service == "ranges" &&
+      (options.shrinks || !overrides.faults.empty() || overrides.nodes ||
+       (!options.protocol.empty() && options.protocol != protocols::default_protocol().name()))) {
+    return "--service ranges has one protocol, and none of --shrink, --faults and --nodes; --scenario prints its run";
   }
   if (overrides.nodes && (*overrides.nodes < 3 || *overrides.nodes > 9)) {
     return "--nodes " + std::to_string(*overrides.nodes) + ": must be 3 to 9";
@@ -133,17 +139,20 @@ std::optional<SimOptions> parse_sim_options(std::span<const std::string> argumen
   if (!options.protocol.empty()) {
     options.overrides.protocol = find_simulated(options.protocol);
   }
-  options.overrides.services = options.service == "both"    ? sim::Services::both
-                               : options.service == "znode" ? sim::Services::znode
-                                                            : sim::Services::etcd;
-  options.shrink_cpu_seconds = options.service == "both" ? 0 : options.shrink_cpu_seconds;
+  options.overrides.services = options.service == "both"     ? sim::Services::both
+                               : options.service == "znode"  ? sim::Services::znode
+                               : options.service == "ranges" ? sim::Services::ranges
+                                                             : sim::Services::etcd;
+  options.shrink_cpu_seconds =
+      options.service == "both" || options.service == "ranges" ? 0 : options.shrink_cpu_seconds;
   return options;
 }
 
 sim::RunSettings settings_of(std::uint64_t seed, const RunOverrides& overrides) {
-  const auto first_settings = overrides.services == sim::Services::both    ? &sim::ensemble_settings
-                              : overrides.services == sim::Services::znode ? &sim::znode_settings
-                                                                           : &sim::default_settings;
+  const auto first_settings = overrides.services == sim::Services::both     ? &sim::ensemble_settings
+                              : overrides.services == sim::Services::znode  ? &sim::znode_settings
+                              : overrides.services == sim::Services::ranges ? &ranges::simulated::range_settings
+                                                                            : &sim::default_settings;
   sim::RunSettings settings = first_settings(seed, overrides.protocol->cores);
   settings.variant = overrides.variant;
   if (overrides.nodes && *overrides.nodes != settings.nodes.node_count) {
@@ -171,9 +180,10 @@ std::string repeat_command(const sim::RunSettings& settings, const std::string& 
   if (const std::string_view name = settings.nodes.factory.protocol; name != whole.nodes.factory.protocol) {
     command += " --protocol " + std::string(name);
   }
-  command += settings.services == sim::Services::both    ? " --service both"
-             : settings.services == sim::Services::znode ? " --service znode"
-                                                         : "";
+  command += settings.services == sim::Services::both     ? " --service both"
+             : settings.services == sim::Services::znode  ? " --service znode"
+             : settings.services == sim::Services::ranges ? " --service ranges"
+                                                          : "";
   const auto add = [&](const char* flag, auto value, auto otherwise) {
     command += value == otherwise ? "" : std::string(" ") + flag + " " + std::to_string(value);
   };

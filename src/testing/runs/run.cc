@@ -384,6 +384,9 @@ RunSettings default_settings(std::uint64_t seed, consensus::CoreFactory factory)
 }
 
 RunResult run(const RunSettings& settings) {
+  if (settings.carry_out != nullptr) {
+    return settings.carry_out(settings);
+  }
   if (settings.services == Services::both) {
     return run_ensemble(settings);
   }

@@ -32,9 +32,12 @@ struct Beginning {
 /// The services whose clients a run has.
 enum class Services : std::uint8_t {
   etcd,
-  znode,  ///< ZooKeeper's tree: znode_run.h
-  both,   ///< with an operator who changes the servers: ensemble/ensemble_run.h
+  znode,   ///< ZooKeeper's tree: znode_run.h
+  both,    ///< with an operator who changes the servers: ensemble/ensemble_run.h
+  ranges,  ///< a key space in ranges: ranges/sim/range_run.h
 };
+
+struct RunResult;
 
 struct RunSettings {
   std::uint64_t seed = 1;
@@ -44,6 +47,8 @@ struct RunSettings {
   WorkloadSettings workload;
   std::uint32_t watchers = 3;
   Services services = Services::etcd;
+  /// If set, run() calls this. So a program that does not use such a run is not linked with it.
+  RunResult (*carry_out)(const RunSettings&) = nullptr;
   Duration safety_phase = std::chrono::milliseconds(2000);
   /// Time limit after healing: every node must take a write, and all replicas must become equal.
   Duration liveness_bound = std::chrono::seconds(4);

@@ -34,6 +34,11 @@ void Search::add(const RunResult& result) {
   }
 }
 
+std::uint64_t Search::count_of(std::string_view trace_point) const {
+  const auto found = trace_points_.find(trace_point);
+  return found == trace_points_.end() ? 0 : found->second;
+}
+
 double Search::per_run(std::uint64_t total) const {
   return runs_ == 0 ? 0 : static_cast<double>(total) / static_cast<double>(runs_);
 }
@@ -67,20 +72,17 @@ std::vector<std::string> Search::not_clean(std::span<const std::string_view> tra
                         one_decimal(least) + " are needed");
     }
   };
+  const bool has_ranges = services == Services::ranges;
   const bool has_both = services == Services::both;
-  require(acknowledged_, has_both ? 200 : 500, "acknowledged operations");
+  require(acknowledged_, has_both || has_ranges ? 200 : 500, "acknowledged operations");
   require(leader_changes_, keeps_log && !has_both ? 2 : 0, "leader changes");
   require(crashes_, 3, "crashes");
   require(power_losses_, 1, "power losses");
   if (has_both) {
-    const auto count_of = [this](std::string_view point) {
-      const auto found = trace_points_.find(point);
-      return found == trace_points_.end() ? 0 : found->second;
-    };
     require(count_of("sim.operator_step"), 4, "steps of the operator");
     require(count_of("sim.intruder_locked_out"), 1, "intruders that were locked out");
   }
-  if (runs_ < kRunsForCoverage || has_both) {
+  if (runs_ < kRunsForCoverage || has_both || has_ranges) {
     return missing;
   }
   for (std::size_t i = 0; i < kFaultCount; ++i) {

@@ -33,9 +33,9 @@ Instant NodeEnv::world_time(Instant local) const {
   return world;
 }
 
-WallTime NodeEnv::wall() const {
-  return WallTime{kWallEpochMs + queue_.now().time_since_epoch().count() / kMillion + clock_.wall_offset_ms};
-}
+WallTime wall_time_at(Instant world) { return {kWallEpochMs + world.time_since_epoch().count() / kMillion}; }
+
+WallTime NodeEnv::wall() const { return {wall_time_at(queue_.now()).unix_ms + clock_.wall_offset_ms}; }
 
 env::TimerId NodeEnv::arm(Instant deadline, Callback<> fired) {
   const env::TimerId timer = next_timer_++;

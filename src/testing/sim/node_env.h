@@ -24,6 +24,9 @@ struct ClockBehaviour {
   std::int64_t wall_offset_ms = 0;     ///< may jump at any time
 };
 
+/// The wall time of a node whose clock is right.
+[[nodiscard]] WallTime wall_time_at(Instant world);
+
 class NodeEnv : public env::Clock, public env::Loop, public env::Entropy {
  public:
   NodeEnv(EventQueue& queue, Owner owner, Random random, const ClockBehaviour& clock)

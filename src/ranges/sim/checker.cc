@@ -1,0 +1,365 @@
+#include "ranges/sim/checker.h"
+
+#include <algorithm>
+#include <variant>
+
+#include "base/assert.h"
+#include "base/hash.h"
+#include "ranges/sim/words.h"
+
+namespace quorate::ranges::simulated {
+namespace {
+
+std::uint64_t hash_of(const RangeState& state) {
+  Hasher hasher;
+  hasher.add(encode_descriptor(state.descriptor));
+  hasher.add(state.size_bytes);
+  hasher.add(state.changed_bytes);
+  hasher.add(state.pair_bytes);
+  hasher.add(state.measurements);
+  hasher.add(static_cast<std::uint64_t>(state.next_expiry_s));
+  hasher.add(state.merge ? state.merge->source.value() + (state.merge->target.value() << 32) : 0);
+  hasher.add(state.absorbed_to);
+  return hasher.value();
+}
+
+template <class... Kinds>
+bool is_one_of(const Operation& operation) {
+  return (std::holds_alternative<Kinds>(operation) || ...);
+}
+
+bool ends_after(ByteView end, ByteView other) { return !other.empty() && (end.empty() || end > other); }
+
+/// True if all keys that the request names are in the range.
+bool is_inside(const Operation& operation, const Descriptor& range) {
+  const auto has = [&](const Buffer& key) { return range.contains(key.view()); };
+  if (const auto* get = std::get_if<Get>(&operation)) {
+    return std::ranges::all_of(get->keys, has);
+  }
+  if (const auto* put = std::get_if<Put>(&operation)) {
+    return std::ranges::all_of(put->pairs, has, &Pair::key);
+  }
+  if (const auto* erase = std::get_if<Erase>(&operation)) {
+    return std::ranges::all_of(erase->keys, has);
+  }
+  if (const auto* erase = std::get_if<EraseRange>(&operation)) {
+    return has(erase->from) && (erase->to.empty() || !ends_after(erase->to.view(), range.end));
+  }
+  const auto* swap = std::get_if<CompareAndSwap>(&operation);
+  return swap == nullptr || has(swap->pair.key);
+}
+
+Scan cut_to(const Descriptor& range, Scan scan) {
+  if (scan.from.view() < range.start) {
+    scan.from = Buffer::copy_of(range.start);
+  }
+  if (ends_after(scan.to.view(), range.end)) {
+    scan.to = Buffer::copy_of(range.end);
+  }
+  return scan;
+}
+
+bool are_equal(std::span<const Pair> some, std::span<const Pair> others) {
+  return std::ranges::equal(some, others, {}, &Pair::value, &Pair::value);
+}
+
+}  // namespace
+
+// ---- clients --------------------------------------------------------------------------------------------
+
+Checker::Call Checker::on_request(const Request& request) {
+  if (!request.is_read()) {
+    const bool is_unique = writes_.emplace(encode_request(request).view(), calls_.size()).second;
+    QUORATE_ASSERT(is_unique, "the checker tells writes apart by their bytes", request.range);
+  }
+  calls_.push_back({.request = request, .at = keys_.now(), .earliest = clocks.earliest});
+  return calls_.size() - 1;
+}
+
+std::string Checker::on_reply(Call call, const Reply& reply) {
+  Asked& asked = calls_[call];
+  if (asked.request.is_read()) {
+    return reply.verdict == Verdict::done ? check_read(asked, reply) : "";
+  }
+  if (reply.verdict == Verdict::unknown) {
+    return {};
+  }
+  asked.is_refused = reply.verdict != Verdict::done && reply.verdict != Verdict::mismatch;
+  const bool is_true = asked.is_refused ? asked.executed != Verdict::done
+                                        : asked.executed == reply.verdict && are_equal(asked.former, reply.pairs);
+  if (is_true) {
+    return {};
+  }
+  return "RG-2: " + text_of(asked.request) + " is answered with " + text_of(reply) + ", but " +
+         (asked.executed ? "its result was " + text_of(Reply{*asked.executed, asked.former})
+                         : "no replica has executed it");
+}
+
+std::string Checker::check_read(const Asked& asked, const Reply& reply) const {
+  const Request& request = asked.request;
+  const bool is_dump = std::holds_alternative<Dump>(request.operation) && !reply.ranges.empty();
+  const auto range = ranges_.find(request.range);
+  const Service* service = nullptr;
+  if (range != ranges_.end()) {
+    const auto found = range->second.versions.find(is_dump ? reply.ranges.front().version : request.version);
+    service = found == range->second.versions.end() ? nullptr : &found->second;
+  }
+  if (service == nullptr || service->until <= asked.at || !is_inside(request.operation, service->descriptor)) {
+    return "RG-3: " + text_of(request) +
+           " is answered, but this version of the range has not served these keys since "
+           "the request";
+  }
+  const Moment first = std::max(asked.at, service->from);
+  const Moment last = std::min(keys_.now(), service->until - 1);
+  for (Moment at = last + 1; at > first; --at) {
+    if (read_fits(at - 1, asked, service->descriptor, reply)) {
+      return {};
+    }
+  }
+  const auto keys_at = [&](Moment at) {
+    return keys_.describe(at, service->descriptor.start, service->descriptor.end);
+  };
+  return "RG-1: " + text_of(request) + " is answered with " + text_of(reply) + "; at the request the range had " +
+         keys_at(first) + ", and at the answer " + keys_at(last);
+}
+
+bool Checker::read_fits(Moment at, const Asked& asked, const Descriptor& range, const Reply& reply) const {
+  const Clocks during{asked.earliest.unix_ms < clocks.earliest.unix_ms ? asked.earliest : clocks.earliest,
+                      clocks.latest};
+  const Operation& operation = asked.request.operation;
+  if (const auto* get = std::get_if<Get>(&operation)) {
+    return keys_.fits(at, during, get->keys, reply.pairs);
+  }
+  if (const auto* sum = std::get_if<Checksum>(&operation)) {
+    const Scan cut = cut_to(range, {sum->from, sum->to});
+    return keys_.fits(at, during, Checksum{cut.from, cut.to}, reply.checksum);
+  }
+  const auto* dump = std::get_if<Dump>(&operation);
+  const Scan scan = dump == nullptr ? std::get<Scan>(operation) : Scan{.from = dump->from, .limit = UINT32_MAX};
+  return keys_.fits(at, during, cut_to(range, scan), reply.pairs);
+}
+
+// ---- replicas -------------------------------------------------------------------------------------------
+
+bool Checker::is_new(RangeId range, LogIndex index) const {
+  const auto found = ranges_.find(range);
+  return found != ranges_.end() && index > found->second.points.rbegin()->first;
+}
+
+std::string Checker::compare(const Range& range, LogIndex index, const RangeState& state, Verdict verdict) const {
+  const auto point = range.points.find(index);
+  if (point != range.points.end() && point->second.state == hash_of(state) && point->second.verdict == verdict) {
+    return {};
+  }
+  return "RG-4: entry " + std::to_string(index.value()) +
+         " has another result than on the first replica: " + text_of(Reply{verdict}) + ", " + text_of(state);
+}
+
+std::string Checker::on_executed(const Executed& executed) {
+  const auto found = ranges_.find(executed.after.descriptor.id);
+  if (found == ranges_.end()) {
+    return "RG-4: " + text_of(executed.request) +
+           " is executed by a replica that was never born: " + text_of(executed.after);
+  }
+  Range& range = found->second;
+  if (!is_new(found->first, executed.index)) {
+    return compare(range, executed.index, executed.after, executed.reply.verdict);
+  }
+  const bool has_served = !range.state.is_sealed() && !range.is_replaced;
+  const bool is_of_client = is_one_of<Put, Erase, EraseRange, CompareAndSwap>(executed.request.operation);
+  const std::string wrong = is_of_client ? take_write(executed, range) : take_change(executed, range);
+  range.state = executed.after;
+  const Moment keys = has_served ? keys_.now() : range.points.rbegin()->second.keys;
+  range.points[executed.index] = {hash_of(executed.after), executed.reply.verdict, keys};
+  return wrong.empty() && !is_of_client ? check_cover() : wrong;
+}
+
+std::string Checker::take_write(const Executed& executed, const Range& range) {
+  const Request& request = executed.request;
+  const Verdict verdict = executed.reply.verdict;
+  if (verdict != Verdict::done && verdict != Verdict::mismatch) {
+    return {};
+  }
+  const Descriptor& descriptor = range.state.descriptor;
+  if (range.state.is_sealed() || request.range != descriptor.id || request.version != descriptor.version ||
+      !is_inside(request.operation, descriptor)) {
+    return "RG-3: " + text_of(request) + " is accepted by " + text_of(range.state);
+  }
+  const auto call = writes_.find(std::string(encode_request(request).view()));
+  Asked* const asked = call == writes_.end() ? nullptr : &calls_[call->second];
+  if (asked == nullptr || asked->executed || (asked->is_refused && verdict == Verdict::done)) {
+    return "RG-2: " + text_of(request) + " takes effect, but " +
+           (asked == nullptr  ? "no client has sent it"
+            : asked->executed ? "it was executed before"
+                              : "it was refused");
+  }
+  asked->executed = verdict;
+  asked->former = executed.reply.pairs;
+  if (range.is_replaced) {
+    return {};
+  }
+  if (const auto* swap = std::get_if<CompareAndSwap>(&request.operation)) {
+    return take_swap(executed, *swap);
+  }
+  keys_.advance();
+  if (const auto* put = std::get_if<Put>(&request.operation)) {
+    std::ranges::for_each(put->pairs, [&](const Pair& pair) { keys_.put(pair, executed.time); });
+  } else if (const auto* erase = std::get_if<Erase>(&request.operation)) {
+    std::ranges::for_each(erase->keys, [&](const Buffer& key) { keys_.erase(key.view()); });
+  } else {
+    const auto& interval = std::get<EraseRange>(request.operation);
+    keys_.erase(interval.from.view(), interval.to.empty() ? descriptor.end : interval.to.view());
+  }
+  return {};
+}
+
+std::string Checker::take_swap(const Executed& executed, const CompareAndSwap& swap) {
+  const Reply& reply = executed.reply;
+  const auto former = reply.pairs.empty() ? std::nullopt : std::optional(reply.pairs.front().value);
+  if (!keys_.fits(keys_.now(), {executed.time, clocks.latest}, {&swap.pair.key, 1}, reply.pairs) ||
+      (former == swap.expected) != (reply.verdict == Verdict::done)) {
+    const Descriptor& range = executed.after.descriptor;
+    return "RG-1: " + text_of(executed.request) + " has the result " + text_of(reply) + ", but the range has " +
+           keys_.describe(keys_.now(), range.start, range.end);
+  }
+  if (reply.verdict == Verdict::done) {
+    keys_.advance();
+    keys_.put(swap.pair, executed.time);
+  }
+  return {};
+}
+
+/// A command of the key space itself. It changes no key, but it may give keys to another range.
+std::string Checker::take_change(const Executed& executed, Range& range) {
+  const Descriptor& before = range.state.descriptor;
+  const Descriptor& after = executed.after.descriptor;
+  if (range.state.is_sealed() && hash_of(executed.after) != hash_of(range.state)) {
+    return "RG-3: " + text_of(executed.request) + " changes a sealed range to " + text_of(executed.after);
+  }
+  if (after.version == before.version && executed.after.is_sealed() == range.state.is_sealed()) {
+    return after == before ? "" : "RG-3: " + text_of(before) + " becomes " + text_of(after) + " without a new version";
+  }
+  keys_.advance();
+  end_service(range);
+  if (!executed.after.is_sealed() && !range.is_replaced) {
+    range.versions[after.version] = {after, keys_.now()};
+  }
+  if (std::holds_alternative<Split>(executed.request.operation)) {
+    for (const Descriptor& part : executed.reply.ranges) {
+      if (part.id != after.id && (knows(part.id) || part.voters != before.voters || !before.is_steady())) {
+        return "RG-4: " + text_of(before) + " gives birth to " + text_of(part) + ", with a used id or other members";
+      }
+      if (part.id != after.id) {
+        add_range(part, range.is_replaced);
+      }
+    }
+  } else if (const auto* absorb = std::get_if<Absorb>(&executed.request.operation)) {
+    Range& source = ranges_.at(absorb->merge.source);
+    if (!source.state.is_sealed() || source.is_merged || after.version <= source.state.descriptor.version) {
+      return "RG-3: " + text_of(after) + " has absorbed " + text_of(source.state);
+    }
+    source.is_merged = !range.is_replaced;
+  }
+  return {};
+}
+
+void Checker::add_range(const Descriptor& descriptor, bool is_replaced) {
+  Range& range = ranges_[descriptor.id];
+  range.state.descriptor = descriptor;
+  range.points[LogIndex(1)] = {.keys = keys_.now()};
+  range.is_replaced = is_replaced;
+  if (!is_replaced) {
+    range.versions[descriptor.version] = {descriptor, keys_.now()};
+  }
+}
+
+void Checker::end_service(Range& range) {
+  if (!range.versions.empty()) {
+    Moment& until = range.versions.rbegin()->second.until;
+    until = std::min(until, keys_.now());
+  }
+}
+
+std::string Checker::on_configured(LogIndex index, const RangeState& after) {
+  const auto found = ranges_.find(after.descriptor.id);
+  if (found == ranges_.end()) {
+    return "RG-4: a replica that was never born executes a change of members: " + text_of(after);
+  }
+  Range& range = found->second;
+  if (!is_new(found->first, index)) {
+    return compare(range, index, after, Verdict::done);
+  }
+  range.state = after;
+  const Moment keys = range.points.rbegin()->second.keys;
+  range.points[index] = {hash_of(after), Verdict::done, keys};
+  return {};
+}
+
+std::string Checker::on_seen(LogIndex index, const RangeState& state, std::optional<std::span<const Pair>> keys) {
+  const Descriptor& descriptor = state.descriptor;
+  const auto found = ranges_.find(descriptor.id);
+  if (found == ranges_.end() || index.is_none()) {
+    return "RG-4: a replica was never born: " + text_of(state);
+  }
+  Range& range = found->second;
+  Point& point = std::prev(range.points.upper_bound(index))->second;
+  if (!point.state && (range.points.size() > 1 || descriptor == range.state.descriptor)) {
+    point.state = hash_of(state);
+  }
+  const auto where = [&] {
+    return "RG-4: at index " + std::to_string(index.value()) + " a replica is " + text_of(state);
+  };
+  if (point.state != hash_of(state)) {
+    return where() + ", unlike the first one";
+  }
+  const Scan all{Buffer::copy_of(descriptor.start), Buffer::copy_of(descriptor.end), UINT32_MAX};
+  if (keys && !range.is_replaced && !keys_.fits(point.keys, {WallTime{}, clocks.latest}, all, *keys)) {
+    return where() + " with " + text_of(*keys) + ", but it should have " +
+           keys_.describe(point.keys, descriptor.start, descriptor.end);
+  }
+  return {};
+}
+
+std::string Checker::on_founded(const RangeState& state, std::span<const Pair> keys) {
+  const Descriptor& descriptor = state.descriptor;
+  keys_.advance();
+  for (auto& [id, range] : ranges_) {
+    if (!range.is_merged && descriptor.contains(range.state.descriptor.start)) {
+      range.is_replaced = true;
+      end_service(range);
+    }
+  }
+  keys_.erase(descriptor.start, descriptor.end);
+  for (const Pair& pair : keys) {
+    if (!keys_.restore(pair)) {
+      return "RG-1: " + text_of(descriptor) + " begins with " + text_of({&pair, 1}) + ", which nobody has written";
+    }
+  }
+  add_range(descriptor, false);
+  return check_cover();
+}
+
+std::vector<const RangeState*> Checker::present() const {
+  std::vector<const RangeState*> states;
+  for (const auto& [id, range] : ranges_) {
+    if (!range.is_merged && !range.is_replaced) {
+      states.push_back(&range.state);
+    }
+  }
+  std::ranges::stable_sort(states, {}, [](const RangeState* state) { return ByteView(state->descriptor.start); });
+  return states;
+}
+
+std::string Checker::check_cover() const {
+  const Descriptor* left = nullptr;
+  for (const RangeState* state : present()) {
+    const Descriptor& range = state->descriptor;
+    if (left == nullptr ? !range.start.empty() : left->end.empty() || left->end != range.start) {
+      return "RG-3: " + text_of(range) + " follows " + (left == nullptr ? "no range" : text_of(*left));
+    }
+    left = &range;
+  }
+  return left == nullptr || left->end.empty() ? "" : "RG-3: no range follows " + text_of(*left);
+}
+
+}  // namespace quorate::ranges::simulated

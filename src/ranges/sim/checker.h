@@ -1,0 +1,111 @@
+#pragma once
+// Judges what clients ask and are told, and what replicas execute, in the order in which it happens.
+//
+// A command takes effect when the first replica executes it. That is between the request and its answer, so this order
+// is a linearization, and no search is needed. A read must show the keys of one moment between its request and its
+// answer. The rules:
+//   RG-1 reads and compare-and-swap see the keys as they are. So no acknowledged write is lost.
+//   RG-2 a write takes effect at most once, and its answer is true. A refused write never takes effect.
+//   RG-3 at most one range serves a key, and only in the version of the request. A sealed range serves nothing.
+//   RG-4 replicas have equal states and keys at equal indexes, from their birth on.
+// Each function returns the violation, or an empty text. Owned by the cluster.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <unordered_map>
+#include <vector>
+
+#include "ranges/sim/key_history.h"
+#include "ranges/store/range_machine.h"
+#include "ranges/store/request.h"
+
+namespace quorate::ranges::simulated {
+
+/// A replica has executed this command.
+struct Executed {
+  LogIndex index;
+  WallTime time;  ///< from the command
+  const Request& request;
+  const Reply& reply;
+  const RangeState& after;
+};
+
+class Checker {
+ public:
+  using Call = std::size_t;
+
+  /// The bounds of all nodes' clocks until now. The owner keeps them true.
+  Clocks clocks;
+
+  // ---- clients. No two writes may be equal.
+  [[nodiscard]] Call on_request(const Request& request);
+  /// For a Dump, `reply` has the pairs of all pages.
+  [[nodiscard]] std::string on_reply(Call call, const Reply& reply);
+
+  // ---- replicas
+  /// True if no replica has executed this entry before.
+  [[nodiscard]] bool is_new(RangeId range, LogIndex index) const;
+  [[nodiscard]] std::string on_executed(const Executed& executed);
+  /// A replica has executed a change of its members.
+  [[nodiscard]] std::string on_configured(LogIndex index, const RangeState& after);
+  /// A replica has this state and these keys, also those that have expired.
+  [[nodiscard]] std::string on_seen(LogIndex index, const RangeState& state, std::optional<std::span<const Pair>> keys);
+  /// A range begins without a split, with these keys. It is the first one, or it replaces ranges that have lost their
+  /// majority. Then later writes of these keys may be lost.
+  [[nodiscard]] std::string on_founded(const RangeState& state, std::span<const Pair> keys);
+
+  [[nodiscard]] bool knows(RangeId range) const { return ranges_.contains(range); }
+  /// The latest states of the ranges that are neither merged away nor replaced, by their first keys.
+  [[nodiscard]] std::vector<const RangeState*> present() const;
+
+ private:
+  static constexpr Moment kNever = SIZE_MAX;
+
+  struct Asked {
+    Request request;
+    Moment at = 0;
+    WallTime earliest{};
+    std::optional<Verdict> executed{};  ///< only `done` or `mismatch`
+    std::vector<Pair> former{};         ///< what its execution has found
+    bool is_refused = false;
+  };
+  /// The result of an entry.
+  struct Point {
+    std::optional<std::uint64_t> state;  ///< its hash; nothing for a birth that no replica has shown yet
+    Verdict verdict = Verdict::done;
+    Moment keys = 0;  ///< the range has the keys of this moment
+  };
+  /// The time in which one version of a range has served.
+  struct Service {
+    Descriptor descriptor;
+    Moment from = 0;
+    Moment until = kNever;  ///< not included
+  };
+  struct Range {
+    RangeState state;  ///< at the last of `points`
+    std::map<LogIndex, Point> points;
+    std::map<std::uint64_t, Service> versions;
+    bool is_merged = false;
+    bool is_replaced = false;  ///< its commands have no effect on the key space any more
+  };
+
+  [[nodiscard]] std::string compare(const Range& range, LogIndex index, const RangeState& state, Verdict verdict) const;
+  [[nodiscard]] std::string take_write(const Executed& executed, const Range& range);
+  [[nodiscard]] std::string take_swap(const Executed& executed, const CompareAndSwap& swap);
+  [[nodiscard]] std::string take_change(const Executed& executed, Range& range);
+  void add_range(const Descriptor& descriptor, bool is_replaced);
+  void end_service(Range& range);
+  [[nodiscard]] std::string check_cover() const;
+  [[nodiscard]] std::string check_read(const Asked& asked, const Reply& reply) const;
+  [[nodiscard]] bool read_fits(Moment at, const Asked& asked, const Descriptor& range, const Reply& reply) const;
+
+  KeyHistory keys_;
+  std::vector<Asked> calls_;
+  std::unordered_map<std::string, Call> writes_;  ///< by their bytes
+  std::map<RangeId, Range> ranges_;
+};
+
+}  // namespace quorate::ranges::simulated

@@ -1,0 +1,282 @@
+#include "ranges/sim/clients.h"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "ranges/sim/words.h"
+
+namespace quorate::ranges::simulated {
+namespace {
+
+constexpr std::size_t kMostOpenRequests = 16;
+constexpr int kRequestsPerElectionTimeout = 30;
+
+Buffer buffer_of(std::uint64_t key) { return Buffer::adopt(key_of(key)); }
+
+}  // namespace
+
+std::string key_of(std::uint64_t number) { return (number < 10 ? "k0" : "k") + std::to_string(number); }
+
+Clients::Clients(Cluster& cluster, sim::Random random)
+    : cluster_(cluster), random_(random), routes_(cluster.settings().workload.clients) {}
+
+void Clients::start(Duration time) {
+  end_ = cluster_.now() + time;
+  cluster_.schedule(4 * cluster_.election_timeout(), Callback<>::to<&Clients::change_mood>(this));
+  act(0);
+}
+
+void Clients::change_mood(std::uint64_t) {
+  static constexpr std::array kMoods = {Mood::mixed,    Mood::mixed, Mood::filling, Mood::emptying,
+                                        Mood::emptying, Mood::hot,   Mood::idle};
+  mood_ = kMoods[random_.between(0, kMoods.size() - 1)];
+  key_count_ = mood_ == Mood::hot ? random_.between(2, 6) : random_.between(kKeys / 4, kKeys);
+  first_key_ = random_.between(0, kKeys - key_count_);
+  if (cluster_.now() < end_) {
+    cluster_.schedule(static_cast<int>(mood_ == Mood::hot ? 8 : random_.between(2, 6)) * cluster_.election_timeout(),
+                      Callback<>::to<&Clients::change_mood>(this));
+  }
+}
+
+// ---- requests -------------------------------------------------------------------------------------------
+
+void Clients::act(std::uint64_t) {
+  if (cluster_.now() >= end_) {
+    return;
+  }
+  const Duration mean = cluster_.election_timeout() / kRequestsPerElectionTimeout / (mood_ == Mood::hot ? 2 : 1);
+  cluster_.schedule(mean * static_cast<int>(random_.between(0, 20)) / 10, Callback<>::to<&Clients::act>(this));
+  if (mood_ == Mood::idle || open_.size() >= kMostOpenRequests) {
+    return;
+  }
+  if (random_.chance(1, 20)) {
+    continue_backup();
+    return;
+  }
+  Routes& routes = routes_[random_.between(0, routes_.size() - 1)];
+  const std::uint64_t key = first_key_ + random_.between(0, key_count_ - 1);
+  const std::optional<Route> route = find_route(routes, key_of(key));
+  if (!route) {
+    return;
+  }
+  Request request{route->range.id, route->range.version, draw_operation(key, route->range)};
+  const bool is_routed = request.is_read() && random_.chance(1, 5);
+  Server* server = route->leader.is_none() || is_routed ? nullptr : &cluster_.server(route->leader);
+  if (server == nullptr || !server->is_running()) {
+    server = cluster_.any_server(random_);
+  }
+  if (server != nullptr) {
+    send({.request = std::move(request), .server = server->id(), .routes = &routes}, is_routed);
+  }
+}
+
+std::optional<Clients::Route> Clients::find_route(Routes& routes, const std::string& key) {
+  if (!old_routes_.empty() && random_.chance(1, 12)) {
+    // Its range may have merged away, its leader may be deposed, and it need not even have the key.
+    const Route& old = old_routes_[random_.between(0, old_routes_.size() - 1)];
+    if (old.range.contains(key) || random_.chance(1, 4)) {
+      return old;
+    }
+  }
+  if (const auto after = routes.upper_bound(key);
+      after != routes.begin() && std::prev(after)->second.range.contains(key)) {
+    return std::prev(after)->second;
+  }
+  const Server* const asked = cluster_.any_server(random_);
+  const std::optional<RangeView> view = asked == nullptr ? std::nullopt : asked->key_space().locate(key);
+  if (!view) {
+    return std::nullopt;
+  }
+  return old_routes_.emplace_back(routes[view->descriptor->start] = {*view->descriptor, view->leader});
+}
+
+Operation Clients::draw_operation(std::uint64_t key, const Descriptor& range) {
+  const std::uint64_t choice = random_.between(0, 99);
+  if (choice < (mood_ == Mood::hot ? 60 : 35)) {
+    return draw_read(key, range);
+  }
+  // An erasure is made unique by a key that never exists.
+  const std::string unique = "#" + std::to_string(++numbers_);
+  if (!random_.chance(mood_ == Mood::emptying ? 9 : mood_ == Mood::filling ? 0 : 2, 10)) {
+    if (choice >= 85) {
+      const auto seen = seen_.find(key_of(key));
+      const bool expects = seen != seen_.end() && random_.chance(3, 4);
+      return CompareAndSwap{draw_pair(buffer_of(key)), expects ? std::optional(seen->second) : std::nullopt};
+    }
+    Put put;
+    for (Buffer& one : draw_keys(key, range)) {
+      put.pairs.push_back(draw_pair(std::move(one)));
+    }
+    return put;
+  }
+  if (random_.chance(2, 3)) {
+    Erase erase{draw_keys(key, range)};
+    erase.keys.push_back(Buffer::adopt(key_of(key) + unique));
+    return erase;
+  }
+  const Buffer end = draw_end(key);
+  const bool is_cut =
+      !range.end.empty() && end.view() > range.end && range.contains(key_of(key)) && !random_.chance(1, 10);
+  return EraseRange{Buffer::adopt(key_of(key) + unique), is_cut ? Buffer::copy_of(range.end) : end};
+}
+
+Operation Clients::draw_read(std::uint64_t key, const Descriptor& range) {
+  const auto limit = static_cast<std::uint32_t>(random_.between(1, 12));
+  switch (random_.between(0, 5)) {
+    case 0: return Scan{buffer_of(key), draw_end(key), limit, false, random_.chance(1, 4)};
+    case 1: {
+      const Buffer from = random_.chance(1, 2) ? Buffer() : buffer_of(random_.between(0, key));
+      return Scan{from, random_.chance(1, 2) ? Buffer::copy_of(range.end) : Buffer::adopt(key_of(key) + "#"), limit,
+                  true};
+    }
+    case 2: return Checksum{buffer_of(key), draw_end(key)};
+    default: return Get{draw_keys(key, range)};
+  }
+}
+
+/// `first`, and often some of the next keys. Rarely one of them is outside the range.
+std::vector<Buffer> Clients::draw_keys(std::uint64_t first, const Descriptor& range) {
+  std::vector<Buffer> keys{buffer_of(first)};
+  for (std::uint64_t key = first + random_.between(1, 3); key < kKeys && random_.chance(1, 2);
+       key += random_.between(1, 3)) {
+    if (range.contains(key_of(key)) || random_.chance(1, 30)) {
+      keys.push_back(buffer_of(key));
+    }
+  }
+  return keys;
+}
+
+Buffer Clients::draw_end(std::uint64_t key) {
+  const std::uint64_t end = key + random_.between(1, 16);
+  return end < kKeys ? buffer_of(end) : Buffer::copy_of("l");
+}
+
+Pair Clients::draw_pair(Buffer key) {
+  const std::string value = "v" + std::to_string(++numbers_) + std::string(random_.between(0, 24), '.');
+  return {std::move(key), Buffer::copy_of(value), random_.chance(1, 10) ? random_.between(1, 4) : 0};
+}
+
+void Clients::send(Open open, bool is_routed) {
+  const Server& server = cluster_.server(open.server);
+  if (cluster_.is_paused(server.number()) && open.pages.empty()) {
+    return;
+  }
+  const auto* dump = std::get_if<Dump>(&open.request.operation);
+  if (dump == nullptr || dump->view == 0) {
+    open.call = cluster_.checker().on_request(open.request);
+  }
+  const std::uint64_t number = ++numbers_;
+  if (cluster_.tells()) {
+    cluster_.tell("request " + std::to_string(number) + " to " + text_of(server.id()) + ": " + text_of(open.request));
+  }
+  Open& kept = open_[number] = std::move(open);
+  const Instant deadline = server.node().environment().clock.now() +
+                           cluster_.election_timeout() * static_cast<int>(random_.between(1, 30)) / 10;
+  const auto to = ReplyTo::to<&Clients::on_reply>(this, number);
+  is_sending_ = true;
+  kept.ticket = is_routed ? server.key_space().route(kept.request, deadline, to)
+                          : server.key_space().submit(kept.request, deadline, to);
+  is_sending_ = false;
+  if (kept.routes != nullptr && random_.chance(1, 100)) {
+    server.key_space().abandon(kept.ticket);
+    open_.erase(number);
+  }
+}
+
+// ---- replies --------------------------------------------------------------------------------------------
+
+void Clients::on_reply(std::uint64_t number, const Reply& reply) {
+  if (cluster_.tells()) {
+    cluster_.tell("reply " + std::to_string(number) + ": " + text_of(reply));
+  }
+  if (is_sending_ || !open_.contains(number) || reply.verdict == Verdict::invalid) {
+    cluster_.fail("RG-2: request " + std::to_string(number) +
+                  " is answered twice, inside its call, after it was abandoned, or as invalid: " + text_of(reply));
+    return;
+  }
+  Open open = std::move(open_.extract(number).mapped());
+  cluster_.result().acknowledged += reply.verdict == Verdict::done || reply.verdict == Verdict::mismatch ? 1 : 0;
+  cluster_.result().unknown += reply.verdict == Verdict::unknown ? 1 : 0;
+  if (open.routes == nullptr) {
+    on_page(std::move(open), reply);
+    return;
+  }
+  cluster_.check(cluster_.checker().on_reply(open.call, reply));
+  learn(*open.routes, open, reply);
+}
+
+void Clients::learn(Routes& routes, const Open& open, const Reply& reply) {
+  const Verdict verdict = reply.verdict;
+  if (verdict == Verdict::done || verdict == Verdict::mismatch) {
+    const auto* put = std::get_if<Put>(&open.request.operation);
+    for (const Pair& pair : put != nullptr ? put->pairs : reply.pairs) {
+      seen_[std::string(pair.key.view())] = pair.value;
+    }
+    return;
+  }
+  if (verdict == Verdict::other_version || verdict == Verdict::not_leader || verdict == Verdict::no_replica ||
+      verdict == Verdict::sealed) {
+    cluster_.trace({"sim.stale_route"});
+  }
+  const auto used =
+      std::ranges::find_if(routes, [&](const auto& route) { return route.second.range.id == open.request.range; });
+  if (used == routes.end()) {
+    return;
+  }
+  if (verdict == Verdict::not_leader && !reply.leader.is_none()) {
+    used->second.leader = reply.leader;
+    return;
+  }
+  routes.erase(used);
+  for (const Descriptor& range : reply.ranges) {
+    old_routes_.push_back(routes[range.start] = {range, open.server});
+  }
+}
+
+void Clients::on_process_ended(const Server& server) {
+  std::erase_if(open_, [&](const auto& open) { return open.second.server == server.id(); });
+}
+
+std::string Clients::any_open_request() const {
+  return open_.empty() ? "" : text_of(open_.begin()->second.request) + " at " + text_of(open_.begin()->second.server);
+}
+
+// ---- backups --------------------------------------------------------------------------------------------
+
+void Clients::begin_backup() {
+  backup_from_.clear();
+  has_backup_ = false;
+}
+
+void Clients::continue_backup() {
+  const bool is_busy = std::ranges::any_of(open_, [](const auto& open) { return open.second.routes == nullptr; });
+  const Server* const server = is_busy ? nullptr : cluster_.any_server(random_);
+  if (const std::optional<RangeView> view =
+          server == nullptr ? std::nullopt : server->key_space().locate(backup_from_)) {
+    const Request request{view->descriptor->id, view->descriptor->version, Dump{Buffer::copy_of(backup_from_)}};
+    send({.request = request, .server = server->id()}, true);
+  }
+}
+
+void Clients::on_page(Open open, const Reply& reply) {
+  if (reply.verdict != Verdict::done) {
+    return;
+  }
+  open.pages.insert(open.pages.end(), reply.pairs.begin(), reply.pairs.end());
+  if (reply.view != 0) {
+    open.request.operation = Dump{.view = reply.view};
+    send(std::move(open), true);
+    return;
+  }
+  Reply whole = reply;
+  whole.pairs = std::move(open.pages);
+  cluster_.check(cluster_.checker().on_reply(open.call, whole));
+  backup_from_ = reply.ranges.at(0).end;
+  if (backup_from_.empty()) {
+    has_backup_ = true;
+    cluster_.trace({"sim.backup"});
+  }
+}
+
+}  // namespace quorate::ranges::simulated

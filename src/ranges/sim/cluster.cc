@@ -1,0 +1,266 @@
+#include "ranges/sim/cluster.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "ranges/sim/words.h"
+
+namespace quorate::ranges::simulated {
+namespace {
+
+constexpr std::size_t kMostFoundingVoters = 5;
+
+node::ClusterIdentity identity_of(NodeId self, std::span<const NodeId> members, bool is_founder) {
+  node::ClusterIdentity identity{.cluster = ClusterId(1), .self = self, .members = {}, .founded = is_founder};
+  const std::size_t voters = members.size() >= kMostFoundingVoters ? kMostFoundingVoters : 3;
+  for (const NodeId member : members) {
+    identity.members.push_back({member, text_of(member), {peer_url_of(member)}, identity.members.size() < voters});
+  }
+  return identity;
+}
+
+/// Also those that have expired.
+std::vector<Pair> stored_pairs(const RangeMachine& machine) {
+  const Descriptor& range = machine.state().descriptor;
+  const ByteView end = machine.state().is_reserved() ? ByteView(range.end) : ByteView();  // it may have absorbed some
+  std::vector<Pair> pairs;
+  for (const auto cursor = machine.records().scan({}, end, {}); cursor->valid(); cursor->next()) {
+    const records::Value value = *records::decode_value(cursor->value());
+    pairs.push_back({Buffer::copy_of(cursor->key().substr(records::kPrefixBytes)), Buffer::copy_of(value.bytes),
+                     value.expiry_ms == 0 ? 0U : 1U});
+  }
+  return pairs;
+}
+
+}  // namespace
+
+/// Watches the machines of one server.
+struct Cluster::Watcher final : RangeWatcher {
+  Watcher(Cluster& whose, NodeId watched) : cluster(whose), id(watched) {}
+
+  void on_executed(const RangeMachine& machine, WallTime time, const Request& request, const Reply& reply) override {
+    cluster.on_executed(cluster.server(id), {machine.applied(), time, request, reply, machine.state()});
+  }
+  void on_configured(const RangeMachine& machine) override { cluster.on_configured(cluster.server(id), machine); }
+  void on_recovered(const RangeMachine& machine) override { cluster.on_recovered(cluster.server(id), machine); }
+
+  Cluster& cluster;
+  const NodeId id;
+};
+
+Cluster::Cluster(const sim::RunSettings& settings, KeySpaceOptions options, sim::Random random, sim::RunResult& result)
+    : DataCenter(settings, random, result, kMostServers), options_(std::move(options)), core_checks_(*this) {}
+
+Cluster::~Cluster() = default;
+
+// ---- servers --------------------------------------------------------------------------------------------
+
+Server& Cluster::add_server(std::span<const NodeId> members, bool is_founder) {
+  const NodeId id = next_id();
+  Watcher& watcher = *watchers_.emplace_back(std::make_unique<Watcher>(*this, id));
+  KeySpaceOptions options = options_;
+  options.address = text_of(id) + ":1";
+  options.zone = options_.zone.empty() ? "" : options_.zone + std::to_string(id.value() % 3);
+  options.on_replica = [this, &watcher](RangeMachine& machine, group::GroupConfig& config) {
+    machine.watch(watcher);
+    config.factory = sim::watched(config.factory, {server(watcher.id).number(), config.group}, core_checks_);
+  };
+  Server::Listener& listener = *this;
+  return *servers_.emplace_back(std::make_unique<Server>(identity_of(id, members, is_founder), std::move(options),
+                                                         *this, listener, random_.split("server")));
+}
+
+Status Cluster::try_to_start(Server& server) {
+  if (server.is_running() || server.is_gone) {
+    return {};
+  }
+  tell(text_of(server.id()) + " starts");
+  const Status started = server.start();
+  if (started || started.error().code == ErrorCode::corrupt) {
+    return started;
+  }
+  if (server.is_leaving && started.error().code == ErrorCode::foreign) {
+    server.is_gone = true;
+  } else {
+    fail("a node that does not start: " + text_of(server.id()) + ": " + started.error().text);
+  }
+  return {};
+}
+
+void Cluster::start(Server& server) {
+  if (const Status started = try_to_start(server); !started) {
+    fail("a node that does not start: " + text_of(server.id()) + ": " + started.error().text);
+  }
+}
+
+void Cluster::end(Server& server, bool loses_power) {
+  server.end(loses_power);
+  core_checks_.on_process_ended(server.number());
+  if (on_process_ended) {
+    on_process_ended(server);
+  }
+}
+
+bool Cluster::runs(sim::Owner process) {
+  const Server& owner = server(NodeId(process.node));
+  return owner.is_running() && owner.process().incarnation == process.incarnation;
+}
+
+void Cluster::on_stopped(Server& server, const Error& why) {
+  tell(text_of(server.id()) + " stops itself: " + why.text);
+  if (!is_excused || !is_excused(server, why)) {
+    fail("a node that stops itself: " + text_of(server.id()) + ": " + why.text);
+  }
+}
+
+void Cluster::on_removed(Server& server) {
+  if (!server.is_leaving) {
+    fail("a removal: " + text_of(server.id()) + " believes that it was removed");
+  }
+  queue_.schedule(now(), server.process(), Callback<>::to<&Cluster::end_removed>(this, server.number()));
+}
+
+void Cluster::end_removed(std::uint64_t number) {
+  Server& removed = server(NodeId(number));
+  tell(text_of(removed.id()) + " has learnt of its removal");
+  end(removed, false);
+  removed.is_gone = true;
+}
+
+std::vector<Server*> Cluster::servers(const std::function<bool(const Server&)>& is) const {
+  std::vector<Server*> found;
+  for (const auto& server : servers_) {
+    if (!server->is_gone && (!is || is(*server))) {
+      found.push_back(server.get());
+    }
+  }
+  return found;
+}
+
+Server* Cluster::any_server(sim::Random& random) const {
+  const auto found = servers([this](const Server& one) { return one.is_running() && !is_paused(one.number()); });
+  return found.empty() ? nullptr : found[random.between(0, found.size() - 1)];
+}
+
+void Cluster::set_clock(Server& server, std::int64_t offset_ms) {
+  server.clock.wall_offset_ms = offset_ms;
+  least_offset_ms_ = std::min(least_offset_ms_, offset_ms);
+  most_offset_ms_ = std::max(most_offset_ms_, offset_ms);
+}
+
+std::string Cluster::describe() const {
+  std::string text;
+  for (const Server* server : servers(&Server::is_running)) {
+    for (const RangeId range : server->key_space().local_ranges()) {
+      const consensus::CoreStatus status = *server->status_of(range);
+      text += "\n  " + text_of(server->id()) + " " + text_of(range) + ": " +
+              std::string(consensus::name_of(status.role)) + " in term " + std::to_string(status.term.value()) +
+              ", log " + std::to_string(status.last.value()) + ", committed " + std::to_string(status.commit.value()) +
+              (status.loss.kind == consensus::Loss::Kind::none ? "" : ", in repair") +
+              (status.uncertain_tail ? ", uncertain tail" : "") + (status.is_resting ? ", rests; " : "; ") +
+              text_of(server->key_space().machine_of(range)->state());
+    }
+  }
+  return text;
+}
+
+// ---- checks ---------------------------------------------------------------------------------------------
+
+Checker& Cluster::checker() {
+  const std::int64_t wall_ms = sim::wall_time_at(now()).unix_ms;
+  checker_.clocks = {{wall_ms + least_offset_ms_}, {wall_ms + most_offset_ms_}};
+  return checker_;
+}
+
+void Cluster::check(const std::string& wrong) {
+  if (!wrong.empty()) {
+    fail(wrong);
+  }
+}
+
+void Cluster::audit(Server& server) {
+  for (const RangeId range : server.key_space().local_ranges()) {
+    const RangeMachine& machine = *server.key_space().machine_of(range);
+    if (!machine.state().is_blank()) {
+      if (const std::string wrong = checker().on_seen(machine.applied(), machine.state(), stored_pairs(machine));
+          !wrong.empty()) {
+        fail(wrong + " (" + text_of(server.id()) + ")");
+      }
+    }
+  }
+}
+
+void Cluster::on_executed(Server& server, const Executed& executed) {
+  const bool is_new = checker_.is_new(executed.after.descriptor.id, executed.index);
+  if (tells()) {
+    tell(text_of(server.id()) + (is_new ? " is the first to execute " : " executes ") +
+         std::to_string(executed.index.value()) + ": " + text_of(executed.request) + ": " + text_of(executed.reply));
+  }
+  count(server, executed, is_new);
+  check(checker().on_executed(executed));
+}
+
+void Cluster::count(Server& server, const Executed& executed, bool is_new) {
+  const Operation& operation = executed.request.operation;
+  if (executed.reply.verdict != Verdict::done) {
+    if (is_new && executed.reply.verdict != Verdict::mismatch) {
+      trace({"sim.refused_at_execution"});
+    }
+    return;
+  }
+  std::string_view what;
+  if (std::holds_alternative<Split>(operation)) {
+    what = "sim.split";
+    for (const Descriptor& part : executed.reply.ranges) {
+      if (part.id != executed.request.range && core_checks_.has_run({server.number(), group_of(part.id)})) {
+        trace({"sim.birth_replayed"});
+      }
+      if (is_new) {
+        tell("now " + text_of(part));
+      }
+    }
+  } else if (const auto* absorb = std::get_if<Absorb>(&operation)) {
+    what = absorb->next.empty() ? "sim.merge" : "sim.merge_page";
+  } else if (std::holds_alternative<Seal>(operation)) {
+    what = "sim.seal";
+  } else if (std::holds_alternative<Release>(operation)) {
+    what = "sim.merge_given_up";
+  } else if (const auto* measured = std::get_if<Measured>(&operation);
+             is_new && measured && !measured->expired.empty()) {
+    trace({"sim.expiry"});
+  }
+  if (is_new && !what.empty()) {
+    trace({what});
+    on_range_changed(server);
+  }
+}
+
+void Cluster::on_configured(Server& server, const RangeMachine& machine) {
+  const Descriptor& after = machine.state().descriptor;
+  const bool is_new = checker_.is_new(after.id, machine.applied());
+  if (is_new) {
+    tell("now " + text_of(after));
+    trace({after.is_joint ? "sim.move" : "sim.change_of_members"});
+    on_range_changed(server);
+  }
+  check(checker().on_configured(machine.applied(), machine.state()));
+}
+
+void Cluster::on_recovered(Server& server, const RangeMachine& machine) {
+  const RangeState& state = machine.state();
+  tell(text_of(server.id()) + " " + text_of(machine.range()) + " has the records of index " +
+       std::to_string(machine.applied().value()) + ": " + text_of(state));
+  if (state.is_blank()) {
+    return;
+  }
+  const std::vector<Pair> pairs = stored_pairs(machine);
+  const RangeEntry* const entry = server.key_space().directory().find(machine.range());
+  if (!checker_.knows(machine.range()) && entry != nullptr && entry->is_founded) {
+    trace({entry->heir_of.is_none() ? "sim.first_range" : "sim.range_recovered"});
+    check(checker().on_founded(state, pairs));
+  }
+  check(checker().on_seen(machine.applied(), state, pairs));
+}
+
+}  // namespace quorate::ranges::simulated

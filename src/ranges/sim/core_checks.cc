@@ -1,0 +1,127 @@
+#include "ranges/sim/core_checks.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include "ranges/sim/words.h"
+#include "testing/sim/invariants/election_safety.h"
+#include "testing/sim/invariants/leader_completeness.h"
+#include "testing/sim/invariants/one_value_per_index.h"
+#include "testing/sim/invariants/vote_rule.h"
+
+namespace quorate::ranges::simulated {
+namespace {
+
+std::string name_of(const sim::ReplicaName& replica) {
+  return text_of(replica.id()) + " " + text_of(range_of(replica.group));
+}
+
+}  // namespace
+
+CoreChecks::CoreChecks(sim::DataCenter& center) : center_(center) {
+  invariants_.push_back(std::make_unique<sim::ElectionSafety>());
+  invariants_.push_back(std::make_unique<sim::LeaderCompleteness>());
+  invariants_.push_back(std::make_unique<sim::OneValuePerIndex>(ledger_));
+  invariants_.push_back(std::make_unique<sim::VoteRule>(ledger_, center.settings().nodes.factory.vote_of));
+}
+
+void CoreChecks::on_process_ended(std::uint32_t node) {
+  for (const auto& invariant : invariants_) {
+    invariant->on_process_ended(node);
+  }
+}
+
+void CoreChecks::on_core_start(const sim::ReplicaName& replica, const consensus::PersistedState& state) {
+  ledger_.start(replica, state);
+  replicas_[replica].written.clear();
+  replicas_[replica].is_starting = true;
+  for (const auto& invariant : invariants_) {
+    invariant->on_durable(replica, WriteSeq());  // a replica that returns counts its writes anew
+  }
+}
+
+void CoreChecks::check_start(const sim::ReplicaName& name, Replica& replica, const consensus::CoreStatus& status) {
+  const bool has_loss = status.loss.kind != consensus::Loss::Kind::none;
+  const auto describe = [&] {
+    return name_of(name) + " starts in term " + std::to_string(status.term.value()) + " with a log up to " +
+           std::to_string(status.last.value()) + (status.uncertain_tail ? ", whose end is uncertain" : "") +
+           (status.loss.kind == consensus::Loss::Kind::promises ? ", and has lost its promises"
+            : has_loss ? ", and has lost it up to " + std::to_string(status.loss.end.index.value())
+                       : "");
+  };
+  if (center_.tells()) {
+    center_.tell(describe());
+  }
+  if (status.loss.kind == consensus::Loss::Kind::promises || status.uncertain_tail) {
+    replica.durable = {};
+  } else if (status.term < replica.durable.term ||
+             std::max(status.last, status.loss.end.index) < replica.durable.committed) {
+    center_.fail("RG-5: " + describe() + ", but it had term " + std::to_string(replica.durable.term.value()) +
+                 " and committed entries up to " + std::to_string(replica.durable.committed.value()));
+  }
+}
+
+void CoreChecks::on_core_effect(const sim::ReplicaName& name, const consensus::Effect& effect,
+                                const consensus::Core& core) {
+  Replica& replica = replicas_[name];
+  if (std::exchange(replica.is_starting, false)) {
+    check_start(name, replica, core.status());
+  }
+  if (center_.tells()) {
+    tell(name, effect);
+  }
+  const auto* role = std::get_if<consensus::RoleChanged>(&effect);
+  const bool is_elected = role != nullptr && role->to == consensus::Role::leader;
+  center_.result().leader_changes += is_elected ? 1 : 0;
+  const bool looks = is_elected || std::holds_alternative<consensus::Commit>(effect);
+  const consensus::CoreStatus status = looks ? core.status() : consensus::CoreStatus();
+  for (const auto& invariant : invariants_) {
+    check(*invariant, invariant->on_effect(name, effect, core));
+    if (is_elected) {
+      check(*invariant, invariant->on_role(name.node, name.group, *role));
+    }
+    if (looks) {
+      check(*invariant, invariant->on_status(name.node, name.group, status, {}));
+    }
+  }
+  if (const auto* persist = std::get_if<consensus::Persist>(&effect)) {
+    ledger_.write(name, *persist);
+    const consensus::CoreStatus now = core.status();
+    const bool has_term = std::ranges::any_of(
+        persist->ops, [](const consensus::PersistOp& op) { return std::holds_alternative<consensus::SetState>(op); });
+    replica.written.push_back(
+        {persist->write_seq, has_term ? now.term : Term(), std::min(now.commit, ledger_.last_of(name).index)});
+  }
+}
+
+void CoreChecks::on_core_durable(const sim::ReplicaName& name, WriteSeq write_seq) {
+  ledger_.confirm(name, write_seq);
+  for (const auto& invariant : invariants_) {
+    invariant->on_durable(name, write_seq);
+  }
+  Replica& replica = replicas_[name];
+  for (; !replica.written.empty() && replica.written.front().write_seq <= write_seq; replica.written.pop_front()) {
+    replica.durable.term = std::max(replica.durable.term, replica.written.front().term);
+    replica.durable.committed = std::max(replica.durable.committed, replica.written.front().committed);
+  }
+}
+
+void CoreChecks::check(const sim::Invariant& invariant, const std::string& wrong) {
+  if (!wrong.empty()) {
+    center_.fail(std::string(invariant.id()) + ": " + wrong);
+  }
+}
+
+void CoreChecks::tell(const sim::ReplicaName& replica, const consensus::Effect& effect) const {
+  if (const auto* role = std::get_if<consensus::RoleChanged>(&effect)) {
+    center_.tell(name_of(replica) + " is " + std::string(consensus::name_of(role->to)) + " in term " +
+                 std::to_string(role->term.value()) + ": " + std::string(role->why));
+  } else if (const auto* send = std::get_if<consensus::Send>(&effect)) {
+    if (const std::string text = center_.settings().scenario->describe_message(send->message.view()); !text.empty()) {
+      center_.tell(name_of(replica) + " -> " + text_of(send->to) + ": " + text);
+    }
+  }
+}
+
+}  // namespace quorate::ranges::simulated

@@ -1,0 +1,57 @@
+#pragma once
+// Watches the consensus cores of all ranges: the invariants of testing/sim that hold while replicas come and go, and
+//   RG-5 a replica's term never goes back, and it forgets no committed entry without saying so. Both hold over
+//        restarts, over its removal, and if its birth is replayed. I-16 checks the same for its vote.
+// Owned by the cluster.
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "testing/runs/data_center.h"
+#include "testing/sim/invariants/invariant.h"
+#include "testing/sim/ledger.h"
+#include "testing/sim/watched_core.h"
+
+namespace quorate::ranges::simulated {
+
+class CoreChecks final : public sim::CoreObserver {
+ public:
+  explicit CoreChecks(sim::DataCenter& center);
+
+  /// True if the node has ever run this replica.
+  [[nodiscard]] bool has_run(const sim::ReplicaName& replica) const { return replicas_.contains(replica); }
+  void on_process_ended(std::uint32_t node);
+
+  void on_core_start(const sim::ReplicaName& replica, const consensus::PersistedState& state) override;
+  void on_core_effect(const sim::ReplicaName& replica, const consensus::Effect& effect,
+                      const consensus::Core& core) override;
+  void on_core_durable(const sim::ReplicaName& replica, WriteSeq write_seq) override;
+
+ private:
+  /// What a replica must remember once this write is durable.
+  struct Memory {
+    WriteSeq write_seq;
+    Term term;
+    LogIndex committed;
+  };
+  struct Replica {
+    Memory durable;
+    std::deque<Memory> written;
+    bool is_starting = false;
+  };
+
+  void check_start(const sim::ReplicaName& name, Replica& replica, const consensus::CoreStatus& status);
+  void check(const sim::Invariant& invariant, const std::string& wrong);
+  void tell(const sim::ReplicaName& replica, const consensus::Effect& effect) const;
+
+  sim::DataCenter& center_;
+  sim::Ledger ledger_;
+  std::vector<std::unique_ptr<sim::Invariant>> invariants_;
+  std::map<sim::ReplicaName, Replica> replicas_;
+};
+
+}  // namespace quorate::ranges::simulated

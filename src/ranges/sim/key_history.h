@@ -1,0 +1,70 @@
+#pragma once
+// The values of all keys of a run, over time. Time counts in steps: each write that takes effect is one step.
+//
+// A key that expires is judged by two clocks, because the nodes' clocks differ and jump. Between them the key may be
+// there or not. Owned by the checker.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/time.h"
+#include "ranges/store/request.h"
+
+namespace quorate::ranges::simulated {
+
+/// The state after so many steps.
+using Moment = std::size_t;
+
+/// Bounds for the clocks that may have judged whether a key has expired.
+struct Clocks {
+  WallTime earliest{};
+  WallTime latest{};
+};
+
+class KeyHistory {
+ public:
+  [[nodiscard]] Moment now() const { return now_; }
+  /// Begins a step. The next changes belong to it.
+  Moment advance() { return ++now_; }
+  /// `time` is that of the leader.
+  void put(const Pair& pair, WallTime time);
+  /// Gives the key a former value again, with its expiry. False if it never had this value.
+  [[nodiscard]] bool restore(const Pair& pair);
+  void erase(ByteView key);
+  /// An empty `to` means: to the last key. Likewise below.
+  void erase(ByteView from, ByteView to);
+
+  /// True if a lookup of `keys` at that moment may find exactly `pairs`.
+  [[nodiscard]] bool fits(Moment at, Clocks clocks, std::span<const Buffer> keys, std::span<const Pair> pairs) const;
+  [[nodiscard]] bool fits(Moment at, Clocks clocks, const Scan& scan, std::span<const Pair> pairs) const;
+  /// Also true if it is uncertain which keys have expired.
+  [[nodiscard]] bool fits(Moment at, Clocks clocks, const Checksum& interval, const Digest& digest) const;
+  /// The keys and values of the interval, for a violation.
+  [[nodiscard]] std::string describe(Moment at, ByteView from, ByteView to) const;
+
+ private:
+  struct Version {
+    Moment since = 0;
+    std::optional<Buffer> value{};
+    std::int64_t expiry_ms = 0;  ///< 0: never
+  };
+  using Versions = std::vector<Version>;
+  using Keys = std::map<std::string, Versions, std::less<>>;
+  enum class Presence : std::uint8_t { absent, uncertain, present };
+
+  [[nodiscard]] static const Version& version_at(const Versions& versions, Moment at);
+  [[nodiscard]] static Presence presence_of(const Version& version, Clocks clocks);
+  [[nodiscard]] std::vector<const Keys::value_type*> between(ByteView from, ByteView to) const;
+  [[nodiscard]] static bool take(const Keys::value_type& key, Moment at, Clocks clocks, bool keys_only,
+                                 std::span<const Pair>& pairs);
+
+  Keys keys_;
+  Moment now_ = 0;
+};
+
+}  // namespace quorate::ranges::simulated

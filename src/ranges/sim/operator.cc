@@ -1,0 +1,255 @@
+#include "ranges/sim/operator.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+#include <variant>
+
+#include "base/text.h"
+#include "ranges/sim/clients.h"
+#include "ranges/sim/words.h"
+
+namespace quorate::ranges::simulated {
+namespace {
+
+using service::MemberChange;
+
+constexpr int kElectionTimeoutsForAChange = 200;  // longer than all faults of a run
+constexpr std::size_t kMostRanges = 24;
+constexpr std::size_t kMostMembers = 6;
+
+std::string order_text(const Order& order) {
+  if (const auto* split = std::get_if<SplitOrder>(&order)) {
+    return "split at " + join(split->keys, " ");
+  }
+  if (const auto* drain = std::get_if<DrainOrder>(&order)) {
+    return (drain->is_draining ? "drain " : "undrain ") + text_of(drain->node);
+  }
+  if (const auto* recover = std::get_if<RecoverOrder>(&order)) {
+    return "recover " + text_of(recover->range) + " from " + text_of(recover->survivor);
+  }
+  const Step& step = std::get<StepOrder>(order).step;
+  return step.kind == Step::Kind::merge  ? "merge " + text_of(step.source) + " into " + text_of(step.range)
+         : step.kind == Step::Kind::lead ? text_of(step.leader) + " leads " + text_of(step.range)
+                                         : "move " + text_of(step.range) + " to " + text_of(step.voters);
+}
+
+}  // namespace
+
+// ---- orders ---------------------------------------------------------------------------------------------
+
+void Operator::start(Duration time) {
+  end_ = cluster_.now() + time;
+  give_order(0);
+}
+
+void Operator::give_order(std::uint64_t) {
+  if (cluster_.now() >= end_) {
+    return;
+  }
+  cluster_.schedule(cluster_.election_timeout() * static_cast<int>(random_.between(0, 15)) / 10,
+                    Callback<>::to<&Operator::give_order>(this));
+  if (const Server* const server = cluster_.any_server(random_)) {
+    if (std::optional<Order> order = draw_order(server->key_space())) {
+      send(*server, std::move(*order));
+    }
+  }
+}
+
+std::optional<Order> Operator::draw_order(const KeySpace& known) {
+  const RangeEntry* const entry = known.directory().find(key_of(random_.between(0, kKeys - 1)));
+  const std::vector<NodeView> nodes = known.nodes();
+  if (entry == nullptr || nodes.empty()) {
+    return std::nullopt;
+  }
+  const Descriptor& range = entry->descriptor;
+  const std::uint64_t choice = random_.between(0, 19);
+  if (choice < 5 && known.directory().ranges.size() < kMostRanges) {
+    std::set<std::string> keys;
+    do {
+      keys.insert(key_of(random_.between(0, kKeys - 1)));
+    } while (random_.chance(1, 2));
+    return SplitOrder{{keys.begin(), keys.end()}};
+  }
+  if (const RangeEntry* const right = known.directory().find(range.end); choice < 10 && !range.end.empty()) {
+    return StepOrder{{.kind = Step::Kind::merge, .range = range.id, .source = right->descriptor.id}};
+  }
+  if (choice < 16) {
+    return StepOrder{draw_move(range, nodes)};
+  }
+  if (choice < 18) {
+    const NodeId leader = range.voters[random_.between(0, range.voters.size() - 1)];
+    return StepOrder{{.kind = Step::Kind::lead, .range = range.id, .leader = leader}};
+  }
+  const auto draining = std::ranges::find_if(nodes, &NodeView::is_draining);
+  const NodeView& node = draining != nodes.end() ? *draining : nodes[random_.between(0, nodes.size() - 1)];
+  return DrainOrder{node.id, !node.is_draining};
+}
+
+/// Any nodes, also those that are down, or that have just lost their replica.
+Step Operator::draw_move(const Descriptor& range, const std::vector<NodeView>& nodes) {
+  Step step{.kind = Step::Kind::move, .range = range.id};
+  for (const NodeView& node : nodes) {
+    step.voters.push_back(node.id);
+  }
+  while (step.voters.size() > cluster_.options().placement.replicas) {
+    step.voters.erase(step.voters.begin() + static_cast<std::ptrdiff_t>(random_.between(0, step.voters.size() - 1)));
+  }
+  return step;
+}
+
+void Operator::send(const Server& server, Order order) {
+  cluster_.tell("order " + std::to_string(++orders_) + " to " + text_of(server.id()) + ": " + order_text(order));
+  const Instant deadline = server.node().environment().clock.now() + 4 * cluster_.election_timeout();
+  server.key_space().order(std::move(order), deadline,
+                           Callback<const Status&>::to<&Operator::on_order_ended>(this, orders_));
+}
+
+void Operator::on_order_ended(std::uint64_t number, const Status& status) {
+  cluster_.tell("order " + std::to_string(number) + ": " + (status ? "done" : status.error().text));
+  cluster_.trace({status ? "sim.order_done" : "sim.order_failed"});
+}
+
+// ---- servers --------------------------------------------------------------------------------------------
+
+void Operator::change_servers() {
+  const std::vector<Server*> servers = cluster_.servers();
+  Server& server = *servers[random_.between(0, servers.size() - 1)];
+  const bool can_add = servers.size() < kMostMembers && cluster_.next_id().value() <= Cluster::kMostServers;
+  if (can_add && (servers.size() <= cluster_.options().placement.replicas || random_.chance(1, 3))) {
+    add_server();
+  } else if (servers.size() > cluster_.options().placement.replicas && random_.chance(1, 2)) {
+    remove_server(server);
+  } else if (servers.size() > cluster_.options().placement.replicas && can_lose_one()) {
+    lose(server);
+    if (random_.chance(1, 2)) {
+      remove_server(server);
+    }
+  }
+}
+
+void Operator::add_server() {
+  const NodeId id = cluster_.next_id();
+  cluster_.tell("the operator adds " + text_of(id));
+  std::vector<NodeId> members;
+  retry("add " + text_of(id), [&](const Server& server) {
+    members = members_at(server);
+    if (std::ranges::binary_search(members, id)) {
+      return true;
+    }
+    ask(server, {.kind = MemberChange::Kind::add_learner, .node = id, .urls = peer_url_of(id)});
+    return false;
+  });
+  if (!cluster_.has_failed()) {
+    Server& server = cluster_.add_server(members, false);
+    server.directory().disk->behaviour.writes_in_order = true;
+    cluster_.start(server);
+    cluster_.trace({"sim.node_added"});
+  }
+}
+
+/// The operator asks from the start. The cluster must refuse while a range needs the server.
+void Operator::remove_server(Server& leaving) {
+  cluster_.tell("the operator drains and removes " + text_of(leaving.id()));
+  leaving.is_leaving = true;
+  const bool was_gone = leaving.is_gone;
+  bool is_removed = false;
+  retry("remove " + text_of(leaving.id()), [&](Server& server) {
+    const auto& urls = server.node().roster().members().stored_urls();
+    is_removed = urls.contains(leaving.id()) && !members_at(server).empty() &&
+                 !std::ranges::binary_search(members_at(server), leaving.id());
+    if (!is_removed && &server != &leaving) {
+      send(server, DrainOrder{leaving.id()});
+      ask(server, {.kind = MemberChange::Kind::remove, .node = leaving.id()});
+    }
+    return is_removed;
+  });
+  // Another group may need its vote a little longer. Then it learns of its removal, and ends.
+  retry("see " + text_of(leaving.id()) + " leave the directory", [&](Server& server) {
+    const consensus::CoreStatus directory = server.node().host().status(kDirectoryGroup);
+    return directory.role == consensus::Role::leader && !directory.is_changing_members &&
+           !directory.membership.contains(leaving.id());
+  });
+  if (!was_gone) {
+    cluster_.end(leaving, true);
+    leaving.is_gone = true;
+  }
+  cluster_.trace({"sim.node_removed"});
+}
+
+bool Operator::can_lose_one() const {
+  const auto has_three = [](const RangeState* range) { return range->descriptor.voters.size() >= 3; };
+  const std::vector<const RangeState*> ranges = cluster_.checker().present();
+  return !has_lost_one_ && !ranges.empty() && std::ranges::all_of(ranges, has_three);
+}
+
+void Operator::lose(Server& server) {
+  cluster_.tell(text_of(server.id()) + " is lost for good");
+  cluster_.trace({"sim.node_lost"});
+  cluster_.end(server, true);
+  server.is_gone = true;
+  has_lost_one_ = true;
+}
+
+void Operator::lose_two_servers() {
+  std::vector<NodeId> lost;
+  while (lost.size() < 2) {
+    const std::vector<Server*> servers = cluster_.servers();
+    Server& server = *servers[random_.between(0, servers.size() - 1)];
+    lost.push_back(server.id());
+    lose(server);
+  }
+  std::ranges::sort(lost);
+  const auto is_lost = [&](NodeId node) { return std::ranges::binary_search(lost, node); };
+  const auto has_leader = [this](RangeId range) {
+    return !cluster_
+                .servers([&](const Server& server) {
+                  const auto status = server.is_running() ? server.status_of(range) : std::nullopt;
+                  return status && status->role == consensus::Role::leader;
+                })
+                .empty();
+  };
+  // The operator lets the faults end first, and takes the time that the others need to repair what they can.
+  cluster_.run_for(end_ - cluster_.now() + 10 * cluster_.election_timeout());
+  retry("recover the ranges", [&](Server& server) {
+    bool is_done = true;
+    for (const auto& [start, entry] : server.key_space().directory().ranges) {
+      const Descriptor& range = entry.descriptor;
+      if (!has_leader(range.id)) {
+        const auto survivor = std::ranges::find_if_not(range.voters, is_lost);
+        send(server, RecoverOrder{range.id, survivor == range.voters.end() ? server.id() : *survivor, lost});
+        is_done = false;
+      }
+    }
+    return is_done;
+  });
+}
+
+std::vector<NodeId> Operator::members_at(const Server& server) {
+  const consensus::CoreStatus status = server.node().roster().members().status();
+  return status.is_changing_members ? std::vector<NodeId>() : status.membership.all_nodes();
+}
+
+void Operator::ask(const Server& server, const MemberChange& change) {
+  const Instant deadline = server.node().environment().clock.now() + cluster_.election_timeout();
+  server.node().roster().members().change(change, deadline, service::AnswerTo::to<&Operator::on_answer>(this));
+}
+
+void Operator::on_answer(std::uint64_t, const service::Answer& answer) {
+  cluster_.tell("the change of members has outcome " + std::to_string(std::to_underlying(answer.outcome)));
+}
+
+void Operator::retry(const std::string& what, const std::function<bool(Server&)>& attempt) {
+  const Instant limit = cluster_.now() + kElectionTimeoutsForAChange * cluster_.election_timeout();
+  while (!cluster_.has_failed()) {
+    if (Server* const server = cluster_.any_server(random_); server != nullptr && attempt(*server)) {
+      return;
+    }
+    if (cluster_.now() > limit) {
+      cluster_.fail("V-11: the operator cannot " + what + cluster_.describe());
+    }
+    cluster_.run_for(cluster_.election_timeout() / 2);
+  }
+}
+
+}  // namespace quorate::ranges::simulated

@@ -1,0 +1,56 @@
+#pragma once
+// The operator of a run of ranges. It gives orders at random moments, and does not wait for them: split, merge, move,
+// lead, drain. In some runs it also changes the servers, one after the other.
+//
+// Its functions let virtual time pass until they are done. A change that does not end is a violation.
+// Owned by the run.
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "ranges/sim/cluster.h"
+#include "service/answer.h"
+#include "service/members/change.h"
+
+namespace quorate::ranges::simulated {
+
+class Operator {
+ public:
+  Operator(Cluster& cluster, sim::Random random) : cluster_(cluster), random_(random) {}
+
+  /// Gives orders for `time` from now.
+  void start(Duration time);
+  /// Adds a server, or drains and removes one. Or one is lost for good, once in a run.
+  void change_servers();
+  /// Two servers are lost for good. The operator replaces the ranges that have no majority without them.
+  void lose_two_servers();
+
+ private:
+  void give_order(std::uint64_t);
+  [[nodiscard]] std::optional<Order> draw_order(const KeySpace& known);
+  [[nodiscard]] Step draw_move(const Descriptor& range, const std::vector<NodeView>& nodes);
+  void send(const Server& server, Order order);
+  void on_order_ended(std::uint64_t number, const Status& status);
+
+  void add_server();
+  void remove_server(Server& server);
+  void lose(Server& server);
+  [[nodiscard]] bool can_lose_one() const;
+  /// The members that this server knows as committed; empty during a change.
+  [[nodiscard]] static std::vector<NodeId> members_at(const Server& server);
+  void ask(const Server& server, const service::MemberChange& change);
+  void on_answer(std::uint64_t, const service::Answer& answer);
+  /// Calls `attempt` with a random server every election timeout, until it is true.
+  void retry(const std::string& what, const std::function<bool(Server&)>& attempt);
+
+  Cluster& cluster_;
+  sim::Random random_;
+  Instant end_;
+  std::uint64_t orders_ = 0;
+  bool has_lost_one_ = false;
+};
+
+}  // namespace quorate::ranges::simulated

@@ -1,0 +1,134 @@
+#include "ranges/sim/settled.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "ranges/sim/words.h"
+
+namespace quorate::ranges::simulated {
+namespace {
+
+using Ranges = std::vector<const RangeState*>;
+
+const Server* leader_of(const Cluster& cluster, RangeId range) {
+  for (const Server* server : cluster.servers(&Server::is_running)) {
+    if (const auto status = server->status_of(range); status && status->role == consensus::Role::leader) {
+      return server;
+    }
+  }
+  return nullptr;
+}
+
+std::string wrong_members(const Cluster& cluster, const RangeState& state) {
+  const Descriptor& range = state.descriptor;
+  if (state.merge || !range.is_steady()) {
+    return "a merge or a move does not end: " + text_of(state);
+  }
+  const std::vector<Server*> servers = cluster.servers();
+  const auto& nodes = servers.front()->key_space().directory().nodes;
+  const auto is_drained = [&](NodeId node) { return nodes.contains(node) && nodes.at(node).is_draining; };
+  const std::size_t wanted = std::min(cluster.options().placement.replicas, servers.size());
+  const std::size_t usable = cluster.servers([&](const Server& server) { return !is_drained(server.id()); }).size();
+  const auto is_misplaced = [&](NodeId node) { return cluster.server(node).is_gone || is_drained(node); };
+  const bool is_right = usable < wanted
+                            ? range.voters.size() >= usable
+                            : range.voters.size() == wanted && std::ranges::none_of(range.voters, is_misplaced);
+  return is_right ? "" : "a range has the wrong voters: " + text_of(state);
+}
+
+std::string wrong_replicas(const Cluster& cluster, const Descriptor& range) {
+  const LogIndex last = leader_of(cluster, range.id)->status_of(range.id)->last;
+  for (const NodeId voter : range.voters) {
+    const Server& server = cluster.server(voter);
+    if (server.is_gone) {
+      continue;
+    }
+    const auto status = server.status_of(range.id);
+    const char* const wrong = !status                                                      ? "is missing"
+                              : server.key_space().machine_of(range.id)->applied() != last ? "is behind"
+                              : status->loss.kind != consensus::Loss::Kind::none           ? "is not repaired"
+                              : !status->is_resting                                        ? "does not rest"
+                                                                                           : nullptr;
+    if (wrong != nullptr) {
+      return std::string("a replica ") + wrong + ": " + text_of(voter) + " " + text_of(range.id);
+    }
+  }
+  return {};
+}
+
+std::string wrong_directory(const Server& server, const Ranges& ranges) {
+  const Directory& directory = server.key_space().directory();
+  for (const RangeState* state : ranges) {
+    const RangeEntry* const entry = directory.find(state->descriptor.id);
+    if (entry == nullptr || entry->descriptor != state->descriptor) {
+      return "a directory is wrong: " + text_of(server.id()) + " has " +
+             (entry == nullptr ? "nothing" : text_of(entry->descriptor)) + " for " + text_of(state->descriptor);
+    }
+  }
+  if (directory.ranges.size() != ranges.size()) {
+    return "a directory has too many ranges: " + text_of(server.id());
+  }
+  const std::span<const Step> steps = server.key_space().steps();
+  return steps.empty() ? "" : "placement goes on: " + text_of(steps.front().range) + " because " + steps.front().why;
+}
+
+std::string leftovers(const Server& server) {
+  const Directory& directory = server.key_space().directory();
+  const auto is_needed = [&](RangeId range) {
+    return directory.find(range) != nullptr && directory.find(range)->descriptor.has_member(server.id());
+  };
+  const auto stray = [&](const char* what, RangeId range) {
+    return std::string("a stray ") + what + ": " + text_of(server.id()) + " " + text_of(range);
+  };
+  for (const RangeId range : server.key_space().local_ranges()) {
+    if (!is_needed(range)) {
+      return stray("replica", range);
+    }
+  }
+  for (const GroupId group : server.node().groups_with_records()) {
+    if (!is_needed(range_of(group))) {
+      return stray("record", range_of(group));
+    }
+  }
+  for (const GroupId group : server.node().host().retired_groups()) {
+    if (directory.find(range_of(group)) == nullptr) {
+      return stray("tombstone", range_of(group));
+    }
+  }
+  const std::vector<GroupId> absent = server.node().host().absent_groups();
+  return absent.empty() ? "" : stray("log", range_of(absent.front()));
+}
+
+}  // namespace
+
+std::string missing_leader(Cluster& cluster) {
+  const Ranges ranges = cluster.checker().present();
+  for (const RangeState* state : ranges) {
+    if (leader_of(cluster, state->descriptor.id) == nullptr) {
+      return "a range has no leader: " + text_of(*state);
+    }
+  }
+  return ranges.empty() ? "no range exists" : "";
+}
+
+std::string unsettled(Cluster& cluster) {
+  if (cluster.servers().size() != cluster.servers(&Server::is_running).size()) {
+    return "a server is down";
+  }
+  std::string wrong = missing_leader(cluster);
+  const auto unless_wrong = [&wrong](const auto& check) { wrong = wrong.empty() ? check() : wrong; };
+  const Ranges ranges = cluster.checker().present();
+  for (const RangeState* state : ranges) {
+    unless_wrong([&] { return wrong_members(cluster, *state); });
+  }
+  for (const Server* server : cluster.servers()) {
+    unless_wrong([&] { return wrong_directory(*server, ranges); });
+    unless_wrong([&] { return leftovers(*server); });
+  }
+  for (const RangeState* state : ranges) {
+    unless_wrong([&] { return wrong_replicas(cluster, state->descriptor); });
+  }
+  return wrong;
+}
+
+}  // namespace quorate::ranges::simulated
