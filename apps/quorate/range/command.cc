@@ -28,7 +28,7 @@ void add_views(CLI::App& app, Options& options) {
   list->add_option("--limit", options.limit, "at most so many ranges")->check(whole_number());
   CLI::App* show = app.add_subcommand("show", "one range, and what placement does with it and why");
   CLI::Option* id = add_range_id(*show, options);
-  show->add_option("--key", options.key, "the range of this key, in place of an ID")->excludes(id);
+  show->add_option("--at", options.key, "the range of this key, in place of an ID")->excludes(id);
   app.add_subcommand("nodes", "the nodes: state, labels, replicas, leaders, size, load");
 }
 
@@ -74,8 +74,8 @@ void add_repairs(CLI::App& app, Options& options) {
 /// Empty if the command has the arguments that it needs.
 std::string_view missing_arguments(const CLI::App& command, const Options& options) {
   const std::string& name = command.get_name();
-  if (name == "show" && options.range == 0 && command.count("--key") == 0) {
-    return "show needs an ID or --key KEY";
+  if (name == "show" && options.range == 0 && command.count("--at") == 0) {
+    return "show needs an ID or --at KEY";
   }
   if (name == "split" && options.keys.empty() && options.file.empty() && options.count == 0) {
     return "split needs a KEY, --file FILE or --count N";

@@ -19,7 +19,7 @@ struct Recovery {
 
   [[nodiscard]] std::string_view loss() const {
     const ranges::Descriptor& descriptor = range.descriptor;
-    return descriptor.has_voter(survivor)    ? "the last writes, if this replica lacks them"
+    return descriptor.has_voter(survivor)    ? "the last writes; seconds of them if that node has crashed"
            : descriptor.has_member(survivor) ? "any keys: this replica was still being copied"
                                              : "ALL KEYS: no replica is left";
   }
@@ -126,7 +126,8 @@ Status recover_ranges(RangeClient& client, const Options& options) {
         client.order(ranges::RecoverOrder{.range = one.range.descriptor.id, .survivor = one.survivor, .lost = *lost}));
     progress.tell("recovered " + std::to_string(++done) + " of " + std::to_string(recoveries->size()) + " ranges");
   }
-  std::fprintf(out, "recovered %zu ranges; they have new ids, and get their other replicas now\n", recoveries->size());
+  std::fprintf(out, "recovered %zu %s, with new ids; the other replicas are being added\n", recoveries->size(),
+               recoveries->size() == 1 ? "range" : "ranges");
   for (const NodeId node : *lost) {
     std::fprintf(out, "next: quorate range drain %s --remove\n", client.name_of(node).c_str());
   }

@@ -28,12 +28,14 @@ std::string show_first(const std::vector<RangeId>& ranges) {
 
 void judge_availability(const Census& census, std::vector<Finding>& findings) {
   if (!census.no_majority.empty()) {
-    std::string silent;
+    std::vector<std::string> names;
     for (const NodeTotals& one : census.nodes) {
       if (one.node.health != NodeView::Health::up && one.replicas > 0) {
-        silent += (silent.empty() ? "" : ",") + one.node.name;
+        names.push_back(one.node.name);
       }
     }
+    std::ranges::sort(names);
+    const std::string silent = join(names, ",");
     findings.push_back(
         {.urgency = Urgency::now,
          .kind = "ranges_no_majority",
