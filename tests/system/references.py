@@ -77,8 +77,8 @@ def flags():
 def metrics():
     with tempfile.TemporaryDirectory() as folder:
         with Cluster(pathlib.Path(folder) / "c", extra_flags=["--metrics=extensive", "--enable-distributed-tracing"]) as cluster:
-            for node, port in zip(cluster.nodes, free_ports(len(cluster.nodes))):
-                node.extra_flags = [f"--zookeeper-listen=127.0.0.1:{port}"]
+            for node in cluster.nodes:
+                node.extra_flags = [f"--{port}-listen=127.0.0.1:{free_ports(1)[0]}" for port in ("zookeeper", "tikv-raw")]
             cluster.start().wait_linked()
             text = "".join(node.get("/metrics")[1] for node in cluster.nodes)
         with Cluster(pathlib.Path(folder) / "r", size=1, consensus="paxos") as register:
@@ -89,7 +89,7 @@ def metrics():
     for title, prefixes in METRIC_PARTS.items():
         names = [name for name in left if name.startswith(prefixes)]
         parts += [f"## {title}", table(["metric", "type", "meaning"], [[f"`{name}`", left.pop(name), meanings[name]] for name in names])]
-    return page("Metrics", "`/metrics` of a healthy member has these; some need ZooKeeper's API, the register, `--metrics=extensive` or traces.\n"
+    return page("Metrics", "`/metrics` of a healthy member has these; some need ZooKeeper's API, ranges, the register, `--metrics=extensive` or traces.\n"
                 "A few measure something else than in [etcd](../operating/operations.md#metrics-and-alerts) or in\n"
                 "[ZooKeeper](../zookeeper/README.md#metrics).", *parts)
 

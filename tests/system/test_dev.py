@@ -288,3 +288,20 @@ def test_foreground_announces_and_ends_all(directory, tmp_path):
         process.kill()
         process.wait()
     assert {row[1] for row in status(directory).values()} == {"down"}
+
+
+def test_a_larger_cluster_serves_ranges_and_grows(directory):
+    def ranges(*words):
+        endpoint = status(directory)["n1"][2]
+        return subprocess.run([BINARY, "range", *words, f"--endpoints={endpoint}"], check=True, capture_output=True, text=True).stdout
+
+    result = dev(directory, "up", "--nodes", "4")
+    assert sorted(rows(result.stdout)) == ["n1", "n2", "n3", "n4"], result.stderr
+    ranges("split", "--count", "10")
+    assert re.search(r"RawClient.connect\(\['(\S+)'\]\)", result.stdout)[1] in ranges("nodes")
+    result = dev(directory, "up", "--nodes", "5")
+    assert result.returncode == 0, result.stderr
+    wait_for(lambda: re.search(r"^n5 +up +- +- +[1-9]", ranges("nodes"), re.M), 60, "the new node gets replicas")
+    assert "cannot shrink" in dev(directory, "up", "--nodes", "3").stderr
+    assert dev(directory, "reset", "--yes").returncode == 0
+    assert not directory.exists()

@@ -1,0 +1,75 @@
+"""A few unary calls of TiKV's RawKV, without generated code. Each request finds its range anew, and is repeated until it succeeds."""
+
+import collections
+
+import grpc
+
+from processes import wait_for
+
+
+def _varint(number):
+    return bytes([number]) if number < 128 else bytes([number & 127 | 128]) + _varint(number >> 7)
+
+
+def _encode(fields):
+    """`fields`: pairs of a number and an integer or bytes."""
+    return b"".join(_varint(number << 3) + _varint(value) if isinstance(value, int) else _varint(number << 3 | 2) + _varint(len(value)) + value
+                    for number, value in fields)
+
+
+def _decode(message):
+    """The values of each field."""
+    fields, at = collections.defaultdict(list), 0
+
+    def varint():
+        nonlocal at
+        at += 1
+        return byte if (byte := message[at - 1]) < 128 else byte & 127 | varint() << 7
+
+    while at < len(message):
+        tag, value = varint(), varint()
+        if tag & 7 == 2:
+            value, at = message[at:at + value], at + value
+        fields[tag >> 3].append(value)
+    return fields
+
+
+class RawClient:
+    def __init__(self, cluster):
+        self.cluster = cluster
+        self.channels = {}
+
+    def _call(self, address, path, fields):
+        if address not in self.channels:
+            self.channels[address] = grpc.insecure_channel(address, [("grpc.max_receive_message_length", -1)])
+        return _decode(self.channels[address].unary_unary(path)(_encode(fields), timeout=20))
+
+    def _try(self, method, key, fields):
+        pd = self.cluster.tikv_addresses[0]
+        try:
+            found = self._call(pd, "/pdpb.PD/GetRegion", [(2, key)])
+            region, leader = _decode(found[2][0]), found[3][0]
+            store = _decode(self._call(pd, "/pdpb.PD/GetStore", [(2, _decode(leader)[2][0])])[2][0])
+            context = _encode([(1, region[1][0]), (2, region[4][0]), (3, leader)])
+            answer = self._call(store[2][0].decode(), f"/tikvpb.Tikv/{method}", [(1, context), (2, key), *fields])
+        except (grpc.RpcError, IndexError):  # a node is down, or does not know the range yet
+            return None
+        return None if answer[1] else (answer, b"".join(region[3]))
+
+    def _ask(self, method, key, *fields):
+        """The answer, and the end of the key's range."""
+        return wait_for(lambda: self._try(method, key, fields), 60, f"{method} of {key}")
+
+    def put(self, key, value, ttl=0):
+        wait_for(lambda: not self._ask("RawPut", key, (3, value), (5, ttl))[0][2], 60, f"a put of {key}")
+
+    def ttl(self, key):
+        return sum(self._ask("RawGetKeyTTL", key)[0][3])
+
+    def everything(self):
+        pairs, start = {}, b""
+        while True:
+            answer, start = self._ask("RawScan", start, (3, 10_000))
+            pairs |= {pair[2][0]: b"".join(pair[3]) for pair in map(_decode, answer[2])}
+            if not start:
+                return pairs

@@ -1,0 +1,223 @@
+"""`quorate range` on real nodes, and what `quorate doctor` and the metrics say about ranges."""
+
+import concurrent.futures
+import json
+import random
+import subprocess
+import threading
+
+import pytest
+
+from certificates import Authority
+from processes import BINARY, Cluster, file_sizes, wait_for
+from ranges import RangeCluster
+from raw_client import RawClient
+from test_auth import PASSWORD, add_user, enable
+
+FOR_EVERY_PROTOCOL = False
+STILL = ["--range-balance=false", "--range-split-load=0"]
+
+
+def quorate(*words):
+    return subprocess.run([BINARY, *map(str, words)], capture_output=True, text=True, timeout=300)
+
+
+def refusal(cluster, *words):
+    ended = cluster.run_range(*words)
+    assert ended.returncode != 0, ended.stdout
+    return ended.stderr
+
+
+def findings(cluster):
+    ended = quorate("doctor", "--json", f"--endpoints={cluster.running[0].endpoint}")
+    return {one["kind"]: one for one in json.loads(ended.stdout)["findings"]}
+
+
+def range_of(cluster, key):
+    return json.loads(cluster.range("show", "--at", key, "-w", "json"))
+
+
+def wait_until_well(cluster):
+    return wait_for(lambda: all(one["state"] == "ok" for one in cluster.ranges()), 60, "all ranges are well")
+
+
+def test_ranges_are_split_moved_and_merged_and_a_node_is_drained(tmp_path):
+    with RangeCluster(tmp_path / "c", 4, STILL) as cluster:
+        client = RawClient(cluster.start())
+        pairs = {bytes([first]) + b"key": b"value" for first in range(0, 256, 16)}
+        for key, value in pairs.items():
+            client.put(key, value)
+        cluster.range("split", "m", r"m\x00\xff")
+        cluster.range("split", "--hex", "6d", "70")
+        cluster.range("split", "--count", 4, "--prefix", "user", "--digits")
+        starts = ["", "m", r"m\x00\xff", "p", "user25", "user5", "user75"]
+        assert [(one["start"], one["end"]) for one in cluster.ranges()] == list(zip(starts, [*starts[1:], ""]))
+        assert [one["start"] for one in cluster.ask("list", "--from", "n", "--limit", 2)] == starts[2:4]
+        wait_until_well(cluster)
+
+        moved = range_of(cluster, "q")
+        (free,), leaves = set(cluster.shares()) - set(moved["voters"]), moved["leader"]
+        assert f"{free} is not among the range's voters" in refusal(cluster, "move", moved["id"], "--leader", free)
+        assert "but it needs 3" in refusal(cluster, "move", moved["id"], "--voters", free)
+        after = json.loads(cluster.range("move", moved["id"], "--from", leaves, "--to", free, "--leader", free, "-w", "json"))
+        assert (set(after["voters"]), after["leader"]) == (set(cluster.shares()) - {leaves}, free)
+        assert r"[m\x00\xff, user25)" in cluster.range("merge", moved["id"])
+        assert f"there is no range {moved['id']} any more" in refusal(cluster, "show", moved["id"])
+        assert "is the first one" in refusal(cluster, "merge", range_of(cluster, "")["id"])
+        assert "is not a key" in refusal(cluster, "split", "--hex", "xyz")
+
+        cluster.range("drain", leaves)
+        assert cluster.shares()[leaves]["replicas"] == 0
+        assert findings(cluster)["node_draining"]["headline"] == f"node {leaves} is drained"
+        assert "have nowhere to go" in refusal(cluster, "drain", free)
+        cluster.range("drain", leaves, "--undo")
+        assert "is removed from the cluster" in cluster.range("drain", free, "--remove", at=[cluster.node(free)])
+        wait_for(lambda: not cluster.node(free).alive, 60, "the removed node ends")
+        wait_for(lambda: [one["replicas"] for one in cluster.shares().values()] == [6, 6, 6], 60, "three nodes have all replicas")
+        assert client.everything() == pairs
+        assert cluster.running[0].metric("quorate_ranges") == 6
+        wait_for(lambda: not [kind for kind in findings(cluster) if kind.startswith(("range", "node_"))], 60, "no findings")
+
+
+def test_a_backup_has_each_key_once_while_ranges_change_and_a_node_fails(tmp_path):
+    with RangeCluster(tmp_path / "c", 3, STILL) as cluster, RangeCluster(tmp_path / "other", 1, STILL) as other:
+        client = RawClient(cluster.start())
+        pairs = {b"key%02d" % number: random.randbytes(100_000) for number in range(40)} | {b"large": random.randbytes(3 << 20), b"none": b"", b"": b"empty"}
+        for key, value in pairs.items():
+            client.put(key, value, ttl=3600 * (key == b"key07"))
+        cluster.range("split", "l")
+        done = threading.Event()
+
+        def change_ranges():
+            changes = 0
+            while not done.is_set() or changes < 2:
+                key = f"key{random.randrange(1, 40):02}"
+                cluster.range("split", key)
+                cluster.range("merge", range_of(cluster, key)["id"])
+                changes += 2
+
+        file = tmp_path / "backup"
+        with concurrent.futures.ThreadPoolExecutor() as threads:
+            changing = threads.submit(change_ranges)
+            try:
+                for _ in range(5):
+                    assert json.loads(cluster.range("backup", file, "-w", "json"))["keys"] == len(pairs)
+            finally:
+                done.set()
+            changing.result()
+
+        # The first range has several pages. After one of them its leader fails, which is also the node that the command asks.
+        leader = cluster.node(range_of(cluster, "")["leader"])
+        backup = subprocess.Popen([BINARY, "range", "backup", file, f"--endpoints={leader.endpoint}"], stdout=subprocess.DEVNULL)
+        while backup.poll() is None and sum(file_sizes(tmp_path, "backup.part").values()) < 1000:
+            pass
+        leader.kill()
+        assert backup.wait(120) == 0
+
+        other.start()
+        whole = file.read_bytes()
+        for damaged in (whole[:-1], whole[:len(whole) // 2], whole[:5000] + bytes([whole[5000] ^ 1]) + whole[5001:]):
+            (tmp_path / "damaged").write_bytes(damaged)
+            assert "is damaged or incomplete" in refusal(other, "restore", tmp_path / "damaged")
+        other.range("restore", file)
+        restored = RawClient(other)
+        assert restored.everything() == pairs
+        assert 3000 < restored.ttl(b"key07") <= 3601 and restored.ttl(b"key08") == 0
+        assert [(one["start"], one["is_split_by_hand"]) for one in other.ranges()] == [("", False), ("l", True)]
+        restored.put(b"key00", b"changed")
+        assert "is not empty" in refusal(other, "restore", file)
+        other.range("restore", file, "--overwrite")
+        assert restored.everything() == pairs
+
+
+def test_a_range_without_majority_is_reported_and_recovered_only_on_demand(tmp_path):
+    with RangeCluster(tmp_path / "c", 5, [*STILL, "--election-timeout=500"]) as cluster:
+        client = RawClient(cluster.start())
+        pairs = {b"a": b"in the range that survives", b"z": b"in the other"}
+        for key, value in pairs.items():
+            client.put(key, value)
+        cluster.range("split", "m")
+        cluster.range("move", range_of(cluster, "a")["id"], "--voters", "n1,n2,n3")
+        cluster.range("move", range_of(cluster, "z")["id"], "--voters", "n3,n4,n5", "--leader", "n3")
+        lost = range_of(cluster, "z")["id"]
+        assert "is up, so it is not lost" in refusal(cluster, "recover", "--lost", "n4,n5")
+        cluster.node("n4").kill()
+        cluster.node("n5").kill()
+        finding = wait_for(lambda: findings(cluster).get("ranges_no_majority"), 60, "the finding")
+        assert finding["headline"] == f"range {lost} has no majority" and "quorate range recover --lost " in finding["do"]
+        assert cluster.running[0].metric('quorate_ranges_unwell{problem="no_majority"}') == 1
+        assert cluster.running[0].get("/readyz")[0] == 200, "the other ranges work"
+
+        assert "a voter on n5, which is silent" in refusal(cluster, "recover", "--lost", "n4", "--accept-data-loss")
+        plan = cluster.run_range("recover", "--lost", "n4,n5")
+        assert plan.returncode == 1 and "the last writes" in plan.stdout and "--accept-data-loss" in plan.stderr
+        assert range_of(cluster, "z")["state"] == "no majority"
+        cluster.range("recover", "--lost", "n4,n5", "--accept-data-loss")
+        assert client.everything() == pairs
+        wait_until_well(cluster)
+        for name in ("n4", "n5"):
+            cluster.range("drain", name, "--remove")
+        wait_for(lambda: sorted(cluster.shares()) == ["n1", "n2", "n3"], 60, "the lost nodes are gone")
+
+
+def test_the_last_of_three_nodes_recovers_all_ranges(tmp_path):
+    with RangeCluster(tmp_path / "c", 3, STILL) as cluster:
+        client = RawClient(cluster.start())
+        cluster.range("split", "m")
+        pairs = {b"a": b"1", b"z": b"2"}
+        for key, value in pairs.items():
+            cluster.range("move", range_of(cluster, key.decode())["id"], "--leader", "n1")
+            client.put(key, value)
+        cluster.node("n2").kill()
+        cluster.node("n3").kill()
+        survivor = cluster.node("n1")
+        survivor.stop()
+        survivor.extra_flags = ["--force-new-cluster"]
+        wait_for(survivor.start().ready, 60, "the survivor serves")
+        assert "recovered 2 ranges" in cluster.range("recover", "--accept-data-loss")
+        assert client.everything() == pairs
+        survivor.stop()
+        survivor.extra_flags = []
+        wait_for(survivor.start().ready, 60, "the survivor serves")
+        cluster.add_node().start()
+        wait_for(lambda: all(one["voters"] == ["n1", "n4"] for one in cluster.ranges()), 60, "a new node gets replicas")
+        assert client.everything() == pairs
+
+
+def test_with_authentication_only_root_changes_ranges_and_reads_their_keys(tmp_path):
+    authority = Authority(tmp_path / "tls")
+    for name in ("node", "root", "guest"):
+        authority.issue(name, name)
+    with RangeCluster(tmp_path / "c", 1, ["--bcrypt-cost=4"], tls_flags=[*authority.flags("node"), *authority.flags("node", "peer-")]) as cluster:
+        cluster.start().range("backup", tmp_path / "backup")
+        add_user(enable(cluster), "guest", "guests")
+
+        def certificate(name):
+            return [f"--cacert={authority.path('ca')}", f"--cert={authority.path(name)}", f"--key={authority.path(f'{name}-key')}"]
+
+        assert "say who you are with --user" in refusal(cluster, "list")
+        for guest in (["--user", f"guest:{PASSWORD}"], certificate("guest")):
+            cluster.range(*guest, "list")
+            for words in (["split", "a"], ["backup", tmp_path / "stolen"], ["restore", tmp_path / "backup"], ["drain", "n1", "--undo"]):
+                assert "needs the role root" in refusal(cluster, *guest, *words)
+        assert not list(tmp_path.glob("stolen*"))
+        cluster.range("--user", f"root:{PASSWORD}", "split", "a")
+        cluster.range(*certificate("root"), "split", "b")
+        assert len(cluster.ask(*certificate("root"), "list")) == 3
+
+
+def test_members_with_other_settings_are_reported(tmp_path):
+    with RangeCluster(tmp_path / "c", 2) as cluster:
+        cluster.nodes[1].extra_flags = ["--range-max-bytes=5000"]
+        assert "--range-max-bytes 5000" in findings(cluster.start())["settings_differ"]["headline"]
+
+
+def test_a_cluster_without_ranges_names_the_flag(tmp_path):
+    with Cluster(tmp_path / "c", size=1) as cluster:
+        ended = quorate("range", "list", f"--endpoints={cluster.start().endpoints}")
+    assert ended.returncode == 1 and "start all members with --tikv-raw-listen" in ended.stderr
+
+
+@pytest.mark.parametrize("words", [["show"], ["split"], ["move", "1"], ["move", "1", "--from", "n1"], ["merge", "0"]])
+def test_missing_arguments_need_no_cluster(words):
+    assert quorate("range", *words).returncode == 2
