@@ -1,5 +1,5 @@
 #pragma once
-// What is wrong with the ranges, and what to do. One finding for each kind of trouble, however many ranges have it.
+// The problems of the ranges, with advice. There is one finding for each kind, however many ranges have it.
 // Pure.
 
 #include <vector>
