@@ -34,7 +34,9 @@ void merge_small_ranges(Layout& layout) {
 /// The directory does not say which voters of a joint change are old and which are new. So each of them counts.
 bool depends_on(const Range& range, const Node& node) {
   const Descriptor& descriptor = range.descriptor();
-  return range.has_voter(node) && (descriptor.is_joint || range.voters_up <= majority_of(descriptor.voters.size()));
+  // A node that is not up counts too. It may only be restarting, and the range may wait for it.
+  const std::size_t others_up = range.voters_up - (node.is_up() ? 1 : 0);
+  return range.has_voter(node) && (descriptor.is_joint || others_up < majority_of(descriptor.voters.size()));
 }
 
 }  // namespace
@@ -62,8 +64,8 @@ std::optional<std::string> needs(std::span<const NodeView> nodes, std::span<cons
   const PlacementOptions options;
   placement::Layout layout(nodes, ranges, {}, options);
   const placement::Node* const leaving = layout.find(node);
-  if (leaving == nullptr || !leaving->is_up()) {
-    return std::nullopt;  // no majority that works now has it
+  if (leaving == nullptr) {
+    return std::nullopt;
   }
   const auto depends = [leaving](const placement::Range& range) { return placement::depends_on(range, *leaving); };
   const auto first = std::ranges::find_if(layout.ranges(), depends);
@@ -73,8 +75,9 @@ std::optional<std::string> needs(std::span<const NodeView> nodes, std::span<cons
   const auto others = std::ranges::count_if(layout.ranges(), depends) - 1;
   return "range " + std::to_string(first->descriptor().id.value()) +
          (others == 0 ? " needs " : " and " + std::to_string(others) + " more need ") + leaving->name() +
-         " for a majority; start the nodes that are down, or move its replicas first: quorate range drain " +
-         leaving->name();
+         " for a majority; start the nodes that are down, or " +
+         (leaving->is_up() ? "move its replicas first: quorate range drain " + leaving->name()
+                           : "if they are lost for good: quorate range recover");
 }
 
 }  // namespace quorate::ranges

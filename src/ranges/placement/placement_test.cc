@@ -166,7 +166,7 @@ TEST(Placement, MergesOnlySmallQuietNeighbours) {
   EXPECT_EQ(sources, (std::vector<std::uint64_t>{2, 10}));
 }
 
-TEST(Placement, NeedsANodeThatIsUpForAMajority) {
+TEST(Placement, NeedsANodeUnlessTheOthersAreAMajority) {
   ModelCluster cluster = cluster_on_first_three(4, 2);
   const auto why = [&](std::uint64_t node) { return needs(cluster.nodes, cluster.views(), NodeId(node)).value_or(""); };
   EXPECT_EQ(why(1), "");
@@ -176,7 +176,7 @@ TEST(Placement, NeedsANodeThatIsUpForAMajority) {
   EXPECT_EQ(why(3) + why(4), "");
   cluster.node(2).health = dead;
   EXPECT_NE(why(1), "") << "it has the last copy";
-  EXPECT_EQ(why(2), "");
+  EXPECT_NE(why(2), "") << "it may come back, and then the ranges have a majority again";
 }
 
 TEST(Placement, PlansForAHundredThousandRanges) {
