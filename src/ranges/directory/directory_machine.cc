@@ -184,6 +184,7 @@ void DirectoryMachine::set_gone(RangeId range, bool is_replaced) {
     directory.by_id.erase(range);
   }
   directory.gone.insert(range);
+  live_.newly_gone[range] = live_.applied;
   if (is_replaced) {
     directory.replaced.insert(range);
   }

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -34,6 +35,10 @@ class DirectoryMachine final : public state::StateMachine {
       : records_(records), observer_(observer), group_(group) {}
 
   [[nodiscard]] const Directory& directory() const { return live_.directory; }
+  /// True if the range is gone, and this node will still know that after a crash.
+  [[nodiscard]] bool is_durably_gone(RangeId range) const {
+    return live_.directory.gone.contains(range) && !live_.newly_gone.contains(range);
+  }
 
   // state::StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
@@ -42,6 +47,9 @@ class DirectoryMachine final : public state::StateMachine {
   void skip(LogIndex index) override { live_.applied = index; }
   [[nodiscard]] LogIndex applied() const override { return live_.applied; }
   [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override;
+  void on_saved(LogIndex index) override {
+    std::erase_if(live_.newly_gone, [index](const auto& gone) { return gone.second <= index; });
+  }
   void begin_restore(Generation generation) override { restored_ = {.generation = generation}; }
   [[nodiscard]] Status restore(ByteView key, ByteView value) override { return load(key, value, restored_); }
   [[nodiscard]] Result<LogIndex> finish_restore() override { return restored_.applied; }
@@ -54,6 +62,7 @@ class DirectoryMachine final : public state::StateMachine {
     Generation generation = state::kFirstGeneration;
     LogIndex applied{};
     Directory directory{};
+    std::map<RangeId, LogIndex> newly_gone{};  ///< the entries that made them gone are not durable in the records
   };
 
   [[nodiscard]] static Status load(ByteView key, ByteView value, State& state);

@@ -31,6 +31,7 @@ class DirectoryService final : public service::ReplicatedService,
   DirectoryService(Context& context, const service::GroupContext& group, DirectoryEvents& events);
 
   [[nodiscard]] const Directory& directory() const { return machine_.directory(); }
+  [[nodiscard]] const DirectoryMachine& state() const { return machine_; }
   [[nodiscard]] bool is_leader() const { return parts_.leadership.is_leader(); }
   /// None if it is not known.
   [[nodiscard]] NodeId leader() const { return parts_.leadership.leader(); }

@@ -105,7 +105,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
   Context context;
   const node::Service& owner;
   DirectoryService directory{context, context.node.place_of({.id = kDirectoryGroup}), *this};
-  LocalRanges ranges{context, directory.directory(), *this};
+  LocalRanges ranges{context, directory.state(), *this};
   RangeReader reader{context.node.environment().records, context.clock, context.loop, context.options.page_bytes};
   ClusterView cluster{context, directory, ranges};
   Reporter reporter{context, directory, ranges};

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/injected_bug.h"
+#include "group/machine/record_space.h"
 
 namespace quorate::ranges {
 namespace {
@@ -14,18 +15,27 @@ constexpr int kComparisonsPerElectionTimeout = 10;
 
 }  // namespace
 
-LocalRanges::LocalRanges(Context& context, const Directory& directory, RangeEvents& events)
+LocalRanges::LocalRanges(Context& context, const DirectoryMachine& directory, RangeEvents& events)
     : context_(context),
-      directory_(directory),
+      directory_machine_(directory),
+      directory_(directory.directory()),
       events_(events),
       timer_(context, Callback<>::to<&LocalRanges::compare_some>(this)),
       later_timer_(context, Callback<>::to<&LocalRanges::compare_again>(this)) {}
 
 Status LocalRanges::open() {
+  const std::vector<GroupId> logged = context_.node.host().absent_groups();
+  env::RecordBatch half_removed;
   for (const GroupId group : context_.node.groups_with_records()) {
-    if (const RangeId range = range_of(group); !range.is_none()) {
+    const RangeId range = range_of(group);
+    if (directory_.gone.contains(range) && !std::ranges::binary_search(logged, group)) {
+      half_removed.erase_range(state::RecordSpace::first_of(group), state::RecordSpace::after_all(group));
+    } else if (!range.is_none()) {
       QUORATE_TRY(add({.range = range}));
     }
+  }
+  if (!half_removed.empty()) {
+    QUORATE_TRY(context_.node.environment().records.write(std::move(half_removed)));
   }
   const auto note = [this](const std::vector<GroupId>& groups, Remains remains) {
     for (const GroupId group : groups) {
@@ -230,7 +240,8 @@ bool LocalRanges::compare(RangeId range) {
   const RangeEntry* entry = directory_.find(range);
   if (entry == nullptr) {
     const bool is_stray = directory_.gone.contains(range) && (local != nullptr || remains != remains_.end());
-    if (is_stray && has_heir_here(range)) {
+    const bool is_durable = directory_machine_.is_durably_gone(range) || QUORATE_INJECTED_BUG(gone_range_removed_early);
+    if (is_stray && (!is_durable || has_heir_here(range))) {
       return false;
     }
     if (is_stray) {

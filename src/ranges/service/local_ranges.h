@@ -8,6 +8,9 @@
 //   2. A replica leaves only for a later membership than its own, or if its range is gone. Unless the range is gone, a
 //      tombstone keeps its promises.
 //   3. A range does not begin blank while a replica here may still give birth to it.
+//   4. A gone range leaves no tombstone. So it is removed only when the directory's records say durably that it is
+//   gone.
+//      Otherwise a crash could bring it back without its log: unsealed, and ready to accept writes.
 // Owned by the key space, on the loop.
 
 #include <cstdint>
@@ -19,13 +22,14 @@
 #include <unordered_map>
 #include <vector>
 
+#include "ranges/directory/directory_machine.h"
 #include "ranges/service/local_range.h"
 
 namespace quorate::ranges {
 
 class LocalRanges {
  public:
-  LocalRanges(Context& context, const Directory& directory, RangeEvents& events);
+  LocalRanges(Context& context, const DirectoryMachine& directory, RangeEvents& events);
 
   /// Blocking: starts every range that has records.
   [[nodiscard]] Status open();
@@ -70,6 +74,7 @@ class LocalRanges {
   void on_removed(std::uint64_t range);
 
   Context& context_;
+  const DirectoryMachine& directory_machine_;
   const Directory& directory_;
   RangeEvents& events_;
   std::unordered_map<RangeId, std::unique_ptr<LocalRange>> replicas_;
