@@ -178,7 +178,11 @@ void Operator::remove_server(Server& leaving) {
 }
 
 bool Operator::can_lose_one() const {
-  const auto has_three = [](const RangeState* range) { return range->descriptor.voters.size() >= 3; };
+  const auto has_three = [this](const RangeState* range) {
+    const std::vector<NodeId>& voters = range->descriptor.voters;
+    return voters.size() >= 3 &&
+           std::ranges::none_of(voters, [this](NodeId id) { return cluster_.server(id).is_gone; });
+  };
   const std::vector<const RangeState*> ranges = cluster_.checker().present();
   return !has_lost_one_ && !ranges.empty() && std::ranges::all_of(ranges, has_three);
 }

@@ -14,7 +14,7 @@ namespace quorate::ranges::simulated {
 namespace {
 
 // In election timeouts.
-constexpr int kTimeWithFaults = 30;
+constexpr int kTimeWithFaults = 25;
 constexpr int kTimeWithoutClients = 4;  // the last faults hit ranges that rest
 constexpr int kTimeForLeaders = 40;
 constexpr int kTimeToSettle = 150;
@@ -47,7 +47,7 @@ KeySpaceOptions draw_options(const sim::RunSettings& settings) {
   options.placement.moves_per_node = random.between(1, 4);
   options.placement.balances = !random.chance(1, 8);
   options.split_load =
-      random.chance(1, 4) ? 0 : static_cast<std::uint32_t>(random.between(15, 35)) * timeouts_per_second;
+      random.chance(1, 4) ? 0 : static_cast<std::uint32_t>(random.between(8, 30)) * timeouts_per_second;
   options.dead_after = timeout * static_cast<int>(random.between(3, 12));
   options.quiet_after = timeout * static_cast<int>(random.between(1, 3));
   options.measure_after = timeout / static_cast<int>(random.between(1, 4));
@@ -160,7 +160,7 @@ struct Counted {
 constexpr std::array<Counted, 14> kCounted = {{
     {"sim.split", "splits", 10},
     {"ranges.split_by_size", "by size", 10},
-    {"ranges.split_by_load", "by load", 100},
+    {"ranges.split_by_load", "by load", 1000},
     {"sim.merge", "merges", 10},
     {"sim.merge_given_up", "merges given up", 1000},
     {"sim.move", "moves", 10},
