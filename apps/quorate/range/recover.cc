@@ -19,7 +19,7 @@ struct Recovery {
 
   [[nodiscard]] std::string_view loss() const {
     const ranges::Descriptor& descriptor = range.descriptor;
-    return descriptor.has_voter(survivor)    ? "the last writes; seconds of them if that node has crashed"
+    return descriptor.has_voter(survivor)    ? "the last writes; more if that node has crashed or was behind"
            : descriptor.has_member(survivor) ? "any keys: this replica was still being copied"
                                              : "ALL KEYS: no replica is left";
   }

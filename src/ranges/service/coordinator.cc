@@ -42,9 +42,9 @@ Coordinator::Coordinator(Context& context, DirectoryService& directory, ClusterV
 
 void Coordinator::adopt(Step step) {
   const auto known = under_way_.find(step.range);
-  if (directory_.is_leader() && (known == under_way_.end() || known->second.step != step)) {
+  if (directory_.is_leader() && (known == under_way_.end() || !known->second.is_order)) {
     const RangeId range = step.range;
-    under_way_.insert_or_assign(range, UnderWay{std::move(step), context_.now()});
+    under_way_.insert_or_assign(range, UnderWay{std::move(step), context_.now(), /*is_order=*/true});
     timer_.fire_after(Duration());
   }
 }

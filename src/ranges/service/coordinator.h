@@ -22,13 +22,14 @@ class Coordinator {
   Coordinator(Context& context, DirectoryService& directory, ClusterView& cluster);
 
   void start() { timer_.fire_after(Duration()); }
-  /// Takes an operator's step, in place of another one for that range.
+  /// Takes an operator's step, in place of a planned one for that range. An earlier order goes first.
   void adopt(Step step);
 
  private:
   struct UnderWay {
     Step step;
     Instant began;
+    bool is_order = false;
     Instant possible_at = began;  ///< when the nodes that a move needs were last up
     NodeId sent_to{};
     Instant sent_at{};

@@ -10,6 +10,11 @@
 #include "ranges/service/voters.h"
 
 namespace quorate::ranges {
+namespace {
+
+constexpr int kElectionTimeoutsForFirstRange = 8;
+
+}  // namespace
 
 /// Connects the parts (README.md), and registers the node in the directory.
 struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
@@ -64,7 +69,12 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
               [&](const WantAll&) { cluster.on_want_all(from); },
               [&](const DoStep& one) { leaderships.carry_out(one.step); },
               [&](AdoptStep& one) { coordinator.adopt(std::move(one.step)); },
-              [&](const Call& one) { calls.on_call(from, one); }, [&](const CallReply& one) { calls.on_reply(one); }},
+              [&](const Call& one) { calls.on_call(from, one); }, [&](const CallReply& one) { calls.on_reply(one); },
+              [&](const AskAppliedIndex& one) {
+                const LocalRange* range = ranges.find(one.range);
+                directory.send(from, AppliedIndex{one.range, range == nullptr ? LogIndex() : range->machine.applied()});
+              },
+              [&](const AppliedIndex& one) { orders.on_applied_index(from, one); }},
         message);
   }
 
@@ -87,17 +97,18 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
     timer.fire_after(is_registered ? Duration() : context.election_timeout / 10);
   }
   void on_timer(std::uint64_t) {
-    if (!is_registered) {
-      if (!std::exchange(is_registering, true)) {
-        register_node();
-      }
-      return;
+    if (!is_registered && !std::exchange(is_registering, true)) {
+      register_node();
     }
-    if (!directory.directory().ranges.empty()) {
-      if (ready) {
-        std::exchange(ready, nullptr)();
-      }
+    const bool has_ranges = !directory.directory().ranges.empty();
+    if (is_registered && has_ranges) {
       voters->look(cluster.nodes());
+    }
+    // In a rolling restart that adds ranges, the next member gets its flag only when this one is ready.
+    const bool waits_for_others =
+        !has_ranges && (is_registered || directory.leader().is_none()) && context.now() >= waits_for_ranges_until;
+    if (ready && ((is_registered && has_ranges) || waits_for_others)) {
+      std::exchange(ready, nullptr)();
     }
     timer.fire_after(context.election_timeout);
   }
@@ -117,6 +128,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
   Orders orders{context, directory, cluster, splitter};
   std::optional<Voters> voters{context.node};
   std::function<void()> ready;  ///< set from start() until it is called
+  Instant waits_for_ranges_until;
   bool is_registering = false;
   bool is_registered = false;
   Timer timer{context, Callback<>::to<&Parts::on_timer>(this)};
@@ -136,6 +148,8 @@ Status KeySpace::open() {
 
 void KeySpace::start(const std::function<void()>& ready) {
   parts_->ready = ready;
+  parts_->waits_for_ranges_until =
+      parts_->context.now() + kElectionTimeoutsForFirstRange * parts_->context.election_timeout;
   parts_->timer.fire_after(Duration());
 }
 

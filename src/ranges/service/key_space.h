@@ -41,8 +41,9 @@ struct DrainOrder {
   bool is_draining = true;
 };
 /// Replaces a range that has lost its majority for good. The new range has what `survivor` has executed, and that node
-/// as its only voter. If `survivor` has no replica, the new range is empty. Refused unless the old range can never have
-/// a majority again: too many of its voters must have been removed from the cluster, or be among `lost`.
+/// as its only voter. If another member has executed more, it takes that place. If none has data, the new range is
+/// empty. Refused unless too many voters were removed from the cluster, or are among `lost`. It waits until the range
+/// on its left has a leader.
 struct RecoverOrder {
   RangeId range{};
   NodeId survivor{};
@@ -74,7 +75,8 @@ class KeySpace {
 
   // ---- as in node::Service
   [[nodiscard]] Status open();
-  /// `ready` is called when this node is in the directory, and the first range exists.
+  /// `ready` is called when this node is in the directory, and the first range exists. It is also called if
+  /// ranges cannot begin for some time, because other members do not serve them.
   void start(const std::function<void()>& ready);
   [[nodiscard]] health::ServiceReport health() const;
   [[nodiscard]] std::optional<std::string> needs(NodeId member) const;

@@ -65,7 +65,7 @@ void Leaderships::on_executed(const LocalRange& range) {
 
 void Leaderships::on_request(const Request& request) {
   if (Led* led = find(request.range);
-      led != nullptr && led->load.count(context_.now(), first_key_of(request.operation))) {
+      led != nullptr && led->load.count(context_.now(), first_key_of(request.operation).substr(0, kMaxKeyBytes))) {
     look_at(*led, led->load.period_began() + context_.election_timeout);
   }
 }
@@ -187,8 +187,7 @@ void Leaderships::tell(Led& led) {
 /// A put does not know whether it replaces a value. So only a scan finds the size, and it must not come too often.
 bool Leaderships::has_outgrown(const RangeState& state) const {
   const std::uint64_t most = context_.options.placement.range_max_bytes;
-  const bool may_be_too_large = state.size_bytes > most && state.changed_bytes > most / 8;
-  return may_be_too_large || (state.changed_bytes > most / 4 && state.changed_bytes > state.size_bytes / 2);
+  return state.size_bytes > most && state.changed_bytes > most / 8;
 }
 
 void Leaderships::look_at_size(Led& led) {
@@ -200,13 +199,19 @@ void Leaderships::look_at_size(Led& led) {
   if (std::exchange(led.changed_bytes, state.changed_bytes) != state.changed_bytes) {
     led.changed_at = now;
   }
+  const std::uint64_t most = context_.options.placement.range_max_bytes;
+  const Instant after_pause = led.changed_at + context_.options.measure_after;
   const Instant never = Instant::max();
-  const bool is_too_large = state.size_bytes > context_.options.placement.range_max_bytes;
-  const bool is_uncertain = state.changed_bytes > state.size_bytes / 8;
-  Instant due = has_outgrown(state) ? now
-                : is_uncertain      ? led.changed_at + context_.options.measure_after
-                : is_too_large      ? std::max(led.changed_at + context_.options.measure_after, led.rescan_after)
-                                    : never;
+  Instant due = has_outgrown(state) ? now : never;
+  if (state.changed_bytes > state.size_bytes / 8) {
+    due = std::min(due, after_pause);
+  }
+  if (state.changed_bytes > std::max(most / 4, state.size_bytes / 2)) {  // also if the writes never pause
+    due = std::min(due, led.rescan_after);
+  }
+  if (state.size_bytes > most) {  // its last split has failed
+    due = std::min(due, std::max(after_pause, led.rescan_after));
+  }
   if (state.next_expiry_s != 0) {
     constexpr std::int64_t kLongestWaitS = 86'400;
     const std::int64_t left_s = state.next_expiry_s - context_.clock.wall().unix_ms / 1000;

@@ -53,7 +53,7 @@ class Leaderships {
     Instant used_at;  ///< when it last had more than a little load
     std::uint64_t changed_bytes = 0;
     Instant changed_at{};    ///< when `changed_bytes` last differed from the range's
-    Instant rescan_after{};  ///< no earlier scan for expired keys, or for a key to split at
+    Instant rescan_after{};  ///< until then only growth or a pause of the writes causes a scan
     std::uint64_t version = 0;
     std::optional<Instant> due{};
     bool is_measuring = false;

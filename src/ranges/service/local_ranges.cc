@@ -152,11 +152,16 @@ void LocalRanges::add_born(std::uint64_t) {
 /// No parent could give birth again, so the records are durable before the log begins.
 bool LocalRanges::found(const RangeEntry& entry) {
   const LocalRange* lost = find(entry.heir_of);
+  if (!entry.heir_of.is_none() && (lost == nullptr || lost->state().is_blank())) {
+    lost = find(entry.descriptor.start);  // an ancestor that has not executed the split
+    const bool has_keys = lost != nullptr && lost->descriptor().contains(entry.descriptor.start);
+    lost = has_keys && directory_.replaced.contains(lost->id) ? lost : nullptr;
+  }
   if (lost != nullptr && !lost->machine.is_collected()) {
     return false;
   }
   env::RecordBatch batch;
-  RangeMachine::found(entry.descriptor, lost == nullptr || lost->state().is_blank() ? nullptr : &lost->machine, batch);
+  RangeMachine::found(entry.descriptor, lost == nullptr ? nullptr : &lost->machine, batch);
   env::RecordStore& records = context_.node.environment().records;
   if (const Status written = records.write(std::move(batch)); !written) {
     context_.node.stop_with(written.error());
@@ -284,10 +289,11 @@ bool LocalRanges::has_left(const LocalRange& range, const Descriptor& listed) co
 /// A blank start discards the range's log. So if there is one, all replicas are searched for an ancestor. Otherwise a
 /// wrong answer only costs a snapshot.
 bool LocalRanges::may_be_born_here(const Descriptor& range) const {
-  const auto is_ancestor = [&range](const LocalRange& other) {
+  const auto is_ancestor = [&](const LocalRange& other) {
     const Descriptor& older = other.descriptor();
     return other.machine.gives_birth_to(range.start) ||
-           (!other.state().is_blank() && older.contains(range.start) && older.version < range.version);
+           (!other.state().is_blank() && older.contains(range.start) && older.version < range.version &&
+            !directory_.replaced.contains(other.id));
   };
   if (const auto remains = remains_.find(range.id); remains != remains_.end() && remains->second == Remains::log) {
     return std::ranges::any_of(replicas_, [&](const auto& other) { return is_ancestor(*other.second); });
@@ -296,14 +302,22 @@ bool LocalRanges::may_be_born_here(const Descriptor& range) const {
   return range.members_index == LogIndex(1) && left != nullptr && is_ancestor(*left);
 }
 
-/// True if a range that replaces `range` has not taken its records yet.
+/// True if `range` is replaced, and may have the only records of a range that this node lacks. That is its heir, or a
+/// child that it has not given birth to and that may be replaced too.
 bool LocalRanges::has_heir_here(RangeId range) const {
   const LocalRange* lost = find(range);
-  if (lost == nullptr || !directory_.replaced.contains(range)) {
+  if (lost == nullptr || lost->state().is_blank() || !directory_.replaced.contains(range)) {
     return false;
   }
-  const RangeEntry* heir = directory_.find(lost->descriptor().start);
-  return heir->heir_of == range && heir->descriptor.has_voter(context_.self) && find(heir->descriptor.id) == nullptr;
+  for (auto inside = directory_.ranges.lower_bound(lost->descriptor().start);
+       inside != directory_.ranges.end() && lost->descriptor().contains(inside->first); ++inside) {
+    const Descriptor& listed = inside->second.descriptor;
+    const LocalRange* local = find(listed.id);
+    if (listed.has_voter(context_.self) && (local == nullptr || local->state().is_blank())) {
+      return true;
+    }
+  }
+  return false;
 }
 
 // ---- removing -----------------------------------------------------------------------------------------------

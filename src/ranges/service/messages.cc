@@ -13,7 +13,16 @@ namespace {
 
 /// The first byte is this plus the position in Message.
 constexpr unsigned char kFirstMessageKind = 0x80;
-enum MessageKind : unsigned char { kBulletin = kFirstMessageKind, kWantAll, kDoStep, kAdoptStep, kCall, kCallReply };
+enum MessageKind : unsigned char {
+  kBulletin = kFirstMessageKind,
+  kWantAll,
+  kDoStep,
+  kAdoptStep,
+  kCall,
+  kCallReply,
+  kAskAppliedIndex,
+  kAppliedIndex
+};
 
 std::string encode_step(const Step& step) {
   codec::FieldWriter out;
@@ -100,6 +109,8 @@ bool is_key_space_message(ByteView bytes) {
 Buffer encode_key_space_message(const Message& message) {
   codec::FieldWriter out;
   std::visit(Match{[&](const Bulletin& one) { write_bulletin(one, out); }, [](const WantAll&) {},
+                   [&](const AskAppliedIndex& one) { out.number(1, one.range.value()); },
+                   [&](const AppliedIndex& one) { out.number(1, one.range.value()).number(2, one.applied.value()); },
                    [&](const DoStep& one) { out.bytes(3, encode_step(one.step)); },
                    [&](const AdoptStep& one) { out.bytes(3, encode_step(one.step)); },
                    [&](const Call& one) {
@@ -118,16 +129,18 @@ std::optional<Message> decode_key_space_message(const Buffer& bytes) {
   if (kind == kBulletin) {
     return decode_bulletin(fields);
   }
-  std::uint64_t incarnation = 0;
-  std::uint64_t number = 0;
+  std::uint64_t first = 0;
+  std::uint64_t second = 0;
   ByteView nested = fields.substr(0, 0);
-  if (!codec::read_fields<1, 2, 3>(fields, incarnation, number, nested)) {
+  if (!codec::read_fields<1, 2, 3>(fields, first, second, nested)) {
     return std::nullopt;
   }
   switch (kind) {
     case kWantAll: return WantAll{};
-    case kCall: return Call{Incarnation(incarnation), number, bytes.slice_of(nested)};
-    case kCallReply: return CallReply{Incarnation(incarnation), number, bytes.slice_of(nested)};
+    case kAskAppliedIndex: return AskAppliedIndex{RangeId(first)};
+    case kAppliedIndex: return AppliedIndex{RangeId(first), LogIndex(second)};
+    case kCall: return Call{Incarnation(first), second, bytes.slice_of(nested)};
+    case kCallReply: return CallReply{Incarnation(first), second, bytes.slice_of(nested)};
     case kDoStep:
     case kAdoptStep:
       if (std::optional<Step> step = decode_step(nested)) {

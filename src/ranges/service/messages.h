@@ -53,7 +53,15 @@ struct CallReply {
   std::uint64_t number = 0;
   Buffer reply{};
 };
-using Message = std::variant<Bulletin, WantAll, DoStep, AdoptStep, Call, CallReply>;
+/// To a member of a range that has lost its majority.
+struct AskAppliedIndex {
+  RangeId range{};
+};
+struct AppliedIndex {
+  RangeId range{};
+  LogIndex applied{};  ///< none: the replica is blank, or missing
+};
+using Message = std::variant<Bulletin, WantAll, DoStep, AdoptStep, Call, CallReply, AskAppliedIndex, AppliedIndex>;
 
 /// False for the messages of the request engine, which use the same channel.
 [[nodiscard]] bool is_key_space_message(ByteView bytes);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <string>
 #include <utility>
 #include <vector>
@@ -51,7 +52,7 @@ void Orders::look(std::uint64_t) {
     const Ticket ticket = entry.first;
     Running& running = entry.second;
     if (is_stopped_ || context_.now() >= running.deadline) {
-      ended.emplace_back(ticket, fail(ErrorCode::busy, is_stopped_ ? "this node stops" : "the order is not done yet"));
+      ended.emplace_back(ticket, fail(ErrorCode::busy, is_stopped_ ? "this node stops" : running.waits_for));
     } else if (End end = std::visit([&](auto& order) { return advance(ticket, running, order); }, running.order)) {
       ended.emplace_back(ticket, std::move(*end));
     }
@@ -106,8 +107,20 @@ Orders::End Orders::advance(Ticket /*ticket*/, Running& running, StepOrder& orde
   if (is_done(order.step, directory_.directory(), cluster_)) {
     return Status();
   }
-  if (directory_.directory().find(order.step.range) == nullptr) {
+  const RangeEntry* entry = directory_.directory().find(order.step.range);
+  if (entry == nullptr) {
     return no_such_range(order.step.range);
+  }
+  const Descriptor& range = entry->descriptor;
+  if (order.step.kind == Step::Kind::move && range.is_steady()) {
+    const auto is_expected = [&](NodeId voter) {
+      return std::ranges::count(running.first_voters, voter) + std::ranges::count(order.step.voters, voter) > 0;
+    };
+    if (running.first_voters.empty()) {
+      running.first_voters = range.voters;
+    } else if (!std::ranges::all_of(range.voters, is_expected)) {
+      return fail(ErrorCode::invalid, "another move has changed the voters of " + text_of_range(range.id));
+    }
   }
   if (context_.now() >= running.repeat_at) {
     running.repeat_at = context_.now() + context_.election_timeout / 2;
@@ -183,8 +196,58 @@ Orders::End Orders::advance(Ticket ticket, Running& running, RecoverOrder& order
   if (const Status valid = check(order, entry->descriptor); !valid) {
     return valid;
   }
-  write(ticket, running, Replace{entry->descriptor, order.survivor});
+  const std::optional<NodeId> survivor = choose_survivor(running, entry->descriptor, order.survivor);
+  if (is_left_settled(running, entry->descriptor) && survivor) {
+    write(ticket, running, Replace{entry->descriptor, *survivor});
+  }
   return std::nullopt;
+}
+
+/// The log of the left neighbour may have the last page of a merge. If that were committed after the recovery, two
+/// ranges would have these keys. A leader commits or drops it soon, and no new page can come from a range without a
+/// majority.
+bool Orders::is_left_settled(Running& running, const Descriptor& range) const {
+  const auto& entries = directory_.directory().ranges;
+  const auto own = entries.find(range.start);
+  if (own == entries.begin()) {
+    return true;
+  }
+  const RangeView left = cluster_.view_of(std::prev(own)->second.descriptor);
+  if (left.leader.is_none()) {
+    running.left_leads_since.reset();
+    running.waits_for =
+        text_of_range(left.descriptor->id) + " on its left has no leader; start its nodes, or recover it first";
+    return false;
+  }
+  running.left_leads_since = running.left_leads_since.value_or(context_.now());
+  return !left.is_merging || context_.now() >= *running.left_leads_since + 2 * context_.election_timeout;
+}
+
+/// Nothing until every member that is up has told how far it has executed.
+std::optional<NodeId> Orders::choose_survivor(Running& running, const Descriptor& range, NodeId wanted) {
+  bool has_all = true;
+  for (const NodeView& node : cluster_.nodes()) {
+    if (range.has_member(node.id) && node.health == NodeView::Health::up && !running.applied.contains(node.id)) {
+      has_all = false;
+      directory_.send(node.id, AskAppliedIndex{range.id});
+    }
+  }
+  std::pair<NodeId, LogIndex> best{wanted, running.applied.contains(wanted) ? running.applied[wanted] : LogIndex()};
+  for (const auto& [node, applied] : running.applied) {
+    if (applied > best.second) {
+      best = {node, applied};
+    }
+  }
+  return has_all ? std::optional(best.first) : std::nullopt;
+}
+
+void Orders::on_applied_index(NodeId from, const AppliedIndex& answer) {
+  for (auto& [ticket, running] : orders_) {
+    if (const auto* order = std::get_if<RecoverOrder>(&running.order);
+        order != nullptr && order->range == answer.range) {
+      running.applied[from] = answer.applied;
+    }
+  }
 }
 
 Status Orders::check(const RecoverOrder& order, const Descriptor& range) const {

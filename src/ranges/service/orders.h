@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "ranges/service/splitter.h"
 
@@ -20,6 +22,7 @@ class Orders {
   Ticket add(Order order, Instant deadline, Callback<const Status&> to);
   void abandon(Ticket ticket) { orders_.erase(ticket); }
   void shut_down();
+  void on_applied_index(NodeId from, const AppliedIndex& answer);
 
  private:
   struct Running {
@@ -29,6 +32,10 @@ class Orders {
     Instant repeat_at{};
     bool is_writing = false;  ///< a command to the directory has no answer yet
     bool has_written = false;
+    std::vector<NodeId> first_voters{};    ///< of a range that moves
+    std::map<NodeId, LogIndex> applied{};  ///< of the replicas of a range that is recovered
+    std::optional<Instant> left_leads_since{};
+    std::string waits_for = "the order is not done yet";
   };
   /// Nothing: the order goes on.
   using End = std::optional<Status>;
@@ -40,6 +47,8 @@ class Orders {
   [[nodiscard]] End advance(Ticket ticket, Running& running, RecoverOrder& order);
   [[nodiscard]] Status check(const Step& step) const;
   [[nodiscard]] Status check(const RecoverOrder& order, const Descriptor& range) const;
+  [[nodiscard]] bool is_left_settled(Running& running, const Descriptor& range) const;
+  [[nodiscard]] std::optional<NodeId> choose_survivor(Running& running, const Descriptor& range, NodeId wanted);
   [[nodiscard]] Status check_is_up(NodeId node) const;
   void write(Ticket ticket, Running& running, const DirectoryCommand& command);
   void on_written(std::uint64_t ticket, const service::Answer& answer);

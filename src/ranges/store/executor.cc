@@ -184,7 +184,7 @@ Reply WriteExecutor::execute(const Seal& seal) {
     return state_.reply_with(Verdict::mismatch);
   }
   has_changed_descriptor_ = true;
-  if (state_.is_reserved() || state_.size_bytes > seal.max_bytes) {
+  if (state_.is_reserved() || state_.size_bytes + state_.changed_bytes > seal.max_bytes) {
     // The target will release its reservation. A late copy of this seal must then fail too.
     range.version += QUORATE_INJECTED_BUG(refused_seal_keeps_version) ? 0U : 1U;
     return state_.reply_with(Verdict::mismatch);

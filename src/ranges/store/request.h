@@ -111,7 +111,7 @@ struct Reserve {
   Merge merge{};
 };
 /// To the source. Verdict::done, also if repeated: it never changes again, and serves only Export. Verdict::mismatch:
-/// this seal can never succeed. A source that has the right version, but is reserved or has more than `max_bytes`,
+/// this seal can never succeed. A source that has the right version, but is reserved or may have more than `max_bytes`,
 /// raises its version for that.
 struct Seal {
   Merge merge{};

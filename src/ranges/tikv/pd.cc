@@ -63,6 +63,13 @@ void Pd::split(rpc::Call& call, Buffer message) {
     return;
   }
   ranges::SplitOrder order{.keys = split_keys_of(message.view())};
+  if (const std::size_t ranges = context_.ranges.directory().ranges.size();
+      ranges + order.keys.size() > kMostSplitRanges) {
+    call.finish(rpc::Code::resource_exhausted,
+                "quorate: there are " + std::to_string(ranges) + " ranges, and SplitRegions makes at most " +
+                    std::to_string(kMostSplitRanges) + " in all; an operator can make more with quorate range split");
+    return;
+  }
   Waiting& waiting = keep(PdCall::split_regions, call, std::move(message));
   ++splits_;
   waiting.ticket =

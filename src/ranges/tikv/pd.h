@@ -20,6 +20,7 @@ class Pd {
   static constexpr std::size_t kMaxSplitBytes = 1U << 20;
   static constexpr std::size_t kMaxWaiting = 1024;
   static constexpr std::size_t kMaxSplits = 16;
+  static constexpr std::size_t kMostSplitRanges = 10'000;  ///< each takes memory on every node, and never merges
 
   Pd(Context& context, PdMember self);
   ~Pd();
