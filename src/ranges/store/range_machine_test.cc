@@ -48,7 +48,7 @@ TEST(RangeMachine, ARefusedCommandChangesNothing) {
   const Merge merge = split_in_two(world);
   const std::uint64_t before = world.replicas.at(kLeft).hashes.rbegin()->second;
   EXPECT_EQ(world.execute_bytes(kLeft, "\xff\xff").verdict, Verdict::invalid);
-  EXPECT_EQ(world.execute(kLeft, put_of("", "v")).verdict, Verdict::invalid);
+  EXPECT_EQ(world.execute(kLeft, put_of(std::string(kMaxKeyBytes + 1, 'a'), "v")).verdict, Verdict::invalid);
   EXPECT_EQ(world.execute(kLeft, put_of("a", std::string(kMaxWriteBytes, 'v'))).verdict, Verdict::invalid);
   EXPECT_EQ(world.execute(kLeft, Get{{bytes_of("a")}}).verdict, Verdict::invalid);
   EXPECT_EQ(world.execute(kLeft, Put{{{bytes_of("a")}, {bytes_of("m")}}}).next.view(), "m");
