@@ -11,6 +11,10 @@ namespace {
 
 /// Deadlines are checked, and held requests tried again, so often in an election timeout.
 constexpr int kSweepsPerElectionTimeout = 20;
+/// A small request can have a reply of megabytes, and replies wait for the end of the loop iteration.
+constexpr std::size_t kMostUndeliveredBytes = 32U << 20;
+
+Reply too_many_replies() { return {.verdict = Verdict::busy, .why = "too many large replies wait on this node"}; }
 
 }  // namespace
 
@@ -168,6 +172,10 @@ void Requests::on_read_ready(LocalRange& range, Ticket ticket) {
     finish(ticket, *waiting, {.verdict = Verdict::no_replica});
     return;
   }
+  if (undelivered_bytes_ > kMostUndeliveredBytes) {
+    finish(ticket, *waiting, too_many_replies());
+    return;
+  }
   waiting->stage = Stage::fetching;
   ++context_.counts.reads;
   Request request{waiting->request.range, waiting->request.version, std::move(waiting->request.operation)};
@@ -189,6 +197,12 @@ void Requests::finish(Ticket ticket, Waiting& waiting, Reply reply) {
       reply.ranges.push_back(*right->descriptor);
     }
   }
+  if (reply.verdict == Verdict::mismatch && !reply.pairs.empty() && undelivered_bytes_ > kMostUndeliveredBytes) {
+    reply = too_many_replies();
+  }
+  for (const Pair& pair : reply.pairs) {
+    undelivered_bytes_ += pair.key.size() + pair.value.size();
+  }
   waiting.stage = Stage::answered;
   if (answers_.empty()) {
     context_.loop.defer(Callback<>::to<&Requests::deliver>(this));
@@ -207,6 +221,7 @@ void Requests::end_early(Ticket ticket, Waiting& waiting, std::string_view when)
 
 void Requests::deliver(std::uint64_t) {
   std::vector<Answer> answers = std::exchange(answers_, {});
+  undelivered_bytes_ = 0;
   for (const Answer& answer : answers) {
     if (const auto found = waiting_.find(answer.ticket); found != waiting_.end()) {
       const ReplyTo to = found->second.to;

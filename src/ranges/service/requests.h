@@ -78,7 +78,8 @@ class Requests {
   std::map<Ticket, Waiting> waiting_;
   std::size_t bytes_ = 0;
   std::vector<Answer> answers_;
-  std::vector<Ticket> unborn_;  ///< requests for ranges that a split is about to make; some may have ended
+  std::size_t undelivered_bytes_ = 0;  ///< the keys and values in `answers_`
+  std::vector<Ticket> unborn_;         ///< requests for ranges that a split is about to make; some may have ended
   bool is_stopped_ = false;
   Timer timer_;
 };

@@ -16,6 +16,8 @@ namespace {
 
 constexpr std::size_t kClientPageBytes = 64U << 10;
 constexpr std::size_t kMostHeldBytes = 128U << 20;
+/// A page has at least one pair, which may have megabytes. Its size counts only when the loop has got it.
+constexpr std::size_t kMostClientPagesAtOnce = 32;
 constexpr std::size_t kMostDumpViews = 64;
 constexpr Duration kDumpViewLifetime = std::chrono::seconds(30);
 
@@ -197,17 +199,29 @@ void RangeReader::read_next_page(std::uint64_t number, Read& read) {
   read.held_bytes = (std::holds_alternative<Get>(operation) ? page_bytes / 8 : page_bytes) + read.request.size_bytes() +
                     static_cast<std::size_t>(read.reply_bytes) + read.reply.pairs.capacity() * sizeof(Pair);
   held_bytes_ += read.held_bytes;
-  const auto done = PageCallback::to<&RangeReader::on_page>(this, number);
   if (is_short_read(read.request)) {
-    records_.read_page_for_client(read.cursor, page_bytes, done);
+    queued_.push_back(number);
+    read_queued_pages();
   } else {
-    records_.read_page_async(read.cursor, page_bytes, done);
+    records_.read_page_async(read.cursor, page_bytes, PageCallback::to<&RangeReader::on_page>(this, number));
+  }
+}
+
+void RangeReader::read_queued_pages() {
+  for (; !queued_.empty() && client_pages_ < kMostClientPagesAtOnce; queued_.pop_front()) {
+    ++client_pages_;
+    records_.read_page_for_client(reads_.at(queued_.front()).cursor, std::min(page_bytes_, kClientPageBytes),
+                                  PageCallback::to<&RangeReader::on_page>(this, queued_.front()));
   }
 }
 
 void RangeReader::on_page(std::uint64_t number, Result<env::RecordPage> page) {
   Read& read = reads_.at(number);
   held_bytes_ -= read.held_bytes;
+  if (is_short_read(read.request)) {
+    --client_pages_;
+    read_queued_pages();
+  }
   if (!take(read, std::move(page))) {
     if (held_bytes_ <= kMostHeldBytes) {
       read_next_page(number, read);

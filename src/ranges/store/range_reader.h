@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 
@@ -67,6 +68,7 @@ class RangeReader {
   [[nodiscard]] bool take(Read& read, Result<env::RecordPage> page);
   void keep_view(Read& read);
   void read_next_page(std::uint64_t number, Read& read);
+  void read_queued_pages();
   void on_page(std::uint64_t number, Result<env::RecordPage> page);
   void measure_next_page(std::uint64_t number);
   void on_measured_page(std::uint64_t number, Result<env::RecordPage> page);
@@ -79,6 +81,8 @@ class RangeReader {
   /// Numbers reads and views. It begins with a hash of the time, so the views of other nodes and incarnations differ.
   std::uint64_t last_number_;
   std::map<std::uint64_t, Read> reads_;  ///< those that wait for a page
+  std::deque<std::uint64_t> queued_;     ///< gets and scans whose next page the store was not asked for yet
+  std::size_t client_pages_ = 0;         ///< pages of gets and scans that the store is reading
   std::map<std::uint64_t, View> views_;
   std::map<std::uint64_t, Measuring> measurings_;
   std::size_t held_bytes_ = 0;  ///< the memory of `reads_`
