@@ -261,11 +261,16 @@ Status Orders::check(const RecoverOrder& order, const Descriptor& range) const {
     return fail(ErrorCode::invalid, text_of_range(range.id) + " has a leader: " + context_.node.name_of(leader));
   }
   const consensus::Membership members = context_.node.roster().members().status().membership;
-  const auto lost = static_cast<std::size_t>(std::ranges::count_if(range.voters, [&](NodeId voter) {
-    return !members.contains(voter) || std::ranges::count(order.lost, voter) > 0;
-  }));
+  const auto count_lost = [&](const std::vector<NodeId>& nodes) {
+    return static_cast<std::size_t>(std::ranges::count_if(
+        nodes, [&](NodeId node) { return !members.contains(node) || std::ranges::count(order.lost, node) > 0; }));
+  };
+  const std::size_t lost = count_lost(range.voters);
   // A joint membership needs a majority of each of its two sets, and each has one voter less than both together.
-  if (2 * lost + (range.is_joint ? 1 : 0) < range.voters.size()) {
+  // It is in force before it is committed, so the directory may still list its new voters as learners.
+  const bool may_be_stuck_joint =
+      !range.is_steady() && 2 * (lost + count_lost(range.learners)) + 1 >= range.voters.size() + range.learners.size();
+  if (2 * lost < range.voters.size() && !may_be_stuck_joint) {
     return fail(ErrorCode::invalid, text_of_range(range.id) + " has lost only " + std::to_string(lost) + " of " +
                                         std::to_string(range.voters.size()) + " voters; start the others");
   }
