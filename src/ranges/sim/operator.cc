@@ -159,7 +159,11 @@ void Operator::remove_server(Server& leaving) {
     is_removed = urls.contains(leaving.id()) && !members_at(server).empty() &&
                  !std::ranges::binary_search(members_at(server), leaving.id());
     if (!is_removed && &server != &leaving) {
-      send(server, DrainOrder{leaving.id()});
+      for (const NodeView& node : server.key_space().nodes()) {
+        if (node.is_draining != (node.id == leaving.id())) {  // the others must take its replicas
+          send(server, DrainOrder{node.id, !node.is_draining});
+        }
+      }
       ask(server, {.kind = MemberChange::Kind::remove, .node = leaving.id()});
     }
     return is_removed;
