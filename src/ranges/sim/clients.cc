@@ -16,7 +16,9 @@ Buffer buffer_of(std::uint64_t key) { return Buffer::adopt(key_of(key)); }
 
 }  // namespace
 
-std::string key_of(std::uint64_t number) { return (number < 10 ? "k0" : "k") + std::to_string(number); }
+std::string key_of(std::uint64_t number) {
+  return number == 0 ? "" : (number < 10 ? "k0" : "k") + std::to_string(number);
+}
 
 Clients::Clients(Cluster& cluster, sim::Random random)
     : cluster_(cluster), random_(random), routes_(cluster.settings().workload.clients) {}

@@ -16,7 +16,7 @@
 namespace quorate::ranges::simulated {
 
 inline constexpr std::uint64_t kKeys = 80;
-/// "k07". The number must be below kKeys.
+/// "k07"; key 0 is the empty one. The number must be below kKeys.
 [[nodiscard]] std::string key_of(std::uint64_t number);
 
 class Clients {

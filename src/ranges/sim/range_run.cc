@@ -52,6 +52,9 @@ KeySpaceOptions draw_options(const sim::RunSettings& settings) {
   options.quiet_after = timeout * static_cast<int>(random.between(1, 3));
   options.measure_after = timeout / static_cast<int>(random.between(1, 4));
   options.page_bytes = random.between(40, 600);
+  if (kind_of(settings.seed) == Kind::fixed_servers && random.chance(1, 5)) {
+    options.placement.replicas = random.chance(1, 2) ? 1 : 5;
+  }
   return options;
 }
 
@@ -189,7 +192,7 @@ sim::RunSettings range_settings(std::uint64_t seed, consensus::CoreFactory facto
   nodes.node_count = static_cast<std::uint32_t>(random.between(kind_of(seed) == Kind::lost_majority ? 5 : 3, 6));
   nodes.weights.clear();
   nodes.core.quorum_sizes = {};
-  nodes.service.request_timeout = 7 * timeout;
+  nodes.service.request_timeout = timeout * static_cast<int>(random.between(2, 7));
   nodes.log_tail_entries = random.between(0, 20);
   nodes.engine_flush_interval = random.chance(1, 3) ? 20 * timeout : nodes.engine_flush_interval;
   nodes.snapshots.chunk_bytes = random.between(50, 1000);
