@@ -34,9 +34,13 @@ void merge_small_ranges(Layout& layout) {
 /// The directory does not say which voters of a joint change are old and which are new. So each of them counts.
 bool depends_on(const Range& range, const Node& node) {
   const Descriptor& descriptor = range.descriptor();
+  if (!range.has_voter(node)) {
+    // A learner may be a voter already, in a joint change that is not committed.
+    return descriptor.has_member(node.view->id) && !node.is_dead();
+  }
   // A node that is not up counts too. It may only be restarting, and the range may wait for it.
   const std::size_t others_up = range.voters_up - (node.is_up() ? 1 : 0);
-  return range.has_voter(node) && (descriptor.is_joint || others_up < majority_of(descriptor.voters.size()));
+  return descriptor.is_joint || others_up < majority_of(descriptor.voters.size());
 }
 
 }  // namespace
