@@ -54,6 +54,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
     on_leader_changed(range);
     reader.forget(range.machine);
   }
+  bool has_leader(RangeId range) const override { return !cluster.leader_of(range).is_none(); }
 
   // DirectoryEvents
   void on_entry_changed(RangeId range) override {

@@ -28,6 +28,8 @@ class RangeEvents {
   [[nodiscard]] virtual bool on_birth(LocalRange& parent, const Descriptor& child, LogIndex index) = 0;
   /// The replica is removed from now on.
   virtual void on_leaving(LocalRange& range) = 0;
+  /// True if a linked node says that it leads the range.
+  [[nodiscard]] virtual bool has_leader(RangeId range) const = 0;
 };
 
 class LocalRange final : public group::GroupEvents, private RangeObserver {

@@ -257,6 +257,9 @@ bool LocalRanges::compare(RangeId range) {
   const Descriptor& listed = entry->descriptor;
   if (!listed.has_member(context_.self)) {
     if (local == nullptr ? has_log : has_left(*local, listed)) {
+      if (local != nullptr && may_have_returned(*local, listed)) {
+        return false;
+      }
       remove(range, /*leaves_tombstone=*/!QUORATE_INJECTED_BUG(no_tombstone));
     }
     return true;
@@ -284,6 +287,15 @@ bool LocalRanges::has_left(const LocalRange& range, const Descriptor& listed) co
   const consensus::CoreStatus status = range.replica->status();
   return range.descriptor().members_index <= listed.members_index &&
          (status.commit < listed.members_index || !status.membership.is_voter(context_.self));
+}
+
+/// The log goes on after the `listed` members, and has this node as a member. Either it is the end of a deposed
+/// leader's log, or the range has added the node again. After a crash of all voters nobody knows which, and a majority
+/// may need this log. So it stays until a leader goes on without it.
+bool LocalRanges::may_have_returned(const LocalRange& range, const Descriptor& listed) const {
+  const consensus::CoreStatus status = range.replica->status();
+  return status.last > listed.members_index && status.membership.contains(context_.self) &&
+         !(range.leader.is_none() && events_.has_leader(range.id)) && !QUORATE_INJECTED_BUG(returned_voter_removed);
 }
 
 /// A blank start discards the range's log. So if there is one, all replicas are searched for an ancestor. Otherwise a

@@ -66,6 +66,7 @@ class LocalRanges {
   /// False: try again later.
   [[nodiscard]] bool compare(RangeId range);
   [[nodiscard]] bool has_left(const LocalRange& range, const Descriptor& listed) const;
+  [[nodiscard]] bool may_have_returned(const LocalRange& range, const Descriptor& listed) const;
   [[nodiscard]] bool may_be_born_here(const Descriptor& range) const;
   [[nodiscard]] bool has_heir_here(RangeId range) const;
   [[nodiscard]] bool found(const RangeEntry& entry);
