@@ -255,9 +255,8 @@ void Cluster::on_recovered(Server& server, const RangeMachine& machine) {
     return;
   }
   const std::vector<Pair> pairs = stored_pairs(machine);
-  const RangeEntry* const entry = server.key_space().directory().find(machine.range());
-  if (!checker_.knows(machine.range()) && entry != nullptr && entry->is_founded) {
-    trace({entry->heir_of.is_none() ? "sim.first_range" : "sim.range_recovered"});
+  if (!checker_.knows(machine.range()) && machine.applied() == LogIndex(1)) {
+    trace({checker_.present().empty() ? "sim.first_range" : "sim.range_recovered"});
     check(checker().on_founded(state, pairs));
   }
   check(checker().on_seen(machine.applied(), state, pairs));

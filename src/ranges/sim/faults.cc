@@ -268,7 +268,8 @@ bool Faults::is_all_intact() {
 
 /// Ends the victim's process, so that its next start finds the damage.
 bool Faults::damage(Fault fault, Server& victim) {
-  if (!is_all_intact()) {
+  const auto has_two_voters = [](const RangeState* range) { return range->descriptor.voters.size() < 3; };
+  if (!is_all_intact() || std::ranges::any_of(cluster_.checker().present(), has_two_voters)) {
     return false;
   }
   if (!damaged_.is_none()) {
