@@ -13,6 +13,12 @@ namespace {
 constexpr std::size_t kComparisonsPerSlice = 64;
 constexpr int kComparisonsPerElectionTimeout = 10;
 
+/// The host would delay the removal until the split is saved, and let the replica run. The range could make it a voter
+/// again in that time, but a removal cannot be taken back.
+bool has_unsaved_split(const LocalRange& range) {
+  return range.has_given_birth && !range.machine.is_descriptor_saved() && !QUORATE_INJECTED_BUG(removal_decided_early);
+}
+
 }  // namespace
 
 LocalRanges::LocalRanges(Context& context, const DirectoryMachine& directory, RangeEvents& events)
@@ -131,6 +137,7 @@ bool LocalRanges::bear(LocalRange& parent, const Descriptor& child, LogIndex ind
   if (!QUORATE_INJECTED_BUG(split_not_secured)) {
     replica.secure_commit(index);
   }
+  parent.has_given_birth = true;
   context_.trace(remains_.contains(child.id) ? "ranges.born_again" : "ranges.born", child.id);
   if (births_.empty()) {
     context_.loop.defer(Callback<>::to<&LocalRanges::add_born>(this));
@@ -257,7 +264,7 @@ bool LocalRanges::compare(RangeId range) {
   const Descriptor& listed = entry->descriptor;
   if (!listed.has_member(context_.self)) {
     if (local == nullptr ? has_log : has_left(*local, listed)) {
-      if (local != nullptr && may_have_returned(*local, listed)) {
+      if (local != nullptr && (may_have_returned(*local, listed) || has_unsaved_split(*local))) {
         return false;
       }
       remove(range, /*leaves_tombstone=*/!QUORATE_INJECTED_BUG(no_tombstone));
