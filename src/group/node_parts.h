@@ -6,6 +6,7 @@
 // 2. `mesh` is null until the host has started; every sender checks it.
 // Owned by the host, which outlives its replicas; on the node's loop.
 
+#include <string>
 #include <vector>
 
 #include "base/result.h"
@@ -52,6 +53,13 @@ class ReplicaOwner {
   [[nodiscard]] virtual bool is_away(NodeId node) const = 0;
 };
 
+/// The memory in which an outbox builds a message. Empty between messages.
+struct MessageBuffers {
+  std::vector<storage::LogEntry> entries;
+  std::vector<Buffer> parts;
+  std::string head;
+};
+
 struct NodeParts {
   env::Clock& clock;
   env::Loop& loop;
@@ -67,9 +75,11 @@ struct NodeParts {
   std::size_t proposed_bytes = 0;        ///< size of all replicas' proposals that are not executed yet
   std::uint64_t postponed_appliers = 0;  ///< appliers that continue in the next loop iteration
   std::vector<storage::LogOp> log_ops;   ///< empty between writes; all replicas use its memory again
+  MessageBuffers message;                ///< likewise
   EngineWriter* engine = nullptr;        ///< for flushes that replicas share
 
   // Shared by the ranges (range_groups.h).
+  std::vector<std::vector<consensus::Effect>> spare_effects;  ///< empty vectors, which a range borrows for an input
   SliceBudget* slices = nullptr;
   SnapshotSlots* sending_slots = nullptr;
   SnapshotSlots* receiving_slots = nullptr;

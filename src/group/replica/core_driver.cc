@@ -1,11 +1,18 @@
 #include "group/replica/core_driver.h"
 
 #include "base/assert.h"
+#include "group/range_groups.h"
 #include "group/repair/log_repair.h"
 
 namespace quorate::group {
 
 using namespace consensus;  // this file uses the contract's types throughout
+
+namespace {
+
+constexpr std::size_t kSpareBuffers = 8;
+
+}  // namespace
 
 CoreDriver::CoreDriver(ReplicaStart& start, NodeParts& node)
     : group_(start.group),
@@ -29,6 +36,7 @@ void CoreDriver::start() {
   executor_.admit(effects_, ready_);
   carry_out_ready();
   finish_input();
+  give_back_buffers();
   handling_ = false;
 }
 
@@ -42,10 +50,16 @@ void CoreDriver::stop() {
 void CoreDriver::begin_input() {
   QUORATE_ASSERT(!handling_, "a core is never entered twice", group_);
   handling_ = true;
+  if (is_range(group_)) {
+    borrow(ready_);
+    borrow(effects_);
+    core_->take_effects(effects_);  // there are none, so the core gets the buffer
+  }
 }
 
 void CoreDriver::end_input() {
   finish_input();
+  give_back_buffers();
   handling_ = false;
   record_loss_repaired();
 }
@@ -86,12 +100,28 @@ void CoreDriver::carry_out_ready() {
   ready_.clear();
 }
 
-void CoreDriver::release_effects() {
-  ready_ = std::vector<Effect>();
-  effects_ = std::vector<Effect>();
-  core_->take_effects(effects_);  // swaps the buffers
-  QUORATE_ASSERT(effects_.empty(), "all effects were taken", group_);
-  effects_ = std::vector<Effect>();
+void CoreDriver::borrow(std::vector<Effect>& buffer) {
+  if (buffer.capacity() == 0 && !node_.spare_effects.empty()) {
+    buffer = std::move(node_.spare_effects.back());
+    node_.spare_effects.pop_back();
+  }
+}
+
+void CoreDriver::give_back(std::vector<Effect>& buffer) {
+  QUORATE_ASSERT(buffer.empty(), "all effects were carried out", group_);
+  if (buffer.capacity() != 0 && node_.spare_effects.size() < kSpareBuffers) {
+    node_.spare_effects.push_back(std::move(buffer));
+  }
+  buffer = std::vector<Effect>();
+}
+
+void CoreDriver::give_back_buffers() {
+  if (is_range(group_)) {
+    give_back(effects_);
+    core_->take_effects(effects_);
+    give_back(effects_);
+    give_back(ready_);
+  }
 }
 
 void CoreDriver::on_message(NodeId from, ByteView core_bytes, std::span<const Entry> entries) {
@@ -107,6 +137,9 @@ void CoreDriver::on_durable(WriteSeq write_seq) {
 bool CoreDriver::confirm(WriteSeq write_seq) {
   if (QUORATE_INJECTED_BUG(ack_before_sync)) {
     return false;  // this write was confirmed before
+  }
+  if (is_range(group_)) {
+    borrow(ready_);
   }
   executor_.confirm(write_seq, ready_);
   carry_out_ready();

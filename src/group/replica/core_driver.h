@@ -109,8 +109,6 @@ class CoreDriver {
   void schedule_iteration_end();
   /// Call it before each write to the log.
   void write_log_repair();
-  /// Frees the buffers that a burst has left, also the core's. Not while effects are carried out.
-  void release_effects();
   void end_loss();
   void trace(std::string_view name, std::uint64_t number = 0) { node_.traces.trace({name, group_.value(), number}); }
 
@@ -128,6 +126,10 @@ class CoreDriver {
  private:
   void begin_input();
   void end_input();
+  /// A range has buffers for effects only during an input. The node's few spare ones stay in the processor's cache.
+  void borrow(std::vector<consensus::Effect>& buffer);
+  void give_back(std::vector<consensus::Effect>& buffer);
+  void give_back_buffers();
   void carry_out_effects();
   void carry_out_ready();
   /// Called when the core's loss is repaired: records that in the log.

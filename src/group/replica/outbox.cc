@@ -14,14 +14,14 @@ void Outbox::send(Send message) {
   if (stopped_) {
     return;
   }
-  Lane& lane = lane_of(message.to);
-  if (lane.fetching) {
-    park(lane, std::move(message));
+  if (const auto lane = std::ranges::find(lanes_, message.to, &Lane::to); lane != lanes_.end() && lane->fetching) {
+    park(*lane, std::move(message));
     return;
   }
   LogIndex missing;
   if (attempt(message, missing) == Attempt::needs_disk) {
     node_.traces.trace({"group.send_fetches", group_.value(), missing.value()});
+    Lane& lane = lane_of(message.to);
     park(lane, std::move(message));
     fetch(lane, missing);
   }
@@ -37,7 +37,6 @@ Outbox::Lane& Outbox::lane_of(NodeId node) {
 }
 
 Outbox::Attempt Outbox::attempt(const Send& message, LogIndex& missing) {
-  entries_.clear();
   if (message.attach.has_value()) {
     const Attach& attach = *message.attach;
     // While a message waits for the disk, the log may lose these entries at either end. Then no fetch could ever load
@@ -53,48 +52,49 @@ Outbox::Attempt Outbox::attempt(const Send& message, LogIndex& missing) {
     }
   }
   pass_to_links(message);
-  entries_.clear();
+  node_.message.entries.clear();
   return Attempt::finished;
 }
 
 Outbox::Attempt Outbox::collect(const Attach& attach, LogIndex& missing) {
+  std::vector<storage::LogEntry>& entries = node_.message.entries;
   std::size_t bytes = 0;
   for (LogIndex next = attach.first; next <= attach.last;) {
-    const std::size_t before = entries_.size();
-    if (!node_.log.cached(group_, next, attach.last, limits_.max_attached_bytes - bytes, entries_)) {
+    const std::size_t before = entries.size();
+    if (!node_.log.cached(group_, next, attach.last, limits_.max_attached_bytes - bytes, entries)) {
       missing = next;
       // Send what is in memory first. Fetching the rest could remove it from the cache, and that could repeat forever.
-      return entries_.empty() ? Attempt::needs_disk : Attempt::finished;
+      return entries.empty() ? Attempt::needs_disk : Attempt::finished;
     }
-    for (std::size_t i = before; i < entries_.size(); ++i) {
-      bytes += entries_[i].payload.size();
+    for (std::size_t i = before; i < entries.size(); ++i) {
+      bytes += entries[i].payload.size();
       if (bytes > limits_.max_attached_bytes && i > 0) {
-        entries_.resize(i);
+        entries.resize(i);
         return Attempt::finished;
       }
     }
-    if (entries_.size() == before || bytes >= limits_.max_attached_bytes) {
+    if (entries.size() == before || bytes >= limits_.max_attached_bytes) {
       return Attempt::finished;
     }
-    next = entries_.back().id.index.next();
+    next = entries.back().id.index.next();
   }
   return Attempt::finished;
 }
 
 void Outbox::pass_to_links(const Send& message) {
-  parts_.clear();
-  encode_message(message.message.view(), entries_, scratch_, parts_);
-  const bool sent = node_.mesh != nullptr && node_.mesh->send(message.to, peer::Channel::consensus, group_, parts_);
-  parts_.clear();
+  auto& [entries, parts, head] = node_.message;
+  encode_message(message.message.view(), entries, head, parts);
+  const bool sent = node_.mesh != nullptr && node_.mesh->send(message.to, peer::Channel::consensus, group_, parts);
+  parts.clear();
   if (!message.attach.has_value()) {
     return;
   }
   const Attach& attach = *message.attach;
-  if (!sent || entries_.empty()) {
+  if (!sent || entries.empty()) {
     drop(message.to, attach.first, attach.last);
-  } else if (entries_.back().id.index < attach.last) {
-    node_.traces.trace({"group.send_shortened", group_.value(), entries_.size()});
-    drop(message.to, entries_.back().id.index.next(), attach.last);
+  } else if (entries.back().id.index < attach.last) {
+    node_.traces.trace({"group.send_shortened", group_.value(), entries.size()});
+    drop(message.to, entries.back().id.index.next(), attach.last);
   }
 }
 
@@ -155,9 +155,6 @@ void Outbox::take_dropped(std::vector<consensus::SendDropped>& out) {
 }
 
 void Outbox::release_buffers() {
-  entries_ = std::vector<storage::LogEntry>();
-  parts_ = std::vector<Buffer>();
-  std::string().swap(scratch_);
   if (std::ranges::none_of(lanes_, &Lane::fetching)) {
     lanes_ = std::vector<Lane>();
   }

@@ -48,7 +48,7 @@ class Outbox {
   /// Valid until the next call.
   [[nodiscard]] Lane& lane_of(NodeId node);
   [[nodiscard]] Attempt attempt(const consensus::Send& message, LogIndex& missing);
-  /// Collects the attached entries into entries_, up to the size limit of a message.
+  /// Collects the attached entries into the node's buffer, up to the size limit of a message.
   [[nodiscard]] Attempt collect(const consensus::Attach& attach, LogIndex& missing);
   void pass_to_links(const consensus::Send& message);
   void park(Lane& lane, consensus::Send message);
@@ -61,13 +61,10 @@ class Outbox {
   NodeParts& node_;
   const ReplicaLimits& limits_;
   Callback<> wake_;
-  std::vector<Lane> lanes_;  ///< one per node that was ever sent a message
+  std::vector<Lane> lanes_;  ///< one per node whose messages ever had to wait
   std::vector<consensus::SendDropped> dropped_;
   env::TimerId next_iteration_ = 0;
   bool stopped_ = false;
-  std::vector<storage::LogEntry> entries_;  // a member only to reuse its memory
-  std::vector<Buffer> parts_;
-  std::string scratch_;
 };
 
 }  // namespace quorate::group

@@ -152,7 +152,6 @@ void ReplicaImpl::finish_input() {
 
 /// A node has thousands of ranges, and each is busy at some time.
 void ReplicaImpl::release_buffers() {
-  release_effects();
   proposals_.release_buffers();
   reads_.release_buffers();
   durable_.release_buffers();
