@@ -137,6 +137,7 @@ void Layout::count(const Step& step, Range& range, Range* source) {
         if (Node* const voter = find(id); voter != nullptr) {
           count_replica(*voter, range, 1);
           voter->arrivals += range.has_voter(*voter) ? 0U : 1U;
+          voter->arriving_bytes += range.has_voter(*voter) ? 0U : range.view->size_bytes;
         }
       }
       if (!std::ranges::binary_search(step.voters, range.view->leader)) {

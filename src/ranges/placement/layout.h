@@ -27,6 +27,7 @@ struct Node {
   std::int64_t leaders = 0;
   std::int64_t load = 0;     ///< of the ranges that it leads
   std::size_t arrivals = 0;  ///< replicas that it is to receive
+  std::uint64_t arriving_bytes = 0;
 
   [[nodiscard]] bool is_up() const { return view->health == NodeView::Health::up; }
   [[nodiscard]] bool is_dead() const { return view->health == NodeView::Health::dead; }
@@ -84,7 +85,12 @@ class Layout {
   [[nodiscard]] bool knows_leaders() const { return knows_leaders_; }
 
   [[nodiscard]] bool may_move() const { return moves_ < options_.moves_per_node * nodes_.size(); }
-  [[nodiscard]] bool may_receive(const Node& node) const { return node.arrivals < options_.moves_per_node; }
+  /// A small range's move mostly waits for commits and a flush, so many run at once. Large ones would only wait for
+  /// each other, and could not split meanwhile.
+  [[nodiscard]] bool may_receive(const Node& node) const {
+    constexpr std::uint64_t kFullRanges = 6;
+    return node.arrivals < options_.moves_per_node && node.arriving_bytes / kFullRanges < options_.range_max_bytes;
+  }
   [[nodiscard]] bool may_transfer() const { return transfers_ < options_.most_transfers; }
   [[nodiscard]] bool may_merge() const { return merges_ < options_.most_merges; }
 

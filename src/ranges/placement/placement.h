@@ -19,7 +19,7 @@ struct PlacementOptions {
   /// A quiet range up to this size merges into its left neighbour, if both together have at most half the maximum.
   std::uint64_t merge_max_bytes = 8U << 20;
   std::uint32_t hot_load = 2000;     ///< requests a second from which the load of a node counts for its leaders
-  std::size_t moves_per_node = 8;    ///< most moves under way to one node
+  std::size_t moves_per_node = 64;   ///< most moves under way to one node; fewer if the ranges are large
   std::size_t most_transfers = 256;  ///< most transfers of leadership under way
   std::size_t most_merges = 16;      ///< most merges under way
   bool balances = true;              ///< false: steps only for repair and drain

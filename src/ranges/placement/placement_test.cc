@@ -19,6 +19,20 @@ ModelCluster cluster_on_first_three(std::size_t nodes, int ranges) {
   return cluster;
 }
 
+TEST(Placement, MovesManySmallRangesAtOnceButFewLargeOnes) {
+  const auto moves_of = [](std::uint64_t size_bytes) {
+    ModelCluster cluster(4);
+    cluster.options.balances = false;
+    cluster.node(3).health = dead;
+    for (int i = 0; i < 100; ++i) {
+      cluster.add_range(node_ids({1, 2, 3}), size_bytes);
+    }
+    return cluster.plan().size();
+  };
+  EXPECT_EQ(moves_of(1000), PlacementOptions().moves_per_node);
+  EXPECT_EQ(moves_of(PlacementOptions().range_max_bytes), 6U);
+}
+
 TEST(Placement, RepairsTheMostEndangeredRangeFirstAndNoneWithoutAMajority) {
   ModelCluster cluster(6);
   cluster.options = {.moves_per_node = 1, .balances = false};
