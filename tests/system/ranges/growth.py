@@ -85,8 +85,10 @@ def lose_majority(cluster):
         assert bool(put.error) != has_majority, f"{put} in {range_of(put.key)}, while {down} are down"
     failed = [put for put in puts if put.error]
     print(f"  {' and '.join(sorted(down))} are down: {len(puts) - len(failed)} puts succeed; {len(failed)} to ranges without a majority "
-          f"fail within {max(put.ended - put.began for put in failed):.1f} s: {failed[0].error}")
-    assert all("majority" in put.error for put in failed), {put.error for put in failed}
+          f"fail within {max(put.ended - put.began for put in failed):.1f} s, such as: {failed[0].error}")
+    # A leader may have proposed the write before it learnt of the loss.
+    unclear = [put for put in failed if "has no majority" not in put.error and "may still take effect" not in put.error]
+    assert not unclear, unclear[:3]
     cluster.start()
 
 
