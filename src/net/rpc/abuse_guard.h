@@ -23,7 +23,8 @@ class AbuseGuard {
   explicit AbuseGuard(const ServerLimits& limits)
       : resets_(limits.reset_burst, limits.resets_per_second),
         control_frames_(limits.control_frames_per_second, limits.control_frames_per_second),
-        keepalive_min_time_(limits.keepalive_min_time) {}
+        keepalive_min_time_(limits.keepalive_min_time),
+        idle_keepalive_min_time_(limits.idle_keepalive_min_time) {}
 
   /// `waited`: how long the call has been waiting.
   [[nodiscard]] bool allows_reset(Instant now, Duration waited) {
@@ -46,7 +47,7 @@ class AbuseGuard {
     if (is_ping_excused_) {
       is_ping_excused_ = false;
       strikes_ = 0;
-    } else if (has_pinged_ && now - last_ping_ < (has_calls ? keepalive_min_time_ : kIdlePingTime)) {
+    } else if (has_pinged_ && now - last_ping_ < (has_calls ? keepalive_min_time_ : idle_keepalive_min_time_)) {
       ++strikes_;
     }
     has_pinged_ = true;
@@ -58,12 +59,12 @@ class AbuseGuard {
   static constexpr Duration kFreeCancelAfter = std::chrono::milliseconds(100);
   /// A busy client has this many open calls, all with short time-outs.
   static constexpr double kCallsAtATime = 256;
-  static constexpr Duration kIdlePingTime = std::chrono::hours(2);
   static constexpr int kMaxStrikes = 2;
 
   TokenBucket resets_;
   TokenBucket control_frames_;
   Duration keepalive_min_time_;
+  Duration idle_keepalive_min_time_;
   bool is_ping_excused_ = false;
   bool has_pinged_ = false;
   Instant last_ping_;

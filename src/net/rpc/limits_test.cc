@@ -370,6 +370,16 @@ TEST_F(LimitsTest, PingsWithoutACallAreStrikes) {
   expect_calm_down("too_many_pings");
 }
 
+TEST_F(LimitsTest, APortMayAllowPingsWithoutACall) {
+  connect({.idle_keepalive_min_time = std::chrono::seconds(5)});
+  for (int i = 0; i < 20; ++i) {
+    client().ping();
+    wire->run();
+    wire->now += std::chrono::seconds(10);
+  }
+  EXPECT_TRUE(wire->is_open);
+}
+
 TEST_F(LimitsTest, PingsAfterAnswersAreAllowed) {
   connect({.keepalive_min_time = std::chrono::seconds(5)});
   for (int i = 0; i < 50; ++i) {  // bandwidth probes of a busy client

@@ -210,6 +210,7 @@ struct ServerLimits {
   std::uint32_t resets_per_second = 2560;
   std::uint32_t control_frames_per_second = 1000;  ///< PING, SETTINGS, empty DATA, PRIORITY
   Duration keepalive_min_time = std::chrono::seconds(5);
+  Duration idle_keepalive_min_time = std::chrono::hours(2);  ///< the same for a connection without calls
   Duration first_byte_timeout = std::chrono::seconds(5);
   Duration header_timeout = std::chrono::seconds(10);   ///< preface, header block, HTTP/1.1 request
   Duration message_timeout = std::chrono::seconds(30);  ///< from the begin of a call to its first complete message

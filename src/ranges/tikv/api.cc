@@ -61,6 +61,7 @@ rpc::ServerLimits port_limits(rpc::ServerLimits general) {
   general.max_partial_bytes = 2 * general.max_message_bytes;
   general.max_concurrent_streams = 1024;  // as TiKV
   general.max_http_body_bytes = 4U << 10;
+  general.idle_keepalive_min_time = general.keepalive_min_time;  // the Java client always pings, every 10 s
   return general;
 }
 
