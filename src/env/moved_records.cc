@@ -245,7 +245,7 @@ class MovedRecords::Writer {
     return table_.insert_or_assign(from, std::move(row)).first->second;
   }
 
-  /// Takes the piece out of its row. What is left of that row stays.
+  /// Takes the piece out of its row. The rest of that row stays.
   void cut_out(const Piece& piece) {
     const auto at = std::prev(table_.upper_bound(piece.from));
     if (piece.row.to < at->second.to) {

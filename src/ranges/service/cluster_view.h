@@ -1,5 +1,5 @@
 #pragma once
-// What this node knows about all nodes and all ranges: the directory, its own replicas, and the bulletins of the
+// This node's view of all nodes and all ranges: the directory, its own replicas, and the bulletins of the
 // others.
 //
 // Leaders, sizes and load are hints in memory. Each node sends the changes of the ranges that it leads to all others. A

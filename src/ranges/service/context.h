@@ -1,5 +1,5 @@
 #pragma once
-// What the parts of a node's key space share. Owned by the key space, on the loop.
+// The objects that the parts of a node's key space share. Owned by the key space, on the loop.
 
 #include <cstdint>
 #include <utility>

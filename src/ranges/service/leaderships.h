@@ -1,5 +1,5 @@
 #pragma once
-// What this node does for the ranges that it leads: it measures them, splits them by size and by load, removes expired
+// Looks after the ranges that this node leads. It measures them, splits them by size and by load, removes expired
 // keys, carries out placement's steps, and tells the other nodes.
 //
 // Invariants:

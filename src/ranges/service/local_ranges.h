@@ -50,7 +50,7 @@ class LocalRanges {
   [[nodiscard]] std::vector<RangeId> ids() const;
 
  private:
-  /// What the log has of a range without a replica.
+  /// The log's data of a range without a replica.
   enum class Remains : std::uint8_t { log, tombstone };
   struct Birth {
     RangeId range;

@@ -12,7 +12,7 @@
 
 namespace quorate::ranges {
 
-/// What a range's leader knows and the directory does not store.
+/// The facts that a range's leader knows and the directory does not store.
 struct RangeNews {
   RangeId range{};
   Term term{};  ///< none: the sender no longer leads the range

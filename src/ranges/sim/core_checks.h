@@ -32,7 +32,7 @@ class CoreChecks final : public sim::CoreObserver {
   void on_core_durable(const sim::ReplicaName& replica, WriteSeq write_seq) override;
 
  private:
-  /// What a replica must remember once this write is durable.
+  /// A replica must remember this once this write is durable.
   struct Memory {
     WriteSeq write_seq;
     Term term;

@@ -16,7 +16,7 @@ namespace quorate::ranges::simulated {
 
 /// One line: how often the ranges split, merged and moved, and so on.
 [[nodiscard]] std::string summary_of(const sim::Search& search);
-/// What never happened, although the search was long enough for it.
+/// The events that never happened, although the search was long enough for it.
 [[nodiscard]] std::vector<std::string> untested(const sim::Search& search);
 
 }  // namespace quorate::ranges::simulated

@@ -1,6 +1,6 @@
 #pragma once
-// What a cluster must reach by itself after the last fault. Each function returns what is still missing, or an empty
-// text. They only look: no replica wakes.
+// The state that a cluster must reach by itself after the last fault. Each function returns what is still missing, or
+// an empty text. They only look: no replica wakes.
 
 #include <string>
 

@@ -78,7 +78,7 @@ class RangeModelRun {
             between(0, 2) == 0 ? between(1, 3) : 0};
   }
 
-  /// What a read of these keys should see now.
+  /// The pairs that a read of these keys should see now.
   std::vector<Pair> live(ByteView from, ByteView to, const Descriptor& range) {
     std::vector<Pair> pairs;
     for (const auto& [key, stored] : model_) {

@@ -43,7 +43,7 @@ class PairCursor final : public env::RecordCursor {
   [[nodiscard]] bool is_at_hand() override { return settle(false); }
 
  private:
-  struct Position {
+  struct Current {
     bool is_settled = false;
     ByteView key{};  ///< empty: the end
     ByteView value{};
@@ -62,7 +62,7 @@ class PairCursor final : public env::RecordCursor {
   const std::unique_ptr<env::RecordCursor> stored_;
   const std::vector<Change> changes_;
   PairFilter filter_;
-  mutable Position at_;
+  mutable Current at_;
 };
 
 }  // namespace quorate::ranges

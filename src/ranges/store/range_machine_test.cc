@@ -1,4 +1,4 @@
-// What the model test does not reach: refusals, members, limits, dumps, checksums and the keys for a split.
+// Cases that the model test does not reach: refusals, members, limits, dumps, checksums and the keys for a split.
 
 #include "ranges/store/range_machine.h"
 

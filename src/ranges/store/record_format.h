@@ -70,7 +70,7 @@ struct Applied {
 [[nodiscard]] Buffer encode_applied(const Applied& applied);
 [[nodiscard]] bool decode_applied(const Buffer& record, Applied& applied);
 
-/// What an Export sends to an Absorb. Each pair has the user's key and the whole value of its record.
+/// An Export sends this to an Absorb. Each pair has the user's key and the whole value of its record.
 struct Exported {
   std::vector<Pair> pairs{};
 };

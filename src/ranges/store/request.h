@@ -184,7 +184,7 @@ struct Reply {
   std::string why{};
 };
 
-/// Fails if a key is empty, or something is above its limit. The text names the field and the limit.
+/// Fails if something is above its limit. The text names the field and the limit.
 [[nodiscard]] Status validate(const Request& request);
 
 [[nodiscard]] Buffer encode_request(const Request& request);
