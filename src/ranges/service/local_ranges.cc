@@ -107,6 +107,9 @@ Status LocalRanges::add(const Birth& birth) {
   QUORATE_TRY(host.add_group(std::move(config), range->machine, *range));
   range->replica = &host.replica(group_of(birth.range));
   remains_.erase(birth.range);
+  if (range->replica->committed() > range->machine.applied()) {
+    replaying_[birth.range] = range->replica->committed();
+  }
   ++context_.counts.replicas;
   LocalRange& added = *(replicas_[birth.range] = std::move(range));
   events_.on_changed(added);
@@ -253,7 +256,7 @@ bool LocalRanges::compare(RangeId range) {
   if (entry == nullptr) {
     const bool is_stray = directory_.gone.contains(range) && (local != nullptr || remains != remains_.end());
     const bool is_durable = directory_machine_.is_durably_gone(range) || QUORATE_INJECTED_BUG(gone_range_removed_early);
-    if (is_stray && (!is_durable || has_heir_here(range))) {
+    if (is_stray && (!is_durable || has_heir_here(range) || (has_log && is_any_replaying()))) {
       return false;
     }
     if (is_stray) {
@@ -264,7 +267,7 @@ bool LocalRanges::compare(RangeId range) {
   const Descriptor& listed = entry->descriptor;
   if (!listed.has_member(context_.self)) {
     if (local == nullptr ? has_log : has_left(*local, listed)) {
-      if (local != nullptr && (may_have_returned(*local, listed) || has_unsaved_split(*local))) {
+      if (local == nullptr ? is_any_replaying() : may_have_returned(*local, listed) || has_unsaved_split(*local)) {
         return false;
       }
       remove(range, /*leaves_tombstone=*/!QUORATE_INJECTED_BUG(no_tombstone));
@@ -319,6 +322,17 @@ bool LocalRanges::may_be_born_here(const Descriptor& range) const {
   }
   const LocalRange* left = find(range.start);
   return range.members_index == LogIndex(1) && left != nullptr && is_ancestor(*left);
+}
+
+/// Until this is false, a log without records stays, although its range has left the node. It may be born again, and
+/// then give birth to a child that is still here.
+bool LocalRanges::is_any_replaying() {
+  std::erase_if(replaying_, [this](const auto& one) {
+    const auto range = replicas_.find(one.first);
+    return range == replicas_.end() ||
+           (range->second->machine.applied() >= one.second && range->second->machine.is_descriptor_saved());
+  });
+  return !replaying_.empty() && !QUORATE_INJECTED_BUG(unborn_parent_removed);
 }
 
 /// True if `range` is replaced, and may have the only records of a range that this node lacks. That is its heir, or a

@@ -68,6 +68,7 @@ class LocalRanges {
   [[nodiscard]] bool has_left(const LocalRange& range, const Descriptor& listed) const;
   [[nodiscard]] bool may_have_returned(const LocalRange& range, const Descriptor& listed) const;
   [[nodiscard]] bool may_be_born_here(const Descriptor& range) const;
+  [[nodiscard]] bool is_any_replaying();
   [[nodiscard]] bool has_heir_here(RangeId range) const;
   [[nodiscard]] bool found(const RangeEntry& entry);
   void on_founded(std::uint64_t range, Status flushed);
@@ -84,6 +85,8 @@ class LocalRanges {
   std::vector<Birth> births_;   ///< their records are written; they start at the end of this loop iteration
   std::set<RangeId> founding_;  ///< their first records are being flushed
   std::set<RangeId> removing_;
+  std::map<RangeId, LogIndex>
+      replaying_;  ///< replicas that execute their logs again up to a split; some may have ended
   std::set<RangeId> to_compare_;
   std::set<RangeId> to_compare_later_;
   bool follows_directory_ = false;
