@@ -109,7 +109,7 @@ def test_a_backup_has_each_key_once_while_ranges_change_and_a_node_fails(tmp_pat
         # The first range has several pages. After one of them its leader fails, which is also the node that the command asks.
         leader = cluster.node(range_of(cluster, "")["leader"])
         backup = subprocess.Popen([BINARY, "range", "backup", file, f"--endpoints={leader.endpoint}"], stdout=subprocess.DEVNULL)
-        while backup.poll() is None and sum(file_sizes(tmp_path, "backup.part").values()) < 1000:
+        while backup.poll() is None and sum(file_sizes(tmp_path, "backup.*.part").values()) < 1000:
             pass
         leader.kill()
         assert backup.wait(120) == 0

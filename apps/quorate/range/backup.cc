@@ -220,11 +220,11 @@ Status restore(RangeClient& client, const Options& options) {
     return fail(done.error().code,
                 done.error().text + ". Some keys may be restored; repeat the command with --overwrite");
   }
-  print_line(
-      options.is_json()
-          ? totals_json(*totals).number("expired", loader.expired()).done()
-          : "restored " + totals_text(*totals) +
-                (loader.expired() == 0 ? "" : ", but for " + std::to_string(loader.expired()) + " that have expired"));
+  print_line(options.is_json() ? totals_json(*totals).number("expired", loader.expired()).done()
+                               : "restored " + totals_text(*totals) +
+                                     (loader.expired() == 0 ? ""
+                                                            : "; " + std::to_string(loader.expired()) +
+                                                                  " of them had expired, and were left out"));
   return {};
 }
 

@@ -73,6 +73,9 @@ bool BackupTotals::add(std::span<const ranges::Pair> pairs) {
   return true;
 }
 
+BackupWriter::BackupWriter(std::string path)
+    : path_(std::move(path)), part_(path_ + "." + std::to_string(::getpid()) + ".part") {}
+
 BackupWriter::~BackupWriter() {
   if (file_.is_open()) {
     ::unlink(part_.c_str());

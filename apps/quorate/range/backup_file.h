@@ -31,7 +31,7 @@ struct BackupTotals {
 
 class BackupWriter {
  public:
-  explicit BackupWriter(std::string path) : path_(std::move(path)), part_(path_ + ".part") {}
+  explicit BackupWriter(std::string path);
   /// Deletes an unfinished file.
   ~BackupWriter();
   BackupWriter(const BackupWriter&) = delete;

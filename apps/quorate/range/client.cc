@@ -106,14 +106,15 @@ Result<std::string> RangeClient::call(Access access, std::string_view name, std:
 }
 
 Status RangeClient::repeat(const std::function<Status()>& attempt) const {
-  const auto deadline = std::chrono::steady_clock::now() + timeout_;
+  std::optional<std::chrono::steady_clock::time_point> deadline;  // from the first failure: an attempt may take long
   Progress progress;
   for (auto pause = std::chrono::milliseconds(10);; pause = std::min(2 * pause, kLongestPause)) {
     Status done = attempt();
     if (done || done.error().code != ErrorCode::busy) {
       return done;
     }
-    if (std::chrono::steady_clock::now() >= deadline) {
+    deadline = deadline.value_or(std::chrono::steady_clock::now() + timeout_);
+    if (std::chrono::steady_clock::now() >= *deadline) {
       return fail(ErrorCode::busy, "no progress within " + std::to_string(timeout_.count()) +
                                        " s (--wait): " + done.error().text + ". `quorate doctor` looks for the cause");
     }

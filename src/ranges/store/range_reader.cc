@@ -276,7 +276,7 @@ void RangeReader::keep_view(Read& read) {
   read.reply.view = ++last_number_;
   const env::TimerId timer =
       loop_.arm(clock_.now() + kDumpViewLifetime, Callback<>::to<&RangeReader::end_view>(this, read.reply.view));
-  views_.emplace(read.reply.view, View{std::move(read.cursor), read.reply.ranges.front(), timer});
+  views_.emplace(read.reply.view, View{std::move(read.cursor), read.reply.ranges.front(), read.now, timer});
 }
 
 bool RangeReader::resume_dump(std::uint64_t view, Read& read) {
@@ -286,6 +286,7 @@ bool RangeReader::resume_dump(std::uint64_t view, Read& read) {
     return false;
   }
   read.cursor = found->second.cursor;
+  read.now = found->second.now;
   read.reply.ranges = {found->second.range};
   end_view(view);
   return true;

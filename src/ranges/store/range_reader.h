@@ -53,6 +53,7 @@ class RangeReader {
   struct View {
     Cursor cursor;
     Descriptor range;
+    WallTime now;  ///< of the first page; the TTLs of all pages count from it
     env::TimerId timer = 0;
   };
   struct Measuring {
