@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "cluster/http_get.h"
 #include "dev/process.h"
+#include "env/posix/data_directory.h"
 #include "env/posix/port_owner.h"
 #include "server/command_line/own_program.h"
 
@@ -127,6 +128,10 @@ std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan&
                                         members_argument(cluster, node)};
   if (!node.joins) {
     arguments.emplace_back("--initial-cluster-token=quorate-dev");
+  } else if (const auto first =
+                 env_posix::DataDirectory::look(cluster.folder().data_directory(cluster.nodes().front()));
+             first && first->has_value() && flags.empty()) {
+    arguments.push_back("--consensus=" + (*first)->who.protocol);
   }
   if (node.zookeeper_port != 0) {
     arguments.push_back("--zookeeper-listen=" + node.zookeeper_address());
@@ -149,6 +154,7 @@ Result<Cluster> Cluster::open(const std::string& directory, std::vector<std::str
   cluster.flags_ = std::move(flags);
   std::vector<NodePlan> nodes = cluster.nodes();
   cluster.is_new_ = nodes.empty();
+  cluster.old_size_ = nodes.size();
   if (!cluster.is_new_ && (size == 0 || size == nodes.size())) {
     return cluster;
   }

@@ -41,6 +41,8 @@ class Cluster {
   [[nodiscard]] const std::vector<NodePlan>& nodes() const { return folder_.nodes(); }
   /// True if open() created the cluster. None of its nodes has run yet.
   [[nodiscard]] bool is_new() const { return is_new_; }
+  /// The number of nodes before open().
+  [[nodiscard]] std::size_t old_size() const { return old_size_; }
   [[nodiscard]] Result<NodePlan> find(const std::string& name) const;
 
   /// Starts the node unless it runs. With `dies_with_parent` the kernel kills it when this process ends.
@@ -63,6 +65,7 @@ class Cluster {
   std::vector<std::string> flags_;
   std::map<std::string, std::uintmax_t> log_begins_;  ///< size of a node's log when this object started the node
   bool is_new_ = false;
+  std::size_t old_size_ = 0;
 };
 
 /// True if a server could listen on this port of 127.0.0.1.

@@ -84,6 +84,9 @@ void undo_start(Cluster& cluster, const std::vector<NodePlan>& started) {
     if (const Status forgotten = cluster.folder().forget_nodes(); !forgotten) {
       (void)fail_with(forgotten.error().text);
     }
+  } else if (std::vector<NodePlan> nodes = cluster.nodes(); nodes.size() > cluster.old_size()) {
+    nodes.resize(cluster.old_size());  // or every later start would fail for a node that cannot join
+    (void)cluster.folder().write_nodes(std::move(nodes));
   }
 }
 

@@ -150,6 +150,7 @@ class SelfJoin {
       members = read_described_members(answer);
       return !members.empty();
     }));
+    const std::string_view scheme = security_.insecure_transport ? "http" : "https";  // calls carry a password
     std::vector<std::string> addresses;
     for (const DescribedMember& member : members) {
       if (member.name.empty() || member.id == earlier_ || member.peer_urls.empty()) {
@@ -158,7 +159,7 @@ class SelfJoin {
       QUORATE_TRY(check_is_other(member));
       addresses.push_back(group::address_of({member.id, member.peer_urls.front()}));
       for (const std::string& url : member.client_urls) {  // a learner refuses some calls
-        if (url.starts_with("http") && std::ranges::find(endpoints_, url) == endpoints_.end()) {
+        if (url.starts_with(scheme) && std::ranges::find(endpoints_, url) == endpoints_.end()) {
           endpoints_.push_back(url);
         }
       }
