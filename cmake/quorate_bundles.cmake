@@ -23,10 +23,10 @@ if(QUORATE_UNITY AND NOT QUORATE_TESTS)
   # The products. No bundle has both platform and product, so a program links only the products that it lists.
   quorate_bundle(etcd/wire etcd/auth etcd/store etcd/files/bbolt etcd/files/backup etcd/service)
   quorate_bundle(zookeeper/tree zookeeper/files/format zookeeper/service register/store register/service)
-  quorate_bundle(ranges/store ranges/directory ranges/placement ranges/service)
+  quorate_bundle(ranges/store ranges/directory ranges/placement ranges/service ranges/admin)
   quorate_bundle(etcd/api etcd/gateway etcd/http zookeeper/api register/api ranges/tikv)
   quorate_bundle(server/command_line etcd/files etcd/hosting zookeeper/takeover zookeeper/config zookeeper/files zookeeper/hosting
-    register/client register/hosting ranges/admin ranges/hosting)
+    register/client register/hosting ranges/hosting)
 
   # A compiler needs up to 1.6 GB for a bundle. And more compilers than cores only push each other out of the processor's cache.
   cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)

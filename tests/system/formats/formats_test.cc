@@ -105,7 +105,7 @@ void add_raft(std::vector<Format>& formats) {
   add_messages(formats, "raft", messages, &raft::decode,
                {"pre_vote_request", "pre_vote_response", "vote_request", "vote_response", "append", "append_accepted",
                 "append_rejected", "heartbeat", "heartbeat_response", "commit_notice", "read_request", "read_response",
-                "timeout_now", "append_accepted_uncounted", "heartbeat_response_uncounted"});
+                "timeout_now", "rest", "wake", "append_accepted_uncounted", "heartbeat_response_uncounted"});
   formats.push_back({"raft.hard_state", text(encode(consensus::HardState{Term(300), NodeId(7)})),
                      again([](const Buffer& bytes) { return consensus::decode_hard_state(bytes.view()); },
                            [](const consensus::HardState& state) { return text(encode(state)); })});
@@ -137,7 +137,7 @@ void add_zab(std::vector<Format>& formats) {
       formats, "zab", messages, &zab::decode,
       {"notification", "notification_response", "new_epoch", "ack_epoch", "sync", "broadcast",
        "append_accepted_uncounted", "append_rejected", "heartbeat", "heartbeat_response_uncounted", "commit_notice",
-       "read_request", "read_response", "timeout_now", "append_accepted", "heartbeat_response"});
+       "read_request", "read_response", "timeout_now", "rest", "wake", "append_accepted", "heartbeat_response"});
 }
 
 void add_paxos(std::vector<Format>& formats) {
