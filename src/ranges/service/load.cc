@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::uint32_t kSamplesPerPeriod = 16;
 constexpr std::uint32_t kHotPeriodsUntilSplit = 5;
-constexpr std::size_t kMostSamples = 4 * kSamplesPerPeriod * kHotPeriodsUntilSplit;
+constexpr std::size_t kMostSampledRequests = 4 * kSamplesPerPeriod * kHotPeriodsUntilSplit;
 
 bool halves(std::span<const std::string> sample, const std::string& key) {
   const auto left = static_cast<std::size_t>(std::ranges::count_if(sample, [&](const auto& one) { return one < key; }));
@@ -22,7 +22,7 @@ bool Load::count(Instant now, ByteView key) {
   if (is_idle()) {
     since_ = now;
   }
-  if (sample_every_ != 0 && requests_ % sample_every_ == 0 && sample_.size() < kMostSamples) {
+  if (sample_every_ != 0 && requests_ % sample_every_ == 0 && sample_.size() < kMostSampledRequests) {
     sample_.emplace_back(key);
   }
   return requests_++ == 0;
