@@ -97,8 +97,7 @@ void begin_after_snapshot(storage::RecoveredGroup& group, const consensus::Snaps
 }  // namespace
 
 GroupRecovery::GroupRecovery(const HostConfig& config, storage::Recovery found, NodeParts& node,
-                             const HostedGroups& groups, GroupRemovals& removals, MemberLinks& members,
-                             Router& router)
+                             const HostedGroups& groups, GroupRemovals& removals, MemberLinks& members, Router& router)
     : config_(config),
       logged_(std::move(found)),
       node_(node),
@@ -126,7 +125,11 @@ Result<ReplicaStart> GroupRecovery::recover(const GroupConfig& config, state::St
     recovered = &logged_.note_lost(config.group);
   }
   // A half-removed group has forgotten its promises. With its first members it could vote against them.
-  const bool may_be_born = config.birth && !logged_.half_removed().contains(config.group);
+  const bool is_half_removed = logged_.half_removed().contains(config.group);
+  const bool may_be_born = config.birth && !is_half_removed;
+  if (is_half_removed && config.may_be_blank) {
+    recovered = &logged_.note_lost(config.group);  // and a blank replica votes too
+  }
   const Origin origin{
       .has_birth = may_be_born && recover_machine(machine, state::kFirstGeneration) == kRestoredEntry.index,
       .is_fresh = recovered == nullptr || recovered->is_removed || is_tombstone(*recovered)};
