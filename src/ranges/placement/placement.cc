@@ -71,6 +71,14 @@ std::optional<std::string> needs(std::span<const NodeView> nodes, std::span<cons
   if (leaving == nullptr) {
     return std::nullopt;
   }
+  const auto has_gap = [](const RangeView& left, const RangeView& right) {
+    return !left.descriptor->end.empty() && left.descriptor->end < right.descriptor->start;
+  };
+  const bool lacks_child = !ranges.empty() && (std::ranges::adjacent_find(ranges, has_gap) != ranges.end() ||
+                                               !ranges.back().descriptor->end.empty());
+  if (lacks_child && std::ranges::find(nodes, node, &NodeView::id)->health != NodeView::Health::dead) {
+    return "a range has just split, and its child may need " + leaving->name() + "; try again";
+  }
   const auto depends = [leaving](const placement::Range& range) { return placement::depends_on(range, *leaving); };
   const auto first = std::ranges::find_if(layout.ranges(), depends);
   if (first == layout.ranges().end() || QUORATE_INJECTED_BUG(needed_node_is_removed)) {

@@ -14,7 +14,8 @@ using Share = ModelCluster::Share;
 ModelCluster cluster_on_first_three(std::size_t nodes, int ranges) {
   ModelCluster cluster(nodes);
   for (int i = 0; i < ranges; ++i) {
-    cluster.add_range(node_ids({1, 2, 3}));
+    Descriptor& range = cluster.add_range(node_ids({1, 2, 3})).descriptor;
+    range.end = i + 1 < ranges ? range.end : "";
   }
   return cluster;
 }
@@ -191,6 +192,14 @@ TEST(Placement, NeedsANodeUnlessTheOthersAreAMajority) {
   cluster.node(2).health = dead;
   EXPECT_NE(why(1), "") << "it has the last copy";
   EXPECT_NE(why(2), "") << "it may come back, and then the ranges have a majority again";
+}
+
+TEST(Placement, NeedsEveryNodeWhileAChildIsNotReported) {
+  ModelCluster cluster = cluster_on_first_three(4, 3);
+  std::vector<RangeView> views = cluster.views();
+  EXPECT_FALSE(needs(cluster.nodes, views, NodeId(4)));
+  views.erase(views.begin() + 1);
+  EXPECT_TRUE(needs(cluster.nodes, views, NodeId(4)));
 }
 
 TEST(Placement, PlansForAHundredThousandRanges) {
