@@ -40,7 +40,10 @@ bool depends_on(const Range& range, const Node& node) {
   }
   // A node that is not up counts too. It may only be restarting, and the range may wait for it.
   const std::size_t others_up = range.voters_up - (node.is_up() ? 1 : 0);
-  return descriptor.is_joint || others_up < majority_of(descriptor.voters.size());
+  // A child may have been born on this node only. The others are then blank until it has a leader.
+  const bool may_have_only_copy =
+      descriptor.version > 1 && descriptor.members_index == LogIndex(1) && range.view->leader.is_none();
+  return descriptor.is_joint || may_have_only_copy || others_up < majority_of(descriptor.voters.size());
 }
 
 }  // namespace
