@@ -46,7 +46,7 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   Term term;
   NodeId leader;  ///< none: unknown
   bool is_leader = false;
-  bool has_given_birth = false;            ///< in this incarnation
+  bool may_be_parent = false;              ///< it has given birth, or may have in an earlier incarnation
   bool is_counted_without_leader = false;  ///< see KeySpaceCounts
   std::vector<Ticket> held;                ///< requests that wait for a leader; some may have ended
 

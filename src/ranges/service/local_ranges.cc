@@ -16,7 +16,7 @@ constexpr int kComparisonsPerElectionTimeout = 10;
 /// The host would delay the removal until the split is saved, and let the replica run. The range could make it a voter
 /// again in that time, but a removal cannot be taken back.
 bool has_unsaved_split(const LocalRange& range) {
-  return range.has_given_birth && !range.machine.is_descriptor_saved() && !QUORATE_INJECTED_BUG(removal_decided_early);
+  return range.may_be_parent && !range.machine.is_descriptor_saved() && !QUORATE_INJECTED_BUG(removal_decided_early);
 }
 
 }  // namespace
@@ -107,6 +107,7 @@ Status LocalRanges::add(const Birth& birth) {
   QUORATE_TRY(host.add_group(std::move(config), range->machine, *range));
   range->replica = &host.replica(group_of(birth.range));
   remains_.erase(birth.range);
+  range->may_be_parent = range->replica->committed() > LogIndex(1);
   if (range->replica->committed() > range->machine.applied()) {
     replaying_[birth.range] = range->replica->committed();
   }
@@ -140,7 +141,7 @@ bool LocalRanges::bear(LocalRange& parent, const Descriptor& child, LogIndex ind
   if (!QUORATE_INJECTED_BUG(split_not_secured)) {
     replica.secure_commit(index);
   }
-  parent.has_given_birth = true;
+  parent.may_be_parent = true;
   context_.trace(remains_.contains(child.id) ? "ranges.born_again" : "ranges.born", child.id);
   if (births_.empty()) {
     context_.loop.defer(Callback<>::to<&LocalRanges::add_born>(this));
