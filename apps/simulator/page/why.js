@@ -88,6 +88,13 @@ const RAFT = {
   membership_from_snapshot: "{n} takes the members from the snapshot.",
   own_disk_hangs: "{n} lets another node lead, because its own disk hangs.",
   discard_refused: "{n} keeps its log: not everything up to {a} is committed.",
+  leader_rests: "{n} has nothing to do, so it stops its heartbeats.",
+  leader_wakes: "{n} has work again, so it sends heartbeats.",
+  follower_wakes: "{n} starts its election timer again, and expects to hear {na}.",
+  leader_distrusted: "{n} no longer relies on {na}, which is down, has restarted or campaigns.",
+  rest_refused: "{n} does not rest yet: it lacks entries of {na}.",
+  waits_for_links: "{n} does not campaign: too few voters are linked.",
+  follower_lost_log: "{n} learns that {na} has lost its log, and forgets what {na} has acknowledged.",
 };
 
 const MULTIPAXOS = {
@@ -275,6 +282,8 @@ const ACTIONS = {
 /// The commands of a written scenario, if its events do not say it better. {x} and {y} are the names in the command;
 /// for a link n1->n2, {x} is "n1 to n2", {from} is n1 and {to} is n2.
 const SCRIPTED = {
+  blank: "{x} is removed and added again. It keeps its term and its vote, but has no log.",
+  link: "Each node learns that its links to the others work.",
   restart: "{x} starts again, with what is on its disk.",
   crash: "{x} stops. Its memory is lost, and its disk stays.",
   damage: "The disk of {x} loses data.",
