@@ -159,6 +159,10 @@ health::ServiceReport KeySpace::health() const {
 }
 
 std::optional<std::string> KeySpace::needs(NodeId member) const {
+  const DirectoryService& directory = parts_->directory;
+  if (!parts_->is_registered && (!directory.directory().ranges.empty() || !directory.leader().is_none())) {
+    return "the leader has just started, and does not know the present ranges yet; try again";
+  }
   return ranges::needs(parts_->cluster.nodes(), parts_->cluster.ranges(), member);
 }
 
