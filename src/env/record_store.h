@@ -50,7 +50,7 @@ struct Selection {
   };
   std::vector<Interval> intervals{};  ///< in the order of the visit, which may be any order
   bool is_backward = false;           ///< each interval is visited from its last key down
-  bool fills_cache = true;            ///< false for long scans, which read each block once
+  bool fills_cache = true;            ///< a hint: false for long scans. RocksDB fills it anyway
 };
 
 /// The result of a read that must not wait: a value, no record, or "ask again after the callback".
