@@ -48,7 +48,7 @@ struct Directory {
   std::set<RangeId> gone;      ///< merged into a neighbour, or replaced
   std::set<RangeId> replaced;  ///< those that had lost their majority
   std::map<NodeId, NodeEntry> nodes;
-  RangeId next_id{1};
+  RangeId next_id{};  ///< none until the first id is taken
 
   /// Null before the first range exists. For a moment after a split, the entry may end at or before `key`.
   [[nodiscard]] const RangeEntry* find(ByteView key) const {

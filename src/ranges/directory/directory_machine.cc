@@ -1,5 +1,6 @@
 #include "ranges/directory/directory_machine.h"
 
+#include <algorithm>
 #include <memory>
 
 #include "base/assert.h"
@@ -162,7 +163,8 @@ RangeId DirectoryMachine::replace(const Replace& command) {
 
 RangeId DirectoryMachine::take_ids(std::uint64_t count) {
   RangeId& next = live_.directory.next_id;
-  if (count >= kRangeGroups - next.value()) {
+  next = std::max(next, ids_.first);
+  if (count >= ids_.end.value() - next.value()) {
     return {};
   }
   const RangeId first = std::exchange(next, RangeId(next.value() + count));

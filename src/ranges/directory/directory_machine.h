@@ -31,8 +31,8 @@ class DirectoryObserver {
 
 class DirectoryMachine final : public state::StateMachine {
  public:
-  DirectoryMachine(GroupId group, env::RecordStore& records, DirectoryObserver& observer)
-      : records_(records), observer_(observer), group_(group) {}
+  DirectoryMachine(GroupId group, RangeIds ids, env::RecordStore& records, DirectoryObserver& observer)
+      : records_(records), observer_(observer), group_(group), ids_(ids) {}
 
   [[nodiscard]] const Directory& directory() const { return live_.directory; }
   /// True if the range is gone, and this node will still know that after a crash.
@@ -79,6 +79,7 @@ class DirectoryMachine final : public state::StateMachine {
   env::RecordStore& records_;
   DirectoryObserver& observer_;
   const GroupId group_;
+  const RangeIds ids_;
   State live_;
   State restored_;
   std::deque<std::pair<LogIndex, env::RecordBatch::Op>> unsaved_;  ///< with the entries that made them

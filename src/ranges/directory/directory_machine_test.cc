@@ -50,7 +50,7 @@ struct TestDirectory : DirectoryObserver {
   storage::TestEntropy entropy{1};
   storage::MemoryRecords records;
   storage::MemoryRecordStore store{records, loop, loop, entropy};
-  DirectoryMachine machine{GroupId(7), store, *this};
+  DirectoryMachine machine{GroupId(7), ids_of(KeySpaceKind::raw), store, *this};
   RangeId result;
 };
 

@@ -27,7 +27,7 @@ class RangesProduct final : public Product {
   [[nodiscard]] bool is_wanted() const override { return settings_.listen.has_value(); }
 
   [[nodiscard]] std::optional<health::ServiceReport> describe(GroupId group) const override {
-    if (group != ranges::kDirectoryGroup && ranges::range_of(group).is_none()) {
+    if (group != ranges::directory_group(ranges::KeySpaceKind::raw) && ranges::range_of(group).is_none()) {
       return std::nullopt;
     }
     return health::ServiceReport{.name = std::string(kRangesName), .start_with = std::string(kRangesFlag)};

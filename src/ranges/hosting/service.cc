@@ -49,7 +49,8 @@ health::ServiceReport RangesService::health() const {
   report.start_with = kRangesFlag;
   report.policy = policy_of(settings_.key_space);
   // A node that is cut off would take all ranges for lost. The finding about the directory says what is wrong then.
-  if (context_.node.is_ready() && !context_.node.host().status(ranges::kDirectoryGroup).leader.is_none()) {
+  const GroupId directory = ranges::directory_group(key_space_.options().kind);
+  if (context_.node.is_ready() && !context_.node.host().status(directory).leader.is_none()) {
     report.alarms = ranges::judge_ranges(census_.lasting(), settings_.key_space.placement);
   }
   report.limits = port_->clients().reached_limits();

@@ -13,7 +13,7 @@ DirectoryService::DirectoryService(Context& context, const service::GroupContext
     : context_(context),
       events_(events),
       parts_(group.config, group.group, group.self, group.incarnation, group.clock, group.loop, group.traces, *this),
-      machine_(group.group, group.records, *this) {}
+      machine_(group.group, ids_of(context.options.kind), group.records, *this) {}
 
 service::Ticket DirectoryService::execute(const DirectoryCommand& command, service::AnswerTo to) {
   return execute(encode_directory_command(command), Instant::max(), to);

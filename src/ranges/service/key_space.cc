@@ -102,7 +102,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
       register_node();
     }
     const bool has_ranges = !directory.directory().ranges.empty();
-    if (is_registered && has_ranges) {
+    if (is_registered && has_ranges && context.options.chooses_voters) {
       voters->look(cluster.nodes());
     }
     // In a rolling restart that adds ranges, the next member gets its flag only when this one is ready.
@@ -116,7 +116,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
 
   Context context;
   const node::Service& owner;
-  DirectoryService directory{context, context.node.place_of({.id = kDirectoryGroup}), *this};
+  DirectoryService directory{context, context.node.place_of({.id = directory_group(context.options.kind)}), *this};
   LocalRanges ranges{context, directory.state(), *this};
   RangeReader reader{context.node.environment().records, context.clock, context.loop, context.options.page_bytes};
   ClusterView cluster{context, directory, ranges};
@@ -141,7 +141,8 @@ KeySpace::KeySpace(node::Node& node, const node::Service& owner, KeySpaceOptions
 KeySpace::~KeySpace() = default;
 
 Status KeySpace::open() {
-  QUORATE_TRY(parts_->context.node.start_following_group(parts_->owner, {.id = kDirectoryGroup}, parts_->directory));
+  const GroupId group = directory_group(options().kind);
+  QUORATE_TRY(parts_->context.node.start_following_group(parts_->owner, {.id = group}, parts_->directory));
   QUORATE_TRY(parts_->ranges.open());
   parts_->cluster.start();
   return {};

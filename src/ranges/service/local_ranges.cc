@@ -30,10 +30,13 @@ LocalRanges::LocalRanges(Context& context, const DirectoryMachine& directory, Ra
       later_timer_(context, Callback<>::to<&LocalRanges::compare_again>(this)) {}
 
 Status LocalRanges::open() {
+  const auto own_range = [this](GroupId group) {
+    return kind_of(range_of(group)) == context_.options.kind ? range_of(group) : RangeId();
+  };
   const std::vector<GroupId> logged = context_.node.host().absent_groups();
   env::RecordBatch half_removed;
   for (const GroupId group : context_.node.groups_with_records()) {
-    const RangeId range = range_of(group);
+    const RangeId range = own_range(group);
     if (directory_.gone.contains(range) && !std::ranges::binary_search(logged, group)) {
       half_removed.erase_range(state::RecordSpace::first_of(group), state::RecordSpace::after_all(group));
     } else if (!range.is_none()) {
@@ -43,9 +46,9 @@ Status LocalRanges::open() {
   if (!half_removed.empty()) {
     QUORATE_TRY(context_.node.environment().records.write(std::move(half_removed)));
   }
-  const auto note = [this](const std::vector<GroupId>& groups, Remains remains) {
+  const auto note = [&](const std::vector<GroupId>& groups, Remains remains) {
     for (const GroupId group : groups) {
-      if (const RangeId range = range_of(group); !range.is_none()) {
+      if (const RangeId range = own_range(group); !range.is_none()) {
         remains_[range] = remains;
       }
     }

@@ -16,9 +16,13 @@
 namespace quorate::ranges {
 
 /// The directory's group. It follows the cluster's members.
-inline constexpr GroupId kDirectoryGroup{850'000};
+[[nodiscard]] constexpr GroupId directory_group(KeySpaceKind kind) {
+  return GroupId(kind == KeySpaceKind::raw ? 850'000 : 850'001);
+}
 
 struct KeySpaceOptions {
+  KeySpaceKind kind = KeySpaceKind::raw;
+  bool chooses_voters = true;      ///< see voters.h; false for a node's second key space
   consensus::CoreFactory cores{};  ///< the protocol of ranges; its groups must be able to rest
   std::string address{};           ///< HOST:PORT at which clients reach this node
   std::string zone{};

@@ -170,7 +170,8 @@ void Operator::remove_server(Server& leaving) {
   });
   // Another group may need its vote a little longer. Then it learns of its removal, and ends.
   retry("see " + text_of(leaving.id()) + " leave the directory", [&](Server& server) {
-    const consensus::CoreStatus directory = server.node().host().status(kDirectoryGroup);
+    const consensus::CoreStatus directory =
+        server.node().host().status(directory_group(server.key_space().options().kind));
     return directory.role == consensus::Role::leader && !directory.is_changing_members &&
            !directory.membership.contains(leaving.id());
   });

@@ -17,7 +17,7 @@
 
 namespace quorate::ranges {
 
-/// Counts from 1, and is never used again. TiKV's clients know it as the id of a region.
+/// Counts up, and is never used again. TiKV's clients know it as the id of a region.
 using RangeId = StrongId<struct RangeIdKind>;
 
 /// The groups of ranges have the ids above this one.
@@ -26,6 +26,23 @@ inline constexpr std::uint64_t kRangeGroups = 1ULL << 32;
 /// None if `group` is not that of a range.
 [[nodiscard]] constexpr RangeId range_of(GroupId group) {
   return group.value() / kRangeGroups == 1 ? RangeId(group.value() - kRangeGroups) : RangeId();
+}
+
+/// A node may serve two key spaces. Each has its own directory and ranges, and the id of a range tells which it is in.
+enum class KeySpaceKind : std::uint8_t { raw, transactional };
+
+/// The first id of a key space's ranges, and the first one that it may not use.
+struct RangeIds {
+  RangeId first;
+  RangeId end;
+};
+[[nodiscard]] constexpr RangeIds ids_of(KeySpaceKind kind) {
+  constexpr RangeId kFirstTransactional{1'000'000'001};
+  return kind == KeySpaceKind::raw ? RangeIds{RangeId(1), kFirstTransactional}
+                                   : RangeIds{kFirstTransactional, RangeId(kRangeGroups)};
+}
+[[nodiscard]] constexpr KeySpaceKind kind_of(RangeId range) {
+  return range < ids_of(KeySpaceKind::raw).end ? KeySpaceKind::raw : KeySpaceKind::transactional;
 }
 
 struct Descriptor {
