@@ -32,9 +32,10 @@ struct Beginning {
 /// The services whose clients a run has.
 enum class Services : std::uint8_t {
   etcd,
-  znode,   ///< ZooKeeper's tree: znode_run.h
-  both,    ///< with an operator who changes the servers: ensemble/ensemble_run.h
-  ranges,  ///< a key space in ranges: ranges/sim/range_run.h
+  znode,         ///< ZooKeeper's tree: znode_run.h
+  both,          ///< with an operator who changes the servers: ensemble/ensemble_run.h
+  ranges,        ///< a key space in ranges: ranges/sim/range_run.h
+  transactions,  ///< transactions over ranges
 };
 
 struct RunResult;

@@ -72,7 +72,7 @@ std::vector<std::string> Search::not_clean(std::span<const std::string_view> tra
                         one_decimal(least) + " are needed");
     }
   };
-  const bool has_ranges = services == Services::ranges;
+  const bool has_ranges = services == Services::ranges || services == Services::transactions;
   const bool has_both = services == Services::both;
   require(acknowledged_, has_both || has_ranges ? 200 : 500, "acknowledged operations");
   require(leader_changes_, keeps_log && !has_both ? 2 : 0, "leader changes");
