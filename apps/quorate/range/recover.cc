@@ -16,6 +16,7 @@ namespace {
 struct Recovery {
   ranges::RangeReport range;
   NodeId survivor;
+  RangeId parent{};  ///< set if the lost range was never reported; then `range` has only its keys
 
   [[nodiscard]] std::string_view loss() const {
     const ranges::Descriptor& descriptor = range.descriptor;
@@ -57,12 +58,23 @@ Status check_silent_nodes(const RangeClient& client, const ranges::Descriptor& r
 Result<std::vector<Recovery>> plan_recoveries(RangeClient& client, const Options& options,
                                               const std::vector<NodeId>& lost) {
   std::vector<Recovery> recoveries;
+  ranges::Descriptor left;
+  const auto add_gap_before = [&](const std::string& start) {
+    if (options.ranges.empty() && !left.end.empty() && (start.empty() || left.end < start)) {
+      const ranges::RangeReport child{.descriptor = {.start = left.end, .end = start}};
+      recoveries.push_back({child, choose_survivor(client.nodes(), child), left.id});
+    }
+  };
   QUORATE_TRY(client.for_each_range({.limit = options.limit}, [&](const ranges::RangeReport& range) {
+    add_gap_before(range.descriptor.start);
+    left = range.descriptor;
     const bool is_named = std::ranges::find(options.ranges, range.descriptor.id.value()) != options.ranges.end();
     if (range.condition == ranges::Condition::no_majority && (is_named || options.ranges.empty())) {
       recoveries.push_back({range, choose_survivor(client.nodes(), range)});
+      left = {};  // its heir also gets the keys of children that were never reported
     }
   }));
+  add_gap_before("");
   for (const Recovery& recovery : recoveries) {
     QUORATE_TRY(check_silent_nodes(client, recovery.range.descriptor, lost));
   }
@@ -73,8 +85,8 @@ void print_recoveries(const RangeClient& client, const std::vector<Recovery>& re
   std::vector<std::vector<std::string>> rows = {{"RANGE", "VOTERS", "CONTINUES ON", "MAY BE LOST", "KEYS"}};
   for (const Recovery& one : recoveries) {
     const ranges::Descriptor& range = one.range.descriptor;
-    rows.push_back({std::to_string(range.id.value()), client.names_of(range.voters), client.name_of(one.survivor),
-                    std::string(one.loss()), interval_text(range)});
+    rows.push_back({one.parent.is_none() ? std::to_string(range.id.value()) : "unknown", client.names_of(range.voters),
+                    client.name_of(one.survivor), std::string(one.loss()), interval_text(range)});
   }
   std::fputs(table_of(std::move(rows)).c_str(), out);
   std::fflush(out);
@@ -122,8 +134,10 @@ Status recover_ranges(RangeClient& client, const Options& options) {
   }
   Progress progress;
   for (std::size_t done = 0; const Recovery& one : *recoveries) {
-    QUORATE_TRY(
-        client.order(ranges::RecoverOrder{.range = one.range.descriptor.id, .survivor = one.survivor, .lost = *lost}));
+    QUORATE_TRY(client.order(ranges::RecoverOrder{.range = one.parent.is_none() ? one.range.descriptor.id : one.parent,
+                                                  .survivor = one.survivor,
+                                                  .lost = *lost,
+                                                  .is_unreported_child = !one.parent.is_none()}));
     progress.tell("recovered " + std::to_string(++done) + " of " + std::to_string(recoveries->size()) + " ranges");
   }
   std::fprintf(out, "recovered %zu %s, with new ids; the other replicas are being added\n", recoveries->size(),

@@ -107,6 +107,8 @@ Census take_census(std::span<const NodeView> nodes, std::span<const RangeView> r
       }
     };
     note(census.no_majority, condition == Condition::no_majority);
+    const bool is_last = &range == &ranges.back();
+    note(census.lost_child, !descriptor.end.empty() && (is_last || descriptor.end < (&range + 1)->descriptor->start));
     note(census.no_leader, condition == Condition::no_leader);
     note(census.few_replicas, condition == Condition::few_replicas);
     note(census.not_apart,
@@ -120,8 +122,8 @@ Census take_census(std::span<const NodeView> nodes, std::span<const RangeView> r
 Census LastingTrouble::filter(Census census, Instant now) {
   std::map<RangeId, Instant> since;
   is_waiting_ = false;
-  for (auto* list :
-       {&census.no_majority, &census.no_leader, &census.few_replicas, &census.not_apart, &census.too_large}) {
+  for (auto* list : {&census.no_majority, &census.no_leader, &census.lost_child, &census.few_replicas,
+                     &census.not_apart, &census.too_large}) {
     std::erase_if(*list, [&](RangeId range) {
       const auto known = since_.find(range);
       const Instant began = since[range] = known == since_.end() ? now : known->second;

@@ -59,6 +59,7 @@ struct Census {
   std::uint64_t size_bytes = 0;  ///< each range counts once
   std::vector<RangeId> no_majority{};
   std::vector<RangeId> no_leader{};
+  std::vector<RangeId> lost_child{};  ///< the keys after the range have no entry in the directory
   std::vector<RangeId> few_replicas{};
   std::vector<RangeId> not_apart{};  ///< two voters share a zone or a host, although the usable nodes have enough
   std::vector<RangeId> too_large{};  ///< above four times the maximum

@@ -55,6 +55,15 @@ void judge_availability(const Census& census, std::vector<Finding>& findings) {
                                   " names the voters: can they reach each other, and do their disks work?",
                         .over = "no range waits for a leader any more"});
   }
+  if (!census.lost_child.empty()) {
+    findings.push_back(
+        {.urgency = Urgency::now,
+         .kind = "ranges_lost_child",
+         .headline = ranges_have(census.lost_child) + " split, but no node has reported the new range",
+         .means = "its keys can be neither read nor written; all other ranges work",
+         .advice = "start the nodes that are down. Only if they are lost for good: `quorate range recover`",
+         .over = "all keys have a range again"});
+  }
 }
 
 void judge_layout(const Census& census, const PlacementOptions& options, bool has_room,

@@ -180,6 +180,7 @@ std::string encode_call(const Order& order) {
                    [&](const RecoverOrder& recover) {
                      write_node_ids(own.number(1, recover.range.value()).number(2, recover.survivor.value()), 3,
                                     recover.lost);
+                     own.number_if_set(4, recover.is_unreported_child);
                      message.bytes(4, own.take());
                    }},
              order);
@@ -190,8 +191,9 @@ std::optional<Order> decode_order_call(ByteView bytes) {
   codec::FieldReader field(bytes);
   std::uint64_t first = 0;
   std::uint64_t second = 0;
+  std::uint64_t fourth = 0;
   if (!field.next() || field.type() != codec::WireType::bytes ||
-      !codec::read_fields<1, 2>(field.bytes(), first, second)) {
+      !codec::read_fields<1, 2, 4>(field.bytes(), first, second, fourth)) {
     return std::nullopt;
   }
   switch (field.number()) {
@@ -202,7 +204,10 @@ std::optional<Order> decode_order_call(ByteView bytes) {
     }
     case 3: return DrainOrder{.node = NodeId(first), .is_draining = second != 0};
     case 4:
-      return RecoverOrder{.range = RangeId(first), .survivor = NodeId(second), .lost = read_node_ids(field.bytes(), 3)};
+      return RecoverOrder{.range = RangeId(first),
+                          .survivor = NodeId(second),
+                          .lost = read_node_ids(field.bytes(), 3),
+                          .is_unreported_child = fourth != 0};
     default: return std::nullopt;
   }
 }

@@ -36,7 +36,13 @@ struct Replace {
   Descriptor lost{};
   NodeId survivor{};
 };
-using DirectoryCommand = std::variant<Register, SetDraining, FoundFirst, Report, TakeIds, Replace>;
+/// Gives the keys between `left` and the next entry to a new, empty range on one node, unless the directory has a later
+/// descriptor than `left`. For a child that was lost before it was reported. The result is the id of the new range.
+struct FillGap {
+  Descriptor left{};
+  NodeId node{};
+};
+using DirectoryCommand = std::variant<Register, SetDraining, FoundFirst, Report, TakeIds, Replace, FillGap>;
 
 [[nodiscard]] Buffer encode_directory_command(const DirectoryCommand& command);
 /// Nothing if the bytes are malformed.

@@ -59,6 +59,10 @@ struct Directory {
     const auto found = by_id.find(id);
     return found == by_id.end() ? nullptr : found->second;
   }
+  /// True if the keys after `range` have no entry: the range has split, and the child is not reported.
+  [[nodiscard]] bool has_gap_after(const Descriptor& range) const {
+    return !range.end.empty() && find(range.end) == find(range.id);
+  }
   /// True if it would learn something from `descriptor`.
   [[nodiscard]] bool lacks(const Descriptor& descriptor) const {
     const RangeEntry* entry = find(descriptor.id);

@@ -105,7 +105,8 @@ RangeId DirectoryMachine::execute(DirectoryCommand& command) {
                        report(std::move(range));
                      }
                    },
-                   [&](TakeIds& one) { result = take_ids(one.count); }, [&](Replace& one) { result = replace(one); }},
+                   [&](TakeIds& one) { result = take_ids(one.count); }, [&](Replace& one) { result = replace(one); },
+                   [&](FillGap& one) { result = fill_gap(one); }},
              command);
   return result;
 }
@@ -140,24 +141,39 @@ void DirectoryMachine::report(Descriptor range) {
   set_entry({.descriptor = std::move(range)});
 }
 
-/// The new range ends where the next entry begins. So it also gets the keys of children that were never reported.
 RangeId DirectoryMachine::replace(const Replace& command) {
-  const Directory& directory = live_.directory;
-  const RangeEntry* entry = directory.find(command.lost.id);
+  const RangeEntry* entry = live_.directory.find(command.lost.id);
   if (entry == nullptr || entry->descriptor.is_later_than(command.lost)) {
     return {};
   }
-  const auto next = directory.ranges.upper_bound(entry->descriptor.start);
-  Descriptor heir{.id = take_ids(1),
-                  .start = entry->descriptor.start,
-                  .end = next == directory.ranges.end() ? std::string() : next->first,
-                  .version = command.lost.version + kVersionsOfLostRange,
-                  .voters = {command.survivor},
-                  .members_index = LogIndex(1),
-                  .is_split_by_hand = entry->descriptor.is_split_by_hand};
-  const RangeId id = heir.id;
-  set_gone(command.lost.id, /*is_replaced=*/true);
-  set_entry({.descriptor = std::move(heir), .is_founded = true, .heir_of = command.lost.id});
+  return found_heir({.start = entry->descriptor.start,
+                     .version = command.lost.version,
+                     .voters = {command.survivor},
+                     .is_split_by_hand = entry->descriptor.is_split_by_hand},
+                    command.lost.id);
+}
+
+/// Nobody knows the id of the lost child, so an unused one stands for it.
+RangeId DirectoryMachine::fill_gap(const FillGap& command) {
+  const Descriptor& left = command.left;
+  const RangeEntry* entry = live_.directory.find(left.id);
+  if (entry == nullptr || entry->descriptor != left || !live_.directory.has_gap_after(left)) {
+    return {};
+  }
+  return found_heir({.start = left.end, .version = left.version, .voters = {command.node}}, take_ids(1));
+}
+
+/// The new range ends where the next entry begins. So it also gets the keys of children that were never reported.
+RangeId DirectoryMachine::found_heir(Descriptor heir, RangeId lost) {
+  const auto& entries = live_.directory.ranges;
+  const auto next = entries.upper_bound(heir.start);
+  const RangeId id = take_ids(1);
+  heir.id = id;
+  heir.end = next == entries.end() ? std::string() : next->first;
+  heir.version += kVersionsOfLostRange;
+  heir.members_index = LogIndex(1);
+  set_gone(lost, /*is_replaced=*/true);
+  set_entry({.descriptor = std::move(heir), .is_founded = true, .heir_of = lost});
   return id;
 }
 

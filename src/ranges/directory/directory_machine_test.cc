@@ -78,6 +78,16 @@ TEST(Directory, AReplacementTakesTheKeysOfUnreportedChildren) {
   EXPECT_EQ(directory.text(), "12:-t 2:t-");
 }
 
+TEST(Directory, FillsOnlyAGapThatTheOperatorHasSeen) {
+  TestDirectory directory;
+  directory.execute(Report{{range(1, "", "g", 3), range(2, "t", "x", 2), range(4, "x", "", 2)}});
+  EXPECT_EQ(directory.execute(FillGap{range(2, "t", "x", 2), NodeId(2)}), RangeId()) << "no gap follows";
+  EXPECT_EQ(directory.execute(FillGap{range(1, "", "m", 2), NodeId(2)}), RangeId()) << "the range has split again";
+  EXPECT_EQ(directory.execute(FillGap{range(1, "", "g", 3), NodeId(2)}), RangeId(13));
+  directory.execute(Report{{range(3, "g", "t", 3)}});
+  EXPECT_EQ(directory.text(), "1:-g 13:g-t 2:t-x 4:x-");
+}
+
 TEST(Directory, RecordsHaveExactlyTheCollectedCommands) {
   TestDirectory directory;
   directory.execute(Register{{.id = NodeId(1), .name = "n1", .zone = "a"}});

@@ -48,6 +48,9 @@ struct RecoverOrder {
   RangeId range{};
   NodeId survivor{};
   std::vector<NodeId> lost{};  ///< the operator promises that they never start again; none may be up
+  /// The lost range is a child of `range` that was never reported. Its keys get an empty range on `survivor`, if no
+  /// node reports it for some time while all but the lost ones are up.
+  bool is_unreported_child = false;
 };
 using Order = std::variant<SplitOrder, StepOrder, DrainOrder, RecoverOrder>;
 

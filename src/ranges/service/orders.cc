@@ -13,6 +13,8 @@ namespace quorate::ranges {
 namespace {
 
 constexpr int kLooksAtOrdersPerElectionTimeout = 100;
+/// A follower reports a child after two, once its records are flushed.
+constexpr int kElectionTimeoutsUntilChildIsLost = 10;
 constexpr std::size_t kMostOrders = 256;
 
 std::string text_of_range(RangeId range) { return "range " + std::to_string(range.value()); }
@@ -186,6 +188,9 @@ Orders::End Orders::advance(Ticket ticket, Running& running, DrainOrder& order) 
 }
 
 Orders::End Orders::advance(Ticket ticket, Running& running, RecoverOrder& order) {
+  if (order.is_unreported_child) {
+    return fill_gap(ticket, running, order);
+  }
   if (directory_.directory().replaced.contains(order.range)) {
     return Status();
   }
@@ -199,6 +204,34 @@ Orders::End Orders::advance(Ticket ticket, Running& running, RecoverOrder& order
   const std::optional<NodeId> survivor = choose_survivor(running, entry->descriptor, order.survivor);
   if (is_left_settled(running, entry->descriptor) && survivor) {
     write(ticket, running, Replace{entry->descriptor, *survivor});
+  }
+  return std::nullopt;
+}
+
+Orders::End Orders::fill_gap(Ticket ticket, Running& running, const RecoverOrder& order) {
+  const RangeEntry* left = directory_.directory().find(order.range);
+  if (left == nullptr || !directory_.directory().has_gap_after(left->descriptor)) {
+    return left == nullptr ? no_such_range(order.range) : Status();
+  }
+  if (const Status valid = check_nodes(order); !valid) {
+    return valid;
+  }
+  running.waits_for = "a node may still report the child of " + text_of_range(order.range);
+  for (const NodeView& node : cluster_.nodes()) {
+    if (node.health != NodeView::Health::up && std::ranges::count(order.lost, node.id) == 0) {
+      return fail(ErrorCode::invalid,
+                  node.name + " is silent, and may have the child of " + text_of_range(order.range));
+    }
+  }
+  if (cluster_.leader_of(order.range).is_none() || directory_.leader().is_none()) {
+    return std::nullopt;
+  }
+  const Instant now = context_.now();
+  std::erase_if(gaps_, [&](const auto& one) { return now > one.second.seen_at + 2 * context_.election_timeout; });
+  Gap& gap = gaps_.try_emplace(left->descriptor.end, Gap{.since = now}).first->second;
+  gap.seen_at = now;
+  if (now >= gap.since + kElectionTimeoutsUntilChildIsLost * context_.election_timeout) {
+    write(ticket, running, FillGap{left->descriptor, order.survivor});
   }
   return std::nullopt;
 }
@@ -250,13 +283,18 @@ void Orders::on_applied_index(NodeId from, const AppliedIndex& answer) {
   }
 }
 
-Status Orders::check(const RecoverOrder& order, const Descriptor& range) const {
+Status Orders::check_nodes(const RecoverOrder& order) const {
   QUORATE_TRY(check_is_up(order.survivor));
   for (const NodeId node : order.lost) {
     if (node == context_.self || directory_.is_linked(node)) {
       return fail(ErrorCode::invalid, context_.node.name_of(node) + " is not lost: it runs");
     }
   }
+  return {};
+}
+
+Status Orders::check(const RecoverOrder& order, const Descriptor& range) const {
+  QUORATE_TRY(check_nodes(order));
   if (const NodeId leader = cluster_.leader_of(range.id); !leader.is_none()) {
     return fail(ErrorCode::invalid, text_of_range(range.id) + " has a leader: " + context_.node.name_of(leader));
   }

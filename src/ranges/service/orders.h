@@ -37,6 +37,11 @@ class Orders {
     std::optional<Instant> left_leads_since{};
     std::string waits_for = "the order is not done yet";
   };
+  /// A gap in the directory that orders have watched without a pause. One order may end too early for that.
+  struct Gap {
+    Instant since{};
+    Instant seen_at{};
+  };
   /// Nothing: the order goes on.
   using End = std::optional<Status>;
 
@@ -45,6 +50,8 @@ class Orders {
   [[nodiscard]] End advance(Ticket ticket, Running& running, StepOrder& order);
   [[nodiscard]] End advance(Ticket ticket, Running& running, DrainOrder& order);
   [[nodiscard]] End advance(Ticket ticket, Running& running, RecoverOrder& order);
+  [[nodiscard]] End fill_gap(Ticket ticket, Running& running, const RecoverOrder& order);
+  [[nodiscard]] Status check_nodes(const RecoverOrder& order) const;
   [[nodiscard]] Status check(const Step& step) const;
   [[nodiscard]] Status check(const RecoverOrder& order, const Descriptor& range) const;
   [[nodiscard]] bool is_left_settled(Running& running, const Descriptor& range) const;
@@ -58,6 +65,7 @@ class Orders {
   const ClusterView& cluster_;
   Splitter& splitter_;
   std::map<Ticket, Running> orders_;
+  std::map<std::string, Gap> gaps_;  ///< by their first keys
   bool is_stopped_ = false;
   Timer timer_;
 };

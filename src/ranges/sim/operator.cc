@@ -26,7 +26,8 @@ std::string order_text(const Order& order) {
     return (drain->is_draining ? "drain " : "undrain ") + text_of(drain->node);
   }
   if (const auto* recover = std::get_if<RecoverOrder>(&order)) {
-    return "recover " + text_of(recover->range) + " from " + text_of(recover->survivor);
+    return (recover->is_unreported_child ? "recover the child of " : "recover ") + text_of(recover->range) + " from " +
+           text_of(recover->survivor);
   }
   const Step& step = std::get<StepOrder>(order).step;
   return step.kind == Step::Kind::merge  ? "merge " + text_of(step.source) + " into " + text_of(step.range)
@@ -227,6 +228,9 @@ void Operator::lose_two_servers() {
       if (!has_leader(range.id)) {
         const auto survivor = std::ranges::find_if_not(range.voters, is_lost);
         send(server, RecoverOrder{range.id, survivor == range.voters.end() ? server.id() : *survivor, lost});
+        is_done = false;
+      } else if (server.key_space().directory().has_gap_after(range)) {
+        send(server, RecoverOrder{range.id, server.id(), lost, /*is_unreported_child=*/true});
         is_done = false;
       }
     }
