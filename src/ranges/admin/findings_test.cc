@@ -53,6 +53,15 @@ TEST_F(RangeFindings, TroubleGrowsWithEachLostNode) {
   EXPECT_TRUE(findings()[0].advice.contains("`quorate range recover --lost n1,n3`"));
 }
 
+TEST_F(RangeFindings, KeysWithoutARangeAreNamed) {
+  add_range({1, 2, 3}, 1);
+  add_range({1, 2, 3}, 1);
+  descriptors[0].end = descriptors[1].start = "g";
+  EXPECT_EQ(kinds(), "");
+  descriptors[1].start = "t";
+  EXPECT_EQ(kinds(), "ranges_lost_child");
+}
+
 TEST_F(RangeFindings, ADrainWithoutRoomSaysSo) {
   add_range({1, 2, 3}, 1);
   add_range({1, 2, 3}, 1).size_bytes = 1U << 30;

@@ -46,6 +46,15 @@ bool depends_on(const Range& range, const Node& node) {
   return descriptor.is_joint || may_have_only_copy || others_up < majority_of(descriptor.voters.size());
 }
 
+/// A voter that is up may still be blank. Then `node` may have the only copy. Null if there is no such voter.
+const Node* waits_for_copy(const Range& range, const Node& node) {
+  const auto waits = [&node](const Node* other) {
+    return other != &node && other->is_up() && other->view->has_blank_replicas;
+  };
+  const auto found = std::ranges::find_if(range.voters, waits);
+  return range.has_voter(node) && !node.is_dead() && found != range.voters.end() ? *found : nullptr;
+}
+
 }  // namespace
 }  // namespace placement
 
@@ -84,7 +93,16 @@ std::optional<std::string> needs(std::span<const NodeView> nodes, std::span<cons
   }
   const auto depends = [leaving](const placement::Range& range) { return placement::depends_on(range, *leaving); };
   const auto first = std::ranges::find_if(layout.ranges(), depends);
-  if (first == layout.ranges().end() || QUORATE_INJECTED_BUG(needed_node_is_removed)) {
+  if (QUORATE_INJECTED_BUG(needed_node_is_removed)) {
+    return std::nullopt;
+  }
+  if (first == layout.ranges().end()) {
+    for (const placement::Range& range : layout.ranges()) {
+      if (const placement::Node* const waiting = placement::waits_for_copy(range, *leaving)) {
+        return waiting->name() + " waits for the copy of a range, which only " + leaving->name() +
+               " may have; try again, or move its replicas first: quorate range drain " + leaving->name();
+      }
+    }
     return std::nullopt;
   }
   const auto others = std::ranges::count_if(layout.ranges(), depends) - 1;

@@ -38,6 +38,7 @@ struct NodeView {
   std::string host{};  ///< likewise
   Health health = Health::up;
   bool is_draining = false;
+  bool has_blank_replicas = false;  ///< it waits for the copy of some range
 };
 
 struct RangeView {

@@ -186,6 +186,9 @@ TEST(Placement, NeedsANodeUnlessTheOthersAreAMajority) {
   const auto why = [&](std::uint64_t node) { return needs(cluster.nodes, cluster.views(), NodeId(node)).value_or(""); };
   EXPECT_EQ(why(1), "");
   EXPECT_NE(why(0), "") << "several at once";
+  cluster.node(3).has_blank_replicas = true;
+  EXPECT_TRUE(why(1).starts_with("n3 waits for the copy of a range")) << why(1);
+  EXPECT_EQ(why(3) + why(4), "");
   cluster.node(3).health = down;
   EXPECT_TRUE(why(1).starts_with("range 1 and 1 more need n1 for a majority")) << why(1);
   EXPECT_EQ(why(3) + why(4), "");

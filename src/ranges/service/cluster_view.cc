@@ -27,6 +27,14 @@ void ClusterView::set_serving(bool is_serving) {
   timer_.fire_after(Duration());
 }
 
+void ClusterView::note(const LocalRange& range) {
+  if (range.replica == nullptr || !range.state().is_blank()) {
+    blank_.erase(range.id);
+  } else if (blank_.insert(range.id).second && blank_.size() == 1) {
+    timer_.fire_after(Duration());  // before the replica can vote for a leader, whose bulletin says that all is well
+  }
+}
+
 void ClusterView::publish(const RangeNews& news) {
   const auto known = led_.find(news.range);
   if (known == led_.end() ? news.term.is_none() : known->second == news) {
@@ -70,7 +78,10 @@ void ClusterView::send_to(NodeId node, Peer& peer) {
     peer.has_all = false;
     return;
   }
-  Bulletin bulletin{.incarnation = context_.incarnation, .begins_anew = !peer.has_all, .is_serving = is_serving_};
+  Bulletin bulletin{.incarnation = context_.incarnation,
+                    .begins_anew = !peer.has_all,
+                    .is_serving = is_serving_,
+                    .has_blank_replicas = !blank_.empty()};
   if (directory_.is_leader() && (are_steps_unsent_ || bulletin.begins_anew || steps_.empty())) {
     bulletin.steps = steps_;
   }
@@ -121,6 +132,7 @@ void ClusterView::on_bulletin(NodeId from, const Bulletin& bulletin) {
   peer.incarnation = bulletin.incarnation;
   peer.heard_at = context_.now();
   peer.is_serving = bulletin.is_serving;
+  peer.has_blank_replicas = bulletin.has_blank_replicas;
   const NodeView::Health health = health_of(from);
   context_.changes += std::exchange(peer.health, health) == health ? 0U : 1U;
   if (bulletin.begins_anew) {
@@ -182,7 +194,10 @@ std::vector<NodeView> ClusterView::nodes() const {
   std::vector<NodeView> nodes;
   for (const auto& [id, node] : directory_.directory().nodes) {
     if (members.contains(id)) {
-      nodes.push_back({id, node.name, node.zone, node.host, health_of(id), node.is_draining});
+      const auto peer = peers_.find(id);
+      const bool has_blank =
+          id == context_.self ? !blank_.empty() : peer != peers_.end() && peer->second.has_blank_replicas;
+      nodes.push_back({id, node.name, node.zone, node.host, health_of(id), node.is_draining, has_blank});
     }
   }
   return nodes;

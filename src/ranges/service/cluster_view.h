@@ -24,6 +24,8 @@ class ClusterView {
   // ---- what this node tells
   void start() { timer_.fire_after(Duration()); }
   void set_serving(bool is_serving);
+  /// Call it when a replica is added, has changed, or leaves.
+  void note(const LocalRange& range);
   /// Sends `news` to all nodes, unless they have it.
   void publish(const RangeNews& news);
   /// Only on the directory's leader.
@@ -57,6 +59,7 @@ class ClusterView {
     std::uint64_t sent = 0;
     bool has_all = false;  ///< it was sent everything that this node leads
     bool is_serving = false;
+    bool has_blank_replicas = false;
     std::optional<Instant> heard_at;
     NodeView::Health health = NodeView::Health::down;  ///< at the last bulletin of this node
   };
@@ -73,6 +76,7 @@ class ClusterView {
   std::map<NodeId, Peer> peers_;
   std::map<RangeId, RangeNews> led_;  ///< the ranges that this node leads
   std::set<RangeId> unsent_;
+  std::set<RangeId> blank_;  ///< among the replicas of this node
   std::vector<Step> steps_;
   bool are_steps_unsent_ = false;
   bool is_serving_ = false;

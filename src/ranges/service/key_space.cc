@@ -41,6 +41,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
   }
   void on_changed(LocalRange& range) override {
     if (range.replica != nullptr) {
+      cluster.note(range);
       ranges.index_start(range);
       ranges.compare_soon(range.id);
       leaderships.on_changed(range);
@@ -52,6 +53,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
   }
   void on_leaving(LocalRange& range) override {
     on_leader_changed(range);
+    cluster.note(range);
     reader.forget(range.machine);
   }
   bool has_leader(RangeId range) const override { return !cluster.leader_of(range).is_none(); }

@@ -59,6 +59,7 @@ std::optional<Step> decode_step(ByteView bytes) {
 void write_bulletin(const Bulletin& bulletin, codec::FieldWriter& out) {
   out.number(1, bulletin.incarnation.value()).number(2, bulletin.sequence).number_if_set(3, bulletin.begins_anew);
   out.number_if_set(4, bulletin.is_serving).number_if_set(5, bulletin.steps.has_value());
+  out.number_if_set(8, bulletin.has_blank_replicas);
   for (const RangeNews& news : bulletin.ranges) {
     codec::FieldWriter one;
     one.number(1, news.range.value()).number_if_set(2, news.term.value()).number_if_set(3, news.size_bytes);
@@ -76,8 +77,8 @@ std::optional<Message> decode_bulletin(ByteView bytes) {
   Bulletin bulletin;
   std::uint64_t incarnation = 0;
   bool has_steps = false;
-  bool is_valid = codec::read_fields<1, 2, 3, 4, 5>(bytes, incarnation, bulletin.sequence, bulletin.begins_anew,
-                                                    bulletin.is_serving, has_steps);
+  bool is_valid = codec::read_fields<1, 2, 3, 4, 5, 8>(bytes, incarnation, bulletin.sequence, bulletin.begins_anew,
+                                                       bulletin.is_serving, has_steps, bulletin.has_blank_replicas);
   bulletin.incarnation = Incarnation(incarnation);
   if (has_steps) {
     bulletin.steps.emplace();

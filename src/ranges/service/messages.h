@@ -29,6 +29,7 @@ struct Bulletin {
   std::uint64_t sequence = 0;  ///< rises by one for each receiver
   bool begins_anew = false;    ///< the sender leads only the ranges of this bulletin and the following ones
   bool is_serving = false;     ///< false while the sender starts or stops
+  bool has_blank_replicas = false;
   std::vector<RangeNews> ranges{};
   std::optional<std::vector<Step>> steps{};  ///< from the directory's leader: all steps under way
 };
