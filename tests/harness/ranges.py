@@ -27,9 +27,12 @@ def figures_of(line):
 
 
 class RangeNode(Node):
+    key_spaces = ("raw",)
+
     def __init__(self, *arguments):
         super().__init__(*arguments)
-        self.tikv_port = free_ports(1)[0]
+        self.tikv_ports = dict(zip(self.key_spaces, free_ports(len(self.key_spaces))))
+        self.tikv_port = self.tikv_ports[self.key_spaces[0]]
         self.joins = ""  # the client addresses through which it joins; empty for a founding member
 
     @property
@@ -37,10 +40,18 @@ class RangeNode(Node):
         return f"127.0.0.1:{self.tikv_port}"
 
     def arguments(self):
-        words = [*super().arguments(), f"--tikv-raw-listen={self.tikv_address}"]
+        words = [*super().arguments(), *(f"--tikv-{name}-listen=127.0.0.1:{port}" for name, port in self.tikv_ports.items())]
         if self.joins:
             return [*(word for word in words if not word.startswith("--initial-cluster")), f"--join={self.joins}"]
         return words
+
+
+class TxnNode(RangeNode):
+    key_spaces = ("txn",)
+
+
+class RawAndTxnNode(RangeNode):
+    key_spaces = ("raw", "txn")
 
 
 class RangeCluster(Cluster):
@@ -62,6 +73,10 @@ class RangeCluster(Cluster):
     def tikv_addresses(self):
         """Clients take these as the addresses of PD."""
         return [node.tikv_address for node in self.running]
+
+    def addresses_of(self, key_space):
+        """Like tikv_addresses, for nodes with both key spaces."""
+        return [f"127.0.0.1:{node.tikv_ports[key_space]}" for node in self.running]
 
     def node(self, name):
         return next(node for node in self.known if node.name == name)
@@ -104,11 +119,11 @@ class RangeCluster(Cluster):
         """`quorate range nodes`, by name."""
         return {node["name"]: node for node in wait_for(lambda: self.ask("nodes"), 60, "the list of nodes")}
 
-    def split_at(self, keys, seconds=300):
-        """`keys` are bytes."""
+    def split_at(self, keys, seconds=300, key_space=None):
+        """`keys` are bytes. Nodes with both key spaces need `key_space`."""
         path = self.directory / "split-keys"
         path.write_text("".join(key.hex() + "\n" for key in keys))
-        self.range("split", "--hex", "--file", path, "--wait", seconds)
+        self.range("split", "--hex", "--file", path, "--wait", seconds, *(["--key-space", key_space] if key_space else []))
 
     def split_evenly(self, count, seconds=300):
         """Cuts the keys of go/load into `count` ranges."""
