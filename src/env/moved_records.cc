@@ -143,6 +143,18 @@ Lookup MovedRecords::get(ByteView key, Callback<> ready) {
   return row == nullptr ? Lookup() : base_.get(key_in(row->place, key), ready);
 }
 
+void MovedRecords::prefetch(std::vector<std::string> keys) {
+  std::vector<std::string> stored;
+  for (std::string& key : keys) {
+    if (!is_movable(key)) {
+      stored.push_back(std::move(key));
+    } else if (const Row* row = row_of(key)) {
+      stored.push_back(key_in(row->place, key));
+    }
+  }
+  base_.prefetch(std::move(stored));
+}
+
 Result<std::optional<Buffer>> MovedRecords::get_blocking(ByteView key) {
   if (!is_movable(key)) {
     return base_.get_blocking(key);

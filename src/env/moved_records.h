@@ -36,6 +36,7 @@ class MovedRecords final : public RecordStore {
   [[nodiscard]] std::vector<GroupId> groups() const;
 
   [[nodiscard]] Lookup get(ByteView key, Callback<> ready) override;
+  void prefetch(std::vector<std::string> keys) override;
   [[nodiscard]] Result<std::optional<Buffer>> get_blocking(ByteView key) override;
   [[nodiscard]] std::unique_ptr<RecordCursor> scan(ByteView from, ByteView to) override;
   [[nodiscard]] std::unique_ptr<RecordCursor> select(Selection selection) override;

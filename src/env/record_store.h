@@ -51,6 +51,7 @@ struct Selection {
   std::vector<Interval> intervals{};  ///< in the order of the visit, which may be any order
   bool is_backward = false;           ///< each interval is visited from its last key down
   bool fills_cache = true;            ///< a hint: false for long scans. RocksDB fills it anyway
+  bool may_jump = false;              ///< the cursor keeps all intervals pinned, for jump_to(). Only forward
 };
 
 /// The result of a read that must not wait: a value, no record, or "ask again after the callback".
@@ -73,6 +74,9 @@ class RecordCursor {
   [[nodiscard]] virtual Status status() const = 0;
   /// Never waits for a disk. True if the following valid() and next() will not wait either, so the loop may call them.
   [[nodiscard]] virtual bool is_at_hand() { return false; }
+  /// From now on the cursor visits only `interval`, of the same pinned view. It may lie before the current record, but
+  /// must lie within one interval of the Selection. Never waits for a disk.
+  virtual void jump_to(const Selection::Interval& /*interval*/) { QUORATE_UNREACHABLE("this cursor cannot jump"); }
 };
 
 /// Consecutive records of a cursor. `bytes` has their keys and values, one after the other.
@@ -108,6 +112,8 @@ class RecordStore {
   /// Never waits for a disk. `pending`: the record is being fetched, and `ready` is called on the loop when a repeated
   /// get() will answer. `ready` must be set; it is not called for other results.
   [[nodiscard]] virtual Lookup get(ByteView key, Callback<> ready) = 0;
+  /// A hint: get() will soon be asked for these keys. The store may load them into its cache, on other threads.
+  virtual void prefetch(std::vector<std::string> /*keys*/) {}
   /// Blocking read, for recovery.
   [[nodiscard]] virtual Result<std::optional<Buffer>> get_blocking(ByteView key) = 0;
   /// The records with from <= key < to at this moment; later batches are not visible.

@@ -66,6 +66,8 @@ class StateMachine {
   /// Executes one command, or continues it. The machine reports the result to its observers (service). A call does at
   /// least one unit of work, so that a command ends even with small limits.
   [[nodiscard]] virtual Execution apply(const EntryId& id, const Buffer& command, Work& work, Callback<> ready) = 0;
+  /// A hint while an entry is pending: this command comes later. The machine may prefetch the records for it.
+  virtual void look_ahead(const Buffer& /*command*/) {}
   /// True between two calls for the same entry.
   [[nodiscard]] virtual bool is_applying() const { return false; }
   /// For machines whose entries can hold several writes: the number of executed writes, not counting the first of each

@@ -98,6 +98,9 @@ void Applier::run_slice(state::Work& work, std::vector<consensus::Dropped>& drop
       applied_term_ = entry.id.term;
       proposals_.on_applied(entry.id, dropped);
     }
+    if (waiting_ == Waiting::record) {
+      look_ahead();
+    }
     slice_.clear();
   }
 }
@@ -160,6 +163,17 @@ void Applier::configure(const LogEntry& entry) {
     (read->membership.is_voter(member) ? voters : learners).push_back(member);
   }
   machine_.configure(entry.id.index, {members, voters, learners, read->membership.is_joint(), member_urls});
+}
+
+/// Without this, entries that each miss the cache would wait for the disk one after the other.
+void Applier::look_ahead() {
+  for (const LogEntry& entry : slice_) {
+    if (entry.id.index > std::max(looked_ahead_, applied_.next()) &&
+        static_cast<EntryKind>(entry.kind) == EntryKind::command) {
+      machine_.look_ahead(entry.payload);
+      looked_ahead_ = entry.id.index;
+    }
+  }
 }
 
 void Applier::fetch() {

@@ -75,6 +75,7 @@ class Applier {
   /// False if the entry must wait, or is not finished.
   [[nodiscard]] bool apply(const storage::LogEntry& entry, state::Work& work);
   void configure(const storage::LogEntry& entry);
+  void look_ahead();
   void fetch();
   void wait_for_next_iteration();
   void stop_waiting_for_iteration();
@@ -92,6 +93,7 @@ class Applier {
   Callback<> resume_;
   LogIndex committed_;
   LogIndex applied_;
+  LogIndex looked_ahead_;  ///< the machine has had its hint for the entries up to this one
   Term applied_term_;
   Waiting waiting_ = Waiting::nothing;
   bool stopped_ = false;

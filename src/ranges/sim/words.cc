@@ -45,6 +45,7 @@ std::string words_of(const Absorb& step) {
   return (step.next.empty() ? "absorb " : "absorb part of ") + words_of(step.merge);
 }
 std::string words_of(const Release& step) { return "release " + words_of(step.merge); }
+std::string words_of(const mvcc::Operation&) { return "an operation of a transaction"; }
 
 }  // namespace
 

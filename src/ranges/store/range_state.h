@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "ranges/mvcc/history.h"
 #include "ranges/store/descriptor.h"
 #include "ranges/store/request.h"
 
@@ -24,6 +25,7 @@ struct RangeEstimates {
   std::int64_t recent_expiry_s = 0;
   std::uint64_t pair_bytes = 0;    ///< moving average of the pairs that were put: the guess for an erased one
   std::uint64_t measurements = 0;  ///< how many were executed
+  mvcc::History history{};         ///< only in a transactional range
 };
 
 /// Equal on all replicas at equal indexes.

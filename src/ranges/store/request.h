@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -13,6 +14,8 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "ranges/mvcc/operations.h"
+#include "ranges/mvcc/reply.h"
 #include "ranges/store/descriptor.h"
 
 namespace quorate::ranges {
@@ -79,7 +82,7 @@ struct CompareAndSwap {
 /// Each key begins a new range; their ids count up from `first_id`. Reply::ranges has all parts. Verdict::busy during a
 /// merge or a change of the members.
 struct Split {
-  std::vector<Buffer> keys{};  ///< ascending; inside the range, and not its first key
+  std::vector<Buffer> keys{};  ///< ascending; inside the range, and not its first key. See also mvcc/keys.h
   RangeId first_id{};
   bool is_by_hand = false;
 };
@@ -135,8 +138,9 @@ struct Release {
 };
 
 /// The order is part of the format: add new operations at the end.
+/// A transactional range refuses the reads and writes of raw clients, and a raw range refuses an mvcc::Operation.
 using Operation = std::variant<Get, Scan, Checksum, Dump, Export, Put, Erase, EraseRange, CompareAndSwap, Split,
-                               Measured, Reserve, Seal, Absorb, Release>;
+                               Measured, Reserve, Seal, Absorb, Release, mvcc::Operation>;
 
 struct Request {
   RangeId range{};
@@ -147,6 +151,11 @@ struct Request {
   [[nodiscard]] bool is_read() const;
   /// The bytes of its keys and values.
   [[nodiscard]] std::size_t size_bytes() const;
+  /// Null unless it is this operation of a transaction.
+  template <class Kind>
+  [[nodiscard]] const Kind* transactional() const {
+    return std::get_if<Kind>(std::get_if<mvcc::Operation>(&operation));
+  }
 };
 
 /// Nodes send the numbers to each other, so they never change. Except after `done` and `unknown`, the request has
@@ -182,7 +191,16 @@ struct Reply {
   Buffer records{};
   Buffer next{};  ///< Export: empty if this page is the last one
   std::string why{};
+  std::shared_ptr<const mvcc::Reply> of_transaction{};  ///< may be null; read it with transactional()
+
+  /// The reply to an mvcc::Operation. It is empty if the range had nothing to say but its verdict.
+  [[nodiscard]] const mvcc::Reply& transactional() const;
+  /// The bytes of its keys and values.
+  [[nodiscard]] std::size_t size_bytes() const;
 };
+
+/// Verdict::mismatch if the operation has failed, else done.
+[[nodiscard]] Reply reply_of(mvcc::Reply reply);
 
 /// Fails if something is above its limit. The text names the field and the limit.
 [[nodiscard]] Status validate(const Request& request);

@@ -1,0 +1,32 @@
+#pragma once
+// The memcomparable form of a user's key: groups of 8 bytes, padded with zeros, each followed by 255 minus its padding.
+// The bounds of a transactional range have this form, and so do the keys of a split. Operations have plain keys.
+//
+// Invariants:
+//   1. Encoded keys have the order of the plain keys.
+//   2. No encoded key begins with another one. So a suffix does not change the order of two different keys.
+// Pure functions.
+
+#include <cstddef>
+#include <optional>
+#include <string>
+
+#include "base/bytes.h"
+
+namespace quorate::ranges::mvcc {
+
+/// Of a plain key. Encoded, and with the suffix of a record, it is still a valid key of a range.
+inline constexpr std::size_t kMaxUserKeyBytes = 7U << 10;
+
+[[nodiscard]] std::string encode_key(ByteView key);
+/// Nothing unless `encoded` is exactly one encoded key.
+[[nodiscard]] std::optional<std::string> decode_key(ByteView encoded);
+/// The size of the encoded key with which `bytes` begin; 0 if there is none.
+[[nodiscard]] std::size_t encoded_key_size(ByteView bytes);
+
+/// For the bounds of ranges and intervals: an empty one stays empty.
+[[nodiscard]] inline std::string encode_bound(ByteView key) { return key.empty() ? std::string() : encode_key(key); }
+/// `bound` is that of a transactional range.
+[[nodiscard]] inline std::string decode_bound(ByteView bound) { return decode_key(bound).value_or(std::string()); }
+
+}  // namespace quorate::ranges::mvcc
