@@ -23,7 +23,7 @@ if(QUORATE_UNITY AND NOT QUORATE_TESTS)
   # The products. No bundle has both platform and product, so a program links only the products that it lists.
   quorate_bundle(etcd/wire etcd/auth etcd/store etcd/files/bbolt etcd/files/backup etcd/service)
   quorate_bundle(zookeeper/tree zookeeper/files/format zookeeper/service register/store register/service)
-  quorate_bundle(ranges/mvcc ranges/store ranges/directory ranges/placement ranges/service ranges/admin)
+  quorate_bundle(ranges/mvcc ranges/store ranges/directory ranges/placement ranges/service ranges/transactions ranges/admin)
   quorate_bundle(etcd/api etcd/gateway etcd/http zookeeper/api register/api ranges/tikv)
   quorate_bundle(server/command_line etcd/files etcd/hosting zookeeper/takeover zookeeper/config zookeeper/files zookeeper/hosting
     register/client register/hosting ranges/hosting)

@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "ranges/directory/transaction_state.h"
 #include "ranges/store/descriptor.h"
 
 namespace quorate::ranges {
@@ -48,7 +49,8 @@ struct Directory {
   std::set<RangeId> gone;      ///< merged into a neighbour, or replaced
   std::set<RangeId> replaced;  ///< those that had lost their majority
   std::map<NodeId, NodeEntry> nodes;
-  RangeId next_id{};  ///< none until the first id is taken
+  RangeId next_id{};              ///< none until the first id is taken
+  TransactionState transactions;  ///< empty in a raw key space
 
   /// Null before the first range exists. For a moment after a split, the entry may end at or before `key`.
   [[nodiscard]] const RangeEntry* find(ByteView key) const {

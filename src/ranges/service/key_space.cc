@@ -191,7 +191,7 @@ void KeySpace::close() {
   parts_->voters.reset();
 }
 
-Ticket KeySpace::submit(Request request, Instant deadline, ReplyTo to) {
+Ticket KeySpace::submit(Request request, Instant deadline, ReplyTo to, Term /*term*/) {
   parts_->leaderships.on_request(request);
   return parts_->requests.submit(std::move(request), deadline, to);
 }

@@ -23,6 +23,9 @@
 
 namespace quorate::ranges {
 
+class Extension;
+struct Extensible;
+
 using Ticket = std::uint64_t;
 using ReplyTo = Callback<const Reply&>;
 
@@ -76,6 +79,9 @@ class KeySpace {
   KeySpace(const KeySpace&) = delete;
   KeySpace& operator=(const KeySpace&) = delete;
 
+  /// Call it once at most, before open(). See extension.h.
+  [[nodiscard]] Extensible extend(Extension& extension);
+
   // ---- as in node::Service
   [[nodiscard]] Status open();
   /// `ready` is called when this node is in the directory, and the first range exists. It is also called if
@@ -91,8 +97,9 @@ class KeySpace {
 
   // ---- requests. They end at `deadline`, or after the node's request timeout.
   /// For a range that this node leads; otherwise Verdict::not_leader. It waits while the range has no leader. Reads are
-  /// linearizable.
-  Ticket submit(Request request, Instant deadline, ReplyTo to);
+  /// linearizable. A write with a `term` is proposed only in that term, and is Verdict::not_leader in any other. Once
+  /// proposed, it outlasts its deadline until that term ends on this node.
+  Ticket submit(Request request, Instant deadline, ReplyTo to, Term term = {});
   /// Like submit(), on any node: it finds the leader. Only for requests that can be repeated without harm.
   Ticket route(Request request, Instant deadline, ReplyTo to);
   /// On any node. It ends only at `deadline`. After ErrorCode::busy the order may still take effect.

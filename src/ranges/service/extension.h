@@ -1,0 +1,38 @@
+#pragma once
+// A layer above a key space that needs more than its requests: the directory's group, and the events of the replicas.
+//
+// It lives as long as its key space, on the loop.
+
+#include "ranges/service/directory_service.h"
+#include "ranges/service/local_ranges.h"
+
+namespace quorate::ranges {
+
+class Extension {
+ public:
+  virtual ~Extension() = default;
+  /// Gets the requests that KeySpace::route() has brought to this node, and passes them on to KeySpace::submit().
+  virtual Ticket submit(Request request, Instant deadline, ReplyTo to) = 0;
+  /// See ExtensionMessage.
+  virtual void on_message(NodeId from, const Buffer& message) = 0;
+  /// This node is in the directory, and has executed all of the directory's entries from before its start.
+  virtual void on_registered() = 0;
+  /// The directory has a new leader, or a new TransactionState. Called from inside a replica or a machine.
+  virtual void on_directory_changed() = 0;
+  /// A replica has a new leader or descriptor, or is being removed. Called from inside a replica or a machine.
+  virtual void on_range_changed(const LocalRange& range) = 0;
+
+  // ---- as in KeySpace
+  virtual void abandon(Ticket ticket) = 0;
+  [[nodiscard]] virtual bool is_answering() const = 0;
+  virtual void shut_down() = 0;
+};
+
+/// The parts of a key space that its extension may use.
+struct Extensible {
+  Context& context;
+  DirectoryService& directory;
+  const LocalRanges& ranges;
+};
+
+}  // namespace quorate::ranges

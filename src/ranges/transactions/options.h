@@ -1,0 +1,30 @@
+#pragma once
+// The settings of a node's transactions. Shorter pauses follow the node's election timeout.
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+#include "base/time.h"
+
+namespace quorate::ranges {
+
+struct TransactionOptions {
+  /// Old versions stay for so long, unless a client sets the safe point. 0: only clients move the safe point.
+  Duration retention = std::chrono::minutes(10);
+  /// After a client has raised the safe point, the retention does not apply for so long. JuiceFS does it every 3 hours.
+  Duration client_safe_point_lasts = std::chrono::hours(7);
+  /// The retention moves the safe point in steps of this size. 0: half of the retention, and at most 10 minutes.
+  Duration safe_point_step{};
+  /// One write to the directory reserves the timestamps of so much time. A new leader skips what is left of them.
+  Duration window = std::chrono::seconds(1);
+  /// The usual and the longest wait of one request for a pessimistic lock. Clients then look at the lock, and ask
+  /// again.
+  Duration lock_wait = std::chrono::seconds(1);
+  /// When a lock is released, the oldest waiting transaction has so much time to take it before the others try.
+  Duration wake_delay = std::chrono::milliseconds(20);
+  Duration old_lock_after = std::chrono::minutes(1);  ///< operators are told about locks of this age
+  std::uint32_t locks_per_page = 256;                 ///< old locks that are read and resolved together
+};
+
+}  // namespace quorate::ranges
