@@ -12,10 +12,10 @@ namespace quorate {
 int serve_command(std::span<const std::string> arguments, std::string_view data_suffix) {
   const auto etcd = server::make_etcd_product(make_operator_page);
   const auto zookeeper = server::make_zookeeper_product();
-  const auto ranges = server::make_ranges_product();
+  const auto ranges = server::make_ranges_products();
   const auto write_once = server::make_register_product();
   return server::serve_main(
-      {.products = {etcd.get(), zookeeper.get(), ranges.get(), write_once.get()},
+      {.products = {etcd.get(), zookeeper.get(), ranges.raw.get(), ranges.transactional.get(), write_once.get()},
        .variable_prefix = "ETCD_",
        .data_suffix = data_suffix,
        .help_head = "quorate serve: one member of a cluster, with the APIs of etcd and ZooKeeper\n\n"

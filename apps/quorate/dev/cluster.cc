@@ -22,6 +22,7 @@ namespace {
 constexpr int kHttpTimeoutMs = 300;
 constexpr int kZookeeperPort = 2181;  // this and the next: of the first node
 constexpr int kTikvPort = 20'160;
+constexpr int kTxnPort = 21'160;
 
 env_posix::SocketAddress loopback(std::uint16_t port) {
   env_posix::SocketAddress address;
@@ -47,7 +48,8 @@ namespace {
 
 /// Call this before a node starts. Otherwise another process on the node's port could answer in its place.
 Status check_ports(const NodePlan& node) {
-  for (const std::uint16_t port : {node.client_port, node.peer_port, node.zookeeper_port, node.tikv_port}) {
+  for (const std::uint16_t port :
+       {node.client_port, node.peer_port, node.zookeeper_port, node.tikv_port, node.txn_port}) {
     if (port != 0 && !port_is_free(port)) {
       const std::string owner = env_posix::owner_of_port(loopback(port));
       return fail(ErrorCode::busy, "cannot start " + node.name + ": its port " + std::to_string(port) +
@@ -140,6 +142,9 @@ std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan&
     arguments.push_back("--tikv-raw-listen=" + node.tikv_address());
     arguments.emplace_back("--range-dead-after=30s");  // short enough to watch a repair
   }
+  if (node.txn_port != 0) {
+    arguments.push_back("--tikv-txn-listen=" + node.txn_address());
+  }
   arguments.insert(arguments.end(), flags.begin(), flags.end());
   return arguments;
 }
@@ -171,6 +176,9 @@ Result<Cluster> Cluster::open(const std::string& directory, std::vector<std::str
     if (with_all_apis || !cluster.is_new_) {
       QUORATE_TRY(plan_port(kZookeeperPort + index, "ZooKeeper", made->name, made->zookeeper_port, notes));
       QUORATE_TRY(plan_port(kTikvPort + index, "TiKV", made->name, made->tikv_port, notes));
+    }
+    if (cluster.is_new_ ? with_all_apis : nodes.front().txn_port != 0) {
+      QUORATE_TRY(plan_port(kTxnPort + index, "TxnKV", made->name, made->txn_port, notes));
     }
     made->joins = !cluster.is_new_;
     nodes.push_back(*made);

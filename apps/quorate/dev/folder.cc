@@ -42,16 +42,17 @@ std::optional<std::vector<NodePlan>> parse_nodes(const std::string& text) {
     NodePlan node;
     words >> node.name;
     std::vector<std::uint16_t> ports{std::istream_iterator<std::uint16_t>(words), {}};
-    if (!words.eof() || ports.size() < 2 || ports.size() > 5 || nodes.size() == kMostNodes ||
+    if (!words.eof() || ports.size() < 2 || ports.size() > 6 || nodes.size() == kMostNodes ||
         node.name != name_of_node(nodes.size())) {
       return std::nullopt;
     }
-    ports.resize(5);
+    ports.resize(6);
     node.client_port = ports[0];
     node.peer_port = ports[1];
     node.zookeeper_port = ports[2];
     node.tikv_port = ports[3];
     node.joins = ports[4] != 0;
+    node.txn_port = ports[5];
     nodes.push_back(std::move(node));
   }
   return nodes.empty() || nodes.size() >= kLeastNodes ? std::optional(std::move(nodes)) : std::nullopt;
@@ -181,6 +182,7 @@ std::string absolute_path(const std::string& path) {
 std::string NodePlan::client_url() const { return "http://127.0.0.1:" + std::to_string(client_port); }
 std::string NodePlan::zookeeper_address() const { return "127.0.0.1:" + std::to_string(zookeeper_port); }
 std::string NodePlan::tikv_address() const { return "127.0.0.1:" + std::to_string(tikv_port); }
+std::string NodePlan::txn_address() const { return "127.0.0.1:" + std::to_string(txn_port); }
 std::string NodePlan::peer_url() const { return "http://127.0.0.1:" + std::to_string(peer_port); }
 
 std::optional<DevFolder> DevFolder::find(const std::string& path) {
@@ -236,9 +238,16 @@ Result<DevFolder> DevFolder::make_and_lock(const std::string& path) {
 Status DevFolder::write_nodes(std::vector<NodePlan> nodes) {
   std::string text(kMark);
   for (const NodePlan& node : nodes) {
-    text += node.name + " " + std::to_string(node.client_port) + " " + std::to_string(node.peer_port) +
-            (node.zookeeper_port == 0 ? "" : " " + std::to_string(node.zookeeper_port)) +
-            (node.tikv_port == 0 ? "" : " " + std::to_string(node.tikv_port)) + (node.joins ? " 1\n" : "\n");
+    std::vector<int> numbers = {node.client_port, node.peer_port,     node.zookeeper_port,
+                                node.tikv_port,   node.joins ? 1 : 0, node.txn_port};
+    while (numbers.size() > 2 && numbers.back() == 0) {
+      numbers.pop_back();
+    }
+    text += node.name;
+    for (const int number : numbers) {
+      text += " " + std::to_string(number);
+    }
+    text += "\n";
   }
   QUORATE_TRY(write_whole(path_ + "/cluster", text));
   nodes_ = std::move(nodes);

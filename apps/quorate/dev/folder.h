@@ -2,8 +2,8 @@
 // The folder of a local cluster: which folders `quorate dev` may use, and what it may delete there.
 //
 // cluster                 the marker file: a fixed first line, then one line for each node with its name, client
-//                         port and peer port; optionally its ports for ZooKeeper's and TiKV's clients, and 1 if it
-//                         has joined later
+//                         port and peer port; optionally its ports for ZooKeeper's and TiKV's clients, 1 if it
+//                         has joined later, and its port for TiKV's transactional clients
 // n1/  n1.log  n1.pid     for each node: its data directory, its output, its process id
 // play.log  play.pid      output and process id of the Play page's server (play.h)
 //
@@ -30,12 +30,14 @@ struct NodePlan {
   std::uint16_t peer_port = 0;
   std::uint16_t zookeeper_port = 0;  ///< 0: the cluster has no tree for ZooKeeper's clients
   std::uint16_t tikv_port = 0;       ///< 0: the cluster has no ranges
+  std::uint16_t txn_port = 0;        ///< 0: the cluster has no transactions over ranges
   bool joins = false;                ///< it was added to a cluster that existed
 
   [[nodiscard]] std::string client_url() const;
   [[nodiscard]] std::string peer_url() const;
   [[nodiscard]] std::string zookeeper_address() const;
   [[nodiscard]] std::string tikv_address() const;
+  [[nodiscard]] std::string txn_address() const;
 };
 
 inline constexpr std::size_t kLeastNodes = 3;

@@ -93,7 +93,13 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
         "  python3 -c \"import tikv_client; c = tikv_client.RawClient.connect(['%s']); c.put(b'k', b'v'); "
         "print(c.get(b'k'))\"\n",
         first.tikv_address().c_str());
-    std::printf("  %s range split --count 100 && %s range nodes\n", quorate.c_str(), quorate.c_str());
+    if (first.txn_port != 0) {
+      std::printf(
+          "  python3 -c \"import tikv_client; t = tikv_client.TransactionClient.connect(['%s']).begin(); "
+          "t.put(b'a', b'1'); t.put(b'z', b'2'); print(t.commit())\"\n",
+          first.txn_address().c_str());
+    }
+    std::printf("  %s range split --key-space raw --count 100 && %s range nodes\n", quorate.c_str(), quorate.c_str());
   }
   if (leader != 0) {
     std::printf("  kill -9 %-8d                  # the leader, %s; then put again\n", static_cast<int>(leader),

@@ -1,6 +1,8 @@
 #include "ranges/hosting/product.h"
 
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "ranges/hosting/service.h"
 #include "ranges/hosting/settings.h"
@@ -10,35 +12,48 @@ namespace {
 
 class RangesProduct final : public Product {
  public:
-  [[nodiscard]] Flags flags(ServerOptions& /*server*/) override { return ranges_flags(settings_); }
+  RangesProduct(ranges::KeySpaceKind kind, std::shared_ptr<KeySpacesSettings> both)
+      : kind_(kind), both_(std::move(both)) {}
+
+  [[nodiscard]] Flags flags(ServerOptions& /*server*/) override { return is_raw() ? ranges_flags(*both_) : Flags(); }
 
   [[nodiscard]] Status complete(ServerOptions& server, EventLog& /*log*/) override {
-    return is_wanted() ? complete_ranges_settings(settings_, server) : Status();
+    return is_raw() ? complete_ranges_settings(*both_, server) : Status();
   }
 
   [[nodiscard]] Result<std::unique_ptr<HostedService>> make_service(const ServiceContext& context) override {
     if (is_wanted() && !context.protocol.keeps_log()) {
-      return fail(ErrorCode::invalid, "--tikv-raw-listen needs a protocol with a log; " +
+      return fail(ErrorCode::invalid, std::string(listen_flag(kind_)) + " needs a protocol with a log; " +
                                           std::string(context.protocol.name()) + " has none");
     }
-    return is_wanted() ? std::make_unique<RangesService>(context, settings_) : nullptr;
+    return is_wanted() ? std::make_unique<RangesService>(context, settings()) : nullptr;
   }
 
-  [[nodiscard]] bool is_wanted() const override { return settings_.listen.has_value(); }
+  [[nodiscard]] bool is_wanted() const override { return settings().listen.has_value(); }
 
   [[nodiscard]] std::optional<health::ServiceReport> describe(GroupId group) const override {
-    if (group != ranges::directory_group(ranges::KeySpaceKind::raw) && ranges::range_of(group).is_none()) {
+    const ranges::RangeId range = ranges::range_of(group);
+    if (range.is_none() ? group != ranges::directory_group(kind_) : ranges::kind_of(range) != kind_) {
       return std::nullopt;
     }
-    return health::ServiceReport{.name = std::string(kRangesName), .start_with = std::string(kRangesFlag)};
+    return health::ServiceReport{.name = std::string(service_name(kind_)),
+                                 .start_with = std::string(listen_flag(kind_))};
   }
 
  private:
-  RangesSettings settings_;
+  [[nodiscard]] bool is_raw() const { return kind_ == ranges::KeySpaceKind::raw; }
+  [[nodiscard]] const RangesSettings& settings() const { return is_raw() ? both_->raw : both_->transactional; }
+
+  const ranges::KeySpaceKind kind_;
+  const std::shared_ptr<KeySpacesSettings> both_;
 };
 
 }  // namespace
 
-std::unique_ptr<Product> make_ranges_product() { return std::make_unique<RangesProduct>(); }
+RangesProducts make_ranges_products() {
+  const auto both = std::make_shared<KeySpacesSettings>();
+  return {std::make_unique<RangesProduct>(ranges::KeySpaceKind::raw, both),
+          std::make_unique<RangesProduct>(ranges::KeySpaceKind::transactional, both)};
+}
 
 }  // namespace quorate::server

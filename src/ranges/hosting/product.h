@@ -1,5 +1,6 @@
 #pragma once
-// The key space in ranges as a product of the server. It runs beside etcd's API, with --tikv-raw-listen.
+// The two key spaces in ranges as products of the server. They run beside etcd's API, with --tikv-raw-listen and
+// --tikv-txn-listen.
 
 #include <memory>
 
@@ -7,6 +8,12 @@
 
 namespace quorate::server {
 
-[[nodiscard]] std::unique_ptr<Product> make_ranges_product();
+/// The raw one has the flags of both, so a program needs both, in this order.
+struct RangesProducts {
+  std::unique_ptr<Product> raw;
+  std::unique_ptr<Product> transactional;
+};
+
+[[nodiscard]] RangesProducts make_ranges_products();
 
 }  // namespace quorate::server

@@ -34,7 +34,8 @@ RangesService::~RangesService() = default;
 Status RangesService::open() {
   const node::Service& first = *context_.node.services().front();
   if (context_.node.groups_of(first).size() > 1) {
-    return fail(ErrorCode::invalid, "--tikv-raw-listen needs members that can change, but --groups above 1 fixes them");
+    return fail(ErrorCode::invalid,
+                std::string(listen_flag(kind())) + " needs members that can change, but --groups above 1 fixes them");
   }
   return key_space_.open();
 }
@@ -46,10 +47,10 @@ Status RangesService::listen() {
 
 health::ServiceReport RangesService::health() const {
   health::ServiceReport report = key_space_.health();
-  report.start_with = kRangesFlag;
+  report.start_with = listen_flag(kind());
   report.policy = policy_of(settings_.key_space);
   // A node that is cut off would take all ranges for lost. The finding about the directory says what is wrong then.
-  const GroupId directory = ranges::directory_group(key_space_.options().kind);
+  const GroupId directory = ranges::directory_group(kind());
   if (context_.node.is_ready() && !context_.node.host().status(directory).leader.is_none()) {
     report.alarms = ranges::judge_ranges(census_.lasting(), settings_.key_space.placement);
   }
@@ -58,8 +59,16 @@ health::ServiceReport RangesService::health() const {
 }
 
 void RangesService::add_metrics(Metrics& metrics) const {
-  add_range_metrics(metrics, key_space_, census_.present(), context_.node.identity().self);
+  if (kind() == ranges::KeySpaceKind::raw) {
+    add_range_metrics(metrics, key_space_, census_.present(), context_.node.identity().self);
+  }
   port_->add_metrics(metrics);
+}
+
+void RangesService::add_operator_calls(service::OperatorCalls& calls) {
+  if (kind() == ranges::KeySpaceKind::raw) {
+    admin_->add_to(calls);
+  }
 }
 
 bool RangesService::is_answering() const { return key_space_.is_answering() || port_->is_answering(); }

@@ -1,13 +1,12 @@
 #pragma once
-// The key space in ranges on a node, with the port for TiKV's clients.
+// A key space in ranges on a node, raw or transactional, with its port for TiKV's clients.
 //
-// Only with --tikv-raw-listen. Owned by the node, on its loop.
+// Only with its listen_flag(). Owned by the node, on its loop.
 
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
-#include <string_view>
 
 #include "ranges/admin/calls.h"
 #include "ranges/hosting/settings.h"
@@ -15,9 +14,6 @@
 #include "server/hosted_service.h"
 
 namespace quorate::server {
-
-inline constexpr std::string_view kRangesName = "ranges";
-inline constexpr std::string_view kRangesFlag = "--tikv-raw-listen";
 
 class TikvPort;
 
@@ -29,7 +25,7 @@ class RangesService final : public HostedService {
   RangesService(const RangesService&) = delete;
   RangesService& operator=(const RangesService&) = delete;
 
-  [[nodiscard]] std::string name() const override { return std::string(kRangesName); }
+  [[nodiscard]] std::string name() const override { return std::string(service_name(kind())); }
   [[nodiscard]] Status open() override;
   void start(const std::function<void()>& ready) override { key_space_.start(ready); }
   [[nodiscard]] std::optional<std::string> needs(NodeId member) const override { return key_space_.needs(member); }
@@ -42,9 +38,11 @@ class RangesService final : public HostedService {
   void begin_to_stop() override;
   [[nodiscard]] bool has_clients() const override;
   void add_metrics(Metrics& metrics) const override;
-  void add_operator_calls(service::OperatorCalls& calls) override { admin_->add_to(calls); }
+  void add_operator_calls(service::OperatorCalls& calls) override;
 
  private:
+  [[nodiscard]] ranges::KeySpaceKind kind() const { return settings_.key_space.kind; }
+
   const ServiceContext context_;
   const RangesSettings& settings_;
   ranges::KeySpace key_space_;

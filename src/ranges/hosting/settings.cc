@@ -69,9 +69,44 @@ void complete_ports(ServerOptions& server) {
   }
 }
 
+Status complete_key_space(RangesSettings& settings, ServerOptions& server) {
+  if (!settings.listen) {
+    return {};
+  }
+  ranges::KeySpaceOptions& options = settings.key_space;
+  const Url advertised = settings.advertise.value_or(*settings.listen);
+  if (advertised.is_wildcard()) {
+    const std::string flag =
+        options.kind == ranges::KeySpaceKind::raw ? "--tikv-raw-advertise" : "--tikv-txn-advertise";
+    return fail(ErrorCode::invalid, "clients cannot connect to " + advertised.address() + ": add " + flag +
+                                        "=HOST:" + std::to_string(advertised.port) +
+                                        ", with this machine's name or address as HOST");
+  }
+  QUORATE_TRY(complete_tikv_tls(settings.tls, server.clients.tls.settings));
+  settings.listen->scheme = settings.tls.has_certificate() ? "https" : "http";
+
+  options.address = advertised.address();
+  options.cores = protocols::find("raft")->cores;
+  // In proportion, but never above the default: the range's keys wait while a merge copies them.
+  const ranges::PlacementOptions usual;
+  options.placement.merge_max_bytes = std::min(
+      usual.merge_max_bytes, options.placement.range_max_bytes / (usual.range_max_bytes / usual.merge_max_bytes));
+
+  complete_ports(server);
+  const std::vector<Url>& client_urls = server.clients.listen_urls;
+  if (constexpr std::uint16_t kEtcdPort = 2379; client_urls.empty() && settings.listen->port == kEtcdPort) {
+    return fail(ErrorCode::invalid,
+                std::string(listen_flag(options.kind)) +
+                    " has port 2379, where etcd's API and the operators' commands are by default: choose "
+                    "another port, such as 20160, or move them with --listen-client-urls");
+  }
+  return {};
+}
+
 }  // namespace
 
-Flags ranges_flags(RangesSettings& settings) {
+Flags ranges_flags(KeySpacesSettings& both) {
+  RangesSettings& settings = both.raw;
   ranges::KeySpaceOptions& options = settings.key_space;
   ranges::PlacementOptions& placement = options.placement;
   Flags flags = {
@@ -79,7 +114,11 @@ Flags ranges_flags(RangesSettings& settings) {
            set_host_and_port(settings.listen)},
       Flag{"tikv-raw-advertise", "", "that HOST:PORT as clients can reach it, if it differs",
            set_host_and_port(settings.advertise)},
-      flag("tikv-cert-file", "", "certificate of the port for TiKV's clients; with it the port has only TLS",
+      Flag{"tikv-txn-listen", "", "HOST:PORT for TiKV's transactional clients, the same choice on all members",
+           set_host_and_port(both.transactional.listen)},
+      Flag{"tikv-txn-advertise", "", "that HOST:PORT as clients can reach it, if it differs",
+           set_host_and_port(both.transactional.advertise)},
+      flag("tikv-cert-file", "", "certificate of the ports for TiKV's clients; with it they have only TLS",
            settings.tls.cert_file),
       flag("tikv-key-file", "", "key of that certificate", settings.tls.key_file),
       flag("tikv-trusted-ca-file", "", "TiKV's clients need a certificate from one of these authorities",
@@ -110,32 +149,18 @@ Flags ranges_flags(RangesSettings& settings) {
   return flags;
 }
 
-Status complete_ranges_settings(RangesSettings& settings, ServerOptions& server) {
-  const Url advertised = settings.advertise.value_or(*settings.listen);
-  if (advertised.is_wildcard()) {
-    return fail(ErrorCode::invalid, "clients cannot connect to " + advertised.address() +
-                                        ": add --tikv-raw-advertise=HOST:" + std::to_string(advertised.port) +
-                                        ", with this machine's name or address as HOST");
-  }
-  QUORATE_TRY(complete_tikv_tls(settings.tls, server.clients.tls.settings));
-  settings.listen->scheme = settings.tls.has_certificate() ? "https" : "http";
-
-  ranges::KeySpaceOptions& options = settings.key_space;
-  options.address = advertised.address();
-  options.cores = protocols::find("raft")->cores;
-  // In proportion, but never above the default: the range's keys wait while a merge copies them.
-  const ranges::PlacementOptions usual;
-  options.placement.merge_max_bytes = std::min(
-      usual.merge_max_bytes, options.placement.range_max_bytes / (usual.range_max_bytes / usual.merge_max_bytes));
-
-  complete_ports(server);
-  const std::vector<Url>& client_urls = server.clients.listen_urls;
-  if (constexpr std::uint16_t kEtcdPort = 2379; client_urls.empty() && settings.listen->port == kEtcdPort) {
+Status complete_ranges_settings(KeySpacesSettings& settings, ServerOptions& server) {
+  auto& [raw, transactional] = settings;
+  if (raw.listen && transactional.listen && raw.listen->address() == transactional.listen->address()) {
     return fail(ErrorCode::invalid,
-                "--tikv-raw-listen has port 2379, where etcd's API and the operators' commands are by default: choose "
-                "another port, such as 20160, or move them with --listen-client-urls");
+                "--tikv-raw-listen and --tikv-txn-listen need a port each: they serve different key spaces");
   }
-  return {};
+  transactional.tls = raw.tls;
+  transactional.key_space = raw.key_space;
+  transactional.key_space.kind = ranges::KeySpaceKind::transactional;
+  transactional.key_space.chooses_voters = !raw.listen;
+  QUORATE_TRY(complete_key_space(raw, server));
+  return complete_key_space(transactional, server);
 }
 
 }  // namespace quorate::server

@@ -1,7 +1,8 @@
 #pragma once
-// The flags of the key space in ranges, and the options that they set.
+// The flags of the two key spaces in ranges, and the options that they set.
 
 #include <optional>
+#include <string_view>
 
 #include "net/tls/settings.h"
 #include "ranges/service/options.h"
@@ -10,17 +11,33 @@
 
 namespace quorate::server {
 
+/// The name of a key space's service.
+[[nodiscard]] constexpr std::string_view service_name(ranges::KeySpaceKind kind) {
+  return kind == ranges::KeySpaceKind::raw ? "ranges" : "transactions";
+}
+/// The flag with which a node serves a key space.
+[[nodiscard]] constexpr std::string_view listen_flag(ranges::KeySpaceKind kind) {
+  return kind == ranges::KeySpaceKind::raw ? "--tikv-raw-listen" : "--tikv-txn-listen";
+}
+
+/// The settings of one key space.
 struct RangesSettings {
-  std::optional<Url> listen;  ///< nothing: this node has no ranges
-  std::optional<Url> advertise;
-  tls::Settings tls;  ///< without a certificate the port has no TLS
-  ranges::KeySpaceOptions key_space;
+  std::optional<Url> listen{};  ///< nothing: this node does not serve it
+  std::optional<Url> advertise{};
+  tls::Settings tls{};  ///< without a certificate the port has no TLS
+  ranges::KeySpaceOptions key_space{};
 };
 
-/// `settings` outlive the flags.
-[[nodiscard]] Flags ranges_flags(RangesSettings& settings);
+/// The flags for TLS and for ranges apply to both. They are read into `raw`.
+struct KeySpacesSettings {
+  RangesSettings raw;
+  RangesSettings transactional;
+};
 
-/// For a node with ranges. Checks that the flags agree, and fills in what follows from them, also in `server`.
-[[nodiscard]] Status complete_ranges_settings(RangesSettings& settings, ServerOptions& server);
+/// `both` outlive the flags.
+[[nodiscard]] Flags ranges_flags(KeySpacesSettings& both);
+
+/// Checks that the flags agree, and fills in what follows from them, also in `server`.
+[[nodiscard]] Status complete_ranges_settings(KeySpacesSettings& settings, ServerOptions& server);
 
 }  // namespace quorate::server

@@ -39,7 +39,8 @@ Status TikvPort::listen() {
   } else {
     QUORATE_TRY(transport_->listen(url.address(), clients_));
   }
-  log_.info("listening", {{"service", "ranges"}, {url.is_secure() ? "clients with TLS" : "clients", url.address()}});
+  const std::string service(service_name(settings_.key_space.kind));
+  log_.info("listening", {{"service", service}, {url.is_secure() ? "clients with TLS" : "clients", url.address()}});
   if (!url.is_loopback() && !settings_.tls.needs_client_certificate()) {
     log_.warn("everybody who reaches the port for TiKV's clients can read and change all its keys",
               {{"address", url.address()},
@@ -59,25 +60,27 @@ void TikvPort::begin_to_stop() {
 
 void TikvPort::add_metrics(Metrics& metrics) const {
   const tikv::CommandCounts& counts = api_.commands().counts();
+  const ranges::KeySpaceKind kind = settings_.key_space.kind;
+  const Metrics::Labels::value_type space("key_space", kind == ranges::KeySpaceKind::raw ? "raw" : "txn");
   metrics.gauge("quorate_service_connections", "Open connections to a hosted service.",
-                static_cast<double>(clients_.connection_count()), {{"service", "ranges"}});
+                static_cast<double>(clients_.connection_count()), {{"service", std::string(service_name(kind))}});
   for (const auto& [reason, count] : clients_.ended_connections()) {
     metrics.counter("quorate_tikv_connections_ended_total",
                     "Connections of TiKV's clients that this server ended, by reason.", static_cast<double>(count),
-                    {{"reason", std::string(reason)}});
+                    {space, {"reason", std::string(reason)}});
   }
   for (std::size_t i = 0; i < tikv::kCommandCount; ++i) {
-    metrics.counter("quorate_tikv_commands_total", "Raw commands of TiKV's clients.",
-                    static_cast<double>(counts.commands[i]), {{"command", std::string(tikv::kCommandNames[i])}});
+    metrics.counter("quorate_tikv_commands_total", "Commands of TiKV's clients.",
+                    static_cast<double>(counts.commands[i]), {space, {"command", std::string(tikv::kCommandNames[i])}});
   }
   for (const auto& [error, count] : counts.region_errors) {
-    metrics.counter("quorate_tikv_region_errors_total", "Raw commands that the client had to send again, by error.",
-                    static_cast<double>(count), {{"error", std::string(error)}});
+    metrics.counter("quorate_tikv_region_errors_total", "Commands that the client had to send again, by error.",
+                    static_cast<double>(count), {space, {"error", std::string(error)}});
   }
-  metrics.counter("quorate_tikv_failed_commands_total", "Raw commands that ended with an error for the caller.",
-                  static_cast<double>(counts.failures));
-  metrics.gauge("quorate_tikv_pending_commands", "Raw commands that wait for an answer.",
-                static_cast<double>(api_.commands().pending()));
+  metrics.counter("quorate_tikv_failed_commands_total", "Commands that the server could not serve.",
+                  static_cast<double>(counts.failures), {space});
+  metrics.gauge("quorate_tikv_pending_commands", "Commands that wait for an answer.",
+                static_cast<double>(api_.commands().pending()), {space});
 }
 
 }  // namespace quorate::server
