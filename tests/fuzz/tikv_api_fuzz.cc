@@ -1,11 +1,12 @@
-// Hostile messages to the port for TiKV's clients. Any message to any method gets an answer or an error, whatever the
-// ranges reply, and leaves nothing behind when the client goes. Input: the method, then for each message a verdict, its
-// length in one byte, and the message.
+// Hostile messages to the ports for TiKV's clients. Any message to any method gets an answer or an error, whatever the
+// ranges reply, and leaves nothing behind when the client goes. Input: the port and the method, then for each
+// message a reply, its length in one byte, and the message.
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -15,14 +16,35 @@
 
 using namespace quorate;
 
+namespace {
+
+std::shared_ptr<const ranges::mvcc::Reply> reply_with(unsigned bits) {
+  auto reply = std::make_shared<ranges::mvcc::Reply>();
+  const bool is_locked = (bits & 1U) != 0;
+  if (is_locked) {
+    reply->errors.emplace_back(ranges::mvcc::Locked{});
+  }
+  if ((bits & 2U) != 0) {
+    reply->rows.push_back({.is_locked = is_locked});
+  }
+  if ((bits & 4U) != 0) {
+    reply->errors.emplace_back(ranges::mvcc::BelowSafePoint{});
+  }
+  reply->locks.resize(bits / 8U);
+  return reply;
+}
+
+}  // namespace
+
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size < 1) {
     return 0;
   }
-  tikv::testing::FakeNode node;
+  tikv::testing::FakeNode node(data[0] < 128 ? ranges::KeySpaceKind::raw : ranges::KeySpaceKind::transactional);
   node.ranges.add(2, "g", "k");  // leaves a gap, as after a split
   const auto& methods = node.api.methods();
-  const rpc::Method& method = std::next(methods.begin(), static_cast<std::ptrdiff_t>(data[0] % methods.size()))->second;
+  const rpc::Method& method =
+      std::next(methods.begin(), static_cast<std::ptrdiff_t>(data[0] % 128U % methods.size()))->second;
 
   tikv::testing::FakeCall call(method);
   node.api.on_call(call);
@@ -30,11 +52,16 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (bool is_first = true; !call.code && !call.is_paused && rest.size() >= 2 && (is_first || method.client_streams);
        is_first = false) {
     const unsigned verdict = static_cast<unsigned char>(rest[0]) % 16U;
+    const unsigned content = static_cast<unsigned char>(rest[0]) / 16U;
     const std::size_t length = std::min<std::size_t>(static_cast<unsigned char>(rest[1]), rest.size() - 2);
     node.api.on_message(call, Buffer::copy_of(rest.substr(2, length)));
     rest.remove_prefix(2 + length);
     if (verdict <= static_cast<unsigned>(ranges::Verdict::unknown) && !node.ranges.asked.empty()) {
-      node.ranges.reply({.verdict = static_cast<ranges::Verdict>(verdict), .pairs = {{}}});
+      node.ranges.reply(
+          {.verdict = static_cast<ranges::Verdict>(verdict), .pairs = {{}}, .of_transaction = reply_with(content)});
+    }
+    if (verdict % 2 == 0 && !node.ranges.numbers.empty()) {
+      node.ranges.give(content == 0 ? fail(ErrorCode::busy, "no leader") : Result<ranges::mvcc::Timestamp>(1ULL << 58));
     }
     node.loop.pass(std::chrono::milliseconds(10));
   }
@@ -42,7 +69,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     node.api.on_call_gone(call);
   }
   node.loop.pass(std::chrono::seconds(2));
-  QUORATE_ASSERT(node.ranges.asked.empty() && node.ranges.splits.empty(), "a call's requests go with it");
+  QUORATE_ASSERT(node.ranges.asked.empty() && node.ranges.splits.empty() && node.ranges.numbers.empty(),
+                 "a call's requests go with it");
   QUORATE_ASSERT(node.api.commands().pending() == 0, "no command is left");
   for (const std::string& message : call.messages) {
     QUORATE_ASSERT(codec::read_fields<>(message), "each answer is well-formed");

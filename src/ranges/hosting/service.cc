@@ -11,12 +11,15 @@ namespace {
 
 constexpr int kElectionTimeoutsBeforeFinding = 3;
 
-std::string policy_of(const ranges::KeySpaceOptions& options) {
+std::string policy_of(const RangesSettings& settings) {
+  const ranges::KeySpaceOptions& options = settings.key_space;
+  const bool is_raw = options.kind == ranges::KeySpaceKind::raw;
   const auto seconds = [](Duration time) { return std::to_string(time / std::chrono::seconds(1)) + "s"; };
   return "--range-replicas " + std::to_string(options.placement.replicas) + " --range-max-bytes " +
          std::to_string(options.placement.range_max_bytes) + " --range-dead-after " + seconds(options.dead_after) +
          " --range-merge-after " + seconds(options.quiet_after) + " --range-split-load " +
-         std::to_string(options.split_load) + (options.placement.balances ? "" : " --range-balance=false");
+         std::to_string(options.split_load) + (options.placement.balances ? "" : " --range-balance=false") +
+         (is_raw ? "" : " --tikv-txn-retention " + seconds(settings.transactions.retention));
 }
 
 }  // namespace
@@ -25,6 +28,9 @@ RangesService::RangesService(const ServiceContext& context, const RangesSettings
     : context_(context),
       settings_(settings),
       key_space_(context.node, *this, settings.key_space),
+      transactions_(kind() == ranges::KeySpaceKind::raw
+                        ? nullptr
+                        : std::make_unique<ranges::Transactions>(key_space_, settings.transactions)),
       census_(key_space_, settings.key_space.placement, *context.home.loop,
               kElectionTimeoutsBeforeFinding * context.node.options().core.election_timeout),
       admin_(std::make_unique<ranges::AdminCalls>(key_space_, census_, *context.home.loop,
@@ -41,14 +47,14 @@ Status RangesService::open() {
 }
 
 Status RangesService::listen() {
-  port_ = std::make_unique<TikvPort>(context_, settings_, key_space_);
+  port_ = std::make_unique<TikvPort>(context_, settings_, key_space_, transactions_.get());
   return port_->listen();
 }
 
 health::ServiceReport RangesService::health() const {
   health::ServiceReport report = key_space_.health();
   report.start_with = listen_flag(kind());
-  report.policy = policy_of(settings_.key_space);
+  report.policy = policy_of(settings_);
   // A node that is cut off would take all ranges for lost. The finding about the directory says what is wrong then.
   const GroupId directory = ranges::directory_group(kind());
   if (context_.node.is_ready() && !context_.node.host().status(directory).leader.is_none()) {

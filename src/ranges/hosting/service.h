@@ -11,6 +11,7 @@
 #include "ranges/admin/calls.h"
 #include "ranges/hosting/settings.h"
 #include "ranges/service/key_space.h"
+#include "ranges/transactions/transactions.h"
 #include "server/hosted_service.h"
 
 namespace quorate::server {
@@ -46,6 +47,7 @@ class RangesService final : public HostedService {
   const ServiceContext context_;
   const RangesSettings& settings_;
   ranges::KeySpace key_space_;
+  std::unique_ptr<ranges::Transactions> transactions_;  ///< null in the raw key space
   mutable ranges::CensusTaker census_;
   std::unique_ptr<ranges::AdminCalls> admin_;  ///< until close()
   std::unique_ptr<TikvPort> port_;             ///< from listen() until close()

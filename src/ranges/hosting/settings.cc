@@ -109,6 +109,7 @@ Flags ranges_flags(KeySpacesSettings& both) {
   RangesSettings& settings = both.raw;
   ranges::KeySpaceOptions& options = settings.key_space;
   ranges::PlacementOptions& placement = options.placement;
+  Duration& retention = both.transactional.transactions.retention;
   Flags flags = {
       Flag{"tikv-raw-listen", "", "HOST:PORT for TiKV's RawKV clients, the same choice on all members",
            set_host_and_port(settings.listen)},
@@ -118,6 +119,10 @@ Flags ranges_flags(KeySpacesSettings& both) {
            set_host_and_port(both.transactional.listen)},
       Flag{"tikv-txn-advertise", "", "that HOST:PORT as clients can reach it, if it differs",
            set_host_and_port(both.transactional.advertise)},
+      flag("tikv-txn-retention", "10m",
+           "old versions stay for so long, unless a client sets the safe point; 0: only clients do", retention)
+          .require([&retention] { return retention == Duration() || retention >= std::chrono::seconds(1); },
+                   "must be 0 or at least 1s"),
       flag("tikv-cert-file", "", "certificate of the ports for TiKV's clients; with it they have only TLS",
            settings.tls.cert_file),
       flag("tikv-key-file", "", "key of that certificate", settings.tls.key_file),

@@ -6,6 +6,7 @@
 
 #include "net/tls/settings.h"
 #include "ranges/service/options.h"
+#include "ranges/transactions/options.h"
 #include "server/config/flag.h"
 #include "server/config/options.h"
 
@@ -26,6 +27,7 @@ struct RangesSettings {
   std::optional<Url> advertise{};
   tls::Settings tls{};  ///< without a certificate the port has no TLS
   ranges::KeySpaceOptions key_space{};
+  ranges::TransactionOptions transactions{};  ///< only for the transactional key space
 };
 
 /// The flags for TLS and for ranges apply to both. They are read into `raw`.

@@ -12,16 +12,19 @@ constexpr std::size_t kMaxTikvConnections = 10'000;
 
 }  // namespace
 
-TikvPort::TikvPort(const ServiceContext& context, const RangesSettings& settings, ranges::KeySpace& key_space)
+TikvPort::TikvPort(const ServiceContext& context, const RangesSettings& settings, ranges::KeySpace& key_space,
+                   ranges::Transactions* transactions)
     : settings_(settings),
       key_space_(key_space),
+      transactions_(transactions),
       loop_(*context.home.loop),
       log_(context.log),
       api_({.ranges = *this,
             .loop = loop_,
             .clock = loop_,
             .cluster = context.node.identity().cluster,
-            .self = context.node.identity().self},
+            .self = context.node.identity().self,
+            .kind = settings.key_space.kind},
            {.name = context.member.name,
             .address = settings.key_space.address,
             .has_tls = settings.listen->is_secure()}),
@@ -69,9 +72,12 @@ void TikvPort::add_metrics(Metrics& metrics) const {
                     "Connections of TiKV's clients that this server ended, by reason.", static_cast<double>(count),
                     {space, {"reason", std::string(reason)}});
   }
-  for (std::size_t i = 0; i < tikv::kCommandCount; ++i) {
-    metrics.counter("quorate_tikv_commands_total", "Commands of TiKV's clients.",
-                    static_cast<double>(counts.commands[i]), {space, {"command", std::string(tikv::kCommandNames[i])}});
+  for (const tikv::Command& command : tikv::kCommands) {
+    if (command.key_space() == kind) {
+      metrics.counter("quorate_tikv_commands_total", "Commands of TiKV's clients.",
+                      static_cast<double>(counts.commands[tikv::index_of(command)]),
+                      {space, {"command", std::string(command.name)}});
+    }
   }
   for (const auto& [error, count] : counts.region_errors) {
     metrics.counter("quorate_tikv_region_errors_total", "Commands that the client had to send again, by error.",

@@ -1,10 +1,12 @@
 #pragma once
-// The port for TiKV's clients: its socket, TLS, connections and metrics.
+// A port for TiKV's clients: its socket, TLS, connections and metrics.
 //
-// Owned by the service, on the loop. The key space and the settings outlive it.
+// Owned by the service, on the loop. The key space, its transactions and the settings outlive it.
 
+#include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -19,7 +21,9 @@ namespace quorate::server {
 
 class TikvPort final : private tikv::Ranges {
  public:
-  TikvPort(const ServiceContext& context, const RangesSettings& settings, ranges::KeySpace& key_space);
+  /// `transactions`: null for the raw key space.
+  TikvPort(const ServiceContext& context, const RangesSettings& settings, ranges::KeySpace& key_space,
+           ranges::Transactions* transactions);
 
   /// Reads the certificates. Logs a warning if everybody on the network may use the port.
   [[nodiscard]] Status listen();
@@ -32,8 +36,12 @@ class TikvPort final : private tikv::Ranges {
 
  private:
   // tikv::Ranges
-  ranges::Ticket submit(ranges::Request request, Instant deadline, ranges::ReplyTo to) override {
-    return key_space_.submit(std::move(request), deadline, to);
+  ranges::Ticket submit(ranges::Request request, Instant deadline, ranges::ReplyTo to, Duration lock_wait) override {
+    return transactions_ == nullptr ? key_space_.submit(std::move(request), deadline, to)
+                                    : transactions_->submit(std::move(request), deadline, to, lock_wait);
+  }
+  ranges::Ticket route(ranges::Request request, Instant deadline, ranges::ReplyTo to) override {
+    return key_space_.route(std::move(request), deadline, to);
   }
   ranges::Ticket split(ranges::SplitOrder order, Instant deadline, Callback<const Status&> to) override {
     return key_space_.order(std::move(order), deadline, to);
@@ -45,9 +53,21 @@ class TikvPort final : private tikv::Ranges {
   }
   [[nodiscard]] std::optional<ranges::RangeView> locate(ByteView key) const override { return key_space_.locate(key); }
   [[nodiscard]] std::vector<ranges::NodeView> nodes() const override { return key_space_.nodes(); }
+  ranges::Ticket timestamps(std::uint32_t count, Instant deadline, ranges::TimestampTo to) override {
+    return transactions_->timestamps(count, deadline, to);
+  }
+  ranges::Ticket raise_safe_point(ranges::mvcc::Timestamp at, Instant deadline, ranges::TimestampTo to) override {
+    return transactions_->raise_safe_point(at, deadline, to);
+  }
+  ranges::Ticket hold(std::string name, ranges::mvcc::Timestamp at, Duration ttl, Instant deadline,
+                      ranges::TimestampTo to) override {
+    return transactions_->hold(std::move(name), at, ttl, deadline, to);
+  }
+  [[nodiscard]] const ranges::TransactionState& transaction_state() const override { return transactions_->state(); }
 
   const RangesSettings& settings_;
   ranges::KeySpace& key_space_;
+  ranges::Transactions* const transactions_;
   env_posix::EventLoop& loop_;
   EventLog& log_;
   tikv::Api api_;

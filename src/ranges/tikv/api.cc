@@ -1,6 +1,5 @@
 #include "ranges/tikv/api.h"
 
-#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <utility>
@@ -11,34 +10,16 @@
 namespace quorate::tikv {
 namespace {
 
-struct BatchCall {};
-struct HealthCall {};
-/// The call is refused at its first message. Raw clients open the stream of timestamps, but never ask for one.
-struct MissingCall {
-  std::string_view text;
-};
-
 struct MethodRow {
   std::string_view path;
-  std::variant<Command, PdCall, BatchCall, HealthCall, MissingCall> call;
+  CallKind call;
   bool is_stream = false;
 };
 
-constexpr std::string_view kTransactional = "/tikvpb.Tikv/Kv";  ///< stands for all paths that begin so
-
+/// Beside kCommands.
 constexpr MethodRow kMethodRows[] = {
     {"/tikvpb.Tikv/BatchCommands", BatchCall{}, true},
-    {"/tikvpb.Tikv/RawGet", Command::get},
-    {"/tikvpb.Tikv/RawBatchGet", Command::batch_get},
-    {"/tikvpb.Tikv/RawPut", Command::put},
-    {"/tikvpb.Tikv/RawBatchPut", Command::batch_put},
-    {"/tikvpb.Tikv/RawDelete", Command::erase},
-    {"/tikvpb.Tikv/RawBatchDelete", Command::batch_erase},
-    {"/tikvpb.Tikv/RawScan", Command::scan},
-    {"/tikvpb.Tikv/RawDeleteRange", Command::erase_range},
-    {"/tikvpb.Tikv/RawGetKeyTTL", Command::get_ttl},
-    {"/tikvpb.Tikv/RawCompareAndSwap", Command::compare_and_swap},
-    {"/tikvpb.Tikv/RawChecksum", Command::checksum},
+    {"/tikvpb.Tikv/SplitRegion", PdCall::store_split},
     {"/pdpb.PD/GetMembers", PdCall::members},
     {"/pdpb.PD/GetClusterInfo", PdCall::cluster_info},
     {"/pdpb.PD/GetRegion", PdCall::region},
@@ -49,9 +30,22 @@ constexpr MethodRow kMethodRows[] = {
     {"/pdpb.PD/GetAllStores", PdCall::all_stores},
     {"/pdpb.PD/SplitRegions", PdCall::split_regions},
     {"/grpc.health.v1.Health/Check", HealthCall{}},
-    {"/pdpb.PD/Tso", MissingCall{kNoTransactions}, true},
-    {kTransactional, MissingCall{kNoTransactions}},
     {"/keyspacepb.Keyspace/LoadKeyspace", MissingCall{kNoApiV2}},
+};
+
+/// A raw port names the other port instead.
+constexpr MethodRow kTransactionalRows[] = {
+    {"/pdpb.PD/Tso", TimestampCall{}, true},
+    {"/pdpb.PD/GetGCSafePoint", PdCall::safe_point},
+    {"/pdpb.PD/UpdateGCSafePoint", PdCall::update_safe_point},
+    {"/pdpb.PD/UpdateServiceGCSafePoint", PdCall::update_service_safe_point},
+    {"/etcdserverpb.KV/Range", PdCall::saved_safe_point},
+    {"/tikvpb.Tikv/UnsafeDestroyRange", DestroyCall{}},
+    {"/tikvpb.Tikv/KvGC", MissingCall{kNoGcCommand}},
+    {"/tikvpb.Tikv/KvFlush", MissingCall{kNoPipelining}},
+    {"/tikvpb.Tikv/KvBufferBatchGet", MissingCall{kNoPipelining}},
+    {"/tikvpb.Tikv/KvCheckSecondaryLocks",
+     MissingCall{"quorate: async commit is not implemented, so no lock needs it"}},
 };
 
 }  // namespace
@@ -66,48 +60,74 @@ rpc::ServerLimits port_limits(rpc::ServerLimits general) {
 }
 
 Api::Api(Context context, PdMember self)
-    : context_(std::move(context)), commands_(context_), streams_(context_, commands_), pd_(context_, std::move(self)) {
-  for (const MethodRow& row : kMethodRows) {
-    const auto id = static_cast<std::uint32_t>(methods_.size());
-    methods_[row.path] = {
-        .path = std::string(row.path), .client_streams = row.is_stream, .server_streams = row.is_stream, .id = id};
+    : context_(std::move(context)),
+      commands_(context_),
+      streams_(context_, commands_),
+      timestamps_(context_),
+      destroyer_(context_),
+      pd_(context_, std::move(self)) {
+  for (const Command& command : kCommands) {
+    add_method("/tikvpb.Tikv/" + std::string(command.name), &command, false);
   }
+  for (const MethodRow& row : kMethodRows) {
+    add_method(std::string(row.path), row.call, row.is_stream);
+  }
+  const bool is_raw = context_.kind == ranges::KeySpaceKind::raw;
+  for (const MethodRow& row : kTransactionalRows) {
+    add_method(std::string(row.path), is_raw ? MissingCall{wrong_port_text(context_.kind)} : row.call, row.is_stream);
+  }
+}
+
+void Api::add_method(const std::string& path, CallKind kind, bool is_stream) {
+  const auto id = static_cast<std::uint32_t>(kinds_.size());
+  methods_[path] = {.path = path, .client_streams = is_stream, .server_streams = is_stream, .id = id};
+  kinds_.push_back(kind);
 }
 
 void Api::begin_to_stop() {
   context_.is_stopping = true;
   streams_.drain();
+  timestamps_.end_all();
 }
 
 const rpc::Method* Api::find(std::string_view path) const {
-  const auto found = methods_.find(path.starts_with(kTransactional) ? kTransactional : path);
+  const auto found = methods_.find(path);
   return found == methods_.end() ? nullptr : &found->second;
 }
 
 bool Api::serves(std::string_view service) const {
   const std::string prefix = "/" + std::string(service) + "/";
-  return std::ranges::any_of(kMethodRows, [&](const MethodRow& row) { return row.path.starts_with(prefix); });
+  const auto first = methods_.lower_bound(prefix);
+  return first != methods_.end() && first->first.starts_with(prefix);
 }
 
 void Api::on_call(rpc::Call& call) {
-  if (!std::holds_alternative<BatchCall>(kMethodRows[call.method().id].call)) {
+  const CallKind& kind = kinds_[call.method().id];
+  const bool is_batch = std::holds_alternative<BatchCall>(kind);
+  if (!is_batch && !std::holds_alternative<TimestampCall>(kind)) {
     return;
   }
   if (context_.is_stopping) {
     call.finish(rpc::Code::unavailable, kStopping);
-  } else {
+  } else if (is_batch) {
     streams_.open(call);
+  } else {
+    timestamps_.open(call);
   }
 }
 
 void Api::on_message(rpc::Call& call, Buffer message) {
-  const auto& kind = kMethodRows[call.method().id].call;
+  const CallKind& kind = kinds_[call.method().id];
   if (std::holds_alternative<BatchCall>(kind)) {
     call.owner->on_message(call, context_.requests.counted(std::move(message)));
-  } else if (const Command* const command = std::get_if<Command>(&kind)) {
-    commands_.start(*command, context_.requests.counted(std::move(message)), call);
+  } else if (std::holds_alternative<TimestampCall>(kind)) {
+    call.owner->on_message(call, std::move(message));
+  } else if (const Command* const* const command = std::get_if<const Command*>(&kind)) {
+    commands_.start(**command, context_.requests.counted(std::move(message)), call);
   } else if (const PdCall* const pd_call = std::get_if<PdCall>(&kind)) {
     pd_.serve(*pd_call, call, std::move(message));
+  } else if (std::holds_alternative<DestroyCall>(kind)) {
+    destroyer_.serve(call, message.view());
   } else if (const MissingCall* const missing = std::get_if<MissingCall>(&kind)) {
     call.finish(rpc::Code::unimplemented, missing->text);
   } else {
@@ -130,13 +150,16 @@ void Api::on_call_gone(rpc::Call& call) {
   }
 }
 
-/// Tools read the version of the API from a store's status address.
+/// Tools read the version of the API from a store's status address. The Rust client's tests count the regions.
 void Api::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
   const std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
   rpc::HttpResponse response;
   if (request.method == "GET" && path == "/config") {
     response.content_type = "application/json";
     response.body = R"({"storage":{"api-version":1,"enable-ttl":true}})";
+  } else if (request.method == "GET" && path == "/pd/api/v1/regions") {
+    response.content_type = "application/json";
+    response.body = R"({"count":)" + std::to_string(context_.ranges.directory().ranges.size()) + "}";
   } else if (request.method != "GET" || path != "/status") {
     response.status = 404;
     response.body = "This port is for TiKV's clients. Metrics and the cluster's page are at the client URLs.\n";

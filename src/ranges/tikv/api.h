@@ -1,33 +1,52 @@
 #pragma once
-// The handler of the port for TiKV's clients: PD's calls, TiKV's raw commands, gRPC's health check and two pages.
+// The handler of a port for TiKV's clients: PD's calls, the commands of one key space, gRPC's health check and pages.
 //
-// Calls that it lacks end with UNIMPLEMENTED and a text. Timestamps are among them, so a transactional client fails
-// before it writes. Owned by the hosted service, on the loop. It outlives the port's connections.
+// Calls that it lacks end with UNIMPLEMENTED and a text. A raw port has no timestamps, so a transactional client fails
+// there before it writes. Owned by the hosted service, on the loop. It outlives the port's connections.
 
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <memory>
+#include <string>
 #include <string_view>
+#include <variant>
+#include <vector>
 
 #include "net/rpc/server.h"
 #include "ranges/tikv/batch_stream.h"
 #include "ranges/tikv/commands.h"
 #include "ranges/tikv/context.h"
+#include "ranges/tikv/destroyer.h"
 #include "ranges/tikv/pd.h"
+#include "ranges/tikv/timestamp_streams.h"
 
 namespace quorate::tikv {
 
 /// `general`, with the limits that TiKV's clients need.
 [[nodiscard]] rpc::ServerLimits port_limits(rpc::ServerLimits general);
 
+/// What serves a method.
+struct BatchCall {};
+struct TimestampCall {};
+struct DestroyCall {};
+struct HealthCall {};
+/// The call is refused at its first message. Raw clients open the stream of timestamps, but never ask for one.
+struct MissingCall {
+  std::string_view text;
+};
+using CallKind = std::variant<const Command*, PdCall, BatchCall, TimestampCall, DestroyCall, HealthCall, MissingCall>;
+
 class Api final : public rpc::Handler, public rpc::HttpHandler {
  public:
+  using Methods = std::map<std::string, rpc::Method, std::less<>>;  ///< by path
+
   Api(Context context, PdMember self);
 
   /// The health check fails from now on, and streams end after their last answers.
   void begin_to_stop();
   [[nodiscard]] const Commands& commands() const { return commands_; }
-  [[nodiscard]] const std::map<std::string_view, rpc::Method>& methods() const { return methods_; }
+  [[nodiscard]] const Methods& methods() const { return methods_; }
 
   // rpc::Handler
   [[nodiscard]] const rpc::Method* find(std::string_view path) const override;
@@ -41,11 +60,16 @@ class Api final : public rpc::Handler, public rpc::HttpHandler {
   void on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) override;
 
  private:
+  void add_method(const std::string& path, CallKind kind, bool is_stream);
+
   Context context_;
   Commands commands_;
   BatchStreams streams_;
+  TimestampStreams timestamps_;
+  Destroyer destroyer_;
   Pd pd_;
-  std::map<std::string_view, rpc::Method> methods_;  ///< by path
+  Methods methods_;
+  std::vector<CallKind> kinds_;  ///< by rpc::Method::id
 };
 
 }  // namespace quorate::tikv

@@ -1,73 +1,38 @@
 #include "ranges/tikv/api.h"
 
 #include <chrono>
-#include <deque>
-#include <initializer_list>
 #include <string>
 #include <variant>
-#include <vector>
 
 #include <gtest/gtest.h>
 
 #include "codec/field_writer.h"
-#include "ranges/tikv/fake_node_for_test.h"
+#include "ranges/tikv/api_for_test.h"
 
 namespace quorate::tikv {
 namespace {
 
 using codec::FieldWriter;
 using ranges::Verdict;
+using testing::at;
 using testing::FakeCall;
-using Texts = std::vector<std::string>;
-
-/// All values at a path of field numbers. Numbers are decimal.
-Texts at(ByteView message, std::initializer_list<std::uint32_t> path) {
-  Texts found{std::string(message)};
-  for (const std::uint32_t number : path) {
-    for (const std::string& outer : std::exchange(found, {})) {
-      for (codec::FieldReader field(outer); field.next();) {
-        if (field.number() == number) {
-          found.push_back(field.is_bytes(number) ? std::string(field.bytes()) : std::to_string(field.value()));
-        }
-      }
-    }
-  }
-  return found;
-}
-
-/// The beginning of a request to version 5 of range 2.
-FieldWriter to_range(std::uint64_t store = 1, std::uint64_t api = 0) {
-  FieldWriter context;
-  context.number(1, 2).bytes(2, FieldWriter().number(1, 1234).number(2, 5).take());
-  context.bytes(3, encode_peer(NodeId(store))).number(21, api);
-  return FieldWriter().bytes(1, context.take());
-}
+using testing::in_batch;
+using testing::Texts;
+using testing::to_range;
 
 std::string get_request() { return to_range().bytes(2, "k").take(); }
 std::string put_request() { return to_range().bytes(2, "k").bytes(3, "v").take(); }
-
-std::string in_batch(std::uint64_t id, std::uint32_t kind, const std::string& request) {
-  return FieldWriter().bytes(1, FieldWriter().bytes(kind, request).take()).number(2, id).take();
-}
 
 ranges::Reply found(std::string value) {
   return {.pairs = {{.key = Buffer::copy_of("k"), .value = Buffer::adopt(std::move(value))}}};
 }
 
-class TikvApiTest : public ::testing::Test, public testing::FakeNode {
+class TikvApiTest : public testing::ApiTest {
  protected:
-  FakeCall& call(const std::string& path, const std::string& message) {
-    FakeCall& made = calls.emplace_back(*api.find(path));
-    api.on_call(made);
-    api.on_message(made, Buffer::copy_of(message));
-    return made;
-  }
-  FakeCall& raw(const std::string& name, const std::string& message) { return call("/tikvpb.Tikv/" + name, message); }
-  std::string pd(const std::string& name, FieldWriter& request) {
-    return call("/pdpb.PD/" + name, request.take()).messages.at(0);
-  }
+  TikvApiTest() : ApiTest(ranges::KeySpaceKind::raw) {}
+
   std::string put_with(const ranges::Reply& reply) {
-    const FakeCall& put = raw("RawPut", put_request());
+    const FakeCall& put = store("RawPut", put_request());
     ranges.reply(reply);
     return put.messages.at(0);
   }
@@ -75,43 +40,40 @@ class TikvApiTest : public ::testing::Test, public testing::FakeNode {
   const Operation& newest() {
     return std::get<Operation>(ranges.asked.rbegin()->second.first.operation);
   }
-
-  std::deque<FakeCall> calls;
 };
 
 TEST_F(TikvApiTest, RequestsKeepTheirMeaning) {
-  raw("RawScan", to_range().bytes(2, "m").number(3, 10).flag(6, true).bytes(7, "h").take());
+  store("RawScan", to_range().bytes(2, "m").number(3, 10).flag(6, true).bytes(7, "h").take());
   EXPECT_EQ(newest<ranges::Scan>().from.view(), "h");
   EXPECT_EQ(newest<ranges::Scan>().to.view(), "m");
   EXPECT_EQ(ranges.asked.begin()->second.first.version, 5U);
 
   const std::string pair = FieldWriter().bytes(2, "k").bytes(3, "v").take();
   const auto ttl_of_second = [&](FieldWriter& ttls) {
-    raw("RawBatchPut", to_range().bytes(2, pair).bytes(2, pair).number(4, 3).take() + ttls.take());
+    store("RawBatchPut", to_range().bytes(2, pair).bytes(2, pair).number(4, 3).take() + ttls.take());
     return newest<ranges::Put>().pairs.at(1).ttl_s;
   };
   EXPECT_EQ(ttl_of_second(FieldWriter().flag(5, true)), 3U);
   EXPECT_EQ(ttl_of_second(FieldWriter().number(6, 7)), 7U);
   EXPECT_EQ(ttl_of_second(FieldWriter().bytes(6, "\x07\x08")), 8U);
 
-  raw("RawCompareAndSwap", put_request());
+  store("RawCompareAndSwap", put_request());
   EXPECT_EQ(newest<ranges::CompareAndSwap>().expected, Buffer());
-  raw("RawCompareAndSwap", put_request() + FieldWriter().flag(4, true).take());
+  store("RawCompareAndSwap", put_request() + FieldWriter().flag(4, true).take());
   EXPECT_FALSE(newest<ranges::CompareAndSwap>().expected);
 }
 
 TEST_F(TikvApiTest, WhatIsMissingIsRefusedWithAText) {
-  const auto error_of = [&](const std::string& put) { return at(raw("RawPut", put).messages.at(0), {2}).at(0); };
+  const auto error_of = [&](const std::string& put) { return at(store("RawPut", put).messages.at(0), {2}).at(0); };
   EXPECT_EQ(error_of(to_range(1, 2).take()), kNoApiV2);
   EXPECT_TRUE(error_of(to_range().bytes(4, "lock").take()).contains("column families"));
   EXPECT_TRUE(error_of("\x0a\x7f").contains("malformed"));
-  EXPECT_EQ(raw("RawScan", to_range(1, 2).take()).code, rpc::Code::invalid_argument);
-  EXPECT_EQ(raw("KvPrewrite", "").text, kNoTransactions);
-  EXPECT_EQ(call("/pdpb.PD/Tso", "").code, rpc::Code::unimplemented);
+  EXPECT_EQ(store("RawScan", to_range(1, 2).take()).code, rpc::Code::invalid_argument);
+  EXPECT_TRUE(call("/pdpb.PD/Tso", "").text.contains("--tikv-txn-listen"));
 
-  const FakeCall& stream = raw("BatchCommands", in_batch(1, 3, "") + in_batch(2, 19, to_range(1, 2).take()));
+  const FakeCall& stream = store("BatchCommands", in_batch(1, 3, "") + in_batch(2, 19, to_range(1, 2).take()));
   loop.end_iteration();
-  EXPECT_EQ(at(stream.messages.at(0), {1, 3, 1, 1}), Texts{std::string(kNoTransactions)});
+  EXPECT_TRUE(at(stream.messages.at(0), {1, 3, 2, 3}).at(0).contains("--tikv-txn-listen"));
   EXPECT_EQ(at(stream.messages.at(0), {1, 19, 1, 1}), Texts{std::string(kNoApiV2)});
   EXPECT_FALSE(stream.code);
   EXPECT_TRUE(ranges.asked.empty());
@@ -123,11 +85,11 @@ TEST_F(TikvApiTest, RegionErrorsTellWhereToGo) {
   EXPECT_EQ(at(put_with({.verdict = Verdict::other_version, .ranges = {range}}), {1, 5, 1, 3}), Texts{"p"});
   EXPECT_EQ(at(put_with({.verdict = Verdict::outside, .ranges = {range}}), {1, 4, 3}), Texts{"g"});
   EXPECT_EQ(at(put_with({.verdict = Verdict::no_replica}), {1, 3, 1}), Texts{"2"});
-  EXPECT_EQ(at(raw("RawGet", to_range(8).take()).messages.at(0), {1, 8, 1}), Texts{"8"});
+  EXPECT_EQ(at(store("RawGet", to_range(8).take()).messages.at(0), {1, 8, 1}), Texts{"8"});
 }
 
 TEST_F(TikvApiTest, AWriteWithAnUnknownOutcomeIsNotSentAgain) {
-  const FakeCall& stream = raw("BatchCommands", in_batch(1, 15, put_request()));
+  const FakeCall& stream = store("BatchCommands", in_batch(1, 15, put_request()));
   ranges.reply({.verdict = Verdict::unknown});
   loop.end_iteration();
   EXPECT_EQ(at(stream.messages.at(0), {1, 15, 1}), Texts{});
@@ -136,7 +98,7 @@ TEST_F(TikvApiTest, AWriteWithAnUnknownOutcomeIsNotSentAgain) {
 }
 
 TEST_F(TikvApiTest, ASealedRangeIsAskedAgainForALimitedTime) {
-  const FakeCall& put = raw("RawPut", put_request());
+  const FakeCall& put = store("RawPut", put_request());
   int attempts = 0;
   for (; !ranges.asked.empty() && attempts < 100; ++attempts) {
     ranges.reply({.verdict = Verdict::sealed});
@@ -152,7 +114,7 @@ TEST_F(TikvApiTest, OnlyANodeThatReachesMostOthersSaysThatARangeIsDown) {
 
   ranges.members.push_back({.id = NodeId(4)});
   ranges.members.push_back({.id = NodeId(5)});
-  EXPECT_EQ(at(raw("RawPut", put_request()).messages.at(0), {2}),
+  EXPECT_EQ(at(store("RawPut", put_request()).messages.at(0), {2}),
             Texts{"quorate: range 2 has no majority: this node cannot reach n2 and n3"});
 
   ranges.members[1].health = ranges::NodeView::Health::up;
@@ -160,8 +122,8 @@ TEST_F(TikvApiTest, OnlyANodeThatReachesMostOthersSaysThatARangeIsDown) {
 }
 
 TEST_F(TikvApiTest, AStreamAnswersOutOfOrderInOneMessage) {
-  const FakeCall& stream = raw("BatchCommands", in_batch(7, 13, get_request()) + in_batch(8, 13, get_request()) +
-                                                    in_batch(9, 255, FieldWriter().number(1, 42).take()));
+  const FakeCall& stream = store("BatchCommands", in_batch(7, 13, get_request()) + in_batch(8, 13, get_request()) +
+                                                      in_batch(9, 255, FieldWriter().number(1, 42).take()));
   const std::string large(100'000, 'x');
   ranges.reply(found(large));
   ranges.reply(found("small"));
@@ -177,7 +139,7 @@ TEST_F(TikvApiTest, AStreamWithManyCommandsWaitsAndLeavesNothingBehind) {
   for (std::size_t i = 0; i < BatchStreams::kMaxPending; ++i) {
     batch += in_batch(i, 13, get_request());
   }
-  FakeCall& stream = raw("BatchCommands", batch);
+  FakeCall& stream = store("BatchCommands", batch);
   EXPECT_TRUE(stream.is_paused);
   while (ranges.asked.size() > BatchStreams::kMaxPending / 2) {
     ranges.reply({});
@@ -193,9 +155,9 @@ TEST_F(TikvApiTest, AStreamWithManyCommandsWaitsAndLeavesNothingBehind) {
 }
 
 TEST_F(TikvApiTest, AStreamEndsOnlyAfterItsLastAnswer) {
-  FakeCall& broken = raw("BatchCommands", in_batch(1, 15, put_request()));
+  FakeCall& broken = store("BatchCommands", in_batch(1, 15, put_request()));
   api.on_message(broken, Buffer::copy_of(in_batch(2, 15, put_request()) + FieldWriter().number(2, 3).take()));
-  const FakeCall& stopped = raw("BatchCommands", in_batch(1, 15, put_request()));
+  const FakeCall& stopped = store("BatchCommands", in_batch(1, 15, put_request()));
   api.begin_to_stop();
   loop.end_iteration();
   EXPECT_FALSE(broken.code || stopped.code);
@@ -209,8 +171,8 @@ TEST_F(TikvApiTest, AStreamEndsOnlyAfterItsLastAnswer) {
 }
 
 TEST_F(TikvApiTest, AClientThatDoesNotReadGetsNoMoreLargeAnswers) {
-  FakeCall& first = raw("RawGet", get_request());
-  const FakeCall& second = raw("RawGet", get_request());
+  FakeCall& first = store("RawGet", get_request());
+  const FakeCall& second = store("RawGet", get_request());
   ranges.reply(found(std::string(UnreadAnswers::kMaxBytes, 'x')));
   ranges.reply(found(std::string(UnreadAnswers::kLargeBytes, 'x')));
   loop.pass(std::chrono::milliseconds(100));
@@ -228,8 +190,8 @@ TEST_F(TikvApiTest, KeysAreLimitedInACommandAndOnTheNode) {
     request.bytes(2, "");
   }
   const std::string most = request.take();
-  EXPECT_EQ(raw("RawBatchGet", most + FieldWriter().bytes(2, "k").take()).code, rpc::Code::invalid_argument);
-  while (calls.size() < 40 && !raw("RawBatchGet", most).code) {
+  EXPECT_EQ(store("RawBatchGet", most + FieldWriter().bytes(2, "k").take()).code, rpc::Code::invalid_argument);
+  while (calls.size() < 40 && !store("RawBatchGet", most).code) {
     ranges.asked.rbegin()->second.first = {};
   }
   EXPECT_EQ(at(calls.back().messages.at(0), {1, 11, 2}), Texts{"2"});
@@ -252,13 +214,13 @@ TEST_F(TikvApiTest, PdFindsNeighboursAndWaitsForAGap) {
 
   ranges.add(2, "g", "k");
   const FakeCall& scan = call("/pdpb.PD/ScanRegions", "");
-  const FakeCall& store = call("/pdpb.PD/GetStore", FieldWriter().number(2, 8).take());
+  const FakeCall& node = call("/pdpb.PD/GetStore", FieldWriter().number(2, 8).take());
   loop.pass(std::chrono::milliseconds(100));
   EXPECT_FALSE(scan.code);
   ranges.add(4, "k", "p");
   loop.pass(std::chrono::seconds(2));
   EXPECT_EQ(at(scan.messages.at(0), {4, 1, 1}), (Texts{"1", "2", "4", "3"}));
-  EXPECT_EQ(at(store.messages.at(0), {1, 2, 2}), Texts{"invalid store ID 8, not found"});
+  EXPECT_EQ(at(node.messages.at(0), {1, 2, 2}), Texts{"invalid store ID 8, not found"});
 }
 
 }  // namespace

@@ -1,18 +1,26 @@
 #include "ranges/tikv/batch_stream.h"
 
+#include <algorithm>
+#include <iterator>
+#include <string_view>
 #include <utility>
 
 #include "codec/field_writer.h"
 #include "codec/varint.h"
+#include "ranges/tikv/request_reader.h"
 
 namespace quorate::tikv {
 namespace {
 
 // Field numbers in BatchCommandsRequest.Request, and in the response.
+constexpr std::uint32_t kGc = 11;
 constexpr std::uint32_t kRawBatchScan = 21;
 constexpr std::uint32_t kCoprocessor = 22;
 constexpr std::uint32_t kRawCoprocessor = 34;
+constexpr std::uint32_t kFlush = 37;
+constexpr std::uint32_t kBufferBatchGet = 38;
 constexpr std::uint32_t kHealthFeedback = 39;
+constexpr std::uint32_t kBroadcastTxnStatus = 40;
 constexpr std::uint32_t kEmpty = 255;
 
 /// A response message ends when it has this size.
@@ -20,19 +28,27 @@ constexpr std::size_t kFullResponse = 1U << 20;
 
 constexpr std::uint32_t bytes_tag(std::uint32_t field) { return field << 3 | 2U; }
 
-/// The response to a command that is not a raw one.
+std::string_view why_missing(std::uint32_t kind) {
+  switch (kind) {
+    case kGc: return kNoGcCommand;
+    case kRawBatchScan: return "quorate: RawBatchScan is not implemented; use RawScan";
+    case kCoprocessor:
+    case kRawCoprocessor: return "quorate: coprocessors are not implemented";
+    case kFlush:
+    case kBufferBatchGet: return kNoPipelining;
+    default: return "quorate: this command is not implemented";
+  }
+}
+
+/// The response to a command that is not in kCommands.
 std::string answer_other(std::uint32_t kind, ByteView request) {
   if (std::uint64_t test_id = 0; kind == kEmpty && codec::read_fields<1>(request, test_id)) {
     return codec::FieldWriter().number(1, test_id).take();
   }
-  if (kind == kEmpty || kind == kHealthFeedback) {
+  if (kind == kEmpty || kind == kHealthFeedback || kind == kBroadcastTxnStatus) {  // these only give hints
     return {};
   }
-  const std::string_view text = kind == kRawBatchScan ? "quorate: RawBatchScan is not implemented; use RawScan"
-                                : kind == kCoprocessor || kind == kRawCoprocessor
-                                    ? "quorate: coprocessors are not implemented"
-                                    : kNoTransactions;
-  return codec::FieldWriter().bytes(kind == kCoprocessor ? 2 : 1, fatal_error(text).bytes).take();
+  return codec::FieldWriter().bytes(kind == kCoprocessor ? 2 : 1, fatal_error(why_missing(kind)).bytes).take();
 }
 
 }  // namespace
@@ -67,8 +83,15 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public Commands::
   void on_half_close(rpc::Call& /*call*/) override { end_after_answers(rpc::Code::ok, {}); }
   void on_call_gone(rpc::Call& /*call*/) override { streams_.streams_.erase(std::uint64_t{number_}); }
 
-  void on_answer(std::uint64_t id, Command command, std::string response) override {
-    add(id, static_cast<std::uint32_t>(command), std::move(response));
+  void on_answer(std::uint64_t id, const Command& command, std::string response) override {
+    add(id, command.batch_field, std::move(response));
+  }
+  void on_broken(rpc::Code code, std::string_view text) override {
+    end_after_answers(code, {});
+    code_ = code;
+    text_ = text;
+    is_broken_ = true;
+    request_flush();
   }
 
   void end_after_answers(rpc::Code code, std::string text) {
@@ -84,7 +107,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public Commands::
   [[nodiscard]] bool flush() {
     is_flush_requested_ = false;
     send();
-    if (is_ending_ && pending() == 0) {
+    if (is_broken_ || (is_ending_ && pending() == 0)) {
       call_.finish(code_, text_);
       return false;
     }
@@ -100,23 +123,19 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public Commands::
     std::vector<std::uint64_t>& ids = streams_.ids_;
     ids.clear();
     std::size_t commands = 0;
-    codec::FieldReader field(message);
-    while (field.next()) {
+    for (codec::FieldReader field(message); field.next();) {
       commands += field.is_bytes(1) ? 1 : 0;
-      if (field.number() == 2 && !read_numbers(field, kMaxCommandsInMessage, ids)) {
-        return false;
-      }
     }
-    return field.ok() && commands == ids.size();
+    return read_numbers(message, 2, kMaxCommandsInMessage, ids) && commands == ids.size();
   }
 
   void start(std::uint64_t id, const Buffer& message, ByteView request) {
     codec::FieldReader one(request);
     if (!one.next() || one.type() != codec::WireType::bytes) {
       add(id, kEmpty, {});
-    } else if (one.number() >= static_cast<std::uint32_t>(Command::get) &&
-               one.number() <= static_cast<std::uint32_t>(Command::erase_range)) {
-      streams_.commands_.start(static_cast<Command>(one.number()), message.slice_of(one.bytes()), call_, this, id);
+    } else if (const Command* const command = std::ranges::find(kCommands, one.number(), &Command::batch_field);
+               command != std::end(kCommands)) {
+      streams_.commands_.start(*command, message.slice_of(one.bytes()), call_, this, id);
     } else {
       add(id, one.number(), answer_other(one.number(), one.bytes()));
     }
@@ -183,6 +202,7 @@ class BatchStreams::BatchStream final : public rpc::CallOwner, public Commands::
 
   bool is_flush_requested_ = false;
   bool is_paused_ = false;
+  bool is_broken_ = false;  ///< it ends without waiting for answers
   bool is_ending_ = false;  ///< the stream ends with the next two fields, when all is answered
   rpc::Code code_ = rpc::Code::ok;
   std::string text_;

@@ -3,7 +3,8 @@
 //
 // Invariants:
 //   1. Answers leave in the order in which they are ready. One message has those of a loop iteration.
-//   2. A command that fails does not end the stream. The client would repeat all other commands in progress.
+//   2. A command that fails does not end the stream. The client would repeat all other commands in progress. The
+//      exception is a commit with an unknown outcome.
 //   3. A stream takes no message while it has kMaxPending commands in progress.
 // Owned by the Api, on the loop.
 

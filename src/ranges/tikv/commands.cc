@@ -2,11 +2,16 @@
 
 #include <algorithm>
 #include <chrono>
+#include <optional>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "base/name_list.h"
 #include "base/text.h"
+#include "ranges/tikv/raw_messages.h"
+#include "ranges/tikv/txn_requests.h"
+#include "ranges/tikv/txn_responses.h"
 
 namespace quorate::tikv {
 namespace {
@@ -20,17 +25,9 @@ constexpr int kMostPauses = 20;
 
 constexpr std::size_t kMostFreeSlots = 4096;
 
-std::size_t bytes_of(const std::vector<ranges::Pair>& pairs) {
-  std::size_t bytes = 0;
-  for (const ranges::Pair& pair : pairs) {
-    bytes += pair.key.size() + pair.value.size();
-  }
-  return bytes;
-}
-
 }  // namespace
 
-void Commands::start(Command command, Buffer message, rpc::Call& call, Stream* stream, std::uint64_t id) {
+void Commands::start(const Command& command, Buffer message, rpc::Call& call, Stream* stream, std::uint64_t id) {
   ++counts_.commands[index_of(command)];
   if (free_.empty()) {
     free_.emplace_front().commands = this;
@@ -43,32 +40,49 @@ void Commands::start(Command command, Buffer message, rpc::Call& call, Stream* s
   slot.call = &call;
   slot.stream = stream;
   slot.id = id;
-  slot.command = command;
+  slot.command = &command;
   slot.message = std::move(message);
   slot.pauses = 0;
+  slot.can_commit = false;
   if (stream == nullptr) {
     call.owner = &slot;
   }
   submit(slot);
 }
 
+Result<DecodedCommand> Commands::decode(const Slot& slot) const {
+  if (slot.command->key_space() != context_.kind) {
+    return quorate::fail(ErrorCode::invalid, std::string(wrong_port_text(context_.kind)));
+  }
+  if (const RawCommand* const raw = std::get_if<RawCommand>(&slot.command->kind)) {
+    return decode_command(*raw, slot.message);
+  }
+  const bool is_unary = slot.stream == nullptr;
+  return decode_command(
+      std::get<TxnCommand>(slot.command->kind), slot.message,
+      {.is_unary = is_unary, .is_client_go = !is_unary || slot.call->metadata("user-agent").contains("grpc-go")});
+}
+
 void Commands::submit(Slot& slot) {
-  Result<RawRequest> raw = decode_command(slot.command, slot.message);
-  if (!raw) {
-    fail(slot, rpc::Code::invalid_argument, raw.error().text);
+  Result<DecodedCommand> decoded = decode(slot);
+  if (!decoded) {
+    fail(slot, rpc::Code::invalid_argument, decoded.error().text);
     return;
   }
-  slot.range = raw->request.range;
-  slot.is_read = raw->request.is_read();
-  const std::size_t weight = 1 + raw->keys / kKeysLikeCommand;
+  slot.range = decoded->request.range;
+  slot.is_read = decoded->request.is_read();
+  slot.can_commit = decoded->can_commit;
+  const std::size_t weight = 1 + decoded->keys / kKeysLikeCommand;
   weight_ += weight - std::exchange(slot.weight, weight);
-  if (!raw->store.is_none() && raw->store != context_.self) {
-    redirect(slot, store_not_match(raw->store, context_.self));
+  if (decoded->does_nothing) {
+    answer(slot, {});
+  } else if (!decoded->store.is_none() && decoded->store != context_.self) {
+    redirect(slot, store_not_match(decoded->store, context_.self));
   } else if (weight_ > kMaxCommands || context_.requests.bytes() > kMaxRequestBytes) {
     redirect(slot, not_ready(slot.range, "quorate: this node has too many requests in progress"));
   } else if (!unavailable_.contains(slot.range) || !refuse_without_majority(slot)) {
-    slot.ticket = context_.ranges.submit(std::move(raw->request), slot.call->deadline(),
-                                         ranges::ReplyTo::to<&Slot::on_reply>(&slot));
+    slot.ticket = context_.ranges.submit(std::move(decoded->request), slot.call->deadline(),
+                                         ranges::ReplyTo::to<&Slot::on_reply>(&slot), decoded->lock_wait);
   }
 }
 
@@ -94,23 +108,38 @@ void Commands::handle_reply(Slot& slot, const ranges::Reply& reply) {
         redirect(slot, not_leader(slot.range, NodeId(), "quorate: " + reply.why));
       }
       break;
-    case Verdict::unknown:
-      unavailable_.insert(slot.range);
-      fail(slot, rpc::Code::unknown,
-           "quorate: range " + std::to_string(slot.range.value()) +
-               " has not confirmed the write in time; it may still take effect");
-      break;
+    case Verdict::unknown: handle_unknown(slot); break;
   }
 }
 
-/// A result that has changed nothing can be dropped, and made again later. A successful compare-and-swap returns only
-/// a value that the client has sent.
+/// A result that has changed nothing can be dropped, and made again later. So can the values of pessimistic locks. A
+/// successful compare-and-swap returns only a value that the client has sent.
 void Commands::handle_result(Slot& slot, const ranges::Reply& reply) {
-  const bool can_repeat = slot.is_read || reply.verdict == Verdict::mismatch;
-  if (can_repeat && bytes_of(reply.pairs) >= UnreadAnswers::kLargeBytes && context_.answers.is_full(*slot.call)) {
+  const TxnCommand* const txn = std::get_if<TxnCommand>(&slot.command->kind);
+  const bool can_repeat =
+      slot.is_read || reply.verdict == Verdict::mismatch || (txn != nullptr && *txn == TxnCommand::lock_keys);
+  if (can_repeat && reply.size_bytes() >= UnreadAnswers::kLargeBytes && context_.answers.is_full(*slot.call)) {
     pause(slot, not_ready(slot.range, kNotRead));
+  } else if (txn != nullptr) {
+    answer(slot, encode_result(*txn, reply.transactional(), slot.can_commit));
   } else {
-    answer(slot, encode_result(slot.command, reply));
+    answer(slot, encode_result(std::get<RawCommand>(slot.command->kind), reply));
+  }
+}
+
+/// Each write of a transaction can be repeated. But if the repetitions of a commit fail too, the client must know that
+/// the first one may have succeeded. client-go remembers that only after a gRPC error; so the whole stream has to end.
+void Commands::handle_unknown(Slot& slot) {
+  unavailable_.insert(slot.range);
+  const std::string text = "quorate: range " + std::to_string(slot.range.value()) +
+                           " has not confirmed the write in time; it may still take effect";
+  if (context_.kind == ranges::KeySpaceKind::raw) {
+    fail(slot, rpc::Code::unknown, text);
+  } else if (slot.can_commit) {
+    ++counts_.failures;
+    end_call(slot, rpc::Code::unavailable, text);
+  } else {
+    redirect(slot, stale_command(text));
   }
 }
 
@@ -171,7 +200,7 @@ void Commands::answer(Slot& slot, std::string response) {
   rpc::Call& call = *slot.call;
   Stream* const stream = slot.stream;
   const std::uint64_t id = slot.id;
-  const Command command = slot.command;
+  const Command& command = *slot.command;
   release(slot);
   if (stream == nullptr) {
     context_.answers.finish(call, std::move(response));
@@ -182,18 +211,35 @@ void Commands::answer(Slot& slot, std::string response) {
 
 void Commands::redirect(Slot& slot, const RegionError& error) {
   ++counts_.region_errors[error.name];
-  answer(slot, encode_region_error(error.bytes));
+  answer(slot, encode_region_error(error));
 }
 
 void Commands::fail(Slot& slot, rpc::Code code, std::string_view text) {
   ++counts_.failures;
-  if (slot.stream != nullptr || has_error_field(slot.command)) {
-    answer(slot, encode_failure(slot.command, text));
-    return;
+  std::optional<std::string> response;
+  if (const RawCommand* const raw = std::get_if<RawCommand>(&slot.command->kind)) {
+    response = encode_failure(*raw, text);
+  } else if (!slot.can_commit || code == rpc::Code::invalid_argument) {  // else an earlier copy may have committed
+    response = encode_failure(std::get<TxnCommand>(slot.command->kind), text);
   }
+  if (response) {
+    answer(slot, std::move(*response));
+  } else if (slot.stream != nullptr) {
+    answer(slot, encode_region_error(fatal_error(text)));
+  } else {
+    end_call(slot, code, text);
+  }
+}
+
+void Commands::end_call(Slot& slot, rpc::Code code, std::string_view text) {
   rpc::Call& call = *slot.call;
+  Stream* const stream = slot.stream;
   release(slot);
-  call.finish(code, text);
+  if (stream == nullptr) {
+    call.finish(code, text);
+  } else {
+    stream->on_broken(code, text);
+  }
 }
 
 void Commands::abandon(Slot& slot) {

@@ -1,9 +1,10 @@
 #pragma once
-// The raw commands in progress on a node, whether unary or from a stream.
+// The commands in progress on a node, whether unary or from a stream.
 //
 // Invariants:
-//   1. A region error means that the command had no effect, because clients send it again. A write with an unknown
+//   1. A region error means that the command had no effect, because clients send it again. A raw write with an unknown
 //      outcome gets an error in its own response. A gRPC error would not do: client-go repeats the write after it.
+//      For a command that can commit a transaction it is the reverse: see handle_unknown().
 //   2. A command that meets a merge or a full queue is tried again here, for about two seconds.
 //   3. The memory of requests is bounded for the node, and that of unread answers for each connection.
 //   4. Waiting allocates nothing, because the slots are reused.
@@ -19,8 +20,8 @@
 #include <string_view>
 
 #include "net/rpc/server.h"
+#include "ranges/tikv/command.h"
 #include "ranges/tikv/context.h"
-#include "ranges/tikv/raw_messages.h"
 #include "ranges/tikv/regions.h"
 
 namespace quorate::tikv {
@@ -45,7 +46,9 @@ class Commands {
    public:
     virtual ~Stream() = default;
     /// May be called inside start().
-    virtual void on_answer(std::uint64_t id, Command command, std::string response) = 0;
+    virtual void on_answer(std::uint64_t id, const Command& command, std::string response) = 0;
+    /// A command gets no answer. The stream must end with this error in this loop iteration.
+    virtual void on_broken(rpc::Code code, std::string_view text) = 0;
     [[nodiscard]] std::size_t pending() const { return slots_.size(); }
 
    private:
@@ -59,7 +62,7 @@ class Commands {
   Commands& operator=(const Commands&) = delete;
 
   /// `stream` is null for a unary call, which is then ended with the answer.
-  void start(Command command, Buffer message, rpc::Call& call, Stream* stream = nullptr, std::uint64_t id = 0);
+  void start(const Command& command, Buffer message, rpc::Call& call, Stream* stream = nullptr, std::uint64_t id = 0);
   /// The stream gets no more answers.
   void abandon(Stream& stream) { abandon(stream.slots_); }
 
@@ -77,19 +80,22 @@ class Commands {
     rpc::Call* call = nullptr;
     Stream* stream = nullptr;
     std::uint64_t id = 0;
-    Command command = Command::get;
+    const Command* command = nullptr;
     Buffer message;  ///< kept for another attempt
     ranges::RangeId range;
     bool is_read = false;
+    bool can_commit = false;
     std::size_t weight = 0;
     int pauses = 0;
     ranges::Ticket ticket = 0;  ///< at most one of these two is set
     env::TimerId timer = 0;
   };
 
+  [[nodiscard]] Result<DecodedCommand> decode(const Slot& slot) const;
   void submit(Slot& slot);
   void handle_reply(Slot& slot, const ranges::Reply& reply);
   void handle_result(Slot& slot, const ranges::Reply& reply);
+  void handle_unknown(Slot& slot);
   /// Tries again after a pause. After the last pause the client gets `otherwise`.
   void pause(Slot& slot, const RegionError& otherwise);
   void resume(Slot& slot);
@@ -100,6 +106,7 @@ class Commands {
   void answer(Slot& slot, std::string response);
   void redirect(Slot& slot, const RegionError& error);
   void fail(Slot& slot, rpc::Code code, std::string_view text);
+  void end_call(Slot& slot, rpc::Code code, std::string_view text);
   void abandon(Slot& slot);
   void release(Slot& slot);
 

@@ -12,13 +12,14 @@
 #include <vector>
 
 #include "base/assert.h"
+#include "ranges/mvcc/keys.h"
 #include "ranges/tikv/api.h"
 #include "testing/fakes/loop.h"
 
 namespace quorate::tikv::testing {
 
 struct FakeRanges final : Ranges {
-  FakeRanges() {
+  explicit FakeRanges(ranges::KeySpaceKind own) : kind(own) {
     for (const std::uint64_t n : {1U, 2U, 3U}) {
       const std::string name = "n" + std::to_string(n);
       table.nodes[NodeId(n)] = {.id = NodeId(n), .name = name, .address = name + ":20160"};
@@ -28,7 +29,10 @@ struct FakeRanges final : Ranges {
     add(2, "g", "p");
     add(3, "p", "");
   }
-  void add(std::uint64_t id, const std::string& start, const std::string& end) {
+  void add(std::uint64_t id, const std::string& from, const std::string& to) {
+    const bool is_raw = kind == ranges::KeySpaceKind::raw;
+    const std::string start = is_raw ? from : ranges::mvcc::encode_bound(from);
+    const std::string end = is_raw ? to : ranges::mvcc::encode_bound(to);
     ranges::RangeEntry& entry = table.ranges[start];
     entry.descriptor = {.id = ranges::RangeId(id),
                         .start = start,
@@ -40,17 +44,39 @@ struct FakeRanges final : Ranges {
   }
   /// Answers the oldest request.
   void reply(const ranges::Reply& with) { asked.extract(asked.begin()).mapped().second(with); }
+  /// Answers the oldest call for a timestamp, and returns its count or its timestamp.
+  std::uint64_t give(const Result<ranges::mvcc::Timestamp>& with) {
+    const auto [number, to] = numbers.extract(numbers.begin()).mapped();
+    to(with);
+    return number;
+  }
 
-  ranges::Ticket submit(ranges::Request request, Instant /*deadline*/, ranges::ReplyTo to) override {
+  ranges::Ticket submit(ranges::Request request, Instant /*deadline*/, ranges::ReplyTo to, Duration wait) override {
     asked[++last_ticket] = {std::move(request), to};
+    lock_wait = wait;
     return last_ticket;
+  }
+  ranges::Ticket route(ranges::Request request, Instant deadline, ranges::ReplyTo to) override {
+    return submit(std::move(request), deadline, to, {});
+  }
+  ranges::Ticket timestamps(std::uint32_t count, Instant /*deadline*/, ranges::TimestampTo to) override {
+    numbers[++last_ticket] = {count, to};
+    return last_ticket;
+  }
+  ranges::Ticket raise_safe_point(ranges::mvcc::Timestamp at, Instant /*deadline*/, ranges::TimestampTo to) override {
+    numbers[++last_ticket] = {at, to};
+    return last_ticket;
+  }
+  ranges::Ticket hold(std::string /*name*/, ranges::mvcc::Timestamp at, Duration /*ttl*/, Instant deadline,
+                      ranges::TimestampTo to) override {
+    return raise_safe_point(at, deadline, to);
   }
   ranges::Ticket split(ranges::SplitOrder order, Instant /*deadline*/, Callback<const Status&> to) override {
     splits[++last_ticket] = {std::move(order), to};
     return last_ticket;
   }
   void abandon(ranges::Ticket ticket) override {
-    const std::size_t erased = asked.erase(ticket) + splits.erase(ticket);
+    const std::size_t erased = asked.erase(ticket) + splits.erase(ticket) + numbers.erase(ticket);
     QUORATE_ASSERT(erased == 1, "only an open request is abandoned", ticket);
   }
   const ranges::Directory& directory() const override { return table; }
@@ -62,13 +88,18 @@ struct FakeRanges final : Ranges {
     return entry->descriptor.contains(key) ? std::optional(view_of(*entry)) : std::nullopt;
   }
   std::vector<ranges::NodeView> nodes() const override { return members; }
+  const ranges::TransactionState& transaction_state() const override { return state; }
 
+  const ranges::KeySpaceKind kind;
   ranges::Directory table;
   std::vector<ranges::NodeView> members;
   NodeId leader;
+  ranges::TransactionState state;
+  Duration lock_wait{};  ///< of the newest request
   ranges::Ticket last_ticket = 0;
   std::map<ranges::Ticket, std::pair<ranges::Request, ranges::ReplyTo>> asked;
   std::map<ranges::Ticket, std::pair<ranges::SplitOrder, Callback<const Status&>>> splits;
+  std::map<ranges::Ticket, std::pair<std::uint64_t, ranges::TimestampTo>> numbers;
 };
 
 struct FakeCall final : rpc::Call {
@@ -105,10 +136,13 @@ struct FakeCall final : rpc::Call {
 };
 
 struct FakeNode {
+  explicit FakeNode(ranges::KeySpaceKind kind) : ranges(kind) {}
+
   storage::TestLoop loop;
   FakeRanges ranges;
-  Api api{{.ranges = ranges, .loop = loop, .clock = loop, .cluster = ClusterId(77), .self = NodeId(1)},
-          {.name = "n1", .address = "n1:20160"}};
+  Api api{
+      {.ranges = ranges, .loop = loop, .clock = loop, .cluster = ClusterId(77), .self = NodeId(1), .kind = ranges.kind},
+      {.name = "n1", .address = "n1:20160"}};
 };
 
 }  // namespace quorate::tikv::testing

@@ -8,6 +8,8 @@
 #include <utility>
 
 #include "codec/proto_fields.h"
+#include "ranges/mvcc/keys.h"
+#include "ranges/tikv/command.h"
 
 namespace quorate::tikv {
 namespace {
@@ -16,6 +18,14 @@ namespace {
 constexpr Duration kWaitForDirectory = std::chrono::seconds(1);
 constexpr Duration kLookAgainAfter = std::chrono::milliseconds(5);
 constexpr Duration kSplitTimeout = std::chrono::seconds(60);
+constexpr std::int64_t kLongestHoldSeconds = 100LL * 365 * 24 * 3600;  // TiDB asks for 2^63 - 1
+
+bool is_split(PdCall kind) { return kind == PdCall::split_regions || kind == PdCall::store_split; }
+
+void finish_with(rpc::Call& call, const Error& error) {
+  call.finish(error.code == ErrorCode::invalid ? rpc::Code::invalid_argument : rpc::Code::unavailable,
+              "quorate: " + error.text);
+}
 
 }  // namespace
 
@@ -28,19 +38,40 @@ Pd::~Pd() {
 }
 
 void Pd::serve(PdCall kind, rpc::Call& call, Buffer message) {
-  ByteView header;
-  std::uint64_t cluster = 0;
-  if (!codec::read_fields<1>(message.view(), header) || !codec::read_fields<1>(header, cluster)) {
-    call.finish(rpc::Code::invalid_argument, "quorate: the request is malformed");
-  } else if (cluster != 0 && cluster != context_.cluster.value() && kind != PdCall::members) {
-    call.finish(rpc::Code::failed_precondition, "mismatch cluster id, need " +  // clients look for PD's text
-                                                    std::to_string(context_.cluster.value()) + " but got " +
-                                                    std::to_string(cluster));
-  } else if (kind == PdCall::split_regions) {
-    split(call, std::move(message));
+  if (const std::optional<Refusal> refusal = check(kind, message.view())) {
+    call.finish(refusal->code, refusal->text);
+  } else if (is_split(kind)) {
+    split(kind, call, std::move(message));
+  } else if (kind == PdCall::update_safe_point || kind == PdCall::update_service_safe_point) {
+    update(kind, call, std::move(message));
   } else if (!answer(kind, call, message.view(), waiting_.size() >= kMaxWaiting || message.size() > kMaxRequestBytes)) {
     look_again(keep(kind, call, std::move(message)));
   }
+}
+
+std::optional<Refusal> Pd::check(PdCall kind, ByteView message) const {
+  if (kind == PdCall::saved_safe_point) {
+    ByteView key, end;
+    if (!codec::read_fields<1, 2>(message, key, end) || key != kSavedSafePointKey || !end.empty()) {
+      return Refusal{rpc::Code::unimplemented, "quorate: this port has only etcd's key " +
+                                                   std::string(kSavedSafePointKey) +
+                                                   "; etcd's API is at the client URLs"};
+    }
+    return std::nullopt;
+  }
+  if (kind == PdCall::store_split) {
+    bool is_raw = false;
+    if (!codec::read_fields<4>(message, is_raw)) {
+      return Refusal{rpc::Code::invalid_argument, std::string(kMalformed)};
+    }
+    if (is_raw != (context_.kind == ranges::KeySpaceKind::raw)) {
+      return Refusal{rpc::Code::invalid_argument, std::string(wrong_port_text(context_.kind))};
+    }
+    return std::nullopt;
+  }
+  std::optional<Refusal> refusal = check_pd_request(message, context_.cluster);
+  const bool is_for_any_cluster = kind == PdCall::members && refusal && refusal->code == rpc::Code::failed_precondition;
+  return is_for_any_cluster ? std::nullopt : std::move(refusal);
 }
 
 bool Pd::answer(PdCall kind, rpc::Call& call, ByteView message, bool is_last) {
@@ -55,14 +86,21 @@ bool Pd::answer(PdCall kind, rpc::Call& call, ByteView message, bool is_last) {
   return response.has_value();
 }
 
-void Pd::split(rpc::Call& call, Buffer message) {
+void Pd::split(PdCall kind, rpc::Call& call, Buffer message) {
   if (message.size() > kMaxSplitBytes || splits_ >= kMaxSplits) {
     call.finish(rpc::Code::resource_exhausted, "quorate: a node takes " + std::to_string(kMaxSplits) +
                                                    " calls of SplitRegions at a time, each of at most " +
                                                    std::to_string(kMaxSplitBytes) + " bytes");
     return;
   }
-  ranges::SplitOrder order{.keys = split_keys_of(message.view())};
+  ranges::SplitOrder order{.keys = split_keys_of(kind, message.view(), context_.kind)};
+  const auto is_encoded = [](const std::string& key) { return ranges::mvcc::encoded_key_size(key) == key.size(); };
+  if (context_.kind == ranges::KeySpaceKind::transactional && !std::ranges::all_of(order.keys, is_encoded)) {
+    call.finish(rpc::Code::invalid_argument,
+                "quorate: the keys of a split must be in memcomparable form here; plain keys are for the port of "
+                "--tikv-raw-listen");
+    return;
+  }
   if (const std::size_t ranges = context_.ranges.directory().ranges.size();
       ranges + order.keys.size() > kMostSplitRanges) {
     call.finish(rpc::Code::resource_exhausted,
@@ -70,11 +108,33 @@ void Pd::split(rpc::Call& call, Buffer message) {
                     std::to_string(kMostSplitRanges) + " in all; an operator can make more with quorate range split");
     return;
   }
-  Waiting& waiting = keep(PdCall::split_regions, call, std::move(message));
+  Waiting& waiting = keep(kind, call, std::move(message));
   ++splits_;
   waiting.ticket =
       context_.ranges.split(std::move(order), std::min(call.deadline(), context_.clock.now() + kSplitTimeout),
                             Callback<const Status&>::to<&Waiting::on_split>(&waiting));
+}
+
+void Pd::update(PdCall kind, rpc::Call& call, Buffer message) {
+  if (message.size() > kMaxRequestBytes || waiting_.size() >= kMaxWaiting) {
+    call.finish(rpc::Code::resource_exhausted, "quorate: " + std::to_string(kMaxWaiting) +
+                                                   " calls of PD may wait on a node, each of at most " +
+                                                   std::to_string(kMaxRequestBytes) + " bytes");
+    return;
+  }
+  Waiting& waiting = keep(kind, call, std::move(message));
+  const auto to = ranges::TimestampTo::to<&Waiting::on_updated>(&waiting);
+  ranges::mvcc::Timestamp at = 0;
+  if (kind == PdCall::update_safe_point) {
+    static_cast<void>(codec::read_fields<2>(waiting.message.view(), at));
+    waiting.ticket = context_.ranges.raise_safe_point(at, call.deadline(), to);
+    return;
+  }
+  ByteView service;
+  std::int64_t ttl_s = 0;
+  static_cast<void>(codec::read_fields<2, 3, 4>(waiting.message.view(), service, ttl_s, at));
+  const std::chrono::seconds ttl(std::clamp<std::int64_t>(ttl_s, 0, kLongestHoldSeconds));
+  waiting.ticket = context_.ranges.hold(std::string(service), at, ttl, call.deadline(), to);
 }
 
 Pd::Waiting& Pd::keep(PdCall kind, rpc::Call& call, Buffer message) {
@@ -109,8 +169,17 @@ void Pd::Waiting::on_split(std::uint64_t, const Status& status) {
   if (status) {
     pd->answer(kind, *call, message.view(), true);
   } else {
-    call->finish(status.error().code == ErrorCode::invalid ? rpc::Code::invalid_argument : rpc::Code::unavailable,
-                 "quorate: " + status.error().text);
+    finish_with(*call, status.error());
+  }
+  end();
+}
+
+void Pd::Waiting::on_updated(std::uint64_t, const Result<ranges::mvcc::Timestamp>& answer) {
+  ticket = 0;
+  if (answer) {
+    pd->context_.answers.finish(*call, pd->responses_.respond_to_update(kind, message.view(), *answer));
+  } else {
+    finish_with(*call, answer.error());
   }
   end();
 }
@@ -122,7 +191,7 @@ void Pd::Waiting::end() {
     pd->context_.ranges.abandon(ticket);
   }
   pd->context_.loop.cancel(timer);
-  pd->splits_ -= kind == PdCall::split_regions ? 1 : 0;
+  pd->splits_ -= is_split(kind) ? 1 : 0;
   pd->waiting_.erase(self);
 }
 

@@ -1,5 +1,5 @@
 #pragma once
-// The calls of PD, TiKV's placement driver: which region has a key, and where a store is.
+// The calls of PD, TiKV's placement driver: which region has a key, where a store is, splits, and the safe point.
 //
 // A call waits for a moment if the directory has no answer yet, as after a split.
 // Owned by the Api, on the loop.
@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <optional>
 
 #include "net/rpc/server.h"
 #include "ranges/tikv/context.h"
@@ -16,7 +17,7 @@ namespace quorate::tikv {
 
 class Pd {
  public:
-  static constexpr std::size_t kMaxRequestBytes = 64U << 10;  ///< of a call that waits, except SplitRegions
+  static constexpr std::size_t kMaxRequestBytes = 64U << 10;  ///< of a call that waits, except a split
   static constexpr std::size_t kMaxSplitBytes = 1U << 20;
   static constexpr std::size_t kMaxWaiting = 1024;
   static constexpr std::size_t kMaxSplits = 16;
@@ -34,6 +35,7 @@ class Pd {
   struct Waiting final : rpc::CallOwner {
     void on_timer(std::uint64_t);
     void on_split(std::uint64_t, const Status& status);
+    void on_updated(std::uint64_t, const Result<ranges::mvcc::Timestamp>& answer);
     void on_call_gone(rpc::Call& call) override;
     /// Destroys this object.
     void end();
@@ -48,11 +50,13 @@ class Pd {
     ranges::Ticket ticket = 0;
   };
 
+  [[nodiscard]] std::optional<Refusal> check(PdCall kind, ByteView message) const;
   /// True if it has ended the call. It always does so if `is_last`.
   bool answer(PdCall kind, rpc::Call& call, ByteView message, bool is_last);
   Waiting& keep(PdCall kind, rpc::Call& call, Buffer message);
   void look_again(Waiting& waiting);
-  void split(rpc::Call& call, Buffer message);
+  void split(PdCall kind, rpc::Call& call, Buffer message);
+  void update(PdCall kind, rpc::Call& call, Buffer message);
 
   Context& context_;
   const PdResponses responses_;

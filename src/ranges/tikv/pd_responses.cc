@@ -6,6 +6,8 @@
 
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
+#include "ranges/mvcc/keys.h"
+#include "ranges/tikv/command.h"
 #include "ranges/tikv/regions.h"
 
 namespace quorate::tikv {
@@ -45,11 +47,30 @@ std::string encode_store(const ranges::NodeEntry& node) {
 
 }  // namespace
 
-std::vector<std::string> split_keys_of(ByteView message) {
+std::optional<Refusal> check_pd_request(ByteView message, ClusterId cluster) {
+  ByteView header;
+  std::uint64_t asked = 0;
+  if (!codec::read_fields<1>(message, header) || !codec::read_fields<1>(header, asked)) {
+    return Refusal{rpc::Code::invalid_argument, std::string(kMalformed)};
+  }
+  if (asked != 0 && asked != cluster.value()) {  // clients look for PD's text
+    return Refusal{rpc::Code::failed_precondition, "mismatch cluster id, need " + std::to_string(cluster.value()) +
+                                                       " but got " + std::to_string(asked)};
+  }
+  return std::nullopt;
+}
+
+std::string pd_header(ClusterId cluster) {
+  return FieldWriter().bytes(1, FieldWriter().number(1, cluster.value()).take()).take();
+}
+
+std::vector<std::string> split_keys_of(PdCall kind, ByteView message, ranges::KeySpaceKind key_space) {
+  const bool is_of_store = kind == PdCall::store_split;
+  const bool encodes = is_of_store && key_space == ranges::KeySpaceKind::transactional;
   std::vector<std::string> keys;
   for (codec::FieldReader field(message); field.next();) {
-    if (field.is_bytes(2) && !field.bytes().empty()) {
-      keys.emplace_back(field.bytes());
+    if ((field.is_bytes(2) || (is_of_store && field.is_bytes(3))) && !field.bytes().empty()) {
+      keys.push_back(encodes ? ranges::mvcc::encode_key(field.bytes()) : std::string(field.bytes()));
     }
   }
   std::ranges::sort(keys);
@@ -58,9 +79,7 @@ std::vector<std::string> split_keys_of(ByteView message) {
 }
 
 PdResponses::PdResponses(const Context& context, PdMember self)
-    : context_(context),
-      self_(std::move(self)),
-      header_(FieldWriter().bytes(1, FieldWriter().number(1, context.cluster.value()).take()).take()) {}
+    : context_(context), self_(std::move(self)), header_(pd_header(context.cluster)) {}
 
 std::optional<std::string> PdResponses::respond(PdCall kind, ByteView message, bool is_last) const {
   constexpr std::uint64_t kPdServesTimestamps = 1;  // and no separate service
@@ -77,8 +96,39 @@ std::optional<std::string> PdResponses::respond(PdCall kind, ByteView message, b
     case PdCall::store: return store(NodeId(id), is_last);
     case PdCall::all_stores: return all_stores();
     case PdCall::split_regions: return split_result(message);
+    case PdCall::store_split: return store_split_result(message);
+    case PdCall::safe_point: {
+      const ranges::TransactionState& state = context_.ranges.transaction_state();
+      return header_ + FieldWriter().number(2, std::max(state.safe_point, state.wanted)).take();
+    }
+    case PdCall::saved_safe_point: return saved_safe_point();
+    case PdCall::update_safe_point:
+    case PdCall::update_service_safe_point: break;
   }
   return header_;
+}
+
+/// A service compares its hold with the lowest one. If that is higher, its own was refused.
+std::string PdResponses::respond_to_update(PdCall kind, ByteView message, ranges::mvcc::Timestamp answer) const {
+  if (kind == PdCall::update_safe_point) {
+    return header_ + FieldWriter().number(2, answer).take();
+  }
+  ranges::mvcc::Timestamp asked = 0;
+  static_cast<void>(codec::read_fields<4>(message, asked));
+  const ranges::TransactionState& state = context_.ranges.transaction_state();
+  if (answer > asked || state.holds.empty()) {
+    return header_ + FieldWriter().number(4, std::max(answer, state.fence)).take();
+  }
+  const ranges::Hold& lowest = state.holds.front();
+  const std::uint64_t ttl_s = (lowest.expires_ms - std::min(lowest.expires_ms, state.window.time_ms)) / 1000;
+  return header_ + FieldWriter().bytes(2, lowest.name).number(3, ttl_s).number(4, lowest.at).take();
+}
+
+/// etcd's RangeResponse, whose header begins like PD's. client-go refuses its own reads below this number.
+std::string PdResponses::saved_safe_point() const {
+  const std::string value = std::to_string(context_.ranges.transaction_state().safe_point);
+  const std::string pair = FieldWriter().bytes(1, kSavedSafePointKey).bytes(5, value).take();
+  return header_ + FieldWriter().bytes(2, pair).number(4, 1).take();
 }
 
 /// Clients turn to the other members when this node fails.
@@ -186,12 +236,25 @@ std::string PdResponses::split_result(ByteView message) const {
   constexpr std::uint64_t kAllDone = 100;  // per cent
   FieldWriter response;
   response.number(2, kAllDone);
-  for (const std::string& key : split_keys_of(message)) {
+  for (const std::string& key : split_keys_of(PdCall::split_regions, message, context_.kind)) {
     if (const ranges::RangeEntry* const entry = context_.ranges.directory().find(key)) {
       response.number(3, entry->descriptor.id.value());
     }
   }
   return header_ + response.take();
+}
+
+/// The range that ends at each key, and then the one that begins at the last key.
+std::string PdResponses::store_split_result(ByteView message) const {
+  const auto& entries = context_.ranges.directory().ranges;
+  auto right = entries.end();
+  FieldWriter response;
+  for (const std::string& key : split_keys_of(PdCall::store_split, message, context_.kind)) {
+    if (right = entries.lower_bound(key); right != entries.begin()) {
+      response.bytes(4, encode_region(std::prev(right)->second.descriptor));
+    }
+  }
+  return right == entries.end() ? response.take() : response.bytes(4, encode_region(right->second.descriptor)).take();
 }
 
 }  // namespace quorate::tikv

@@ -9,8 +9,10 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "net/rpc/server.h"
 #include "ranges/tikv/context.h"
 
 namespace quorate::tikv {
@@ -25,7 +27,14 @@ enum class PdCall : std::uint8_t {
   store,
   all_stores,
   split_regions,
+  store_split,  ///< Tikv.SplitRegion: not a call of PD, but it needs no range's leader either
+  safe_point,
+  update_safe_point,
+  update_service_safe_point,
+  saved_safe_point,  ///< etcd's KV.Range. PD has an etcd inside
 };
+
+inline constexpr std::string_view kSavedSafePointKey = "/tidb/store/gcworker/saved_safe_point";
 
 /// This node, for the time before the directory has it.
 struct PdMember {
@@ -34,8 +43,19 @@ struct PdMember {
   bool has_tls = false;
 };
 
-/// The keys of a SplitRegions request: ascending, and not empty.
-[[nodiscard]] std::vector<std::string> split_keys_of(ByteView message);
+struct Refusal {
+  rpc::Code code;
+  std::string text;
+};
+
+/// Refuses a request to PD that is malformed, or for another cluster.
+[[nodiscard]] std::optional<Refusal> check_pd_request(ByteView message, ClusterId cluster);
+/// The first field of each response.
+[[nodiscard]] std::string pd_header(ClusterId cluster);
+
+/// The keys of a request for a split, as bounds of ranges: ascending, and not empty. In a transactional key space, PD's
+/// keys come encoded, and those of a store plain.
+[[nodiscard]] std::vector<std::string> split_keys_of(PdCall kind, ByteView message, ranges::KeySpaceKind key_space);
 
 class PdResponses {
  public:
@@ -45,6 +65,8 @@ class PdResponses {
 
   /// `message` is well-formed. Nothing if a later response may be better, unless `is_last`.
   [[nodiscard]] std::optional<std::string> respond(PdCall kind, ByteView message, bool is_last) const;
+  /// The response to a change of the safe point or of a hold, from the key space's answer.
+  [[nodiscard]] std::string respond_to_update(PdCall kind, ByteView message, ranges::mvcc::Timestamp answer) const;
 
  private:
   [[nodiscard]] std::string members() const;
@@ -55,10 +77,12 @@ class PdResponses {
   [[nodiscard]] std::optional<std::string> store(NodeId id, bool is_last) const;
   [[nodiscard]] std::string all_stores() const;
   [[nodiscard]] std::string split_result(ByteView message) const;
+  [[nodiscard]] std::string store_split_result(ByteView message) const;
+  [[nodiscard]] std::string saved_safe_point() const;
 
   const Context& context_;
   const PdMember self_;
-  const std::string header_;  ///< the first field of each response
+  const std::string header_;
 };
 
 }  // namespace quorate::tikv

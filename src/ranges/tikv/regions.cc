@@ -64,9 +64,16 @@ RegionError not_ready(ranges::RangeId range, std::string_view why) {
   return region_error("read_index_not_ready", 11, FieldWriter().bytes(1, why).number(2, range.value()), why);
 }
 
+RegionError stale_command(std::string_view why) {
+  FieldWriter nothing;
+  return region_error("stale_command", 7, nothing, why);
+}
+
 RegionError fatal_error(std::string_view text) {
   FieldWriter nothing;
   return region_error("raft_entry_too_large", 9, nothing, text);
 }
+
+std::string encode_region_error(const RegionError& error) { return FieldWriter().bytes(1, error.bytes).take(); }
 
 }  // namespace quorate::tikv

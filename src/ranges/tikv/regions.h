@@ -32,9 +32,14 @@ struct RegionError {
 [[nodiscard]] RegionError store_not_match(NodeId asked, NodeId self);
 [[nodiscard]] RegionError merging(ranges::RangeId range);
 [[nodiscard]] RegionError not_ready(ranges::RangeId range, std::string_view why);
+/// The exception: the request may have had an effect. Only for one that can be repeated, and commits nothing.
+[[nodiscard]] RegionError stale_command(std::string_view why);
 
 /// For answers that have no field for an error. It is raft_entry_too_large: the only region error that all clients pass
 /// to their caller at once, with its text.
 [[nodiscard]] RegionError fatal_error(std::string_view text);
+
+/// Any response with a region error.
+[[nodiscard]] std::string encode_region_error(const RegionError& error);
 
 }  // namespace quorate::tikv

@@ -1,0 +1,112 @@
+#pragma once
+// The commands that a client sends to one range: their names, their places in BatchCommands, and their decoded form.
+//
+// Values.
+
+#include <cstddef>
+#include <cstdint>
+#include <iterator>
+#include <string_view>
+#include <variant>
+
+#include "base/time.h"
+#include "ranges/store/request.h"
+
+namespace quorate::tikv {
+
+enum class RawCommand : std::uint8_t {
+  get,
+  batch_get,
+  put,
+  batch_put,
+  erase,
+  batch_erase,
+  scan,
+  erase_range,
+  get_ttl,
+  compare_and_swap,
+  checksum,
+};
+
+enum class TxnCommand : std::uint8_t {
+  get,
+  batch_get,
+  scan,
+  prewrite,
+  commit,
+  rollback,
+  cleanup,
+  check_status,
+  heartbeat,
+  resolve,
+  scan_locks,
+  erase_range,
+  lock_keys,
+  unlock,
+};
+
+/// A row of kCommands.
+struct Command {
+  std::variant<RawCommand, TxnCommand> kind;
+  std::string_view name;          ///< of its unary call
+  std::uint32_t batch_field = 0;  ///< in BatchCommands; 0: it is only a unary call
+
+  [[nodiscard]] constexpr ranges::KeySpaceKind key_space() const {
+    return std::holds_alternative<RawCommand>(kind) ? ranges::KeySpaceKind::raw : ranges::KeySpaceKind::transactional;
+  }
+};
+
+inline constexpr Command kCommands[] = {
+    {RawCommand::get, "RawGet", 13},
+    {RawCommand::batch_get, "RawBatchGet", 14},
+    {RawCommand::put, "RawPut", 15},
+    {RawCommand::batch_put, "RawBatchPut", 16},
+    {RawCommand::erase, "RawDelete", 17},
+    {RawCommand::batch_erase, "RawBatchDelete", 18},
+    {RawCommand::scan, "RawScan", 19},
+    {RawCommand::erase_range, "RawDeleteRange", 20},
+    {RawCommand::get_ttl, "RawGetKeyTTL"},
+    {RawCommand::compare_and_swap, "RawCompareAndSwap"},
+    {RawCommand::checksum, "RawChecksum"},
+    {TxnCommand::get, "KvGet", 1},
+    {TxnCommand::scan, "KvScan", 2},
+    {TxnCommand::prewrite, "KvPrewrite", 3},
+    {TxnCommand::commit, "KvCommit", 4},
+    {TxnCommand::cleanup, "KvCleanup", 6},
+    {TxnCommand::batch_get, "KvBatchGet", 7},
+    {TxnCommand::rollback, "KvBatchRollback", 8},
+    {TxnCommand::scan_locks, "KvScanLock", 9},
+    {TxnCommand::resolve, "KvResolveLock", 10},
+    {TxnCommand::erase_range, "KvDeleteRange", 12},
+    {TxnCommand::lock_keys, "KvPessimisticLock", 23},
+    {TxnCommand::unlock, "KVPessimisticRollback", 24},
+    {TxnCommand::check_status, "KvCheckTxnStatus", 25},
+    {TxnCommand::heartbeat, "KvTxnHeartBeat", 26},
+};
+inline constexpr std::size_t kCommandCount = std::size(kCommands);
+[[nodiscard]] constexpr std::size_t index_of(const Command& command) {
+  return static_cast<std::size_t>(&command - kCommands);
+}
+
+struct DecodedCommand {
+  ranges::Request request{};
+  NodeId store{};             ///< the node that the client believes to ask; none: it does not say
+  std::size_t keys = 0;       ///< the entries of its lists
+  Duration lock_wait{};       ///< see ranges::Transactions::submit()
+  bool can_commit = false;    ///< it may be the commit point of its transaction
+  bool does_nothing = false;  ///< it succeeds without a range
+};
+
+/// For a client that has the port of the other key space.
+[[nodiscard]] constexpr std::string_view wrong_port_text(ranges::KeySpaceKind of_port) {
+  return of_port == ranges::KeySpaceKind::raw
+             ? "quorate: this port is for RawKV clients; transactions have the port of --tikv-txn-listen"
+             : "quorate: this port is for transactions; RawKV clients have the port of --tikv-raw-listen";
+}
+inline constexpr std::string_view kNoApiV2 = "quorate: API v2 and key spaces are not implemented; use API v1";
+inline constexpr std::string_view kNoGcCommand =
+    "quorate: KvGC is not implemented; the server removes old versions after PD's UpdateGCSafePoint";
+inline constexpr std::string_view kNoPipelining = "quorate: pipelined transactions are not implemented";
+inline constexpr std::string_view kMalformed = "quorate: the request is malformed";
+
+}  // namespace quorate::tikv

@@ -1,0 +1,33 @@
+#pragma once
+// Writes lists of keys and values. A scan may have many megabytes, so each byte is copied only once.
+//
+// Pure functions.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "base/bytes.h"
+#include "codec/varint.h"
+
+namespace quorate::tikv {
+
+/// At most so many bytes of a pair are neither its key, nor its value, nor its other fields.
+inline constexpr std::size_t kPairOverhead = 15;
+
+/// Appends a kvrpcpb.KvPair as field 2. `others`: its further fields, encoded.
+inline void append_pair(std::string& out, ByteView key, ByteView value, ByteView others = {}) {
+  const auto append_head = [&out](std::uint32_t field, std::size_t content) {
+    codec::append_varint(out, field << 3 | 2U);
+    codec::append_varint(out, content);
+  };
+  const auto field_size = [](ByteView content) { return 1 + codec::varint_size(content.size()) + content.size(); };
+  append_head(2, field_size(key) + field_size(value) + others.size());
+  append_head(2, key.size());
+  out += key;
+  append_head(3, value.size());
+  out += value;
+  out += others;
+}
+
+}  // namespace quorate::tikv

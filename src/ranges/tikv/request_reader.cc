@@ -1,0 +1,55 @@
+#include "ranges/tikv/request_reader.h"
+
+#include <utility>
+
+namespace quorate::tikv {
+
+bool read_numbers(ByteView message, std::uint32_t number, std::size_t most, std::vector<std::uint64_t>& numbers) {
+  return for_each_number(message, number, [&](std::uint64_t value) {
+    numbers.push_back(value);
+    return numbers.size() <= most;
+  });
+}
+
+std::vector<Buffer> RequestReader::one_key() {
+  ByteView key;
+  read<2>(key);
+  std::vector<Buffer> keys;
+  keys.push_back(shared(key));
+  return keys;
+}
+
+std::vector<Buffer> RequestReader::all_keys(std::uint32_t number) {
+  std::vector<Buffer> keys;
+  for_each(number, [&](ByteView key) { keys.push_back(shared(key)); });
+  return keys;
+}
+
+std::vector<std::uint64_t> RequestReader::all_numbers(ByteView part, std::uint32_t number) {
+  std::vector<std::uint64_t> numbers;
+  if (!read_numbers(part, number, ranges::kMaxKeys, numbers)) {
+    refuse_if(numbers.size() <= ranges::kMaxKeys, kMalformed);
+    refuse_if(true, "quorate: a list may have " + std::to_string(ranges::kMaxKeys) + " numbers at most");
+  }
+  decoded_.keys += numbers.size();
+  return numbers;
+}
+
+Result<DecodedCommand> RequestReader::finish(ranges::Operation operation) {
+  constexpr std::uint64_t kApiV2 = 2;
+  std::uint64_t range = 0, api = 0, store = 0;
+  ByteView epoch, peer;
+  read_in<1, 2, 3, 21>(context_, range, epoch, peer, api);
+  read_in<2>(epoch, decoded_.request.version);
+  read_in<2>(peer, store);
+  refuse_if(api >= kApiV2, kNoApiV2);
+  if (!objection_.empty()) {
+    return fail(ErrorCode::invalid, std::move(objection_));
+  }
+  decoded_.request.range = ranges::RangeId(range);
+  decoded_.request.operation = std::move(operation);
+  decoded_.store = NodeId(store);
+  return std::move(decoded_);
+}
+
+}  // namespace quorate::tikv

@@ -1,0 +1,98 @@
+#pragma once
+// What the readers of raw and of transactional requests share. Each request has its kvrpcpb.Context in field 1.
+//
+// Invariant: a list is refused at ranges::kMaxKeys, while it is read. A key takes two bytes on the wire, and many more
+// in memory.
+// Owned by one function.
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "codec/proto_fields.h"
+#include "codec/varint.h"
+#include "ranges/tikv/command.h"
+
+namespace quorate::tikv {
+
+/// Calls `take` for each number of a repeated field, packed or not, while it returns true. False if it did not, or if
+/// the message is malformed.
+template <class Take>
+[[nodiscard]] bool for_each_number(ByteView message, std::uint32_t number, Take take) {
+  codec::FieldReader field(message);
+  while (field.next()) {
+    if (field.is_varint(number) && !take(field.value())) {
+      return false;
+    }
+    for (ByteView packed = field.is_bytes(number) ? field.bytes() : ByteView(); !packed.empty();) {
+      std::uint64_t value = 0;
+      const std::size_t size = codec::read_varint(packed, value);
+      if (size == 0 || !take(value)) {
+        return false;
+      }
+      packed.remove_prefix(size);
+    }
+  }
+  return field.ok();
+}
+
+/// Appends the numbers of a repeated field. False if the message is malformed, or there are more than `most`.
+[[nodiscard]] bool read_numbers(ByteView message, std::uint32_t number, std::size_t most,
+                                std::vector<std::uint64_t>& numbers);
+
+class RequestReader {
+ protected:
+  explicit RequestReader(const Buffer& message) : message_(message) { read<1>(context_); }
+
+  /// Reads scalar fields of the request, or of a message in it.
+  template <std::uint32_t... kNumbers, class... Values>
+  void read(Values&... out) {
+    read_in<kNumbers...>(message_.view(), out...);
+  }
+  template <std::uint32_t... kNumbers, class... Values>
+  void read_in(ByteView part, Values&... out) {
+    refuse_if(!codec::read_fields<kNumbers...>(part, out...), kMalformed);
+  }
+
+  /// Calls `take` for each occurrence of a repeated field, and returns their number.
+  template <class Take>
+  std::size_t for_each(std::uint32_t number, Take take) {
+    std::size_t count = 0;
+    for (codec::FieldReader field(message_.view()); objection_.empty() && field.next();) {
+      if (field.is_bytes(number) && ++count > ranges::kMaxKeys) {
+        objection_ = "quorate: a request may have " + std::to_string(ranges::kMaxKeys) + " keys at most";
+      } else if (field.is_bytes(number)) {
+        take(field.bytes());
+      }
+    }
+    decoded_.keys += count;
+    return count;
+  }
+  /// The key in field 2, as a list.
+  [[nodiscard]] std::vector<Buffer> one_key();
+  [[nodiscard]] std::vector<Buffer> all_keys(std::uint32_t number);
+  /// A repeated field of numbers in `part`.
+  [[nodiscard]] std::vector<std::uint64_t> all_numbers(ByteView part, std::uint32_t number);
+
+  [[nodiscard]] Buffer shared(ByteView bytes) const { return bytes.empty() ? Buffer() : message_.slice_of(bytes); }
+  /// The first objection counts.
+  void refuse_if(bool is_refused, std::string_view text) {
+    if (is_refused && objection_.empty()) {
+      objection_ = text;
+    }
+  }
+  /// Reads the context. The text of an error is for the client.
+  [[nodiscard]] Result<DecodedCommand> finish(ranges::Operation operation);
+
+  const Buffer& message_;
+  ByteView context_;
+  DecodedCommand decoded_;
+
+ private:
+  std::string objection_;
+};
+
+}  // namespace quorate::tikv

@@ -1,0 +1,61 @@
+#pragma once
+// PD.Tso: streams on which a client asks for batches of timestamps.
+//
+// Invariants:
+//   1. A stream answers in the order of its requests, and its timestamps rise. So it has one call to the key space at a
+//      time. The requests that come meanwhile share the next one.
+//   2. A stream takes no message while kMaxWaiting requests wait.
+//   3. Each failure ends the stream, as with PD. Clients open another one, perhaps at another node.
+// Owned by the Api, on the loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <string_view>
+#include <vector>
+
+#include "net/rpc/server.h"
+#include "ranges/tikv/context.h"
+
+namespace quorate::tikv {
+
+class TimestampStreams {
+ public:
+  static constexpr std::size_t kMaxWaiting = 256;
+  static constexpr std::size_t kMaxUnreadBytes = 64U << 10;
+
+  explicit TimestampStreams(Context& context) : context_(context) {}
+  ~TimestampStreams();
+  TimestampStreams(const TimestampStreams&) = delete;
+  TimestampStreams& operator=(const TimestampStreams&) = delete;
+
+  void open(rpc::Call& call);
+  /// The node stops.
+  void end_all();
+
+ private:
+  struct Stream final : rpc::CallOwner {
+    void on_message(rpc::Call& call, Buffer message) override;
+    void on_half_close(rpc::Call& call) override;
+    void on_call_gone(rpc::Call& call) override;
+    void on_timestamps(std::uint64_t requests, const Result<ranges::mvcc::Timestamp>& last);
+    void ask();
+    // These two destroy this object.
+    void finish(rpc::Code code, std::string_view text);
+    void forget();
+
+    TimestampStreams* streams = nullptr;
+    std::list<Stream>::iterator self;
+    rpc::Call* call = nullptr;
+    std::vector<std::uint32_t> counts;  ///< of the requests that wait
+    std::uint32_t asked = 0;            ///< the timestamps of `ticket`
+    ranges::Ticket ticket = 0;          ///< set while requests wait
+    bool is_paused = false;
+    bool is_closing = false;
+  };
+
+  Context& context_;
+  std::list<Stream> streams_;
+};
+
+}  // namespace quorate::tikv

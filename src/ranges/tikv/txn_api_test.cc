@@ -1,0 +1,224 @@
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include <gtest/gtest.h>
+
+#include "codec/field_writer.h"
+#include "ranges/mvcc/keys.h"
+#include "ranges/tikv/api_for_test.h"
+
+namespace quorate::tikv {
+namespace {
+
+namespace mvcc = ranges::mvcc;
+using codec::FieldWriter;
+using ranges::Verdict;
+using testing::at;
+using testing::FakeCall;
+using testing::in_batch;
+using testing::Texts;
+using testing::to_range;
+
+// Fields of BatchCommands.
+constexpr std::uint32_t kInBatchGet = 1, kInBatchPrewrite = 3, kInBatchCommit = 4, kInBatchStatus = 25;
+
+std::string mutation_of(std::uint64_t op, const std::string& key) {
+  return FieldWriter().number(1, op).bytes(2, key).bytes(3, "v").number(4, 2).take();
+}
+FieldWriter prewrite_request() { return to_range().bytes(2, mutation_of(0, "k")).bytes(3, "k").number(4, 10); }
+std::string commit_request() { return to_range().number(2, 10).bytes(3, "k").number(4, 11).take(); }
+ranges::Reply failure_with(mvcc::KeyError error) { return ranges::reply_of({.errors = {std::move(error)}}); }
+
+class TikvTxnApiTest : public testing::ApiTest {
+ protected:
+  TikvTxnApiTest() : ApiTest(ranges::KeySpaceKind::transactional) {}
+
+  std::string unary(const std::string& name, const std::string& request, const ranges::Reply& reply) {
+    const FakeCall& made = store(name, request);
+    ranges.reply(reply);
+    return made.messages.at(0);
+  }
+  FakeCall& streamed(std::uint32_t field, const std::string& request, const ranges::Reply& reply) {
+    FakeCall& stream = store("BatchCommands", in_batch(1, field, request));
+    ranges.reply(reply);
+    loop.end_iteration();
+    return stream;
+  }
+  std::string refusal_of(const std::string& name, FieldWriter& request) {
+    return at(store(name, request.take()).messages.at(0), {2, 3}).at(0);
+  }
+  template <class Operation>
+  const Operation& newest() {
+    return *ranges.asked.rbegin()->second.first.transactional<Operation>();
+  }
+};
+
+TEST_F(TikvTxnApiTest, RequestsKeepTheirMeaning) {
+  const std::string constraint = FieldWriter().number(1, 1).number(2, 12).take();
+  const std::string pessimistic = prewrite_request()
+                                      .bytes(2, mutation_of(4, "m"))
+                                      .number(9, 13)
+                                      .bytes(7, "\x01\x02\x01")
+                                      .bytes(16, constraint)
+                                      .take();
+  store("KvPrewrite", pessimistic);
+  const mvcc::Mutation second = newest<mvcc::Prewrite>().mutations.at(1);
+  EXPECT_EQ(second.kind, mvcc::Mutation::Kind::insert);
+  EXPECT_EQ(second.check, mvcc::Mutation::Check::since_start);
+  EXPECT_EQ(second.expected_for_update_ts, 12U);
+  EXPECT_EQ(second.assertion, mvcc::Assertion::none);
+  store("KvPrewrite", pessimistic + FieldWriter().number(15, 1).take());
+  EXPECT_EQ(newest<mvcc::Prewrite>().mutations.at(1).assertion, mvcc::Assertion::does_not_exist);
+
+  const std::string context = FieldWriter().bytes(13, "\x07\x08").number(22, 9).take();
+  store("KvScan", FieldWriter().bytes(1, context).bytes(2, "m").number(4, 20).flag(6, true).bytes(7, "h").take());
+  EXPECT_EQ(newest<mvcc::Scan>().from.view(), "h");
+  EXPECT_EQ(newest<mvcc::Scan>().snapshot.resolved.size(), 2U);
+  EXPECT_EQ(newest<mvcc::Scan>().snapshot.committed.at(0), 9U);
+
+  const auto wait_of = [&](std::int64_t ms) {
+    store("KvPessimisticLock", to_range().bytes(2, mutation_of(5, "k")).number_if_set(8, ms).take());
+    return ranges.lock_wait;
+  };
+  EXPECT_EQ(wait_of(-1), Duration());
+  EXPECT_EQ(wait_of(7), std::chrono::milliseconds(7));
+  EXPECT_GT(wait_of(0), std::chrono::minutes(1));
+  EXPECT_EQ(wait_of(INT64_MAX), wait_of(0));
+}
+
+TEST_F(TikvTxnApiTest, WhatCannotBeHonouredIsRefused) {
+  EXPECT_TRUE(refusal_of("KvPrewrite", prewrite_request().flag(11, true).flag(13, true)).contains("async commit"));
+  EXPECT_TRUE(refusal_of("KvPrewrite", prewrite_request().bytes(2, mutation_of(7, "m"))).contains("takes only"));
+  EXPECT_TRUE(refusal_of("KvPrewrite", prewrite_request().number(9, 13)).contains("pessimistic_actions"));
+  EXPECT_TRUE(refusal_of("KvPrewrite", prewrite_request().bytes(100, "\x01")).contains("files"));
+  EXPECT_TRUE(refusal_of("KvPessimisticLock", to_range().number(14, 1)).contains("fair locking"));
+  EXPECT_TRUE(refusal_of("KvPessimisticLock", to_range().bytes(2, mutation_of(8, "k"))).contains("shared locks"));
+  EXPECT_TRUE(refusal_of("KvGet", FieldWriter().bytes(1, FieldWriter().number(7, 2).take())).contains("RCCheckTS"));
+  const std::string many = FieldWriter().bytes(13, std::string(ranges::kMaxKeys + 1, '\x01')).take();
+  EXPECT_TRUE(refusal_of("KvGet", FieldWriter().bytes(1, many)).contains("at most"));
+  EXPECT_TRUE(at(store("RawGet", to_range().take()).messages.at(0), {2}).at(0).contains("--tikv-raw-listen"));
+  EXPECT_EQ(store("KvDeleteRange", to_range().flag(4, true).take()).messages, Texts{""});
+  EXPECT_TRUE(ranges.asked.empty());
+
+  const FakeCall& fallback = streamed(kInBatchPrewrite, prewrite_request().flag(11, true).take(), {});
+  EXPECT_EQ(at(fallback.messages.at(0), {1, kInBatchPrewrite}), Texts{""});
+}
+
+TEST_F(TikvTxnApiTest, ACommitWithAnUnknownOutcomeEndsInAGrpcError) {
+  const ranges::Reply unknown{.verdict = Verdict::unknown};
+  FakeCall& stream = store("BatchCommands",
+                           in_batch(1, kInBatchCommit, commit_request()) + in_batch(2, kInBatchGet, to_range().take()));
+  ranges.reply(unknown);
+  loop.end_iteration();
+  EXPECT_EQ(stream.code, rpc::Code::unavailable);
+  EXPECT_TRUE(stream.messages.empty() && ranges.asked.empty());
+
+  EXPECT_EQ(streamed(kInBatchPrewrite, prewrite_request().flag(13, true).take(), unknown).code, rpc::Code::unavailable);
+  const FakeCall& first_phase = streamed(kInBatchPrewrite, prewrite_request().take(), unknown);
+  EXPECT_EQ(at(first_phase.messages.at(0), {1, kInBatchPrewrite, 1, 7}).size(), 1U);
+  EXPECT_FALSE(first_phase.code);
+}
+
+TEST_F(TikvTxnApiTest, ACommitGetsAKeyErrorOnlyIfNoCopyOfItHasCommitted) {
+  const auto has_key_error = [&](const ranges::Reply& reply) {
+    const std::string response = streamed(kInBatchCommit, commit_request(), reply).messages.at(0);
+    EXPECT_NE(at(response, {1, kInBatchCommit}), Texts{""});
+    return !at(response, {1, kInBatchCommit, 2}).empty();
+  };
+  EXPECT_TRUE(has_key_error(failure_with(mvcc::LockNotFound{})));
+  EXPECT_FALSE(has_key_error(failure_with(mvcc::BelowSafePoint{})));
+  ranges.members[1].health = ranges.members[2].health = ranges::NodeView::Health::down;
+  ranges.members.push_back({.id = NodeId(4)});
+  ranges.members.push_back({.id = NodeId(5)});
+  EXPECT_FALSE(has_key_error({.verdict = Verdict::unavailable}));
+}
+
+TEST_F(TikvTxnApiTest, OnlyAPrewriteThatAskedForOnePhaseLearnsOfItsCommit) {
+  const ranges::Reply committed = ranges::reply_of({.commit_ts = 15});
+  EXPECT_EQ(at(unary("KvPrewrite", prewrite_request().flag(13, true).take(), committed), {4}), Texts{"15"});
+  EXPECT_EQ(unary("KvPrewrite", prewrite_request().take(), committed), "");
+}
+
+TEST_F(TikvTxnApiTest, OnlyClientGoCanBeToldThatThereIsNoOutcomeYet) {
+  const std::string request = to_range().bytes(2, "k").flag(8, true).take();
+  store("KvCheckTxnStatus", request);
+  EXPECT_FALSE(newest<mvcc::CheckStatus>().is_for_pessimistic_lock);
+  store("BatchCommands", in_batch(1, kInBatchStatus, request));
+  EXPECT_TRUE(newest<mvcc::CheckStatus>().is_for_pessimistic_lock);
+}
+
+TEST_F(TikvTxnApiTest, TheErrorsOfAScanAreInItsPairs) {
+  const Buffer key = Buffer::copy_of("k");
+  ranges::Reply rows = ranges::reply_of({.errors = {mvcc::Locked{{.key = key, .start_ts = 7}}},
+                                         .rows = {{.key = Buffer::copy_of("j")}, {.key = key, .is_locked = true}}});
+  const std::string response = unary("KvScan", to_range().take(), rows);
+  EXPECT_EQ(at(response, {2, 2}), (Texts{"j", "k"}));
+  EXPECT_EQ(at(response, {2, 1, 1, 2}), Texts{"7"});
+  for (const char* const name : {"KvScan", "KvBatchGet"}) {
+    EXPECT_EQ(at(unary(name, to_range().take(), failure_with(mvcc::BelowSafePoint{})), {2, 1, 3}).size(), 1U);
+  }
+}
+
+TEST_F(TikvTxnApiTest, WaitingRequestsShareTheNextBatchOfTimestamps) {
+  const auto count = [](std::uint64_t n) { return FieldWriter().number(2, n).take(); };
+  FakeCall& stream = call("/pdpb.PD/Tso", count(1));
+  for (const std::uint32_t n : {2U, 3U, ranges::kMostTimestamps}) {
+    api.on_message(stream, Buffer::copy_of(count(n)));
+  }
+  EXPECT_EQ(ranges.give(mvcc::timestamp_at(50)), 1U);
+  EXPECT_EQ(ranges.give(mvcc::timestamp_at(51) + 14), 5U);
+  ASSERT_EQ(stream.messages.size(), 3U);
+  EXPECT_EQ(at(stream.messages[1] + stream.messages[2], {3, 1}), (Texts{"51", "51"}));
+  EXPECT_EQ(at(stream.messages[1] + stream.messages[2], {3, 2}), (Texts{"11", "14"}));
+
+  for (std::size_t i = 1; i < TimestampStreams::kMaxWaiting; ++i) {
+    api.on_message(stream, Buffer::copy_of(count(1)));
+  }
+  EXPECT_TRUE(stream.is_paused);
+  ranges.give(fail(ErrorCode::busy, "no leader"));
+  EXPECT_EQ(stream.code, rpc::Code::unavailable);
+  EXPECT_EQ(call("/pdpb.PD/Tso", count(0)).code, rpc::Code::invalid_argument);
+}
+
+TEST_F(TikvTxnApiTest, ClientsLearnTheSafePointAndWhetherTheirHoldCounts) {
+  ranges.state = {.fence = 30, .safe_point = 20, .holds = {{.name = "backup", .at = 40}}};
+  const auto lowest_after = [&](mvcc::Timestamp at_ts, mvcc::Timestamp answer) {
+    const FakeCall& hold = call("/pdpb.PD/UpdateServiceGCSafePoint", FieldWriter().number(4, at_ts).take());
+    ranges.give(answer);
+    return at(hold.messages.at(0), {4});
+  };
+  EXPECT_EQ(lowest_after(50, 50), Texts{"40"});
+  EXPECT_EQ(lowest_after(25, 30), Texts{"30"});
+  const std::string range = "/etcdserverpb.KV/Range";
+  EXPECT_EQ(at(call(range, FieldWriter().bytes(1, kSavedSafePointKey).take()).messages.at(0), {2, 5}), Texts{"20"});
+  EXPECT_EQ(call(range, FieldWriter().bytes(1, "other").take()).code, rpc::Code::unimplemented);
+}
+
+TEST_F(TikvTxnApiTest, RangesBeginOnlyAtEncodedKeys) {
+  EXPECT_EQ(call("/pdpb.PD/SplitRegions", FieldWriter().bytes(2, "k").take()).code, rpc::Code::invalid_argument);
+  store("SplitRegion", to_range().bytes(3, "k").take());
+  EXPECT_EQ(ranges.splits.begin()->second.first.keys, Texts{mvcc::encode_key("k")});
+}
+
+TEST_F(TikvTxnApiTest, AnIntervalIsDestroyedRangeByRangeAlsoAfterASplit) {
+  const FakeCall& destroy = store("UnsafeDestroyRange", FieldWriter().bytes(2, "a").bytes(3, "x").take());
+  std::string steps;
+  for (const Verdict verdict : {Verdict::done, Verdict::other_version, Verdict::done, Verdict::done, Verdict::done}) {
+    const mvcc::EraseRange step = newest<mvcc::EraseRange>();
+    steps += std::string(step.from.view()) + std::string(step.to.view()) + " ";
+    if (verdict == Verdict::other_version) {
+      ranges.add(2, "g", "k");
+      ranges.add(4, "k", "p");
+    }
+    ranges.reply({.verdict = verdict});
+    loop.pass(std::chrono::seconds(1));
+  }
+  EXPECT_EQ(steps, "ag gp gk kp px ");
+  EXPECT_EQ(destroy.messages, Texts{""});
+}
+
+}  // namespace
+}  // namespace quorate::tikv

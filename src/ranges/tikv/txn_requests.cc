@@ -1,0 +1,290 @@
+#include "ranges/tikv/txn_requests.h"
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "ranges/mvcc/operations.h"
+#include "ranges/tikv/request_reader.h"
+
+namespace quorate::tikv {
+namespace {
+
+namespace mvcc = ranges::mvcc;
+
+/// kvrpcpb.Op.
+enum class WireOp : std::uint64_t { put = 0, erase = 1, lock = 2, insert = 4, pessimistic_lock = 5, check_absent = 6 };
+
+std::optional<mvcc::Mutation::Kind> mutation_kind(WireOp op) {
+  using Kind = mvcc::Mutation::Kind;
+  switch (op) {
+    case WireOp::put: return Kind::put;
+    case WireOp::erase: return Kind::erase;
+    case WireOp::lock: return Kind::lock;
+    case WireOp::insert: return Kind::insert;
+    case WireOp::check_absent: return Kind::check_absent;
+    case WireOp::pessimistic_lock: break;
+  }
+  return std::nullopt;
+}
+
+class TxnReader : RequestReader {
+ public:
+  TxnReader(const Buffer& message, Caller caller) : RequestReader(message), caller_(caller) {}
+
+  Result<DecodedCommand> decode(TxnCommand command) {
+    ByteView chunks;
+    std::uint64_t is_in_file = 0;
+    read<100, 100>(chunks, is_in_file);
+    refuse_if(!chunks.empty() || is_in_file != 0, kNoFiles);
+    return finish(operation_of(command));
+  }
+
+ private:
+  static constexpr std::string_view kNoFiles = "quorate: transactions in files are not implemented";
+
+  mvcc::Operation operation_of(TxnCommand command) {
+    switch (command) {
+      case TxnCommand::get: return get(one_key());
+      case TxnCommand::batch_get: return get(all_keys(2));
+      case TxnCommand::scan: return scan();
+      case TxnCommand::scan_locks: return scan_locks();
+      case TxnCommand::prewrite: return prewrite();
+      case TxnCommand::commit: return commit();
+      case TxnCommand::rollback: return rollback();
+      case TxnCommand::cleanup: return cleanup();
+      case TxnCommand::check_status: return check_status();
+      case TxnCommand::heartbeat: return heartbeat();
+      case TxnCommand::resolve: return resolve();
+      case TxnCommand::erase_range: return erase_range();
+      case TxnCommand::lock_keys: return lock_keys();
+      case TxnCommand::unlock: return unlock();
+    }
+    return {};
+  }
+
+  // ---- reads
+
+  /// A snapshot is also right for "read committed". Only leaders answer, so it is right for a stale read too.
+  mvcc::Snapshot snapshot(mvcc::Timestamp ts) {
+    constexpr std::uint64_t kReadCommitted = 1;
+    std::uint64_t isolation = 0;
+    read_in<7>(context_, isolation);
+    refuse_if(isolation > kReadCommitted, "quorate: the isolation level RCCheckTS is not implemented");
+    return {.ts = ts, .resolved = all_numbers(context_, 13), .committed = all_numbers(context_, 22)};
+  }
+
+  mvcc::Get get(std::vector<Buffer> keys) {
+    mvcc::Timestamp ts = 0;
+    bool needs_commit_ts = false;
+    read<3, 4>(ts, needs_commit_ts);
+    mvcc::Get wanted{.keys = std::move(keys), .snapshot = snapshot(ts)};
+    if (needs_commit_ts) {  // a lock does not know it
+      wanted.snapshot.committed.clear();
+    }
+    return wanted;
+  }
+
+  /// A reverse scan begins at its upper bound, which is not included.
+  mvcc::Scan scan() {
+    ByteView start, end;
+    mvcc::Timestamp ts = 0;
+    std::uint64_t sample_step = 0;
+    mvcc::Scan wanted;
+    read<2, 3, 4, 5, 6, 7, 8>(start, wanted.limit, ts, wanted.keys_only, wanted.is_backward, end, sample_step);
+    refuse_if(sample_step > 1, "quorate: a scan with a sample_step is not implemented");
+    wanted.from = shared(wanted.is_backward ? end : start);
+    wanted.to = shared(wanted.is_backward ? start : end);
+    wanted.snapshot = snapshot(ts);
+    return wanted;
+  }
+
+  mvcc::ScanLocks scan_locks() {
+    ByteView from, to;
+    mvcc::ScanLocks wanted;
+    read<2, 3, 4, 5>(wanted.max_ts, from, wanted.limit, to);
+    wanted.from = shared(from);
+    wanted.to = shared(to);
+    return wanted;
+  }
+
+  // ---- the two phases
+
+  /// A response without min_commit_ts refuses async commit. client-go then commits in two phases. But the Rust client
+  /// would report success, and commit nothing.
+  mvcc::Prewrite prewrite() {
+    ByteView primary;
+    bool is_async = false;
+    std::uint64_t assertion_level = 0;
+    mvcc::Prewrite wanted;
+    read<3, 4, 5, 8, 9, 10, 11, 13, 14, 15>(primary, wanted.start_ts, wanted.ttl_ms, wanted.txn_size,
+                                            wanted.for_update_ts, wanted.min_commit_ts, is_async, decoded_.can_commit,
+                                            wanted.max_commit_ts, assertion_level);
+    refuse_if(is_async && caller_.is_unary, "quorate: async commit is not implemented; switch it off in the client");
+    wanted.primary = shared(primary);
+    wanted.commit_ts = decoded_.can_commit ? 1 : 0;
+    for_each(2, [&](ByteView one) { wanted.mutations.push_back(mutation(one, assertion_level != 0)); });
+    if (wanted.for_update_ts != 0) {
+      read_pessimistic_checks(wanted.mutations);
+    }
+    return wanted;
+  }
+
+  mvcc::Mutation mutation(ByteView message, bool has_assertions) {
+    ByteView key, value;
+    std::uint64_t op = 0, assertion = 0;
+    read_in<1, 2, 3, 4>(message, op, key, value, assertion);
+    const std::optional<mvcc::Mutation::Kind> kind = mutation_kind(WireOp{op});
+    refuse_if(!kind, "quorate: a prewrite takes only Put, Del, Lock, Insert and CheckNotExists");
+    const mvcc::Assertion asserted = assertion_of(assertion);
+    return {.kind = kind.value_or(mvcc::Mutation::Kind::put),
+            .key = shared(key),
+            .value = shared(value),
+            .assertion = has_assertions ? asserted : mvcc::Assertion::none};
+  }
+
+  mvcc::Assertion assertion_of(std::uint64_t number) {
+    const bool is_known = number <= static_cast<std::uint64_t>(mvcc::Assertion::does_not_exist);
+    refuse_if(!is_known, "quorate: a mutation has an unknown assertion");
+    return is_known ? static_cast<mvcc::Assertion>(number) : mvcc::Assertion::none;
+  }
+
+  /// The Rust client sends the actions of the whole transaction to each range. They are all the same.
+  void read_pessimistic_checks(std::vector<mvcc::Mutation>& mutations) {
+    using Check = mvcc::Mutation::Check;
+    std::size_t count = 0;
+    const bool are_known = for_each_number(message_.view(), 7, [&](std::uint64_t action) {
+      const bool is_known = action <= static_cast<std::uint64_t>(Check::since_start);
+      if (is_known && count < mutations.size()) {
+        mutations[count++].check = static_cast<Check>(action);
+      }
+      return is_known;
+    });
+    refuse_if(!are_known || count < mutations.size(),
+              "quorate: a pessimistic prewrite needs a known entry of pessimistic_actions for each mutation");
+    for_each(16, [&](ByteView constraint) {
+      std::uint64_t index = 0;
+      mvcc::Timestamp expected = 0;
+      read_in<1, 2>(constraint, index, expected);
+      refuse_if(index >= mutations.size(), "quorate: an index in for_update_ts_constraints has no mutation");
+      if (index < mutations.size()) {
+        mutations[index].expected_for_update_ts = expected;
+      }
+    });
+  }
+
+  /// The request does not say whether it has the primary key.
+  mvcc::Commit commit() {
+    mvcc::Commit wanted{.keys = all_keys(3)};
+    read<2, 4>(wanted.start_ts, wanted.commit_ts);
+    decoded_.can_commit = true;
+    return wanted;
+  }
+
+  mvcc::Rollback rollback() {
+    mvcc::Rollback wanted{.keys = all_keys(3)};
+    read<2>(wanted.start_ts);
+    return wanted;
+  }
+
+  // ---- the locks of others
+
+  mvcc::Cleanup cleanup() {
+    ByteView key;
+    mvcc::Cleanup wanted;
+    read<2, 3, 4>(key, wanted.start_ts, wanted.current_ts);
+    wanted.key = shared(key);
+    return wanted;
+  }
+
+  /// For a pessimistic lock the answer may be "no outcome yet". The Rust client takes that for a rollback, and rolls
+  /// back the transaction's other keys. So for that client the primary must really be rolled back.
+  mvcc::CheckStatus check_status() {
+    ByteView primary;
+    mvcc::CheckStatus wanted;
+    read<2, 3, 4, 5, 6, 8, 9>(primary, wanted.start_ts, wanted.caller_start_ts, wanted.current_ts,
+                              wanted.rolls_back_if_missing, wanted.is_for_pessimistic_lock, wanted.verifies_primary);
+    wanted.primary = shared(primary);
+    wanted.is_for_pessimistic_lock = wanted.is_for_pessimistic_lock && caller_.is_client_go;
+    return wanted;
+  }
+
+  mvcc::Heartbeat heartbeat() {
+    ByteView primary;
+    mvcc::Heartbeat wanted;
+    read<2, 3, 4, 5>(primary, wanted.start_ts, wanted.ttl_ms, wanted.min_commit_ts);
+    wanted.primary = shared(primary);
+    return wanted;
+  }
+
+  mvcc::Resolve resolve() {
+    mvcc::Resolve wanted{.keys = all_keys(5)};
+    mvcc::Outcome only;
+    read<2, 3>(only.start_ts, only.commit_ts);
+    if (only.start_ts != 0) {
+      wanted.outcomes.push_back(only);
+    }
+    for_each(4, [&](ByteView info) {
+      mvcc::Outcome& outcome = wanted.outcomes.emplace_back();
+      bool is_in_file = false;
+      read_in<1, 2, 100>(info, outcome.start_ts, outcome.commit_ts, is_in_file);
+      refuse_if(is_in_file, kNoFiles);
+    });
+    decoded_.does_nothing = wanted.outcomes.empty();
+    return wanted;
+  }
+
+  /// With notify_only, TiKV only tells its analytical replicas.
+  mvcc::EraseRange erase_range() {
+    ByteView from, to;
+    read<2, 3, 4>(from, to, decoded_.does_nothing);
+    return {shared(from), shared(to)};
+  }
+
+  // ---- pessimistic locks
+
+  mvcc::LockKeys lock_keys() {
+    ByteView primary;
+    std::int64_t wait_ms = 0;
+    bool is_forced = false, is_fair = false;
+    mvcc::LockKeys wanted;
+    read<3, 4, 5, 6, 8, 9, 10, 11, 12, 13, 14>(primary, wanted.start_ts, wanted.ttl_ms, wanted.for_update_ts, wait_ms,
+                                               is_forced, wanted.returns_values, wanted.min_commit_ts,
+                                               wanted.checks_existence, wanted.only_if_exists, is_fair);
+    refuse_if(is_forced || is_fair, "quorate: fair locking (force, WakeUpModeForceLock) is not implemented");
+    wanted.primary = shared(primary);
+    constexpr std::int64_t kLongestMs = 3'600'000;  // the node's own limit is lower
+    decoded_.lock_wait =
+        std::chrono::milliseconds(wait_ms == 0 ? kLongestMs : std::clamp<std::int64_t>(wait_ms, 0, kLongestMs));
+    for_each(2, [&](ByteView one) {
+      ByteView key;
+      std::uint64_t op = 0, assertion = 0;
+      read_in<1, 2, 4>(one, op, key, assertion);
+      refuse_if(WireOp{op} != WireOp::pessimistic_lock,
+                "quorate: only the operation PessimisticLock can lock a key; shared locks are not implemented");
+      wanted.keys.push_back({shared(key), assertion_of(assertion) == mvcc::Assertion::does_not_exist});
+    });
+    return wanted;
+  }
+
+  mvcc::Unlock unlock() {
+    mvcc::Unlock wanted{.keys = all_keys(4)};
+    read<2, 3>(wanted.start_ts, wanted.for_update_ts);
+    return wanted;
+  }
+
+  const Caller caller_;
+};
+
+}  // namespace
+
+Result<DecodedCommand> decode_command(TxnCommand command, const Buffer& message, Caller caller) {
+  return TxnReader(message, caller).decode(command);
+}
+
+}  // namespace quorate::tikv

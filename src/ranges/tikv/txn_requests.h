@@ -1,0 +1,20 @@
+#pragma once
+// The requests of TxnKV (kvrpcpb.proto), as operations of a range. Their keys are plain. Pure functions.
+//
+// Invariant: a field that changes the meaning of a request is honoured, or the request is refused. Hints are ignored.
+
+#include "base/result.h"
+#include "ranges/tikv/command.h"
+
+namespace quorate::tikv {
+
+/// The clients draw different conclusions from the same response.
+struct Caller {
+  bool is_unary = false;
+  bool is_client_go = true;
+};
+
+/// The keys and values share the block of `message`. The text of an error is for the client.
+[[nodiscard]] Result<DecodedCommand> decode_command(TxnCommand command, const Buffer& message, Caller caller);
+
+}  // namespace quorate::tikv

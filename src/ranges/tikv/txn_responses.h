@@ -1,0 +1,22 @@
+#pragma once
+// The responses of TxnKV (kvrpcpb.proto), from the replies of a range. Pure functions.
+//
+// Invariants:
+//   1. A request that can commit gets a KeyError only if no copy of it has committed. After a KeyError, client-go
+//      forgets that an earlier copy had an unknown outcome.
+//   2. The error of a Scan or a BatchGet is also in a pair. The Rust client looks only there.
+
+#include <string>
+#include <string_view>
+
+#include "ranges/mvcc/reply.h"
+#include "ranges/tikv/command.h"
+
+namespace quorate::tikv {
+
+/// The response to a command whose verdict is `done` or `mismatch`. See DecodedCommand::can_commit.
+[[nodiscard]] std::string encode_result(TxnCommand command, const ranges::mvcc::Reply& reply, bool can_commit);
+/// An error that the client passes to its caller, without another attempt.
+[[nodiscard]] std::string encode_failure(TxnCommand command, std::string_view text);
+
+}  // namespace quorate::tikv
