@@ -106,10 +106,12 @@ std::vector<MovedRecords::Piece> MovedRecords::pieces_of(ByteView from, ByteView
 class MovedRecords::Cursor final : public RecordCursor {
  public:
   /// `spaces`: the prefix for the records in each interval of `base`, in its order. One alone serves all records.
-  Cursor(std::unique_ptr<RecordCursor> base, std::vector<std::pair<Selection::Interval, std::string>> spaces)
-      : base_(std::move(base)), spaces_(std::move(spaces)) {}
+  /// `pieces`: those of the selection, if the cursor may jump. The table may change meanwhile.
+  Cursor(std::unique_ptr<RecordCursor> base, std::vector<std::pair<Selection::Interval, std::string>> spaces,
+         std::vector<Piece> pieces = {})
+      : base_(std::move(base)), spaces_(std::move(spaces)), pieces_(std::move(pieces)) {}
 
-  [[nodiscard]] bool valid() const override { return base_->valid(); }
+  [[nodiscard]] bool valid() const override { return !is_in_gap_ && base_->valid(); }
   [[nodiscard]] ByteView key() const override {
     if (key_.empty()) {
       const ByteView stored = base_->key();
@@ -126,11 +128,25 @@ class MovedRecords::Cursor final : public RecordCursor {
     base_->next();
   }
   [[nodiscard]] Status status() const override { return base_->status(); }
-  [[nodiscard]] bool is_at_hand() override { return base_->is_at_hand(); }
+  [[nodiscard]] bool is_at_hand() override { return is_in_gap_ || base_->is_at_hand(); }
+  /// The interval must not reach across a key at which records were moved.
+  void jump_to(const Selection::Interval& interval) override {
+    const auto piece = std::ranges::find_if(
+        pieces_, [&](const Piece& one) { return one.from <= interval.from && interval.from < one.row.to; });
+    key_.clear();
+    is_in_gap_ = piece == pieces_.end();
+    if (!is_in_gap_) {
+      const std::string& place = piece->row.place;
+      base_->jump_to(
+          {key_in(place, interval.from), interval.to.empty() ? "" : end_in(place, interval.from, interval.to)});
+    }
+  }
 
  private:
   const std::unique_ptr<RecordCursor> base_;
   const std::vector<std::pair<Selection::Interval, std::string>> spaces_;
+  const std::vector<Piece> pieces_;
+  bool is_in_gap_ = false;  ///< it has jumped to keys without a place
   mutable std::size_t at_ = 0;
   mutable std::string key_;  ///< empty until it is asked for
 };
@@ -188,6 +204,7 @@ std::unique_ptr<RecordCursor> MovedRecords::select(Selection selection) {
   }
   std::vector<std::pair<Selection::Interval, std::string>> spaces(1);
   spaces[0].second = space_of_key(selection.intervals.front().from);
+  std::vector<Piece> pinned;
   for (Selection::Interval& interval : std::exchange(selection.intervals, {})) {
     QUORATE_ASSERT(interval.from.starts_with(spaces[0].second), "a selection lies in one space");
     if (!interval.to.empty()) {
@@ -195,15 +212,18 @@ std::unique_ptr<RecordCursor> MovedRecords::select(Selection selection) {
       if (selection.is_backward) {
         std::ranges::reverse(pieces);
       }
-      for (const Piece& piece : pieces) {
+      for (Piece& piece : pieces) {
         selection.intervals.push_back(piece.in_base());
+        if (selection.may_jump) {
+          pinned.push_back(std::move(piece));
+        }
       }
     } else if (const Row* row = row_of(interval.from)) {
       interval.from.replace(0, kMovedPrefixBytes, row->place);
       selection.intervals.push_back(std::move(interval));
     }
   }
-  return std::make_unique<Cursor>(base_.select(std::move(selection)), std::move(spaces));
+  return std::make_unique<Cursor>(base_.select(std::move(selection)), std::move(spaces), std::move(pinned));
 }
 
 // ---- writes -------------------------------------------------------------------------------------------------

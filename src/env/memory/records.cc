@@ -19,6 +19,9 @@ class MemoryRecords::Cursor final : public env::RecordCursor {
       }
     }
     std::ranges::reverse(rest_);
+    if (selection.may_jump) {
+      pinned_ = rest_;
+    }
     owner_.cursors_.push_back(this);
     seek();
   }
@@ -36,10 +39,16 @@ class MemoryRecords::Cursor final : public env::RecordCursor {
     at_hand_ -= std::min<std::uint64_t>(at_hand_, 1);
     seek();
   }
+  void jump_to(const env::Selection::Interval& interval) override {
+    rest_ = {{interval.from, interval.to.empty() ? interval.from + '\0' : interval.to}};
+    at_hand_ -= std::min<std::uint64_t>(at_hand_, 1);
+    seek();
+  }
 
   /// A record changes: `before` is the version that this cursor must still return.
   void keep(const Buffer& key, const std::optional<Buffer>& before) {
-    if (std::ranges::any_of(rest_, [&](const auto& rest) { return rest.from <= key.view() && key.view() < rest.to; })) {
+    const auto has_key = [&](const auto& interval) { return interval.from <= key.view() && key.view() < interval.to; };
+    if (std::ranges::any_of(rest_, has_key) || std::ranges::any_of(pinned_, has_key)) {
       before_.try_emplace(key, before);
     }
   }
@@ -82,6 +91,7 @@ class MemoryRecords::Cursor final : public env::RecordCursor {
 
   MemoryRecords& owner_;
   std::vector<env::Selection::Interval> rest_;  ///< what comes after the current record; the next interval is the last
+  std::vector<env::Selection::Interval> pinned_;  ///< where it may jump to
   const bool is_backward_;
   std::uint64_t at_hand_;
   std::map<Buffer, std::optional<Buffer>, Less> before_;

@@ -89,6 +89,14 @@ class SelectionWalk {
     }
   }
 
+  void jump_to(const env::Selection::Interval& interval) {
+    iterator_.reset();
+    passed_key_.clear();
+    is_settled_ = false;
+    selection_.intervals = {interval};
+    at_ = snapshot_ != nullptr && status_ ? 0 : 1;
+  }
+
  private:
   [[nodiscard]] rocksdb::ReadOptions options(bool may_wait) const {
     rocksdb::ReadOptions out;
@@ -166,6 +174,7 @@ class SelectionCursor final : public env::RecordCursor {
   void next() override { walk_.pass(); }
   [[nodiscard]] Status status() const override { return walk_.status(); }
   [[nodiscard]] bool is_at_hand() override { return walk_.settle(false); }
+  void jump_to(const env::Selection::Interval& interval) override { walk_.jump_to(interval); }
 
  private:
   mutable SelectionWalk walk_;

@@ -1,10 +1,12 @@
 #include "env/rocksdb/store.h"
 
+#include <algorithm>
 #include <atomic>
 #include <cerrno>
 #include <chrono>
 #include <cstdarg>
 #include <cstring>
+#include <iterator>
 #include <map>
 #include <thread>
 #include <utility>
@@ -28,6 +30,10 @@ namespace {
 constexpr std::size_t kMostFetchedRecords = 1024;
 /// So many reads of clients can wait for the disk at the same time.
 constexpr std::size_t kClientReaders = 4;
+/// Prefetching has threads of its own, so no client waits behind it. Hints above the limit are dropped.
+constexpr std::size_t kPrefetchers = 4;
+constexpr std::size_t kMostPrefetchedKeys = 1024;
+constexpr std::size_t kKeysOfAPrefetch = 16;
 /// After each erased range, the next read sorts all those of the memtable again. So it is flushed when it has this
 /// many.
 constexpr std::size_t kMostErasedRanges = 256;
@@ -117,6 +123,7 @@ class RocksDbStore final : public env::RecordStore {
     flusher_.reset();
     scanner_.reset();
     client_readers_.clear();
+    prefetchers_.clear();
     reader_.reset();
   }
   RocksDbStore(const RocksDbStore&) = delete;
@@ -147,6 +154,7 @@ class RocksDbStore final : public env::RecordStore {
   }
 
   [[nodiscard]] env::Lookup get(ByteView key, Callback<> ready) override;
+  void prefetch(std::vector<std::string> keys) override;
   [[nodiscard]] Result<std::optional<Buffer>> get_blocking(ByteView key) override;
   [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(ByteView from, ByteView to) override {
     env::Selection selection;
@@ -196,6 +204,9 @@ class RocksDbStore final : public env::RecordStore {
   std::unique_ptr<env_posix::WorkerThread> scanner_;
   std::vector<std::unique_ptr<env_posix::WorkerThread>> client_readers_;  ///< started when they are first needed
   std::size_t client_pages_ = 0;
+  std::vector<std::unique_ptr<env_posix::WorkerThread>> prefetchers_;  ///< started when they are first needed
+  std::size_t prefetches_ = 0;
+  std::atomic<std::size_t> keys_to_prefetch_ = 0;
   std::size_t erased_ranges_ = 0;  ///< since the last flush began
   std::unique_ptr<env_posix::WorkerThread> flusher_;
   std::unique_ptr<env_posix::WorkerThread> verifier_;
@@ -255,6 +266,26 @@ void RocksDbStore::on_fetched(const std::string& key, const Result<std::optional
   }
   for (const Callback<>& ready : waiting) {
     ready();
+  }
+}
+
+/// It only fills the block cache. A later get() meets any error again, and reports it.
+void RocksDbStore::prefetch(std::vector<std::string> keys) {
+  while (!keys.empty() && keys_to_prefetch_ < kMostPrefetchedKeys) {
+    const auto end = keys.begin() + static_cast<std::ptrdiff_t>(std::min(keys.size(), kKeysOfAPrefetch));
+    std::vector<std::string> part(std::make_move_iterator(keys.begin()), std::make_move_iterator(end));
+    keys.erase(keys.begin(), end);
+    keys_to_prefetch_ += part.size();
+    if (prefetchers_.size() < kPrefetchers) {
+      prefetchers_.push_back(std::make_unique<env_posix::WorkerThread>("engine-prefetch"));
+    }
+    prefetchers_[prefetches_++ % kPrefetchers]->add([this, part = std::move(part)] {
+      for (const std::string& key : part) {
+        rocksdb::PinnableSlice value;
+        static_cast<void>(db_->Get(rocksdb::ReadOptions(), db_->DefaultColumnFamily(), key, &value));
+      }
+      keys_to_prefetch_ -= part.size();
+    });
   }
 }
 

@@ -191,6 +191,7 @@ struct RemoveGarbage {
   std::vector<Buffer> records{};  ///< keys of records, not of the user
   Buffer next{};                  ///< empty: the pass ends with this step, which updates History::oldest_garbage
   Timestamp oldest_kept = 0;      ///< History::oldest_garbage of the records that the pass has seen and kept
+  std::uint64_t bytes = 0;        ///< of `records` and their values, for the estimate of the range's size
 };
 
 /// The order is part of the format: add new operations at the end.

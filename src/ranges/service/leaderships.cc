@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/match.h"
+#include "ranges/mvcc/keys.h"
 #include "ranges/service/move.h"
 
 namespace quorate::ranges {
@@ -16,12 +17,22 @@ constexpr int kElectionTimeoutsOfAStep = 5;
 /// A learner that lacks at most so many committed entries has caught up.
 constexpr std::uint64_t kEntriesOfCaughtUp = 256;
 
+ByteView first_key_of_transaction(const mvcc::Operation& operation) {
+  if (const auto* scan = std::get_if<mvcc::Scan>(&operation)) {
+    return scan->is_backward ? scan->to.view() : scan->from.view();
+  }
+  const std::vector<ByteView> keys = mvcc::keys_of(operation);
+  return keys.empty() ? ByteView() : keys.front();
+}
+
+/// The user's key, not encoded.
 ByteView first_key_of(const Operation& operation) {
   return std::visit(Match{[](const Get& one) { return one.keys.empty() ? ByteView() : one.keys.front().view(); },
                           [](const Put& one) { return one.pairs.empty() ? ByteView() : one.pairs.front().key.view(); },
                           [](const Erase& one) { return one.keys.empty() ? ByteView() : one.keys.front().view(); },
                           [](const CompareAndSwap& one) { return one.pair.key.view(); },
                           [](const Scan& one) { return one.is_backward ? one.to.view() : one.from.view(); },
+                          [](const mvcc::Operation& one) { return first_key_of_transaction(one); },
                           [](const auto&) { return ByteView(); }},
                     operation);
 }
@@ -156,8 +167,11 @@ void Leaderships::look_at_load(Led& led) {
     if (led.load.per_second() > (hot == 0 ? context_.options.placement.hot_load : hot) / 16) {
       led.used_at = now;
     }
-    if (const std::optional<std::string> key = led.load.take_split_key();
-        key && *key > range.start && range.contains(*key)) {
+    std::optional<std::string> key = led.load.take_split_key();
+    if (key && kind_of(range.id) == KeySpaceKind::transactional) {
+      key = mvcc::encode_bound(ByteView(*key).substr(0, mvcc::kMaxUserKeyBytes));
+    }
+    if (key && *key > range.start && range.contains(*key)) {
       context_.trace("ranges.split_by_load", range.id, led.load.per_second());
       helpers_.splitter.split(range, {Buffer::copy_of(*key)}, /*is_by_hand=*/false);
     }

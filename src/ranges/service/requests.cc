@@ -200,9 +200,7 @@ void Requests::finish(Ticket ticket, Waiting& waiting, Reply reply) {
   if (reply.verdict == Verdict::mismatch && !reply.pairs.empty() && undelivered_bytes_ > kMostUndeliveredBytes) {
     reply = too_many_replies();
   }
-  for (const Pair& pair : reply.pairs) {
-    undelivered_bytes_ += pair.key.size() + pair.value.size();
-  }
+  undelivered_bytes_ += reply.size_bytes();
   waiting.stage = Stage::answered;
   if (answers_.empty()) {
     context_.loop.defer(Callback<>::to<&Requests::deliver>(this));

@@ -7,6 +7,8 @@
 #include <variant>
 
 #include "base/injected_bug.h"
+#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/rules.h"
 
 namespace quorate::ranges {
 namespace {
@@ -122,6 +124,44 @@ Reply WriteExecutor::execute(const Measured& measured) {
   return {};
 }
 
+// ---- transactions -------------------------------------------------------------------------------------------
+
+Reply WriteExecutor::run(const mvcc::Operation& operation, mvcc::Workspace& workspace) {
+  if (mvcc::is_read(operation)) {
+    return {.verdict = Verdict::invalid, .why = "a read does not go through the log"};
+  }
+  if (const auto* erase = std::get_if<mvcc::EraseRange>(&operation)) {
+    return execute(EraseRange{Buffer::adopt(mvcc::encode_key(erase->from.view())),
+                              Buffer::adopt(mvcc::encode_bound(erase->to.view()))});
+  }
+  mvcc::History history = state_.history;
+  mvcc::Decision decision = workspace.is_too_large() ? mvcc::Decision() : mvcc::decide(operation, workspace, history);
+  if (workspace.is_too_large() || decision.reply.size_bytes() > kMaxReplyBytes) {
+    return {.verdict = Verdict::invalid,
+            .why = "the keys of the request have more than " + std::to_string(kMaxReplyBytes) +
+                   " bytes of locks and values, which is the limit; send fewer keys"};
+  }
+  state_.history = history;
+  for (const mvcc::Change& change : decision.changes) {
+    make(change);
+  }
+  if (const auto* removal = std::get_if<mvcc::RemoveGarbage>(&operation)) {
+    state_.changed_bytes += removal->bytes;
+  }
+  return reply_of(std::move(decision.reply));
+}
+
+void WriteExecutor::make(const mvcc::Change& change) {
+  const std::uint64_t bytes = change.record ? change.key.size() + change.record->size() : 0;
+  if (change.record) {
+    records_.put(change.key, {.bytes = change.record->view()});
+  } else {
+    records_.erase(change.key);
+  }
+  state_.size_bytes = growth_since(change.former_bytes, state_.size_bytes + bytes);
+  state_.changed_bytes += growth_since(change.former_bytes, bytes);  // only a measurement finds the keys for a split
+}
+
 // ---- split --------------------------------------------------------------------------------------------------
 
 Reply WriteExecutor::execute(const Split& split) {
@@ -140,6 +180,7 @@ Reply WriteExecutor::execute(const Split& split) {
     child.descriptor.end = i + 1 < split.keys.size() ? split.keys[i + 1].view() : ByteView(range.end);
     child.descriptor.members_index = LogIndex(1);
     child.descriptor.is_split_by_hand = split.is_by_hand;
+    child.history.fence = QUORATE_INJECTED_BUG(child_forgets_fence) ? 0 : child.history.fence;
   }
   // The machine moves the records away before this erasure. It leaves only those of children that are not born here.
   records_.erase_range(split.keys.front().view(), range.end);
@@ -211,6 +252,7 @@ Reply WriteExecutor::execute(const Absorb& absorb) {
     const std::uint64_t other = QUORATE_INJECTED_BUG(merge_ignores_source_version) ? 0 : absorb.merge.source_version;
     range.version = std::max(range.version, other) + 1;
     range.end = absorb.merge.source_end;
+    state_.history.merge(page.history);
     end_merge();
   }
   return state_.reply_with(Verdict::done);

@@ -1,5 +1,6 @@
 #pragma once
-// Executes one write of a range: puts and erasures, measurements, splits, and the steps of a merge.
+// Executes one write of a range: puts and erasures, those of transactions, measurements, splits, and the steps of a
+// merge.
 //
 // Invariants:
 //   1. The result depends only on the state, the request and the command's time.
@@ -11,6 +12,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "ranges/mvcc/workspace.h"
 #include "ranges/store/range_records.h"
 #include "ranges/store/range_state.h"
 #include "ranges/store/request.h"
@@ -27,6 +29,8 @@ class WriteExecutor {
       : state_(state), records_(records), now_(now), read_(read) {}
 
   [[nodiscard]] Reply run(const Operation& operation);
+  /// For a write of a transaction. `workspace` has loaded its records.
+  [[nodiscard]] Reply run(const mvcc::Operation& operation, mvcc::Workspace& workspace);
   /// True if run() has changed more of the state than its estimates.
   [[nodiscard]] bool has_changed_descriptor() const { return has_changed_descriptor_; }
   /// The first states of the ranges that run() has split off.
@@ -45,6 +49,7 @@ class WriteExecutor {
   Reply execute(const Release& release);
 
   void put_pair(ByteView key, const records::Value& value);
+  void make(const mvcc::Change& change);
   void end_merge();
   [[nodiscard]] bool is_reserved_for(const Merge& merge) const { return state_.is_reserved() && state_.merge == merge; }
   [[nodiscard]] bool has_absorbed() const {

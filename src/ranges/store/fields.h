@@ -17,6 +17,7 @@
 #include <string>
 #include <type_traits>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "base/bytes.h"
@@ -41,8 +42,7 @@ class Encoder {
   void operator()(std::uint32_t number, const Value& value) {
     if constexpr (Number<Value>) {
       if (value != Value()) {
-        varint(number << 3);
-        varint(static_cast<std::uint64_t>(value));
+        write(number, value);
       }
     } else if constexpr (requires { value.empty(); }) {
       if (!value.empty()) {
@@ -73,6 +73,11 @@ class Encoder {
   void write(std::uint32_t number, const Buffer& value) { bytes(number, value.view()); }
   void write(std::uint32_t number, const std::string& value) { bytes(number, value); }
   void write(std::uint32_t number, const Descriptor& value) { bytes(number, encode_descriptor(value)); }
+  template <Number Value>
+  void write(std::uint32_t number, const Value& value) {
+    varint(number << 3);
+    varint(static_cast<std::uint64_t>(value));
+  }
   template <class Message>
   void write(std::uint32_t number, const Message& message) {
     Encoder counter;
@@ -191,7 +196,43 @@ template <class Message>
   return Decoder::decode(bytes, bytes.view(), message);
 }
 
+/// Describes fields whose numbers count up from 1.
+void in_order(auto& field, auto&... values) {
+  std::uint32_t number = 0;
+  (field(++number, values), ...);
+}
+
+/// Describes a variant as one field, whose number is `first` plus the place of its alternative.
+template <class... Kinds>
+void describe(Encoder& field, const std::variant<Kinds...>& one, std::uint32_t first = 1) {
+  std::visit([&](const auto& kind) { field(first + static_cast<std::uint32_t>(one.index()), kind); }, one);
+}
+/// True if the current field is one of the variant's.
+template <std::uint32_t kPlace = 0, class... Kinds>
+bool describe(Decoder& field, std::variant<Kinds...>& one, std::uint32_t first = 1) {
+  if (field.number() == first + kPlace) {
+    field(field.number(), one.template emplace<kPlace>());
+    return true;
+  }
+  if constexpr (kPlace + 1 < sizeof...(Kinds)) {
+    return describe<kPlace + 1>(field, one, first);
+  } else {
+    return false;
+  }
+}
+
 // ---- messages that both requests and records contain
+
+/// Fields of the surrounding message, from the number `first` on. So a raw range writes no byte for them.
+void describe_history(auto& field, Is<mvcc::History> auto& history, std::uint32_t first) {
+  field(first, history.fence);
+  field(first + 1, history.safe_point);
+  field(first + 2, history.locks);
+  field(first + 3, history.oldest_lock);
+  field(first + 4, history.newest_lock);
+  field(first + 5, history.oldest_garbage);
+  field(first + 6, history.recent_garbage);
+}
 
 void describe(auto& field, Is<Pair> auto& pair) {
   field(1, pair.key);

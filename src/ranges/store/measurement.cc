@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "ranges/mvcc/keys.h"
+
 namespace quorate::ranges {
 namespace {
 
@@ -19,6 +21,7 @@ Measurer::Measurer(const RangeState& state, WallTime now, std::uint64_t part_byt
               .measured = {.changed_bytes = state.changed_bytes,
                            .estimated_bytes = state.size_bytes,
                            .measurements = state.measurements}},
+      is_transactional_(kind_of(state.descriptor.id) == KeySpaceKind::transactional),
       now_(now),
       part_bytes_(std::max<std::uint64_t>(part_bytes, 1)),
       sample_distance_bytes_(part_bytes / kSamplesInAPart + 1) {}
@@ -40,6 +43,9 @@ void Measurer::sample(ByteView key) {
   const std::uint64_t bytes_before = result_.measured.size_bytes;
   if (bytes_before < (samples_.empty() ? 0 : samples_.back().bytes_before) + sample_distance_bytes_) {
     return;
+  }
+  if (is_transactional_ && mvcc::encoded_key_size(key) != key.size()) {
+    return;  // the records of a user key stay together
   }
   samples_.push_back({Buffer::copy_of(key), bytes_before});
   if (samples_.size() == kMostSamples) {

@@ -40,6 +40,7 @@ class Measurer {
   void sample(ByteView key);
 
   Measurement result_;
+  bool is_transactional_;
   WallTime now_;
   std::uint64_t part_bytes_;
   std::uint64_t sample_distance_bytes_;

@@ -1,5 +1,7 @@
 #include "ranges/store/pair_cursor.h"
 
+#include <algorithm>
+
 #include "ranges/store/record_format.h"
 
 namespace quorate::ranges {
@@ -11,7 +13,7 @@ bool PairCursor::settle(bool may_wait) const {
       at_.key = {};
       break;
     }
-    if (!may_wait && (++at_.steps > kStepsOnTheLoop || !stored_->is_at_hand())) {
+    if (!may_wait && (++at_.steps > kStepsOnTheLoop || (has_stored_ && !stored_->is_at_hand()))) {
       return false;
     }
     look_at_next_key();
@@ -35,8 +37,8 @@ bool PairCursor::settle(bool may_wait) const {
 }
 
 void PairCursor::look_at_next_key() const {
-  at_.uses_stored = stored_->valid();
-  at_.uses_change = at_.change < changes_.size();
+  at_.uses_stored = has_stored_ && stored_->valid();
+  at_.uses_change = at_.change < changes_end_;
   if (at_.uses_stored && at_.uses_change) {
     const int order = changes_[at_.change].key.view().compare(stored_->key());
     at_.uses_change = order == 0 || (order > 0) == filter_.is_backward;
@@ -57,6 +59,21 @@ void PairCursor::pass_key() const {
 void PairCursor::next() {
   --filter_.limit;
   pass_key();
+}
+
+void PairCursor::jump_to(const env::Selection::Interval& interval) {
+  const auto place_of = [this](ByteView key) {
+    const auto at = std::ranges::lower_bound(changes_, key, {}, [](const Change& change) { return change.key.view(); });
+    return static_cast<std::size_t>(at - changes_.begin());
+  };
+  at_.is_settled = false;
+  at_.change = place_of(interval.from);
+  changes_end_ = place_of(interval.to.empty() ? interval.from + '\0' : interval.to);
+  has_stored_ = std::ranges::any_of(
+      selected_, [&](const auto& one) { return one.from <= interval.from && interval.from < one.to; });
+  if (has_stored_) {
+    stored_->jump_to(interval);
+  }
 }
 
 Status PairCursor::status() const {

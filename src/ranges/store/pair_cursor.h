@@ -21,6 +21,7 @@ struct PairFilter {
   bool is_backward = false;
   bool keys_only = false;  ///< each value keeps only its time of expiry
   bool fills_cache = true;
+  bool may_jump = false;
 };
 
 class PairCursor final : public env::RecordCursor {
@@ -30,9 +31,14 @@ class PairCursor final : public env::RecordCursor {
     Buffer value;  ///< empty: the pair is erased. The record of a pair is never empty
   };
 
-  /// `changes` and `stored` have the same order.
-  PairCursor(std::unique_ptr<env::RecordCursor> stored, std::vector<Change> changes, const PairFilter& filter)
-      : stored_(std::move(stored)), changes_(std::move(changes)), filter_(filter) {}
+  /// `changes` and `stored` have the same order. `selected`: the intervals of `stored`, if the cursor may jump.
+  PairCursor(std::unique_ptr<env::RecordCursor> stored, std::vector<Change> changes, const PairFilter& filter,
+             std::vector<env::Selection::Interval> selected = {})
+      : stored_(std::move(stored)),
+        changes_(std::move(changes)),
+        selected_(std::move(selected)),
+        filter_(filter),
+        changes_end_(changes_.size()) {}
 
   [[nodiscard]] bool valid() const override { return settle(true) && !at_.key.empty(); }
   [[nodiscard]] ByteView key() const override { return at_.key; }
@@ -41,6 +47,7 @@ class PairCursor final : public env::RecordCursor {
   [[nodiscard]] Status status() const override;
   /// False for good after a few hundred records, so that a long scan leaves the loop.
   [[nodiscard]] bool is_at_hand() override { return settle(false); }
+  void jump_to(const env::Selection::Interval& interval) override;
 
  private:
   struct Current {
@@ -61,7 +68,10 @@ class PairCursor final : public env::RecordCursor {
 
   const std::unique_ptr<env::RecordCursor> stored_;
   const std::vector<Change> changes_;
+  const std::vector<env::Selection::Interval> selected_;
   PairFilter filter_;
+  std::size_t changes_end_;
+  bool has_stored_ = true;  ///< false after a jump to records that an unwritten change has erased
   mutable Current at_;
 };
 

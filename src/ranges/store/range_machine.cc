@@ -2,12 +2,15 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <span>
 #include <utility>
 #include <variant>
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
 #include "codec/varint.h"
+#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/workspace.h"
 #include "ranges/store/executor.h"
 
 namespace quorate::ranges {
@@ -16,6 +19,8 @@ namespace {
 /// One call of collect() ends with the entry that passes one of these.
 constexpr std::size_t kCollectedBytes = 4U << 20;
 constexpr std::size_t kCollectedRecords = 8192;
+/// So many records are prefetched at once for one command.
+constexpr std::size_t kPrefetchedRecords = 256;
 
 Buffer first_space_of(RangeId range) { return state::RecordSpace{group_of(range), state::kFirstGeneration}.first(); }
 
@@ -24,9 +29,11 @@ void write_applied(const Buffer& space, const records::Applied& applied, env::Re
 }
 
 void move_pairs(const Buffer& space, ByteView from, ByteView to, RangeId heir, env::RecordBatch& batch) {
-  auto [first, end] = records::interval_of(space, from, to);
-  if (first < end) {
-    batch.move(Buffer::adopt(std::move(first)), Buffer::adopt(std::move(end)), first_space_of(heir));
+  for (const records::Kind kind : records::kinds_of_pairs(kind_of(heir))) {
+    auto [first, end] = records::interval_of(space, kind, from, to);
+    if (first < end) {
+      batch.move(Buffer::adopt(std::move(first)), Buffer::adopt(std::move(end)), first_space_of(heir));
+    }
   }
 }
 
@@ -45,7 +52,9 @@ std::unexpected<Error> bad_records(ErrorCode code, RangeId range, const std::str
 struct RangeMachine::Reading {
   state::CommandHeader header;
   Request request;
-  std::vector<Buffer> values{};  ///< of the first records that the request depends on
+  std::vector<Buffer> values{};                ///< of the first records that the request depends on
+  std::optional<mvcc::Workspace> workspace{};  ///< instead of `values`, for a transaction. It points into `request`
+  std::size_t prefetched = 0;                  ///< about so many of its next records were prefetched
 };
 
 /// A state as its records have it.
@@ -86,7 +95,7 @@ bool RangeMachine::gives_birth_to(ByteView key) const {
 
 state::Execution RangeMachine::apply(const EntryId& id, const Buffer& command, state::Work& work, Callback<> ready) {
   if (reading_ != nullptr) {
-    return continue_reading(id.index, work, ready);
+    return reading_->workspace ? continue_loading(id.index, work, ready) : continue_reading(id.index, work, ready);
   }
   work.spend(1);
   const Result<state::Command> decoded = state::decode_command(command.view());
@@ -105,8 +114,12 @@ state::Execution RangeMachine::apply(const EntryId& id, const Buffer& command, s
       watcher_->on_executed(*this, decoded->header.time, *request, *refusal);
     }
     observer_.on_executed(decoded->header.request, std::move(*refusal));
+  } else if (std::holds_alternative<mvcc::Operation>(request->operation)) {
+    reading_ = std::make_unique<Reading>(Reading{decoded->header, std::move(*request)});
+    reading_->workspace.emplace(std::get<mvcc::Operation>(reading_->request.operation));
+    return continue_loading(id.index, work, ready);
   } else if (WriteExecutor::keys_to_read(request->operation).empty()) {
-    execute(id.index, decoded->header, *request, {}, work);
+    execute(id.index, decoded->header, *request, nullptr, work);
   } else {
     reading_ = std::make_unique<Reading>(Reading{decoded->header, std::move(*request)});
     return continue_reading(id.index, work, ready);
@@ -131,16 +144,60 @@ state::Execution RangeMachine::continue_reading(LogIndex index, state::Work& wor
     }
   }
   const std::unique_ptr<Reading> read = std::move(reading_);
-  execute(index, read->header, read->request, read->values, work);
+  execute(index, read->header, read->request, read.get(), work);
   return state::Execution::done;
 }
 
-void RangeMachine::execute(LogIndex index, const state::CommandHeader& header, const Request& request,
-                           std::span<const Buffer> read, state::Work& work) {
+state::Execution RangeMachine::continue_loading(LogIndex index, state::Work& work, Callback<> ready) {
+  mvcc::Workspace& workspace = *reading_->workspace;
+  while (!workspace.wanted().empty()) {
+    const env::Lookup found = records_.get(workspace.wanted(), ready);
+    if (found.state == env::Lookup::State::pending) {
+      if (reading_->prefetched == 0) {
+        records_.prefetch(workspace.wanted_later(kPrefetchedRecords));
+        reading_->prefetched = kPrefetchedRecords;
+      }
+      return state::Execution::pending;
+    }
+    reading_->prefetched -= std::min<std::size_t>(reading_->prefetched, 1);
+    const std::optional<records::Value> value = records::decode_value(found.value.view());
+    workspace.load(value ? std::optional(found.value.slice_of(value->bytes)) : std::nullopt);
+    work.spend(1);
+    if (work.is_used_up() && !workspace.wanted().empty()) {
+      return state::Execution::paused;
+    }
+  }
+  const std::unique_ptr<Reading> read = std::move(reading_);
+  execute(index, read->header, read->request, read.get(), work);
+  return state::Execution::done;
+}
+
+/// A follower serves no reads, so its cache lacks the heads that its leader's has.
+void RangeMachine::look_ahead(const Buffer& command) {
+  if (kind_of(range_) == KeySpaceKind::raw) {
+    return;
+  }
+  const Result<state::Command> decoded = state::decode_command(command.view());
+  const std::optional<Request> request = decoded ? decode_request(command.slice_of(decoded->request)) : std::nullopt;
+  if (const auto* operation = request ? std::get_if<mvcc::Operation>(&request->operation) : nullptr) {
+    std::vector<std::string> heads;
+    for (const ByteView key : mvcc::keys_of(*operation)) {
+      if (heads.size() < kPrefetchedRecords) {
+        heads.push_back(mvcc::encode_key(key));
+      }
+    }
+    records_.prefetch(std::vector<ByteView>(heads.begin(), heads.end()));
+  }
+}
+
+void RangeMachine::execute(LogIndex index, const state::CommandHeader& header, const Request& request, Reading* read,
+                           state::Work& work) {
   skip(index);
   const std::uint64_t before = records_.changes();
-  WriteExecutor executor(state_, records_, header.time, read);
-  Reply reply = executor.run(request.operation);
+  WriteExecutor executor(state_, records_, header.time, read != nullptr ? read->values : std::span<const Buffer>());
+  const auto* of_transaction = std::get_if<mvcc::Operation>(&request.operation);
+  Reply reply =
+      of_transaction != nullptr ? executor.run(*of_transaction, *read->workspace) : executor.run(request.operation);
   const std::uint64_t additional = std::max<std::uint64_t>(records_.changes() - before, 1) - 1;
   additional_writes_ += additional;
   work.spend(additional);
@@ -266,7 +323,7 @@ void RangeMachine::begin_restore(Generation generation) { restored_ = std::make_
 
 Status RangeMachine::restore(ByteView key, ByteView value) {
   const auto kind = static_cast<records::Kind>(key.empty() ? '\0' : key.front());
-  if (kind == records::Kind::pair) {
+  if (std::ranges::count(records::kinds_of_pairs(kind_of(range_)), kind) != 0) {
     return records::decode_value(value) ? Status() : bad_records(ErrorCode::corrupt, range_, "a malformed pair");
   }
   if (key.size() == 1 && (kind == records::Kind::descriptor || kind == records::Kind::applied)) {

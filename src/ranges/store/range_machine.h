@@ -11,7 +11,6 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -81,6 +80,7 @@ class RangeMachine final : public state::StateMachine {
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
   [[nodiscard]] state::Execution apply(const EntryId& id, const Buffer& command, state::Work& work,
                                        Callback<> ready) override;
+  void look_ahead(const Buffer& command) override;
   [[nodiscard]] bool is_applying() const override { return reading_ != nullptr; }
   [[nodiscard]] std::uint64_t additional_writes() const override { return additional_writes_; }
   void skip(LogIndex index) override;
@@ -107,7 +107,9 @@ class RangeMachine final : public state::StateMachine {
   struct Loaded;
 
   [[nodiscard]] state::Execution continue_reading(LogIndex index, state::Work& work, Callback<> ready);
-  void execute(LogIndex index, const state::CommandHeader& header, const Request& request, std::span<const Buffer> read,
+  [[nodiscard]] state::Execution continue_loading(LogIndex index, state::Work& work, Callback<> ready);
+  /// `read` is null if the request depends on no record.
+  void execute(LogIndex index, const state::CommandHeader& header, const Request& request, Reading* read,
                state::Work& work);
   /// Notes the entry at `applied_` for collect().
   void note_entry(bool has_changed_descriptor, std::vector<RangeState> children);

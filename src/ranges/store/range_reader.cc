@@ -10,11 +10,14 @@
 
 #include "base/hash.h"
 #include "base/match.h"
+#include "ranges/store/transaction_reads.h"
 
 namespace quorate::ranges {
 namespace {
 
 constexpr std::size_t kClientPageBytes = 64U << 10;
+/// The garbage of one page is removed without a pause.
+constexpr std::size_t kGarbagePageBytes = 256U << 10;
 constexpr std::size_t kMostHeldBytes = 128U << 20;
 /// A page has at least one pair, which may have megabytes. Its size counts only when the loop has got it.
 constexpr std::size_t kMostClientPagesAtOnce = 32;
@@ -42,14 +45,6 @@ std::uint64_t crc64_of(ByteView first, ByteView second) {
     }
   }
   return ~crc;
-}
-
-/// Calls `use` with the user's key and the record's value of each pair. A PairCursor has checked the values.
-void for_each_pair(ByteView bytes, const std::vector<env::RecordPage::Sizes>& all, const auto& use) {
-  for (const env::RecordPage::Sizes& sizes : all) {
-    use(bytes.substr(records::kPrefixBytes, sizes.key - records::kPrefixBytes), bytes.substr(sizes.key, sizes.value));
-    bytes.remove_prefix(sizes.key + sizes.value);
-  }
 }
 
 /// Like env::read_page(), but only as far as the cursor need not wait.
@@ -95,6 +90,9 @@ std::unique_ptr<env::RecordCursor> cursor_for(const Operation& operation, const 
   return std::visit(Match{of_get, of_scan, [&](const Checksum& sum) { return interval(sum.from, sum.to, all_live); },
                           [&](const Dump& dump) { return interval(dump.from, {}, all_live); },
                           [&](const Export& page) { return interval(page.from, {}, {.fills_cache = false}); },
+                          [&](const mvcc::Operation& read) {
+                            return open_transaction_read(read, machine.state(), machine.records());
+                          },
                           [](const auto& /*write*/) { return std::unique_ptr<env::RecordCursor>(); }},
                     operation);
 }
@@ -114,7 +112,7 @@ std::vector<Pair> in_order_of(const std::vector<Buffer>& keys, const std::vector
 }
 
 void add_to_digest(const env::RecordPage& page, Digest& digest) {
-  for_each_pair(page.bytes, page.sizes, [&](ByteView key, ByteView record) {
+  records::for_each_pair(page.bytes, page.sizes, [&](ByteView key, ByteView record) {
     const ByteView value = records::decode_value(record)->bytes;
     digest.crc ^= crc64_of(key, value);
     ++digest.pairs;
@@ -122,10 +120,12 @@ void add_to_digest(const env::RecordPage& page, Digest& digest) {
   });
 }
 
+/// `reply` has come with the history of the range.
 void export_page(env::RecordPage page, Reply& reply) {
   const Buffer block = Buffer::adopt(std::move(page.bytes));
-  records::Exported exported;
-  for_each_pair(block.view(), page.sizes, [&](ByteView key, ByteView record) {
+  records::Exported exported{.history = reply.transactional().history};
+  reply.of_transaction.reset();
+  records::for_each_pair(block.view(), page.sizes, [&](ByteView key, ByteView record) {
     exported.pairs.push_back({block.slice_of(key), block.slice_of(record)});
   });
   reply.records = records::encode_exported(exported);
@@ -135,6 +135,9 @@ void export_page(env::RecordPage page, Reply& reply) {
 }
 
 bool is_short_read(const Request& request) {
+  if (const auto* of_transaction = std::get_if<mvcc::Operation>(&request.operation)) {
+    return is_for_client(*of_transaction);
+  }
   return std::holds_alternative<Get>(request.operation) || std::holds_alternative<Scan>(request.operation);
 }
 
@@ -143,6 +146,12 @@ std::uint64_t hash_of_time(const env::Clock& clock) {
   hasher.add(static_cast<std::uint64_t>(clock.wall().unix_ms));
   hasher.add(static_cast<std::uint64_t>(clock.now().time_since_epoch().count()));
   return hasher.value();
+}
+
+Reply too_large_reply() {
+  return {.verdict = Verdict::invalid,
+          .why = "the reply has more than " + std::to_string(kMaxReplyBytes) +
+                 " bytes of keys and values, which is the limit; ask for fewer keys"};
 }
 
 Reply too_many_reads() { return {.verdict = Verdict::busy, .why = "too many reads wait for this node's disk"}; }
@@ -185,6 +194,9 @@ bool RangeReader::begin(const RangeMachine& machine, Read& read) {
     read.cursor = cursor_for(read.request.operation, machine, read.now);
     if (dump != nullptr) {
       read.reply.ranges = {machine.state().descriptor};
+    } else if (kind_of(machine.range()) == KeySpaceKind::transactional) {
+      read.of_transaction = std::make_shared<mvcc::Reply>(mvcc::Reply{.history = machine.state().history});
+      read.reply.of_transaction = read.of_transaction;
     }
   }
   return read.cursor != nullptr;
@@ -194,9 +206,13 @@ void RangeReader::read_next_page(std::uint64_t number, Read& read) {
   const Operation& operation = read.request.operation;
   // The loop computes a checksum, so its pages are small too.
   const bool is_small = is_short_read(read.request) || std::holds_alternative<Checksum>(operation);
-  const std::size_t page_bytes = is_small ? std::min(page_bytes_, kClientPageBytes) : page_bytes_;
+  const bool is_pass = read.request.transactional<mvcc::FindGarbage>() != nullptr;
+  const std::size_t page_bytes = std::min(page_bytes_, is_small  ? kClientPageBytes
+                                                       : is_pass ? kGarbagePageBytes
+                                                                 : kPageBytes);
   // Most gets have one small value, and many of them may wait.
-  read.held_bytes = (std::holds_alternative<Get>(operation) ? page_bytes / 8 : page_bytes) + read.request.size_bytes() +
+  const bool is_get = std::holds_alternative<Get>(operation) || read.request.transactional<mvcc::Get>() != nullptr;
+  read.held_bytes = (is_get ? page_bytes / 8 : page_bytes) + read.request.size_bytes() +
                     static_cast<std::size_t>(read.reply_bytes) + read.reply.pairs.capacity() * sizeof(Pair);
   held_bytes_ += read.held_bytes;
   if (is_short_read(read.request)) {
@@ -239,6 +255,9 @@ bool RangeReader::take(Read& read, Result<env::RecordPage> page) {
     read.reply = {.verdict = Verdict::unavailable, .why = page.error().text};
     return true;
   }
+  if (const auto* of_transaction = std::get_if<mvcc::Operation>(&operation)) {
+    return take_for_transaction(read, *of_transaction, std::move(*page));
+  }
   if (std::holds_alternative<Checksum>(operation)) {
     add_to_digest(*page, read.reply.checksum);
     return page->is_last;
@@ -248,7 +267,7 @@ bool RangeReader::take(Read& read, Result<env::RecordPage> page) {
     return true;
   }
   const Buffer block = Buffer::adopt(std::move(page->bytes));
-  for_each_pair(block.view(), page->sizes, [&](ByteView key, ByteView record) {
+  records::for_each_pair(block.view(), page->sizes, [&](ByteView key, ByteView record) {
     const records::Value value = *records::decode_value(record);
     read.reply.pairs.push_back({block.slice_of(key), block.slice_of(value.bytes), value.seconds_left(read.now)});
     read.reply_bytes += key.size() + value.bytes.size();
@@ -257,9 +276,7 @@ bool RangeReader::take(Read& read, Result<env::RecordPage> page) {
     read.reply.pairs = in_order_of(get->keys, read.reply.pairs, read.reply_bytes);
   }
   if (read.reply_bytes > kMaxReplyBytes) {
-    read.reply = {.verdict = Verdict::invalid,
-                  .why = "the reply has more than " + std::to_string(kMaxReplyBytes) +
-                         " bytes of keys and values, which is the limit; ask for fewer keys"};
+    read.reply = too_large_reply();
     return true;
   }
   if (std::holds_alternative<Dump>(operation) && !page->is_last) {
@@ -267,6 +284,17 @@ bool RangeReader::take(Read& read, Result<env::RecordPage> page) {
     return true;
   }
   return page->is_last;
+}
+
+bool RangeReader::take_for_transaction(Read& read, const mvcc::Operation& operation, env::RecordPage page) {
+  const bool is_complete = page.is_last || !is_for_client(operation);
+  const Result<std::size_t> added = add_page(operation, std::move(page), *read.of_transaction);
+  read.reply_bytes += added.value_or(0);
+  if (!added || read.reply_bytes > kMaxReplyBytes) {
+    read.reply = added ? too_large_reply() : Reply{.verdict = Verdict::unavailable, .why = added.error().text};
+    return true;
+  }
+  return is_complete;
 }
 
 // ---- the views of dumps -------------------------------------------------------------------------------------
@@ -323,8 +351,8 @@ void RangeReader::on_measured_page(std::uint64_t number, Result<env::RecordPage>
     return;
   }
   Measurer& measurer = measurings_.at(number).measurer;
-  for_each_pair(page->bytes, page->sizes,
-                [&](ByteView key, ByteView record) { measurer.add(key, *records::decode_value(record)); });
+  records::for_each_pair(page->bytes, page->sizes,
+                         [&](ByteView key, ByteView record) { measurer.add(key, *records::decode_value(record)); });
   if (!page->is_last) {
     measure_next_page(number);
     return;

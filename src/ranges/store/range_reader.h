@@ -46,8 +46,9 @@ class RangeReader {
     WallTime now;
     Cursor cursor{};
     Reply reply{};
-    std::uint64_t reply_bytes = 0;  ///< keys and values
-    std::size_t held_bytes = 0;     ///< its part of `held_bytes_`
+    std::shared_ptr<mvcc::Reply> of_transaction{};  ///< that of `reply`, while it grows
+    std::uint64_t reply_bytes = 0;                  ///< keys and values
+    std::size_t held_bytes = 0;                     ///< its part of `held_bytes_`
   };
   /// A dump between two pages.
   struct View {
@@ -67,6 +68,7 @@ class RangeReader {
   [[nodiscard]] bool resume_dump(std::uint64_t view, Read& read);
   /// Adds the page to the reply. True if that is complete.
   [[nodiscard]] bool take(Read& read, Result<env::RecordPage> page);
+  [[nodiscard]] bool take_for_transaction(Read& read, const mvcc::Operation& operation, env::RecordPage page);
   void keep_view(Read& read);
   void read_next_page(std::uint64_t number, Read& read);
   void read_queued_pages();

@@ -8,21 +8,30 @@
 
 #include "base/injected_bug.h"
 #include "codec/varint.h"
+#include "ranges/mvcc/records.h"
+#include "ranges/store/merged_cursor.h"
 
 namespace quorate::ranges {
 
 void RangeRecords::reset(const state::RecordSpace& space) {
   space_ = space.first();
+  key_space_ = kind_of(range_of(space.group));
   last_changes_.clear();
   erased_ranges_ = {};
   unwritten_ = {};
   collected_ = indexed_ = 0;
 }
 
+records::Kind RangeRecords::kind_for(ByteView key) const {
+  return key_space_ == KeySpaceKind::raw
+             ? records::Kind::pair
+             : records::kind_of(mvcc::decode_record_key(key).value_or(mvcc::RecordKey()).kind);
+}
+
 // ---- changes ------------------------------------------------------------------------------------------------
 
 void RangeRecords::put(ByteView key, const records::Value& value) {
-  const char kind = static_cast<char>(records::Kind::pair);
+  const char kind = static_cast<char>(kind_for(key));
   std::array<char, codec::kMaxVarintBytes> expiry{};
   const char* end = codec::store_varint(expiry.data(), static_cast<std::uint64_t>(value.expiry_ms));
   const std::array parts = {space_.view(), ByteView(&kind, 1), key,
@@ -33,13 +42,15 @@ void RangeRecords::put(ByteView key, const records::Value& value) {
 }
 
 void RangeRecords::erase(ByteView key) {
-  unwritten_.push_back({Op::Kind::erase, Buffer::adopt(records::key_of(space_, records::Kind::pair, key)), {}});
+  unwritten_.push_back({Op::Kind::erase, Buffer::adopt(records::key_of(space_, kind_for(key), key)), {}});
 }
 
 void RangeRecords::erase_range(ByteView from, ByteView to) {
-  auto [first, end] = records::interval_of(space_, from, to);
-  if (first < end) {
-    unwritten_.push_back({Op::Kind::erase_range, Buffer::adopt(std::move(first)), Buffer::adopt(std::move(end))});
+  for (const records::Kind kind : records::kinds_of_pairs(key_space_)) {
+    auto [first, end] = records::interval_of(space_, kind, from, to);
+    if (first < end) {
+      unwritten_.push_back({Op::Kind::erase_range, Buffer::adopt(std::move(first)), Buffer::adopt(std::move(end))});
+    }
   }
 }
 
@@ -102,12 +113,20 @@ const RangeRecords::Op* RangeRecords::last_change(ByteView record_key) const {
 }
 
 env::Lookup RangeRecords::get(ByteView key, Callback<> ready) const {
-  const std::string record_key = records::key_of(space_, records::Kind::pair, key);
+  const std::string record_key = records::key_of(space_, kind_for(key), key);
   const Op* op = last_change(record_key);
   if (op == nullptr || QUORATE_INJECTED_BUG(swap_ignores_unwritten)) {
     return store_.get(record_key, ready);
   }
   return op->kind == Op::Kind::put ? env::Lookup{env::Lookup::State::value, op->value} : env::Lookup();
+}
+
+void RangeRecords::prefetch(std::span<const ByteView> keys) const {
+  std::vector<std::string> stored;
+  for (const ByteView key : keys) {
+    stored.push_back(records::key_of(space_, kind_for(key), key));
+  }
+  store_.prefetch(std::move(stored));
 }
 
 std::unique_ptr<env::RecordCursor> RangeRecords::select(std::span<const Buffer> keys, WallTime now) const {
@@ -148,8 +167,20 @@ std::vector<env::Selection::Interval> RangeRecords::without_erased(env::Selectio
 }
 
 std::unique_ptr<env::RecordCursor> RangeRecords::scan(ByteView from, ByteView to, const PairFilter& filter) const {
+  if (key_space_ == KeySpaceKind::raw) {
+    return scan(records::Kind::pair, from, to, filter);
+  }
+  std::vector<std::unique_ptr<env::RecordCursor>> parts;
+  for (const records::Kind kind : records::kinds_of_pairs(key_space_)) {
+    parts.push_back(scan(kind, from, to, filter));
+  }
+  return std::make_unique<MergedCursor>(std::move(parts));
+}
+
+std::unique_ptr<env::RecordCursor> RangeRecords::scan(records::Kind kind, ByteView from, ByteView to,
+                                                      const PairFilter& filter) const {
   update_index();
-  env::Selection::Interval whole = records::interval_of(space_, from, to);
+  env::Selection::Interval whole = records::interval_of(space_, kind, from, to);
   std::vector<PairCursor::Change> changed;
   const auto copy_changes = [&](auto at, auto end) {
     // The scan ends at its limit, so later changes do not matter. Only a pair that never expires surely counts.
@@ -161,14 +192,19 @@ std::unique_ptr<env::RecordCursor> RangeRecords::scan(ByteView from, ByteView to
   };
   const auto first = last_changes_.lower_bound(whole.from);
   const auto end = whole.from < whole.to ? last_changes_.lower_bound(whole.to) : first;
-  env::Selection stored{without_erased(std::move(whole)), filter.is_backward, filter.fills_cache};
+  env::Selection stored{without_erased(std::move(whole)), filter.is_backward, filter.fills_cache, filter.may_jump};
   if (filter.is_backward) {
     copy_changes(std::reverse_iterator(end), std::reverse_iterator(first));
     std::ranges::reverse(stored.intervals);
   } else {
     copy_changes(first, end);
   }
-  return std::make_unique<PairCursor>(store_.select(std::move(stored)), std::move(changed), filter);
+  std::vector<env::Selection::Interval> selected;
+  if (filter.may_jump) {
+    selected = stored.intervals;
+  }
+  return std::make_unique<PairCursor>(store_.select(std::move(stored)), std::move(changed), filter,
+                                      std::move(selected));
 }
 
 }  // namespace quorate::ranges

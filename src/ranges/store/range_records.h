@@ -5,7 +5,7 @@
 //   1. Changes reach the store in the order in which they were made.
 //   2. A change has a block of its own, so it keeps no block of the network or the log alive.
 //   3. Only a read builds the index of the changes. Followers, and ranges that nobody reads, do without.
-// Owned by a RangeMachine, on the loop. All keys in parameters are the user's.
+// Owned by a RangeMachine, on the loop. All keys in parameters are without the prefix of records.
 
 #include <cstddef>
 #include <cstdint>
@@ -43,8 +43,14 @@ class RangeRecords {
 
   /// The value of a pair's record, expired or not. See env::RecordStore::get().
   [[nodiscard]] env::Lookup get(ByteView key, Callback<> ready) const;
-  /// The pairs with from <= key < to, as they are now. An empty `to` means no end.
+  /// See env::RecordStore::prefetch().
+  void prefetch(std::span<const ByteView> keys) const;
+  /// The pairs with from <= key < to, as they are now. An empty `to` means no end. In a transactional range these are
+  /// all its records, and only forward.
   [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(ByteView from, ByteView to, const PairFilter& filter) const;
+  /// Like scan(), for one kind of a transactional range's records.
+  [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(records::Kind kind, ByteView from, ByteView to,
+                                                        const PairFilter& filter) const;
   /// The pairs with these keys, which ascend, as they are now.
   [[nodiscard]] std::unique_ptr<env::RecordCursor> select(std::span<const Buffer> keys, WallTime now) const;
 
@@ -54,6 +60,7 @@ class RangeRecords {
   [[nodiscard]] const Op& change(std::uint64_t number) const {
     return unwritten_[static_cast<std::size_t>(number - collected_)];
   }
+  [[nodiscard]] records::Kind kind_for(ByteView key) const;
   void update_index() const;
   /// The last change that covers the record; null if the store has the record's state.
   [[nodiscard]] const Op* last_change(ByteView record_key) const;
@@ -62,6 +69,7 @@ class RangeRecords {
 
   env::RecordStore& store_;
   Buffer space_;
+  KeySpaceKind key_space_ = KeySpaceKind::raw;
   Fifo<Op> unwritten_;
   std::uint64_t collected_ = 0;  ///< the number of the first change in `unwritten_`
 

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "base/injected_bug.h"
+#include "base/match.h"
+#include "ranges/mvcc/keys.h"
 
 namespace quorate::ranges {
 namespace {
@@ -41,6 +43,50 @@ struct FindKeyOutside {
   const Buffer* operator()(const Measured& measured) const { return keys(measured.expired); }
   const Buffer* operator()(const auto& /*step_of_a_merge*/) const { return nullptr; }
 };
+
+/// Like FindKeyOutside, for plain keys of a transaction.
+std::optional<ByteView> key_outside(const mvcc::Operation& operation, const Descriptor& range) {
+  using Found = std::optional<ByteView>;
+  const auto key = [&](ByteView one) { return range.contains(mvcc::encode_key(one)) ? Found() : one; };
+  const auto end = [&](ByteView to) { return to.empty() || mvcc::encode_key(to) == range.end ? Found() : key(to); };
+  const auto of_scan = [&](const mvcc::Scan& scan) {
+    return scan.is_backward ? end(scan.to.view()) : key(scan.from.view());
+  };
+  const auto of_erasure = [&](const mvcc::EraseRange& erase) {
+    const Found first = key(erase.from.view());
+    return first ? first : end(erase.to.view());
+  };
+  const auto of_removal = [&](const mvcc::RemoveGarbage& removal) {
+    const Buffer* record = FindKeyOutside{range}.keys(removal.records);
+    return record == nullptr ? Found() : record->view();
+  };
+  const auto of_others = [&](const auto& /*other*/) {
+    const std::vector<ByteView> keys = mvcc::keys_of(operation);
+    const auto found = std::ranges::find_if(keys, [&](ByteView one) { return key(one).has_value(); });
+    return found == keys.end() ? Found() : *found;
+  };
+  return std::visit(Match{of_scan, of_erasure, of_removal, of_others}, operation);
+}
+
+std::optional<Reply> refusal_of_transaction(const mvcc::Operation& operation, const RangeState& state) {
+  if (const std::optional<ByteView> key = key_outside(operation, state.descriptor)) {
+    return Reply{.verdict = Verdict::outside, .ranges = {state.descriptor}, .next = Buffer::copy_of(*key)};
+  }
+  const mvcc::Timestamp safe_point = state.history.safe_point;
+  const auto check = [&](const auto& one) -> std::optional<Reply> {
+    if constexpr (requires { one.snapshot; }) {
+      if (one.snapshot.ts < safe_point && !QUORATE_INJECTED_BUG(read_below_safe_point)) {
+        return reply_of({.errors = {mvcc::BelowSafePoint{one.snapshot.ts, safe_point}}});
+      }
+    } else if constexpr (requires { one.oldest_kept; }) {  // a step of a pass
+      if (one.safe_point != safe_point) {
+        return state.reply_with(Verdict::mismatch);
+      }
+    }
+    return std::nullopt;
+  };
+  return std::visit(check, operation);
+}
 
 const Merge* merge_named_by(const Operation& operation) {
   return std::visit(
@@ -85,6 +131,9 @@ std::optional<Reply> RangeState::refusal_of(const Request& request) const {
   }
   if (request.version != descriptor.version) {
     return reply_with(Verdict::other_version);
+  }
+  if (const auto* of_transaction = std::get_if<mvcc::Operation>(&request.operation)) {
+    return refusal_of_transaction(*of_transaction, *this);
   }
   if (const Buffer* key = std::visit(FindKeyOutside{descriptor}, request.operation)) {
     return Reply{.verdict = Verdict::outside, .ranges = {descriptor}, .next = *key};

@@ -1,6 +1,8 @@
 #include "ranges/store/record_format.h"
 
 #include <algorithm>
+#include <array>
+#include <utility>
 
 #include "ranges/store/fields.h"
 
@@ -21,13 +23,22 @@ void describe(auto& field, Is<records::Applied> auto& applied) {
   field(5, applied.estimates.recent_expiry_s);
   field(6, applied.estimates.pair_bytes);
   field(7, applied.estimates.measurements);
+  describe_history(field, applied.estimates.history, 8);
 }
 
-void describe(auto& field, Is<records::Exported> auto& page) { field(1, page.pairs); }
+void describe(auto& field, Is<records::Exported> auto& page) {
+  field(1, page.pairs);
+  describe_history(field, page.history, 2);
+}
 
 }  // namespace fields
 
 namespace records {
+
+std::span<const Kind> kinds_of_pairs(KeySpaceKind key_space) {
+  static constexpr std::array kAll = {Kind::pair, Kind::history, Kind::lock};
+  return {kAll.data(), key_space == KeySpaceKind::raw ? 1 : kAll.size()};
+}
 
 std::string key_of(const Buffer& space, Kind kind, ByteView user_key) {
   std::string key;
@@ -36,8 +47,9 @@ std::string key_of(const Buffer& space, Kind kind, ByteView user_key) {
   return key;
 }
 
-env::Selection::Interval interval_of(const Buffer& space, ByteView from, ByteView to) {
-  return {key_of(space, Kind::pair, from), key_of(space, to.empty() ? Kind::after_pairs : Kind::pair, to)};
+env::Selection::Interval interval_of(const Buffer& space, Kind kind, ByteView from, ByteView to) {
+  const auto after = static_cast<Kind>(std::to_underlying(kind) + 1);
+  return {key_of(space, kind, from), key_of(space, to.empty() ? after : kind, to)};
 }
 
 Value value_of(const Pair& pair, WallTime now) {

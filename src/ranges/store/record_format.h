@@ -2,12 +2,15 @@
 // The keys and values of a range's records. Layout: docs/internals/formats/ranges.md.
 //
 // The records of pairs are ordered by the user's key, so each interval of keys is one interval of records.
+// A transactional range has the records of mvcc/records.h as pairs that never expire. It keeps them in three such
+// intervals, so that a scan of heads or locks meets no old versions.
 // Pure functions.
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -17,19 +20,34 @@
 #include "codec/varint.h"
 #include "env/record_store.h"
 #include "group/machine/record_space.h"
+#include "ranges/mvcc/records.h"
 #include "ranges/store/range_state.h"
 
 namespace quorate::ranges::records {
 
 /// The byte after the space's prefix.
-enum class Kind : std::uint8_t { descriptor = 1, applied = 2, pair = 3, after_pairs = 4, first_optional = 0x80 };
+enum class Kind : std::uint8_t { descriptor = 1, applied = 2, pair = 3, history = 4, lock = 5, first_optional = 0x80 };
+
+/// The kinds of records that belong to the keys of users.
+[[nodiscard]] std::span<const Kind> kinds_of_pairs(KeySpaceKind key_space);
+[[nodiscard]] constexpr Kind kind_of(mvcc::RecordKind kind) {
+  return kind == mvcc::RecordKind::head ? Kind::pair : kind == mvcc::RecordKind::lock ? Kind::lock : Kind::history;
+}
 
 /// The user's key follows after so many bytes.
 inline constexpr std::size_t kPrefixBytes = state::kSpaceBytes + 1;
 
 [[nodiscard]] std::string key_of(const Buffer& space, Kind kind, ByteView user_key = {});
 /// The records of the pairs with from <= key < to. An empty `to` means no end.
-[[nodiscard]] env::Selection::Interval interval_of(const Buffer& space, ByteView from, ByteView to);
+[[nodiscard]] env::Selection::Interval interval_of(const Buffer& space, Kind kind, ByteView from, ByteView to);
+
+/// Calls `use` for each record of a page, with its key without the prefix, and its value.
+void for_each_pair(ByteView bytes, const std::vector<env::RecordPage::Sizes>& all, const auto& use) {
+  for (const env::RecordPage::Sizes& sizes : all) {
+    use(bytes.substr(kPrefixBytes, sizes.key - kPrefixBytes), bytes.substr(sizes.key, sizes.value));
+    bytes.remove_prefix(sizes.key + sizes.value);
+  }
+}
 
 /// The value of a pair's record.
 struct Value {
@@ -73,6 +91,7 @@ struct Applied {
 /// An Export sends this to an Absorb. Each pair has the user's key and the whole value of its record.
 struct Exported {
   std::vector<Pair> pairs{};
+  mvcc::History history{};  ///< the source's
 };
 [[nodiscard]] Buffer encode_exported(const Exported& page);
 [[nodiscard]] bool decode_exported(const Buffer& bytes, Exported& page);

@@ -1,9 +1,12 @@
 #include "ranges/store/request.h"
 
 #include <algorithm>
+#include <memory>
 #include <string_view>
+#include <utility>
 
 #include "base/match.h"
+#include "ranges/mvcc/keys.h"
 
 namespace quorate::ranges {
 namespace {
@@ -68,12 +71,54 @@ Status validate_merge(const Merge& merge) {
   return {};
 }
 
+template <class... Kinds>
+bool holds_one_of(const Operation& operation) {
+  return (std::holds_alternative<Kinds>(operation) || ...);
+}
+
+Status validate_for_key_space(const Request& request) {
+  const Operation& operation = request.operation;
+  if (kind_of(request.range) == KeySpaceKind::raw) {
+    return holds_one_of<mvcc::Operation>(operation) ? fail(ErrorCode::invalid, "a raw range has no transactions")
+                                                    : Status();
+  }
+  if (holds_one_of<Get, Scan, Checksum, Dump, Put, Erase, EraseRange, CompareAndSwap>(operation)) {
+    return fail(ErrorCode::invalid, "a transactional range takes no raw requests");
+  }
+  // Clients would take the empty key for the open end of a range.
+  const auto is_bound = [](const Buffer& key) { return !mvcc::decode_bound(key.view()).empty(); };
+  if (const auto* split = std::get_if<Split>(&operation);
+      split != nullptr && !std::ranges::all_of(split->keys, is_bound)) {
+    return fail(ErrorCode::invalid, "a transactional range splits only at an encoded key that is not empty");
+  }
+  return {};
+}
+
 }  // namespace
 
+const mvcc::Reply& Reply::transactional() const {
+  static const mvcc::Reply kEmpty;
+  return of_transaction != nullptr ? *of_transaction : kEmpty;
+}
+
+std::size_t Reply::size_bytes() const {
+  std::size_t bytes = of_transaction != nullptr ? of_transaction->size_bytes() : 0;
+  for (const Pair& pair : pairs) {
+    bytes += pair.key.size() + pair.value.size();
+  }
+  return bytes;
+}
+
+Reply reply_of(mvcc::Reply reply) {
+  const bool has_failed = !reply.errors.empty() && reply.rows.empty();
+  return {.verdict = has_failed ? Verdict::mismatch : Verdict::done,
+          .of_transaction = std::make_shared<const mvcc::Reply>(std::move(reply))};
+}
+
 bool Request::is_read() const {
-  return std::holds_alternative<Get>(operation) || std::holds_alternative<Scan>(operation) ||
-         std::holds_alternative<Checksum>(operation) || std::holds_alternative<Dump>(operation) ||
-         std::holds_alternative<Export>(operation);
+  const auto* of_transaction = std::get_if<mvcc::Operation>(&operation);
+  return of_transaction != nullptr ? mvcc::is_read(*of_transaction)
+                                   : holds_one_of<Get, Scan, Checksum, Dump, Export>(operation);
 }
 
 std::size_t Request::size_bytes() const {
@@ -99,7 +144,8 @@ std::size_t Request::size_bytes() const {
     }
   };
   return std::visit(Match{of_put, of_swap, [](const Measured& measured) { return bytes_of_keys(measured.expired); },
-                          [](const Absorb& absorb) { return absorb.records.size(); }, of_others},
+                          [](const Absorb& absorb) { return absorb.records.size(); },
+                          [](const mvcc::Operation& one) { return mvcc::size_bytes_of(one); }, of_others},
                     operation);
 }
 
@@ -115,10 +161,12 @@ Status validate(const Request& request) {
       return validate_bounds(other.from, {});
     }
   };
+  QUORATE_TRY(validate_for_key_space(request));
   QUORATE_TRY(std::visit(Match{[](const Put& put) { return validate_put(put); },
                                [](const CompareAndSwap& swap) { return validate_key(swap.pair.key); },
                                [](const Split& split) { return validate_split(split); },
-                               [](const Measured& measured) { return validate_keys(measured.expired); }, of_others},
+                               [](const Measured& measured) { return validate_keys(measured.expired); },
+                               [](const mvcc::Operation& one) { return mvcc::validate(one); }, of_others},
                          request.operation));
   return check_at_most("the request", request.size_bytes(), "bytes of keys and values",
                        std::holds_alternative<Absorb>(request.operation) ? kMaxAbsorbBytes : kMaxWriteBytes);

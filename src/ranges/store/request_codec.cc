@@ -1,11 +1,13 @@
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <utility>
 #include <variant>
 
 #include "ranges/store/fields.h"
 #include "ranges/store/request.h"
+#include "ranges/store/transaction_fields.h"
 
 namespace quorate::ranges {
 namespace fields {
@@ -69,8 +71,7 @@ constexpr std::uint32_t kFirstOperation = 8;
 void describe(Encoder& field, const Request& request) {
   field(1, request.range);
   field(2, request.version);
-  const auto number = static_cast<std::uint32_t>(kFirstOperation + request.operation.index());
-  std::visit([&](const auto& operation) { field(number, operation); }, request.operation);
+  describe(field, request.operation, kFirstOperation);
 }
 
 struct DecodedRequest {
@@ -78,21 +79,11 @@ struct DecodedRequest {
   bool has_operation = false;
 };
 
-template <std::uint32_t kPlace = 0>
-void describe_operation(Decoder& field, DecodedRequest& decoded) {
-  if (field.number() == kFirstOperation + kPlace) {
-    decoded.has_operation = true;
-    field(field.number(), decoded.request.operation.emplace<kPlace>());
-  } else if constexpr (kPlace + 1 < std::variant_size_v<Operation>) {
-    describe_operation<kPlace + 1>(field, decoded);
-  }
-}
-
 void describe(Decoder& field, DecodedRequest& decoded) {
   field(1, decoded.request.range);
   field(2, decoded.request.version);
-  if (field.number() >= kFirstOperation) {
-    describe_operation(field, decoded);
+  if (field.number() >= kFirstOperation && describe(field, decoded.request.operation, kFirstOperation)) {
+    decoded.has_operation = true;
   }
 }
 
@@ -100,6 +91,20 @@ void describe(auto& field, Is<Digest> auto& digest) {
   field(1, digest.crc);
   field(2, digest.pairs);
   field(3, digest.bytes);
+}
+
+void describe_shared(Encoder& field, std::uint32_t number, const std::shared_ptr<const mvcc::Reply>& reply) {
+  if (reply != nullptr) {
+    field(number, *reply);
+  }
+}
+
+void describe_shared(Decoder& field, std::uint32_t number, std::shared_ptr<const mvcc::Reply>& reply) {
+  if (field.number() == number) {
+    const auto decoded = std::make_shared<mvcc::Reply>();
+    field(number, *decoded);
+    reply = decoded;
+  }
 }
 
 void describe(auto& field, Is<Reply> auto& reply) {
@@ -112,6 +117,7 @@ void describe(auto& field, Is<Reply> auto& reply) {
   field(7, reply.records);
   field(8, reply.next);
   field(9, reply.why);
+  describe_shared(field, 10, reply.of_transaction);
 }
 
 }  // namespace fields

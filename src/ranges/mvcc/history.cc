@@ -1,0 +1,61 @@
+#include "ranges/mvcc/history.h"
+
+#include <algorithm>
+
+#include "base/injected_bug.h"
+
+namespace quorate::ranges::mvcc {
+
+void History::add_lock(Timestamp start_ts) {
+  ++locks;
+  oldest_lock = earlier_of(oldest_lock, start_ts);
+  newest_lock = std::max(newest_lock, start_ts);
+}
+
+void History::remove_lock() {
+  if (locks <= 1) {
+    locks = oldest_lock = newest_lock = 0;
+  } else {
+    --locks;
+  }
+}
+
+void History::add_garbage(Timestamp point) {
+  oldest_garbage = earlier_of(oldest_garbage, point);
+  recent_garbage = earlier_of(recent_garbage, point);
+}
+
+void History::raise_limits(Timestamp new_fence, Timestamp new_safe_point) {
+  fence = std::max({fence, new_fence, new_safe_point});
+  if (new_safe_point <= safe_point) {
+    return;
+  }
+  safe_point = new_safe_point;
+  recent_garbage = 0;
+  if (newest_lock < safe_point) {  // the count was too high, after a split or an EraseRange
+    locks = oldest_lock = newest_lock = 0;
+  } else {
+    oldest_lock = std::max(oldest_lock, safe_point);
+  }
+}
+
+/// Garbage that the pass has missed waits for the next safe point. So one pass at each safe point is enough.
+void History::end_pass(Timestamp point, Timestamp oldest_kept) {
+  const Timestamp oldest = earlier_of(oldest_kept, recent_garbage);
+  oldest_garbage = oldest == 0 ? 0 : std::max(oldest, point + 1);
+}
+
+void History::merge(const History& source) {
+  if (!QUORATE_INJECTED_BUG(merge_forgets_limits)) {
+    fence = std::max(fence, source.fence);
+    safe_point = std::max(safe_point, source.safe_point);
+  }
+  if (!QUORATE_INJECTED_BUG(merge_forgets_locks)) {
+    locks += source.locks;
+    oldest_lock = earlier_of(oldest_lock, source.oldest_lock);
+    newest_lock = std::max(newest_lock, source.newest_lock);
+  }
+  oldest_garbage = earlier_of(oldest_garbage, source.oldest_garbage);
+}
+
+}  // namespace quorate::ranges::mvcc

@@ -1,0 +1,42 @@
+#include "ranges/mvcc/visibility.h"
+
+#include <algorithm>
+
+#include "base/injected_bug.h"
+#include "ranges/mvcc/keys.h"
+
+namespace quorate::ranges::mvcc {
+namespace {
+
+/// True if the lock's transaction may change the key at or before the read's timestamp.
+bool may_commit_before(ByteView encoded, const Head& head, const Snapshot& snapshot) {
+  const Lock& lock = *head.lock;
+  if (lock.kind > Lock::Kind::erase || lock.start_ts > snapshot.ts || lock.min_commit_ts > snapshot.ts ||
+      std::ranges::binary_search(snapshot.resolved, lock.start_ts)) {
+    return false;
+  }
+  // While its primary is locked, a transaction is not committed. A read of the latest versions comes before it then.
+  return snapshot.ts != kLatest ||
+         (encoded != encode_key(head.primary) && !QUORATE_INJECTED_BUG(latest_read_ignores_locks));
+}
+
+}  // namespace
+
+Sight sight_of(ByteView encoded, const Head& head, const Snapshot& snapshot) {
+  if (head.lock && head.lock->kind <= Lock::Kind::erase &&
+      std::ranges::binary_search(snapshot.committed, head.lock->start_ts)) {
+    return head.lock->kind == Lock::Kind::put ? Sight{Sight::Kind::version, {head.lock->start_ts, 0, head.pending}}
+                                              : Sight();
+  }
+  if (head.lock && may_commit_before(encoded, head, snapshot) && !QUORATE_INJECTED_BUG(read_ignores_lock)) {
+    return {Sight::Kind::lock};
+  }
+  const Timestamp visible_from =
+      QUORATE_INJECTED_BUG(visible_from_start) ? head.present.start_ts : head.present.commit_ts;
+  if (head.exists() && visible_from <= snapshot.ts) {
+    return {Sight::Kind::version, head.present};
+  }
+  return {snapshot.ts < head.replaced_ts ? Sight::Kind::old_version : Sight::Kind::nothing};
+}
+
+}  // namespace quorate::ranges::mvcc

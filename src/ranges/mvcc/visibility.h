@@ -1,0 +1,28 @@
+#pragma once
+// What a read at a timestamp finds in the head of a key: the rule of snapshot isolation.
+//
+// Pure functions.
+
+#include <cstdint>
+
+#include "base/bytes.h"
+#include "ranges/mvcc/records.h"
+
+namespace quorate::ranges::mvcc {
+
+struct Sight {
+  enum class Kind : std::uint8_t {
+    nothing,
+    version,
+    lock,
+    /// The first old version that was replaced after the read's timestamp, if it was committed at or before it.
+    old_version,
+  };
+  Kind kind = Kind::nothing;
+  Version version{};  ///< for Kind::version. From a lock, it has no commit timestamp
+};
+
+/// `encoded` is the head's key. The lists of `snapshot` ascend.
+[[nodiscard]] Sight sight_of(ByteView encoded, const Head& head, const Snapshot& snapshot);
+
+}  // namespace quorate::ranges::mvcc

@@ -1,0 +1,100 @@
+#pragma once
+// The fields of the operations of transactions and of their replies. See fields.h.
+
+#include <cstdint>
+
+#include "ranges/mvcc/operations.h"
+#include "ranges/mvcc/reply.h"
+#include "ranges/store/fields.h"
+
+namespace quorate::ranges::fields {
+
+// ---- operations. The fields of each message count up from 1, so new ones go at the end.
+
+void describe(auto& field, Is<mvcc::Snapshot> auto& one) { in_order(field, one.ts, one.resolved, one.committed); }
+void describe(auto& field, Is<mvcc::Get> auto& one) { in_order(field, one.keys, one.snapshot); }
+void describe(auto& field, Is<mvcc::Scan> auto& one) {
+  in_order(field, one.from, one.to, one.snapshot, one.limit, one.is_backward, one.keys_only, one.is_paged);
+}
+void describe(auto& field, Is<mvcc::ScanLocks> auto& one) {
+  in_order(field, one.from, one.to, one.max_ts, one.limit, one.transactions);
+}
+void describe(auto& field, Is<mvcc::FindGarbage> auto& one) {
+  in_order(field, one.safe_point, one.from, one.oldest_kept);
+}
+void describe(auto& field, Is<mvcc::Mutation> auto& one) {
+  in_order(field, one.kind, one.key, one.value, one.assertion, one.check, one.expected_for_update_ts);
+}
+void describe(auto& field, Is<mvcc::Prewrite> auto& one) {
+  in_order(field, one.mutations, one.primary, one.start_ts, one.ttl_ms, one.txn_size, one.for_update_ts,
+           one.min_commit_ts, one.commit_ts, one.max_commit_ts);
+}
+void describe(auto& field, Is<mvcc::Commit> auto& one) { in_order(field, one.keys, one.start_ts, one.commit_ts); }
+void describe(auto& field, Is<mvcc::Rollback> auto& one) { in_order(field, one.keys, one.start_ts); }
+void describe(auto& field, Is<mvcc::Cleanup> auto& one) { in_order(field, one.key, one.start_ts, one.current_ts); }
+void describe(auto& field, Is<mvcc::CheckStatus> auto& one) {
+  in_order(field, one.primary, one.start_ts, one.caller_start_ts, one.current_ts, one.rolls_back_if_missing,
+           one.is_for_pessimistic_lock, one.verifies_primary);
+}
+void describe(auto& field, Is<mvcc::Heartbeat> auto& one) {
+  in_order(field, one.primary, one.start_ts, one.ttl_ms, one.min_commit_ts);
+}
+void describe(auto& field, Is<mvcc::Outcome> auto& one) { in_order(field, one.start_ts, one.commit_ts); }
+void describe(auto& field, Is<mvcc::Resolve> auto& one) { in_order(field, one.keys, one.outcomes); }
+void describe(auto& field, Is<mvcc::KeyToLock> auto& one) { in_order(field, one.key, one.must_be_absent); }
+void describe(auto& field, Is<mvcc::LockKeys> auto& one) {
+  in_order(field, one.keys, one.primary, one.start_ts, one.for_update_ts, one.ttl_ms, one.min_commit_ts,
+           one.returns_values, one.checks_existence, one.only_if_exists);
+}
+void describe(auto& field, Is<mvcc::Unlock> auto& one) { in_order(field, one.keys, one.start_ts, one.for_update_ts); }
+void describe(auto& field, Is<mvcc::EraseRange> auto& one) { in_order(field, one.from, one.to); }
+void describe(auto& field, Is<mvcc::RaiseLimits> auto& one) { in_order(field, one.fence, one.safe_point); }
+void describe(auto& field, Is<mvcc::RemoveGarbage> auto& one) {
+  in_order(field, one.safe_point, one.records, one.next, one.oldest_kept, one.bytes);
+}
+
+// ---- replies
+
+void describe(auto& field, Is<mvcc::Lock> auto& one) {
+  in_order(field, one.kind, one.key, one.primary, one.start_ts, one.ttl_ms, one.txn_size, one.for_update_ts,
+           one.min_commit_ts);
+}
+void describe(auto& field, Is<mvcc::Locked> auto& one) { in_order(field, one.lock); }
+void describe(auto& field, Is<mvcc::WriteConflict> auto& one) {
+  in_order(field, one.reason, one.key, one.primary, one.start_ts, one.conflict_start_ts, one.conflict_commit_ts);
+}
+void describe(auto& field, Is<mvcc::AlreadyExists> auto& one) { in_order(field, one.key); }
+void describe(auto& field, Is<mvcc::AssertionFailed> auto& one) {
+  in_order(field, one.key, one.start_ts, one.assertion, one.existing_start_ts, one.existing_commit_ts);
+}
+void describe(auto& field, Is<mvcc::CommitTsExpired> auto& one) {
+  in_order(field, one.key, one.start_ts, one.attempted_commit_ts, one.min_commit_ts);
+}
+void describe(auto& field, Is<mvcc::TxnNotFound> auto& one) { in_order(field, one.primary, one.start_ts); }
+void describe(auto& field, Is<mvcc::LockNotFound> auto& one) { in_order(field, one.key, one.start_ts); }
+void describe(auto& field, Is<mvcc::PessimisticLockNotFound> auto& one) { in_order(field, one.key, one.start_ts); }
+void describe(auto& field, Is<mvcc::AlreadyCommitted> auto& one) {
+  in_order(field, one.key, one.start_ts, one.commit_ts);
+}
+void describe(auto& field, Is<mvcc::PrimaryMismatch> auto& one) { in_order(field, one.lock); }
+void describe(auto& field, Is<mvcc::BelowSafePoint> auto& one) { in_order(field, one.ts, one.safe_point); }
+void describe(auto& field, Is<mvcc::Wait> auto& one) { in_order(field, one.start_ts, one.holder_ts, one.key); }
+void describe(auto& field, Is<mvcc::Deadlock> auto& one) { in_order(field, one.lock, one.held_key, one.cycle); }
+
+/// A field that is left out must mean the default.
+inline void describe(Encoder& field, const mvcc::Row& row) {
+  const bool is_absent = !row.exists;
+  in_order(field, row.key, row.value, row.commit_ts, row.is_locked, is_absent);
+}
+inline void describe(Decoder& field, mvcc::Row& row) {
+  bool is_absent = !row.exists;
+  in_order(field, row.key, row.value, row.commit_ts, row.is_locked, is_absent);
+  row.exists = !is_absent;
+}
+
+void describe(auto& field, Is<mvcc::Reply> auto& one) {
+  in_order(field, one.errors, one.rows, one.locks, one.commit_ts, one.ttl_ms, one.action, one.next, one.removal);
+  describe_history(field, one.history, 9);
+}
+
+}  // namespace quorate::ranges::fields
