@@ -223,7 +223,7 @@ void Leaderships::look_at_size(Led& led) {
   if (state.changed_bytes > std::max(most / 4, state.size_bytes / 2)) {  // also if the writes never pause
     due = std::min(due, led.rescan_after);
   }
-  if (state.size_bytes > most) {  // its last split has failed
+  if (state.size_bytes > most && !(led.is_one_key && state.changed_bytes == 0)) {  // its last split has failed
     due = std::min(due, std::max(after_pause, led.rescan_after));
   }
   if (state.next_expiry_s != 0) {
@@ -270,6 +270,7 @@ void Leaderships::on_measurement(std::uint64_t range, Result<Measurement> measur
                                 measured.next_expiry_s <= context_.clock.wall().unix_ms / 1000;
   const bool will_split =
       measured.size_bytes > context_.options.placement.range_max_bytes && !measurement->split_keys.empty();
+  led->is_one_key = kind_of(descriptor.id) == KeySpaceKind::transactional && measurement->split_keys.empty();
   const Duration pause = has_more_expired || will_split ? context_.options.measure_after : context_.options.quiet_after;
   led->rescan_after = context_.now() + pause;
   if (will_split) {

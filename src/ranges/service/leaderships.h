@@ -56,6 +56,7 @@ class Leaderships {
     Instant rescan_after{};  ///< until then only growth or a pause of the writes causes a scan
     std::uint64_t version = 0;
     std::optional<Instant> due{};
+    bool is_one_key = false;  ///< the last measurement found no key for a split: one key has nearly all versions
     bool is_measuring = false;
     std::optional<Step> move{};
     Instant move_until{};  ///< the directory's leader repeats a step that it still wants
