@@ -268,7 +268,7 @@ Outcome plan_following_with_weights(const MemberChange& change, const MemberView
 
 /// Takes over the members of another group. A new member begins as a learner. When all future voters have caught up,
 /// they get their votes, and the removed members leave in the same step. Until then a removed member keeps its vote
-/// unless it is gone, because its successor may never come.
+/// unless it is gone, because its successor may never come. A member that only becomes a learner always keeps it.
 Outcome plan_following(const MemberChange& change, const MemberView& view, Membership& target) {
   if (!view.membership.weights.empty()) {
     return plan_following_with_weights(change, view, target);
@@ -280,7 +280,8 @@ Outcome plan_following(const MemberChange& change, const MemberView& view, Membe
   }
   if (target.voters.size() < change.voters.size()) {
     for (const NodeId node : view.membership.voters) {
-      if (!std::ranges::binary_search(target.voters, node) && !view.is_gone(node)) {
+      const bool may_return = !view.is_gone(node) || has(change.learners, node);
+      if (!std::ranges::binary_search(target.voters, node) && may_return) {
         std::erase(target.learners, node);
         insert(target.voters, node);
       }

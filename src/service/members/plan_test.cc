@@ -338,6 +338,9 @@ TEST_F(MemberPlanTest, AFollowingGroupDropsARemovedVoterThatIsGone) {
   EXPECT_EQ(next.refusal, Outcome::ok);
   EXPECT_EQ(next.target.voters, (std::vector{NodeId(1), NodeId(2)}));
   EXPECT_EQ(next.target.learners, (std::vector{NodeId(5), NodeId(9)}));
+  MemberChange demoted = follow();
+  demoted.learners = {NodeId(3), NodeId(9)};
+  EXPECT_EQ(plan(demoted).target.voters, view_.membership.voters) << "3 is still a member, and may return";
   cut_off_ = {NodeId(2), NodeId(3)};
   EXPECT_EQ(refusal(follow()), Outcome::unhealthy_cluster) << "1 alone could not commit the change";
 }
