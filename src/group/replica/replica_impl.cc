@@ -370,10 +370,13 @@ LogIndex ReplicaImpl::writable() const {
 }
 
 bool ReplicaImpl::discard(LogIndex durable) {
-  if (stopped_ || !started_) {
+  if (stopped_) {
     return true;
   }
-  machine_.on_saved(durable);
+  machine_.on_saved(durable);  // also while the replica waits for its repair: it may never get another flush
+  if (!started_) {
+    return true;
+  }
   const LogIndex target = std::min(durable, discardable());
   if (target > discarded_.index) {
     const std::optional<Term> term = node_.log.term_of(group_, target);
