@@ -40,19 +40,24 @@ bool depends_on(const Range& range, const Node& node) {
   }
   // A node that is not up counts too. It may only be restarting, and the range may wait for it.
   const std::size_t others_up = range.voters_up - (node.is_up() ? 1 : 0);
-  // A child may have been born on this node only. The others are then blank until it has a leader.
-  const bool may_have_only_copy =
-      descriptor.version > 1 && descriptor.members_index == LogIndex(1) && range.view->leader.is_none();
-  return descriptor.is_joint || may_have_only_copy || others_up < majority_of(descriptor.voters.size());
+  return descriptor.is_joint || others_up < majority_of(descriptor.voters.size());
 }
 
-/// A voter that is up may still be blank. Then `node` may have the only copy. Null if there is no such voter.
-const Node* waits_for_copy(const Range& range, const Node& node) {
-  const auto waits = [&node](const Node* other) {
-    return other != &node && other->is_up() && other->view->has_blank_replicas;
-  };
-  const auto found = std::ranges::find_if(range.voters, waits);
-  return range.has_voter(node) && !node.is_dead() && found != range.voters.end() ? *found : nullptr;
+/// Why the range may depend on `node`, although its descriptor does not say so.
+std::optional<std::string> doubt_about(const Range& range, const Node& node) {
+  // Its log may have other members than the directory knows. And a child may have been born on one node only.
+  if (range.view->leader.is_none()) {
+    return "range " + std::to_string(range.descriptor().id.value()) + " has no leader, and may need " + node.name() +
+           "; try again, or see `quorate doctor`";
+  }
+  for (const Node* const other : range.voters) {
+    if (other != &node && other->is_up() && other->view->has_blank_replicas && range.has_voter(node) &&
+        !node.is_dead()) {
+      return other->name() + " waits for the copy of a range, which only " + node.name() +
+             " may have; try again, or move its replicas first: quorate range drain " + node.name();
+    }
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -98,9 +103,8 @@ std::optional<std::string> needs(std::span<const NodeView> nodes, std::span<cons
   }
   if (first == layout.ranges().end()) {
     for (const placement::Range& range : layout.ranges()) {
-      if (const placement::Node* const waiting = placement::waits_for_copy(range, *leaving)) {
-        return waiting->name() + " waits for the copy of a range, which only " + leaving->name() +
-               " may have; try again, or move its replicas first: quorate range drain " + leaving->name();
+      if (std::optional<std::string> doubt = placement::doubt_about(range, *leaving)) {
+        return doubt;
       }
     }
     return std::nullopt;

@@ -197,15 +197,13 @@ TEST(Placement, NeedsANodeUnlessTheOthersAreAMajority) {
   EXPECT_NE(why(2), "") << "it may come back, and then the ranges have a majority again";
 }
 
-TEST(Placement, NeedsTheNodesOfAChildThatIsNotReportedOrHasNoLeader) {
+TEST(Placement, NeedsAllNodesWhileARangeIsNotReportedOrHasNoLeader) {
   ModelCluster cluster = cluster_on_first_three(4, 3);
   std::vector<RangeView> views = cluster.views();
   EXPECT_FALSE(needs(cluster.nodes, views, NodeId(4)));
-  cluster.range(2).descriptor.version = 2;
-  cluster.range(2).descriptor.members_index = LogIndex(1);
   EXPECT_FALSE(needs(cluster.nodes, views, NodeId(1)));
   views[1].leader = NodeId();
-  EXPECT_TRUE(needs(cluster.nodes, views, NodeId(1))) << "it may have the child's only copy";
+  EXPECT_TRUE(needs(cluster.nodes, views, NodeId(4))) << "the range's log may have other members";
   views.erase(views.begin() + 1);
   EXPECT_TRUE(needs(cluster.nodes, views, NodeId(4)));
 }

@@ -162,9 +162,12 @@ health::ServiceReport KeySpace::health() const {
 }
 
 std::optional<std::string> KeySpace::needs(NodeId member) const {
-  const DirectoryService& directory = parts_->directory;
-  if (!parts_->is_registered && (!directory.directory().ranges.empty() || !directory.leader().is_none())) {
-    return "the leader has just started, and does not know the present ranges yet; try again";
+  // A power loss can empty this node's copy of the directory, but not its log.
+  const consensus::CoreStatus directory = parts_->context.node.host().status(directory_group(options().kind));
+  const bool may_have_begun = !directory.last.is_none() || !directory.leader.is_none();
+  if (may_have_begun && (!parts_->is_registered || directory.leader.is_none())) {
+    return "the leader does not know the present ranges: it has just started, or their directory has no leader; try "
+           "again";
   }
   return ranges::needs(parts_->cluster.nodes(), parts_->cluster.ranges(), member);
 }
