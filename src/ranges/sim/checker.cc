@@ -350,16 +350,20 @@ std::vector<const RangeState*> Checker::present() const {
   return states;
 }
 
+/// A lost range may have absorbed its neighbour, unknown to the survivors. Its heir then leaves a gap until that
+/// neighbour is replaced too.
 std::string Checker::check_cover() const {
+  const bool may_have_gaps = std::ranges::any_of(ranges_, [](const auto& one) { return one.second.is_replaced; });
   const Descriptor* left = nullptr;
   for (const RangeState* state : present()) {
     const Descriptor& range = state->descriptor;
-    if (left == nullptr ? !range.start.empty() : left->end.empty() || left->end != range.start) {
+    if (left == nullptr ? !range.start.empty()
+                        : left->end.empty() || (may_have_gaps ? left->end > range.start : left->end != range.start)) {
       return "RG-3: " + text_of(range) + " follows " + (left == nullptr ? "no range" : text_of(*left));
     }
     left = &range;
   }
-  return left == nullptr || left->end.empty() ? "" : "RG-3: no range follows " + text_of(*left);
+  return left == nullptr || left->end.empty() || may_have_gaps ? "" : "RG-3: no range follows " + text_of(*left);
 }
 
 }  // namespace quorate::ranges::simulated

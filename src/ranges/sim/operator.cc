@@ -190,7 +190,14 @@ bool Operator::can_lose_one() const {
            std::ranges::none_of(voters, [this](NodeId id) { return cluster_.server(id).is_gone; });
   };
   const std::vector<const RangeState*> ranges = cluster_.checker().present();
-  return !has_lost_one_ && !ranges.empty() && std::ranges::all_of(ranges, has_three);
+  const auto knows_three_voters = [](const Server* server) {
+    const GroupId directory = directory_group(server->key_space().options().kind);
+    return server->node().roster().members().status().membership.voters.size() >= 3 &&
+           server->node().host().status(directory).membership.voters.size() >= 3;
+  };
+  const std::vector<Server*> running = cluster_.servers(&Server::is_running);
+  return !has_lost_one_ && !ranges.empty() && std::ranges::all_of(ranges, has_three) && !running.empty() &&
+         std::ranges::all_of(running, knows_three_voters);
 }
 
 void Operator::lose(Server& server) {
