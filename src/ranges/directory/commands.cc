@@ -11,7 +11,16 @@ namespace quorate::ranges {
 namespace {
 
 /// The number of a command's field is its position in DirectoryCommand, from 1.
-enum CommandField : std::uint32_t { kRegister = 1, kSetDraining, kFoundFirst, kReport, kTakeIds, kReplace, kFillGap };
+enum CommandField : std::uint32_t {
+  kRegister = 1,
+  kSetDraining,
+  kFoundFirst,
+  kReport,
+  kTakeIds,
+  kReplace,
+  kFillGap,
+  kOfTransactions
+};
 
 std::optional<DirectoryCommand> decode_found_first(ByteView bytes) {
   FoundFirst found;
@@ -78,7 +87,8 @@ Buffer encode_directory_command(const DirectoryCommand& command) {
             },
             [&](const TakeIds& one) { out.number(1, one.count); },
             [&](const Replace& one) { out.bytes(1, encode_descriptor(one.lost)).number(2, one.survivor.value()); },
-            [&](const FillGap& one) { out.bytes(1, encode_descriptor(one.left)).number(2, one.node.value()); }},
+            [&](const FillGap& one) { out.bytes(1, encode_descriptor(one.left)).number(2, one.node.value()); },
+            [&](const TransactionCommand& one) { out.bytes(1, encode_transaction_command(one)); }},
       command);
   return codec::FieldWriter().bytes(static_cast<std::uint32_t>(command.index() + 1), out.take()).take_buffer();
 }
@@ -110,6 +120,11 @@ std::optional<DirectoryCommand> decode_directory_command(ByteView bytes) {
     case kFillGap:
       if (std::optional<Descriptor> left = decode_descriptor(nested); left && second != 0) {
         return FillGap{std::move(*left), NodeId(second)};
+      }
+      return std::nullopt;
+    case kOfTransactions:
+      if (std::optional<TransactionCommand> one = decode_transaction_command(nested)) {
+        return DirectoryCommand(std::move(*one));
       }
       return std::nullopt;
     default: return std::nullopt;

@@ -42,7 +42,8 @@ struct FillGap {
   Descriptor left{};
   NodeId node{};
 };
-using DirectoryCommand = std::variant<Register, SetDraining, FoundFirst, Report, TakeIds, Replace, FillGap>;
+using DirectoryCommand =
+    std::variant<Register, SetDraining, FoundFirst, Report, TakeIds, Replace, FillGap, TransactionCommand>;
 
 [[nodiscard]] Buffer encode_directory_command(const DirectoryCommand& command);
 /// Nothing if the bytes are malformed.

@@ -18,6 +18,7 @@ constexpr char kAppliedRecord = 'a';
 constexpr char kNextIdRecord = 'i';
 constexpr char kNodeRecord = 'n';
 constexpr char kRangeRecord = 'r';
+constexpr char kTransactionsRecord = 't';
 
 /// A range that replaces a lost one gets a version above those of all splits that the lost one has not reported.
 constexpr std::uint64_t kVersionsOfLostRange = 1U << 20;
@@ -106,9 +107,16 @@ RangeId DirectoryMachine::execute(DirectoryCommand& command) {
                      }
                    },
                    [&](TakeIds& one) { result = take_ids(one.count); }, [&](Replace& one) { result = replace(one); },
-                   [&](FillGap& one) { result = fill_gap(one); }},
+                   [&](FillGap& one) { result = fill_gap(one); },
+                   [&](TransactionCommand& one) { execute(one, live_.directory.transactions); }},
              command);
   return result;
+}
+
+void DirectoryMachine::execute(const TransactionCommand& command, TransactionState& state) {
+  state.execute(command);
+  save(kTransactionsRecord, 0, encode_transaction_state(state));
+  observer_.on_transactions_changed();
 }
 
 void DirectoryMachine::set_node(NodeEntry node) {
@@ -244,6 +252,10 @@ Status DirectoryMachine::load(ByteView key, ByteView value, State& state) {
     state.directory.next_id = RangeId(number);
   } else if (kind == kRangeRecord) {
     is_valid = is_valid && load_range(RangeId(id), value, state.directory);
+  } else if (kind == kTransactionsRecord) {
+    std::optional<TransactionState> transactions = decode_transaction_state(value);
+    is_valid = is_valid && transactions.has_value();
+    state.directory.transactions = std::move(transactions).value_or(TransactionState());
   } else if (std::optional<NodeEntry> node = decode_node(value); kind == kNodeRecord && node) {
     state.directory.nodes[NodeId(id)] = std::move(*node);
   } else {
@@ -284,6 +296,9 @@ void DirectoryMachine::hash_into(Hasher& hasher) const {
   }
   for (const auto& [id, node] : directory.nodes) {
     hasher.add(encode_node(node));
+  }
+  if (const std::string transactions = encode_transaction_state(directory.transactions); !transactions.empty()) {
+    hasher.add(transactions);
   }
 }
 

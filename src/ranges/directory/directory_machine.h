@@ -25,6 +25,7 @@ class DirectoryObserver {
   /// The range has a new entry, or is gone. Called in the middle of a command: look at the directory later.
   virtual void on_entry_changed(RangeId range) = 0;
   virtual void on_nodes_changed() = 0;
+  virtual void on_transactions_changed() {}
   /// A snapshot has replaced the directory.
   virtual void on_replaced() = 0;
 };
@@ -67,6 +68,7 @@ class DirectoryMachine final : public state::StateMachine {
 
   [[nodiscard]] static Status load(ByteView key, ByteView value, State& state);
   [[nodiscard]] RangeId execute(DirectoryCommand& command);
+  void execute(const TransactionCommand& command, TransactionState& state);
   void set_node(NodeEntry node);
   void report(Descriptor range);
   [[nodiscard]] RangeId replace(const Replace& command);

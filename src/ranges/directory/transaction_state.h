@@ -10,10 +10,12 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
+#include "base/bytes.h"
 #include "base/ids.h"
 #include "ranges/mvcc/timestamp.h"
 
@@ -29,6 +31,7 @@ struct Window {
   std::uint64_t begin_ms = 0;
   std::uint64_t end_ms = 0;   ///< not included. No timestamp from here on was handed out
   std::uint64_t time_ms = 0;  ///< the cluster's time when the window was taken or last extended
+  friend bool operator==(const Window&, const Window&) = default;
 };
 
 struct Hold {
@@ -79,5 +82,11 @@ struct TransactionState {
   /// The lowest hold that has not expired; null if there is none.
   [[nodiscard]] const Hold* lowest_hold(std::uint64_t time_ms) const;
 };
+
+/// Layout: docs/internals/formats/ranges.md. The decoders give nothing if the bytes are malformed.
+[[nodiscard]] std::string encode_transaction_command(const TransactionCommand& command);
+[[nodiscard]] std::optional<TransactionCommand> decode_transaction_command(ByteView bytes);
+[[nodiscard]] std::string encode_transaction_state(const TransactionState& state);
+[[nodiscard]] std::optional<TransactionState> decode_transaction_state(ByteView bytes);
 
 }  // namespace quorate::ranges

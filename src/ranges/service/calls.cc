@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "ranges/service/extension.h"
+
 namespace quorate::ranges {
 namespace {
 
@@ -102,7 +104,12 @@ void Calls::on_call(NodeId from, const Call& call) {
   if (std::optional<Request> request = decode_request(call.request)) {
     const std::uint64_t key = context_.new_ticket();
     incoming_[key] = {from, call.incarnation, call.number};
-    requests_.submit(std::move(*request), Instant::max(), ReplyTo::to<&Calls::on_served>(this, key));
+    const ReplyTo to = ReplyTo::to<&Calls::on_served>(this, key);
+    if (context_.extension != nullptr) {
+      context_.extension->submit(std::move(*request), Instant::max(), to);
+    } else {
+      requests_.submit(std::move(*request), Instant::max(), to);
+    }
   }
 }
 

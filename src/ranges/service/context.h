@@ -35,6 +35,7 @@ struct Context {
   const Duration request_timeout;
   const env::Clock& clock;
   env::Loop& loop;
+  Extension* extension = nullptr;  ///< may be null
   KeySpaceCounts counts;
   std::uint64_t changes = 0;  ///< see KeySpace::changes()
   Ticket last_ticket = 0;

@@ -39,6 +39,11 @@ std::optional<Version> DirectoryService::first_version_of(std::uint8_t kind, Byt
   return kind == kDirectoryCommand ? std::optional<Version>(0) : std::nullopt;
 }
 
+void DirectoryService::on_group_changed() {
+  ++context_.changes;
+  events_.on_directory_changed();
+}
+
 void DirectoryService::on_executed(const state::RequestOrigin& origin, RangeId result) {
   if (service::Request* request = engine_.on_applied(origin); request != nullptr) {
     engine_.complete(*request, {.revision = static_cast<std::int64_t>(result.value())});
@@ -53,6 +58,7 @@ void DirectoryService::on_entry_changed(RangeId range) {
 void DirectoryService::on_replaced() {
   engine_.on_state_replaced();
   on_entry_changed(RangeId());
+  events_.on_directory_changed();
 }
 
 bool DirectoryService::send(NodeId to, const Message& message) {

@@ -20,6 +20,8 @@ class DirectoryEvents {
   virtual ~DirectoryEvents() = default;
   /// See DirectoryObserver. None: a snapshot may have changed all entries.
   virtual void on_entry_changed(RangeId range) = 0;
+  /// See Extension::on_directory_changed().
+  virtual void on_directory_changed() = 0;
   virtual void on_message(NodeId from, Message message) = 0;
 };
 
@@ -57,12 +59,13 @@ class DirectoryService final : public service::ReplicatedService,
   // service::ServiceState
   void serve(service::Request& read) override { parts_.finish(read, service::Outcome::ok); }
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView request) const override;
-  void on_group_changed() override { ++context_.changes; }
+  void on_group_changed() override;
 
   // DirectoryObserver
   void on_executed(const state::RequestOrigin& origin, RangeId result) override;
   void on_entry_changed(RangeId range) override;
   void on_nodes_changed() override { ++context_.changes; }
+  void on_transactions_changed() override { events_.on_directory_changed(); }
   void on_replaced() override;
 
   // group::GroupEvents: the engine gets all but the key space's messages

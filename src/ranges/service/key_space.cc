@@ -4,6 +4,7 @@
 
 #include "base/match.h"
 #include "ranges/service/coordinator.h"
+#include "ranges/service/extension.h"
 #include "ranges/service/leaderships.h"
 #include "ranges/service/orders.h"
 #include "ranges/service/reporter.h"
@@ -20,6 +21,13 @@ constexpr int kElectionTimeoutsForFirstRange = 8;
 struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
   Parts(node::Node& node, const node::Service& the_owner, KeySpaceOptions options)
       : context(node, std::move(options)), owner(the_owner) {}
+
+  template <class Event, class... Arguments>
+  void tell_extension(Event event, const Arguments&... arguments) const {
+    if (context.extension != nullptr) {
+      (context.extension->*event)(arguments...);
+    }
+  }
 
   // RangeEvents
   void on_executed(LocalRange& range, const state::RequestOrigin& origin, Reply reply) override {
@@ -38,6 +46,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
     leaderships.on_changed(range);
     reporter.note(range);
     requests.on_leader_changed(range);
+    tell_extension(&Extension::on_range_changed, range);
   }
   void on_changed(LocalRange& range) override {
     if (range.replica != nullptr) {
@@ -46,6 +55,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
       ranges.compare_soon(range.id);
       leaderships.on_changed(range);
       reporter.note(range);
+      tell_extension(&Extension::on_range_changed, range);
     }
   }
   bool on_birth(LocalRange& parent, const Descriptor& child, LogIndex index) override {
@@ -66,6 +76,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
       timer.fire_after(Duration());
     }
   }
+  void on_directory_changed() override { tell_extension(&Extension::on_directory_changed); }
   void on_message(NodeId from, Message message) override {
     std::visit(
         Match{[&](const Bulletin& one) { cluster.on_bulletin(from, one); },
@@ -77,7 +88,8 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
                 const LocalRange* range = ranges.find(one.range);
                 directory.send(from, AppliedIndex{one.range, range == nullptr ? LogIndex() : range->machine.applied()});
               },
-              [&](const AppliedIndex& one) { orders.on_applied_index(from, one); }},
+              [&](const AppliedIndex& one) { orders.on_applied_index(from, one); },
+              [&](const ExtensionMessage& one) { tell_extension(&Extension::on_message, from, one.bytes); }},
         message);
   }
 
@@ -96,6 +108,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
       ranges.follow_directory();
       cluster.set_serving(!context.is_stopping);
       coordinator.start();
+      tell_extension(&Extension::on_registered);
     }
     timer.fire_after(is_registered ? Duration() : context.election_timeout / 10);
   }
@@ -142,6 +155,11 @@ KeySpace::KeySpace(node::Node& node, const node::Service& owner, KeySpaceOptions
 
 KeySpace::~KeySpace() = default;
 
+Extensible KeySpace::extend(Extension& extension) {
+  parts_->context.extension = &extension;
+  return {parts_->context, parts_->directory, parts_->ranges};
+}
+
 Status KeySpace::open() {
   const GroupId group = directory_group(options().kind);
   QUORATE_TRY(parts_->context.node.start_following_group(parts_->owner, {.id = group}, parts_->directory));
@@ -179,10 +197,13 @@ void KeySpace::begin_to_stop() {
 }
 
 bool KeySpace::is_answering() const {
-  return parts_->requests.is_answering() || (parts_->context.is_stopping && parts_->leaderships.leads_others());
+  const Extension* extension = parts_->context.extension;
+  return parts_->requests.is_answering() || (extension != nullptr && extension->is_answering()) ||
+         (parts_->context.is_stopping && parts_->leaderships.leads_others());
 }
 
 void KeySpace::shut_down() {
+  parts_->tell_extension(&Extension::shut_down);
   parts_->orders.shut_down();
   parts_->calls.shut_down();
   parts_->requests.shut_down();
@@ -194,9 +215,9 @@ void KeySpace::close() {
   parts_->voters.reset();
 }
 
-Ticket KeySpace::submit(Request request, Instant deadline, ReplyTo to, Term /*term*/) {
+Ticket KeySpace::submit(Request request, Instant deadline, ReplyTo to, Term term) {
   parts_->leaderships.on_request(request);
-  return parts_->requests.submit(std::move(request), deadline, to);
+  return parts_->requests.submit(std::move(request), deadline, to, term);
 }
 
 Ticket KeySpace::route(Request request, Instant deadline, ReplyTo to) {
@@ -211,6 +232,7 @@ void KeySpace::abandon(Ticket ticket) {
   parts_->requests.abandon(ticket);
   parts_->calls.abandon(ticket);
   parts_->orders.abandon(ticket);
+  parts_->tell_extension(&Extension::abandon, ticket);
 }
 
 const KeySpaceOptions& KeySpace::options() const { return parts_->context.options; }

@@ -21,7 +21,8 @@ enum MessageKind : unsigned char {
   kCall,
   kCallReply,
   kAskAppliedIndex,
-  kAppliedIndex
+  kAppliedIndex,
+  kExtensionMessage
 };
 
 std::string encode_step(const Step& step) {
@@ -112,6 +113,7 @@ Buffer encode_key_space_message(const Message& message) {
   std::visit(Match{[&](const Bulletin& one) { write_bulletin(one, out); }, [](const WantAll&) {},
                    [&](const AskAppliedIndex& one) { out.number(1, one.range.value()); },
                    [&](const AppliedIndex& one) { out.number(1, one.range.value()).number(2, one.applied.value()); },
+                   [&](const ExtensionMessage& one) { out.bytes(3, one.bytes.view()); },
                    [&](const DoStep& one) { out.bytes(3, encode_step(one.step)); },
                    [&](const AdoptStep& one) { out.bytes(3, encode_step(one.step)); },
                    [&](const Call& one) {
@@ -142,6 +144,7 @@ std::optional<Message> decode_key_space_message(const Buffer& bytes) {
     case kAppliedIndex: return AppliedIndex{RangeId(first), LogIndex(second)};
     case kCall: return Call{Incarnation(first), second, bytes.slice_of(nested)};
     case kCallReply: return CallReply{Incarnation(first), second, bytes.slice_of(nested)};
+    case kExtensionMessage: return ExtensionMessage{bytes.slice_of(nested)};
     case kDoStep:
     case kAdoptStep:
       if (std::optional<Step> step = decode_step(nested)) {

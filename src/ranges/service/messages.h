@@ -62,7 +62,12 @@ struct AppliedIndex {
   RangeId range{};
   LogIndex applied{};  ///< none: the replica is blank, or missing
 };
-using Message = std::variant<Bulletin, WantAll, DoStep, AdoptStep, Call, CallReply, AskAppliedIndex, AppliedIndex>;
+/// Between the extensions of two key spaces (extension.h).
+struct ExtensionMessage {
+  Buffer bytes{};
+};
+using Message = std::variant<Bulletin, WantAll, DoStep, AdoptStep, Call, CallReply, AskAppliedIndex, AppliedIndex,
+                             ExtensionMessage>;
 
 /// False for the messages of the request engine, which use the same channel.
 [[nodiscard]] bool is_key_space_message(ByteView bytes);

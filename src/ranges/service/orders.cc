@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "ranges/mvcc/keys.h"
 #include "ranges/service/coordinator.h"
 
 namespace quorate::ranges {
@@ -93,6 +94,9 @@ Orders::End Orders::advance(Ticket /*ticket*/, Running& running, SplitOrder& ord
     if (key->size() > kMaxKeyBytes) {
       return fail(ErrorCode::invalid, "a key to split at has " + std::to_string(key->size()) + " bytes; the limit is " +
                                           std::to_string(kMaxKeyBytes));
+    }
+    if (context_.options.kind == KeySpaceKind::transactional && mvcc::decode_bound(*key).empty()) {
+      return fail(ErrorCode::invalid, "a key to split at must be one encoded key, and not the empty one");
     }
     inside.push_back(Buffer::copy_of(*key));
   }

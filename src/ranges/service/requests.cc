@@ -35,11 +35,12 @@ Requests::~Requests() {
   budget_.bytes -= bytes_;
 }
 
-Ticket Requests::submit(Request request, Instant deadline, ReplyTo to) {
+Ticket Requests::submit(Request request, Instant deadline, ReplyTo to, Term term) {
   const Ticket ticket = context_.new_ticket();
   const Instant now = context_.now();
   const std::size_t bytes = request.size_bytes() + sizeof(Waiting);
-  Waiting& waiting = waiting_.emplace_hint(waiting_.end(), ticket, Waiting{.to = to, .began = now})->second;
+  Waiting& waiting =
+      waiting_.emplace_hint(waiting_.end(), ticket, Waiting{.to = to, .began = now, .term = term})->second;
   if (const Status valid = validate(request); !valid) {
     finish(ticket, waiting, {.verdict = Verdict::invalid, .why = valid.error().text});
   } else if (is_stopped_) {
@@ -72,6 +73,9 @@ void Requests::place(Ticket ticket, Waiting& waiting) {
     place_without_leading(ticket, waiting, range);
   } else if (request.version < range->descriptor().version && !QUORATE_INJECTED_BUG(version_checked_only_at_proposal)) {
     finish(ticket, waiting, {.verdict = Verdict::other_version, .ranges = {range->descriptor()}});
+  } else if (!waiting.term.is_none() && waiting.term != range->term &&
+             !QUORATE_INJECTED_BUG(one_phase_proposed_in_later_term)) {
+    finish(ticket, waiting, {.verdict = Verdict::not_leader, .leader = context_.self});
   } else if (!request.is_read()) {
     propose(ticket, waiting, *range);
   } else {
@@ -252,9 +256,14 @@ void Requests::sweep(std::uint64_t) {
   for (auto& [ticket, waiting] : waiting_) {
     if (waiting.stage != Stage::answered && waiting.deadline < next) {
       const LocalRange* range = ranges_.find(waiting.request.range);
+      const bool is_leader = range != nullptr && range->is_leader;
+      if (is_leader && waiting.stage == Stage::proposed && waiting.term == range->term &&
+          !QUORATE_INJECTED_BUG(reads_pass_timed_out_one_phase)) {
+        continue;
+      }
       end_early(ticket, waiting,
-                range != nullptr && range->is_leader ? "time-out, the leader is overloaded or has no majority"
-                                                     : "time-out without a leader, a majority of replicas may be down");
+                is_leader ? "time-out, the leader is overloaded or has no majority"
+                          : "time-out without a leader, a majority of replicas may be down");
     } else if (waiting.stage == Stage::held) {
       place(ticket, waiting);
     }

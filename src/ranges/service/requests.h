@@ -30,7 +30,7 @@ class Requests {
   Requests& operator=(const Requests&) = delete;
 
   /// See KeySpace.
-  Ticket submit(Request request, Instant deadline, ReplyTo to);
+  Ticket submit(Request request, Instant deadline, ReplyTo to, Term term = {});
   void abandon(Ticket ticket);
   void shut_down();
   [[nodiscard]] bool is_answering() const { return !waiting_.empty(); }
@@ -48,6 +48,7 @@ class Requests {
     ReplyTo to{};
     Instant began{};
     Instant deadline{};
+    Term term{};  ///< see KeySpace::submit()
     std::size_t bytes = 0;
     Stage stage = Stage::held;
     bool is_in_range_list = false;  ///< see LocalRange::held

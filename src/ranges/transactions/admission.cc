@@ -1,0 +1,167 @@
+#include "ranges/transactions/admission.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "ranges/mvcc/keys.h"
+
+namespace quorate::ranges {
+namespace {
+
+/// The keys of a Resolve or an Unlock; null for other operations.
+std::vector<Buffer>* keys_to_resolve(Request& request) {
+  auto* operation = std::get_if<mvcc::Operation>(&request.operation);
+  auto* resolve = std::get_if<mvcc::Resolve>(operation);
+  auto* unlock = std::get_if<mvcc::Unlock>(operation);
+  return resolve != nullptr ? &resolve->keys : unlock != nullptr ? &unlock->keys : nullptr;
+}
+
+bool is_for_whole_range(Request& request) {
+  const std::vector<Buffer>* keys = keys_to_resolve(request);
+  return keys != nullptr && keys->empty();
+}
+
+/// 0 unless it is a read of a snapshot.
+mvcc::Timestamp snapshot_of(const Request& request) {
+  const auto* get = request.transactional<mvcc::Get>();
+  const auto* scan = request.transactional<mvcc::Scan>();
+  return get != nullptr ? get->snapshot.ts : scan != nullptr ? scan->snapshot.ts : 0;
+}
+
+}  // namespace
+
+Ticket Admission::submit(Request request, Instant deadline, ReplyTo to, Duration lock_wait) {
+  const auto* operation = std::get_if<mvcc::Operation>(&request.operation);
+  if (operation == nullptr) {
+    return shared_.key_space.submit(std::move(request), deadline, to);
+  }
+  const bool is_reached = is_surely_reached(*operation);
+  if (is_reached && !is_below_safe_point(request) && !is_for_whole_range(request)) {
+    return next_.submit(std::move(request), deadline, to, lock_wait);
+  }
+  const std::size_t bytes = request.size_bytes();
+  const auto [ticket, call] = calls_.add({std::move(request), lock_wait}, deadline, to, bytes);
+  if (call != nullptr && is_reached) {
+    admit(ticket, *call);
+  } else if (call != nullptr) {
+    call->inner = oracle_.ask(1, 0, deadline, TimestampTo::to<&Admission::on_timestamp>(this, ticket));
+  }
+  return ticket;
+}
+
+/// A CheckStatus pushes the commit of another client's transaction, so its timestamp is checked exactly.
+bool Admission::is_surely_reached(const mvcc::Operation& operation) const {
+  const mvcc::Timestamp ts = highest_timestamp_of(operation);
+  return ts <= oracle_.highest() || (mvcc::physical_ms_of(ts) < shared_.state().window.end_ms &&
+                                     !std::holds_alternative<mvcc::CheckStatus>(operation));
+}
+
+/// A range without garbage would still answer. Clients should not depend on that.
+bool Admission::is_below_safe_point(const Request& request) const {
+  const mvcc::Timestamp ts = snapshot_of(request);
+  return ts != 0 && ts < shared_.state().safe_point;
+}
+
+void Admission::on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>& now) {
+  Calls::Call* call = calls_.find(ticket);
+  if (call == nullptr) {
+    return;
+  }
+  const mvcc::Timestamp ts = highest_timestamp_of(std::get<mvcc::Operation>(call->request.operation));
+  if (!now) {
+    calls_.pass(ticket, {.verdict = Verdict::unavailable, .why = now.error().text});
+  } else if (ts > *now) {
+    shared_.context.trace("transactions.timestamp_in_future", call->request.range, ts);
+    calls_.pass(ticket, {.verdict = Verdict::invalid,
+                         .why = "timestamp " + std::to_string(ts) + " is in the future; the cluster is at " +
+                                std::to_string(*now)});
+  } else {
+    admit(ticket, *call);
+  }
+}
+
+void Admission::admit(Ticket ticket, Calls::Call& call) {
+  if (is_below_safe_point(call.request)) {
+    const mvcc::BelowSafePoint error{snapshot_of(call.request), shared_.state().safe_point};
+    calls_.finish(ticket, reply_of({.errors = {error}}));
+  } else if (is_for_whole_range(call.request)) {
+    const RangeEntry* listed = shared_.directory.directory().find(call.request.range);
+    const LocalRange* local = shared_.ranges.find(call.request.range);
+    const ByteView start = listed != nullptr  ? ByteView(listed->descriptor.start)
+                           : local != nullptr ? ByteView(local->descriptor().start)
+                                              : ByteView();
+    call.from = Buffer::adopt(mvcc::decode_bound(start));
+    scan_page(ticket, call);
+  } else {
+    call.inner = next_.submit(std::move(call.request), call.deadline, ReplyTo::to<&Admission::on_reply>(this, ticket),
+                              call.lock_wait);
+  }
+}
+
+/// Each call of another part ends by the same deadline.
+void Admission::on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late) {
+  if (is_late && call.inner == 0) {
+    calls_.finish(ticket, {.verdict = shared_.is_stopped ? Verdict::unavailable : Verdict::busy,
+                           .why = shared_.is_stopped ? "this node stops" : "too many requests wait on this node"});
+  }
+}
+
+void Admission::abandon(Ticket ticket) {
+  const Held* held = calls_.find(ticket);
+  const Ticket inner = held == nullptr ? 0 : held->inner;
+  calls_.abandon(ticket);
+  if (inner != 0) {
+    shared_.key_space.abandon(inner);
+  }
+}
+
+// ---- all locks of a range -----------------------------------------------------------------------------------
+
+void Admission::scan_page(Ticket ticket, Calls::Call& call) {
+  mvcc::ScanLocks scan{.from = call.from, .limit = shared_.locks_per_page()};
+  if (const auto* resolve = call.request.transactional<mvcc::Resolve>(); resolve != nullptr) {
+    for (const mvcc::Outcome& outcome : resolve->outcomes) {
+      scan.transactions.push_back(outcome.start_ts);
+    }
+  } else {
+    scan.transactions.push_back(call.request.transactional<mvcc::Unlock>()->start_ts);
+  }
+  if (scan.transactions.empty()) {
+    calls_.finish(ticket, {.verdict = Verdict::invalid, .why = "a request to resolve locks names no transaction"});
+    return;
+  }
+  scan.max_ts = std::ranges::max(scan.transactions);
+  call.inner = shared_.key_space.submit({call.request.range, call.request.version, mvcc::Operation(std::move(scan))},
+                                        call.deadline, ReplyTo::to<&Admission::on_page>(this, ticket));
+}
+
+void Admission::on_page(std::uint64_t ticket, const Reply& reply) {
+  Calls::Call* call = calls_.find(ticket);
+  const std::vector<mvcc::Lock>& locks = reply.transactional().locks;
+  if (call == nullptr || reply.verdict != Verdict::done || locks.empty()) {
+    calls_.pass(ticket, reply);
+    return;
+  }
+  Request page = call->request;
+  for (const mvcc::Lock& lock : locks) {
+    keys_to_resolve(page)->push_back(lock.key);
+  }
+  call->from = locks.back().key;
+  call->is_last_page = locks.size() < shared_.locks_per_page();
+  call->inner = next_.submit(std::move(page), call->deadline, ReplyTo::to<&Admission::on_page_written>(this, ticket));
+}
+
+void Admission::on_page_written(std::uint64_t ticket, const Reply& reply) {
+  Calls::Call* call = calls_.find(ticket);
+  if (call == nullptr || reply.verdict != Verdict::done || call->is_last_page) {
+    calls_.pass(ticket, reply);
+  } else if (shared_.context.now() >= call->deadline) {
+    calls_.pass(ticket, {.verdict = Verdict::unavailable, .why = "time-out: only some of the locks are resolved"});
+  } else {
+    scan_page(ticket, *call);
+  }
+}
+
+}  // namespace quorate::ranges

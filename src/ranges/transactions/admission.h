@@ -1,0 +1,51 @@
+#pragma once
+// The first stop of each request. It refuses timestamps in the future and reads below the safe point. It turns a
+// Resolve or an Unlock without keys into pages of ScanLocks and of writes with keys.
+//
+// A timestamp within the directory's window passes without a message, although it may not be handed out yet. So a wrong
+// one is at most a window ahead. Any other is compared with a new timestamp.
+// Owned by Transactions, on the loop.
+
+#include <cstdint>
+
+#include "ranges/transactions/lock_waits.h"
+
+namespace quorate::ranges {
+
+class Admission {
+ public:
+  Admission(Shared& shared, Oracle& oracle, LockWaits& next) : shared_(shared), oracle_(oracle), next_(next) {}
+
+  /// See Transactions::submit().
+  Ticket submit(Request request, Instant deadline, ReplyTo to, Duration lock_wait);
+  void abandon(Ticket ticket);
+  void shut_down() { calls_.shut_down(); }
+  [[nodiscard]] bool is_answering() const { return !calls_.is_empty(); }
+
+ private:
+  struct Held {
+    Request request{};
+    Duration lock_wait{};
+    Ticket inner = 0;  ///< the call of another part that it waits for; 0: none yet
+    Buffer from{};     ///< where the next page of locks begins
+    bool is_last_page = false;
+  };
+  using Calls = Pending<Held, Reply>;
+
+  [[nodiscard]] bool is_surely_reached(const mvcc::Operation& operation) const;
+  [[nodiscard]] bool is_below_safe_point(const Request& request) const;
+  void on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>& now);
+  void admit(Ticket ticket, Calls::Call& call);
+  void scan_page(Ticket ticket, Calls::Call& call);
+  void on_page(std::uint64_t ticket, const Reply& reply);
+  void on_page_written(std::uint64_t ticket, const Reply& reply);
+  void on_reply(std::uint64_t ticket, const Reply& reply) { calls_.pass(ticket, reply); }
+  void on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late);
+
+  Shared& shared_;
+  Oracle& oracle_;
+  LockWaits& next_;
+  Calls calls_{shared_, Callback<Ticket, Calls::Call&, bool>::to<&Admission::on_swept>(this)};
+};
+
+}  // namespace quorate::ranges

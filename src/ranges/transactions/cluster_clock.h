@@ -1,0 +1,60 @@
+#pragma once
+// The cluster's time, which is the physical part of timestamps. The TTLs of locks and holds are judged by it, so it
+// must run like real time, also if a wall clock jumps or the next leader's clock is wrong.
+//
+// It goes on from its last known value by the monotonic clock, and approaches the wall clock by 1/32 of the elapsed
+// time. It jumps forward to the wall clock only if no value is trusted: after a start, or when the cluster was idle.
+// Safety does not depend on it. A value.
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+
+#include "base/time.h"
+
+namespace quorate::ranges {
+
+/// Rounded up.
+[[nodiscard]] constexpr std::uint64_t whole_ms(Duration time) {
+  const std::chrono::milliseconds one(1);
+  return time <= Duration() ? 0 : static_cast<std::uint64_t>((time - Duration(1)) / one) + 1;
+}
+
+/// In the year 2200. A wall clock beyond it is not believed.
+inline constexpr std::uint64_t kLastTimeMs = 7'258'118'400'000;
+
+/// At most kLastTimeMs, so that it fits.
+[[nodiscard]] constexpr Duration duration_of_ms(std::uint64_t ms) {
+  return std::chrono::milliseconds(static_cast<std::int64_t>(std::min(ms, kLastTimeMs)));
+}
+
+class ClusterClock {
+ public:
+  /// Since 1970; at least a millisecond.
+  [[nodiscard]] Duration time(Instant now, WallTime wall) const {
+    const Duration elapsed = now - set_at_;
+    const auto wall_ms = static_cast<std::uint64_t>(wall.unix_ms);
+    const Duration by_wall = duration_of_ms(wall.unix_ms > 0 && wall_ms < kLastTimeMs ? wall_ms : 1);
+    if (time_ == Duration()) {
+      return by_wall;
+    }
+    const Duration time = std::max(by_wall, time_ + elapsed - elapsed / kSlew);
+    return elapsed < trusted_for_ ? std::min(time, time_ + elapsed + elapsed / kSlew) : time;
+  }
+
+  /// The cluster's time is `time` now.
+  void set(Duration time, Instant now, Duration trusted_for) {
+    time_ = time;
+    set_at_ = now;
+    trusted_for_ = trusted_for;
+  }
+
+ private:
+  static constexpr int kSlew = 32;
+
+  Duration time_{};  ///< 0: none is known
+  Instant set_at_{};
+  Duration trusted_for_{};
+};
+
+}  // namespace quorate::ranges

@@ -1,0 +1,114 @@
+#include "ranges/transactions/collector.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/injected_bug.h"
+
+namespace quorate::ranges {
+namespace {
+
+constexpr std::size_t kMostPasses = 2;
+
+}  // namespace
+
+void Collector::on_directory_changed() {
+  if (shared_.state().safe_point != safe_point_) {
+    timer_.fire_after(Duration());
+  }
+}
+
+void Collector::on_range_changed(const LocalRange& range) {
+  if (range.is_leader && shared_.state().safe_point != 0) {
+    to_look_at_.insert(range.id);
+    timer_.fire_after(Duration());
+  }
+}
+
+void Collector::on_timer(std::uint64_t) {
+  if (std::exchange(safe_point_, shared_.state().safe_point) != shared_.state().safe_point) {
+    const std::vector<RangeId> all = shared_.ranges.ids();
+    to_look_at_.insert(all.begin(), all.end());
+  }
+  if (shared_.context.now() >= retry_at_) {
+    to_look_at_.merge(failed_);
+    failed_.clear();
+  } else if (!failed_.empty()) {
+    timer_.fire_at(retry_at_);
+  }
+  begin_passes();
+}
+
+void Collector::begin_passes() {
+  while (passes_.size() < kMostPasses && !to_look_at_.empty() && !shared_.is_ending()) {
+    const auto next = to_look_at_.upper_bound(last_);
+    last_ = to_look_at_.extract(next == to_look_at_.end() ? to_look_at_.begin() : next).value();
+    const LocalRange* range = shared_.led(last_);
+    if (range == nullptr || range->state().is_sealed() || passes_.contains(last_)) {
+      continue;
+    }
+    const mvcc::History& history = range->state().history;
+    const mvcc::Timestamp point =
+        QUORATE_INJECTED_BUG(removal_up_to_fence) ? shared_.state().fence : std::max(safe_point_, history.safe_point);
+    const bool has_garbage = history.may_have_garbage_at(point);
+    // After a split, History may show locks that are not there. The safe point corrects that, and spares later scans.
+    if (has_garbage || (history.may_have_locks_below(point) && history.safe_point < point)) {
+      const std::uint64_t version = range->descriptor().version;
+      passes_[last_] = {.version = version, .next = {.safe_point = point}, .is_last_step = !has_garbage};
+      shared_.key_space.submit({last_, version, mvcc::Operation(mvcc::RaiseLimits{point, point})}, Instant::max(),
+                               ReplyTo::to<&Collector::on_written>(this, last_.value()));
+    }
+  }
+}
+
+void Collector::on_written(std::uint64_t range, const Reply& reply) {
+  if (reply.verdict != Verdict::done || passes_.at(RangeId(range)).is_last_step) {
+    end_pass(RangeId(range), reply.verdict == Verdict::done);
+  } else {
+    find(RangeId(range));
+  }
+}
+
+void Collector::find(RangeId range) {
+  const Pass& pass = passes_.at(range);
+  shared_.key_space.submit({range, pass.version, mvcc::Operation(pass.next)}, Instant::max(),
+                           ReplyTo::to<&Collector::on_found>(this, range.value()));
+}
+
+void Collector::on_found(std::uint64_t range, const Reply& reply) {
+  const RangeId id(range);
+  if (reply.verdict != Verdict::done || shared_.is_ending()) {
+    end_pass(id, /*is_done=*/false);
+    return;
+  }
+  const mvcc::RemoveGarbage& removal = reply.transactional().removal;
+  Pass& pass = passes_.at(id);
+  pass.next.from = removal.next;
+  pass.next.oldest_kept = removal.oldest_kept;
+  pass.is_last_step = removal.next.empty();
+  if (removal.records.empty() && !pass.is_last_step) {
+    find(id);
+    return;
+  }
+  ++shared_.counts.removals;
+  shared_.key_space.submit({id, pass.version, mvcc::Operation(removal)}, Instant::max(),
+                           ReplyTo::to<&Collector::on_written>(this, range));
+}
+
+void Collector::end_pass(RangeId range, bool is_done) {
+  const Pass pass = passes_.extract(range).mapped();
+  const LocalRange* led = shared_.led(range);
+  if (!is_done) {
+    if (failed_.empty()) {
+      retry_at_ = shared_.context.now() + shared_.context.election_timeout;
+    }
+    failed_.insert(range);
+    timer_.fire_at(retry_at_);
+  } else if (led != nullptr && (pass.next.safe_point < safe_point_ || led->descriptor().version != pass.version)) {
+    to_look_at_.insert(range);
+  }
+  begin_passes();
+}
+
+}  // namespace quorate::ranges

@@ -1,0 +1,136 @@
+#include "ranges/transactions/fence_round.h"
+
+#include <optional>
+#include <utility>
+
+#include "base/injected_bug.h"
+#include "ranges/mvcc/keys.h"
+
+namespace quorate::ranges {
+namespace {
+
+constexpr std::size_t kMostVisits = 16;
+constexpr int kVisitsPerElectionTimeout = 5;  // at most, of keys that fail
+
+}  // namespace
+
+FenceRound::FenceRound(Shared& shared, Resolver& resolver, mvcc::Timestamp fence, Callback<> done)
+    : shared_(shared), resolver_(resolver), fence_(fence), done_(done) {
+  timer_.fire_after(Duration());
+}
+
+FenceRound::~FenceRound() {
+  for (const auto& [id, visit] : visits_) {
+    shared_.key_space.abandon(visit.inner);
+  }
+}
+
+void FenceRound::on_timer(std::uint64_t) {
+  to_do_.insert(to_do_.end(), failed_.begin(), failed_.end());
+  failed_.clear();
+  begin_visits();
+}
+
+void FenceRound::begin_visits() {
+  while (visits_.size() < kMostVisits && !to_do_.empty() && !shared_.is_ending()) {
+    Interval keys = std::move(to_do_.front());
+    to_do_.pop_front();
+    const std::optional<RangeView> view = shared_.key_space.locate(keys.from);
+    if (!view) {
+      try_later(std::move(keys));
+      continue;
+    }
+    const Descriptor& range = *view->descriptor;
+    if (!range.end.empty() && (keys.to.empty() || range.end < keys.to)) {
+      to_do_.push_back({range.end, std::exchange(keys.to, range.end)});
+    }
+    const std::uint64_t id = shared_.context.new_ticket();
+    Visit& visit = visits_[id];
+    visit = {.keys = keys,
+             .range = range.id,
+             .version = range.version,
+             .next = Buffer::adopt(mvcc::decode_bound(keys.from))};
+    const mvcc::RaiseLimits raise{.fence = QUORATE_INJECTED_BUG(locks_resolved_without_fence) ? 1 : fence_};
+    visit.inner = shared_.key_space.route({range.id, range.version, mvcc::Operation(raise)}, Instant::max(),
+                                          ReplyTo::to<&FenceRound::on_fenced>(this, id));
+  }
+}
+
+void FenceRound::on_fenced(std::uint64_t id, const Reply& reply) {
+  if (!accept(id, reply)) {
+    return;
+  }
+  if (reply.transactional().history.may_have_locks_below(fence_) &&
+      !QUORATE_INJECTED_BUG(safe_point_before_resolving)) {
+    scan_page(id);
+  } else {
+    end_visit(id, /*is_done=*/true);
+  }
+}
+
+void FenceRound::scan_page(std::uint64_t id) {
+  Visit& visit = visits_.at(id);
+  const mvcc::ScanLocks scan{.from = visit.next, .max_ts = fence_ - 1, .limit = shared_.locks_per_page()};
+  visit.inner = shared_.key_space.route({visit.range, visit.version, mvcc::Operation(scan)}, Instant::max(),
+                                        ReplyTo::to<&FenceRound::on_page>(this, id));
+}
+
+void FenceRound::on_page(std::uint64_t id, const Reply& reply) {
+  if (!accept(id, reply)) {
+    return;
+  }
+  const std::vector<mvcc::Lock>& locks = reply.transactional().locks;
+  if (locks.empty()) {
+    end_visit(id, /*is_done=*/true);
+    return;
+  }
+  Visit& visit = visits_.at(id);
+  shared_.context.trace("transactions.old_locks_resolved", visit.range, locks.size());
+  visit.next = locks.back().key;
+  visit.is_last_page = locks.size() < shared_.locks_per_page() || QUORATE_INJECTED_BUG(one_page_of_old_locks);
+  visit.inner = resolver_.resolve(locks, Resolver::Ends::all, Instant::max(),
+                                  Resolver::To::to<&FenceRound::on_resolved>(this, id));
+}
+
+void FenceRound::on_resolved(std::uint64_t id, const Result<bool>& are_gone) {
+  const Visit& visit = visits_.at(id);
+  if (!are_gone || !*are_gone) {
+    obstacle_ = "the old locks of range " + std::to_string(visit.range.value()) + " are not resolved" +
+                (are_gone ? "" : ": " + are_gone.error().text);
+    end_visit(id, /*is_done=*/false);
+  } else if (visit.is_last_page) {
+    end_visit(id, /*is_done=*/true);
+  } else {
+    scan_page(id);
+  }
+}
+
+bool FenceRound::accept(std::uint64_t id, const Reply& reply) {
+  if (reply.verdict == Verdict::done) {
+    return true;
+  }
+  if (reply.verdict == Verdict::unavailable || reply.verdict == Verdict::unknown) {
+    obstacle_ = reply.why;
+  }
+  shared_.context.trace("transactions.fence_not_taken", visits_.at(id).range, std::to_underlying(reply.verdict));
+  end_visit(id, /*is_done=*/QUORATE_INJECTED_BUG(fence_skips_changed_range));
+  return false;
+}
+
+void FenceRound::end_visit(std::uint64_t id, bool is_done) {
+  auto visit = visits_.extract(id);
+  if (!is_done) {
+    try_later(std::move(visit.mapped().keys));
+  }
+  begin_visits();
+  if (this->is_done()) {
+    done_();
+  }
+}
+
+void FenceRound::try_later(Interval keys) {
+  failed_.push_back(std::move(keys));
+  timer_.fire_after(shared_.context.election_timeout / kVisitsPerElectionTimeout);
+}
+
+}  // namespace quorate::ranges

@@ -1,0 +1,69 @@
+#pragma once
+// Brings one fence to all ranges, and resolves their locks below it. It works on some ranges at a time.
+//
+// It counts keys and not ranges, because ranges split and merge meanwhile.
+// Invariant: an interval is done when a range that had it has taken the fence, and had no lock below it afterwards.
+// Such a lock never comes back: splits and merges keep the fence.
+// Owned by SafePoint on the directory's leader, on the loop. It may be destroyed at any time.
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "ranges/transactions/resolver.h"
+
+namespace quorate::ranges {
+
+class FenceRound {
+ public:
+  /// `done` is called when all keys are done. It must not destroy the round inside the call.
+  FenceRound(Shared& shared, Resolver& resolver, mvcc::Timestamp fence, Callback<> done);
+  ~FenceRound();
+  FenceRound(const FenceRound&) = delete;
+  FenceRound& operator=(const FenceRound&) = delete;
+
+  [[nodiscard]] mvcc::Timestamp fence() const { return fence_; }
+  [[nodiscard]] bool is_done() const { return to_do_.empty() && failed_.empty() && visits_.empty(); }
+  /// The last failure that another try will hardly mend; empty if there was none.
+  [[nodiscard]] const std::string& obstacle() const { return obstacle_; }
+
+ private:
+  /// Encoded bounds. An empty `to`: all keys from `from` on.
+  struct Interval {
+    std::string from;
+    std::string to;
+  };
+  struct Visit {
+    Interval keys;
+    RangeId range;
+    std::uint64_t version = 0;
+    Buffer next{};  ///< the plain key at which the next page of locks begins
+    bool is_last_page = false;
+    Ticket inner = 0;  ///< the call that it waits for
+  };
+
+  void on_timer(std::uint64_t);
+  void begin_visits();
+  void on_fenced(std::uint64_t id, const Reply& reply);
+  void scan_page(std::uint64_t id);
+  void on_page(std::uint64_t id, const Reply& reply);
+  void on_resolved(std::uint64_t id, const Result<bool>& are_gone);
+  /// False if the visit has ended for that.
+  [[nodiscard]] bool accept(std::uint64_t id, const Reply& reply);
+  void end_visit(std::uint64_t id, bool is_done);
+  void try_later(Interval keys);
+
+  Shared& shared_;
+  Resolver& resolver_;
+  const mvcc::Timestamp fence_;
+  const Callback<> done_;
+  std::deque<Interval> to_do_{Interval()};
+  std::vector<Interval> failed_;  ///< they wait for the timer
+  std::map<std::uint64_t, Visit> visits_;
+  std::string obstacle_;
+  Timer timer_{shared_.context, Callback<>::to<&FenceRound::on_timer>(this)};
+};
+
+}  // namespace quorate::ranges

@@ -1,0 +1,54 @@
+#pragma once
+// What a node knows about reads and one-phase commits of the same keys: the highest timestamp at which a key was read,
+// and the commits that are under way. The log orders a commit only against reads that come after it is committed.
+//
+// Invariants:
+//   1. read_ts() is at least that of every noted read of the key. Keys share entries, so it may be higher.
+//   2. A read is blocked by each commit of its keys that began before it was noted, and may be at or before it.
+// A value.
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <tuple>
+#include <vector>
+
+#include "ranges/store/descriptor.h"
+#include "ranges/transactions/footprint.h"
+
+namespace quorate::ranges {
+
+class Latches {
+ public:
+  /// Latches count from 1, in the order in which they are taken.
+  using Id = std::uint64_t;
+
+  /// Notes a read of single keys.
+  void note(const ReadSet& read);
+  [[nodiscard]] mvcc::Timestamp read_ts(ByteView key) const { return read_ts_[slot_of(key)]; }
+
+  /// A commit of `keys` begins. Its timestamp is not known yet.
+  [[nodiscard]] Id take(RangeId range, std::vector<Buffer> keys);
+  void set_commit_ts(Id id, mvcc::Timestamp commit_ts) { latches_.at(id).commit_ts = commit_ts; }
+  void release(Id id);
+  [[nodiscard]] Id last() const { return last_; }
+
+  /// A latch up to `last` that the read must wait for; 0: none. Later commits know of the read.
+  [[nodiscard]] Id blocker_of(RangeId range, const ReadSet& read, Id last) const;
+
+ private:
+  struct Latch {
+    RangeId range;
+    std::vector<Buffer> keys;
+    mvcc::Timestamp commit_ts = 0;
+  };
+  static constexpr std::size_t kSlots = 16'384;
+  [[nodiscard]] static std::size_t slot_of(ByteView key);
+
+  std::vector<mvcc::Timestamp> read_ts_ = std::vector<mvcc::Timestamp>(kSlots);
+  std::map<Id, Latch> latches_;
+  std::set<std::tuple<RangeId, ByteView, Id>> by_key_;  ///< the keys point into `latches_`
+  Id last_ = 0;
+};
+
+}  // namespace quorate::ranges

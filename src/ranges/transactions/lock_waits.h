@@ -1,0 +1,85 @@
+#pragma once
+// Lets requests for pessimistic locks wait at the range's leader, and tells the directory's leader who waits for whom.
+// The writes that end locks pass through it, and wake them.
+//
+//   submitted --> waiting --> delayed      A release wakes the oldest transaction that waits for the key. The others
+//       ^------------+-----------+         are delayed: they stay in the queue until the next release, or a short time.
+//
+// A woken request is submitted again. After a commit it ends with a WriteConflict, as in TiKV: the client takes a new
+// `for_update_ts` and comes back.
+// Invariants:
+//   1. Nothing here is needed for safety. A missed release only makes a request wait for its time.
+//   2. The end of a wait is sent before any client hears of it. So an edge that is over hardly ever closes a cycle.
+// Owned by Transactions, on the loop.
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "ranges/transactions/one_phase.h"
+#include "ranges/transactions/wait_for_graph.h"
+
+namespace quorate::ranges {
+
+class LockWaits {
+ public:
+  LockWaits(Shared& shared, const Oracle& oracle, OnePhase& one_phase)
+      : shared_(shared), context_(shared.context), oracle_(oracle), one_phase_(one_phase) {}
+
+  /// See Transactions::submit(). The request has an mvcc::Operation.
+  Ticket submit(Request request, Instant deadline, ReplyTo to, Duration lock_wait = {});
+  void abandon(Ticket ticket);
+  void shut_down() { calls_.shut_down(); }
+  [[nodiscard]] bool is_answering() const { return !calls_.is_empty(); }
+
+  void on_begin(NodeId from, BeginWait begin);
+  void on_end(NodeId from, const EndWait& end) { graph_.remove({from, end.call}); }
+  void on_deadlock(TellDeadlock tell);
+  // ---- see Extension
+  void on_range_changed(const LocalRange& range);
+  void on_directory_changed();
+
+ private:
+  enum class Stage : std::uint8_t { fresh, submitted, waiting, delayed };
+  struct Watched {
+    Request request{};               ///< its operation is kept only if it may wait
+    std::vector<Buffer> released{};  ///< see released_keys_of()
+    std::optional<Instant> until{};  ///< it may wait until then
+    Stage stage = Stage::fresh;
+    mvcc::Lock lock{};  ///< this and the next only in a queue
+    Instant due{};
+    [[nodiscard]] bool is_queued() const { return stage == Stage::waiting || stage == Stage::delayed; }
+  };
+  using Calls = Pending<Watched, Reply>;
+  /// Range, key, start timestamp. The key points into Watched::lock.
+  using Place = std::tuple<RangeId, ByteView, mvcc::Timestamp, Ticket>;
+
+  [[nodiscard]] static Place place_of(Ticket ticket, const Watched& call);
+  /// The oldest transaction first.
+  [[nodiscard]] std::vector<Ticket> queue_of(RangeId range, ByteView key) const;
+  void on_reply(std::uint64_t ticket, const Reply& reply);
+  void enqueue(Ticket ticket, Watched& call, const mvcc::Lock& lock);
+  void end_wait(Ticket ticket, Watched& call);
+  void dequeue(Ticket ticket, Watched& call);
+  void wake(Ticket ticket);
+  void on_released(RangeId range, ByteView key);
+  void set_due(Ticket ticket, Watched& call, Instant due);
+  void on_timer(std::uint64_t);
+  void on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late);
+  void give_up(Ticket ticket, Watched& call, mvcc::KeyError error);
+
+  Shared& shared_;
+  Context& context_;
+  const Oracle& oracle_;
+  OnePhase& one_phase_;
+  Calls calls_{shared_, Callback<Ticket, Calls::Call&, bool>::to<&LockWaits::on_swept>(this)};
+  std::set<Place> queues_;
+  std::set<std::pair<Instant, Ticket>> due_;
+  WaitForGraph graph_;  ///< empty unless this node leads the directory
+  Timer timer_{context_, Callback<>::to<&LockWaits::on_timer>(this)};
+};
+
+}  // namespace quorate::ranges

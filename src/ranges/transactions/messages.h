@@ -1,0 +1,53 @@
+#pragma once
+// The messages between the transactions of two nodes. The receiver of a question is the directory's leader. Any of them
+// may be lost, late or repeated. Layout: docs/internals/formats/ranges.md.
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "ranges/mvcc/reply.h"
+
+namespace quorate::ranges {
+
+/// A call on the node that asks.
+struct CallId {
+  Incarnation incarnation{};
+  std::uint64_t ticket = 0;
+  friend auto operator<=>(const CallId&, const CallId&) = default;
+};
+
+struct AskTimestamps {
+  CallId call{};
+  std::uint32_t count = 0;
+  mvcc::Timestamp floor = 0;  ///< the timestamps are above it
+};
+struct GiveTimestamps {
+  CallId call{};
+  mvcc::Timestamp last = 0;
+};
+struct BeginWait {
+  CallId call{};
+  mvcc::Wait wait{};
+  std::uint64_t lasts_ms = 0;
+};
+struct EndWait {
+  CallId call{};
+};
+/// The answer to a BeginWait that would close a cycle.
+struct TellDeadlock {
+  CallId call{};
+  std::vector<mvcc::Wait> cycle{};  ///< see WaitForGraph::add()
+};
+/// The order is part of the format.
+using TransactionMessage = std::variant<AskTimestamps, GiveTimestamps, BeginWait, EndWait, TellDeadlock>;
+
+[[nodiscard]] Buffer encode_transaction_message(const TransactionMessage& message);
+/// Nothing if it is malformed, or of an unknown kind.
+[[nodiscard]] std::optional<TransactionMessage> decode_transaction_message(ByteView bytes);
+
+}  // namespace quorate::ranges

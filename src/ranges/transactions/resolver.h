@@ -1,0 +1,57 @@
+#pragma once
+// Ends other transactions' locks for the server itself: it asks each lock's primary, and commits or rolls back the lock
+// (Peng and Dabek, "Large-scale Incremental Processing", 2.2). It runs on any node.
+//
+// Invariant: a prewritten lock ends only as its primary has ended.
+// Owned by Transactions, on the loop.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "ranges/transactions/oracle.h"
+
+namespace quorate::ranges {
+
+class Resolver {
+ public:
+  using To = Callback<const Result<bool>&>;
+  enum class Ends : std::uint8_t {
+    expired,  ///< a live transaction keeps its locks, and so does each pessimistic lock
+    all,      ///< for locks below the fence
+  };
+
+  Resolver(Shared& shared, Oracle& oracle) : shared_(shared), oracle_(oracle) {}
+
+  /// See Transactions::resolve().
+  Ticket resolve(std::vector<mvcc::Lock> locks, Ends ends, Instant deadline, To to);
+  void abandon(Ticket ticket) { calls_.abandon(ticket); }
+  void shut_down() { calls_.shut_down(); }
+  [[nodiscard]] bool is_answering() const { return !calls_.is_empty(); }
+
+ private:
+  struct Resolving {
+    std::vector<mvcc::Lock> locks{};             ///< those that are left; the last one is next
+    mvcc::Timestamp now = 0;                     ///< by which TTLs are judged; 0: not known yet
+    std::optional<mvcc::Timestamp> commit_ts{};  ///< of the last lock's transaction; 0: it is rolled back
+    std::size_t sent = 0;                        ///< so many of the last locks are in the write under way
+    bool is_paused = false;
+    bool has_left_some = false;
+    std::string why = "no timestamp came, or too many calls wait";
+  };
+  using Calls = Pending<Resolving, Result<bool>>;
+
+  void on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>& now);
+  void go_on(Ticket ticket, Calls::Call& call);
+  [[nodiscard]] mvcc::Operation write_for(Resolving& call, const Descriptor& range) const;
+  void on_status(std::uint64_t ticket, const Reply& reply);
+  void on_written(std::uint64_t ticket, const Reply& reply);
+  void on_swept(std::uint64_t, Ticket ticket, Calls::Call& call, bool is_late);
+
+  Shared& shared_;
+  Oracle& oracle_;
+  Calls calls_{shared_, Callback<Ticket, Calls::Call&, bool>::to<&Resolver::on_swept>(this)};
+};
+
+}  // namespace quorate::ranges
