@@ -25,7 +25,7 @@ class DragonboatNode(Node):
 class CountedRangeNode(RangeNode):
     def counts(self):
         series = dict(line.rsplit(" ", 1) for line in self.get("/metrics", timeout=10)[1].splitlines() if line.startswith("quorate_ranges_"))
-        return float(series.get("quorate_ranges_leaders", 0)), float(series.get("quorate_ranges_elections_total", 0))
+        return float(series.get('quorate_ranges_leaders{key_space="raw"}', 0)), float(series.get('quorate_ranges_elections_total{key_space="raw"}', 0))
 
 
 def exact_cpu_seconds(node):

@@ -1,6 +1,7 @@
-"""A few unary calls of TiKV's RawKV, without generated code. Each request finds its range anew, and is repeated until it succeeds."""
+"""A few unary calls of TiKV's RawKV and of its transactions, without generated code. Each request finds its range anew, and is repeated until it succeeds."""
 
 import collections
+import contextlib
 
 import grpc
 
@@ -34,7 +35,9 @@ def _decode(message):
     return fields
 
 
-class RawClient:
+class _Client:
+    key_space = None
+
     def __init__(self, cluster):
         self.cluster = cluster
         self.channels = {}
@@ -44,14 +47,17 @@ class RawClient:
             self.channels[address] = grpc.insecure_channel(address, [("grpc.max_receive_message_length", -1)])
         return _decode(self.channels[address].unary_unary(path)(_encode(fields), timeout=20))
 
+    def _bound(self, key):
+        return key
+
     def _try(self, method, key, fields):
-        pd = self.cluster.tikv_addresses[0]
+        pd = self.cluster.addresses_of(self.key_space)[0]
         try:
-            found = self._call(pd, "/pdpb.PD/GetRegion", [(2, key)])
+            found = self._call(pd, "/pdpb.PD/GetRegion", [(2, self._bound(key))])
             region, leader = _decode(found[2][0]), found[3][0]
             store = _decode(self._call(pd, "/pdpb.PD/GetStore", [(2, _decode(leader)[2][0])])[2][0])
             context = _encode([(1, region[1][0]), (2, region[4][0]), (3, leader)])
-            answer = self._call(store[2][0].decode(), f"/tikvpb.Tikv/{method}", [(1, context), (2, key), *fields])
+            answer = self._call(store[2][0].decode(), f"/tikvpb.Tikv/{method}", [(1, context), *fields])
         except (grpc.RpcError, IndexError):  # a node is down, or does not know the range yet
             return None
         return None if answer[1] else (answer, b"".join(region[3]))
@@ -60,16 +66,68 @@ class RawClient:
         """The answer, and the end of the key's range."""
         return wait_for(lambda: self._try(method, key, fields), 60, f"{method} of {key}")
 
+
+class RawClient(_Client):
+    key_space = "raw"
+
     def put(self, key, value, ttl=0):
-        wait_for(lambda: not self._ask("RawPut", key, (3, value), (5, ttl))[0][2], 60, f"a put of {key}")
+        wait_for(lambda: not self._ask("RawPut", key, (2, key), (3, value), (5, ttl))[0][2], 60, f"a put of {key}")
 
     def ttl(self, key):
-        return sum(self._ask("RawGetKeyTTL", key)[0][3])
+        return sum(self._ask("RawGetKeyTTL", key, (2, key))[0][3])
 
     def everything(self):
         pairs, start = {}, b""
         while True:
-            answer, start = self._ask("RawScan", start, (3, 10_000))
+            answer, start = self._ask("RawScan", start, (2, start), (3, 10_000))
             pairs |= {pair[2][0]: b"".join(pair[3]) for pair in map(_decode, answer[2])}
             if not start:
                 return pairs
+
+
+class TxnClient(_Client):
+    """It takes each step of a transaction by itself, so a test can stop between two. It resolves no locks."""
+
+    key_space = "txn"
+
+    def _bound(self, key):
+        groups = (key[at:at + 8] for at in range(0, len(key) + 1, 8))
+        return b"".join(group.ljust(8, b"\0") + bytes([247 + len(group)]) for group in groups)
+
+    def timestamp(self):
+        def ask():
+            with grpc.insecure_channel(self.cluster.addresses_of("txn")[0]) as channel, contextlib.suppress(grpc.RpcError):
+                answer = next(channel.stream_stream("/pdpb.PD/Tso")(iter([_encode([(2, 1)])]), timeout=20))
+                parts = _decode(_decode(answer)[3][0])
+                return parts[1][0] << 18 | sum(parts[2])
+            return None
+
+        return wait_for(ask, 60, "a timestamp")
+
+    def raise_safe_point(self, to):
+        self._call(self.cluster.addresses_of("txn")[0], "/pdpb.PD/UpdateGCSafePoint", [(2, to)])
+
+    def hold(self, name, at, ttl_s):
+        self._call(self.cluster.addresses_of("txn")[0], "/pdpb.PD/UpdateServiceGCSafePoint", [(2, name), (3, ttl_s), (4, at)])
+
+    def prewrite(self, key, value, start, primary=None, ttl_ms=3000):
+        mutation = _encode([(2, key), (3, value)])
+        errors = self._ask("KvPrewrite", key, (2, mutation), (3, primary or key), (4, start), (5, ttl_ms))[0][2]
+        assert not errors, errors
+
+    def commit(self, key, start, end):
+        errors = self._ask("KvCommit", key, (2, start), (3, key), (4, end))[0][2]
+        assert not errors, errors
+
+    def put(self, key, value):
+        self.prewrite(key, value, start := self.timestamp())
+        self.commit(key, start, self.timestamp())
+
+    def everything(self):
+        pairs, start, now = {}, b"", self.timestamp()
+        while True:
+            answer, end = self._ask("KvScan", start, (2, start), (3, 10_000), (4, now))
+            pairs |= {pair[2][0]: b"".join(pair[3]) for pair in map(_decode, answer[2])}
+            if not end:
+                return pairs
+            start = b"".join(end[at:at + end[at + 8] - 247] for at in range(0, len(end), 9))

@@ -75,7 +75,7 @@ def test_ranges_are_split_moved_and_merged_and_a_node_is_drained(tmp_path):
         wait_for(lambda: not cluster.node(free).alive, 60, "the removed node ends")
         wait_for(lambda: [one["replicas"] for one in cluster.shares().values()] == [6, 6, 6], 60, "three nodes have all replicas")
         assert client.everything() == pairs
-        assert cluster.running[0].metric("quorate_ranges") == 6
+        assert cluster.running[0].metric('quorate_ranges{key_space="raw"}') == 6
         wait_for(lambda: not [kind for kind in findings(cluster) if kind.startswith(("range", "node_"))], 60, "no findings")
 
 
@@ -145,7 +145,7 @@ def test_a_range_without_majority_is_reported_and_recovered_only_on_demand(tmp_p
         cluster.node("n5").kill()
         finding = wait_for(lambda: findings(cluster).get("ranges_no_majority"), 60, "the finding")
         assert finding["headline"] == f"range {lost} has no majority" and "quorate range recover --lost " in finding["do"]
-        assert cluster.running[0].metric('quorate_ranges_unwell{problem="no_majority"}') == 1
+        assert cluster.running[0].metric('quorate_ranges_unwell{key_space="raw",problem="no_majority"}') == 1
         assert cluster.running[0].get("/readyz")[0] == 200, "the other ranges work"
 
         assert "a voter on n5, which is silent" in refusal(cluster, "recover", "--lost", "n4", "--accept-data-loss")
@@ -215,7 +215,7 @@ def test_members_with_other_settings_are_reported(tmp_path):
 def test_a_cluster_without_ranges_names_the_flag(tmp_path):
     with Cluster(tmp_path / "c", size=1) as cluster:
         ended = quorate("range", "list", f"--endpoints={cluster.start().endpoints}")
-    assert ended.returncode == 1 and "start all members with --tikv-raw-listen" in ended.stderr
+    assert ended.returncode == 1 and "start all members with --tikv-raw-listen or --tikv-txn-listen" in ended.stderr
 
 
 @pytest.mark.parametrize("words", [["show"], ["split"], ["move", "1"], ["move", "1", "--from", "n1"], ["merge", "0"]])

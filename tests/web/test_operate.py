@@ -13,7 +13,7 @@ from etcd_client import Client
 from kazoo.client import KazooClient
 from kazoo.security import make_acl
 from processes import BINARY, Cluster, free_ports, wait_for
-from ranges import RangeCluster
+from ranges import RangeCluster, RawAndTxnNode
 from test_auth import PASSWORD, add_user, enable, permit
 
 TIMEOUT = 60
@@ -357,14 +357,16 @@ def test_each_user_sees_and_changes_what_he_may(tmp_path, page):
 
 
 def test_the_map_shows_ranges_over_nodes(tmp_path, page):
-    with RangeCluster(tmp_path / "c") as cluster:
-        cluster.start().range("split", "--count", 200, "--prefix", HTML)
+    with RangeCluster(tmp_path / "c", node_type=RawAndTxnNode) as cluster:
+        cluster.start().range("split", "--count", 200, "--prefix", HTML, "--key-space", "txn")
         page.open(f"http://{cluster.nodes[0].endpoint}/ui")
         page.waits_for("range-count", "200 ranges on 3 nodes")
         page.waits_for("range-map", r"n3\s+200 replicas")
         page.tab.locator("#range-column").press("End")
         page.press("Zoom in", within="ranges")
         page.waits_for("range-about", r"Range \d+, from the key <img.*: ok; on n1, n2, n3, led by n\d")
+        page.tab.locator("#range-space").select_option("raw")
+        page.waits_for("range-count", "1 range on 3 nodes")
         cluster.nodes[2].kill()
         page.waits_for("range-map", r"n3 \(down\)")
         set_screen(page.tab, 360, 740)

@@ -75,11 +75,15 @@ ui::Answer find_problems(ClusterClient& cluster) {
                       .done()};
 }
 
-/// Gives null if the member serves no ranges.
+/// Gives null if the member does not serve the key space.
 ui::Answer map_ranges(const std::string& endpoint, const client::Security& security, const ui::Question& question) {
   const auto number = [&question](std::string_view name) { return parse_number(question.parameter(name)).value_or(0); };
   const ranges::MapQuery query{.first = number("first"), .count = number("count"), .columns = number("columns")};
-  const std::string request = service::encode_operator_request(ranges::kMapCall, ranges::encode_call(query));
+  const ranges::KeySpaceKind kind = question.parameter("space") == ranges::label_of(ranges::KeySpaceKind::transactional)
+                                        ? ranges::KeySpaceKind::transactional
+                                        : ranges::KeySpaceKind::raw;
+  const std::string request =
+      service::encode_operator_request(ranges::call_name(kind, ranges::kMapCall), ranges::encode_call(query));
   const Result<std::string> sent =
       client::call_node(endpoint, service::kInspectMethod, request, kOnceTimeoutMs, security);
   const Result<std::string> map = sent ? service::decode_operator_answer(*sent) : sent;

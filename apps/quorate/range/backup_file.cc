@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "cluster/status.h"
 #include "codec/crc32c.h"
 #include "codec/endian.h"
 #include "codec/field_writer.h"
@@ -23,6 +24,7 @@ namespace {
 constexpr std::string_view kBackupMark = "quorate-ranges 1\n";
 constexpr std::size_t kFrameHeadBytes = 9;  // kind, size, checksum
 constexpr std::uint32_t kMostFrameBytes = 32U << 20;
+constexpr char kTimestampFrame = 'T';
 constexpr char kRangeFrame = 'R';
 constexpr char kPairsFrame = 'P';
 constexpr char kEndFrame = 'E';
@@ -73,6 +75,19 @@ bool BackupTotals::add(std::span<const ranges::Pair> pairs) {
   return true;
 }
 
+std::string BackupTotals::text() const {
+  return std::to_string(keys) + " keys (" + size_text(bytes) + ") in " + std::to_string(ranges) + " ranges";
+}
+
+json::Object BackupTotals::as_json() const {
+  json::Object object;
+  object.text("key_space", ranges::label_of(kind()))
+      .number("ranges", ranges)
+      .number("keys", keys)
+      .number("bytes", bytes);
+  return timestamp == 0 ? object : object.number("timestamp", timestamp);
+}
+
 BackupWriter::BackupWriter(std::string path)
     : path_(std::move(path)), part_(path_ + "." + std::to_string(::getpid()) + ".part") {}
 
@@ -88,6 +103,11 @@ Status BackupWriter::open() {
   QUORATE_TRY(write(kBackupMark));
   end_range();
   return {};
+}
+
+Status BackupWriter::set_timestamp(ranges::mvcc::Timestamp timestamp) {
+  now_.totals.timestamp = timestamp;
+  return write_frame(kTimestampFrame, codec::FieldWriter().number(1, timestamp).take());
 }
 
 Status BackupWriter::begin_range(ByteView start, bool is_split_by_hand) {
@@ -164,7 +184,8 @@ Result<BackupTotals> read_backup(const std::string& path, const BackupVisitor& v
       QUORATE_TRY(visitor.on_range ? visitor.on_range(start, is_split_by_hand) : Status());
     } else if (kind == kEndFrame && is_end_of(totals, content.view()) && file.peek() == EOF) {
       return totals;
-    } else {
+    } else if (kind != kTimestampFrame || offset != mark.size() ||
+               !codec::read_fields<1>(content.view(), totals.timestamp) || totals.timestamp == 0) {
       break;
     }
     offset += kFrameHeadBytes + content.size();

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "codec/json.h"
 #include "env/posix/files.h"
 #include "ranges/store/request.h"
 
@@ -20,13 +21,20 @@ namespace quorate::range_cli {
 
 /// The contents of a file up to some point.
 struct BackupTotals {
+  ranges::mvcc::Timestamp timestamp = 0;  ///< at which all keys were read; 0: the key space is raw
   std::uint64_t ranges = 0;
   std::uint64_t keys = 0;
   std::uint64_t bytes = 0;  ///< keys and values
   std::string last_key{};
 
+  [[nodiscard]] ranges::KeySpaceKind kind() const {
+    return timestamp == 0 ? ranges::KeySpaceKind::raw : ranges::KeySpaceKind::transactional;
+  }
   /// False unless the keys ascend.
   [[nodiscard]] bool add(std::span<const ranges::Pair> pairs);
+  /// As in "7 keys (1.5 MiB) in 3 ranges".
+  [[nodiscard]] std::string text() const;
+  [[nodiscard]] json::Object as_json() const;
 };
 
 class BackupWriter {
@@ -38,6 +46,8 @@ class BackupWriter {
   BackupWriter& operator=(const BackupWriter&) = delete;
 
   [[nodiscard]] Status open();
+  /// For a transactional key space, before the first range.
+  [[nodiscard]] Status set_timestamp(ranges::mvcc::Timestamp timestamp);
   [[nodiscard]] Status begin_range(ByteView start, bool is_split_by_hand);
   [[nodiscard]] Status add(std::span<const ranges::Pair> pairs);
   void end_range() { ended_ = now_; }

@@ -1,6 +1,7 @@
 #include "range/client.h"
 
 #include <algorithm>
+#include <csignal>
 #include <cstdio>
 #include <thread>
 #include <utility>
@@ -15,6 +16,13 @@ namespace {
 constexpr int kConnectTimeoutMs = 5000;
 constexpr int kCallTimeoutMs = 15'000;  // a member needs at most a request timeout and the call's own
 constexpr auto kLongestPause = std::chrono::milliseconds(250);
+
+volatile std::sig_atomic_t g_is_range_command_interrupted = 0;
+
+void note_interruption(int signal) {
+  g_is_range_command_interrupted = 1;
+  std::signal(signal, SIG_DFL);
+}
 
 /// RpcClient gives only the text of a refusal.
 bool is_about_rights(const Error& error) {
@@ -40,10 +48,10 @@ RangeClient::RangeClient(std::string_view endpoints, client::Security security, 
   }
 }
 
-Status RangeClient::connect() {
+Status RangeClient::connect(std::optional<ranges::KeySpaceKind> wanted) {
   std::vector<std::string> whys;
   while (whys.size() < endpoints_.size()) {
-    const Status asked = ask_for_nodes();
+    const Status asked = ask_for_key_spaces(wanted);
     if (asked || asked.error().code != ErrorCode::busy) {
       QUORATE_TRY(asked);
       learn_endpoints();
@@ -54,6 +62,26 @@ Status RangeClient::connect() {
   return fail(ErrorCode::io, join(whys, "; ") + (whys.empty() ? "" : ". ") +
                                  "--endpoints needs the client URL of a member, as for `quorate status`, not its "
                                  "address for TiKV's clients");
+}
+
+Status RangeClient::ask_for_key_spaces(std::optional<ranges::KeySpaceKind> wanted) {
+  key_spaces_.clear();
+  for (const ranges::KeySpaceKind kind : ranges::kKeySpaceKinds) {
+    if (wanted.value_or(kind) != kind) {
+      continue;
+    }
+    use(kind);
+    const Result<std::string> answer = call_this_member(Access::any_user, ranges::kNodesCall, "");
+    if (answer || answer.error().code != ErrorCode::foreign) {
+      QUORATE_TRY(take_nodes(answer));
+      key_spaces_.push_back(kind);
+    }
+  }
+  if (key_spaces_.empty()) {
+    return leave_member_without(wanted);
+  }
+  use(key_spaces_.front());
+  return {};
 }
 
 void RangeClient::learn_endpoints() {
@@ -89,18 +117,29 @@ Result<std::string> RangeClient::send(std::string_view path, std::string_view me
   return answer;
 }
 
-Result<std::string> RangeClient::call(Access access, std::string_view name, std::string_view request) {
-  const std::string endpoint = endpoints_[current_];
+Result<std::string> RangeClient::call_this_member(Access access, std::string_view name, std::string_view request) {
   const Result<std::string> sent = send(access == Access::root ? service::kCommandMethod : service::kInspectMethod,
-                                        service::encode_operator_request(name, request));
+                                        service::encode_operator_request(ranges::call_name(kind_, name), request));
   if (!sent) {
     choose_next_endpoint();
     return fail(is_about_rights(sent.error()) ? ErrorCode::invalid : ErrorCode::busy, sent.error().text);
   }
-  Result<std::string> answer = service::decode_operator_answer(*sent);
+  return service::decode_operator_answer(*sent);
+}
+
+std::unexpected<Error> RangeClient::leave_member_without(std::optional<ranges::KeySpaceKind> kind) {
+  const std::string endpoint = endpoints_[current_];
+  choose_next_endpoint();
+  const std::string what = kind ? std::string(ranges::adjective_of(*kind)) + " key space" : "ranges";
+  const std::string flag =
+      kind ? std::string(ranges::listen_flag(*kind)) : join(ranges::kKeySpaceKinds, " or ", ranges::listen_flag);
+  return fail(ErrorCode::busy, endpoint + " serves no " + what + ": start all members with " + flag + " HOST:PORT");
+}
+
+Result<std::string> RangeClient::call(Access access, std::string_view name, std::string_view request) {
+  Result<std::string> answer = call_this_member(access, name, request);
   if (!answer && answer.error().code == ErrorCode::foreign) {
-    choose_next_endpoint();
-    return fail(ErrorCode::busy, endpoint + " serves no ranges: start all members with --tikv-raw-listen HOST:PORT");
+    return leave_member_without(kind_);
   }
   return answer;
 }
@@ -109,6 +148,9 @@ Status RangeClient::repeat(const std::function<Status()>& attempt) const {
   std::optional<std::chrono::steady_clock::time_point> deadline;  // from the first failure: an attempt may take long
   Progress progress;
   for (auto pause = std::chrono::milliseconds(10);; pause = std::min(2 * pause, kLongestPause)) {
+    if (g_is_range_command_interrupted != 0) {
+      return fail(ErrorCode::io, "interrupted");
+    }
     Status done = attempt();
     if (done || done.error().code != ErrorCode::busy) {
       return done;
@@ -121,6 +163,20 @@ Status RangeClient::repeat(const std::function<Status()>& attempt) const {
     progress.tell("waiting: " + done.error().text);
     std::this_thread::sleep_for(pause);
   }
+}
+
+std::vector<std::string> RangeClient::ask_all_members(std::string_view name) {
+  std::vector<std::string> answers;
+  for (std::size_t asked = 0; asked < endpoints_.size(); ++asked) {
+    const std::size_t before = current_;
+    if (Result<std::string> answer = call(Access::any_user, name, "")) {
+      answers.push_back(std::move(*answer));
+    }
+    if (current_ == before) {
+      choose_next_endpoint();
+    }
+  }
+  return answers;
 }
 
 Status RangeClient::order(const ranges::Order& order) {
@@ -164,19 +220,18 @@ Status RangeClient::for_each_range(ranges::ListQuery query,
   return {};
 }
 
-Status RangeClient::ask_for_nodes() {
-  const Result<std::string> answer = call(Access::any_user, ranges::kNodesCall, "");
+Status RangeClient::take_nodes(const Result<std::string>& answer) {
   QUORATE_TRY(answer);
-  return take_answer(ranges::decode_node_list(*answer), nodes_);
+  return take_answer(ranges::decode_node_list(*answer), nodes_[std::to_underlying(kind_)]);
 }
 
 Status RangeClient::refresh_nodes() {
-  return repeat([this] { return ask_for_nodes(); });
+  return repeat([this] { return take_nodes(call(Access::any_user, ranges::kNodesCall, "")); });
 }
 
 Result<const ranges::NodeTotals*> RangeClient::find_node(std::string_view name) const {
   std::vector<const ranges::NodeTotals*> found;
-  for (const ranges::NodeTotals& one : nodes_.nodes) {
+  for (const ranges::NodeTotals& one : nodes().nodes) {
     if (one.node.name == name || hex(one.node.id.value()) == name) {
       found.push_back(&one);
     }
@@ -187,7 +242,7 @@ Result<const ranges::NodeTotals*> RangeClient::find_node(std::string_view name) 
   }
   if (found.empty()) {
     return fail(ErrorCode::not_found, "the cluster has no node " + std::string(name) + ", or not any more; it has " +
-                                          join(nodes_.nodes, ", ", [](const auto& one) { return one.node.name; }));
+                                          join(nodes().nodes, ", ", [](const auto& one) { return one.node.name; }));
   }
   return found.front();
 }
@@ -205,7 +260,7 @@ Result<std::vector<NodeId>> RangeClient::find_nodes(std::string_view names) cons
 }
 
 std::string RangeClient::name_of(NodeId node) const {
-  return node.is_none() ? "" : ranges::node_name(node, nodes_.nodes);
+  return node.is_none() ? "" : ranges::node_name(node, nodes().nodes);
 }
 
 std::string RangeClient::names_of(const std::vector<NodeId>& nodes) const {
@@ -218,6 +273,14 @@ std::string RangeClient::names_of(const std::vector<NodeId>& nodes) const {
 }
 
 ClusterClient RangeClient::cluster() const { return ClusterClient(join(endpoints_, ","), security_); }
+
+void catch_interruptions() {
+  for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
+    if (std::signal(signal, note_interruption) == SIG_IGN) {
+      std::signal(signal, SIG_IGN);  // as under nohup
+    }
+  }
+}
 
 void Progress::tell(const std::string& line) {
   if (const auto now = std::chrono::steady_clock::now(); now >= next_ && line != told_) {

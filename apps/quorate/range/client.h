@@ -1,15 +1,19 @@
 #pragma once
 // Makes the calls of `quorate range` at one member, and at the next one if that fails.
 //
+// The calls go to one key space at a time: see use().
 // Blocking. Owned by the command, on one thread.
 
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "cluster/client.h"
@@ -25,12 +29,21 @@ class RangeClient {
   /// `timeout`: how long repeat() goes on.
   RangeClient(std::string_view endpoints, client::Security security, std::chrono::seconds timeout);
 
-  /// Call it first. Asks each endpoint once, until one serves ranges. It learns the nodes and the other endpoints.
-  [[nodiscard]] Status connect();
+  /// Call it first. Asks each endpoint once, until one serves the `wanted` key space, or any if none is wanted. It
+  /// learns the nodes and the other endpoints.
+  [[nodiscard]] Status connect(std::optional<ranges::KeySpaceKind> wanted);
+  /// The wanted one, or all that the member serves. Not empty.
+  [[nodiscard]] const std::vector<ranges::KeySpaceKind>& key_spaces() const { return key_spaces_; }
+  /// From now on all functions concern this one of key_spaces(). At first they concern the first one.
+  void use(ranges::KeySpaceKind kind) { kind_ = kind; }
+  [[nodiscard]] ranges::KeySpaceKind kind() const { return kind_; }
+
   /// One attempt. ErrorCode::busy: another one may succeed.
   [[nodiscard]] Result<std::string> call(Access access, std::string_view name, std::string_view request);
   /// Repeats `attempt` while it fails with ErrorCode::busy.
   [[nodiscard]] Status repeat(const std::function<Status()>& attempt) const;
+  /// One attempt at each endpoint, with an empty request. A member may answer twice, or not at all.
+  [[nodiscard]] std::vector<std::string> ask_all_members(std::string_view name);
 
   // ---- these repeat their calls
   [[nodiscard]] Status order(const ranges::Order& order);
@@ -40,7 +53,7 @@ class RangeClient {
                                       const std::function<void(const ranges::RangeReport&)>& visit);
   [[nodiscard]] Status refresh_nodes();
 
-  [[nodiscard]] const ranges::NodeList& nodes() const { return nodes_; }
+  [[nodiscard]] const ranges::NodeList& nodes() const { return nodes_[std::to_underlying(kind_)]; }
   /// By its name or its id. Valid until refresh_nodes().
   [[nodiscard]] Result<const ranges::NodeTotals*> find_node(std::string_view name) const;
   /// `names`: separated by commas. The result ascends.
@@ -53,7 +66,11 @@ class RangeClient {
 
  private:
   [[nodiscard]] Result<std::string> send(std::string_view path, std::string_view message);
-  [[nodiscard]] Status ask_for_nodes();
+  /// Like call(), but ErrorCode::foreign if the member lacks the key space.
+  [[nodiscard]] Result<std::string> call_this_member(Access access, std::string_view name, std::string_view request);
+  [[nodiscard]] std::unexpected<Error> leave_member_without(std::optional<ranges::KeySpaceKind> kind);
+  [[nodiscard]] Status ask_for_key_spaces(std::optional<ranges::KeySpaceKind> wanted);
+  [[nodiscard]] Status take_nodes(const Result<std::string>& answer);
   void learn_endpoints();
   void choose_next_endpoint();
 
@@ -62,8 +79,14 @@ class RangeClient {
   const std::chrono::seconds timeout_;
   std::size_t current_ = 0;
   std::unique_ptr<client::RpcClient> connection_;  ///< to endpoints_[current_], or null
-  ranges::NodeList nodes_;
+  std::vector<ranges::KeySpaceKind> key_spaces_;
+  ranges::KeySpaceKind kind_ = ranges::KeySpaceKind::raw;
+  std::array<ranges::NodeList, ranges::kKeySpaceKinds.size()> nodes_;  ///< by the kind
 };
+
+/// From now on SIGINT, SIGTERM and SIGHUP make RangeClient::repeat() fail, so that the command can clean up. The same
+/// signal ends the process the second time.
+void catch_interruptions();
 
 /// Tells on stderr how far a long command is: a changed line at most once a second.
 class Progress {

@@ -30,6 +30,7 @@ void add_views(CLI::App& app, Options& options) {
   CLI::Option* id = add_range_id(*show, options);
   show->add_option("--at", options.key, "the range of this key, in place of an ID")->excludes(id);
   app.add_subcommand("nodes", "the nodes: state, labels, replicas, leaders, size, load");
+  app.add_subcommand("transactions", "the present timestamp, the safe point and what holds it, old locks");
 }
 
 void add_changes(CLI::App& app, Options& options) {
@@ -51,7 +52,7 @@ void add_changes(CLI::App& app, Options& options) {
 }
 
 void add_repairs(CLI::App& app, Options& options) {
-  CLI::App* drain = app.add_subcommand("drain", "move all replicas away from a node");
+  CLI::App* drain = app.add_subcommand("drain", "move all replicas away from a node, in all key spaces");
   drain->add_option("NODE", options.node, "its name or id, as `quorate range nodes` shows them")->required();
   CLI::Option* remove = drain->add_flag("--remove", options.removes, "then remove it from the cluster, for good");
   drain->add_flag("--no-wait", options.returns_at_once, "only begin it")->excludes(remove);
@@ -62,7 +63,7 @@ void add_repairs(CLI::App& app, Options& options) {
   recover->add_option("--lost", options.lost, "the nodes that will never start again, separated by commas");
   recover->add_flag("--accept-data-loss", options.accepts_loss,
                     "do it; without this flag it only says what may be lost");
-  app.add_subcommand("backup", "save all keys to one file, each range at a moment of its own")
+  app.add_subcommand("backup", "save all keys to one file: txn at one timestamp, raw range by range")
       ->add_option("FILE", options.file, "it is replaced when the backup is complete")
       ->required();
   CLI::App* load = app.add_subcommand("restore", "check a backup, and write its keys to a running cluster");
@@ -86,14 +87,59 @@ std::string_view missing_arguments(const CLI::App& command, const Options& optio
   return "";
 }
 
+/// The key space that the flag or the ids of ranges name.
+Status choose_key_space(const std::string& command, const std::string& flag, Options& options) {
+  for (const ranges::KeySpaceKind kind : ranges::kKeySpaceKinds) {
+    if (flag == ranges::label_of(kind)) {
+      options.key_space = kind;
+    }
+  }
+  if (command == "drain" && options.key_space) {
+    return fail(ErrorCode::invalid, "a node is drained in all key spaces; leave out --key-space");
+  }
+  if (command == "transactions") {
+    if (options.key_space == ranges::KeySpaceKind::raw) {
+      return fail(ErrorCode::invalid, "the raw key space has no transactions; leave out --key-space");
+    }
+    options.key_space = ranges::KeySpaceKind::transactional;
+  }
+  for (const std::uint64_t id : options.range == 0 ? options.ranges : std::vector{options.range}) {
+    const ranges::KeySpaceKind kind = ranges::kind_of(ranges::RangeId(id));
+    if (options.key_space.value_or(kind) != kind) {
+      return fail(ErrorCode::invalid, "range " + std::to_string(id) + " is not in the " +
+                                          std::string(ranges::adjective_of(*options.key_space)) + " key space");
+    }
+    options.key_space = kind;
+  }
+  return {};
+}
+
+Status run_command(const std::string& name, RangeClient& client, const Options& options) {
+  if (name == "restore") {
+    return restore(client, options);
+  }
+  QUORATE_TRY(client.connect(options.key_space));
+  if (client.key_spaces().size() > 1 && (name == "show" || name == "split" || name == "backup")) {
+    return fail(ErrorCode::invalid, "the cluster has two key spaces: add --key-space raw or --key-space txn");
+  }
+  const std::map<std::string, Status (*)(RangeClient&, const Options&)> commands = {
+      {"list", list_ranges},  {"show", show_range},
+      {"nodes", list_nodes},  {"split", split_ranges},
+      {"merge", merge_range}, {"move", move_range},
+      {"drain", drain_node},  {"recover", recover_ranges},
+      {"backup", back_up},    {"transactions", show_transactions}};
+  return commands.at(name)(client, options);
+}
+
 }  // namespace
 
 int range_main(std::span<const std::string> arguments) {
   Options options;
   std::string endpoints = "127.0.0.1:2379";
   client::Security security;
+  std::string key_space;
   int wait_s = 60;
-  CLI::App app("the ranges of the key space for TiKV's clients: show, change, back up", std::string(kRangeCommand));
+  CLI::App app("the ranges of the key spaces for TiKV's clients: show, change, back up", std::string(kRangeCommand));
   app.require_subcommand(1);
   add_security_flags(app, security);
   app.add_option("--endpoints", endpoints, "the client URL of one node or several, separated by commas")
@@ -102,6 +148,8 @@ int range_main(std::span<const std::string> arguments) {
   app.add_option("-w,--write-out", options.format, "simple or json")
       ->capture_default_str()
       ->check(CLI::IsMember({"simple", "json"}));
+  app.add_option("--key-space", key_space, "raw or txn; split, backup and show --at need it if the cluster has both")
+      ->check(CLI::IsMember({"raw", "txn"}));
   app.add_flag("--hex", options.is_hex, "keys are hexadecimal; otherwise they are text, with \\xNN for any byte");
   app.add_option("--wait", wait_s, "give up after so many seconds without progress")
       ->capture_default_str()
@@ -117,15 +165,11 @@ int range_main(std::span<const std::string> arguments) {
   if (const std::string_view missing = missing_arguments(command, options); !missing.empty()) {
     return complain(kRangeCommand, std::string(missing), 2);
   }
-  const std::map<std::string, Status (*)(RangeClient&, const Options&)> commands = {
-      {"list", list_ranges},  {"show", show_range}, {"nodes", list_nodes}, {"split", split_ranges},
-      {"merge", merge_range}, {"move", move_range}, {"drain", drain_node}, {"recover", recover_ranges},
-      {"backup", back_up},    {"restore", restore}};
-  RangeClient client(endpoints, security, std::chrono::seconds(wait_s));
-  Status done = command.get_name() == "restore" ? Status() : client.connect();
-  if (done) {
-    done = commands.at(command.get_name())(client, options);
+  if (const Status chosen = choose_key_space(command.get_name(), key_space, options); !chosen) {
+    return complain(kRangeCommand, chosen.error().text, 2);
   }
+  RangeClient client(endpoints, security, std::chrono::seconds(wait_s));
+  const Status done = run_command(command.get_name(), client, options);
   return done ? 0 : complain(kRangeCommand, done.error().text);
 }
 

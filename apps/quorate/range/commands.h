@@ -2,6 +2,7 @@
 // The commands of `quorate range`. Each prints its result on stdout and its progress on stderr, and can be repeated.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,15 +12,16 @@ namespace quorate::range_cli {
 
 struct Options {
   std::string format = "simple";
-  bool is_hex = false;            ///< the keys in the arguments
-  std::uint64_t range = 0;        ///< show, merge, move
-  std::string key;                ///< show; the first key of list; the prefix of split
-  std::uint64_t limit = ~0ULL;    ///< list
-  std::vector<std::string> keys;  ///< split
-  std::string file;               ///< split, backup, restore
-  std::uint32_t count = 0;        ///< split
-  bool uses_digits = false;       ///< split
-  std::string voters;             ///< this and the next three: move
+  std::optional<ranges::KeySpaceKind> key_space;  ///< by the flag or by the range; nothing: all
+  bool is_hex = false;                            ///< the keys in the arguments
+  std::uint64_t range = 0;                        ///< show, merge, move
+  std::string key;                                ///< show; the first key of list; the prefix of split
+  std::uint64_t limit = ~0ULL;                    ///< list
+  std::vector<std::string> keys;                  ///< split
+  std::string file;                               ///< split, backup, restore
+  std::uint32_t count = 0;                        ///< split
+  bool uses_digits = false;                       ///< split
+  std::string voters;                             ///< this and the next three: move
   std::string from;
   std::string to;
   std::string leader;
@@ -37,6 +39,7 @@ struct Options {
 };
 
 // show.cc
+/// This and list_nodes() cover all key spaces of the client.
 [[nodiscard]] Status list_ranges(RangeClient& client, const Options& options);
 [[nodiscard]] Status show_range(RangeClient& client, const Options& options);
 [[nodiscard]] Status list_nodes(RangeClient& client, const Options& options);
@@ -52,10 +55,15 @@ struct Options {
 /// The keys of `all` ascend. There may be any number of them.
 [[nodiscard]] Status split_at(RangeClient& client, const ranges::SplitOrder& all);
 
+// These cover all key spaces of the client.
 [[nodiscard]] Status drain_node(RangeClient& client, const Options& options);
 [[nodiscard]] Status recover_ranges(RangeClient& client, const Options& options);
 
-// backup.cc
+// transactions.cc
+[[nodiscard]] Status show_transactions(RangeClient& client, const Options& options);
+/// The number, and its time in UTC.
+[[nodiscard]] std::string timestamp_text(ranges::mvcc::Timestamp ts);
+
 [[nodiscard]] Status back_up(RangeClient& client, const Options& options);
 /// Connects the client itself, after it has checked the file.
 [[nodiscard]] Status restore(RangeClient& client, const Options& options);

@@ -14,6 +14,11 @@
 namespace quorate::range_cli {
 namespace {
 
+/// As in "transactional replicas". With one key space the word is not needed.
+std::string replicas_word(const RangeClient& client) {
+  return (client.key_spaces().size() > 1 ? std::string(ranges::adjective_of(client.kind())) + " " : "") + "replicas";
+}
+
 Status check_room(const RangeClient& client, const ranges::NodeTotals& drained) {
   const auto others = static_cast<std::uint64_t>(std::ranges::count_if(
       client.nodes().nodes, [&drained](const auto& one) { return one.is_usable() && one.node.id != drained.node.id; }));
@@ -21,9 +26,47 @@ Status check_room(const RangeClient& client, const ranges::NodeTotals& drained) 
     return {};
   }
   return fail(ErrorCode::invalid,
-              "the " + std::to_string(drained.replicas) + " replicas of " + drained.node.name +
+              "the " + std::to_string(drained.replicas) + " " + replicas_word(client) + " of " + drained.node.name +
                   " have nowhere to go: each range needs " + std::to_string(client.nodes().replicas) + " nodes, and " +
                   std::to_string(others) + " others can take replicas. Add a node first: `quorate serve --join`");
+}
+
+/// The node as one key space knows it.
+struct Share {
+  ranges::KeySpaceKind kind;
+  ranges::NodeTotals totals;
+};
+
+/// Not empty. A node that was lost before a key space began is not in that one.
+Result<std::vector<Share>> find_shares(RangeClient& client, std::string name) {
+  std::vector<Share> shares;
+  Error unknown;
+  for (const ranges::KeySpaceKind kind : client.key_spaces()) {
+    client.use(kind);
+    const Result<const ranges::NodeTotals*> found = client.find_node(name);
+    if (found) {
+      shares.push_back({kind, **found});
+      name = hex((*found)->node.id.value());
+    } else if (found.error().code == ErrorCode::not_found) {
+      unknown = found.error();
+    } else {
+      return std::unexpected(found.error());
+    }
+  }
+  return shares.empty() ? Result<std::vector<Share>>(std::unexpected(unknown)) : shares;
+}
+
+/// Changes nothing unless every key space has room.
+Status set_draining(RangeClient& client, const std::vector<Share>& shares, bool is_draining) {
+  for (const Share& share : shares) {
+    client.use(share.kind);
+    QUORATE_TRY(is_draining ? check_room(client, share.totals) : Status());
+  }
+  for (const Share& share : shares) {
+    client.use(share.kind);
+    QUORATE_TRY(client.order(ranges::DrainOrder{.node = share.totals.node.id, .is_draining = is_draining}));
+  }
+  return {};
 }
 
 /// The timeout begins again with each replica that leaves.
@@ -38,8 +81,8 @@ Status wait_until_empty(RangeClient& client, const std::string& id, std::uint64_
       const ranges::NodeTotals& node = **found;
       QUORATE_TRY(check_room(client, node));
       const std::string left = node.node.name + " has " + std::to_string(node.replicas) + " of " +
-                               std::to_string(at_first) + " replicas left (" + size_text(node.size_bytes) +
-                               "), and leads " + std::to_string(node.leaders);
+                               std::to_string(at_first) + " " + replicas_word(client) + " left (" +
+                               size_text(node.size_bytes) + "), and leads " + std::to_string(node.leaders);
       if (node.replicas >= least) {
         return fail(ErrorCode::busy, left);
       }
@@ -78,35 +121,38 @@ Status try_to_remove(RangeClient& client, NodeId node, const std::string& name) 
 }  // namespace
 
 Status drain_node(RangeClient& client, const Options& options) {
-  const Result<const ranges::NodeTotals*> found = client.find_node(options.node);
-  QUORATE_TRY(found);
-  const ranges::NodeTotals before = **found;
-  const std::string& name = before.node.name;
-  const std::string id = hex(before.node.id.value());
+  const Result<std::vector<Share>> shares = find_shares(client, options.node);
+  QUORATE_TRY(shares);
+  const ranges::NodeView& node = shares->front().totals.node;
+  const std::string& name = node.name;
+  const std::string id = hex(node.id.value());
   const auto finish = [&](std::string_view state, const std::string& text) {
     print_line(options.is_json() ? json::Object().text("id", id).text("name", name).text("state", state).done()
                                  : name + text);
     return Status();
   };
-  QUORATE_TRY(options.undoes ? Status() : check_room(client, before));
-  QUORATE_TRY(client.order(ranges::DrainOrder{.node = before.node.id, .is_draining = !options.undoes}));
+  QUORATE_TRY(set_draining(client, *shares, !options.undoes));
   if (options.undoes) {
     return finish("serving", " gets replicas again");
   }
   if (options.returns_at_once) {
     return finish("draining", " is being drained; `quorate range nodes` shows how far it is");
   }
-  // Replicas may have been on their way to the node, so look at least once after the order.
-  if (const Status empty = wait_until_empty(client, id, std::max<std::uint64_t>(before.replicas, 1)); !empty) {
-    return fail(empty.error().code,
-                empty.error().text + ". The drain goes on: repeat this command, or end it with --undo");
+  for (const Share& share : *shares) {
+    client.use(share.kind);
+    // Replicas may have been on their way to the node, so look at least once after the order.
+    const Status empty = wait_until_empty(client, id, std::max<std::uint64_t>(share.totals.replicas, 1));
+    if (!empty) {
+      return fail(empty.error().code,
+                  empty.error().text + ". The drain goes on: repeat this command, or end it with --undo");
+    }
   }
   if (!options.removes) {
     return finish("drained",
                   " has no replicas, and gets none. Repeat this command with --remove to remove it from the "
                   "cluster, or with --undo to use it again");
   }
-  QUORATE_TRY(client.repeat([&] { return try_to_remove(client, before.node.id, name); }));
+  QUORATE_TRY(client.repeat([&] { return try_to_remove(client, node.id, name); }));
   return finish("removed", " is removed from the cluster, and stops by itself. Its data directory can be deleted");
 }
 

@@ -16,8 +16,9 @@ namespace {
 struct Recovery {
   ranges::RangeReport range;
   NodeId survivor;
-  RangeId parent{};  ///< set if the lost range was never reported; then `range` has only its keys
+  ranges::RangeId parent{};  ///< set if the lost range was never reported; then `range` has only its keys
 
+  [[nodiscard]] ranges::RangeId named_range() const { return parent.is_none() ? range.descriptor.id : parent; }
   [[nodiscard]] std::string_view loss() const {
     const ranges::Descriptor& descriptor = range.descriptor;
     return descriptor.has_voter(survivor)    ? "the last writes; more if that node has crashed or was behind"
@@ -81,6 +82,18 @@ Result<std::vector<Recovery>> plan_recoveries(RangeClient& client, const Options
   return recoveries;
 }
 
+Result<std::vector<Recovery>> plan_all_recoveries(RangeClient& client, const Options& options,
+                                                  const std::vector<NodeId>& lost) {
+  std::vector<Recovery> all;
+  for (const ranges::KeySpaceKind kind : client.key_spaces()) {
+    client.use(kind);
+    const Result<std::vector<Recovery>> recoveries = plan_recoveries(client, options, lost);
+    QUORATE_TRY(recoveries);
+    all.insert(all.end(), recoveries->begin(), recoveries->end());
+  }
+  return all;
+}
+
 void print_recoveries(const RangeClient& client, const std::vector<Recovery>& recoveries, std::FILE* out) {
   std::vector<std::vector<std::string>> rows = {{"RANGE", "VOTERS", "CONTINUES ON", "MAY BE LOST", "KEYS"}};
   for (const Recovery& one : recoveries) {
@@ -89,6 +102,10 @@ void print_recoveries(const RangeClient& client, const std::vector<Recovery>& re
                     client.name_of(one.survivor), std::string(one.loss()), interval_text(range)});
   }
   std::fputs(table_of(std::move(rows)).c_str(), out);
+  if (ranges::kind_of(recoveries.back().named_range()) == ranges::KeySpaceKind::transactional) {
+    std::fputs("A transaction that loses a write here keeps its other writes. A restored backup has no such parts.\n",
+               out);
+  }
   std::fflush(out);
 }
 
@@ -97,6 +114,7 @@ std::string recoveries_json(const RangeClient& client, const std::vector<Recover
     const ranges::Descriptor& range = one.range.descriptor;
     return json::Object()
         .number("id", range.id.value())
+        .text("key_space", ranges::label_of(ranges::kind_of(one.named_range())))
         .text("start_hex", bytes_to_hex(range.start))
         .text("end_hex", bytes_to_hex(range.end))
         .text("survivor", client.name_of(one.survivor))
@@ -115,7 +133,7 @@ Status recover_ranges(RangeClient& client, const Options& options) {
       return fail(ErrorCode::invalid, one.node.name + " is up, so it is not lost; leave it out of --lost");
     }
   }
-  const Result<std::vector<Recovery>> recoveries = plan_recoveries(client, options, *lost);
+  const Result<std::vector<Recovery>> recoveries = plan_all_recoveries(client, options, *lost);
   QUORATE_TRY(recoveries);
   if (options.is_json()) {
     print_line(recoveries_json(client, *recoveries));
@@ -134,7 +152,8 @@ Status recover_ranges(RangeClient& client, const Options& options) {
   }
   Progress progress;
   for (std::size_t done = 0; const Recovery& one : *recoveries) {
-    QUORATE_TRY(client.order(ranges::RecoverOrder{.range = one.parent.is_none() ? one.range.descriptor.id : one.parent,
+    client.use(ranges::kind_of(one.named_range()));
+    QUORATE_TRY(client.order(ranges::RecoverOrder{.range = one.named_range(),
                                                   .survivor = one.survivor,
                                                   .lost = *lost,
                                                   .is_unreported_child = !one.parent.is_none()}));

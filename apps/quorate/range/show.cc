@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <functional>
 #include <utility>
 
 #include "base/text.h"
@@ -16,6 +17,7 @@ namespace quorate::range_cli {
 namespace {
 
 using ranges::RangeReport;
+using Rows = std::vector<std::vector<std::string>>;
 
 std::string or_dash(const std::string& text) { return text.empty() ? "-" : text; }
 
@@ -41,6 +43,7 @@ std::string range_json(const RangeClient& client, const RangeReport& range) {
   const ranges::Descriptor& descriptor = range.descriptor;
   return json::Object()
       .number("id", descriptor.id.value())
+      .text("key_space", ranges::label_of(client.kind()))
       .text("start", ranges::key_text(descriptor.start))
       .text("end", ranges::key_text(descriptor.end))
       .text("start_hex", bytes_to_hex(descriptor.start))
@@ -89,6 +92,47 @@ std::string placement_text(const RangeClient& client, const RangeReport& range) 
   }
 }
 
+/// Prints a table for each key space, or one JSON array for all. `add` adds the rows or objects of the one in use.
+Status print_key_spaces(RangeClient& client, const Options& options, const std::vector<std::string>& heading,
+                        const std::function<Status(Rows& rows, std::vector<std::string>& objects)>& add) {
+  std::vector<std::string> objects;
+  std::vector<std::string> tables;
+  for (const ranges::KeySpaceKind kind : client.key_spaces()) {
+    client.use(kind);
+    Rows rows = {heading};
+    QUORATE_TRY(add(rows, objects));
+    const std::string title = "key space " + std::string(ranges::label_of(kind)) + ":\n";
+    tables.push_back((client.key_spaces().size() > 1 ? title : "") + table_of(std::move(rows)));
+  }
+  std::fputs((options.is_json() ? json::list(objects) + "\n" : join(tables, "\n")).c_str(), stdout);
+  return {};
+}
+
+std::vector<std::string> range_row(const RangeClient& client, const RangeReport& range, bool is_hex) {
+  const ranges::Descriptor& descriptor = range.descriptor;
+  return {std::to_string(descriptor.id.value()),
+          std::string(ranges::name_of(range.condition)),
+          or_dash(client.name_of(range.leader)),
+          client.names_of(descriptor.voters),
+          size_text(range.size_bytes),
+          std::to_string(range.load),
+          or_dash(is_hex ? bytes_to_hex(descriptor.start) : ranges::key_text(descriptor.start))};
+}
+
+std::vector<std::string> node_row(const ranges::NodeTotals& one) {
+  const ranges::NodeView& node = one.node;
+  return {node.name,
+          std::string(ranges::name_of(node.health)) + (node.is_draining ? ", draining" : ""),
+          or_dash(node.zone),
+          or_dash(node.host),
+          std::to_string(one.replicas),
+          std::to_string(one.leaders),
+          size_text(one.size_bytes),
+          std::to_string(one.load),
+          one.address,
+          hex(node.id.value())};
+}
+
 }  // namespace
 
 Result<std::string> parse_key(std::string_view text, const Options& options) {
@@ -114,21 +158,16 @@ std::string interval_text(const ranges::Descriptor& range) {
 Status list_ranges(RangeClient& client, const Options& options) {
   const Result<std::string> from = parse_key(options.key, options);
   QUORATE_TRY(from);
-  std::vector<std::string> objects;
-  std::vector<std::vector<std::string>> rows = {{"ID", "STATE", "LEADER", "VOTERS", "SIZE", "REQUESTS/S", "FIRST KEY"}};
-  QUORATE_TRY(client.for_each_range({.from = *from, .limit = options.limit}, [&](const RangeReport& range) {
-    const ranges::Descriptor& descriptor = range.descriptor;
-    if (options.is_json()) {
-      objects.push_back(range_json(client, range));
-      return;
-    }
-    rows.push_back({std::to_string(descriptor.id.value()), std::string(ranges::name_of(range.condition)),
-                    or_dash(client.name_of(range.leader)), client.names_of(descriptor.voters),
-                    size_text(range.size_bytes), std::to_string(range.load),
-                    or_dash(options.is_hex ? bytes_to_hex(descriptor.start) : ranges::key_text(descriptor.start))});
-  }));
-  std::fputs((options.is_json() ? json::list(objects) + "\n" : table_of(std::move(rows))).c_str(), stdout);
-  return {};
+  const auto add = [&](Rows& rows, std::vector<std::string>& objects) {
+    return client.for_each_range({.from = *from, .limit = options.limit}, [&](const RangeReport& range) {
+      if (options.is_json()) {
+        objects.push_back(range_json(client, range));
+      } else {
+        rows.push_back(range_row(client, range, options.is_hex));
+      }
+    });
+  };
+  return print_key_spaces(client, options, {"ID", "STATE", "LEADER", "VOTERS", "SIZE", "REQUESTS/S", "FIRST KEY"}, add);
 }
 
 Status show_range(RangeClient& client, const Options& options) {
@@ -157,19 +196,18 @@ Status show_range(RangeClient& client, const Options& options) {
 }
 
 Status list_nodes(RangeClient& client, const Options& options) {
-  std::vector<ranges::NodeTotals> nodes = client.nodes().nodes;
-  std::ranges::sort(nodes, {}, [](const ranges::NodeTotals& one) { return one.node.name; });
-  std::vector<std::vector<std::string>> rows = {
-      {"NAME", "STATE", "ZONE", "HOST", "REPLICAS", "LEADERS", "SIZE", "REQUESTS/S", "ADDRESS", "ID"}};
-  for (const ranges::NodeTotals& one : nodes) {
-    const ranges::NodeView& node = one.node;
-    rows.push_back({node.name, std::string(ranges::name_of(node.health)) + (node.is_draining ? ", draining" : ""),
-                    or_dash(node.zone), or_dash(node.host), std::to_string(one.replicas), std::to_string(one.leaders),
-                    size_text(one.size_bytes), std::to_string(one.load), one.address, hex(node.id.value())});
-  }
-  std::fputs((options.is_json() ? json::list(nodes, ranges::node_json) + "\n" : table_of(std::move(rows))).c_str(),
-             stdout);
-  return {};
+  const auto add = [&client](Rows& rows, std::vector<std::string>& objects) {
+    std::vector<ranges::NodeTotals> nodes = client.nodes().nodes;
+    std::ranges::sort(nodes, {}, [](const ranges::NodeTotals& one) { return one.node.name; });
+    for (const ranges::NodeTotals& one : nodes) {
+      rows.push_back(node_row(one));
+      objects.push_back(ranges::node_json(one).text("key_space", ranges::label_of(client.kind())).done());
+    }
+    return Status();
+  };
+  return print_key_spaces(
+      client, options, {"NAME", "STATE", "ZONE", "HOST", "REPLICAS", "LEADERS", "SIZE", "REQUESTS/S", "ADDRESS", "ID"},
+      add);
 }
 
 }  // namespace quorate::range_cli

@@ -1,31 +1,30 @@
 #include "ranges/admin/calls.h"
 
 #include <algorithm>
-#include <chrono>
 #include <iterator>
 #include <utility>
 
 #include "ranges/admin/key_text.h"
 #include "ranges/admin/range_map.h"
+#include "ranges/admin/transaction_messages.h"
 
 namespace quorate::ranges {
 namespace {
 
-constexpr Duration kAdminCallTimeout = std::chrono::seconds(5);
 constexpr std::size_t kMostListedRanges = 2000;
 constexpr std::size_t kMostListedKeyBytes = 1U << 20;
 constexpr std::size_t kMostUploadBytes = kMaxWriteBytes + kMaxCallBytes;
 
-std::unexpected<Error> malformed_call() { return fail(ErrorCode::invalid, "the request is malformed"); }
-
-std::unexpected<Error> range_not_known(ByteView key) {
-  return fail(ErrorCode::busy, "this node does not know the range of the key `" + key_text(key) + "` yet");
-}
-
-std::unexpected<Error> refusal_by_range(const Reply& reply) {
-  return fail(ErrorCode::busy, !reply.why.empty()               ? reply.why
-                               : reply.verdict == Verdict::busy ? "the range is busy"
-                                                                : "the range or its leader has changed");
+/// Turns the user's keys into bounds.
+Status encode_split_keys(KeySpaceKind kind, SplitOrder& order) {
+  for (std::string& key : order.keys) {
+    if (key.size() > max_user_key_bytes(kind)) {
+      return fail(ErrorCode::invalid, "a key to split at has " + std::to_string(key.size()) + " bytes; the limit is " +
+                                          std::to_string(max_user_key_bytes(kind)));
+    }
+    key = bound_of(kind, key);
+  }
+  return {};
 }
 
 }  // namespace
@@ -40,29 +39,54 @@ AdminCalls::~AdminCalls() {
 
 void AdminCalls::add_to(service::OperatorCalls& calls) {
   const auto add = [&](std::string_view name, bool needs_root, void (AdminCalls::*serve)(const Buffer&, Done)) {
-    calls[std::string(name)] = {
+    calls[call_name(kind(), name)] = {
         needs_root, [this, serve](const Buffer& request, Done done) { (this->*serve)(request, std::move(done)); }};
   };
   add(kNodesCall, false, &AdminCalls::serve_nodes);
   add(kListCall, false, &AdminCalls::serve_list);
   add(kMapCall, false, &AdminCalls::serve_map);
   add(kOrderCall, true, &AdminCalls::serve_order);
-  add(kDumpCall, true, &AdminCalls::serve_dump);
   add(kLoadCall, true, &AdminCalls::serve_load);
+  if (transactions_ == nullptr) {
+    add(kDumpCall, true, &AdminCalls::serve_dump);
+    return;
+  }
+  add(kReportCall, false, &AdminCalls::serve_report);
+  add(kTimestampCall, true, &AdminCalls::serve_timestamp);
+  add(kHoldCall, true, &AdminCalls::serve_hold);
+  add(kPageCall, true, &AdminCalls::serve_page);
+}
+
+std::unexpected<Error> AdminCalls::malformed() { return fail(ErrorCode::invalid, "the request is malformed"); }
+
+std::unexpected<Error> AdminCalls::refusal_of(const Reply& reply) {
+  return fail(reply.verdict == Verdict::invalid ? ErrorCode::invalid : ErrorCode::busy,
+              !reply.why.empty()               ? reply.why
+              : reply.verdict == Verdict::busy ? "the range is busy"
+                                               : "the range or its leader has changed");
 }
 
 // ---- what this node knows -------------------------------------------------------------------------------
 
+Result<const Descriptor*> AdminCalls::locate(ByteView key) const {
+  if (const std::optional<RangeView> range = space_.locate(bound_of(kind(), key))) {
+    return range->descriptor;
+  }
+  return fail(ErrorCode::busy, "this node does not know the range of the key `" + key_text(key) + "` yet");
+}
+
 NodeList AdminCalls::list_nodes() {
   const Census& census = census_.present();
-  return {.nodes = census.nodes, .replicas = replicas_, .ranges = census.ranges};
+  return {.nodes = census.nodes, .replicas = replicas(), .ranges = census.ranges};
 }
 
 Result<RangeList> AdminCalls::list_ranges(const ListQuery& query) const {
   const Directory& directory = space_.directory();
-  const RangeEntry* first = query.range.is_none() ? directory.find(query.from) : directory.find(query.range);
+  const RangeEntry* first =
+      query.range.is_none() ? directory.find(bound_of(kind(), query.from)) : directory.find(query.range);
   if (first == nullptr && query.range.is_none()) {
-    return fail(ErrorCode::busy, "there is no range yet: ranges begin when all members run with --tikv-raw-listen");
+    return fail(ErrorCode::busy,
+                "there is no range yet: ranges begin when all members run with " + std::string(listen_flag(kind())));
   }
   if (first == nullptr) {
     return fail(ErrorCode::not_found, "there is no range " + std::to_string(query.range.value()) +
@@ -80,17 +104,17 @@ Result<RangeList> AdminCalls::list_ranges(const ListQuery& query) const {
   for (auto at = directory.ranges.find(first->descriptor.start); at != directory.ranges.end(); ++at) {
     if (list.ranges.size() >= std::clamp<std::uint64_t>(query.limit, 1, kMostListedRanges) ||
         key_bytes > kMostListedKeyBytes) {
-      list.next = at->first;
+      list.next = user_key_of(kind(), at->first);
       break;
     }
     const RangeView view = space_.view_of(at->second);
     const auto step = steps.find(view.descriptor->id);
-    list.ranges.push_back({.descriptor = *view.descriptor,
+    list.ranges.push_back({.descriptor = with_user_keys(*view.descriptor),
                            .left = at == directory.ranges.begin() ? RangeId() : std::prev(at)->second.descriptor.id,
                            .leader = view.leader,
                            .size_bytes = view.size_bytes,
                            .load = view.load,
-                           .condition = condition_of(view, nodes, replicas_),
+                           .condition = condition_of(view, nodes, replicas()),
                            .step = step == steps.end() ? std::nullopt : std::optional(*step->second)});
     key_bytes += at->first.size();
   }
@@ -101,14 +125,13 @@ void AdminCalls::serve_nodes(const Buffer& /*request*/, Done done) { done(encode
 
 void AdminCalls::serve_list(const Buffer& request, Done done) {
   const std::optional<ListQuery> query = decode_list_query(request.view());
-  const Result<RangeList> list = query ? list_ranges(*query) : malformed_call();
+  const Result<RangeList> list = query ? list_ranges(*query) : malformed();
   done(list ? Result<std::string>(encode_call(*list)) : std::unexpected(list.error()));
 }
 
 void AdminCalls::serve_map(const Buffer& request, Done done) {
   const std::optional<MapQuery> query = decode_map_query(request.view());
-  done(query ? Result<std::string>(draw_map(*query, list_nodes(), all_ranges(space_), space_.steps()))
-             : malformed_call());
+  done(query ? Result<std::string>(draw_map(*query, list_nodes(), space_.ranges(), space_.steps())) : malformed());
 }
 
 // ---- calls that wait for the key space ------------------------------------------------------------------
@@ -116,11 +139,17 @@ void AdminCalls::serve_map(const Buffer& request, Done done) {
 void AdminCalls::serve_order(const Buffer& request, Done done) {
   std::optional<Order> order = decode_order_call(request.view());
   if (!order) {
-    done(malformed_call());
+    done(malformed());
     return;
   }
+  if (auto* split = std::get_if<SplitOrder>(&*order)) {
+    if (const Status encoded = encode_split_keys(kind(), *split); !encoded) {
+      done(std::unexpected(encoded.error()));
+      return;
+    }
+  }
   Waiting& call = wait(std::move(done));
-  call.tickets.push_back(space_.order(std::move(*order), clock_.now() + kAdminCallTimeout,
+  call.tickets.push_back(space_.order(std::move(*order), call.deadline,
                                       Callback<const Status&>::to<&AdminCalls::on_ordered>(this, last_number_)));
 }
 
@@ -133,32 +162,31 @@ void AdminCalls::serve_dump(const Buffer& request, Done done) {
   std::optional<Request> wanted = decode_request(request);
   const Dump* dump = wanted ? std::get_if<Dump>(&wanted->operation) : nullptr;
   if (dump == nullptr) {
-    done(malformed_call());
+    done(malformed());
     return;
   }
   if (dump->view == 0) {
-    const std::optional<RangeView> range = space_.locate(dump->from.view());
+    const Result<const Descriptor*> range = locate(dump->from.view());
     if (!range) {
-      done(range_not_known(dump->from.view()));
+      done(std::unexpected(range.error()));
       return;
     }
-    wanted->range = range->descriptor->id;
-    wanted->version = range->descriptor->version;
+    wanted->range = (*range)->id;
+    wanted->version = (*range)->version;
   }
   Waiting& call = wait(std::move(done));
-  call.tickets.push_back(space_.route(std::move(*wanted), clock_.now() + kAdminCallTimeout,
-                                      ReplyTo::to<&AdminCalls::on_dumped>(this, last_number_)));
+  call.tickets.push_back(
+      space_.route(std::move(*wanted), call.deadline, ReplyTo::to<&AdminCalls::on_dumped>(this, last_number_)));
 }
 
 void AdminCalls::on_dumped(std::uint64_t number, const Reply& reply) {
-  finish(number,
-         reply.verdict == Verdict::done ? Result<std::string>(encode_reply(reply).view()) : refusal_by_range(reply));
+  finish(number, reply.verdict == Verdict::done ? Result<std::string>(encode_reply(reply).view()) : refusal_of(reply));
 }
 
 void AdminCalls::serve_load(const Buffer& request, Done done) {
   const std::optional<LoadPiece> piece = decode_load_piece(request.view());
   if (!piece || piece->offset > kMostUploadBytes) {
-    done(malformed_call());
+    done(malformed());
     return;
   }
   if (piece->offset == 0) {
@@ -172,25 +200,29 @@ void AdminCalls::serve_load(const Buffer& request, Done done) {
   if (!piece->is_last) {
     done("");
   } else if (std::optional<std::vector<Pair>> pairs = decode_pairs(Buffer::adopt(std::exchange(uploaded_, {})))) {
-    load(std::move(*pairs), std::move(done));
+    load(std::move(*pairs), piece->start_ts, std::move(done));
   } else {
-    done(malformed_call());
+    done(malformed());
   }
 }
 
 /// Writes to all ranges of the pairs at once.
-void AdminCalls::load(std::vector<Pair> pairs, Done done) {
+void AdminCalls::load(std::vector<Pair> pairs, mvcc::Timestamp start_ts, Done done) {
   std::vector<Request> puts;
-  const Descriptor* range = nullptr;
+  Descriptor range;
   for (Pair& pair : pairs) {
-    if (range == nullptr || !range->contains(pair.key.view())) {
-      const std::optional<RangeView> found = space_.locate(pair.key.view());
+    if (transactions_ != nullptr && pair.ttl_s != 0) {
+      done(fail(ErrorCode::invalid, "a key of a transaction cannot expire"));
+      return;
+    }
+    if (puts.empty() || !range.contains(pair.key.view())) {
+      const Result<const Descriptor*> found = locate(pair.key.view());
       if (!found) {
-        done(range_not_known(pair.key.view()));
+        done(std::unexpected(found.error()));
         return;
       }
-      range = found->descriptor;
-      puts.push_back({.range = range->id, .version = range->version, .operation = Put{}});
+      range = with_user_keys(**found);
+      puts.push_back({.range = range.id, .version = range.version, .operation = Put{}});
     }
     std::get<Put>(puts.back().operation).pairs.push_back(std::move(pair));
   }
@@ -201,8 +233,11 @@ void AdminCalls::load(std::vector<Pair> pairs, Done done) {
   Waiting& call = wait(std::move(done));
   call.unanswered = puts.size();
   for (Request& put : puts) {
-    call.tickets.push_back(space_.route(std::move(put), clock_.now() + kAdminCallTimeout,
-                                        ReplyTo::to<&AdminCalls::on_loaded>(this, last_number_)));
+    if (transactions_ != nullptr) {
+      put.operation = mvcc::Operation(as_transaction(std::get<Put>(put.operation), start_ts));
+    }
+    call.tickets.push_back(
+        space_.route(std::move(put), call.deadline, ReplyTo::to<&AdminCalls::on_loaded>(this, last_number_)));
   }
 }
 
@@ -211,14 +246,19 @@ void AdminCalls::load(std::vector<Pair> pairs, Done done) {
 void AdminCalls::on_loaded(std::uint64_t number, const Reply& reply) {
   Waiting& call = waiting_.at(number);
   if (reply.verdict != Verdict::done) {
-    call.answer = reply.verdict == Verdict::invalid ? fail(ErrorCode::invalid, reply.why) : refusal_by_range(reply);
+    call.answer = refusal_of(reply);
+    take_errors(call, reply.transactional());
+  } else if (transactions_ != nullptr && reply.transactional().commit_ts == 0) {
+    call.answer = fail(ErrorCode::busy, "a range has only locked the keys");  // the next attempt rolls that back
   }
   if (--call.unanswered == 0) {
-    finish(number, call.answer);
+    resolve_and_finish(number);
   }
 }
 
-AdminCalls::Waiting& AdminCalls::wait(Done done) { return waiting_[++last_number_] = {.done = std::move(done)}; }
+AdminCalls::Waiting& AdminCalls::wait(Done done) {
+  return waiting_[++last_number_] = {.done = std::move(done), .deadline = clock_.now() + kTimeout};
+}
 
 void AdminCalls::finish(std::uint64_t number, const Result<std::string>& answer) {
   waiting_.extract(number).mapped().done(answer);

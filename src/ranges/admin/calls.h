@@ -1,11 +1,13 @@
 #pragma once
-// The server's side of `quorate range`: answers the calls of messages.h from one node's key space.
+// The server's side of `quorate range`: answers the calls of messages.h and transaction_messages.h from one
+// node's key space.
 //
 // Invariants:
 //   1. A call that changes something, or reads values, needs root.
 //   2. Each call ends within a few seconds. Commands repeat calls, so the node keeps nothing for them but one upload.
 // Owned by the hosted service, on the loop. Destroy it before the key space is closed.
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -13,15 +15,16 @@
 #include <vector>
 
 #include "ranges/admin/messages.h"
+#include "ranges/transactions/transactions.h"
 #include "service/operator_call.h"
 
 namespace quorate::ranges {
 
 class AdminCalls {
  public:
-  /// The arguments outlive it. `replicas`: the setting.
-  AdminCalls(KeySpace& space, CensusTaker& census, const env::Clock& clock, std::size_t replicas)
-      : space_(space), census_(census), clock_(clock), replicas_(replicas) {}
+  /// The arguments outlive it. `transactions`: null for a raw key space.
+  AdminCalls(KeySpace& space, Transactions* transactions, CensusTaker& census, const env::Clock& clock, NodeId self)
+      : space_(space), transactions_(transactions), census_(census), clock_(clock), self_(self) {}
   ~AdminCalls();
   AdminCalls(const AdminCalls&) = delete;
   AdminCalls& operator=(const AdminCalls&) = delete;
@@ -31,13 +34,24 @@ class AdminCalls {
  private:
   using Done = service::OperatorCall::Done;
 
+  static constexpr Duration kTimeout = std::chrono::seconds(5);
+
   struct Waiting {
     Done done;
+    Instant deadline;
     std::vector<Ticket> tickets{};
-    std::size_t unanswered = 0;  ///< this and `answer` are only for a load
+    std::size_t unanswered = 0;  ///< only for a load
     Result<std::string> answer{};
+    Descriptor range{};               ///< of a page, with the user's keys
+    std::vector<mvcc::Lock> locks{};  ///< those that were in the way
   };
 
+  [[nodiscard]] static std::unexpected<Error> malformed();
+  [[nodiscard]] static std::unexpected<Error> refusal_of(const Reply& reply);
+  [[nodiscard]] KeySpaceKind kind() const { return space_.options().kind; }
+  [[nodiscard]] std::size_t replicas() const { return space_.options().placement.replicas; }
+  /// The range of the user's `key`. Valid until the loop goes on.
+  [[nodiscard]] Result<const Descriptor*> locate(ByteView key) const;
   [[nodiscard]] NodeList list_nodes();
   [[nodiscard]] Result<RangeList> list_ranges(const ListQuery& query) const;
 
@@ -47,7 +61,7 @@ class AdminCalls {
   void serve_order(const Buffer& request, Done done);
   void serve_dump(const Buffer& request, Done done);
   void serve_load(const Buffer& request, Done done);
-  void load(std::vector<Pair> pairs, Done done);
+  void load(std::vector<Pair> pairs, mvcc::Timestamp start_ts, Done done);
 
   [[nodiscard]] Waiting& wait(Done done);
   void on_ordered(std::uint64_t number, const Status& status);
@@ -55,10 +69,25 @@ class AdminCalls {
   void on_loaded(std::uint64_t number, const Reply& reply);
   void finish(std::uint64_t number, const Result<std::string>& answer);
 
+  // transaction_calls.cc
+  void serve_report(const Buffer& request, Done done);
+  void serve_timestamp(const Buffer& request, Done done);
+  void serve_hold(const Buffer& request, Done done);
+  void serve_page(const Buffer& request, Done done);
+  [[nodiscard]] static mvcc::Prewrite as_transaction(const Put& put, mvcc::Timestamp start_ts);
+  void on_timestamp(std::uint64_t number, const Result<mvcc::Timestamp>& ts);
+  void on_page(std::uint64_t number, const Reply& reply);
+  /// Collects the locks among the errors, and sets the answer if there are errors.
+  static void take_errors(Waiting& call, const mvcc::Reply& reply);
+  /// Ends the call with its `answer`, after an attempt to resolve its `locks`.
+  void resolve_and_finish(std::uint64_t number);
+  void on_resolved(std::uint64_t number, const Result<bool>& are_gone);
+
   KeySpace& space_;
+  Transactions* const transactions_;
   CensusTaker& census_;
   const env::Clock& clock_;
-  const std::size_t replicas_;
+  const NodeId self_;
   std::map<std::uint64_t, Waiting> waiting_;
   std::uint64_t last_number_ = 0;
   std::uint64_t upload_ = 0;  ///< LoadPiece::upload of `uploaded_`

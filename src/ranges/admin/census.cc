@@ -64,15 +64,6 @@ Condition condition_of(const RangeView& range, std::span<const NodeView> nodes, 
                                                      : Condition::ok;
 }
 
-std::vector<RangeView> all_ranges(const KeySpace& space) {
-  std::vector<RangeView> ranges;
-  ranges.reserve(space.directory().ranges.size());
-  for (const auto& [start, entry] : space.directory().ranges) {
-    ranges.push_back(space.view_of(entry));
-  }
-  return ranges;
-}
-
 Census take_census(std::span<const NodeView> nodes, std::span<const RangeView> ranges,
                    const PlacementOptions& options) {
   Census census{.ranges = ranges.size()};
@@ -147,7 +138,7 @@ const Census& CensusTaker::present() {
   }
   taken_ = now;
   changes_ = space_.changes();
-  present_ = take_census(space_.nodes(), all_ranges(space_), options_);
+  present_ = take_census(space_.nodes(), space_.ranges(), options_);
   for (NodeTotals& totals : present_.nodes) {
     if (const auto entry = space_.directory().nodes.find(totals.node.id); entry != space_.directory().nodes.end()) {
       totals.address = entry->second.address;

@@ -39,8 +39,6 @@ enum class Condition : std::uint8_t {
 [[nodiscard]] const NodeView* find_node(std::span<const NodeView> nodes, NodeId node);
 /// `replicas`: the setting. A smaller cluster needs one replica on each node.
 [[nodiscard]] Condition condition_of(const RangeView& range, std::span<const NodeView> nodes, std::size_t replicas);
-/// All ranges of the directory, by key. Valid until the loop goes on.
-[[nodiscard]] std::vector<RangeView> all_ranges(const KeySpace& space);
 
 struct NodeTotals {
   NodeView node{};

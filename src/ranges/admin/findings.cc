@@ -5,12 +5,15 @@
 #include <string>
 
 #include "base/text.h"
+#include "ranges/admin/key_text.h"
 
 namespace quorate::ranges {
 namespace {
 
 using health::Finding;
 using health::Urgency;
+
+constexpr std::uint64_t kLeastOverdueMs = 5000;  ///< one round of the safe point may take so long
 
 /// "range 7 has", or "12 ranges (7, 9, 11, ...) have".
 std::string ranges_have(const std::vector<RangeId>& ranges) {
@@ -123,9 +126,24 @@ void judge_node(const NodeTotals& totals, bool has_room, std::vector<Finding>& f
   }
 }
 
+std::string advice_for(Standstill standstill) {
+  switch (standstill) {
+    case Standstill::hold:
+      return "`quorate range transactions` lists the holds. Let the backup or client that has the oldest one finish, "
+             "or "
+             "stop it";
+    case Standstill::range:
+      return "`quorate range list --key-space txn` shows which ranges are not well, and `quorate range transactions` "
+             "the old locks";
+    default:
+      return "look after the client that sets it; `quorate range transactions` shows its age. If there is no such "
+             "client any more, give all members a --tikv-txn-retention above 0";
+  }
+}
+
 }  // namespace
 
-std::vector<Finding> judge_ranges(const Census& census, const PlacementOptions& options) {
+std::vector<Finding> judge_ranges(const Census& census, const PlacementOptions& options, KeySpaceKind kind) {
   const bool has_room =
       static_cast<std::size_t>(std::ranges::count_if(census.nodes, &NodeTotals::is_usable)) >= options.replicas;
   std::vector<Finding> findings;
@@ -133,6 +151,38 @@ std::vector<Finding> judge_ranges(const Census& census, const PlacementOptions& 
   judge_layout(census, options, has_room, findings);
   for (const NodeTotals& totals : census.nodes) {
     judge_node(totals, has_room, findings);
+  }
+  // Findings with the same texts count as one. That is right only for a dead node.
+  for (Finding& finding : findings) {
+    if (kind == KeySpaceKind::transactional && finding.kind != "node_dead") {
+      finding.headline += " in the transactional key space";
+      finding.over += " in the transactional key space";
+    }
+  }
+  return findings;
+}
+
+std::vector<Finding> judge_transactions(const TransactionsReport& report) {
+  std::vector<Finding> findings;
+  // A backup may take a while, so the old versions of one more retention are accepted.
+  if (report.overdue_ms > std::max(report.retention_ms, kLeastOverdueMs)) {
+    findings.push_back({.kind = "safe_point_stands_still",
+                        .headline = "the safe point of transactions stands still: " + report.why,
+                        .means = "old versions are not removed, so the disks fill up",
+                        .advice = advice_for(report.standstill),
+                        .over = "the safe point of transactions moves again"});
+  }
+  if (!report.old_locks.empty()) {
+    const OldLock& oldest = report.old_locks.front();
+    findings.push_back({.urgency = Urgency::later,
+                        .kind = "old_locks",
+                        .headline = "range " + std::to_string(oldest.range.value()) + " has a lock that is " +
+                                    age_text(report.age_ms_of(oldest.lock.start_ts)) + " old",
+                        .means =
+                            "if its transaction still runs, others wait for these keys. If its client is dead, the "
+                            "next reader or the safe point removes the lock",
+                        .advice = "`quorate range transactions` shows the keys; end the client if it hangs",
+                        .over = "no old lock is left in the ranges that this member leads"});
   }
   return findings;
 }

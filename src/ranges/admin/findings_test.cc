@@ -29,7 +29,7 @@ class RangeFindings : public testing::Test {
     return ranges.emplace_back(RangeView{.descriptor = &descriptor, .leader = NodeId(leader)});
   }
   [[nodiscard]] Census census() const { return take_census(nodes, ranges, {}); }
-  [[nodiscard]] std::vector<health::Finding> findings() const { return judge_ranges(census(), {}); }
+  [[nodiscard]] std::vector<health::Finding> findings() const { return judge_ranges(census(), {}, KeySpaceKind::raw); }
   [[nodiscard]] std::string kinds() const { return join(findings(), " ", &health::Finding::kind); }
 
   std::vector<NodeView> nodes;
@@ -92,6 +92,24 @@ TEST_F(RangeFindings, ShortTroubleOfOneRangeAfterAnotherIsNone) {
   EXPECT_TRUE(trouble.is_waiting());
   EXPECT_EQ(lasting(7), std::vector<RangeId>{RangeId(2)});
   EXPECT_FALSE(trouble.is_waiting());
+}
+
+TEST(TransactionFindings, OnlyASafePointThatIsLongOverdueIsReported) {
+  constexpr std::uint64_t kHourMs = 3'600'000;
+  TransactionsReport report{.now = mvcc::timestamp_at(100 * kHourMs),
+                            .standstill = Standstill::hold,
+                            .overdue_ms = kHourMs,
+                            .safe_point = mvcc::timestamp_at(70 * kHourMs),
+                            .retention_ms = kHourMs};
+  const auto kinds = [&report] {
+    return join(judge_transactions(*decode_transactions_report(encode_call(report))), " ", &health::Finding::kind);
+  };
+  EXPECT_EQ(kinds(), "") << "a backup may take a while";
+  ++report.overdue_ms;
+  EXPECT_EQ(kinds(), "safe_point_stands_still");
+  report.old_locks = {{.range = RangeId(7), .lock = {.start_ts = mvcc::timestamp_at(99 * kHourMs)}}};
+  EXPECT_EQ(kinds(), "safe_point_stands_still old_locks");
+  EXPECT_EQ(judge_transactions(report).back().headline, "range 7 has a lock that is 60 min old");
 }
 
 }  // namespace

@@ -32,6 +32,13 @@ std::optional<std::string> parse_key_text(std::string_view text) {
   return key;
 }
 
+std::string age_text(std::uint64_t time_ms) {
+  const std::uint64_t seconds = time_ms / 1000;
+  return seconds < 120    ? std::to_string(seconds) + " s"
+         : seconds < 7200 ? std::to_string(seconds / 60) + " min"
+                          : std::to_string(seconds / 3600) + " h";
+}
+
 /// Key i is the fraction i / parts, written with so many places that the parts differ by less than 1 %.
 std::vector<std::string> even_keys(ByteView prefix, std::uint32_t parts, Alphabet alphabet) {
   const std::uint64_t base = alphabet == Alphabet::digits ? 10 : 256;

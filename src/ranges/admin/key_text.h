@@ -1,5 +1,5 @@
 #pragma once
-// Keys as operators read and type them. Pure functions.
+// Keys as operators read and type them, and times as they read them. Pure functions.
 
 #include <cstdint>
 #include <optional>
@@ -15,6 +15,9 @@ namespace quorate::ranges {
 [[nodiscard]] std::string key_text(ByteView key);
 /// The reverse of key_text(). Nothing if a backslash does not begin \xNN.
 [[nodiscard]] std::optional<std::string> parse_key_text(std::string_view text);
+
+/// As in "45 s", "12 min" or "30 h", rounded down.
+[[nodiscard]] std::string age_text(std::uint64_t time_ms);
 
 enum class Alphabet : std::uint8_t { bytes, digits };
 /// The `parts` - 1 ascending keys that cut the keys after `prefix` into even parts. `parts`: at most 10,000,000.

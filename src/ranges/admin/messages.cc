@@ -218,12 +218,14 @@ std::string encode_call(const LoadPiece& piece) {
       .number(2, piece.offset)
       .bytes(3, piece.bytes)
       .flag(4, piece.is_last)
+      .number_if_set(5, piece.start_ts)
       .take();
 }
 
 std::optional<LoadPiece> decode_load_piece(ByteView bytes) {
   LoadPiece piece;
-  return codec::read_fields<1, 2, 3, 4>(bytes, piece.upload, piece.offset, piece.bytes, piece.is_last)
+  return codec::read_fields<1, 2, 3, 4, 5>(bytes, piece.upload, piece.offset, piece.bytes, piece.is_last,
+                                           piece.start_ts)
              ? std::optional(piece)
              : std::nullopt;
 }

@@ -1,6 +1,7 @@
 #pragma once
 // The calls of `quorate range`, with their requests and answers.
 //
+// Each key space has its own calls. All keys in them, also the bounds of ranges, are the user's keys.
 // Values. Layout: docs/internals/formats/operator_calls.md. Each decoder returns nothing if the bytes are malformed.
 
 #include <cstddef>
@@ -12,18 +13,24 @@
 #include <vector>
 
 #include "ranges/admin/census.h"
+#include "ranges/admin/key_spaces.h"
 #include "ranges/service/key_space.h"
 
 namespace quorate::ranges {
 
 // Any user may make these calls.
-inline constexpr std::string_view kNodesCall = "ranges/nodes";  ///< answer: NodeList
-inline constexpr std::string_view kListCall = "ranges/list";    ///< ListQuery; answer: RangeList
-inline constexpr std::string_view kMapCall = "ranges/map";      ///< MapQuery; answer: JSON
+inline constexpr std::string_view kNodesCall = "nodes";  ///< answer: NodeList
+inline constexpr std::string_view kListCall = "list";    ///< ListQuery; answer: RangeList
+inline constexpr std::string_view kMapCall = "map";      ///< MapQuery; answer: JSON
 // These need root. After ErrorCode::busy they may be repeated.
-inline constexpr std::string_view kOrderCall = "ranges/order";  ///< Order
-inline constexpr std::string_view kDumpCall = "ranges/dump";    ///< a Request with a Dump; answer: Reply
-inline constexpr std::string_view kLoadCall = "ranges/load";    ///< LoadPiece
+inline constexpr std::string_view kOrderCall = "order";  ///< Order
+inline constexpr std::string_view kDumpCall = "dump";    ///< raw: a Request with a Dump; answer: Reply
+inline constexpr std::string_view kLoadCall = "load";    ///< LoadPiece
+
+/// The name under which a member serves one of the calls above.
+[[nodiscard]] inline std::string call_name(KeySpaceKind kind, std::string_view call) {
+  return (kind == KeySpaceKind::raw ? "ranges/" : "txn-ranges/") + std::string(call);
+}
 
 /// Requests of this size pass the client port, whatever --max-request-bytes is.
 inline constexpr std::size_t kMaxCallBytes = 400U << 10;
@@ -67,7 +74,8 @@ struct LoadPiece {
   std::uint64_t upload = 0;  ///< the client's random number
   std::uint64_t offset = 0;
   ByteView bytes{};
-  bool is_last = true;  ///< the member now writes the pairs
+  bool is_last = true;           ///< the member now writes the pairs
+  mvcc::Timestamp start_ts = 0;  ///< transactional: a new one for each attempt
 };
 
 [[nodiscard]] std::string encode_call(const NodeList& list);

@@ -52,7 +52,7 @@ std::string draw_column(std::span<const RangeView> ranges, std::span<const NodeV
   const Descriptor& first = *ranges.front().descriptor;
   return json::Object()
       .number("id", first.id.value())
-      .text("start", key_text(ByteView(first.start).substr(0, kShownKeyBytes)))
+      .text("start", key_text(user_key_of(kind_of(first.id), first.start).substr(0, kShownKeyBytes)))
       .number("ranges", ranges.size())
       .number("size_bytes", size_bytes)
       .number("load", load)
@@ -78,7 +78,7 @@ std::string step_text(const Step& step, std::span<const NodeTotals> nodes) {
   return "absorbs range " + std::to_string(step.source.value());
 }
 
-std::string node_json(const NodeTotals& totals) {
+json::Object node_json(const NodeTotals& totals) {
   return json::Object()
       .text("id", hex(totals.node.id.value()))
       .text("name", totals.node.name)
@@ -90,8 +90,7 @@ std::string node_json(const NodeTotals& totals) {
       .number("replicas", totals.replicas)
       .number("leaders", totals.leaders)
       .number("size_bytes", totals.size_bytes)
-      .number("load", totals.load)
-      .done();
+      .number("load", totals.load);
 }
 
 std::string draw_map(const MapQuery& query, const NodeList& nodes, std::span<const RangeView> ranges,
@@ -124,7 +123,7 @@ std::string draw_map(const MapQuery& query, const NodeList& nodes, std::span<con
       .number("total", total)
       .number("first", first)
       .number("count", count)
-      .add("nodes", json::list(nodes.nodes, node_json))
+      .add("nodes", json::list(nodes.nodes, [](const NodeTotals& one) { return node_json(one).done(); }))
       .add("columns", json::list(columns))
       .number("step_count", steps.size())
       .add("steps", json::list(steps.first(std::min(steps.size(), kMostListedSteps)), step_json))

@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 
+#include "codec/json.h"
 #include "ranges/admin/messages.h"
 
 namespace quorate::ranges {
@@ -18,7 +19,6 @@ namespace quorate::ranges {
 [[nodiscard]] std::string step_text(const Step& step, std::span<const NodeTotals> nodes);
 /// The id, if the node is not among `nodes`.
 [[nodiscard]] std::string node_name(NodeId node, std::span<const NodeTotals> nodes);
-/// A JSON object.
-[[nodiscard]] std::string node_json(const NodeTotals& totals);
+[[nodiscard]] json::Object node_json(const NodeTotals& totals);
 
 }  // namespace quorate::ranges

@@ -4,25 +4,40 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
-#include "ranges/service/key_space.h"
+#include "ranges/admin/key_spaces.h"
+#include "ranges/admin/transaction_messages.h"
 
 namespace quorate::server {
 namespace {
 
+/// Adds whole numbers to `metrics`, all with the labels `common`.
+struct RangeSeries {
+  Metrics& metrics;
+  Metrics::Labels common{};
+
+  void gauge(std::string_view name, std::string_view help, std::uint64_t value, Metrics::Labels labels = {}) const {
+    labels.insert(labels.end(), common.begin(), common.end());
+    metrics.gauge(name, help, static_cast<double>(value), std::move(labels));
+  }
+  void counter(std::string_view name, std::string_view help, std::uint64_t value) const {
+    metrics.counter(name, help, static_cast<double>(value), common);
+  }
+};
+
 /// Each node reports the same, so a dashboard takes the maximum.
-void add_key_space_metrics(Metrics& metrics, const ranges::KeySpace& space, const ranges::Census& census) {
-  metrics.gauge("quorate_ranges", "Ranges in the key space.", static_cast<double>(census.ranges));
-  metrics.gauge("quorate_ranges_size_bytes", "Keys and values of all ranges, each counted once.",
-                static_cast<double>(census.size_bytes));
-  metrics.gauge("quorate_ranges_steps", "Moves, merges and transfers of leadership under way.",
-                static_cast<double>(space.steps().size()));
-  const auto add_unwell = [&metrics](const char* problem, const std::vector<ranges::RangeId>& which) {
-    metrics.gauge("quorate_ranges_unwell", "Ranges of the key space that have this problem.",
-                  static_cast<double>(which.size()), {{"problem", problem}});
+void add_key_space_metrics(const RangeSeries& series, const ranges::KeySpace& space, const ranges::Census& census) {
+  series.gauge("quorate_ranges", "Ranges in the key space.", census.ranges);
+  series.gauge("quorate_ranges_size_bytes", "Keys and values of all ranges, each counted once.", census.size_bytes);
+  series.gauge("quorate_ranges_steps", "Moves, merges and transfers of leadership under way.", space.steps().size());
+  const auto add_unwell = [&series](const char* problem, const std::vector<ranges::RangeId>& which) {
+    series.gauge("quorate_ranges_unwell", "Ranges of the key space that have this problem.", which.size(),
+                 {{"problem", problem}});
   };
   add_unwell("no_majority", census.no_majority);
   add_unwell("no_leader", census.no_leader);
+  add_unwell("lost_child", census.lost_child);
   add_unwell("few_replicas", census.few_replicas);
   add_unwell("not_apart", census.not_apart);
   add_unwell("too_large", census.too_large);
@@ -30,35 +45,68 @@ void add_key_space_metrics(Metrics& metrics, const ranges::KeySpace& space, cons
     const auto has_state = [state](const ranges::NodeTotals& one) {
       return state == "draining" ? one.node.is_draining : state == ranges::name_of(one.node.health);
     };
-    metrics.gauge("quorate_ranges_nodes", "Nodes that serve ranges. A draining node is also up, down or dead.",
-                  static_cast<double>(std::ranges::count_if(census.nodes, has_state)), {{"state", std::string(state)}});
+    series.gauge("quorate_ranges_nodes", "Nodes that serve ranges. A draining node is also up, down or dead.",
+                 static_cast<std::uint64_t>(std::ranges::count_if(census.nodes, has_state)),
+                 {{"state", std::string(state)}});
   }
+}
+
+void add_transaction_counts(const RangeSeries& series, const ranges::TransactionCounts& counts) {
+  series.counter("quorate_txn_timestamps_total", "Timestamps that this node has handed out.", counts.timestamps);
+  series.counter("quorate_txn_timestamp_rounds_total", "Read rounds for batches of timestamps.",
+                 counts.timestamp_rounds);
+  series.counter("quorate_txn_timestamp_windows_total", "Writes to the directory for timestamps.", counts.windows);
+  series.counter("quorate_txn_one_phase_commits_total", "Commits in one phase.", counts.one_phase_commits);
+  series.counter("quorate_txn_one_phase_rounds_total", "Commits in one phase that needed a new timestamp.",
+                 counts.one_phase_rounds);
+  series.counter("quorate_txn_one_phase_fallbacks_total", "Requests for one phase that got two.",
+                 counts.one_phase_fallbacks);
+  series.gauge("quorate_txn_lock_waiters", "Requests that wait for a pessimistic lock now.", counts.lock_waiters);
+  series.counter("quorate_txn_lock_waits_total", "Waits for a pessimistic lock.", counts.lock_waits);
+  series.counter("quorate_txn_lock_wait_timeouts_total", "Waits that ended without the lock.",
+                 counts.lock_wait_timeouts);
+  series.counter("quorate_txn_deadlocks_total", "Deadlocks that this node has told its clients.", counts.deadlocks);
+  series.counter("quorate_txn_resolved_locks_total", "Locks that this node resolved for the safe point or a backup.",
+                 counts.resolved_locks);
+  series.counter("quorate_txn_safe_points_total", "Safe points that this node has committed.", counts.safe_points);
+  series.counter("quorate_txn_removals_total", "Slices of old versions removed in ranges that this node led.",
+                 counts.removals);
 }
 
 }  // namespace
 
 void add_range_metrics(Metrics& metrics, const ranges::KeySpace& space, const ranges::Census& census, NodeId self) {
-  add_key_space_metrics(metrics, space, census);
+  const RangeSeries series{metrics, {{"key_space", std::string(ranges::label_of(space.options().kind))}}};
+  add_key_space_metrics(series, space, census);
   const ranges::KeySpaceCounts counts = space.counts();
-  const auto gauge = [&metrics](std::string_view name, std::string_view help, std::uint64_t value) {
-    metrics.gauge(name, help, static_cast<double>(value));
-  };
-  const auto counter = [&metrics](std::string_view name, std::string_view help, std::uint64_t value) {
-    metrics.counter(name, help, static_cast<double>(value));
-  };
   const auto own = std::ranges::find(census.nodes, self, [](const ranges::NodeTotals& one) { return one.node.id; });
-  gauge("quorate_ranges_replicas", "Replicas of ranges on this node.", counts.replicas);
-  gauge("quorate_ranges_replicas_size_bytes", "Keys and values of the replicas on this node.",
-        own == census.nodes.end() ? 0 : own->size_bytes);
-  gauge("quorate_ranges_replicas_without_leader", "Replicas on this node that know no leader.", counts.without_leader);
-  gauge("quorate_ranges_leaders", "Ranges that this node leads.", counts.leaders);
-  counter("quorate_ranges_reads_total", "Reads of ranges on this node.", counts.reads);
-  counter("quorate_ranges_writes_total", "Writes to ranges on this node.", counts.writes);
-  counter("quorate_ranges_splits_total", "Splits of ranges that this node led.", counts.splits);
-  counter("quorate_ranges_merges_total", "Merges into ranges that this node led.", counts.merges);
-  counter("quorate_ranges_moves_total", "Moves of replicas of ranges that this node led.", counts.moves);
-  counter("quorate_ranges_transfers_total", "Transfers of a range's leadership from this node.", counts.transfers);
-  counter("quorate_ranges_elections_total", "Elections that replicas on this node have won.", counts.elections);
+  series.gauge("quorate_ranges_replicas", "Replicas of ranges on this node.", counts.replicas);
+  series.gauge("quorate_ranges_replicas_size_bytes", "Keys and values of the replicas on this node.",
+               own == census.nodes.end() ? 0 : own->size_bytes);
+  series.gauge("quorate_ranges_replicas_without_leader", "Replicas on this node that know no leader.",
+               counts.without_leader);
+  series.gauge("quorate_ranges_leaders", "Ranges that this node leads.", counts.leaders);
+  series.counter("quorate_ranges_reads_total", "Reads of ranges on this node.", counts.reads);
+  series.counter("quorate_ranges_writes_total", "Writes to ranges on this node.", counts.writes);
+  series.counter("quorate_ranges_splits_total", "Splits of ranges that this node led.", counts.splits);
+  series.counter("quorate_ranges_merges_total", "Merges into ranges that this node led.", counts.merges);
+  series.counter("quorate_ranges_moves_total", "Moves of replicas of ranges that this node led.", counts.moves);
+  series.counter("quorate_ranges_transfers_total", "Transfers of a range's leadership from this node.",
+                 counts.transfers);
+  series.counter("quorate_ranges_elections_total", "Elections that replicas on this node have won.", counts.elections);
+}
+
+void add_transaction_metrics(Metrics& metrics, const ranges::Transactions& transactions, NodeId self) {
+  const RangeSeries series{metrics};
+  const ranges::TransactionsReport report = ranges::report_on(transactions, self);
+  series.gauge("quorate_txn_safe_point_age_seconds", "Age of the safe point; 0 before the first one.",
+               report.safe_point == 0 ? 0 : report.age_ms_of(report.safe_point) / 1000);
+  series.gauge("quorate_txn_safe_point_overdue_seconds", "By so much the safe point is older than it should be.",
+               report.overdue_ms / 1000);
+  series.gauge("quorate_txn_safe_point_holds", "Holds of backups and clients on the safe point.", report.holds.size());
+  series.gauge("quorate_txn_ranges_with_old_locks",
+               "Ranges that this node leads, and that have a lock of a minute or more.", report.ranges_with_old_locks);
+  add_transaction_counts(series, transactions.counts());
 }
 
 }  // namespace quorate::server

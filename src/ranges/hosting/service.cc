@@ -1,6 +1,8 @@
 #include "ranges/hosting/service.h"
 
+#include <algorithm>
 #include <chrono>
+#include <iterator>
 
 #include "ranges/admin/findings.h"
 #include "ranges/hosting/metrics.h"
@@ -33,8 +35,8 @@ RangesService::RangesService(const ServiceContext& context, const RangesSettings
                         : std::make_unique<ranges::Transactions>(key_space_, settings.transactions)),
       census_(key_space_, settings.key_space.placement, *context.home.loop,
               kElectionTimeoutsBeforeFinding * context.node.options().core.election_timeout),
-      admin_(std::make_unique<ranges::AdminCalls>(key_space_, census_, *context.home.loop,
-                                                  settings.key_space.placement.replicas)) {}
+      admin_(std::make_unique<ranges::AdminCalls>(key_space_, transactions_.get(), census_, *context.home.loop,
+                                                  context.node.identity().self)) {}
 RangesService::~RangesService() = default;
 
 Status RangesService::open() {
@@ -58,23 +60,23 @@ health::ServiceReport RangesService::health() const {
   // A node that is cut off would take all ranges for lost. The finding about the directory says what is wrong then.
   const GroupId directory = ranges::directory_group(kind());
   if (context_.node.is_ready() && !context_.node.host().status(directory).leader.is_none()) {
-    report.alarms = ranges::judge_ranges(census_.lasting(), settings_.key_space.placement);
+    report.alarms = ranges::judge_ranges(census_.lasting(), settings_.key_space.placement, kind());
+    if (transactions_ != nullptr) {
+      const ranges::TransactionsReport known = ranges::report_on(*transactions_, context_.node.identity().self);
+      std::ranges::move(ranges::judge_transactions(known), std::back_inserter(report.alarms));
+    }
   }
   report.limits = port_->clients().reached_limits();
   return report;
 }
 
 void RangesService::add_metrics(Metrics& metrics) const {
-  if (kind() == ranges::KeySpaceKind::raw) {
-    add_range_metrics(metrics, key_space_, census_.present(), context_.node.identity().self);
+  const NodeId self = context_.node.identity().self;
+  add_range_metrics(metrics, key_space_, census_.present(), self);
+  if (transactions_ != nullptr) {
+    add_transaction_metrics(metrics, *transactions_, self);
   }
   port_->add_metrics(metrics);
-}
-
-void RangesService::add_operator_calls(service::OperatorCalls& calls) {
-  if (kind() == ranges::KeySpaceKind::raw) {
-    admin_->add_to(calls);
-  }
 }
 
 bool RangesService::is_answering() const { return key_space_.is_answering() || port_->is_answering(); }

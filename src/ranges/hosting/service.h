@@ -39,7 +39,7 @@ class RangesService final : public HostedService {
   void begin_to_stop() override;
   [[nodiscard]] bool has_clients() const override;
   void add_metrics(Metrics& metrics) const override;
-  void add_operator_calls(service::OperatorCalls& calls) override;
+  void add_operator_calls(service::OperatorCalls& calls) override { admin_->add_to(calls); }
 
  private:
   [[nodiscard]] ranges::KeySpaceKind kind() const { return settings_.key_space.kind; }

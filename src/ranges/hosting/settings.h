@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "net/tls/settings.h"
+#include "ranges/admin/key_spaces.h"
 #include "ranges/service/options.h"
 #include "ranges/transactions/options.h"
 #include "server/config/flag.h"
@@ -15,10 +16,6 @@ namespace quorate::server {
 /// The name of a key space's service.
 [[nodiscard]] constexpr std::string_view service_name(ranges::KeySpaceKind kind) {
   return kind == ranges::KeySpaceKind::raw ? "ranges" : "transactions";
-}
-/// The flag with which a node serves a key space.
-[[nodiscard]] constexpr std::string_view listen_flag(ranges::KeySpaceKind kind) {
-  return kind == ranges::KeySpaceKind::raw ? "--tikv-raw-listen" : "--tikv-txn-listen";
 }
 
 /// The settings of one key space.

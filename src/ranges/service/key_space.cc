@@ -240,6 +240,7 @@ const Directory& KeySpace::directory() const { return parts_->directory.director
 RangeView KeySpace::view_of(const RangeEntry& entry) const { return parts_->cluster.view_of(entry.descriptor); }
 std::optional<RangeView> KeySpace::locate(ByteView key) const { return parts_->cluster.locate(key); }
 std::vector<NodeView> KeySpace::nodes() const { return parts_->cluster.nodes(); }
+std::vector<RangeView> KeySpace::ranges() const { return parts_->cluster.ranges(); }
 std::span<const Step> KeySpace::steps() const { return parts_->cluster.steps(); }
 KeySpaceCounts KeySpace::counts() const { return parts_->context.counts; }
 std::uint64_t KeySpace::changes() const { return parts_->context.changes; }

@@ -118,6 +118,8 @@ class KeySpace {
   [[nodiscard]] std::optional<RangeView> locate(ByteView key) const;
   /// The members of the cluster that are in the directory, ascending.
   [[nodiscard]] std::vector<NodeView> nodes() const;
+  /// All ranges of the directory, by key.
+  [[nodiscard]] std::vector<RangeView> ranges() const;
   /// The steps under way, as the directory's leader has last told.
   [[nodiscard]] std::span<const Step> steps() const;
   [[nodiscard]] KeySpaceCounts counts() const;

@@ -1,4 +1,5 @@
 // The map of ranges over nodes: a row for each node, and the keys from left to right. Neighbouring ranges share a column.
+// It shows one key space at a time.
 
 import { $, bytes, draw, make, whole } from "./make.js";
 import { ask } from "./ask.js";
@@ -6,7 +7,9 @@ import { ask } from "./ask.js";
 const COLUMN_PX = 7;
 const WELL = ["ok", "moving", "merging"];
 
-let isServed = false;
+const SPACES = ["raw", "txn"];
+
+let spaces = []; // the key spaces that the member serves; null: not known yet
 let part = { first: 0, count: 0 }; // the ranges that are shown; a count of 0 means all
 let map = null;
 
@@ -71,23 +74,35 @@ function show() {
   $("range-steps").replaceChildren(...[...map.steps, ...(more ? [`and ${whole(more)} more`] : [])].map((text) => make("li", {}, text)));
 }
 
-/// The next followRanges() asks whether the member serves ranges.
+/// The next followRanges() asks which key spaces the member serves.
 export function lookForRanges() {
-  isServed = true;
+  spaces = null;
+}
+
+/// Of two key spaces, the map begins with the one that has more ranges.
+async function findSpaces() {
+  const totals = await Promise.all(SPACES.map(async (space) => (await ask("ranges", { space, count: 1 }))?.total ?? -1));
+  spaces = SPACES.filter((_, i) => totals[i] >= 0);
+  $("range-space").value = SPACES[totals.indexOf(Math.max(...totals))];
+  $("range-spaces").hidden = spaces.length < 2;
+}
+
+async function askForMap(asked) {
+  if (spaces === null) await findSpaces();
+  if (!spaces?.length) return null;
+  const width = $("range-map").querySelector("svg")?.clientWidth || $("members").clientWidth * 0.75;
+  return ask("ranges", { ...asked, space: $("range-space").value, columns: Math.max(20, Math.floor(width / COLUMN_PX)) });
 }
 
 export async function followRanges() {
-  if (!isServed) return;
   const asked = part;
-  const width = $("range-map").querySelector("svg")?.clientWidth || $("members").clientWidth * 0.75;
-  const answer = await ask("ranges", { ...asked, columns: Math.max(20, Math.floor(width / COLUMN_PX)) }).catch((error) => {
+  const answer = await askForMap(asked).catch((error) => {
     $("range-count").textContent = `The map is not up to date: ${error.message}`;
   });
   if (answer === undefined || asked !== part) return; // it has failed, or somebody has zoomed meanwhile
-  isServed = answer !== null;
-  $("ranges").hidden = $("to-ranges").hidden = !isServed;
+  $("ranges").hidden = $("to-ranges").hidden = answer === null;
   map = answer;
-  if (isServed) show();
+  if (map) show();
 }
 
 function zoom(wanted) {
@@ -96,6 +111,7 @@ function zoom(wanted) {
 }
 
 $("range-column").addEventListener("input", show);
+$("range-space").addEventListener("change", () => zoom({ first: 0, count: 0 }));
 $("range-all").addEventListener("click", () => zoom({ first: 0, count: 0 }));
 $("range-closer").addEventListener("click", () => {
   const middle = map.first + ((chosen() + 0.5) * map.count) / map.columns.length;

@@ -1,0 +1,31 @@
+#pragma once
+// Reads a key space in pages, for a backup and before a restore. Each function is one attempt: see RangeClient::repeat.
+
+#include <cstdint>
+#include <string>
+
+#include "range/client.h"
+#include "ranges/admin/transaction_messages.h"
+
+namespace quorate::range_cli {
+
+// Each page has its range in Reply::ranges, and that range has the key `from`.
+
+/// Raw: fixes a moment of the range. See ranges::Dump.
+[[nodiscard]] Result<ranges::Reply> read_first_page(RangeClient& client, const std::string& from);
+/// Raw: the page after `last`, whose Reply::view is not 0.
+[[nodiscard]] Result<ranges::Reply> read_next_page(RangeClient& client, const ranges::Reply& last,
+                                                   const std::string& from);
+/// Transactional. See ranges::PageQuery.
+[[nodiscard]] Result<ranges::Reply> read_page_at(RangeClient& client, ranges::mvcc::Timestamp at,
+                                                 const std::string& from);
+
+/// Transactional: a new timestamp, which is also above `floor`.
+[[nodiscard]] Result<ranges::mvcc::Timestamp> take_timestamp(RangeClient& client, ranges::mvcc::Timestamp floor = 0);
+/// Transactional: see ranges::Transactions::hold().
+[[nodiscard]] Result<ranges::mvcc::Timestamp> set_hold(RangeClient& client, const ranges::HoldOrder& order);
+
+/// By this machine's clock. The keys of a raw backup expire at such times.
+[[nodiscard]] std::uint64_t unix_seconds();
+
+}  // namespace quorate::range_cli

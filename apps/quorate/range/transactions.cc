@@ -1,0 +1,138 @@
+// `quorate range transactions`: the cluster's time, the safe point with what holds it, and old locks.
+//
+// Only a range's leader knows its old locks. So the command asks every member.
+
+#include <algorithm>
+#include <cstdio>
+#include <ctime>
+#include <utility>
+
+#include "cluster/status.h"
+#include "codec/json.h"
+#include "range/commands.h"
+#include "ranges/admin/key_text.h"
+#include "ranges/admin/transaction_messages.h"
+
+namespace quorate::range_cli {
+namespace {
+
+using ranges::TransactionsReport;
+
+struct ClusterReport {
+  TransactionsReport all;  ///< of the member with the latest safe point, but with the old locks of all
+  std::vector<NodeId> silent;
+};
+
+Result<ClusterReport> collect_reports(RangeClient& client) {
+  ClusterReport cluster;
+  for (const ranges::NodeTotals& one : client.nodes().nodes) {
+    cluster.silent.push_back(one.node.id);
+  }
+  std::vector<TransactionsReport> reports;
+  for (const std::string& answer : client.ask_all_members(ranges::kReportCall)) {
+    const std::optional<TransactionsReport> report = ranges::decode_transactions_report(answer);
+    if (report && std::ranges::count(reports, report->node, &TransactionsReport::node) == 0) {
+      std::erase(cluster.silent, report->node);
+      reports.push_back(*report);
+    }
+  }
+  if (reports.empty()) {
+    return fail(ErrorCode::io, "no member has answered; `quorate doctor` looks for the cause");
+  }
+  std::ranges::sort(reports, {}, [](const TransactionsReport& one) { return std::pair(one.safe_point, one.now); });
+  TransactionsReport& all = cluster.all = std::move(reports.back());
+  reports.pop_back();
+  for (const TransactionsReport& other : reports) {
+    all.ranges_with_old_locks += other.ranges_with_old_locks;
+    all.old_locks.insert(all.old_locks.end(), other.old_locks.begin(), other.old_locks.end());
+  }
+  std::ranges::sort(all.old_locks, {}, [](const ranges::OldLock& old) { return old.lock.start_ts; });
+  return cluster;
+}
+
+std::uint64_t time_left_ms(const TransactionsReport& report, const ranges::Hold& hold) {
+  return hold.expires_ms - ranges::mvcc::physical_ms_of(report.now);
+}
+
+std::string report_json(const RangeClient& client, const ClusterReport& cluster) {
+  const TransactionsReport& all = cluster.all;
+  const auto hold_json = [&all](const ranges::Hold& hold) {
+    return json::Object()
+        .text("name", ranges::key_text(hold.name))
+        .number("timestamp", hold.at)
+        .number("expires_in_ms", time_left_ms(all, hold))
+        .done();
+  };
+  const auto lock_json = [&all](const ranges::OldLock& old) {
+    return json::Object()
+        .number("range", old.range.value())
+        .text("key", ranges::key_text(old.lock.key.view()))
+        .text("primary", ranges::key_text(old.lock.primary.view()))
+        .number("start_timestamp", old.lock.start_ts)
+        .number("age_ms", all.age_ms_of(old.lock.start_ts))
+        .done();
+  };
+  return json::Object()
+      .number("timestamp", all.now)
+      .number("safe_point", all.safe_point)
+      .number("retention_ms", all.retention_ms)
+      .text("standstill", all.why)
+      .add("holds", json::list(all.holds, hold_json))
+      .number("ranges_with_old_locks", all.ranges_with_old_locks)
+      .add("old_locks", json::list(all.old_locks, lock_json))
+      .add("silent_nodes",
+           json::list(cluster.silent, [&client](NodeId node) { return json::text(client.name_of(node)); }))
+      .done();
+}
+
+std::string summary_text(const RangeClient& client, const ClusterReport& cluster) {
+  const TransactionsReport& all = cluster.all;
+  const auto with_age = [&all](ranges::mvcc::Timestamp ts) {
+    return timestamp_text(ts) + ", " + ranges::age_text(all.age_ms_of(ts)) + " ago";
+  };
+  std::vector<std::vector<std::string>> rows = {
+      {"timestamp", all.now == 0 ? "none was handed out yet" : timestamp_text(all.now)},
+      {"safe point", all.safe_point == 0 ? "none yet: all versions are kept" : with_age(all.safe_point)},
+      {"retention", all.retention_ms == 0 ? "none" : ranges::age_text(all.retention_ms)},
+      {"held back", all.why.empty() ? "no" : all.why}};
+  for (const ranges::Hold& hold : all.holds) {
+    rows.push_back({"hold", ranges::key_text(hold.name) + " at " + with_age(hold.at) + "; it expires in " +
+                                ranges::age_text(time_left_ms(all, hold))});
+  }
+  const std::uint64_t count = all.ranges_with_old_locks;
+  rows.push_back(
+      {"old locks", (count == 0 ? "none" : "in " + std::to_string(count) + (count == 1 ? " range" : " ranges")) +
+                        (cluster.silent.empty() ? "" : "; no answer from " + client.names_of(cluster.silent))});
+  return table_of(std::move(rows));
+}
+
+std::string old_locks_text(const TransactionsReport& all) {
+  std::vector<std::vector<std::string>> rows = {{"RANGE", "AGE", "TRANSACTION", "KEY", "PRIMARY KEY"}};
+  for (const ranges::OldLock& old : all.old_locks) {
+    rows.push_back({std::to_string(old.range.value()), ranges::age_text(all.age_ms_of(old.lock.start_ts)),
+                    std::to_string(old.lock.start_ts), ranges::key_text(old.lock.key.view()),
+                    ranges::key_text(old.lock.primary.view())});
+  }
+  return all.old_locks.empty() ? "" : "\n" + table_of(std::move(rows));
+}
+
+}  // namespace
+
+std::string timestamp_text(ranges::mvcc::Timestamp ts) {
+  const auto seconds = static_cast<std::time_t>(ranges::mvcc::physical_ms_of(ts) / 1000);
+  std::tm time{};
+  char date[64] = {};
+  std::strftime(date, sizeof date, "%Y-%m-%d %H:%M:%S UTC", ::gmtime_r(&seconds, &time));
+  return std::to_string(ts) + " (" + date + ")";
+}
+
+Status show_transactions(RangeClient& client, const Options& options) {
+  const Result<ClusterReport> cluster = collect_reports(client);
+  QUORATE_TRY(cluster);
+  const std::string text = options.is_json() ? report_json(client, *cluster) + "\n"
+                                             : summary_text(client, *cluster) + old_locks_text(cluster->all);
+  std::fputs(text.c_str(), stdout);
+  return {};
+}
+
+}  // namespace quorate::range_cli

@@ -1,0 +1,66 @@
+#pragma once
+// The calls that only a transactional key space has, with their requests and answers. See messages.h.
+//
+// Values. Layout: docs/internals/formats/operator_calls.md. Each decoder returns nothing if the bytes are malformed.
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "ranges/transactions/transactions.h"
+
+namespace quorate::ranges {
+
+/// Any user may make this call. Answer: TransactionsReport.
+inline constexpr std::string_view kReportCall = "report";
+// These need root. After ErrorCode::busy they may be repeated.
+inline constexpr std::string_view kTimestampCall = "timestamp";  ///< a timestamp; answer: a new one above it
+inline constexpr std::string_view kHoldCall = "hold";            ///< HoldOrder; answer: see Transactions::hold()
+inline constexpr std::string_view kPageCall = "page";            ///< PageQuery; answer: Reply
+
+struct HoldOrder {
+  std::string name{};
+  mvcc::Timestamp at = 0;
+  std::uint64_t ttl_ms = 0;  ///< 0 releases the hold
+};
+
+/// Asks for about 1 MiB of Reply::pairs, all of the range in Reply::ranges. Reply::next is the `from` of the next page;
+/// empty: the key space has no more. If locks are in the way, the member resolves them and answers ErrorCode::busy.
+struct PageQuery {
+  std::string from{};
+  mvcc::Timestamp at = 0;
+};
+
+/// What one node knows about the transactions. Metrics, findings and `quorate range transactions` share it.
+struct TransactionsReport {
+  NodeId node{};
+  mvcc::Timestamp now = 0;  ///< this and the next three: see SafePointStatus
+  Standstill standstill = Standstill::none;
+  std::uint64_t overdue_ms = 0;
+  std::string why{};
+  mvcc::Timestamp safe_point = 0;
+  std::uint64_t retention_ms = 0;
+  std::vector<Hold> holds{};                ///< without those that have expired
+  std::uint64_t ranges_with_old_locks = 0;  ///< of those that the node leads
+  std::vector<OldLock> old_locks{};         ///< one each of a few of these ranges, the oldest first
+
+  /// The milliseconds from `ts` until now; 0 if it is later.
+  [[nodiscard]] std::uint64_t age_ms_of(mvcc::Timestamp ts) const {
+    return ts < now ? mvcc::physical_ms_of(now) - mvcc::physical_ms_of(ts) : 0;
+  }
+};
+
+[[nodiscard]] TransactionsReport report_on(const Transactions& transactions, NodeId self);
+
+[[nodiscard]] std::string encode_timestamp_call(mvcc::Timestamp ts);
+[[nodiscard]] std::string encode_call(const HoldOrder& order);
+[[nodiscard]] std::string encode_call(const PageQuery& query);
+[[nodiscard]] std::string encode_call(const TransactionsReport& report);
+[[nodiscard]] std::optional<mvcc::Timestamp> decode_timestamp_call(ByteView bytes);
+[[nodiscard]] std::optional<HoldOrder> decode_hold_order(ByteView bytes);
+[[nodiscard]] std::optional<PageQuery> decode_page_query(ByteView bytes);
+[[nodiscard]] std::optional<TransactionsReport> decode_transactions_report(ByteView bytes);
+
+}  // namespace quorate::ranges

@@ -1,0 +1,151 @@
+"""`quorate range` with a transactional key space: both key spaces together, backups, the safe point and old locks."""
+
+import contextlib
+import json
+import random
+import signal
+import subprocess
+
+from processes import BINARY, wait_for
+from ranges import RangeCluster, RawAndTxnNode, TxnNode
+from raw_client import RawClient, TxnClient
+from test_auth import PASSWORD, add_user, enable
+from test_range_command import STILL, findings, range_of, refusal, wait_until_well
+
+FOR_EVERY_PROTOCOL = False
+TXN = ["--key-space", "txn"]
+SECOND = 1000 << 18  # in a timestamp
+LONG_TTL_MS = 3_600_000
+
+
+def state_of(cluster):
+    return json.loads(cluster.range("transactions", "-w", "json"))
+
+
+@contextlib.contextmanager
+def running(cluster, *words):
+    """A command in the background."""
+    command = subprocess.Popen([BINARY, "range", *map(str, words), f"--endpoints={cluster.endpoints}"],
+                               stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
+    try:
+        yield command
+    finally:
+        command.kill()
+        command.wait()
+
+
+def test_the_commands_know_both_key_spaces_and_a_node_leaves_both(tmp_path):
+    with RangeCluster(tmp_path / "c", 4, STILL, node_type=RawAndTxnNode) as cluster:
+        raw, txn = RawClient(cluster.start()), TxnClient(cluster)
+        raw.put(b"key", b"raw")
+        txn.put(b"key", b"txn")
+        for words in (["split", "m"], ["show", "--at", "m"], ["backup", tmp_path / "backup"]):
+            assert "add --key-space raw or --key-space txn" in refusal(cluster, *words)
+        cluster.range("split", "12345678", r"m\x00", "p", *TXN)
+        assert [(one["key_space"], one["start"], one["end"]) for one in cluster.ranges()] == [
+            ("raw", "", ""), ("txn", "", "12345678"), ("txn", "12345678", r"m\x00"), ("txn", r"m\x00", "p"), ("txn", "p", "")]
+        assert [one["start"] for one in cluster.ask("list", "--from", "m", "--limit", 2, *TXN)] == ["12345678", r"m\x00"]
+        assert "the limit is 7168" in refusal(cluster, "split", "k" * 7169, *TXN)
+        wait_until_well(cluster)
+
+        last = cluster.ask("show", "--at", "p", *TXN)
+        assert "is not in the raw key space" in refusal(cluster, "merge", last["id"], "--key-space", "raw")
+        assert r"[m\x00, the end)" in cluster.range("merge", last["id"])
+        leaves = min(set(cluster.ranges()[0]["voters"]) & set(last["voters"]))
+        cluster.range("drain", leaves)
+        assert [one["replicas"] for one in cluster.ask("nodes") if one["name"] == leaves] == [0, 0]
+        cluster.range("drain", leaves, "--remove")
+        wait_for(lambda: not cluster.node(leaves).alive, 60, "the removed node ends")
+        assert (raw.everything(), txn.everything()) == ({b"key": b"raw"}, {b"key": b"txn"})
+        assert [cluster.running[0].metric(f'quorate_ranges{{key_space="{name}"}}') for name in ("raw", "txn")] == [1, 3]
+
+
+def test_a_backup_is_one_moment_and_is_restored_into_another_cluster(tmp_path):
+    file = tmp_path / "backup"
+    with RangeCluster(tmp_path / "c", 3, STILL, node_type=TxnNode) as cluster, \
+            RangeCluster(tmp_path / "other", 1, [*STILL, "--bcrypt-cost=4"], node_type=RawAndTxnNode) as other:
+        client = TxnClient(cluster.start())
+        cluster.range("split", "l")
+        pairs = {b"key%02d" % number: random.randbytes(200_000) for number in range(12)} | {b"large": random.randbytes(3 << 20), b"none": b""}
+        for key, value in pairs.items():
+            client.put(key, value)
+        # One client dies after the commit of its primary key, one before, and one still runs when the backup begins.
+        start = client.timestamp()
+        for key in (b"a primary", b"secondary"):
+            client.prewrite(key, b"committed", start, b"a primary")
+            pairs[key] = b"committed"
+        client.commit(b"a primary", start, client.timestamp())
+        client.prewrite(b"none", b"never committed", client.timestamp(), ttl_ms=1)
+        client.prewrite(b"b", b"too late", start := client.timestamp(), ttl_ms=LONG_TTL_MS)
+        with running(cluster, "backup", file, "-w", "json") as backup:
+            (hold,) = wait_for(lambda: state_of(cluster)["holds"], 60, "the backup's hold")
+            client.put(b"large", b"too late")
+            cluster.range("split", "key05")
+            cluster.node(range_of(cluster, "")["leader"]).kill()
+            client.commit(b"b", start, client.timestamp())
+            assert json.loads(backup.communicate(timeout=120)[0])["timestamp"] == hold["timestamp"]
+        wait_for(lambda: not state_of(cluster)["holds"], 10, "the hold is released")
+
+        other.start().range("backup", tmp_path / "raw", "--key-space", "raw")
+        assert "is a backup of a raw key space" in refusal(cluster, "restore", tmp_path / "raw")
+        assert "is a backup of a transactional key space" in refusal(other, "restore", file, "--key-space", "raw")
+        whole = file.read_bytes()
+        for damaged in (whole[:-1], whole[:30] + bytes([whole[30] ^ 1]) + whole[31:]):
+            (tmp_path / "damaged").write_bytes(damaged)
+            assert "is damaged or incomplete" in refusal(other, "restore", tmp_path / "damaged")
+
+        # A lock stops the restore in the middle.
+        restored = TxnClient(other)
+        restored.prewrite(b"large", b"in the way", start := restored.timestamp(), ttl_ms=LONG_TTL_MS)
+        assert "may have a part of the backup's keys" in refusal(other, "restore", file, "--overwrite", "--wait", 1)
+        restored.commit(b"large", start, restored.timestamp())
+        restored.prewrite(b"none", b"of a dead client", restored.timestamp(), ttl_ms=1)
+        assert "is not empty" in refusal(other, "restore", file)
+        other.range("restore", file, "--overwrite")
+        assert restored.everything() == pairs
+        assert [one["start"] for one in other.ask("list", *TXN)] == ["", "key05", "l"]
+
+        add_user(enable(other), "guest", "guests")
+        other.range("transactions", "--user", f"guest:{PASSWORD}")
+        for words in (["backup", tmp_path / "stolen", *TXN], ["restore", file], ["restore", file, "--overwrite"]):
+            assert "needs the role root" in refusal(other, *words, "--user", f"guest:{PASSWORD}")
+
+
+def test_holds_and_old_locks_are_reported_and_a_backup_leaves_no_hold(tmp_path):
+    file = tmp_path / "backup"
+    with RangeCluster(tmp_path / "c", 1, [*STILL, "--tikv-txn-retention=0s"], node_type=TxnNode) as cluster:
+        client = TxnClient(cluster.start())
+        now = client.timestamp()
+        client.hold(b"slow reader", now - 3600 * SECOND, ttl_s=3600)
+        client.prewrite(b"key", b"old", start := now - 150 * SECOND, ttl_ms=LONG_TTL_MS)  # each backup waits for it
+        client.raise_safe_point(now)
+
+        def holds_of_backups():
+            return [hold["timestamp"] for hold in state_of(cluster)["holds"] if hold["name"].startswith("backup-")]
+
+        with running(cluster, "backup", file) as backup:
+            wait_for(holds_of_backups, 60, "the hold")
+            backup.terminate()
+            assert "interrupted. Nothing was saved" in backup.communicate(timeout=60)[1]
+        assert not holds_of_backups() and not list(tmp_path.glob("backup*"))
+        with running(cluster, "backup", file, "--wait", 5):
+            wait_for(holds_of_backups, 60, "the hold")
+        wait_for(lambda: not holds_of_backups(), 60, "the hold of the killed command expires")
+
+        wait_for(lambda: "old_locks" in findings(cluster), 60, "the finding")
+        assert "slow reader" in findings(cluster)["safe_point_stands_still"]["headline"]
+        assert [(lock["key"], lock["start_timestamp"]) for lock in state_of(cluster)["old_locks"]] == [("key", start)]
+        assert cluster.running[0].metric("quorate_txn_safe_point_overdue_seconds") > 0
+
+        with running(cluster, "backup", file, "--wait", 600, "-w", "json") as backup:
+            (at,) = wait_for(holds_of_backups, 60, "the hold")
+            backup.send_signal(signal.SIGSTOP)
+            client.commit(b"key", start, at)
+            client.put(b"key", b"newer than the backup")
+            client.hold(b"slow reader", 0, ttl_s=0)
+            client.raise_safe_point(now := client.timestamp())
+            wait_for(lambda: state_of(cluster)["safe_point"] == at, 60, "the safe point stops at the backup")
+            backup.send_signal(signal.SIGCONT)
+            assert json.loads(backup.communicate(timeout=60)[0])["bytes"] == len("key" "old")
+        wait_for(lambda: state_of(cluster)["safe_point"] == now, 60, "the safe point goes on")
+        assert not {"old_locks", "safe_point_stands_still"} & set(findings(cluster))
