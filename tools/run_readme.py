@@ -2,7 +2,7 @@
 """Runs the commands that README.md gives to its reader: every ```sh block, in order, in one shell that stops at the first
 command that fails. A ```console block is a transcript and is not run.
 
-    tools/run_readme.py [--list] [--without COMMAND] [FILE]
+    tools/run_readme.py [--list] [--without COMMAND]... [FILE]
 """
 
 import argparse
@@ -26,14 +26,14 @@ def commands(text):
 def main():
     parser = argparse.ArgumentParser(description="Runs the sh blocks of a document.")
     parser.add_argument("--list", action="store_true", help="print the script instead of running it")
-    parser.add_argument("--without", metavar="COMMAND", help="leave this line out, because something else runs it")
+    parser.add_argument("--without", metavar="COMMAND", action="append", default=[], help="leave this line out: something else runs it, or it only waits")
     parser.add_argument("file", nargs="?", default="README.md")
     arguments = parser.parse_args()
     root = pathlib.Path(__file__).resolve().parent.parent
     text = (root / arguments.file).read_text()
-    if arguments.without:
-        assert f"\n{arguments.without}\n" in text, f"{arguments.file} has no line `{arguments.without}`"
-        text = text.replace(f"\n{arguments.without}\n", "\n")
+    for command in arguments.without:
+        assert f"\n{command}\n" in text, f"{arguments.file} has no line `{command}`"
+        text = text.replace(f"\n{command}\n", "\n")
     script = commands(text)
     if len(script) == 1:
         print(f"{arguments.file} has no sh block")
