@@ -20,11 +20,8 @@ ReadSet read_set_of(const mvcc::Operation& operation) {
                      read.ts = QUORATE_INJECTED_BUG(one_phase_ignores_scans) ? 0 : unless_latest(one.snapshot.ts);
                      read.interval = ReadSet::Interval{one.from.view(), one.to.view()};
                    },
-                   [&](const mvcc::LockKeys& one) {
-                     if (one.only_if_exists) {  // the other keys get a lock
-                       read = {one.for_update_ts, mvcc::keys_of(operation)};
-                     }
-                   },
+                   // Its locks are no protection: if one is lost, the prewrite looks only for later commits.
+                   [&](const mvcc::LockKeys& one) { read = {one.for_update_ts, mvcc::keys_of(operation)}; },
                    [&](const mvcc::Prewrite& one) {
                      for (const mvcc::Mutation& mutation : one.mutations) {
                        if (mutation.kind == mvcc::Mutation::Kind::check_absent) {

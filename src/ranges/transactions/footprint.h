@@ -1,5 +1,5 @@
 #pragma once
-// What an operation means for other transactions: the keys that it reads at a timestamp, and the locks that it may end.
+// An operation's effect on other transactions: the keys that it reads at a timestamp, and the locks that it may end.
 //
 // Pure functions. Views point into the operation.
 
