@@ -1,6 +1,7 @@
 #include "ranges/transactions/lock_watch.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "ranges/mvcc/keys.h"
@@ -8,65 +9,69 @@
 namespace quorate::ranges {
 namespace {
 
-constexpr int kScansPerAgeOfOldLock = 8;
+constexpr int kLooksPerAgeOfOldLock = 4;
 
 }  // namespace
 
 void LockWatch::watch(RangeId range) {
-  if (shared_.led(range) != nullptr && watched_.try_emplace(range).second) {
+  if (shared_.led(range) != nullptr && !std::exchange(watched_[range].is_asked_for_lock, true)) {
     look_later();
   }
 }
 
-void LockWatch::look_later() { timer_.fire_after(shared_.options.old_lock_after / kScansPerAgeOfOldLock); }
+void LockWatch::look_later() { timer_.fire_after(shared_.options.old_lock_after / kLooksPerAgeOfOldLock); }
 
 void LockWatch::look(std::uint64_t) {
-  std::erase_if(watched_, [this](const auto& one) {
-    const LocalRange* range = shared_.led(one.first);
-    return range == nullptr || range->state().history.locks == 0;
-  });
-  if (watched_.empty() || is_scanning_ || shared_.is_ending()) {
-    return;
+  for (auto one = watched_.begin(); one != watched_.end();) {
+    const LocalRange* range = shared_.led(one->first);
+    const bool is_asked = std::exchange(one->second.is_asked_for_lock, false);
+    const bool stays = range != nullptr && (is_asked || range->state().history.locks != 0);
+    one = stays ? std::next(one) : watched_.erase(one);
   }
-  look_later();
+  if (!watched_.empty() && !shared_.is_ending()) {
+    look_later();
+    if (!is_scanning_) {
+      scan_after(RangeId());
+    }
+  }
+}
+
+void LockWatch::scan_after(RangeId last) {
   const std::uint64_t now_ms = oracle_.time_ms();
   const mvcc::Timestamp old = mvcc::timestamp_at(now_ms - std::min(now_ms, whole_ms(shared_.options.old_lock_after)));
-  auto one = watched_.upper_bound(last_);
-  for (std::size_t left = watched_.size(); left > 0; --left, ++one) {
-    one = one == watched_.end() ? watched_.begin() : one;
-    const LocalRange& range = *shared_.led(one->first);
-    const mvcc::History& history = range.state().history;
+  for (auto one = watched_.upper_bound(last); one != watched_.end() && !shared_.is_ending(); ++one) {
+    const LocalRange* range = shared_.led(one->first);
     Watched& watched = one->second;
-    const bool is_known = history == watched.scanned && (watched.lock || history.newest_lock <= watched.max_ts);
-    if (!history.may_have_locks_below(old)) {
+    if (range == nullptr || !range->state().history.may_have_locks_below(old)) {
       watched.lock.reset();
-    } else if (!is_known) {
-      watched.scanned = history;
-      watched.max_ts = old;
-      last_ = range.id;
-      is_scanning_ = true;
-      const mvcc::ScanLocks scan{
-          .from = Buffer::adopt(mvcc::decode_bound(range.descriptor().start)), .max_ts = old, .limit = 1};
-      shared_.key_space.submit({range.id, range.descriptor().version, mvcc::Operation(scan)}, Instant::max(),
-                               ReplyTo::to<&LockWatch::on_scanned>(this, range.id.value()));
-      return;
+      continue;
     }
+    const mvcc::History& history = range->state().history;
+    if (history == watched.scanned && (watched.lock || history.newest_lock <= watched.max_ts)) {
+      continue;
+    }
+    watched.scanned = history;
+    watched.max_ts = old;
+    is_scanning_ = true;
+    const Descriptor& descriptor = range->descriptor();
+    const mvcc::ScanLocks scan{.from = Buffer::adopt(mvcc::decode_bound(descriptor.start)), .max_ts = old, .limit = 1};
+    shared_.key_space.submit({range->id, descriptor.version, mvcc::Operation(scan)}, Instant::max(),
+                             ReplyTo::to<&LockWatch::on_scanned>(this, range->id.value()));
+    return;
   }
 }
 
 void LockWatch::on_scanned(std::uint64_t range, const Reply& reply) {
   is_scanning_ = false;
-  look_later();
-  const auto found = watched_.find(RangeId(range));
-  if (found == watched_.end()) {
-    return;
+  if (const auto found = watched_.find(RangeId(range)); found != watched_.end()) {
+    const std::vector<mvcc::Lock>& locks = reply.transactional().locks;
+    if (reply.verdict != Verdict::done) {
+      found->second.scanned = {};
+    } else {
+      found->second.lock = locks.empty() ? std::nullopt : std::optional(locks.front());
+    }
   }
-  const std::vector<mvcc::Lock>& locks = reply.transactional().locks;
-  if (reply.verdict != Verdict::done) {
-    found->second = {};
-  } else {
-    found->second.lock = locks.empty() ? std::nullopt : std::optional(locks.front());
-  }
+  scan_after(RangeId(range));
 }
 
 std::vector<OldLock> LockWatch::old_locks() const {

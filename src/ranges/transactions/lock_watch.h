@@ -2,7 +2,7 @@
 // Finds old locks in the ranges that this node leads, for operators. A range's History only says that there may be one,
 // so a scan must confirm it.
 //
-// Invariant: it scans one range at a time, with long pauses, and never one that has not changed since its last scan.
+// Invariant: it scans one range at a time, and wakes none whose locks it knows already.
 // Owned by Transactions, on the loop.
 
 #include <cstdint>
@@ -28,16 +28,17 @@ class LockWatch {
     mvcc::History scanned{};     ///< when the last scan began
     mvcc::Timestamp max_ts = 0;  ///< of that scan
     std::optional<mvcc::Lock> lock{};
+    bool is_asked_for_lock = false;  ///< since the last look; that lock may not be there yet
   };
 
   void look(std::uint64_t);
+  void scan_after(RangeId last);
   void on_scanned(std::uint64_t range, const Reply& reply);
   void look_later();
 
   Shared& shared_;
   const Oracle& oracle_;
   std::map<RangeId, Watched> watched_;
-  RangeId last_;  ///< ranges take turns
   bool is_scanning_ = false;
   Timer timer_{shared_.context, Callback<>::to<&LockWatch::look>(this)};
 };

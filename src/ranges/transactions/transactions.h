@@ -90,6 +90,7 @@ class Transactions {
   Ticket submit(Request request, Instant deadline, ReplyTo to, Duration lock_wait = {});
   /// On any node. Commits or rolls back `locks`, as their primaries say. A transaction whose lock has expired is rolled
   /// back. The answer is true if all are gone; false if some transaction still lives: read again after a pause.
+  /// Pessimistic locks stay; they are in the way of no read.
   Ticket resolve(std::vector<mvcc::Lock> locks, Instant deadline, Callback<const Result<bool>&> to);
   /// On any node: PD's UpdateGCSafePoint. The safe point follows soon, as far as the holds allow. The answer is the
   /// highest one that was asked for or reached. ErrorCode::invalid if `safe_point` is in the future.
@@ -107,7 +108,7 @@ class Transactions {
   /// The fence, the safe point and the holds in this node's directory. Expired holds may still be listed.
   [[nodiscard]] const TransactionState& state() const;
   [[nodiscard]] SafePointStatus status() const;
-  /// In the ranges that this node leads, ascending by range. They were there at most `old_lock_after` ago.
+  /// In the ranges that this node leads, ascending by range. They are looked for four times in `old_lock_after`.
   [[nodiscard]] std::vector<OldLock> old_locks() const;
   [[nodiscard]] TransactionCounts counts() const;
 
