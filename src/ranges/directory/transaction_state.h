@@ -1,5 +1,5 @@
 #pragma once
-// What the directory of a transactional key space stores for its transactions: the window of timestamps, the safe point
+// The state of transactions in the directory of a transactional key space: the window of timestamps, the safe point
 // and the holds. Times are physical parts of timestamps, in milliseconds.
 //
 // Invariants:

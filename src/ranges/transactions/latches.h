@@ -1,5 +1,5 @@
 #pragma once
-// What a node knows about reads and one-phase commits of the same keys: the highest timestamp at which a key was read,
+// Orders reads and one-phase commits of the same keys. It has the highest timestamp at which a key was read,
 // and the commits that are under way. The log orders a commit only against reads that come after it is committed.
 //
 // Invariants:
