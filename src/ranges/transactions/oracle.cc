@@ -142,8 +142,8 @@ std::optional<mvcc::Timestamp> Oracle::take(const Asked& asked, bool has_waited_
   }
   // If a write takes longer than a window, each window is over when it comes. It still serves those that have waited.
   const std::uint64_t now_ms = has_waited_for_window ? std::min(time_ms(), window.end_ms - 1) : time_ms();
-  mvcc::Timestamp first =
-      std::max({highest_ + 1, asked.floor + 1, mvcc::timestamp_at(std::max(now_ms, window.begin_ms))});
+  mvcc::Timestamp first = std::max(
+      {highest_ + 1, asked.floor + 1, shared_.state().fence, mvcc::timestamp_at(std::max(now_ms, window.begin_ms))});
   if (mvcc::physical_ms_of(first + asked.count - 1) != mvcc::physical_ms_of(first)) {
     first = mvcc::timestamp_at(mvcc::physical_ms_of(first) + 1);
   }
