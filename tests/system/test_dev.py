@@ -297,7 +297,7 @@ def test_a_larger_cluster_serves_ranges_and_grows(directory):
 
     result = dev(directory, "up", "--nodes", "4")
     assert sorted(rows(result.stdout)) == ["n1", "n2", "n3", "n4"], result.stderr
-    ranges("split", "--count", "10")
+    ranges("split", "--count", "10", "--key-space", "raw")
     assert re.search(r"RawClient.connect\(\['(\S+)'\]\)", result.stdout)[1] in ranges("nodes")
     result = dev(directory, "up", "--nodes", "5")
     assert result.returncode == 0, result.stderr

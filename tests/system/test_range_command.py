@@ -10,8 +10,8 @@ import pytest
 
 from certificates import Authority
 from processes import BINARY, Cluster, file_sizes, wait_for
-from ranges import RangeCluster
-from raw_client import RawClient
+from ranges import RangeCluster, RawAndTxnNode
+from raw_client import RawClient, TxnClient
 from test_auth import PASSWORD, add_user, enable
 
 FOR_EVERY_PROTOCOL = False
@@ -145,7 +145,7 @@ def test_a_range_without_majority_is_reported_and_recovered_only_on_demand(tmp_p
         cluster.node("n5").kill()
         finding = wait_for(lambda: findings(cluster).get("ranges_no_majority"), 60, "the finding")
         assert finding["headline"] == f"range {lost} has no majority" and "quorate range recover --lost " in finding["do"]
-        assert cluster.running[0].metric('quorate_ranges_unwell{key_space="raw",problem="no_majority"}') == 1
+        assert cluster.running[0].metric('quorate_ranges_unwell{problem="no_majority",key_space="raw"}') == 1
         assert cluster.running[0].get("/readyz")[0] == 200, "the other ranges work"
 
         assert "a voter on n5, which is silent" in refusal(cluster, "recover", "--lost", "n4", "--accept-data-loss")
@@ -160,28 +160,29 @@ def test_a_range_without_majority_is_reported_and_recovered_only_on_demand(tmp_p
         wait_for(lambda: sorted(cluster.shares()) == ["n1", "n2", "n3"], 60, "the lost nodes are gone")
 
 
-def test_the_last_of_three_nodes_recovers_all_ranges(tmp_path):
-    with RangeCluster(tmp_path / "c", 3, STILL) as cluster:
-        client = RawClient(cluster.start())
-        cluster.range("split", "m")
+def test_the_last_of_three_nodes_recovers_all_ranges_of_both_key_spaces(tmp_path):
+    with RangeCluster(tmp_path / "c", 3, STILL, node_type=RawAndTxnNode) as cluster:
+        clients = RawClient(cluster.start()), TxnClient(cluster)
         pairs = {b"a": b"1", b"z": b"2"}
-        for key, value in pairs.items():
-            cluster.range("move", range_of(cluster, key.decode())["id"], "--leader", "n1")
-            client.put(key, value)
+        for client in clients:
+            cluster.range("split", "m", "--key-space", client.key_space)
+            for key, value in pairs.items():
+                cluster.range("move", cluster.ask("show", "--at", key.decode(), "--key-space", client.key_space)["id"], "--leader", "n1")
+                client.put(key, value)
         cluster.node("n2").kill()
         cluster.node("n3").kill()
         survivor = cluster.node("n1")
         survivor.stop()
         survivor.extra_flags = ["--force-new-cluster"]
         wait_for(survivor.start().ready, 60, "the survivor serves")
-        assert "recovered 2 ranges" in cluster.range("recover", "--accept-data-loss")
-        assert client.everything() == pairs
+        assert "recovered 4 ranges" in cluster.range("recover", "--accept-data-loss")
+        assert [client.everything() for client in clients] == [pairs, pairs]
         survivor.stop()
         survivor.extra_flags = []
         wait_for(survivor.start().ready, 60, "the survivor serves")
         cluster.add_node().start()
         wait_for(lambda: all(one["voters"] == ["n1", "n4"] for one in cluster.ranges()), 60, "a new node gets replicas")
-        assert client.everything() == pairs
+        assert [client.everything() for client in clients] == [pairs, pairs]
 
 
 def test_with_authentication_only_root_changes_ranges_and_reads_their_keys(tmp_path):
