@@ -104,7 +104,7 @@ Timestamp one_phase_commit_ts(const Prewrite& prewrite, Workspace& workspace) {
     if (is_prewritten(state, prewrite.start_ts)) {
       return 0;  // the client may have the reply of that copy, and commit with a timestamp of its own
     }
-    if (const std::optional<Lock>& lock = state.head.lock) {
+    if (const std::optional<Lock>& lock = state.head.lock; state.head.is_locked_by(prewrite.start_ts)) {
       commit_ts = std::max({commit_ts, lock->min_commit_ts, lock->for_update_ts + 1});
     }
   }

@@ -122,6 +122,10 @@ Status check_own(const Commit& commit) {
   return check_timestamp("the commit timestamp", commit.commit_ts, commit.start_ts + 1);
 }
 
+Status check_own(const CheckStatus& check) {
+  return check.caller_start_ts == kLatest ? Status() : check_timestamp("caller_start_ts", check.caller_start_ts, 0);
+}
+
 Status check_own(const Resolve& resolve) {
   for (const Outcome& outcome : resolve.outcomes) {
     QUORATE_TRY(check_timestamp("the start timestamp", outcome.start_ts, 1));

@@ -80,6 +80,9 @@ void RangeMachine::found(const Descriptor& range, const RangeMachine* heir_of, e
     move_pairs(heir_of->records_.space(), std::max(range.start, old.start), end, range.id, batch);
     static_cast<RangeEstimates&>(first) = heir_of->state_;
     first.changed_bytes += first.size_bytes;
+    if (first.history.locks != 0) {
+      first.history.newest_lock = mvcc::kLatest;  // a stale replica may have locks that the safe point has passed
+    }
   }
   first.descriptor = range;
   write_first_state(first, batch);
