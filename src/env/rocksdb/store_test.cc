@@ -137,6 +137,34 @@ TEST_F(RocksDbSelection, StopsOnTheLoopWhereTheCacheEnds) {
   EXPECT_EQ(cursor->key(), "c-target");
 }
 
+TEST_F(RocksDbSelection, JumpsWithinItsMoment) {
+  const auto cursor = store_->select({.intervals = {{"a", "z"}}, .may_jump = true});
+  env::RecordBatch batch;
+  batch.erase_range(Buffer::copy_of("a"), Buffer::copy_of("z"));
+  ASSERT_TRUE(store_->write(std::move(batch)).has_value());
+  const auto keys_after_jump = [&](const env::Selection::Interval& interval) {
+    std::string keys;
+    for (cursor->jump_to(interval); cursor->valid(); cursor->next()) {
+      keys.append(cursor->key()).append(" ");
+    }
+    return keys;
+  };
+  EXPECT_EQ(keys_after_jump({"d"}), "d ");
+  EXPECT_EQ(keys_after_jump({"a", "d"}), "a c-target ");
+  EXPECT_EQ(keys_after_jump({"b"}), "");
+  EXPECT_EQ(keys_after_jump({"b", "z"}), "c-target d ");
+}
+
+TEST_F(RocksDbSelection, APrefetchFillsTheCache) {
+  const auto is_cached = [&] { return store_->select({{{"d"}}})->is_at_hand(); };
+  ASSERT_FALSE(is_cached());
+  store_->prefetch({"c", "d"});
+  for (int waits = 0; waits < 600 && !is_cached(); ++waits) {
+    posted_.run_one();
+  }
+  EXPECT_TRUE(is_cached());
+}
+
 TEST_F(RocksDbSelection, FailsAtADamagedBlockAfterAnErasedRange) {
   for (const auto& entry : std::filesystem::directory_iterator(directory_.path + "/engine")) {
     if (entry.path().extension() == ".sst") {

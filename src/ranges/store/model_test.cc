@@ -26,7 +26,7 @@ class RangeModelRun {
   explicit RangeModelRun(std::uint64_t seed) : world_(seed, 40) {}
 
   void step() {
-    const RangeId range = some_range();
+    const RangeId range = world_.some_range();
     const std::uint64_t choice = between(0, 99);
     if (choice < 35) {
       write(range);
@@ -37,7 +37,7 @@ class RangeModelRun {
     } else if (choice < 84) {
       split(range);
     } else if (choice < 92) {
-      merge(range);
+      merges += world_.merge_step(range, 0, 400) ? 1U : 0U;
     } else if (choice < 96) {
       world_.unix_ms += static_cast<std::int64_t>(between(0, 1500));
       measure(range);
@@ -64,11 +64,6 @@ class RangeModelRun {
 
   std::uint64_t between(std::uint64_t least, std::uint64_t most) { return world_.random.between(least, most); }
   const RangeState& state_of(RangeId range) { return world_.machine(range).state(); }
-  RangeId some_range() {
-    const auto& [range, replica] =
-        *std::next(world_.replicas.begin(), static_cast<std::ptrdiff_t>(between(0, world_.replicas.size() - 1)));
-    return replica.machine != nullptr ? range : RangeId(1);
-  }
   Buffer some_key(RangeId range) {
     const std::string key = std::to_string(between(10, 49));
     return state_of(range).descriptor.contains(key) ? bytes_of(key) : some_key(range);
@@ -199,38 +194,6 @@ class RangeModelRun {
       EXPECT_EQ(world_.execute(range, split).verdict, before.is_sealed()     ? Verdict::sealed
                                                       : before.is_reserved() ? Verdict::busy
                                                                              : Verdict::done);
-    }
-  }
-
-  /// One step of the merge of the right neighbour into `range`.
-  void merge(RangeId range) {
-    const RangeState target = state_of(range);
-    const auto right = std::ranges::find_if(world_.replicas, [&](const auto& entry) {
-      return entry.second.machine && !target.descriptor.end.empty() &&
-             state_of(entry.first).descriptor.start == target.descriptor.end;
-    });
-    if (right == world_.replicas.end() || target.is_sealed()) {
-      return;
-    }
-    const Descriptor source = state_of(right->first).descriptor;
-    if (!target.merge) {
-      const Merge merge{range, target.descriptor.version, source.id, source.version, source.start, source.end};
-      EXPECT_EQ(world_.execute(range, Reserve{merge}).verdict, Verdict::done);
-    } else if (world_.execute(source.id, Seal{*target.merge, between(0, 400)}).verdict == Verdict::mismatch) {
-      EXPECT_EQ(world_.execute(source.id, Seal{*target.merge, UINT64_MAX}).verdict, Verdict::mismatch);
-      EXPECT_EQ(world_.execute(range, Release{*target.merge}).verdict, Verdict::done);
-    } else {
-      const Reply page = world_.read(source.id, Export{bytes_of(target.absorbed_to)});
-      const Request absorb =
-          world_.request(range, Absorb{*target.merge, bytes_of(target.absorbed_to), page.records, page.next});
-      EXPECT_EQ(world_.execute(absorb).verdict, Verdict::done);
-      EXPECT_NE(world_.execute(absorb).verdict, Verdict::done);
-      if (page.next.empty()) {
-        EXPECT_GT(state_of(range).descriptor.version, std::max(source.version, target.descriptor.version));
-        world_.collect(source.id);  // it may have children that are not born yet
-        world_.remove(source.id);
-        ++merges;
-      }
     }
   }
 

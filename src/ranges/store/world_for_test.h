@@ -4,7 +4,9 @@
 // It checks that a replica has the same state and gives the same reply each time it reaches an index, also after a
 // crash or a snapshot.
 
+#include <algorithm>
 #include <cstdint>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <optional>
@@ -33,21 +35,26 @@ class RangeWorld final : public env::Clock, private RangeObserver {
     std::unique_ptr<RangeMachine> machine{};  ///< null until its parent is collected
   };
 
-  /// Begins with range 1, which has all keys.
-  explicit RangeWorld(std::uint64_t seed, std::size_t page_bytes = RangeReader::kPageBytes)
+  /// Begins with the range `first`, which has all keys.
+  explicit RangeWorld(std::uint64_t seed, std::size_t page_bytes = RangeReader::kPageBytes, RangeId first = RangeId(1))
       : random(seed), page_bytes_(page_bytes) {
     crash();
     env::RecordBatch batch;
-    RangeMachine::found({.id = RangeId(1), .version = 1, .voters = {NodeId(1)}, .members_index = LogIndex(1)}, nullptr,
+    RangeMachine::found({.id = first, .version = 1, .voters = {NodeId(1)}, .members_index = LogIndex(1)}, nullptr,
                         batch);
     write(std::move(batch));
     flush();
-    open(RangeId(1));
+    open(first);
   }
 
   [[nodiscard]] Instant now() const override { return loop.now(); }
   [[nodiscard]] WallTime wall() const override { return {unix_ms}; }
   [[nodiscard]] RangeMachine& machine(RangeId range) { return *replicas.at(range).machine; }
+  /// One that has a machine.
+  [[nodiscard]] RangeId some_range() {
+    const auto at = std::next(replicas.begin(), static_cast<std::ptrdiff_t>(random.between(0, replicas.size() - 1)));
+    return (at->second.machine != nullptr ? at : replicas.begin())->first;
+  }
   [[nodiscard]] Request request(RangeId range, Operation operation) {
     return {range, machine(range).state().descriptor.version, std::move(operation)};
   }
@@ -108,6 +115,42 @@ class RangeWorld final : public env::Clock, private RangeObserver {
     replicas.erase(range);
   }
 
+  /// One step of the merge of the right neighbour into `range`. True if it was the last one.
+  /// A seal allows between `least_bytes` and `most_bytes`.
+  bool merge_step(RangeId range, std::uint64_t least_bytes, std::uint64_t most_bytes) {
+    const auto state_of = [this](RangeId one) -> const RangeState& { return machine(one).state(); };
+    const RangeState target = state_of(range);
+    const auto right = std::ranges::find_if(replicas, [&](const auto& entry) {
+      return entry.second.machine && !target.descriptor.end.empty() &&
+             state_of(entry.first).descriptor.start == target.descriptor.end;
+    });
+    if (right == replicas.end() || target.is_sealed()) {
+      return false;
+    }
+    const Descriptor source = state_of(right->first).descriptor;
+    if (!target.merge) {
+      const Merge merge{range, target.descriptor.version, source.id, source.version, source.start, source.end};
+      EXPECT_EQ(execute(range, Reserve{merge}).verdict, Verdict::done);
+    } else if (execute(source.id, Seal{*target.merge, random.between(least_bytes, most_bytes)}).verdict ==
+               Verdict::mismatch) {
+      EXPECT_EQ(execute(source.id, Seal{*target.merge, UINT64_MAX}).verdict, Verdict::mismatch);
+      EXPECT_EQ(execute(range, Release{*target.merge}).verdict, Verdict::done);
+    } else {
+      const Reply page = read(source.id, Export{bytes_of(target.absorbed_to)});
+      const Request absorb =
+          request(range, Absorb{*target.merge, bytes_of(target.absorbed_to), page.records, page.next});
+      EXPECT_EQ(execute(absorb).verdict, Verdict::done);
+      EXPECT_NE(execute(absorb).verdict, Verdict::done);
+      if (page.next.empty()) {
+        EXPECT_GT(state_of(range).descriptor.version, std::max(source.version, target.descriptor.version));
+        collect(source.id);  // it may have children that are not born yet
+        remove(source.id);
+        return true;
+      }
+    }
+    return false;
+  }
+
   void crash() {
     for (auto& [range, replica] : replicas) {
       replica.machine.reset();
@@ -138,6 +181,7 @@ class RangeWorld final : public env::Clock, private RangeObserver {
   storage::TestLoop loop;
   storage::MemoryRecords records;
   std::int64_t unix_ms = 1'000'000;
+  std::uint64_t hash_every = 1;  ///< states are compared at these indexes; that takes most of the time
   bool has_children_already = false;
   std::unique_ptr<env::MovedRecords> store;
   std::map<RangeId, Replica> replicas;
@@ -177,7 +221,10 @@ class RangeWorld final : public env::Clock, private RangeObserver {
     flush();
   }
 
-  static void check_state(Replica& replica) {
+  void check_state(Replica& replica) const {
+    if (replica.machine->applied().value() % hash_every != 0) {
+      return;
+    }
     Hasher hasher;
     replica.machine->hash_into(hasher);
     const LogIndex index = replica.machine->applied();
