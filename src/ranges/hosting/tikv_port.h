@@ -64,6 +64,7 @@ class TikvPort final : private tikv::Ranges {
     return transactions_->hold(std::move(name), at, ttl, deadline, to);
   }
   [[nodiscard]] const ranges::TransactionState& transaction_state() const override { return transactions_->state(); }
+  [[nodiscard]] NodeId timestamp_leader() const override { return transactions_->timestamp_leader(); }
 
   const RangesSettings& settings_;
   ranges::KeySpace& key_space_;

@@ -36,6 +36,7 @@ class Ranges {
   virtual ranges::Ticket hold(std::string name, ranges::mvcc::Timestamp at, Duration ttl, Instant deadline,
                               ranges::TimestampTo to) = 0;
   [[nodiscard]] virtual const ranges::TransactionState& transaction_state() const = 0;
+  [[nodiscard]] virtual NodeId timestamp_leader() const = 0;
 };
 
 /// Owned by the Api. It outlives the Api's other parts.

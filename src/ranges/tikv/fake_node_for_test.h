@@ -89,6 +89,7 @@ struct FakeRanges final : Ranges {
   }
   std::vector<ranges::NodeView> nodes() const override { return members; }
   const ranges::TransactionState& transaction_state() const override { return state; }
+  NodeId timestamp_leader() const override { return leader; }
 
   const ranges::KeySpaceKind kind;
   ranges::Directory table;

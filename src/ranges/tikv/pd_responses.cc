@@ -87,7 +87,7 @@ std::optional<std::string> PdResponses::respond(PdCall kind, ByteView message, b
   std::uint64_t id = 0;
   static_cast<void>(codec::read_fields<2, 2>(message, key, id));
   switch (kind) {
-    case PdCall::members: return members();
+    case PdCall::members: return members(is_last);
     case PdCall::cluster_info: return header_ + FieldWriter().number(2, kPdServesTimestamps).take();
     case PdCall::region: return region(context_.ranges.locate(key), is_last);
     case PdCall::previous_region: return previous_region(key, is_last);
@@ -132,7 +132,11 @@ std::string PdResponses::saved_safe_point() const {
 }
 
 /// Clients turn to the other members when this node fails.
-std::string PdResponses::members() const {
+/// For raw keys, each node names itself as PD's leader. For transactions, all must name the same one: client-go cancels
+/// its requests for timestamps when it hears of another, and cannot start then. Without a leader it asks the next node.
+std::optional<std::string> PdResponses::members(bool is_last) const {
+  const bool is_raw = context_.kind == ranges::KeySpaceKind::raw;
+  const NodeId leader = is_raw ? context_.self : context_.ranges.timestamp_leader();
   const auto encode = [this](NodeId id, const std::string& name, const std::string& address) {
     const std::string url = (self_.has_tls ? "https://" : "http://") + address;
     return FieldWriter().bytes(1, name).number(2, id.value()).bytes(3, url).bytes(4, url).take();
@@ -140,12 +144,20 @@ std::string PdResponses::members() const {
   const std::string self = encode(context_.self, self_.name, self_.address);
   FieldWriter response;
   response.bytes(2, self);
+  std::string named = leader == context_.self ? self : std::string();
   for (const auto& [id, node] : context_.ranges.directory().nodes) {
     if (id != context_.self) {
-      response.bytes(2, encode(id, node.name, node.address));
+      const std::string member = encode(id, node.name, node.address);
+      response.bytes(2, member);
+      if (id == leader) {
+        named = member;
+      }
     }
   }
-  return header_ + response.bytes(3, self).bytes(4, self).take();
+  if (named.empty() && !is_last) {
+    return std::nullopt;
+  }
+  return header_ + response.bytes_if_set(3, named).bytes_if_set(4, named).take();
 }
 
 /// A response without a region makes the client ask again.

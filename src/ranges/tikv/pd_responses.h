@@ -1,7 +1,7 @@
 #pragma once
 // PD's responses (pdpb.proto), from this node's copy of the directory.
 //
-// Each node names itself as PD's leader. A region's leader may be wrong, because the store corrects it.
+// A region's leader may be wrong, because the store corrects it.
 // Invariant: a region always has a leader among its voters. The Rust client fails otherwise.
 // Owned by Pd, on the loop.
 
@@ -69,7 +69,7 @@ class PdResponses {
   [[nodiscard]] std::string respond_to_update(PdCall kind, ByteView message, ranges::mvcc::Timestamp answer) const;
 
  private:
-  [[nodiscard]] std::string members() const;
+  [[nodiscard]] std::optional<std::string> members(bool is_last) const;
   [[nodiscard]] std::optional<std::string> region(const std::optional<ranges::RangeView>& view, bool is_last) const;
   [[nodiscard]] std::optional<std::string> previous_region(ByteView key, bool is_last) const;
   [[nodiscard]] std::optional<std::string> region_by_id(ranges::RangeId id, bool is_last) const;

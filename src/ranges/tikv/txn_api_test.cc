@@ -56,6 +56,13 @@ class TikvTxnApiTest : public testing::ApiTest {
   }
 };
 
+TEST_F(TikvTxnApiTest, PdsLeaderIsTheNodeThatServesTimestamps) {
+  ranges.leader = NodeId(3);
+  EXPECT_EQ(at(call("/pdpb.PD/GetMembers", "").messages.at(0), {3, 2}), Texts{"3"});
+  ranges.leader = NodeId();
+  EXPECT_TRUE(call("/pdpb.PD/GetMembers", "").messages.empty());
+}
+
 TEST_F(TikvTxnApiTest, RequestsKeepTheirMeaning) {
   const std::string constraint = FieldWriter().number(1, 1).number(2, 12).take();
   const std::string pessimistic = prewrite_request()

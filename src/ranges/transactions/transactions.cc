@@ -128,6 +128,7 @@ KeySpace& Transactions::key_space() const { return parts_->shared.key_space; }
 const TransactionOptions& Transactions::options() const { return parts_->shared.options; }
 const TransactionState& Transactions::state() const { return parts_->shared.state(); }
 SafePointStatus Transactions::status() const { return parts_->safe_point.status(); }
+NodeId Transactions::timestamp_leader() const { return parts_->shared.directory.leader(); }
 std::vector<OldLock> Transactions::old_locks() const { return parts_->lock_watch.old_locks(); }
 TransactionCounts Transactions::counts() const { return parts_->shared.counts; }
 

@@ -108,6 +108,8 @@ class Transactions {
   /// The fence, the safe point and the holds in this node's directory. Expired holds may still be listed.
   [[nodiscard]] const TransactionState& state() const;
   [[nodiscard]] SafePointStatus status() const;
+  /// The node that serves timestamps: the directory's leader. Zero if this node knows none.
+  [[nodiscard]] NodeId timestamp_leader() const;
   /// In the ranges that this node leads, ascending by range. They are looked for four times in `old_lock_after`.
   [[nodiscard]] std::vector<OldLock> old_locks() const;
   [[nodiscard]] TransactionCounts counts() const;
