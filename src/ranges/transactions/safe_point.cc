@@ -10,6 +10,16 @@ namespace {
 
 Duration time_of(mvcc::Timestamp ts) { return duration_of_ms(mvcc::physical_ms_of(ts)); }
 
+/// Only the directory's leader sees the round. Other nodes see which ranges have a leader.
+std::string likely_obstacle(const KeySpace& key_space) {
+  for (const auto& [start, entry] : key_space.directory().ranges) {
+    if (key_space.view_of(entry).leader.is_none()) {
+      return "range " + std::to_string(entry.descriptor.id.value()) + " has no leader, so it cannot take the fence";
+    }
+  }
+  return "a range has not taken the fence, or its old locks are not resolved";
+}
+
 }  // namespace
 
 // ---- clients' wishes ----------------------------------------------------------------------------------------
@@ -159,7 +169,7 @@ SafePointStatus SafePoint::status() const {
   if (state.fence > state.safe_point && (fenced_for > step || !obstacle.empty())) {
     status.standstill = Standstill::range;
     status.overdue = fenced_for - step;
-    status.why = obstacle.empty() ? "a range has not taken the fence, or its old locks are not resolved" : obstacle;
+    status.why = obstacle.empty() ? likely_obstacle(shared_.key_space) : obstacle;
   } else if (plan.hold != nullptr) {
     status.standstill = Standstill::hold;
     status.overdue = time_of(plan.wish) - time_of(plan.hold->at) - step;
