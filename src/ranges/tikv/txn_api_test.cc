@@ -157,6 +157,13 @@ TEST_F(TikvTxnApiTest, OnlyClientGoCanBeToldThatThereIsNoOutcomeYet) {
   EXPECT_TRUE(newest<mvcc::CheckStatus>().is_for_pessimistic_lock);
 }
 
+TEST_F(TikvTxnApiTest, AMissingPrimaryIsRolledBackForTheRustClientAfterThreeSeconds) {
+  for (const std::uint64_t age_ms : {3000U, 3001U}) {
+    store("KvCheckTxnStatus", to_range().bytes(2, "k").number(3, 10).number(5, age_ms << 18).take());
+    EXPECT_EQ(newest<mvcc::CheckStatus>().rolls_back_if_missing, age_ms > 3000);
+  }
+}
+
 TEST_F(TikvTxnApiTest, TheErrorsOfAScanAreInItsPairs) {
   const Buffer key = Buffer::copy_of("k");
   ranges::Reply rows = ranges::reply_of({.errors = {mvcc::Locked{{.key = key, .start_ts = 7}}},

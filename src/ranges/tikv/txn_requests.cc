@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "ranges/mvcc/operations.h"
+#include "ranges/mvcc/timestamp.h"
 #include "ranges/tikv/request_reader.h"
 
 namespace quorate::tikv {
@@ -204,13 +205,17 @@ class TxnReader : RequestReader {
 
   /// For a pessimistic lock the answer may be "no outcome yet". The Rust client takes that for a rollback, and rolls
   /// back the transaction's other keys. So for that client the primary must really be rolled back.
+  /// It also fails at TxnNotFound, and never asks for the rollback of a missing primary. So we do that after its TTL.
   mvcc::CheckStatus check_status() {
+    constexpr std::uint64_t kUsualTtlMs = 3000;
     ByteView primary;
     mvcc::CheckStatus wanted;
     read<2, 3, 4, 5, 6, 8, 9>(primary, wanted.start_ts, wanted.caller_start_ts, wanted.current_ts,
                               wanted.rolls_back_if_missing, wanted.is_for_pessimistic_lock, wanted.verifies_primary);
     wanted.primary = shared(primary);
     wanted.is_for_pessimistic_lock = wanted.is_for_pessimistic_lock && caller_.is_client_go;
+    const bool is_old = mvcc::physical_ms_of(wanted.current_ts) > mvcc::physical_ms_of(wanted.start_ts) + kUsualTtlMs;
+    wanted.rolls_back_if_missing = wanted.rolls_back_if_missing || (is_old && !caller_.is_client_go);
     return wanted;
   }
 
