@@ -110,6 +110,11 @@ class TxnClient(_Client):
     def hold(self, name, at, ttl_s):
         self._call(self.cluster.addresses_of("txn")[0], "/pdpb.PD/UpdateServiceGCSafePoint", [(2, name), (3, ttl_s), (4, at)])
 
+    def lock(self, key, start, primary, ttl_ms):
+        """A pessimistic lock."""
+        errors = self._ask("KvPessimisticLock", key, (2, _encode([(1, 5), (2, key)])), (3, primary), (4, start), (5, ttl_ms), (6, start))[0][2]
+        assert not errors, errors
+
     def prewrite(self, key, value, start, primary=None, ttl_ms=3000):
         mutation = _encode([(2, key), (3, value)])
         errors = self._ask("KvPrewrite", key, (2, mutation), (3, primary or key), (4, start), (5, ttl_ms))[0][2]

@@ -100,6 +100,7 @@ def test_a_backup_is_one_moment_and_is_restored_into_another_cluster(tmp_path):
         assert "may have a part of the backup's keys" in refusal(other, "restore", file, "--overwrite", "--wait", 1)
         restored.commit(b"large", start, restored.timestamp())
         restored.prewrite(b"none", b"of a dead client", restored.timestamp(), ttl_ms=1)
+        restored.lock(b"secondary", restored.timestamp(), primary=b"lost", ttl_ms=1)
         assert "is not empty" in refusal(other, "restore", file)
         other.range("restore", file, "--overwrite")
         assert restored.everything() == pairs
@@ -142,7 +143,7 @@ def test_holds_and_old_locks_are_reported_and_a_backup_leaves_no_hold(tmp_path):
             backup.send_signal(signal.SIGSTOP)
             client.commit(b"key", start, at)
             client.put(b"key", b"newer than the backup")
-            client.hold(b"slow reader", 0, ttl_s=0)
+            cluster.range("transactions", "--release", r"slow\x20reader")
             client.raise_safe_point(now := client.timestamp())
             wait_for(lambda: state_of(cluster)["safe_point"] == at, 60, "the safe point stops at the backup")
             backup.send_signal(signal.SIGCONT)

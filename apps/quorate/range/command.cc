@@ -30,7 +30,9 @@ void add_views(CLI::App& app, Options& options) {
   CLI::Option* id = add_range_id(*show, options);
   show->add_option("--at", options.key, "the range of this key, in place of an ID")->excludes(id);
   app.add_subcommand("nodes", "the nodes: state, labels, replicas, leaders, size, load");
-  app.add_subcommand("transactions", "the present timestamp, the safe point and what holds it, old locks");
+  app.add_subcommand("transactions", "the present timestamp, the safe point and what holds it, old locks")
+      ->add_option("--release", options.released_hold,
+                   "first release the hold of this name; its owner's reads may then fail");
 }
 
 void add_changes(CLI::App& app, Options& options) {

@@ -32,8 +32,9 @@ struct Options {
   std::vector<std::uint64_t> ranges;  ///< this and the next two: recover
   std::string lost;
   bool accepts_loss = false;
-  bool overwrites = false;  ///< restore
-  bool is_dry_run = false;  ///< restore
+  std::string released_hold;  ///< transactions
+  bool overwrites = false;    ///< restore
+  bool is_dry_run = false;    ///< restore
 
   [[nodiscard]] bool is_json() const { return format == "json"; }
 };

@@ -10,6 +10,7 @@
 #include "cluster/status.h"
 #include "codec/json.h"
 #include "range/commands.h"
+#include "range/pages.h"
 #include "ranges/admin/key_text.h"
 #include "ranges/admin/transaction_messages.h"
 
@@ -48,6 +49,19 @@ Result<ClusterReport> collect_reports(RangeClient& client) {
   }
   std::ranges::sort(all.old_locks, {}, [](const ranges::OldLock& old) { return old.lock.start_ts; });
   return cluster;
+}
+
+Status release_hold(RangeClient& client, const std::string& text) {
+  const Result<ClusterReport> cluster = collect_reports(client);
+  QUORATE_TRY(cluster);
+  const std::string name = ranges::parse_key_text(text).value_or(text);
+  if (std::ranges::count(cluster->all.holds, name, &ranges::Hold::name) == 0) {
+    return fail(ErrorCode::not_found, "there is no hold `" + text + "`; `quorate range transactions` lists all");
+  }
+  return client.repeat([&]() -> Status {
+    QUORATE_TRY(set_hold(client, {.name = name}));
+    return {};
+  });
 }
 
 std::uint64_t time_left_ms(const TransactionsReport& report, const ranges::Hold& hold) {
@@ -127,6 +141,7 @@ std::string timestamp_text(ranges::mvcc::Timestamp ts) {
 }
 
 Status show_transactions(RangeClient& client, const Options& options) {
+  QUORATE_TRY(options.released_hold.empty() ? Status() : release_hold(client, options.released_hold));
   const Result<ClusterReport> cluster = collect_reports(client);
   QUORATE_TRY(cluster);
   const std::string text = options.is_json() ? report_json(client, *cluster) + "\n"

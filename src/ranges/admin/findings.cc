@@ -129,9 +129,8 @@ void judge_node(const NodeTotals& totals, bool has_room, std::vector<Finding>& f
 std::string advice_for(Standstill standstill) {
   switch (standstill) {
     case Standstill::hold:
-      return "`quorate range transactions` lists the holds. Let the backup or client that has the oldest one finish, "
-             "or "
-             "stop it";
+      return "let the backup or client that has the hold finish, or stop it. If it is gone: `quorate range "
+             "transactions --release NAME`";
     case Standstill::range:
       return "`quorate range list --key-space txn` shows which ranges are not well, and `quorate range transactions` "
              "the old locks";

@@ -29,9 +29,8 @@ bool drop_last(std::vector<mvcc::Lock>& locks, std::size_t count) {
 }  // namespace
 
 Ticket Resolver::resolve(std::vector<mvcc::Lock> locks, Ends ends, Instant deadline, To to) {
-  const bool has_left_some = ends == Ends::expired && std::erase_if(locks, is_pessimistic) > 0;
   std::ranges::sort(locks, {}, [](const mvcc::Lock& lock) { return std::pair(fate_of(lock), lock.key.view()); });
-  const auto [ticket, call] = calls_.add({.locks = std::move(locks), .has_left_some = has_left_some}, deadline, to);
+  const auto [ticket, call] = calls_.add({.locks = std::move(locks)}, deadline, to);
   if (call != nullptr && ends == Ends::all) {
     call->now = mvcc::kLatest;
     go_on(ticket, *call);
@@ -46,18 +45,22 @@ void Resolver::on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>&
     calls_.pass(ticket, std::unexpected(now.error()));
   } else if (Calls::Call* call = calls_.find(ticket); call != nullptr) {
     call->now = *now;
+    const auto is_young = [&now](const mvcc::Lock& lock) { return is_pessimistic(lock) && !has_expired(lock, *now); };
+    call->has_left_some = std::erase_if(call->locks, is_young) > 0;
     go_on(ticket, *call);
   }
 }
 
-/// A pessimistic lock needs no question: it has no value, and its primary may be outdated.
+/// A pessimistic lock has no value, so its primary is asked only to spare a live transaction. That primary may be
+/// outdated, and then have a secondary lock, which must not be rolled back.
 void Resolver::go_on(Ticket ticket, Calls::Call& call) {
   if (call.locks.empty()) {
     calls_.finish(ticket, !call.has_left_some);
     return;
   }
   const mvcc::Lock& lock = call.locks.back();
-  const bool asks = !call.commit_ts && !is_pessimistic(lock) && !QUORATE_INJECTED_BUG(old_lock_rolled_back_unasked);
+  const bool needs_status = !is_pessimistic(lock) || call.now != mvcc::kLatest;
+  const bool asks = !call.commit_ts && needs_status && !QUORATE_INJECTED_BUG(old_lock_rolled_back_unasked);
   const std::optional<RangeView> view =
       shared_.key_space.locate(mvcc::encode_key((asks ? lock.primary : lock.key).view()));
   call.is_paused = !view;
@@ -71,7 +74,9 @@ void Resolver::go_on(Ticket ticket, Calls::Call& call) {
     const mvcc::CheckStatus check{.primary = lock.primary,
                                   .start_ts = lock.start_ts,
                                   .current_ts = call.now,
-                                  .rolls_back_if_missing = call.now == mvcc::kLatest || has_expired(lock, call.now)};
+                                  .rolls_back_if_missing = call.now == mvcc::kLatest || has_expired(lock, call.now),
+                                  .is_for_pessimistic_lock = is_pessimistic(lock),
+                                  .verifies_primary = is_pessimistic(lock)};
     shared_.key_space.route({range.id, range.version, mvcc::Operation(check)}, call.deadline,
                             ReplyTo::to<&Resolver::on_status>(this, ticket));
   } else {
@@ -114,7 +119,7 @@ void Resolver::on_status(std::uint64_t ticket, const Reply& reply) {
     call->has_left_some = true;
     while (drop_last(call->locks, 1)) {
     }
-  } else if (reply.verdict == Verdict::done) {
+  } else if (reply.verdict == Verdict::done || std::get_if<mvcc::PrimaryMismatch>(error) != nullptr) {
     call->commit_ts = status.commit_ts;
   } else {
     call->is_paused = true;

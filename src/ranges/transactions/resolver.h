@@ -18,7 +18,7 @@ class Resolver {
  public:
   using To = Callback<const Result<bool>&>;
   enum class Ends : std::uint8_t {
-    expired,  ///< a live transaction keeps its locks, and so does each pessimistic lock
+    expired,  ///< a live transaction keeps its locks
     all,      ///< for locks below the fence
   };
 
