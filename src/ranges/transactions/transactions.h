@@ -90,7 +90,6 @@ class Transactions {
   Ticket submit(Request request, Instant deadline, ReplyTo to, Duration lock_wait = {});
   /// On any node. Commits or rolls back `locks`, as their primaries say. A transaction whose lock has expired is rolled
   /// back. The answer is true if all are gone; false if some transaction still lives: read again after a pause.
-  /// Pessimistic locks stay; they are in the way of no read.
   Ticket resolve(std::vector<mvcc::Lock> locks, Instant deadline, Callback<const Result<bool>&> to);
   /// On any node: PD's UpdateGCSafePoint. The safe point follows soon, as far as the holds allow. The answer is the
   /// highest one that was asked for or reached. ErrorCode::invalid if `safe_point` is in the future.
