@@ -1,5 +1,5 @@
 #pragma once
-// What a transactional range knows about its locks and old versions without reading them.
+// The limits of a transactional range, and bounds for its locks and old versions that need no scan.
 //
 // Invariants:
 //   1. The fence and the safe point never fall, and the fence is at least the safe point.

@@ -1,5 +1,5 @@
 #pragma once
-// What transactions ask of one range (Peng and Dabek, "Large-scale Incremental Processing", 2.2; TiKV's kvrpcpb.proto).
+// The requests to one range (Peng and Dabek, "Large-scale Incremental Processing", 2.2; TiKV's kvrpcpb.proto).
 //
 // Invariants:
 //   1. All keys are the user's plain keys. In an interval `to` is not included; empty: the end of the range.
@@ -20,7 +20,7 @@ namespace quorate::ranges::mvcc {
 
 // ---- reads
 
-/// What a read sees: the versions that were committed at or before `ts`. Below the range's safe point: BelowSafePoint.
+/// A read sees the versions that were committed at or before `ts`. Below the range's safe point: BelowSafePoint.
 /// A lock of a put or an erasure is in its way if that transaction may commit at or before `ts`.
 struct Snapshot {
   Timestamp ts = 0;                    ///< with kLatest, a primary's lock is not in the way

@@ -1,5 +1,5 @@
 #pragma once
-// What a range answers to the operations of transactions, beside its verdict.
+// The replies of a range to the operations of transactions, beside its verdict.
 //
 // An operation that fails has Verdict::mismatch and at least one error. A read that meets locks has Verdict::done:
 // those rows are marked, and each has a Locked error, in the same order.
@@ -126,7 +126,7 @@ struct Row {
   bool exists = true;       ///< false only after LockKeys
 };
 
-/// What a CheckStatus has done. The numbers are those of kvrpcpb.Action.
+/// The effect of a CheckStatus. The numbers are those of kvrpcpb.Action.
 enum class Action : std::uint8_t {
   none = 0,
   expired_rolled_back = 1,

@@ -18,7 +18,7 @@ bool is_expired(const Lock& lock, Timestamp current_ts) {
          (current_ts > lock.start_ts && physical_ms_of(current_ts) - physical_ms_of(lock.start_ts) > lock.ttl_ms);
 }
 
-/// The rule of each write. What they change in the workspace counts only if the reply has no error.
+/// The rule of each write. Changes in the workspace count only if the reply has no error.
 class Rules {
  public:
   Rules(Workspace& workspace, History& history) : workspace_(workspace), history_(history) {}
@@ -166,7 +166,7 @@ Reply Rules::operator()(const Heartbeat& heartbeat) {
 
 Reply Rules::operator()(const Resolve& resolve) {
   std::vector<Outcome> outcomes = resolve.outcomes;
-  std::ranges::stable_sort(outcomes, {}, &Outcome::start_ts);
+  std::ranges::sort(outcomes, {}, [](const Outcome& one) { return std::pair(one.start_ts, one.commit_ts); });
   for (Key& key : workspace_.keys()) {
     const auto outcome = std::ranges::lower_bound(outcomes, key.locked_by, {}, &Outcome::start_ts);
     if (!key.head.lock || outcome == outcomes.end() ||

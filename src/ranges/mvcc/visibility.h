@@ -1,5 +1,5 @@
 #pragma once
-// What a read at a timestamp finds in the head of a key: the rule of snapshot isolation.
+// The rule of snapshot isolation: it decides from the head of a key which version a read sees.
 //
 // Pure functions.
 

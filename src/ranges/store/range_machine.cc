@@ -21,6 +21,8 @@ constexpr std::size_t kCollectedBytes = 4U << 20;
 constexpr std::size_t kCollectedRecords = 8192;
 /// So many records are prefetched at once for one command.
 constexpr std::size_t kPrefetchedRecords = 256;
+/// Loading so many bytes counts like one key. So a loop iteration makes only a few replies with large values.
+constexpr std::size_t kLoadedBytesOfAUnit = 4096;
 
 Buffer first_space_of(RangeId range) { return state::RecordSpace{group_of(range), state::kFirstGeneration}.first(); }
 
@@ -165,7 +167,7 @@ state::Execution RangeMachine::continue_loading(LogIndex index, state::Work& wor
     reading_->prefetched -= std::min<std::size_t>(reading_->prefetched, 1);
     const std::optional<records::Value> value = records::decode_value(found.value.view());
     workspace.load(value ? std::optional(found.value.slice_of(value->bytes)) : std::nullopt);
-    work.spend(1);
+    work.spend(1 + found.value.size() / kLoadedBytesOfAUnit);
     if (work.is_used_up() && !workspace.wanted().empty()) {
       return state::Execution::paused;
     }

@@ -214,6 +214,11 @@ void RangeReader::read_next_page(std::uint64_t number, Read& read) {
   const bool is_get = std::holds_alternative<Get>(operation) || read.request.transactional<mvcc::Get>() != nullptr;
   read.held_bytes = (is_get ? page_bytes / 8 : page_bytes) + read.request.size_bytes() +
                     static_cast<std::size_t>(read.reply_bytes) + read.reply.pairs.capacity() * sizeof(Pair);
+  if (read.of_transaction != nullptr) {
+    read.held_bytes += read.of_transaction->rows.capacity() * sizeof(mvcc::Row) +
+                       read.of_transaction->locks.capacity() * sizeof(mvcc::Lock) +
+                       read.of_transaction->errors.capacity() * sizeof(mvcc::KeyError);
+  }
   held_bytes_ += read.held_bytes;
   if (is_short_read(read.request)) {
     queued_.push_back(number);

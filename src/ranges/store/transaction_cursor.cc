@@ -13,7 +13,7 @@
 namespace quorate::ranges {
 namespace {
 
-/// What both cursors share: the walk, the limit, and lookups that may have to wait.
+/// The base of both cursors: the walk, the limit, and lookups that may have to wait.
 class RowCursor : public env::RecordCursor {
  public:
   RowCursor(CursorPair cursors, std::uint64_t limit) : cursors_(std::move(cursors)), left_(limit) {}

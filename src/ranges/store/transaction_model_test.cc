@@ -63,19 +63,23 @@ class TransactionModelRun {
       world_.collect(range, LogIndex(between(1, world_.machine(range).applied().value())));
     } else if (choice < 14) {
       merges += world_.merge_step(range, 1500, 30'000) ? 1U : 0U;
+    } else if (choice < 15) {
+      world_.send_snapshot(range);
     } else if (choice < 16) {
-      if (choice == 14) {
-        world_.send_snapshot(range);
-      } else {
-        world_.crash();
-        waiting_.clear();
-      }
-    } else if (!state_of(range).is_sealed()) {
-      choice < 18   ? split(range)
-      : choice < 20 ? raise_limits(range)
-      : choice < 32 ? pass_step(range)
-      : choice < 55 ? read(range)
-                    : write(range);
+      world_.crash();
+      waiting_.clear();
+    } else if (state_of(range).is_sealed()) {
+      return;
+    } else if (choice < 18) {
+      split(range);
+    } else if (choice < 20) {
+      raise_limits(range);
+    } else if (choice < 32) {
+      pass_step(range);
+    } else if (choice < 55) {
+      read(range);
+    } else {
+      write(range);
     }
   }
 
