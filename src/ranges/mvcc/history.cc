@@ -34,7 +34,7 @@ void History::raise_limits(Timestamp new_fence, Timestamp new_safe_point) {
   recent_garbage = 0;
   if (newest_lock < safe_point) {  // the count was too high, after a split or an EraseRange
     locks = oldest_lock = newest_lock = 0;
-  } else {
+  } else if (newest_lock != kLatest) {  // a recovered range may have locks below the safe point
     oldest_lock = std::max(oldest_lock, safe_point);
   }
 }

@@ -30,6 +30,13 @@ mvcc::Timestamp snapshot_of(const Request& request) {
   return get != nullptr ? get->snapshot.ts : scan != nullptr ? scan->snapshot.ts : 0;
 }
 
+/// The start of the transaction; 0 unless it takes locks.
+mvcc::Timestamp locker_of(const Request& request) {
+  const auto* prewrite = request.transactional<mvcc::Prewrite>();
+  const auto* lock = request.transactional<mvcc::LockKeys>();
+  return prewrite != nullptr ? prewrite->start_ts : lock != nullptr ? lock->start_ts : 0;
+}
+
 }  // namespace
 
 Ticket Admission::submit(Request request, Instant deadline, ReplyTo to, Duration lock_wait) {
@@ -38,7 +45,7 @@ Ticket Admission::submit(Request request, Instant deadline, ReplyTo to, Duration
     return shared_.key_space.submit(std::move(request), deadline, to);
   }
   const bool is_reached = is_surely_reached(*operation);
-  if (is_reached && !is_below_safe_point(request) && !is_for_whole_range(request)) {
+  if (is_reached && too_old_timestamp_of(request) == 0 && !is_for_whole_range(request)) {
     return next_.submit(std::move(request), deadline, to, lock_wait);
   }
   const std::size_t bytes = request.size_bytes();
@@ -58,10 +65,20 @@ bool Admission::is_surely_reached(const mvcc::Operation& operation) const {
                                      !std::holds_alternative<mvcc::CheckStatus>(operation));
 }
 
-/// A range without garbage would still answer. Clients should not depend on that.
-bool Admission::is_below_safe_point(const Request& request) const {
-  const mvcc::Timestamp ts = snapshot_of(request);
-  return ts != 0 && ts < shared_.state().safe_point;
+/// A range without garbage would still answer a read, and clients should not depend on that. New locks are left to the
+/// range's fence, because the range knows whether an earlier copy has committed. But a recovered range has an old
+/// fence.
+mvcc::Timestamp Admission::too_old_timestamp_of(const Request& request) const {
+  const mvcc::Timestamp safe_point = shared_.state().safe_point;
+  if (const mvcc::Timestamp ts = snapshot_of(request); ts != 0) {
+    return ts < safe_point ? ts : 0;
+  }
+  const mvcc::Timestamp start_ts = locker_of(request);
+  if (start_ts == 0 || start_ts >= safe_point) {
+    return 0;
+  }
+  const LocalRange* range = shared_.ranges.find(request.range);
+  return range != nullptr && range->state().history.fence >= safe_point ? 0 : start_ts;
 }
 
 void Admission::on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>& now) {
@@ -83,8 +100,8 @@ void Admission::on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>
 }
 
 void Admission::admit(Ticket ticket, Calls::Call& call) {
-  if (is_below_safe_point(call.request)) {
-    const mvcc::BelowSafePoint error{snapshot_of(call.request), shared_.state().safe_point};
+  if (const mvcc::Timestamp ts = too_old_timestamp_of(call.request); ts != 0) {
+    const mvcc::BelowSafePoint error{ts, shared_.state().safe_point};
     calls_.finish(ticket, reply_of({.errors = {error}}));
   } else if (is_for_whole_range(call.request)) {
     const RangeEntry* listed = shared_.directory.directory().find(call.request.range);

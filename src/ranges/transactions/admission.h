@@ -1,5 +1,5 @@
 #pragma once
-// The first stop of each request. It refuses timestamps in the future and reads below the safe point. It turns a
+// The first stop of each request. It refuses timestamps in the future and below the safe point. It turns a
 // Resolve or an Unlock without keys into pages of ScanLocks and of writes with keys.
 //
 // A timestamp within the directory's window passes without a message, although it may not be handed out yet. So a wrong
@@ -33,7 +33,8 @@ class Admission {
   using Calls = Pending<Held, Reply>;
 
   [[nodiscard]] bool is_surely_reached(const mvcc::Operation& operation) const;
-  [[nodiscard]] bool is_below_safe_point(const Request& request) const;
+  /// The timestamp for which the safe point refuses the request; 0: it does not.
+  [[nodiscard]] mvcc::Timestamp too_old_timestamp_of(const Request& request) const;
   void on_timestamp(std::uint64_t ticket, const Result<mvcc::Timestamp>& now);
   void admit(Ticket ticket, Calls::Call& call);
   void scan_page(Ticket ticket, Calls::Call& call);
