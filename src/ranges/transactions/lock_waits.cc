@@ -143,11 +143,9 @@ void LockWaits::wake(Ticket ticket) {
 void LockWaits::on_released(RangeId range, ByteView key) {
   const std::vector<Ticket> queue = queue_of(range, key);
   for (const Ticket ticket : queue) {
-    end_wait(ticket, *calls_.find(ticket));
-  }
-  if (queue.size() > 1) {  // the second one's time ends the delay of all
-    Watched& second = *calls_.find(queue[1]);
-    set_due(queue[1], second, std::min(*second.until, context_.now() + shared_.options.wake_delay));
+    Watched& call = *calls_.find(ticket);
+    end_wait(ticket, call);
+    set_due(ticket, call, std::min(*call.until, context_.now() + shared_.options.wake_delay));
   }
   if (!queue.empty()) {
     wake(queue.front());
