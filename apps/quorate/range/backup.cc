@@ -50,6 +50,8 @@ class SafePointHold {
  private:
   static constexpr std::chrono::seconds kShortestTtl{5};
   static constexpr std::chrono::minutes kLongestTtl{10};
+  /// Each renewal takes a timestamp. After a minute without one, the cluster's time may jump and end the hold.
+  static constexpr std::chrono::seconds kLongestPause{30};
 
   Status set(ErrorCode if_passed) {
     const auto asked_at = std::chrono::steady_clock::now();
@@ -61,7 +63,7 @@ class SafePointHold {
                   "the safe point has passed the backup's timestamp, because its hold was not renewed within " +
                       std::to_string(ttl_.count() / 1000) + " s (--wait). Begin the backup again");
     }
-    renew_at_ = asked_at + ttl_ / 5;
+    renew_at_ = asked_at + std::min<std::chrono::milliseconds>(ttl_ / 5, kLongestPause);
     return {};
   }
 
