@@ -60,6 +60,7 @@ class RangeCluster(Cluster):
     def __init__(self, directory, size=3, extra_flags=(), node_type=RangeNode, **others):
         super().__init__(directory, size, extra_flags, node_type=node_type, **others)
         self.node_type = node_type
+        self.key_space = node_type.key_spaces[0]  # that of tikv_addresses
         self.founders = super().initial_cluster()
 
     def initial_cluster(self):
@@ -169,6 +170,34 @@ class Load(GoClient):
         """After finish()."""
         lines = (line.split(" ", 3) for line in self.trace.read_text().splitlines())
         return [Put(int(key).to_bytes(8, "big"), int(began) / 1e9, int(ended) / 1e9, "".join(error)) for key, began, ended, *error in lines]
+
+
+class Bank(GoClient):
+    """go/bank. Its accounts exist when it is made."""
+
+    ACCOUNTS = 1000
+
+    def __init__(self, cluster):
+        super().__init__(self.command(cluster), cluster.directory / "bank.log")
+        wait_for(lambda: self.process.poll() is not None or " open\n" in self.log_path.read_text(), 150, "the accounts are open")
+
+    @classmethod
+    def command(cls, cluster):
+        return [go_program("bank"), f"-pd={','.join(cluster.tikv_addresses)}", f"-accounts={cls.ACCOUNTS}"]
+
+    @staticmethod
+    def key(account):
+        return b"bank/%04d" % account
+
+    @classmethod
+    def split(cls, cluster, count):
+        cluster.split_at([cls.key(part * cls.ACCOUNTS // count) for part in range(1, count)])
+
+    @classmethod
+    def audit(cls, cluster):
+        """The sum must be right. Returns how many accounts have had a transfer."""
+        with GoClient([*cls.command(cluster), "-audit"], cluster.directory / "audit.log") as auditor:
+            return figures_of(auditor.finish())["changed"]
 
 
 def range_finder(ranges):

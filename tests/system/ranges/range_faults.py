@@ -10,14 +10,14 @@ import time
 
 from power import PowerDomain
 from processes import wait_for
-from ranges import RangeCluster
+from ranges import RangeCluster, RangeNode
 
 
 class Faults:
     """A cluster whose nodes have disks of their own, where the machine allows that. Use as a context manager."""
 
-    def __init__(self, directory, size, flags, seed):
-        self.cluster = RangeCluster(directory, size, flags)
+    def __init__(self, directory, size, flags, seed, node_type=RangeNode):
+        self.cluster = RangeCluster(directory, size, flags, node_type)
         self.random = random.Random(seed)
         self.disks = {}
         self.counts = collections.Counter()

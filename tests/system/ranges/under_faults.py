@@ -6,7 +6,7 @@ import subprocess
 
 from processes import wait_for
 from range_faults import Faults, Operator
-from ranges import GoClient, figures_of, go_program
+from ranges import GoClient, RangeNode, TxnNode, figures_of, go_program
 
 HERE = pathlib.Path(__file__).resolve().parent
 RECORDS = 10_000  # of 1 KB
@@ -74,8 +74,8 @@ def check_history(directory, options):
 
 
 def start_ycsb(cluster, **properties):
-    settings = {"tikv.pd": ",".join(cluster.tikv_addresses), "tikv.conncount": 2, "threadcount": 32, "dataintegrity": "true",
-                "requestdistribution": "zipfian", "readproportion": 0, "updateproportion": 0, **properties}
+    settings = {"tikv.pd": ",".join(cluster.tikv_addresses), "tikv.type": cluster.key_space, "tikv.conncount": 2, "threadcount": 32,
+                "dataintegrity": "true", "requestdistribution": "zipfian", "readproportion": 0, "updateproportion": 0, **properties}
     return GoClient([go_program("ycsb", HERE), *(f"{name}={value}" for name, value in settings.items())], cluster.directory / "ycsb.log")
 
 
@@ -85,12 +85,13 @@ def counts_of(output):
 
 
 def count_keys(cluster):
-    return int(subprocess.run([go_program("count"), ",".join(cluster.tikv_addresses)], check=True, stdout=subprocess.PIPE).stdout)
+    command = [go_program("count"), ",".join(cluster.tikv_addresses), cluster.key_space]
+    return int(subprocess.run(command, check=True, stdout=subprocess.PIPE).stdout)
 
 
-def check_ycsb(directory, options):
+def check_ycsb(directory, options, node_type=RangeNode):
     """go-ycsb, workloads A to F. It checks each value that it reads, and no record may be missing after a workload."""
-    with Faults(directory, 5, tiny_ranges(262_144), options.seed) as faults:
+    with Faults(directory, 5, tiny_ranges(262_144), options.seed, node_type) as faults:
         cluster = faults.cluster.start()
         with start_ycsb(cluster, dotransactions="false", recordcount=RECORDS, threadcount=40) as loader:
             wait_for(lambda: loader.process.poll() is not None, 300, "the records are loaded")
@@ -108,3 +109,8 @@ def check_ycsb(directory, options):
                 assert counts.get("TOTAL", 0) >= 100, "too few operations to prove anything"
                 assert least <= keys <= next_record, f"there must be {least} to {next_record} records"
         conclude(faults, operator)
+
+
+def check_ycsb_txn(directory, options):
+    """go-ycsb with transactions, workloads A to F. It asks for one-phase commit and async commit."""
+    check_ycsb(directory, options, TxnNode)

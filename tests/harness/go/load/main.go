@@ -1,9 +1,9 @@
-// Puts of distinct random keys with client-go, for the benchmarks. A key is a number of 8 bytes, most significant first.
+// Puts or transactions on random keys with client-go, for the benchmarks. A key is a number of 8 bytes, most significant first.
 //
 //	load -pd 127.0.0.1:2479 -clients 300 -total 100000
 //
 // Without -total it ends when its input is closed. Prints one line of key=value pairs: operations, seconds, rate,
-// p50, p99 and worst in microseconds, errors.
+// p50, p99 and worst in microseconds, errors. These times are without the wait for timestamps, whose median is `timestamps`.
 package main
 
 import (
@@ -21,14 +21,13 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/tikv/client-go/v2/rawkv"
-
-	"quorate/tests/harness/connect"
 )
 
 var (
 	addresses = flag.String("pd", "127.0.0.1:2479", "comma-separated host:port")
+	kind      = flag.String("operation", "put", "put is raw. Transactions: one-phase, two-phase, two-halves (two writes), get, scan")
+	first     = flag.Uint64("first", 0, "the lowest key")
+	keys      = flag.Uint64("keys", math.MaxUint64, "how many keys there are")
 	clients   = flag.Int("clients", 1, "concurrent clients")
 	total     = flag.Int64("total", math.MaxInt64, "puts")
 	valueSize = flag.Int("value", 256, "bytes of a value; they are random, so they cannot be compressed")
@@ -38,17 +37,18 @@ var (
 )
 
 type put struct {
-	key   uint64
-	began time.Time
-	took  time.Duration
-	err   error
+	key        uint64
+	began      time.Time
+	took       time.Duration // without `timestamps`
+	timestamps time.Duration
+	err        error
 }
 
 var left, failed atomic.Int64
 
 func main() {
 	flag.Parse()
-	client := connect.Raw(*addresses)
+	operate := operationNamed(*kind)
 	left.Store(*total)
 	if *total == math.MaxInt64 {
 		go func() {
@@ -60,7 +60,7 @@ func main() {
 	var group sync.WaitGroup
 	began := time.Now()
 	for number := range puts {
-		group.Go(func() { puts[number] = work(client) })
+		group.Go(func() { puts[number] = work(operate) })
 	}
 	group.Wait()
 	elapsed := time.Since(began)
@@ -71,18 +71,18 @@ func main() {
 	report(all, elapsed)
 }
 
-func work(client *rawkv.Client) (puts []put) {
+func work(operate operation) (puts []put) {
 	var seed [32]byte
 	binary.BigEndian.PutUint64(seed[:], rand.Uint64())
 	random := rand.NewChaCha8(seed)
 	for left.Add(-1) >= 0 {
 		value := make([]byte, *valueSize)
 		random.Read(value)
-		key, began := random.Uint64(), time.Now()
+		key, began := *first+rand.Uint64N(*keys), time.Now()
 		ctx, cancel := context.WithTimeout(context.Background(), *timeout)
-		err := client.Put(ctx, binary.BigEndian.AppendUint64(nil, key), value)
+		timestamps, err := operate(ctx, key, value)
 		cancel()
-		puts = append(puts, put{key, began, time.Since(began), err})
+		puts = append(puts, put{key, began, time.Since(began) - timestamps, timestamps, err})
 		if err != nil && failed.Add(1) == 1 {
 			log.Print(err)
 		}
@@ -112,8 +112,10 @@ func report(puts []put, elapsed time.Duration) {
 	if len(puts) == 0 {
 		log.Fatal("no put was made")
 	}
+	slices.SortFunc(puts, func(a, b put) int { return int(a.timestamps - b.timestamps) })
+	timestamps := puts[len(puts)/2].timestamps.Microseconds()
 	slices.SortFunc(puts, func(a, b put) int { return int(a.took - b.took) })
 	at := func(share float64) int64 { return puts[int(share*float64(len(puts)-1))].took.Microseconds() }
-	fmt.Printf("operations=%d seconds=%.3f rate=%.0f p50=%d p99=%d worst=%d errors=%d\n", len(puts), elapsed.Seconds(),
-		float64(len(puts))/elapsed.Seconds(), at(0.5), at(0.99), at(1), failed.Load())
+	fmt.Printf("operations=%d seconds=%.3f rate=%.0f p50=%d p99=%d worst=%d timestamps=%d errors=%d\n", len(puts), elapsed.Seconds(),
+		float64(len(puts))/elapsed.Seconds(), at(0.5), at(0.99), at(1), timestamps, failed.Load())
 }

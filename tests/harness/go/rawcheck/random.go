@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/tikv/client-go/v2/rawkv"
+
+	"quorate/tests/harness/must"
 )
 
 const keyCount = 600
@@ -50,7 +52,7 @@ func (m *model) interval(most int) (from, to []byte, inside []string) {
 
 func (m *model) put() {
 	key, value := m.key(), m.value()
-	must(m.client.Put(ctx, key, value))
+	must.Succeed(m.client.Put(ctx, key, value))
 	m.pairs[string(key)] = value
 }
 
@@ -61,30 +63,30 @@ func (m *model) batchPut() {
 		values = append(values, m.value())
 		m.pairs[string(key)] = values[len(values)-1]
 	}
-	must(m.client.BatchPut(ctx, keys, values))
+	must.Succeed(m.client.BatchPut(ctx, keys, values))
 }
 
 func (m *model) get() {
 	key := m.key()
-	expect("get of "+string(key), value(m.client.Get(ctx, key)), m.pairs[string(key)])
+	must.Equal("get of "+string(key), must.Get(m.client.Get(ctx, key)), m.pairs[string(key)])
 }
 
 func (m *model) batchGet() {
 	keys := m.keys(30)
-	for i, found := range value(m.client.BatchGet(ctx, keys)) {
-		expect("batch get of "+string(keys[i]), found, m.pairs[string(keys[i])])
+	for i, found := range must.Get(m.client.BatchGet(ctx, keys)) {
+		must.Equal("batch get of "+string(keys[i]), found, m.pairs[string(keys[i])])
 	}
 }
 
 func (m *model) delete() {
 	key := m.key()
-	must(m.client.Delete(ctx, key))
+	must.Succeed(m.client.Delete(ctx, key))
 	delete(m.pairs, string(key))
 }
 
 func (m *model) batchDelete() {
 	keys := m.keys(5)
-	must(m.client.BatchDelete(ctx, keys))
+	must.Succeed(m.client.BatchDelete(ctx, keys))
 	for _, key := range keys {
 		delete(m.pairs, string(key))
 	}
@@ -92,7 +94,7 @@ func (m *model) batchDelete() {
 
 func (m *model) deleteRange() {
 	from, to, inside := m.interval(15)
-	must(m.client.DeleteRange(ctx, from, to))
+	must.Succeed(m.client.DeleteRange(ctx, from, to))
 	for _, key := range inside {
 		delete(m.pairs, key)
 	}
@@ -103,9 +105,9 @@ func (m *model) compareAndSwap() {
 	former := m.pairs[string(key)]
 	expected := [][]byte{former, nil, {}, next}[m.random.Intn(4)]
 	found, swapped, err := m.client.CompareAndSwap(ctx, key, expected, next)
-	must(err)
-	expect("former value of "+string(key), found, former)
-	expect("swap of "+string(key), swapped, (expected == nil) == (former == nil) && string(expected) == string(former))
+	must.Succeed(err)
+	must.Equal("former value of "+string(key), found, former)
+	must.Equal("swap of "+string(key), swapped, (expected == nil) == (former == nil) && string(expected) == string(former))
 	if swapped {
 		m.pairs[string(key)] = next
 	}
@@ -123,14 +125,14 @@ func (m *model) scan() {
 		options = append(options, rawkv.ScanKeyOnly())
 	}
 	keys, values, err := scan(ctx, from, to, limit, options...)
-	must(err)
+	must.Succeed(err)
 	what := fmt.Sprintf("scan from %s to %s", from, to)
-	expect(what, fmt.Sprintf("%s", keys), fmt.Sprintf("%s", wanted[:min(limit, len(wanted))]))
+	must.Equal(what, fmt.Sprintf("%s", keys), fmt.Sprintf("%s", wanted[:min(limit, len(wanted))]))
 	for i, key := range keys {
 		if keysOnly {
-			expect(what, values[i], []byte{})
+			must.Equal(what, values[i], []byte{})
 		} else {
-			expect(what, values[i], m.pairs[string(key)])
+			must.Equal(what, values[i], m.pairs[string(key)])
 		}
 	}
 }
@@ -144,20 +146,20 @@ func (m *model) checksum() {
 		wanted.TotalKvs++
 		wanted.TotalBytes += uint64(len(pair))
 	}
-	expect("checksum", value(m.client.Checksum(ctx, from, to)), wanted)
+	must.Equal("checksum", must.Get(m.client.Checksum(ctx, from, to)), wanted)
 }
 
 // The client's routes become stale, because it does not learn of its own split.
 func (m *model) split() {
 	if m.random.Intn(8) == 0 {
-		answer := value(m.client.GetPDClient().SplitRegions(ctx, m.keys(2)))
-		expect("per cent of a split", answer.FinishedPercentage, uint64(100))
+		answer := must.Get(m.client.GetPDClient().SplitRegions(ctx, m.keys(2)))
+		must.Equal("per cent of a split", answer.FinishedPercentage, uint64(100))
 	}
 }
 
 func checkRandomCalls(client *rawkv.Client, steps int) {
 	m := &model{client, rand.New(rand.NewSource(1)), map[string][]byte{}}
-	must(client.DeleteRange(ctx, []byte("go/"), []byte("go0")))
+	must.Succeed(client.DeleteRange(ctx, []byte("go/"), []byte("go0")))
 	calls := []func(){m.put, m.batchPut, m.get, m.batchGet, m.delete, m.batchDelete, m.deleteRange, m.compareAndSwap, m.scan,
 		m.checksum, m.split}
 	for range steps {
