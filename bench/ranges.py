@@ -18,8 +18,10 @@ from pairs import ROOT, cpu_seconds, print_heading
 sys.path.insert(0, str(ROOT / "tests" / "harness"))  # first, because its module has the name of this file
 
 import idle_groups  # noqa: E402
+from beside_etcd import EtcdNode  # noqa: E402
+from juicefs import Volume  # noqa: E402
 from processes import Cluster, wait_for  # noqa: E402
-from ranges import GoClient, Load, RangeCluster, figures_of, go_program, range_finder  # noqa: E402
+from ranges import GoClient, Load, RangeCluster, RawAndTxnNode, TxnNode, figures_of, go_program, range_finder  # noqa: E402
 
 CLIENTS = 300
 FIXED_RANGES = ["--range-split-load=0", "--range-merge-after=1h"]
@@ -197,18 +199,77 @@ def row_large(directory, options):
              "goal: not the data")
 
 
-ROWS = {row.__name__.removeprefix("row_"): row for row in (row_idle, row_dragonboat, row_put, row_nodes, row_split, row_move, row_large)}
+def compare_latencies(cluster, options, loads, goals):
+    """Runs the loads in turn, each with one client. Prints their median times, and the ratios that `goals` names."""
+    rounds = [{name: put(cluster, total=int(2000 * options.scale), **flags) for name, flags in loads.items()} for _ in range(options.rounds)]
+    for name in loads:
+        waited = statistics.median(one[name]["timestamps"] for one in rounds)
+        show(name, statistics.median(one[name]["p50"] for one in rounds), f"and {waited:.0f} for timestamps" if waited else "")
+    for (name, base), goal in goals.items():
+        show(f"{name} / {base}", statistics.median(one[name]["p50"] / one[base]["p50"] for one in rounds), f"goal: at most {goal}")
+
+
+def row_transaction(directory, options):
+    """the time of a transaction beside that of a raw put, in microseconds; the same three nodes, two ranges each"""
+    with RangeCluster(directory, extra_flags=FIXED_RANGES, node_type=RawAndTxnNode) as cluster:
+        cluster.start()
+        for key_space in ("raw", "txn"):
+            cluster.split_at([(2**63).to_bytes(8, "big")], key_space=key_space)
+        operations = {"one write": "one-phase", "one write in two phases": "two-phase", "two ranges": "two-halves"}
+        loads = {name: {"operation": operation, "pd": ",".join(cluster.addresses_of("txn"))} for name, operation in operations.items()}
+        compare_latencies(cluster, options, {"raw put": {}, **loads}, {("one write", "raw put"): 1.5, ("two ranges", "raw put"): 3})
+
+
+def row_versions(directory, options):
+    """the time to read a key with 10,000 old versions, and one without, in microseconds"""
+    with RangeCluster(directory, extra_flags=[*FIXED_RANGES, "--tikv-txn-retention=1h"], node_type=TxnNode) as cluster:
+        cluster.start()
+        for key, versions in ((1, 1), (2, 1 + int(10_000 * options.scale)), (3, 1)):
+            put(cluster, operation="one-phase", first=key, keys=1, total=versions)
+        for read in ("get", "scan"):
+            loads = {name: {"operation": read, "first": key, "keys": 1} for name, key in ((read, 1), (f"{read} with old versions", 2))}
+            compare_latencies(cluster, options, loads, {(f"{read} with old versions", read): 1.5})
+
+
+def creates_of(cluster, scheme, addresses, threads, files):
+    """Files a second, and the servers' CPU for a file in microseconds."""
+    volume = Volume(cluster.directory, f"{scheme}://{','.join(addresses)}/bench")
+    before = cpu_seconds(cluster)
+    created, rate = volume.mdtest(threads, files // threads)
+    return rate, 1e6 * (cpu_seconds(cluster) - before) / created
+
+
+def row_mdtest(directory, options):
+    """files that JuiceFS's mdtest creates in a second, with its metadata in three nodes of ours and of etcd"""
+    def ours(threads):
+        with RangeCluster(directory / "quorate", node_type=TxnNode) as cluster:
+            return creates_of(cluster.start(), "tikv", cluster.tikv_addresses, threads, files)
+
+    def theirs(threads):
+        with Cluster(directory / "etcd", binary=go_program("etcd", ROOT / "bench" / "peers"), node_type=EtcdNode) as cluster:
+            return creates_of(cluster.start(), "etcd", [node.endpoint for node in cluster.nodes], threads, files)
+
+    files = int(3200 * options.scale)
+    for threads in (1, 16):
+        rounds = [(*ours(threads), *theirs(threads)) for _ in range(options.rounds)]
+        rate, cpu, etcd_rate, etcd_cpu = map(statistics.median, zip(*rounds))
+        show(f"--threads {threads}", rate, f"etcd {etcd_rate:.0f}; the servers' CPU for a file: {cpu:.0f} us, etcd {etcd_cpu:.0f} us")
+        show(f"--threads {threads}: Quorate / etcd", statistics.median(one[0] / one[2] for one in rounds), "goal: at least 2")
+
+
+ROWS = {row.__name__.removeprefix("row_"): row for row in (row_idle, row_dragonboat, row_put, row_nodes, row_split, row_move, row_large,
+                                                           row_transaction, row_versions, row_mdtest)}
 
 
 def parse():
     parser = argparse.ArgumentParser(prog="./dev bench ranges", description=__doc__.splitlines()[0])
-    parser.add_argument("--row", action="append", choices=ROWS, help="only these rows")
+    parser.add_argument("--row", action="append", choices=ROWS, help="only these rows; mdtest runs only when named")
     parser.add_argument("--ranges", type=int, default=10_000, help="of the row idle")
     parser.add_argument("--peer-groups", type=int, default=1000, help="of the row dragonboat")
     parser.add_argument("--load-ranges", type=int, default=1000, help="of the rows put and nodes")
     parser.add_argument("--gigabytes", type=float, default=5, help="of the row large")
     parser.add_argument("--seconds", type=int, default=8, help="for which idle nodes are watched")
-    parser.add_argument("--rounds", type=int, default=3, help="of the row put")
+    parser.add_argument("--rounds", type=int, default=3, help="of the rows put, transaction, versions and mdtest")
     parser.add_argument("--scale", type=float, default=1, help="of the number of puts")
     parser.add_argument("--quick", action="store_true", help="small sizes, which only show that the rows run")
     if parser.parse_args().quick:
@@ -218,8 +279,8 @@ def parse():
 
 def main():
     options = parse()
-    print_heading("ranges", "dragonboat v4")
-    for name in options.row or ROWS:
+    print_heading("ranges", "dragonboat v4, etcd 3.7.3")
+    for name in options.row or [name for name in ROWS if name != "mdtest"]:
         print(f"{name}: {ROWS[name].__doc__}", flush=True)
         with tempfile.TemporaryDirectory(prefix="quorate-bench-", dir=os.environ.get("QUORATE_BENCH_DIR")) as directory:
             ROWS[name](pathlib.Path(directory) / name, options)
