@@ -73,6 +73,12 @@ class RawClient(_Client):
     def put(self, key, value, ttl=0):
         wait_for(lambda: not self._ask("RawPut", key, (2, key), (3, value), (5, ttl))[0][2], 60, f"a put of {key}")
 
+    def timestamp(self):
+        """Only on the port for transactions."""
+        with grpc.insecure_channel(self.cluster.tikv_addresses[0]) as channel:
+            parts = _decode(_decode(next(channel.stream_stream("/pdpb.PD/Tso")(iter([_encode([(2, 1)])]), timeout=20)))[3][0])
+        return parts[1][0] << 18 | parts[2][0]
+
     def ttl(self, key):
         return sum(self._ask("RawGetKeyTTL", key, (2, key))[0][3])
 

@@ -78,7 +78,7 @@ def metrics():
     with tempfile.TemporaryDirectory() as folder:
         with Cluster(pathlib.Path(folder) / "c", extra_flags=["--metrics=extensive", "--enable-distributed-tracing"]) as cluster:
             for node in cluster.nodes:
-                node.extra_flags = [f"--{port}-listen=127.0.0.1:{free_ports(1)[0]}" for port in ("zookeeper", "tikv-raw")]
+                node.extra_flags = [f"--{port}-listen=127.0.0.1:{free_ports(1)[0]}" for port in ("zookeeper", "tikv-raw", "tikv-txn")]
             cluster.start().wait_linked()
             text = "".join(node.get("/metrics")[1] for node in cluster.nodes)
         with Cluster(pathlib.Path(folder) / "r", size=1, consensus="paxos") as register:

@@ -1,12 +1,15 @@
-"""The flags of the port for TiKV's clients, and clients that do not behave. tests/compat has the real clients."""
+"""The flags of the ports for TiKV's clients, and clients that do not behave. tests/compat has the real clients."""
 
+import random
 import subprocess
+import time
 
 import grpc
 import pytest
 
 from processes import BINARY, wait_for
-from ranges import RangeCluster, RangeNode
+from ranges import RangeCluster, RangeNode, RawAndTxnNode, TxnNode
+from raw_client import RawClient
 
 FOR_EVERY_PROTOCOL = False
 
@@ -32,6 +35,9 @@ def call(node, name, request):
     (["--consensus=paxos"], "needs a protocol with a log"),
     (["--groups=2"], "--groups above 1"),
     (["--tikv-raw-listen=0.0.0.0:20160"], "add --tikv-raw-advertise=HOST:20160"),
+    (["--tikv-txn-listen=0.0.0.0:21160"], "add --tikv-txn-advertise=HOST:21160"),
+    (["--tikv-raw-listen=127.0.0.1:20160", "--tikv-txn-listen=127.0.0.1:20160"], "need a port each"),
+    (["--tikv-txn-retention=1ms"], "must be 0 or at least 1s"),
     (["--tikv-cert-allowed-cn=friend"], "needs --tikv-trusted-ca-file"),
     (["--range-max-bytes=10"], "must be at least 1024"),
 ])
@@ -95,3 +101,45 @@ def test_a_range_without_a_majority_says_so_and_comes_back(tmp_path):
         wait_for(lambda: b"has no majority" in call(survivor, "RawPut", put), 60, "an error that names the reason")
         others[0].start()
         wait_for(lambda: any(node.ready() and call(node, "RawPut", put) == b"" for node in cluster.running), 60, "a put")
+
+
+def test_a_client_at_the_wrong_port_learns_the_right_flag(tmp_path):
+    with RangeCluster(tmp_path / "cluster", 1, node_type=RawAndTxnNode) as cluster:
+        node = cluster.start().nodes[0]
+        assert b"--tikv-txn-listen" in call(node, "KvGet", b"")
+        with grpc.insecure_channel(cluster.addresses_of("txn")[0]) as channel:
+            assert b"--tikv-raw-listen" in channel.unary_unary("/tikvpb.Tikv/RawGet")(b"", timeout=60)
+        assert all(node.get(f"/readyz/{service}")[0] == 200 for service in ("ranges", "transactions"))
+
+
+def test_nonsense_in_transactions_harms_no_other_client(tmp_path):
+    """The fuzzer has no real ranges. These messages are well-formed, so most of them reach one."""
+    numbers = {1: [3, 4], 2: [3, 4, 5, 6], 3: [4, 5, 8, 9, 10, 13, 14, 15], 4: [2, 4], 6: [3, 4], 7: [3], 8: [2], 9: [2, 4], 10: [2, 3], 12: [],
+               23: [4, 5, 6, 10, 11, 12, 13], 24: [2, 3], 25: [3, 4, 5, 6, 8, 9], 26: [3, 4, 5]}
+    keys = {1: [2], 2: [2, 7], 3: [3], 4: [3, 3], 6: [2], 7: [2, 2], 8: [3, 3], 9: [3, 5], 10: [5], 12: [2, 3], 23: [3], 24: [4], 25: [2], 26: [2]}
+    dice = random.Random(1)
+
+    def key():
+        return dice.choice([b"", b"a", b"a", b"b", b"b", b"c" * 8, b"d" * 8000])
+
+    def command(kind):
+        request = context + b"".join(field(number, key()) for number in keys[kind] if dice.random() < 0.9)
+        request += b"".join(field(number, dice.choice([0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 1 << 62, (1 << 64) - 1])) for number in numbers[kind])
+        for _ in range(dice.randrange(3) if kind in (3, 23) else 0):
+            request += field(2, field(1, 5 if kind == 23 else dice.randrange(7)) + field(2, key()) + field(4, dice.randrange(3)))
+            request += field(7, dice.randrange(3))
+        return field(1, field(kind, request))
+
+    with RangeCluster(tmp_path / "cluster", 1, node_type=TxnNode) as cluster:
+        node = cluster.start().nodes[0]
+        context = context_of(cluster.ranges()[0])
+        batches = [b"".join(command(dice.choice(list(keys))) + field(2, number) for number in range(100)) for _ in range(30)]
+        with grpc.insecure_channel(node.tikv_address, [("grpc.max_receive_message_length", -1)]) as channel:
+            assert list(channel.stream_stream("/tikvpb.Tikv/BatchCommands")(iter(batches), timeout=120))
+        client = RawClient(cluster)
+        start = client.timestamp()
+        assert abs((start >> 18) / 1000 - time.time()) < 3600, "no client can move the cluster's time"
+        put = field(2, field(2, b"other") + field(3, b"value")) + field(3, b"other") + field(4, start) + field(13, 1)
+        assert call(node, "KvPrewrite", context + put).startswith(varint(4 << 3))
+        assert call(node, "KvGet", context + field(2, b"other") + field(3, client.timestamp())).endswith(b"value")
+        assert node.stop() == 0

@@ -26,7 +26,7 @@ namespace quorate::tikv {
 /// `general`, with the limits that TiKV's clients need.
 [[nodiscard]] rpc::ServerLimits port_limits(rpc::ServerLimits general);
 
-/// What serves a method.
+// Each method is of one of these kinds.
 struct BatchCall {};
 struct TimestampCall {};
 struct DestroyCall {};

@@ -1,5 +1,5 @@
 #pragma once
-// What the readers of raw and of transactional requests share. Each request has its kvrpcpb.Context in field 1.
+// The base of the readers of raw and of transactional requests. Each request has its kvrpcpb.Context in field 1.
 //
 // Invariant: a list is refused at ranges::kMaxKeys, while it is read. A key takes two bytes on the wire, and many more
 // in memory.
