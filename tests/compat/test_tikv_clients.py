@@ -37,7 +37,7 @@ def assert_passes(ended):
 
 
 def stale_routes(cluster):
-    return sum(node.metric('quorate_tikv_region_errors_total{error="epoch_not_match",key_space="raw"}') for node in cluster.running)
+    return sum(node.metric('quorate_tikv_region_errors_total{key_space="raw",error="epoch_not_match"}') for node in cluster.running)
 
 
 def test_go_client(nodes):

@@ -96,7 +96,7 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
     if (first.txn_port != 0) {
       std::printf(
           "  python3 -c \"import tikv_client; t = tikv_client.TransactionClient.connect(['%s']).begin(); "
-          "t.put(b'a', b'1'); t.put(b'z', b'2'); print(t.commit())\"\n",
+          "t.put(b'a', b'1'); t.put(b'z', b'2'); t.commit(); print('committed')\"\n",
           first.txn_address().c_str());
     }
     std::printf("  %s range split --key-space raw --count 100 && %s range nodes\n", quorate.c_str(), quorate.c_str());

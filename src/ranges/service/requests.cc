@@ -201,7 +201,10 @@ void Requests::finish(Ticket ticket, Waiting& waiting, Reply reply) {
       reply.ranges.push_back(*right->descriptor);
     }
   }
-  if (reply.verdict == Verdict::mismatch && !reply.pairs.empty() && undelivered_bytes_ > kMostUndeliveredBytes) {
+  // A write that returns values has changed nothing, or has taken pessimistic locks, which it may take again.
+  const bool has_values = (reply.verdict == Verdict::mismatch && !reply.pairs.empty()) ||
+                          (waiting.stage == Stage::proposed && !reply.transactional().rows.empty());
+  if (has_values && undelivered_bytes_ > kMostUndeliveredBytes) {
     reply = too_many_replies();
   }
   undelivered_bytes_ += reply.size_bytes();
