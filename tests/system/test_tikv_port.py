@@ -136,6 +136,8 @@ def test_nonsense_in_transactions_harms_no_other_client(tmp_path):
         batches = [b"".join(command(dice.choice(list(keys))) + field(2, number) for number in range(100)) for _ in range(30)]
         with grpc.insecure_channel(node.tikv_address, [("grpc.max_receive_message_length", -1)]) as channel:
             assert list(channel.stream_stream("/tikvpb.Tikv/BatchCommands")(iter(batches), timeout=120))
+        with pytest.raises(grpc.RpcError, match="1 to 7168 bytes"):
+            call(node, "SplitRegion", field(3, b"k" * 7200))
         client = RawClient(cluster)
         start = client.timestamp()
         assert abs((start >> 18) / 1000 - time.time()) < 3600, "no client can move the cluster's time"

@@ -28,5 +28,11 @@ inline constexpr std::size_t kMaxUserKeyBytes = 7U << 10;
 [[nodiscard]] inline std::string encode_bound(ByteView key) { return key.empty() ? std::string() : encode_key(key); }
 /// `bound` is that of a transactional range.
 [[nodiscard]] inline std::string decode_bound(ByteView bound) { return decode_key(bound).value_or(std::string()); }
+/// Clients would take the empty key for the open end of a range. A longer key than kMaxUserKeyBytes could not be the
+/// bound of a scan.
+[[nodiscard]] inline bool can_begin_range(ByteView encoded) {
+  const std::size_t size = decode_bound(encoded).size();
+  return size != 0 && size <= kMaxUserKeyBytes;
+}
 
 }  // namespace quorate::ranges::mvcc

@@ -95,8 +95,9 @@ Orders::End Orders::advance(Ticket /*ticket*/, Running& running, SplitOrder& ord
       return fail(ErrorCode::invalid, "a key to split at has " + std::to_string(key->size()) + " bytes; the limit is " +
                                           std::to_string(kMaxKeyBytes));
     }
-    if (context_.options.kind == KeySpaceKind::transactional && mvcc::decode_bound(*key).empty()) {
-      return fail(ErrorCode::invalid, "a key to split at must be one encoded key, and not the empty one");
+    if (context_.options.kind == KeySpaceKind::transactional && !mvcc::can_begin_range(*key)) {
+      return fail(ErrorCode::invalid, "a key to split at must be one encoded key of 1 to " +
+                                          std::to_string(mvcc::kMaxUserKeyBytes) + " bytes");
     }
     inside.push_back(Buffer::copy_of(*key));
   }

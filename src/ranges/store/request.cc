@@ -85,11 +85,11 @@ Status validate_for_key_space(const Request& request) {
   if (holds_one_of<Get, Scan, Checksum, Dump, Put, Erase, EraseRange, CompareAndSwap>(operation)) {
     return fail(ErrorCode::invalid, "a transactional range takes no raw requests");
   }
-  // Clients would take the empty key for the open end of a range.
-  const auto is_bound = [](const Buffer& key) { return !mvcc::decode_bound(key.view()).empty(); };
+  const auto is_bound = [](const Buffer& key) { return mvcc::can_begin_range(key.view()); };
   if (const auto* split = std::get_if<Split>(&operation);
       split != nullptr && !std::ranges::all_of(split->keys, is_bound)) {
-    return fail(ErrorCode::invalid, "a transactional range splits only at an encoded key that is not empty");
+    return fail(ErrorCode::invalid, "a transactional range splits only at an encoded key of 1 to " +
+                                        std::to_string(mvcc::kMaxUserKeyBytes) + " bytes");
   }
   return {};
 }
