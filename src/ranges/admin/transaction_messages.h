@@ -33,7 +33,7 @@ struct PageQuery {
   mvcc::Timestamp at = 0;
 };
 
-/// What one node knows about the transactions. Metrics, findings and `quorate range transactions` share it.
+/// One node's view of the transactions. Metrics, findings and `quorate range transactions` share it.
 struct TransactionsReport {
   NodeId node{};
   mvcc::Timestamp now = 0;  ///< this and the next three: see SafePointStatus
