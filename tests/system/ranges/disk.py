@@ -10,6 +10,7 @@ MB = 10**6
 RETENTION = "30s"
 KEYS, VALUE_BYTES = 128, 128_000
 BOUND_BYTES = 800 * MB  # of one node. Its log takes up to half of it
+SLACK_BYTES = 150 * MB  # the log and the record store reserve each new file whole, with about 70 MB
 SAMPLE_SECONDS = 2
 
 
@@ -55,6 +56,6 @@ def check_disk(directory, options):
             assert options.minutes < 60, "too few writes to prove anything"
             print(f"  too short to prove anything: the bound is {BOUND_BYTES // MB} MB")
             return
-        assert max(peaks[4:]) <= 1.2 * max(peaks[:4]), "the disk still grows"
+        assert max(peaks[4:]) <= max(peaks[:4]) + SLACK_BYTES, "the disk still grows"
     finally:
         cluster.kill_all()

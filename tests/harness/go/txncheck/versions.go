@@ -151,10 +151,9 @@ func checkSafePoint() {
 	safePoint := now()
 	must.Get(client.GetPDClient().UpdateGCSafePoint(ctx, safePoint))
 	for {
-		// A new client does not know the safe point yet, so the error is the server's.
 		entry, err := client.GetSnapshot(old).Get(ctx, key("a"))
 		if err != nil {
-			must.Fail(err, "safe point")
+			must.Fail(err, "safe point") // from the server, or from the client if it has learnt the safe point
 			break
 		}
 		must.Equal("a version that is not removed yet", string(entry.Value), "old")
