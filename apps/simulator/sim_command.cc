@@ -11,7 +11,7 @@
 #include "base/injected_bug.h"
 #include "page_server.h"
 #include "printed_run.h"
-#include "ranges/sim/range_run.h"
+#include "ranges/sim/summary.h"
 #include "scenario_list.h"
 #include "search_progress.h"
 #include "server/command_line/output.h"
@@ -79,9 +79,9 @@ int search(const SimOptions& options) {
   const double per_run_ms = 1000 * (cpu_seconds() - cpu_began) / static_cast<double>(options.runs);
   std::vector<std::string> missing = search.not_clean(
       options.overrides.protocol->trace_points, options.overrides.protocol->keeps_log(), options.overrides.services);
-  if (options.overrides.services == sim::Services::ranges) {
-    print_line(ranges::simulated::summary_of(search));
-    std::ranges::copy(ranges::simulated::untested(search), std::back_inserter(missing));
+  if (options.overrides.has_ranges()) {
+    print_line(ranges::simulated::summary_of(search, options.overrides.services));
+    std::ranges::copy(ranges::simulated::untested(search, options.overrides.services), std::back_inserter(missing));
   }
   for (const std::string& what : missing) {
     std::printf("NOT CLEAN: %s\n", what.c_str());

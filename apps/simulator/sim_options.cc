@@ -1,8 +1,11 @@
 #include "sim_options.h"
 
+#include <algorithm>
+#include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <type_traits>
+#include <vector>
 
 #include <CLI/CLI.hpp>
 
@@ -19,7 +22,28 @@ using std::chrono::milliseconds;
 
 constexpr std::string_view kPageAddress = "127.0.0.1:7007";
 
+struct SimulatedService {
+  sim::Services services;
+  std::string_view name;
+  sim::RunSettings (*settings)(std::uint64_t seed, consensus::CoreFactory factory);
+};
+constexpr std::array<SimulatedService, 5> kSimulatedServices = {{
+    {sim::Services::etcd, "etcd", &sim::default_settings},
+    {sim::Services::znode, "znode", &sim::znode_settings},
+    {sim::Services::both, "both", &sim::ensemble_settings},
+    {sim::Services::ranges, "ranges", &ranges::simulated::range_settings},
+    {sim::Services::transactions, "transactions", &ranges::simulated::transaction_settings},
+}};
+
+const SimulatedService& simulated_service(sim::Services services) {
+  return *std::ranges::find(kSimulatedServices, services, &SimulatedService::services);
+}
+
 void add_options(CLI::App& app, SimOptions& options) {
+  std::vector<std::string> names;
+  for (const SimulatedService& service : kSimulatedServices) {
+    names.emplace_back(service.name);
+  }
   app.add_option("--seed", options.seed, "the run's seed, or the first seed of a search")
       ->capture_default_str()
       ->check(whole_number());
@@ -31,9 +55,9 @@ void add_options(CLI::App& app, SimOptions& options) {
       ->type_name("NAME");
   app.add_option("--service", options.service,
                  "the clients' service: etcd, znode for ZooKeeper's tree, both with an operator who replaces servers, "
-                 "or ranges")
+                 "ranges, or transactions over ranges")
       ->capture_default_str()
-      ->check(CLI::IsMember({"etcd", "znode", "both", "ranges"}));
+      ->check(CLI::IsMember(names));
   app.add_option("--inject-bug", options.injected_bug, "activate an injected bug (only in the build `injected-bugs`)")
       ->envname("QUORATE_INJECTED_BUG");
   app.add_flag("--list", options.list, "list the named scenarios");
@@ -81,10 +105,11 @@ std::string objection_to(const SimOptions& options) {
     return "--service both begins with at most 5 nodes, and has neither --shrink nor --faults; --scenario prints its "
            "run";
   }
-  if (options.service == "ranges" &&
+  if (overrides.has_ranges() &&
       (options.shrinks || !overrides.faults.empty() || overrides.nodes ||
        (!options.protocol.empty() && options.protocol != protocols::default_protocol().name()))) {
-    return "--service ranges has one protocol, and none of --shrink, --faults and --nodes; --scenario prints its run";
+    return "--service " + options.service +
+           " has one protocol, and none of --shrink, --faults and --nodes; --scenario prints its run";
   }
   if (overrides.nodes && (*overrides.nodes < 3 || *overrides.nodes > 9)) {
     return "--nodes " + std::to_string(*overrides.nodes) + ": must be 3 to 9";
@@ -131,6 +156,8 @@ std::optional<SimOptions> parse_sim_options(std::span<const std::string> argumen
   if (app.count("--serve") > 0 && options.serve.empty()) {
     options.serve = kPageAddress;
   }
+  options.overrides.services =
+      std::ranges::find(kSimulatedServices, options.service, &SimulatedService::name)->services;
   if (const std::string objection = objection_to(options); !objection.empty()) {
     std::fprintf(stderr, "quorate sim: %s\n", objection.c_str());
     exit_code = 2;
@@ -139,21 +166,13 @@ std::optional<SimOptions> parse_sim_options(std::span<const std::string> argumen
   if (!options.protocol.empty()) {
     options.overrides.protocol = find_simulated(options.protocol);
   }
-  options.overrides.services = options.service == "both"     ? sim::Services::both
-                               : options.service == "znode"  ? sim::Services::znode
-                               : options.service == "ranges" ? sim::Services::ranges
-                                                             : sim::Services::etcd;
   options.shrink_cpu_seconds =
-      options.service == "both" || options.service == "ranges" ? 0 : options.shrink_cpu_seconds;
+      options.service == "both" || options.overrides.has_ranges() ? 0 : options.shrink_cpu_seconds;
   return options;
 }
 
 sim::RunSettings settings_of(std::uint64_t seed, const RunOverrides& overrides) {
-  const auto first_settings = overrides.services == sim::Services::both     ? &sim::ensemble_settings
-                              : overrides.services == sim::Services::znode  ? &sim::znode_settings
-                              : overrides.services == sim::Services::ranges ? &ranges::simulated::range_settings
-                                                                            : &sim::default_settings;
-  sim::RunSettings settings = first_settings(seed, overrides.protocol->cores);
+  sim::RunSettings settings = simulated_service(overrides.services).settings(seed, overrides.protocol->cores);
   settings.variant = overrides.variant;
   if (overrides.nodes && *overrides.nodes != settings.nodes.node_count) {
     settings.nodes.node_count = *overrides.nodes;
@@ -180,10 +199,9 @@ std::string repeat_command(const sim::RunSettings& settings, const std::string& 
   if (const std::string_view name = settings.nodes.factory.protocol; name != whole.nodes.factory.protocol) {
     command += " --protocol " + std::string(name);
   }
-  command += settings.services == sim::Services::both     ? " --service both"
-             : settings.services == sim::Services::znode  ? " --service znode"
-             : settings.services == sim::Services::ranges ? " --service ranges"
-                                                          : "";
+  if (settings.services != sim::Services::etcd) {
+    command += " --service " + std::string(simulated_service(settings.services).name);
+  }
   const auto add = [&](const char* flag, auto value, auto otherwise) {
     command += value == otherwise ? "" : std::string(" ") + flag + " " + std::to_string(value);
   };

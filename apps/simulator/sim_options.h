@@ -24,6 +24,10 @@ struct RunOverrides {
   std::optional<std::uint64_t> safety_ms;
   std::string mix;  ///< "versions", "flags", "none"; empty: drawn from the seed
   std::string faults;
+
+  [[nodiscard]] bool has_ranges() const {
+    return services == sim::Services::ranges || services == sim::Services::transactions;
+  }
 };
 
 struct SimOptions {

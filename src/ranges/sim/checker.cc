@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/hash.h"
+#include "ranges/mvcc/keys.h"
 #include "ranges/sim/words.h"
 
 namespace quorate::ranges::simulated {
@@ -20,6 +21,28 @@ std::uint64_t hash_of(const RangeState& state) {
   hasher.add(static_cast<std::uint64_t>(state.next_expiry_s));
   hasher.add(state.merge ? state.merge->source.value() + (state.merge->target.value() << 32) : 0);
   hasher.add(state.absorbed_to);
+  const mvcc::History& history = state.history;
+  for (const std::uint64_t field : {history.fence, history.safe_point, history.locks, history.oldest_lock,
+                                    history.newest_lock, history.oldest_garbage, history.recent_garbage}) {
+    hasher.add(field);
+  }
+  return hasher.value();
+}
+
+std::uint64_t hash_of(const Reply& reply) {
+  Hasher hasher;
+  if (reply.of_transaction != nullptr) {
+    hasher.add(encode_reply(reply).view());
+  }
+  return hasher.value();
+}
+
+std::uint64_t hash_of(std::span<const Pair> records) {
+  Hasher hasher;
+  for (const Pair& record : records) {
+    hasher.add(record.key.view());
+    hasher.add(record.value.view());
+  }
   return hasher.value();
 }
 
@@ -44,6 +67,10 @@ bool is_inside(const Operation& operation, const Descriptor& range) {
   }
   if (const auto* erase = std::get_if<EraseRange>(&operation)) {
     return has(erase->from) && (erase->to.empty() || !ends_after(erase->to.view(), range.end));
+  }
+  if (const auto* inner = std::get_if<mvcc::Operation>(&operation)) {
+    return std::ranges::all_of(mvcc::keys_of(*inner),
+                               [&](ByteView key) { return range.contains(mvcc::encode_key(key)); });
   }
   const auto* swap = std::get_if<CompareAndSwap>(&operation);
   return swap == nullptr || has(swap->pair.key);
@@ -146,13 +173,14 @@ bool Checker::is_new(RangeId range, LogIndex index) const {
   return found != ranges_.end() && index > found->second.points.rbegin()->first;
 }
 
-std::string Checker::compare(const Range& range, LogIndex index, const RangeState& state, Verdict verdict) const {
+std::string Checker::compare(const Range& range, LogIndex index, const RangeState& state, const Reply& reply) const {
   const auto point = range.points.find(index);
-  if (point != range.points.end() && point->second.state == hash_of(state) && point->second.verdict == verdict) {
+  if (point != range.points.end() && point->second.state == hash_of(state) && point->second.verdict == reply.verdict &&
+      point->second.reply == hash_of(reply)) {
     return {};
   }
   return "RG-4: entry " + std::to_string(index.value()) +
-         " has another result than on the first replica: " + text_of(Reply{verdict}) + ", " + text_of(state);
+         " has another result than on the first replica: " + text_of(reply) + ", " + text_of(state);
 }
 
 std::string Checker::on_executed(const Executed& executed) {
@@ -163,14 +191,15 @@ std::string Checker::on_executed(const Executed& executed) {
   }
   Range& range = found->second;
   if (!is_new(found->first, executed.index)) {
-    return compare(range, executed.index, executed.after, executed.reply.verdict);
+    return compare(range, executed.index, executed.after, executed.reply);
   }
   const bool has_served = !range.state.is_sealed() && !range.is_replaced;
-  const bool is_of_client = is_one_of<Put, Erase, EraseRange, CompareAndSwap>(executed.request.operation);
+  const bool is_of_client =
+      is_one_of<Put, Erase, EraseRange, CompareAndSwap, mvcc::Operation>(executed.request.operation);
   const std::string wrong = is_of_client ? take_write(executed, range) : take_change(executed, range);
   range.state = executed.after;
   const Moment keys = has_served ? keys_.now() : range.points.rbegin()->second.keys;
-  range.points[executed.index] = {hash_of(executed.after), executed.reply.verdict, keys};
+  range.points[executed.index] = {hash_of(executed.after), executed.reply.verdict, keys, hash_of(executed.reply)};
   return wrong.empty() && !is_of_client ? check_cover() : wrong;
 }
 
@@ -184,6 +213,9 @@ std::string Checker::take_write(const Executed& executed, const Range& range) {
   if (range.state.is_sealed() || request.range != descriptor.id || request.version != descriptor.version ||
       !is_inside(request.operation, descriptor)) {
     return "RG-3: " + text_of(request) + " is accepted by " + text_of(range.state);
+  }
+  if (is_one_of<mvcc::Operation>(request.operation)) {
+    return {};
   }
   const auto call = writes_.find(std::string(encode_request(request).view()));
   Asked* const asked = call == writes_.end() ? nullptr : &calls_[call->second];
@@ -287,7 +319,7 @@ std::string Checker::on_configured(LogIndex index, const RangeState& after) {
   }
   Range& range = found->second;
   if (!is_new(found->first, index)) {
-    return compare(range, index, after, Verdict::done);
+    return compare(range, index, after, Reply());
   }
   range.state = after;
   const Moment keys = range.points.rbegin()->second.keys;
@@ -311,6 +343,10 @@ std::string Checker::on_seen(LogIndex index, const RangeState& state, std::optio
   };
   if (point.state != hash_of(state)) {
     return where() + ", unlike the first one";
+  }
+  if (keys && kind_of(descriptor.id) == KeySpaceKind::transactional) {
+    point.records = point.records.value_or(hash_of(*keys));
+    return point.records == hash_of(*keys) ? "" : where() + ", with other records than the first one";
   }
   const Scan all{Buffer::copy_of(descriptor.start), Buffer::copy_of(descriptor.end), UINT32_MAX};
   if (keys && !range.is_replaced && !keys_.fits(point.keys, {WallTime{}, clocks.latest}, all, *keys)) {

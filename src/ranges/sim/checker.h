@@ -8,6 +8,7 @@
 //   RG-2 a write takes effect at most once, and its answer is true. A refused write never takes effect.
 //   RG-3 at most one range serves a key, and only in the version of the request. A sealed range serves nothing.
 //   RG-4 replicas have equal states and keys at equal indexes, from their birth on.
+// In a transactional key space this judges only the ranges (RG-3, RG-4); transactions/ has a checker for the keys.
 // Each function returns the violation, or an empty text. Owned by the cluster.
 
 #include <cstdint>
@@ -77,6 +78,9 @@ class Checker {
     std::optional<std::uint64_t> state;  ///< its hash; nothing for a birth that no replica has shown yet
     Verdict verdict = Verdict::done;
     Moment keys = 0;  ///< the range has the keys of this moment
+    /// In a transactional range: the hashes of the reply, and of the records that the first replica has shown.
+    std::uint64_t reply = 0;
+    std::optional<std::uint64_t> records{};
   };
   /// The time in which one version of a range has served.
   struct Service {
@@ -92,7 +96,8 @@ class Checker {
     bool is_replaced = false;  ///< its commands have no effect on the key space any more
   };
 
-  [[nodiscard]] std::string compare(const Range& range, LogIndex index, const RangeState& state, Verdict verdict) const;
+  [[nodiscard]] std::string compare(const Range& range, LogIndex index, const RangeState& state,
+                                    const Reply& reply) const;
   [[nodiscard]] std::string take_write(const Executed& executed, const Range& range);
   [[nodiscard]] std::string take_swap(const Executed& executed, const CompareAndSwap& swap);
   [[nodiscard]] std::string take_change(const Executed& executed, Range& range);

@@ -20,8 +20,7 @@ std::string key_of(std::uint64_t number) {
   return number == 0 ? "" : (number < 10 ? "k0" : "k") + std::to_string(number);
 }
 
-Clients::Clients(Cluster& cluster, sim::Random random)
-    : cluster_(cluster), random_(random), routes_(cluster.settings().workload.clients) {}
+Clients::Clients(Cluster& cluster, sim::Random random) : cluster_(cluster), random_(random) {}
 
 void Clients::start(Duration time) {
   end_ = cluster_.now() + time;
@@ -56,9 +55,9 @@ void Clients::act(std::uint64_t) {
     continue_backup();
     return;
   }
-  Routes& routes = routes_[random_.between(0, routes_.size() - 1)];
+  const std::size_t client = routes_.any_client();
   const std::uint64_t key = first_key_ + random_.between(0, key_count_ - 1);
-  const std::optional<Route> route = find_route(routes, key_of(key));
+  const std::optional<Route> route = routes_.find(client, key_of(key));
   if (!route) {
     return;
   }
@@ -69,28 +68,8 @@ void Clients::act(std::uint64_t) {
     server = cluster_.any_server(random_);
   }
   if (server != nullptr) {
-    send({.request = std::move(request), .server = server->id(), .routes = &routes}, is_routed);
+    send({.request = std::move(request), .server = server->id(), .client = client}, is_routed);
   }
-}
-
-std::optional<Clients::Route> Clients::find_route(Routes& routes, const std::string& key) {
-  if (!old_routes_.empty() && random_.chance(1, 12)) {
-    // Its range may have merged away, its leader may be deposed, and it need not even have the key.
-    const Route& old = old_routes_[random_.between(0, old_routes_.size() - 1)];
-    if (old.range.contains(key) || random_.chance(1, 4)) {
-      return old;
-    }
-  }
-  if (const auto after = routes.upper_bound(key);
-      after != routes.begin() && std::prev(after)->second.range.contains(key)) {
-    return std::prev(after)->second;
-  }
-  const Server* const asked = cluster_.any_server(random_);
-  const std::optional<RangeView> view = asked == nullptr ? std::nullopt : asked->key_space().locate(key);
-  if (!view) {
-    return std::nullopt;
-  }
-  return old_routes_.emplace_back(routes[view->descriptor->start] = {*view->descriptor, view->leader});
 }
 
 Operation Clients::draw_operation(std::uint64_t key, const Descriptor& range) {
@@ -180,7 +159,7 @@ void Clients::send(Open open, bool is_routed) {
   kept.ticket = is_routed ? server.key_space().route(kept.request, deadline, to)
                           : server.key_space().submit(kept.request, deadline, to);
   is_sending_ = false;
-  if (kept.routes != nullptr && random_.chance(1, 100)) {
+  if (kept.client && random_.chance(1, 100)) {
     server.key_space().abandon(kept.ticket);
     open_.erase(number);
   }
@@ -200,39 +179,23 @@ void Clients::on_reply(std::uint64_t number, const Reply& reply) {
   Open open = std::move(open_.extract(number).mapped());
   cluster_.result().acknowledged += reply.verdict == Verdict::done || reply.verdict == Verdict::mismatch ? 1 : 0;
   cluster_.result().unknown += reply.verdict == Verdict::unknown ? 1 : 0;
-  if (open.routes == nullptr) {
+  if (!open.client) {
     on_page(std::move(open), reply);
     return;
   }
   cluster_.check(cluster_.checker().on_reply(open.call, reply));
-  learn(*open.routes, open, reply);
+  learn(open, reply);
 }
 
-void Clients::learn(Routes& routes, const Open& open, const Reply& reply) {
+void Clients::learn(const Open& open, const Reply& reply) {
   const Verdict verdict = reply.verdict;
   if (verdict == Verdict::done || verdict == Verdict::mismatch) {
     const auto* put = std::get_if<Put>(&open.request.operation);
     for (const Pair& pair : put != nullptr ? put->pairs : reply.pairs) {
       seen_[std::string(pair.key.view())] = pair.value;
     }
-    return;
-  }
-  if (verdict == Verdict::other_version || verdict == Verdict::not_leader || verdict == Verdict::no_replica ||
-      verdict == Verdict::sealed) {
-    cluster_.trace({"sim.stale_route"});
-  }
-  const auto used =
-      std::ranges::find_if(routes, [&](const auto& route) { return route.second.range.id == open.request.range; });
-  if (used == routes.end()) {
-    return;
-  }
-  if (verdict == Verdict::not_leader && !reply.leader.is_none()) {
-    used->second.leader = reply.leader;
-    return;
-  }
-  routes.erase(used);
-  for (const Descriptor& range : reply.ranges) {
-    old_routes_.push_back(routes[range.start] = {range, open.server});
+  } else {
+    routes_.on_refused(*open.client, open.request.range, open.server, reply);
   }
 }
 
@@ -252,7 +215,7 @@ void Clients::begin_backup() {
 }
 
 void Clients::continue_backup() {
-  const bool is_busy = std::ranges::any_of(open_, [](const auto& open) { return open.second.routes == nullptr; });
+  const bool is_busy = std::ranges::any_of(open_, [](const auto& open) { return !open.second.client; });
   const Server* const server = is_busy ? nullptr : cluster_.any_server(random_);
   if (const std::optional<RangeView> view =
           server == nullptr ? std::nullopt : server->key_space().locate(backup_from_)) {

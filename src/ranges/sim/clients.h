@@ -1,5 +1,5 @@
 #pragma once
-// The clients of a run of ranges. They send every kind of request, by routes that are often out of date.
+// The clients of a raw key space. They send every kind of request, by routes that are often out of date.
 //
 // Their mood changes every few election timeouts: they fill a part of the keys, empty it, make a few keys hot, or
 // pause. So ranges split, merge, move and rest by themselves. One of them takes backups, range by range.
@@ -12,6 +12,8 @@
 #include <vector>
 
 #include "ranges/sim/cluster.h"
+#include "ranges/sim/routes.h"
+#include "ranges/sim/workload.h"
 
 namespace quorate::ranges::simulated {
 
@@ -19,40 +21,30 @@ inline constexpr std::uint64_t kKeys = 80;
 /// "k07"; key 0 is the empty one. The number must be below kKeys.
 [[nodiscard]] std::string key_of(std::uint64_t number);
 
-class Clients {
+class Clients final : public Workload {
  public:
   Clients(Cluster& cluster, sim::Random random);
 
-  /// They work for `time` from now.
-  void start(Duration time);
-  void on_process_ended(const Server& server);
-  /// A request that is not answered; empty if there is none.
-  [[nodiscard]] std::string any_open_request() const;
-  /// Asks for the next page of a backup, unless that is under way.
-  void continue_backup();
-  /// Forgets an unfinished backup. Call it while no request is open.
-  void begin_backup();
-  [[nodiscard]] bool has_backup() const { return has_backup_; }
+  void start(Duration time) override;
+  void on_process_ended(const Server& server) override;
+  [[nodiscard]] std::string any_open_request() const override;
+  void begin_backup() override;
+  void continue_backup() override;
+  [[nodiscard]] bool has_backup() const override { return has_backup_; }
 
  private:
   enum class Mood : std::uint8_t { mixed, filling, emptying, hot, idle };
-  struct Route {
-    Descriptor range;
-    NodeId leader;
-  };
-  using Routes = std::map<std::string, Route>;  ///< by first key
   struct Open {
     Checker::Call call = 0;
     Request request;
     NodeId server;
-    Routes* routes = nullptr;  ///< null: it belongs to the backup
+    std::optional<std::size_t> client{};  ///< nothing: it belongs to the backup
     Ticket ticket = 0;
     std::vector<Pair> pages{};
   };
 
   void change_mood(std::uint64_t);
   void act(std::uint64_t);
-  [[nodiscard]] std::optional<Route> find_route(Routes& routes, const std::string& key);
   [[nodiscard]] Operation draw_operation(std::uint64_t key, const Descriptor& range);
   [[nodiscard]] Operation draw_read(std::uint64_t key, const Descriptor& range);
   [[nodiscard]] std::vector<Buffer> draw_keys(std::uint64_t first, const Descriptor& range);
@@ -60,7 +52,7 @@ class Clients {
   [[nodiscard]] Pair draw_pair(Buffer key);
   void send(Open open, bool is_routed);
   void on_reply(std::uint64_t number, const Reply& reply);
-  void learn(Routes& routes, const Open& open, const Reply& reply);
+  void learn(const Open& open, const Reply& reply);
   void on_page(Open open, const Reply& reply);
 
   Cluster& cluster_;
@@ -69,8 +61,7 @@ class Clients {
   Mood mood_ = Mood::filling;
   std::uint64_t first_key_ = 0;  ///< this and the next: the keys that the mood is about
   std::uint64_t key_count_ = kKeys;
-  std::vector<Routes> routes_;          ///< of each client
-  std::vector<Route> old_routes_;       ///< every route that a client has had
+  Routes routes_{cluster_, KeySpaceKind::raw, random_};
   std::map<std::string, Buffer> seen_;  ///< the last known values, for compare-and-swap
   std::map<std::uint64_t, Open> open_;
   std::uint64_t numbers_ = 0;  ///< makes each request and each value unique

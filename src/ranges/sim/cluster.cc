@@ -1,6 +1,7 @@
 #include "ranges/sim/cluster.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 #include <variant>
 
@@ -20,7 +21,8 @@ node::ClusterIdentity identity_of(NodeId self, std::span<const NodeId> members, 
   return identity;
 }
 
-/// Also those that have expired.
+}  // namespace
+
 std::vector<Pair> stored_pairs(const RangeMachine& machine) {
   const Descriptor& range = machine.state().descriptor;
   const ByteView end = machine.state().is_reserved() ? ByteView(range.end) : ByteView();  // it may have absorbed some
@@ -32,8 +34,6 @@ std::vector<Pair> stored_pairs(const RangeMachine& machine) {
   }
   return pairs;
 }
-
-}  // namespace
 
 /// Watches the machines of one server.
 struct Cluster::Watcher final : RangeWatcher {
@@ -49,7 +49,7 @@ struct Cluster::Watcher final : RangeWatcher {
   const NodeId id;
 };
 
-Cluster::Cluster(const sim::RunSettings& settings, KeySpaceOptions options, sim::Random random, sim::RunResult& result)
+Cluster::Cluster(const sim::RunSettings& settings, ServerOptions options, sim::Random random, sim::RunResult& result)
     : DataCenter(settings, random, result, kMostServers), options_(std::move(options)), core_checks_(*this) {}
 
 Cluster::~Cluster() = default;
@@ -59,13 +59,15 @@ Cluster::~Cluster() = default;
 Server& Cluster::add_server(std::span<const NodeId> members, bool is_founder) {
   const NodeId id = next_id();
   Watcher& watcher = *watchers_.emplace_back(std::make_unique<Watcher>(*this, id));
-  KeySpaceOptions options = options_;
-  options.address = text_of(id) + ":1";
-  options.zone = options_.zone.empty() ? "" : options_.zone + std::to_string(id.value() % 3);
-  options.on_replica = [this, &watcher](RangeMachine& machine, group::GroupConfig& config) {
-    machine.watch(watcher);
-    config.factory = sim::watched(config.factory, {server(watcher.id).number(), config.group}, core_checks_);
-  };
+  ServerOptions options = options_;
+  for (KeySpaceOptions& one : options.key_spaces) {
+    one.address = text_of(id) + ":1";
+    one.zone += one.zone.empty() ? "" : std::to_string(id.value() % 3);
+    one.on_replica = [this, &watcher](RangeMachine& machine, group::GroupConfig& config) {
+      machine.watch(watcher);
+      config.factory = sim::watched(config.factory, {server(watcher.id).number(), config.group}, core_checks_);
+    };
+  }
   Server::Listener& listener = *this;
   return *servers_.emplace_back(std::make_unique<Server>(identity_of(id, members, is_founder), std::move(options),
                                                          *this, listener, random_.split("server")));
@@ -152,14 +154,15 @@ void Cluster::set_clock(Server& server, std::int64_t offset_ms) {
 std::string Cluster::describe() const {
   std::string text;
   for (const Server* server : servers(&Server::is_running)) {
-    for (const RangeId range : server->key_space().local_ranges()) {
+    for (const RangeMachine* machine : server->machines()) {
+      const RangeId range = machine->range();
       const consensus::CoreStatus status = *server->status_of(range);
       text += "\n  " + text_of(server->id()) + " " + text_of(range) + ": " +
               std::string(consensus::name_of(status.role)) + " in term " + std::to_string(status.term.value()) +
               ", log " + std::to_string(status.last.value()) + ", committed " + std::to_string(status.commit.value()) +
               (status.loss.kind == consensus::Loss::Kind::none ? "" : ", in repair") +
               (status.uncertain_tail ? ", uncertain tail" : "") + (status.is_resting ? ", rests; " : "; ") +
-              text_of(server->key_space().machine_of(range)->state());
+              text_of(machine->state());
     }
   }
   return text;
@@ -167,10 +170,23 @@ std::string Cluster::describe() const {
 
 // ---- checks ---------------------------------------------------------------------------------------------
 
-Checker& Cluster::checker() {
+Checker& Cluster::checker(KeySpaceKind kind) {
+  Checker& found = checkers_[std::to_underlying(kind)];
   const std::int64_t wall_ms = sim::wall_time_at(now()).unix_ms;
-  checker_.clocks = {{wall_ms + least_offset_ms_}, {wall_ms + most_offset_ms_}};
-  return checker_;
+  found.clocks = {{wall_ms + least_offset_ms_}, {wall_ms + most_offset_ms_}};
+  return found;
+}
+
+std::vector<const RangeState*> Cluster::present() const {
+  std::vector<const RangeState*> states = checkers_.front().present();
+  std::ranges::copy(checkers_.back().present(), std::back_inserter(states));
+  return states;
+}
+
+bool Cluster::has_first_ranges() const {
+  return std::ranges::none_of(options_.key_spaces, [this](const KeySpaceOptions& options) {
+    return checkers_[std::to_underlying(options.kind)].present().empty();
+  });
 }
 
 void Cluster::check(const std::string& wrong) {
@@ -180,25 +196,27 @@ void Cluster::check(const std::string& wrong) {
 }
 
 void Cluster::audit(Server& server) {
-  for (const RangeId range : server.key_space().local_ranges()) {
-    const RangeMachine& machine = *server.key_space().machine_of(range);
-    if (!machine.state().is_blank()) {
-      if (const std::string wrong = checker().on_seen(machine.applied(), machine.state(), stored_pairs(machine));
-          !wrong.empty()) {
-        fail(wrong + " (" + text_of(server.id()) + ")");
-      }
+  for (const RangeMachine* machine : server.machines()) {
+    if (!machine->state().is_blank()) {
+      const std::string wrong =
+          checker(kind_of(machine->range())).on_seen(machine->applied(), machine->state(), stored_pairs(*machine));
+      check(wrong.empty() ? "" : wrong + " (" + text_of(server.id()) + ")");
     }
   }
 }
 
 void Cluster::on_executed(Server& server, const Executed& executed) {
-  const bool is_new = checker_.is_new(executed.after.descriptor.id, executed.index);
+  Checker& judge = checker(kind_of(executed.after.descriptor.id));
+  const bool is_new = judge.is_new(executed.after.descriptor.id, executed.index);
   if (tells()) {
     tell(text_of(server.id()) + (is_new ? " is the first to execute " : " executes ") +
          std::to_string(executed.index.value()) + ": " + text_of(executed.request) + ": " + text_of(executed.reply));
   }
   count(server, executed, is_new);
-  check(checker().on_executed(executed));
+  check(judge.on_executed(executed));
+  if (const auto* operation = std::get_if<mvcc::Operation>(&executed.request.operation); operation && is_new) {
+    on_transactional_write(*operation, executed.reply);
+  }
 }
 
 void Cluster::count(Server& server, const Executed& executed, bool is_new) {
@@ -238,13 +256,14 @@ void Cluster::count(Server& server, const Executed& executed, bool is_new) {
 
 void Cluster::on_configured(Server& server, const RangeMachine& machine) {
   const Descriptor& after = machine.state().descriptor;
-  const bool is_new = checker_.is_new(after.id, machine.applied());
+  Checker& judge = checker(kind_of(after.id));
+  const bool is_new = judge.is_new(after.id, machine.applied());
   if (is_new) {
     tell("now " + text_of(after));
     trace({after.is_joint ? "sim.move" : "sim.change_of_members"});
     on_range_changed(server);
   }
-  check(checker().on_configured(machine.applied(), machine.state()));
+  check(judge.on_configured(machine.applied(), machine.state()));
 }
 
 void Cluster::on_recovered(Server& server, const RangeMachine& machine) {
@@ -255,11 +274,12 @@ void Cluster::on_recovered(Server& server, const RangeMachine& machine) {
     return;
   }
   const std::vector<Pair> pairs = stored_pairs(machine);
-  if (!checker_.knows(machine.range()) && machine.applied() == LogIndex(1)) {
-    trace({checker_.present().empty() ? "sim.first_range" : "sim.range_recovered"});
-    check(checker().on_founded(state, pairs));
+  Checker& judge = checker(kind_of(machine.range()));
+  if (!judge.knows(machine.range()) && machine.applied() == LogIndex(1)) {
+    trace({judge.present().empty() ? "sim.first_range" : "sim.range_recovered"});
+    check(judge.on_founded(state, pairs));
   }
-  check(checker().on_seen(machine.applied(), state, pairs));
+  check(judge.on_seen(machine.applied(), state, pairs));
 }
 
 }  // namespace quorate::ranges::simulated

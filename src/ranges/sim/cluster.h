@@ -3,6 +3,7 @@
 //
 // Owned by the run.
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -18,11 +19,14 @@
 
 namespace quorate::ranges::simulated {
 
+/// Also those that have expired. Of a transactional range: all records of its keys.
+[[nodiscard]] std::vector<Pair> stored_pairs(const RangeMachine& machine);
+
 class Cluster final : public sim::DataCenter, private Server::Listener {
  public:
   static constexpr std::uint32_t kMostServers = 9;
 
-  Cluster(const sim::RunSettings& settings, KeySpaceOptions options, sim::Random random, sim::RunResult& result);
+  Cluster(const sim::RunSettings& settings, ServerOptions options, sim::Random random, sim::RunResult& result);
   ~Cluster() override;
 
   /// The id that the next server gets.
@@ -39,11 +43,18 @@ class Cluster final : public sim::DataCenter, private Server::Listener {
   [[nodiscard]] std::vector<Server*> servers(const std::function<bool(const Server&)>& is = nullptr) const;
   /// A random server that runs and is not paused; null if there is none.
   [[nodiscard]] Server* any_server(sim::Random& random) const;
-  [[nodiscard]] const KeySpaceOptions& options() const { return options_; }
+  /// Of the first key space. A second one has the same number of replicas.
+  [[nodiscard]] const KeySpaceOptions& options() const { return options_.key_spaces.front(); }
+  [[nodiscard]] std::span<const KeySpaceOptions> key_space_options() const { return options_.key_spaces; }
+  [[nodiscard]] const TransactionOptions& transaction_options() const { return options_.transactions; }
   /// Sets the offset of the server's wall clock.
   void set_clock(Server& server, std::int64_t offset_ms);
   /// Its clocks are those of this instant.
-  [[nodiscard]] Checker& checker();
+  [[nodiscard]] Checker& checker(KeySpaceKind kind = KeySpaceKind::raw);
+  /// Checker::present() of all key spaces.
+  [[nodiscard]] std::vector<const RangeState*> present() const;
+  /// True if each key space has a range.
+  [[nodiscard]] bool has_first_ranges() const;
   /// Fails the run unless `wrong` is empty.
   void check(const std::string& wrong);
   /// Compares the server's replicas with the history, including their keys.
@@ -53,6 +64,8 @@ class Cluster final : public sim::DataCenter, private Server::Listener {
 
   /// A range has just split, or done a step of a merge or a move, on this server.
   std::function<void(Server&)> on_range_changed;
+  /// The first replica has executed an operation of a transaction.
+  std::function<void(const mvcc::Operation&, const Reply&)> on_transactional_write;
   /// The server has stopped itself. True if a fault explains it.
   std::function<bool(Server&, const Error&)> is_excused;
   std::function<void(Server&)> on_process_ended;
@@ -69,8 +82,8 @@ class Cluster final : public sim::DataCenter, private Server::Listener {
   void on_configured(Server& server, const RangeMachine& machine);
   void on_recovered(Server& server, const RangeMachine& machine);
 
-  const KeySpaceOptions options_;
-  Checker checker_;
+  const ServerOptions options_;
+  std::array<Checker, 2> checkers_;  ///< by KeySpaceKind
   CoreChecks core_checks_;
   std::int64_t least_offset_ms_ = 0;  ///< of any clock until now; likewise the next
   std::int64_t most_offset_ms_ = 0;

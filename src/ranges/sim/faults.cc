@@ -207,7 +207,7 @@ void Faults::stop_in_order(Server& server) {
   cluster_.trace({"sim.orderly_stop"});
   if (!server.node().is_stopping()) {
     server.node().begin_to_stop();
-    server.key_space().begin_to_stop();
+    std::ranges::for_each(server.key_spaces(), &KeySpace::begin_to_stop);
     cluster_.queue().schedule(cluster_.now() + up_to(cluster_.election_timeout() / 2), server.process(),
                               Callback<>::to<&Faults::end_stop>(this, server.number()));
   }
@@ -269,7 +269,7 @@ bool Faults::is_all_intact() {
 /// Ends the victim's process, so that its next start finds the damage.
 bool Faults::damage(Fault fault, Server& victim) {
   const auto has_two_voters = [](const RangeState* range) { return range->descriptor.voters.size() < 3; };
-  if (!is_all_intact() || std::ranges::any_of(cluster_.checker().present(), has_two_voters)) {
+  if (!is_all_intact() || std::ranges::any_of(cluster_.present(), has_two_voters)) {
     return false;
   }
   if (!damaged_.is_none()) {

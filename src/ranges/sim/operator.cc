@@ -6,6 +6,7 @@
 #include <variant>
 
 #include "base/text.h"
+#include "ranges/mvcc/keys.h"
 #include "ranges/sim/clients.h"
 #include "ranges/sim/words.h"
 
@@ -15,12 +16,13 @@ namespace {
 using service::MemberChange;
 
 constexpr int kElectionTimeoutsForAChange = 200;  // longer than all faults of a run
-constexpr std::size_t kMostRanges = 24;
+constexpr std::size_t kMostRawRanges = 24;
+constexpr std::size_t kMostTransactionalRanges = 5;
 constexpr std::size_t kMostMembers = 6;
 
 std::string order_text(const Order& order) {
   if (const auto* split = std::get_if<SplitOrder>(&order)) {
-    return "split at " + join(split->keys, " ");
+    return "split at " + join(split->keys, " ", bound_text);
   }
   if (const auto* drain = std::get_if<DrainOrder>(&order)) {
     return (drain->is_draining ? "drain " : "undrain ") + text_of(drain->node);
@@ -51,34 +53,41 @@ void Operator::give_order(std::uint64_t) {
   cluster_.schedule(cluster_.election_timeout() * static_cast<int>(random_.between(0, 15)) / 10,
                     Callback<>::to<&Operator::give_order>(this));
   if (const Server* const server = cluster_.any_server(random_)) {
-    if (std::optional<Order> order = draw_order(server->key_space())) {
-      send(*server, std::move(*order));
+    for (const KeySpace* key_space : server->key_spaces()) {
+      if (std::optional<Order> order = draw_order(*key_space)) {
+        send(*server, std::move(*order), key_space->options().kind);
+      }
     }
   }
 }
 
 std::optional<Order> Operator::draw_order(const KeySpace& known) {
-  const RangeEntry* const entry = known.directory().find(key_of(random_.between(0, kKeys - 1)));
+  const bool is_raw = known.options().kind == KeySpaceKind::raw;
+  const auto any_key = [&] {
+    const std::string key = key_of(random_.between(0, kKeys - 1));
+    return is_raw ? key : mvcc::encode_bound(key);
+  };
+  const RangeEntry* const entry = known.directory().find(any_key());
   const std::vector<NodeView> nodes = known.nodes();
   if (entry == nullptr || nodes.empty()) {
     return std::nullopt;
   }
   const Descriptor& range = entry->descriptor;
   const std::uint64_t choice = random_.between(0, 19);
-  if (choice < 5 && known.directory().ranges.size() < kMostRanges) {
+  if (choice < 5 && known.directory().ranges.size() < (is_raw ? kMostRawRanges : kMostTransactionalRanges)) {
     std::set<std::string> keys;
     do {
-      keys.insert(key_of(random_.between(0, kKeys - 1)));
+      keys.insert(any_key());
     } while (random_.chance(1, 2));
     return SplitOrder{{keys.begin(), keys.end()}};
   }
   if (const RangeEntry* const right = known.directory().find(range.end); choice < 10 && !range.end.empty()) {
     return StepOrder{{.kind = Step::Kind::merge, .range = range.id, .source = right->descriptor.id}};
   }
-  if (choice < 16) {
+  if (choice < (is_raw ? 16 : 12)) {
     return StepOrder{draw_move(range, nodes)};
   }
-  if (choice < 18) {
+  if (choice < (is_raw ? 18 : 19)) {
     const NodeId leader = range.voters[random_.between(0, range.voters.size() - 1)];
     return StepOrder{{.kind = Step::Kind::lead, .range = range.id, .leader = leader}};
   }
@@ -99,11 +108,11 @@ Step Operator::draw_move(const Descriptor& range, const std::vector<NodeView>& n
   return step;
 }
 
-void Operator::send(const Server& server, Order order) {
+void Operator::send(const Server& server, Order order, KeySpaceKind kind) {
   cluster_.tell("order " + std::to_string(++orders_) + " to " + text_of(server.id()) + ": " + order_text(order));
   const Instant deadline = server.node().environment().clock.now() + 4 * cluster_.election_timeout();
-  server.key_space().order(std::move(order), deadline,
-                           Callback<const Status&>::to<&Operator::on_order_ended>(this, orders_));
+  server.key_space(kind).order(std::move(order), deadline,
+                               Callback<const Status&>::to<&Operator::on_order_ended>(this, orders_));
 }
 
 void Operator::on_order_ended(std::uint64_t number, const Status& status) {
@@ -160,9 +169,11 @@ void Operator::remove_server(Server& leaving) {
     is_removed = urls.contains(leaving.id()) && !members_at(server).empty() &&
                  !std::ranges::binary_search(members_at(server), leaving.id());
     if (!is_removed && &server != &leaving) {
-      for (const NodeView& node : server.key_space().nodes()) {
-        if (node.is_draining != (node.id == leaving.id())) {  // the others must take its replicas
-          send(server, DrainOrder{node.id, !node.is_draining});
+      for (const KeySpace* key_space : server.key_spaces()) {
+        for (const NodeView& node : key_space->nodes()) {
+          if (node.is_draining != (node.id == leaving.id())) {  // the others must take its replicas
+            send(server, DrainOrder{node.id, !node.is_draining}, key_space->options().kind);
+          }
         }
       }
       ask(server, {.kind = MemberChange::Kind::remove, .node = leaving.id()});
@@ -170,12 +181,13 @@ void Operator::remove_server(Server& leaving) {
     return is_removed;
   });
   // Another group may need its vote a little longer. Then it learns of its removal, and ends.
-  retry("see " + text_of(leaving.id()) + " leave the directory", [&](Server& server) {
-    const consensus::CoreStatus directory =
-        server.node().host().status(directory_group(server.key_space().options().kind));
-    return directory.role == consensus::Role::leader && !directory.is_changing_members &&
-           !directory.membership.contains(leaving.id());
-  });
+  for (const KeySpaceOptions& options : cluster_.key_space_options()) {
+    retry("see " + text_of(leaving.id()) + " leave the directory", [&](Server& server) {
+      const consensus::CoreStatus directory = server.node().host().status(directory_group(options.kind));
+      return directory.role == consensus::Role::leader && !directory.is_changing_members &&
+             !directory.membership.contains(leaving.id());
+    });
+  }
   if (!was_gone) {
     cluster_.end(leaving, true);
     leaving.is_gone = true;
@@ -189,15 +201,16 @@ bool Operator::can_lose_one() const {
     return voters.size() >= 3 &&
            std::ranges::none_of(voters, [this](NodeId id) { return cluster_.server(id).is_gone; });
   };
-  const std::vector<const RangeState*> ranges = cluster_.checker().present();
   const auto knows_three_voters = [](const Server* server) {
-    const GroupId directory = directory_group(server->key_space().options().kind);
+    const auto directory_has_three = [server](const KeySpace* one) {
+      return server->node().host().status(directory_group(one->options().kind)).membership.voters.size() >= 3;
+    };
     return server->node().roster().members().status().membership.voters.size() >= 3 &&
-           server->node().host().status(directory).membership.voters.size() >= 3;
+           std::ranges::all_of(server->key_spaces(), directory_has_three);
   };
   const std::vector<Server*> running = cluster_.servers(&Server::is_running);
-  return !has_lost_one_ && !ranges.empty() && std::ranges::all_of(ranges, has_three) && !running.empty() &&
-         std::ranges::all_of(running, knows_three_voters);
+  return !has_lost_one_ && cluster_.has_first_ranges() && std::ranges::all_of(cluster_.present(), has_three) &&
+         !running.empty() && std::ranges::all_of(running, knows_three_voters);
 }
 
 void Operator::lose(Server& server) {

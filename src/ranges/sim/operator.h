@@ -32,7 +32,7 @@ class Operator {
   void give_order(std::uint64_t);
   [[nodiscard]] std::optional<Order> draw_order(const KeySpace& known);
   [[nodiscard]] Step draw_move(const Descriptor& range, const std::vector<NodeView>& nodes);
-  void send(const Server& server, Order order);
+  void send(const Server& server, Order order, KeySpaceKind kind = KeySpaceKind::raw);
   void on_order_ended(std::uint64_t number, const Status& status);
 
   void add_server();

@@ -1,24 +1,33 @@
 #include "ranges/sim/range_run.h"
 
-#include <array>
-#include <string_view>
+#include <functional>
+#include <memory>
+#include <string>
 #include <utility>
+#include <vector>
 
-#include "base/text.h"
 #include "ranges/sim/clients.h"
 #include "ranges/sim/faults.h"
 #include "ranges/sim/operator.h"
 #include "ranges/sim/settled.h"
+#include "ranges/sim/transactions/clients.h"
 
 namespace quorate::ranges::simulated {
 namespace {
 
 // In election timeouts.
-constexpr int kTimeWithFaults = 25;
-constexpr int kTimeWithoutClients = 4;  // the last faults hit ranges that rest
 constexpr int kTimeForLeaders = 40;
 constexpr int kTimeToSettle = 150;
-constexpr int kTimeToStaySettled = 4;
+struct PhaseTimes {
+  int with_faults;
+  int without_clients;  ///< the last faults hit ranges that rest
+  int to_stay_settled;
+};
+
+/// Runs with transactions spend little time on idle ranges.
+PhaseTimes times_of(const sim::RunSettings& settings) {
+  return settings.services == sim::Services::ranges ? PhaseTimes{25, 4, 4} : PhaseTimes{16, 1, 1};
+}
 
 /// Some faults do not go together. For example, a log whose end is uncertain needs the answers of all voters.
 enum class Kind : std::uint8_t {
@@ -28,15 +37,17 @@ enum class Kind : std::uint8_t {
   lost_majority,
 };
 
-Kind kind_of(std::uint64_t seed) {
-  const std::uint64_t choice = sim::Random(seed).split("kind").between(0, 19);
+/// Transactions make no promise after a lost majority, so their runs lack that kind.
+Kind kind_of(const sim::RunSettings& settings) {
+  const std::uint64_t last = settings.services == sim::Services::ranges ? 19 : 18;
+  const std::uint64_t choice = sim::Random(settings.seed).split("kind").between(0, last);
   return choice < 8    ? Kind::fixed_servers
          : choice < 15 ? Kind::changing_servers
          : choice < 19 ? Kind::damaged_disks
                        : Kind::lost_majority;
 }
 
-KeySpaceOptions draw_options(const sim::RunSettings& settings) {
+KeySpaceOptions draw_key_space(const sim::RunSettings& settings) {
   sim::Random random = sim::Random(settings.seed).split("key space");
   const Duration timeout = settings.nodes.core.election_timeout;
   KeySpaceOptions options{.cores = settings.nodes.factory, .zone = random.chance(1, 4) ? "zone" : ""};
@@ -52,43 +63,93 @@ KeySpaceOptions draw_options(const sim::RunSettings& settings) {
   options.quiet_after = timeout * static_cast<int>(random.between(1, 3));
   options.measure_after = timeout / static_cast<int>(random.between(1, 4));
   options.page_bytes = random.between(40, 600);
-  if (kind_of(settings.seed) == Kind::fixed_servers && random.chance(1, 5)) {
+  if (kind_of(settings) == Kind::fixed_servers && random.chance(1, 5)) {
     options.placement.replicas = random.chance(1, 2) ? 1 : 5;
   }
+  return options;
+}
+
+ServerOptions draw_options(const sim::RunSettings& settings) {
+  KeySpaceOptions key_space = draw_key_space(settings);
+  if (settings.services == sim::Services::ranges) {
+    return {{key_space}};
+  }
+  sim::Random random = sim::Random(settings.seed).split("transactions");
+  ServerOptions options;
+  if (random.chance(1, 20)) {
+    options.key_spaces.push_back(key_space);
+    key_space.chooses_voters = false;
+  }
+  key_space.kind = KeySpaceKind::transactional;
+  key_space.placement.range_max_bytes *= 8;  // a key has old versions too
+  key_space.placement.merge_max_bytes *= 6;
+  options.key_spaces.push_back(key_space);
+
+  const auto timeouts = [&](std::uint64_t least, std::uint64_t most) {
+    return settings.nodes.core.election_timeout * static_cast<int>(random.between(10 * least, 10 * most)) / 10;
+  };
+  options.transactions = {.retention = random.chance(1, 4) ? Duration() : timeouts(2, 6),
+                          .client_safe_point_lasts = timeouts(1, 4),
+                          .window = timeouts(1, 8) / 2,
+                          .lock_wait = timeouts(1, 4) / 2,
+                          .wake_delay = timeouts(1, 10) / 50,
+                          .old_lock_after = timeouts(3, 20),
+                          .locks_per_page = static_cast<std::uint32_t>(random.between(1, 3))};
   return options;
 }
 
 class RangeRun {
  public:
   explicit RangeRun(const sim::RunSettings& settings)
-      : kind_(kind_of(settings.seed)),
+      : kind_(kind_of(settings)),
         random_(sim::Random(settings.seed).split("variant " + std::to_string(settings.variant))),
         cluster_(settings, draw_options(settings), random_.split("cluster"), result_),
-        clients_(cluster_, random_.split("clients")),
+        workloads_(make_workloads()),
         operator_(cluster_, random_.split("operator")),
         faults_(cluster_, random_.split("faults"), kind_ == Kind::damaged_disks) {
-    cluster_.on_process_ended = [this](const Server& server) { clients_.on_process_ended(server); };
+    cluster_.on_process_ended = [this](const Server& server) {
+      for (const auto& workload : workloads_) {
+        workload->on_process_ended(server);
+      }
+    };
   }
 
   sim::RunResult carry_out() {
     found();
     work();
     await("a leader", kTimeForLeaders, 0, [this] { return missing_leader(cluster_); });
-    await("an answer", kTimeForLeaders, 0, [this] { return clients_.any_open_request(); });
-    await("rest", kTimeToSettle, kTimeToStaySettled, [this] { return unsettled(cluster_); });
+    for (const auto& workload : workloads_) {
+      await("an answer", kTimeForLeaders, 0, [&] { return workload->any_open_request(); });
+      await("the cleaning", kTimeToSettle, 0, [&] { return workload->clean_up(); });
+    }
+    await("rest", kTimeToSettle, times_of(cluster_.settings()).to_stay_settled, [this] { return unsettled(cluster_); });
     for (Server* server : cluster_.servers(&Server::is_running)) {
       cluster_.audit(*server);
     }
-    clients_.begin_backup();
-    const bool has_backup = cluster_.run_until(
-        kTimeForLeaders * timeout(), [this] { return clients_.has_backup() || (clients_.continue_backup(), false); });
-    cluster_.check(has_backup ? "" : "V-11: no backup can be taken" + cluster_.describe());
+    for (const auto& workload : workloads_) {
+      workload->begin_backup();
+      const bool has_backup = cluster_.run_until(
+          kTimeForLeaders * timeout(), [&] { return workload->has_backup() || (workload->continue_backup(), false); });
+      cluster_.check(has_backup ? "" : "V-11: no backup can be taken" + cluster_.describe());
+    }
     cluster_.sum_up_events();
     return result_;
   }
 
  private:
   [[nodiscard]] Duration timeout() const { return cluster_.election_timeout(); }
+
+  [[nodiscard]] std::vector<std::unique_ptr<Workload>> make_workloads() {
+    std::vector<std::unique_ptr<Workload>> workloads;
+    for (const KeySpaceOptions& options : cluster_.key_space_options()) {
+      if (options.kind == KeySpaceKind::raw) {
+        workloads.push_back(std::make_unique<Clients>(cluster_, random_.split("clients")));
+      } else {
+        workloads.push_back(std::make_unique<TransactionClients>(cluster_, random_.split("transactions")));
+      }
+    }
+    return workloads;
+  }
 
   void found() {
     std::vector<NodeId> founders;
@@ -106,9 +167,11 @@ class RangeRun {
   }
 
   void work() {
-    const Duration time = cluster_.settings().safety_phase - kTimeWithoutClients * timeout();
+    const Duration time = cluster_.settings().safety_phase - times_of(cluster_.settings()).without_clients * timeout();
     const Instant end = cluster_.now() + time;
-    clients_.start(time);
+    for (const auto& workload : workloads_) {
+      workload->start(time);
+    }
     operator_.start(time);
     audit_later(0);
     if (kind_ == Kind::lost_majority) {
@@ -150,46 +213,21 @@ class RangeRun {
   sim::Random random_;
   sim::RunResult result_;
   Cluster cluster_;
-  Clients clients_;
+  const std::vector<std::unique_ptr<Workload>> workloads_;
   Operator operator_;
   Faults faults_;
 };
 
-struct Counted {
-  std::string_view trace_point;
-  std::string_view name;
-  std::uint64_t from_runs;  ///< a search of so many runs must have reached it
-};
-constexpr std::array<Counted, 14> kCounted = {{
-    {"sim.split", "splits", 10},
-    {"ranges.split_by_size", "by size", 10},
-    {"ranges.split_by_load", "by load", 1000},
-    {"sim.merge", "merges", 10},
-    {"sim.merge_given_up", "merges given up", 1000},
-    {"sim.move", "moves", 10},
-    {"sim.stale_route", "stale routes", 10},
-    {"ranges.replica_returned", "returns of replicas", 100},
-    {"sim.birth_replayed", "births replayed", 100},
-    {"sim.backup", "backups", 10},
-    {"sim.node_added", "nodes added", 100},
-    {"sim.node_removed", "nodes removed", 100},
-    {"sim.node_lost", "nodes lost", 100},
-    {"sim.range_recovered", "ranges recovered", 1000},
-}};
-constexpr std::uint64_t kRunsForAllFaults = 1000;
-
-}  // namespace
-
-sim::RunSettings range_settings(std::uint64_t seed, consensus::CoreFactory factory) {
+sim::RunSettings draw_settings(sim::Services services, std::uint64_t seed, consensus::CoreFactory factory) {
   sim::RunSettings settings = sim::default_settings(seed, std::move(factory));
   sim::Random random = sim::Random(seed).split("ranges");
   sim::NodeSettings& nodes = settings.nodes;
   const Duration timeout = nodes.core.election_timeout;
-  settings.services = sim::Services::ranges;
+  settings.services = services;
   settings.carry_out = [](const sim::RunSettings& given) { return RangeRun(given).carry_out(); };
-  settings.safety_phase = kTimeWithFaults * timeout;
+  settings.safety_phase = times_of(settings).with_faults * timeout;
   settings.workload.clients = 3;
-  nodes.node_count = static_cast<std::uint32_t>(random.between(kind_of(seed) == Kind::lost_majority ? 5 : 3, 6));
+  nodes.node_count = static_cast<std::uint32_t>(random.between(kind_of(settings) == Kind::lost_majority ? 5 : 3, 6));
   nodes.weights.clear();
   nodes.core.quorum_sizes = {};
   nodes.service.request_timeout = timeout * static_cast<int>(random.between(2, 7));
@@ -200,25 +238,17 @@ sim::RunSettings range_settings(std::uint64_t seed, consensus::CoreFactory facto
   return settings;
 }
 
-std::string summary_of(const sim::Search& search) {
-  return "ranges: " + join(kCounted, ", ", [&](const Counted& counted) {
-           return std::to_string(search.count_of(counted.trace_point)) + " " + std::string(counted.name);
-         });
+}  // namespace
+
+sim::RunSettings range_settings(std::uint64_t seed, consensus::CoreFactory factory) {
+  return draw_settings(sim::Services::ranges, seed, std::move(factory));
 }
 
-std::vector<std::string> untested(const sim::Search& search) {
-  std::vector<std::string> missing;
-  for (const Counted& counted : kCounted) {
-    if (search.runs() >= counted.from_runs && search.count_of(counted.trace_point) == 0) {
-      missing.push_back("the trace point " + std::string(counted.trace_point) + " was never reached");
-    }
-  }
-  for (const sim::Fault fault : Faults::kinds()) {
-    if (search.runs() >= kRunsForAllFaults && search.count_of(fault) == 0) {
-      missing.push_back("the fault " + std::string(sim::fault_name(fault)) + " never happened");
-    }
-  }
-  return missing;
+sim::RunSettings transaction_settings(std::uint64_t seed, consensus::CoreFactory factory) {
+  sim::RunSettings settings = draw_settings(sim::Services::transactions, seed, std::move(factory));
+  sim::Random random = sim::Random(seed).split("servers");
+  settings.nodes.node_count = static_cast<std::uint32_t>(random.between(3, random.chance(1, 5) ? 5 : 4));
+  return settings;
 }
 
 }  // namespace quorate::ranges::simulated

@@ -10,12 +10,12 @@
 namespace quorate::ranges::simulated {
 namespace {
 
-/// The key space, without a front end.
+/// A key space, without a front end.
 class PlainService final : public node::Service {
  public:
   PlainService(node::Node& node, const KeySpaceOptions& options) : key_space(node, *this, options) {}
 
-  [[nodiscard]] std::string name() const override { return "ranges"; }
+  [[nodiscard]] std::string name() const override { return transactions ? "transactions" : "ranges"; }
   [[nodiscard]] Status open() override { return key_space.open(); }
   void start(const std::function<void()>& ready) override { key_space.start(ready); }
   [[nodiscard]] health::ServiceReport health() const override { return key_space.health(); }
@@ -25,6 +25,7 @@ class PlainService final : public node::Service {
   void close() override { key_space.close(); }
 
   KeySpace key_space;
+  std::optional<Transactions> transactions;
 };
 
 }  // namespace
@@ -67,10 +68,11 @@ struct Server::Process final : node::NodeEvents, TraceSink {
   std::unique_ptr<env::Transport> transport;
   storage::MemoryRecordStore records;
   std::unique_ptr<node::Node> node;
-  KeySpace* key_space = nullptr;  ///< belongs to `node`
+  std::vector<KeySpace*> key_spaces;  ///< these and the next belong to `node`
+  Transactions* transactions = nullptr;
 };
 
-Server::Server(node::ClusterIdentity identity, KeySpaceOptions options, sim::DataCenter& center, Listener& listener,
+Server::Server(node::ClusterIdentity identity, ServerOptions options, sim::DataCenter& center, Listener& listener,
                sim::Random random)
     : identity_(std::move(identity)),
       options_(std::move(options)),
@@ -106,10 +108,15 @@ Status Server::start() {
   const group::Environment environment{process.env,        process.env,     process.env, *directory_.disk,
                                        *process.transport, process.records, process};
   process.node = std::make_unique<node::Node>(node_options(), environment, process);
-  auto service = std::make_unique<PlainService>(*process.node, options_);
-  process.key_space = &service->key_space;
   std::vector<std::unique_ptr<node::Service>> services;
-  services.push_back(std::move(service));
+  for (const KeySpaceOptions& options : options_.key_spaces) {
+    auto service = std::make_unique<PlainService>(*process.node, options);
+    process.key_spaces.push_back(&service->key_space);
+    if (options.kind == KeySpaceKind::transactional) {
+      process.transactions = &service->transactions.emplace(service->key_space, options_.transactions);
+    }
+    services.push_back(std::move(service));
+  }
   Status started = process.node->open(std::move(services));
   if (started) {
     started = process.node->start();
@@ -136,10 +143,30 @@ void Server::end(bool loses_power) {
 
 node::Node& Server::node() const { return *process_->node; }
 
-KeySpace& Server::key_space() const { return *process_->key_space; }
+const std::vector<KeySpace*>& Server::key_spaces() const { return process_->key_spaces; }
+
+KeySpace& Server::key_space(KeySpaceKind kind) const {
+  KeySpace& found = *(kind == KeySpaceKind::raw ? key_spaces().front() : key_spaces().back());
+  QUORATE_ASSERT(found.options().kind == kind, "the run has this key space", id());
+  return found;
+}
+
+Transactions& Server::transactions() const { return *process_->transactions; }
+
+std::vector<const RangeMachine*> Server::machines() const {
+  std::vector<const RangeMachine*> machines;
+  for (const KeySpace* one : key_spaces()) {
+    for (const RangeId range : one->local_ranges()) {
+      machines.push_back(one->machine_of(range));
+    }
+  }
+  return machines;
+}
+
+const RangeMachine* Server::machine_of(RangeId range) const { return key_space(kind_of(range)).machine_of(range); }
 
 std::optional<consensus::CoreStatus> Server::status_of(RangeId range) const {
-  return key_space().machine_of(range) == nullptr ? std::nullopt : std::optional(node().host().status(group_of(range)));
+  return machine_of(range) == nullptr ? std::nullopt : std::optional(node().host().status(group_of(range)));
 }
 
 void Server::set_engine(const storage::MemoryStoreBehaviour& behaviour) {

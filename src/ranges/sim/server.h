@@ -1,5 +1,5 @@
 #pragma once
-// One simulated machine with its disk. Its process runs the real node::Node, whose only service is a KeySpace.
+// One simulated machine with its disk. Its process runs the real node::Node, whose services are one or two key spaces.
 //
 // The machine's number is also its id as a member. It is never used for another member.
 // Owned by the cluster.
@@ -7,15 +7,23 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 #include "env/memory/record_store.h"
 #include "node/node.h"
 #include "ranges/service/key_space.h"
+#include "ranges/transactions/transactions.h"
 #include "testing/runs/data_center.h"
 #include "testing/sim/node_directory.h"
 #include "testing/sim/node_env.h"
 
 namespace quorate::ranges::simulated {
+
+struct ServerOptions {
+  std::vector<KeySpaceOptions> key_spaces{};  ///< a raw one, a transactional one, or both in this order
+  TransactionOptions transactions{};
+};
 
 class Server {
  public:
@@ -27,7 +35,7 @@ class Server {
     virtual void on_removed(Server& server) = 0;
   };
 
-  Server(node::ClusterIdentity identity, KeySpaceOptions options, sim::DataCenter& center, Listener& listener,
+  Server(node::ClusterIdentity identity, ServerOptions options, sim::DataCenter& center, Listener& listener,
          sim::Random random);
   ~Server();
   Server(const Server&) = delete;
@@ -47,7 +55,13 @@ class Server {
 
   // ---- only while it runs
   [[nodiscard]] node::Node& node() const;
-  [[nodiscard]] KeySpace& key_space() const;
+  [[nodiscard]] const std::vector<KeySpace*>& key_spaces() const;
+  [[nodiscard]] KeySpace& key_space(KeySpaceKind kind = KeySpaceKind::raw) const;
+  [[nodiscard]] Transactions& transactions() const;
+  /// Its replicas in all key spaces, ascending.
+  [[nodiscard]] std::vector<const RangeMachine*> machines() const;
+  /// Null if it has no replica of the range.
+  [[nodiscard]] const RangeMachine* machine_of(RangeId range) const;
   /// Nothing if it has no replica of the range.
   [[nodiscard]] std::optional<consensus::CoreStatus> status_of(RangeId range) const;
   void set_engine(const storage::MemoryStoreBehaviour& behaviour);
@@ -62,7 +76,7 @@ class Server {
   [[nodiscard]] node::NodeOptions node_options();
 
   const node::ClusterIdentity identity_;
-  const KeySpaceOptions options_;
+  const ServerOptions options_;
   sim::DataCenter& center_;
   Listener& listener_;
   sim::Random random_;

@@ -25,7 +25,7 @@ std::string wrong_members(const Cluster& cluster, const RangeState& state) {
     return "a merge or a move does not end: " + text_of(state);
   }
   const std::vector<Server*> servers = cluster.servers();
-  const auto& nodes = servers.front()->key_space().directory().nodes;
+  const auto& nodes = servers.front()->key_space(kind_of(range.id)).directory().nodes;
   const auto is_drained = [&](NodeId node) { return nodes.contains(node) && nodes.at(node).is_draining; };
   const std::size_t wanted = std::min(cluster.options().placement.replicas, servers.size());
   const std::size_t usable = cluster.servers([&](const Server& server) { return !is_drained(server.id()); }).size();
@@ -44,11 +44,11 @@ std::string wrong_replicas(const Cluster& cluster, const Descriptor& range) {
       continue;
     }
     const auto status = server.status_of(range.id);
-    const char* const wrong = !status                                                      ? "is missing"
-                              : server.key_space().machine_of(range.id)->applied() != last ? "is behind"
-                              : status->loss.kind != consensus::Loss::Kind::none           ? "is not repaired"
-                              : !status->is_resting                                        ? "does not rest"
-                                                                                           : nullptr;
+    const char* const wrong = !status                                            ? "is missing"
+                              : server.machine_of(range.id)->applied() != last   ? "is behind"
+                              : status->loss.kind != consensus::Loss::Kind::none ? "is not repaired"
+                              : !status->is_resting                              ? "does not rest"
+                                                                                 : nullptr;
     if (wrong != nullptr) {
       return std::string("a replica ") + wrong + ": " + text_of(voter) + " " + text_of(range.id);
     }
@@ -56,8 +56,8 @@ std::string wrong_replicas(const Cluster& cluster, const Descriptor& range) {
   return {};
 }
 
-std::string wrong_directory(const Server& server, const Ranges& ranges) {
-  const Directory& directory = server.key_space().directory();
+std::string wrong_directory(const Server& server, const KeySpace& key_space, const Ranges& ranges) {
+  const Directory& directory = key_space.directory();
   for (const RangeState* state : ranges) {
     const RangeEntry* const entry = directory.find(state->descriptor.id);
     if (entry == nullptr || entry->descriptor != state->descriptor) {
@@ -68,21 +68,21 @@ std::string wrong_directory(const Server& server, const Ranges& ranges) {
   if (directory.ranges.size() != ranges.size()) {
     return "a directory has too many ranges: " + text_of(server.id());
   }
-  const std::span<const Step> steps = server.key_space().steps();
+  const std::span<const Step> steps = key_space.steps();
   return steps.empty() ? "" : "placement goes on: " + text_of(steps.front().range) + " because " + steps.front().why;
 }
 
 std::string leftovers(const Server& server) {
-  const Directory& directory = server.key_space().directory();
+  const auto entry_of = [&](RangeId range) { return server.key_space(kind_of(range)).directory().find(range); };
   const auto is_needed = [&](RangeId range) {
-    return directory.find(range) != nullptr && directory.find(range)->descriptor.has_member(server.id());
+    return entry_of(range) != nullptr && entry_of(range)->descriptor.has_member(server.id());
   };
   const auto stray = [&](const char* what, RangeId range) {
     return std::string("a stray ") + what + ": " + text_of(server.id()) + " " + text_of(range);
   };
-  for (const RangeId range : server.key_space().local_ranges()) {
-    if (!is_needed(range)) {
-      return stray("replica", range);
+  for (const RangeMachine* machine : server.machines()) {
+    if (!is_needed(machine->range())) {
+      return stray("replica", machine->range());
     }
   }
   for (const GroupId group : server.node().groups_with_records()) {
@@ -91,7 +91,7 @@ std::string leftovers(const Server& server) {
     }
   }
   for (const GroupId group : server.node().host().retired_groups()) {
-    if (directory.find(range_of(group)) == nullptr) {
+    if (entry_of(range_of(group)) == nullptr) {
       return stray("tombstone", range_of(group));
     }
   }
@@ -102,13 +102,12 @@ std::string leftovers(const Server& server) {
 }  // namespace
 
 std::string missing_leader(Cluster& cluster) {
-  const Ranges ranges = cluster.checker().present();
-  for (const RangeState* state : ranges) {
+  for (const RangeState* state : cluster.present()) {
     if (leader_of(cluster, state->descriptor.id) == nullptr) {
       return "a range has no leader: " + text_of(*state);
     }
   }
-  return ranges.empty() ? "no range exists" : "";
+  return cluster.has_first_ranges() ? "" : "no range exists";
 }
 
 std::string unsettled(Cluster& cluster) {
@@ -117,12 +116,14 @@ std::string unsettled(Cluster& cluster) {
   }
   std::string wrong = missing_leader(cluster);
   const auto unless_wrong = [&wrong](const auto& check) { wrong = wrong.empty() ? check() : wrong; };
-  const Ranges ranges = cluster.checker().present();
+  const Ranges ranges = cluster.present();
   for (const RangeState* state : ranges) {
     unless_wrong([&] { return wrong_members(cluster, *state); });
   }
   for (const Server* server : cluster.servers()) {
-    unless_wrong([&] { return wrong_directory(*server, ranges); });
+    for (const KeySpace* one : server->key_spaces()) {
+      unless_wrong([&] { return wrong_directory(*server, *one, cluster.checker(one->options().kind).present()); });
+    }
     unless_wrong([&] { return leftovers(*server); });
   }
   for (const RangeState* state : ranges) {

@@ -6,6 +6,8 @@
 #include <variant>
 
 #include "base/text.h"
+#include "ranges/mvcc/keys.h"
+#include "ranges/sim/transactions/words.h"
 
 namespace quorate::ranges::simulated {
 namespace {
@@ -15,7 +17,7 @@ constexpr std::array<std::string_view, 11> kVerdictWords = {"done",       "misma
                                                             "no replica", "unavailable", "unknown"};
 
 std::string copy_of(const Buffer& bytes) { return std::string(bytes.view()); }
-std::string words_of(ByteView from, ByteView to) { return "[" + std::string(from) + "," + std::string(to) + ")"; }
+std::string words_of(ByteView from, ByteView to) { return "[" + bound_text(from) + "," + bound_text(to) + ")"; }
 std::string words_of(const Merge& merge) {
   return text_of(merge.source) + " v" + std::to_string(merge.source_version) + " into " + text_of(merge.target) + " v" +
          std::to_string(merge.target_version);
@@ -35,7 +37,9 @@ std::string words_of(const EraseRange& erase) { return "erase " + words_of(erase
 std::string words_of(const CompareAndSwap& swap) {
   return "put " + text_of({&swap.pair, 1}) + " if " + (swap.expected ? copy_of(*swap.expected) : "absent");
 }
-std::string words_of(const Split& split) { return "split at " + join(split.keys, " ", copy_of); }
+std::string words_of(const Split& split) {
+  return "split at " + join(split.keys, " ", [](const Buffer& key) { return bound_text(key.view()); });
+}
 std::string words_of(const Measured& size) {
   return "measured " + std::to_string(size.size_bytes) + " bytes, expired {" + join(size.expired, " ", copy_of) + "}";
 }
@@ -45,11 +49,16 @@ std::string words_of(const Absorb& step) {
   return (step.next.empty() ? "absorb " : "absorb part of ") + words_of(step.merge);
 }
 std::string words_of(const Release& step) { return "release " + words_of(step.merge); }
-std::string words_of(const mvcc::Operation&) { return "an operation of a transaction"; }
+std::string words_of(const mvcc::Operation& operation) { return operation_text(operation); }
 
 }  // namespace
 
-std::string text_of(RangeId range) { return "r" + std::to_string(range.value()); }
+std::string text_of(RangeId range) {
+  const KeySpaceKind kind = kind_of(range);
+  return (kind == KeySpaceKind::raw ? "r" : "t") + std::to_string(range.value() + 1 - ids_of(kind).first.value());
+}
+
+std::string bound_text(ByteView bound) { return mvcc::decode_key(bound).value_or(std::string(bound)); }
 
 std::string text_of(NodeId node) { return "n" + std::to_string(node.value()); }
 
@@ -69,6 +78,7 @@ std::string text_of(const RangeState& state) {
     return "blank";
   }
   return text_of(state.descriptor) + ", " + std::to_string(state.size_bytes) + " bytes" +
+         (state.history == mvcc::History() ? "" : ", " + history_text(state.history)) +
          (state.merge ? ", merges " + words_of(*state.merge) : "");
 }
 
@@ -86,7 +96,8 @@ std::string text_of(const Request& request) {
 
 std::string text_of(const Reply& reply) {
   return std::string(kVerdictWords[std::to_underlying(reply.verdict)]) +
-         (reply.pairs.empty() ? "" : " " + text_of(reply.pairs)) + (reply.why.empty() ? "" : " (" + reply.why + ")");
+         (reply.pairs.empty() ? "" : " " + text_of(reply.pairs)) + reply_text(reply.transactional()) +
+         (reply.why.empty() ? "" : " (" + reply.why + ")");
 }
 
 }  // namespace quorate::ranges::simulated

@@ -76,7 +76,7 @@ std::vector<std::string> Search::not_clean(std::span<const std::string_view> tra
   const bool has_both = services == Services::both;
   require(acknowledged_, has_both || has_ranges ? 200 : 500, "acknowledged operations");
   require(leader_changes_, keeps_log && !has_both ? 2 : 0, "leader changes");
-  require(crashes_, 3, "crashes");
+  require(crashes_, services == Services::transactions ? 2 : 3, "crashes");
   require(power_losses_, 1, "power losses");
   if (has_both) {
     require(count_of("sim.operator_step"), 4, "steps of the operator");

@@ -1,0 +1,52 @@
+#include "ranges/sim/routes.h"
+
+#include <algorithm>
+
+namespace quorate::ranges::simulated {
+
+Routes::Routes(Cluster& cluster, KeySpaceKind kind, sim::Random& random)
+    : cluster_(cluster), kind_(kind), random_(random), caches_(cluster.settings().workload.clients) {}
+
+std::optional<Route> Routes::find(std::size_t client, const std::string& key) {
+  if (!old_routes_.empty() && random_.chance(1, 12)) {
+    // Its range may have merged away, and its leader may be deposed.
+    const Route& old = old_routes_[random_.between(0, old_routes_.size() - 1)];
+    if (old.range.contains(key) || random_.chance(1, 4)) {
+      return old;
+    }
+  }
+  auto& cache = caches_[client];
+  if (const auto after = cache.upper_bound(key);
+      after != cache.begin() && std::prev(after)->second.range.contains(key)) {
+    return std::prev(after)->second;
+  }
+  const Server* const asked = cluster_.any_server(random_);
+  const std::optional<RangeView> view = asked == nullptr ? std::nullopt : asked->key_space(kind_).locate(key);
+  if (!view) {
+    return std::nullopt;
+  }
+  return old_routes_.emplace_back(cache[view->descriptor->start] = {*view->descriptor, view->leader});
+}
+
+void Routes::on_refused(std::size_t client, RangeId range, NodeId server, const Reply& reply) {
+  const Verdict verdict = reply.verdict;
+  if (verdict == Verdict::other_version || verdict == Verdict::not_leader || verdict == Verdict::no_replica ||
+      verdict == Verdict::sealed) {
+    cluster_.trace({"sim.stale_route"});
+  }
+  auto& cache = caches_[client];
+  const auto used = std::ranges::find_if(cache, [&](const auto& route) { return route.second.range.id == range; });
+  if (used == cache.end()) {
+    return;
+  }
+  if (verdict == Verdict::not_leader && !reply.leader.is_none()) {
+    used->second.leader = reply.leader;
+    return;
+  }
+  cache.erase(used);
+  for (const Descriptor& told : reply.ranges) {
+    old_routes_.push_back(cache[told.start] = {told, server});
+  }
+}
+
+}  // namespace quorate::ranges::simulated

@@ -1,0 +1,40 @@
+#pragma once
+// The ranges and leaders that each client of a key space knows. They are often out of date.
+//
+// Owned by the clients.
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "ranges/sim/cluster.h"
+
+namespace quorate::ranges::simulated {
+
+struct Route {
+  Descriptor range;
+  NodeId leader;
+};
+
+class Routes {
+ public:
+  /// `random` outlives this.
+  Routes(Cluster& cluster, KeySpaceKind kind, sim::Random& random);
+
+  [[nodiscard]] std::size_t any_client() { return random_.between(0, caches_.size() - 1); }
+  /// From the client's cache, or else from any server. Sometimes it is an old one, which need not even have the key.
+  [[nodiscard]] std::optional<Route> find(std::size_t client, const std::string& key);
+  /// `server` has not served the client's request to `range`.
+  void on_refused(std::size_t client, RangeId range, NodeId server, const Reply& reply);
+
+ private:
+  Cluster& cluster_;
+  const KeySpaceKind kind_;
+  sim::Random& random_;
+  std::vector<std::map<std::string, Route>> caches_;  ///< of each client, by first key
+  std::vector<Route> old_routes_;                     ///< every route that a client has had
+};
+
+}  // namespace quorate::ranges::simulated

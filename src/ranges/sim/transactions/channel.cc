@@ -1,0 +1,230 @@
+#include "ranges/sim/transactions/channel.h"
+
+#include <utility>
+
+#include "base/match.h"
+#include "ranges/sim/transactions/words.h"
+#include "ranges/sim/words.h"
+
+namespace quorate::ranges::simulated {
+namespace {
+
+constexpr Duration kClientLatency = std::chrono::milliseconds(1);
+
+}  // namespace
+
+void Channel::after(Duration delay, Action action) {
+  actions_[++actions_made_] = std::move(action);
+  cluster_.schedule(delay, Callback<>::to<&Channel::carry_out>(this, actions_made_));
+}
+
+void Channel::carry_out(std::uint64_t number) { actions_.extract(number).mapped()(); }
+
+Duration Channel::up_to(Duration most) { return most * static_cast<int>(random_.between(0, 100)) / 100; }
+
+NodeId Channel::any_server() {
+  // Also one that is paused: it wakes with old beliefs.
+  const std::vector<Server*> servers = cluster_.servers(&Server::is_running);
+  return servers.empty() ? NodeId(1) : servers[random_.between(0, servers.size() - 1)]->id();
+}
+
+/// A deposed leader may be among them.
+NodeId Channel::timestamp_server() {
+  const std::vector<Server*> leaders = cluster_.servers([](const Server& server) {
+    return server.is_running() &&
+           server.node().host().status(directory_group(KeySpaceKind::transactional)).role == consensus::Role::leader;
+  });
+  return leaders.empty() || random_.chance(percent_forwarded_, 100)
+             ? any_server()
+             : leaders[random_.between(0, leaders.size() - 1)]->id();
+}
+
+// ---- calls ----------------------------------------------------------------------------------------------
+
+void Channel::submit(const Route& route, mvcc::Operation operation, bool is_routed, OnReply then) {
+  const bool knows_leader = !is_routed && !route.leader.is_none() && cluster_.server(route.leader).is_running();
+  const NodeId server = knows_leader ? route.leader : any_server();
+  const Duration lock_wait = random_.chance(1, 8) ? up_to(cluster_.election_timeout() / 10) : Duration::max();
+  Request request{route.range.id, route.range.version, operation};
+  Call call{.server = server, .text = cluster_.tells() ? text_of(request) : "a request"};
+  call.send = [=, this, request = std::move(request)](Transactions& to, Instant deadline, std::uint64_t number) {
+    return is_routed ? to.key_space().route(request, deadline, answer_to<Reply>(number))
+                     : to.submit(request, deadline, answer_to<Reply>(number), lock_wait);
+  };
+  call.then = [server, then = std::move(then)](const Answer& answer) {
+    const Reply* const reply = std::get_if<Reply>(&answer);
+    reply != nullptr ? then(server, *reply) : then(server, {.verdict = Verdict::unknown});
+  };
+  call.judge = [this, range = route.range, operation = std::move(operation)](const Witness::Before& before,
+                                                                             const Answer& answer) {
+    const auto& reply = std::get<Reply>(answer);
+    cluster_.result().acknowledged += reply.verdict == Verdict::done || reply.verdict == Verdict::mismatch ? 1 : 0;
+    cluster_.result().unknown += reply.verdict == Verdict::unknown ? 1 : 0;
+    witness_.on_answered(before, range, operation, reply);
+  };
+  begin(std::move(call));
+}
+
+Channel::OnAnswer Channel::with_timestamp(OnTimestamp then) {
+  return [then = std::move(then)](const Answer& answer) {
+    const auto* ts = std::get_if<Result<Timestamp>>(&answer);
+    then(ts != nullptr && *ts ? std::optional(**ts) : std::nullopt);
+  };
+}
+
+void Channel::timestamp(OnTimestamp then) {
+  // Large batches use up their millisecond, so the timestamps run ahead of the clock.
+  const auto count = static_cast<std::uint32_t>(random_.between(1, random_.chance(1, 10) ? kMostTimestamps : 2));
+  Call call{.server = timestamp_server(), .text = "timestamps", .then = with_timestamp(std::move(then))};
+  call.send = [=, this](Transactions& to, Instant deadline, std::uint64_t number) {
+    return to.timestamps(count, deadline, answer_to<Result<Timestamp>>(number));
+  };
+  call.judge = [=, this](const Witness::Before& before, const Answer& answer) {
+    if (const auto& last = std::get<Result<Timestamp>>(answer)) {
+      ++cluster_.result().acknowledged;
+      cluster_.check(checker_.on_timestamps(before, *last - count + 1, *last));
+    }
+  };
+  begin(std::move(call));
+}
+
+void Channel::hold(std::string name, Timestamp at, Duration ttl, OnTimestamp then) {
+  Call call{.server = any_server(),
+            .text = (ttl == Duration() ? "release " : "hold ") + name + " " + time_text(at),
+            .then = with_timestamp(std::move(then))};
+  call.send = [=, this](Transactions& to, Instant deadline, std::uint64_t number) {
+    return to.hold(name, at, ttl, deadline, answer_to<Result<Timestamp>>(number));
+  };
+  begin(std::move(call));
+}
+
+void Channel::raise_safe_point(Timestamp safe_point, OnTimestamp then) {
+  Call call{
+      .server = any_server(), .text = "safe point " + time_text(safe_point), .then = with_timestamp(std::move(then))};
+  call.send = [=, this](Transactions& to, Instant deadline, std::uint64_t number) {
+    return to.raise_safe_point(safe_point, deadline, answer_to<Result<Timestamp>>(number));
+  };
+  begin(std::move(call));
+}
+
+void Channel::resolve(std::vector<mvcc::Lock> locks, Action then) {
+  Call call{
+      .server = any_server(), .text = "resolve locks", .then = [then = std::move(then)](const Answer&) { then(); }};
+  call.send = [this, locks = std::move(locks)](Transactions& to, Instant deadline, std::uint64_t number) {
+    return to.resolve(locks, deadline, answer_to<Result<bool>>(number));
+  };
+  begin(std::move(call));
+}
+
+// ---- the way of a call ----------------------------------------------------------------------------------
+
+void Channel::begin(Call call) {
+  const std::uint64_t number = ++calls_made_;
+  calls_[number] = std::move(call);
+  const Duration timeout = cluster_.election_timeout();
+  const bool is_late = !is_healed_ && random_.chance(1, 30);
+  if (is_late) {
+    cluster_.trace({"sim.late_request"});
+  }
+  if (is_late || (!is_healed_ && random_.chance(1, 30))) {
+    cluster_.schedule(kClientLatency + up_to(timeout / 20), Callback<>::to<&Channel::give_up>(this, number));
+  }
+  const bool is_slow = !is_healed_ && random_.chance(1, 50);
+  const Duration most = !is_late               ? (is_slow ? 2 * timeout : kClientLatency)
+                        : random_.chance(1, 2) ? timeout / 2
+                                               : 8 * timeout;
+  cluster_.schedule(up_to(most), Callback<>::to<&Channel::arrive>(this, number));
+}
+
+void Channel::arrive(std::uint64_t number) {
+  const auto found = calls_.find(number);
+  if (found == calls_.end()) {
+    return;
+  }
+  Call& call = found->second;
+  const Server& server = cluster_.server(call.server);
+  if (!server.is_running()) {
+    on_process_ended(server);
+    return;
+  }
+  if (cluster_.is_paused(server.number())) {
+    cluster_.schedule(up_to(cluster_.election_timeout()), Callback<>::to<&Channel::give_up>(this, number));
+    cluster_.queue().schedule(cluster_.now(), server.process(), Callback<>::to<&Channel::arrive>(this, number));
+    return;
+  }
+  if (cluster_.tells()) {
+    cluster_.tell("request " + std::to_string(number) + " to " + text_of(server.id()) + ": " + call.text);
+  }
+  const Instant deadline = server.node().environment().clock.now() +
+                           cluster_.election_timeout() * static_cast<int>(random_.between(1, 30)) / 10;
+  call.before = checker_.now();
+  is_sending_ = true;
+  call.ticket = call.send(server.transactions(), deadline, number);
+  is_sending_ = false;
+}
+
+void Channel::give_up(std::uint64_t number) {
+  const auto found = calls_.find(number);
+  if (found == calls_.end()) {
+    return;
+  }
+  Call& call = found->second;
+  tell_client(call, {});
+  const Server& server = cluster_.server(call.server);
+  if (call.ticket != 0 && !cluster_.is_paused(server.number()) && random_.chance(1, 2)) {
+    server.transactions().abandon(call.ticket);
+    calls_.erase(found);
+  }
+}
+
+void Channel::on_answer(std::uint64_t number, Answer answer) {
+  const auto text = [&] {
+    return std::visit(
+        Match{[](std::monostate) { return std::string(); }, [](const Reply& reply) { return text_of(reply); },
+              [](const Result<Timestamp>& ts) { return ts ? time_text(*ts) : ts.error().text; },
+              [](const Result<bool>& is_done) {
+                return !is_done ? is_done.error().text : *is_done ? "done" : "a transaction is alive";
+              }},
+        answer);
+  };
+  if (cluster_.tells()) {
+    cluster_.tell("reply " + std::to_string(number) + ": " + text());
+  }
+  if (is_sending_ || !calls_.contains(number)) {
+    cluster_.fail("RG-2: request " + std::to_string(number) +
+                  " is answered twice, inside its call, or after it was abandoned: " + text());
+    return;
+  }
+  Call call = std::move(calls_.extract(number).mapped());
+  if (call.judge) {
+    call.judge(call.before, answer);
+  }
+  tell_client(call, std::move(answer));
+}
+
+void Channel::tell_client(Call& call, Answer answer) {
+  if (call.then) {
+    const bool is_slow = !is_healed_ && random_.chance(1, 100);
+    after(up_to(is_slow ? 2 * cluster_.election_timeout() : kClientLatency),
+          [then = std::exchange(call.then, nullptr), answer = std::move(answer)] { then(answer); });
+  }
+}
+
+void Channel::on_process_ended(const Server& server) {
+  for (auto call = calls_.begin(); call != calls_.end();) {
+    if (call->second.server == server.id()) {
+      tell_client(call->second, {});
+      call = calls_.erase(call);
+    } else {
+      ++call;
+    }
+  }
+}
+
+std::string Channel::any_open_call() const {
+  return calls_.empty()
+             ? ""
+             : "request " + std::to_string(calls_.begin()->first) + " at " + text_of(calls_.begin()->second.server);
+}
+
+}  // namespace quorate::ranges::simulated

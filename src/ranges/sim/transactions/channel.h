@@ -1,0 +1,99 @@
+#pragma once
+// The way from transactional clients to the servers and back. It delays requests and answers, and loses answers.
+//
+// Invariants:
+//   1. The client of each call is told once, in an event of its own: the answer, or that it is lost.
+//   2. A request whose client has given up may still arrive, much later. Its answer is judged too.
+// Owned by the clients.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "ranges/sim/routes.h"
+#include "ranges/sim/transactions/witness.h"
+
+namespace quorate::ranges::simulated {
+
+using Action = std::function<void()>;
+
+class Channel {
+ public:
+  using OnReply = std::function<void(NodeId server, const Reply&)>;
+  /// Nothing: the call has failed, or its answer is lost.
+  using OnTimestamp = std::function<void(std::optional<Timestamp>)>;
+
+  /// All of them outlive this.
+  Channel(Cluster& cluster, sim::Random& random, TransactionChecker& checker, Witness& witness)
+      : cluster_(cluster), random_(random), checker_(checker), witness_(witness) {}
+
+  void after(Duration delay, Action action);
+
+  // ---- the calls of Transactions.
+  /// To the route's leader, if that runs and the request is not routed. A lost answer is Verdict::unknown.
+  void submit(const Route& route, mvcc::Operation operation, bool is_routed, OnReply then);
+  /// Usually to the directory's leader. The other calls go to any server.
+  void timestamp(OnTimestamp then);
+  void hold(std::string name, Timestamp at, Duration ttl, OnTimestamp then);
+  void raise_safe_point(Timestamp safe_point, OnTimestamp then);
+  void resolve(std::vector<mvcc::Lock> locks, Action then);
+
+  void on_process_ended(const Server& server);
+  /// A call that is not answered; empty if there is none.
+  [[nodiscard]] std::string any_open_call() const;
+  /// From now on no request is late, and no client gives up.
+  void heal() { is_healed_ = true; }
+
+ private:
+  /// The first alternative: it is lost.
+  using Answer = std::variant<std::monostate, Reply, Result<Timestamp>, Result<bool>>;
+  using OnAnswer = std::function<void(const Answer&)>;
+  struct Call {
+    NodeId server{};
+    std::string text{};
+    /// Gets the deadline, and the number of the call.
+    std::function<Ticket(Transactions&, Instant, std::uint64_t)> send{};
+    OnAnswer then{};  ///< null once the client has given up
+    std::function<void(const Witness::Before&, const Answer&)> judge{};
+    Witness::Before before{};
+    Ticket ticket = 0;  ///< 0 until it has arrived
+  };
+
+  [[nodiscard]] NodeId any_server();
+  [[nodiscard]] NodeId timestamp_server();
+  [[nodiscard]] Duration up_to(Duration most);
+  [[nodiscard]] static OnAnswer with_timestamp(OnTimestamp then);
+  template <class Value>
+  [[nodiscard]] Callback<const Value&> answer_to(std::uint64_t number) {
+    return Callback<const Value&>::template to<&Channel::on_value<Value>>(this, number);
+  }
+  template <class Value>
+  void on_value(std::uint64_t number, const Value& value) {
+    on_answer(number, Answer(std::in_place_type<Value>, value));
+  }
+  void begin(Call call);
+  void arrive(std::uint64_t number);
+  void give_up(std::uint64_t number);
+  void on_answer(std::uint64_t number, Answer answer);
+  void tell_client(Call& call, Answer answer);
+  void carry_out(std::uint64_t number);
+
+  Cluster& cluster_;
+  sim::Random& random_;
+  TransactionChecker& checker_;
+  Witness& witness_;
+  /// Of the calls for timestamps. Without such calls, the other servers do not see the latest timestamps.
+  const std::uint64_t percent_forwarded_ = random_.chance(2, 3) ? 0 : 50;
+  std::map<std::uint64_t, Action> actions_;
+  std::map<std::uint64_t, Call> calls_;
+  std::uint64_t actions_made_ = 0;
+  std::uint64_t calls_made_ = 0;
+  bool is_sending_ = false;
+  bool is_healed_ = false;
+};
+
+}  // namespace quorate::ranges::simulated

@@ -1,0 +1,116 @@
+#pragma once
+// Judges the history of transactions: their timestamps, reads, commits and outcomes. It knows no locks and no records.
+//
+// A transaction takes effect when the first replica executes its commit. Each read is compared with the commits so far,
+// and each commit with the reads so far. So no search is needed, and a violation shows when it happens. The rules:
+//   TX-1 a timestamp is unique. It is above all that were handed out before it was asked for, and not below an
+//        earlier commit or safe point. So transactions keep their order in real time.
+//   TX-2 a read shows exactly the commits up to its timestamp. A read of the latest version is linearizable.
+//   TX-3 no other transaction commits a key between a transaction's read of it and its commit. An insert finds no key.
+//   TX-4 a transaction has one outcome, and each answer about it is true. So it is atomic.
+//   TX-5 the safe point passes no hold and no lock. Only reads below it are refused.
+//   TX-6 a deadlock is a cycle of transactions that have asked for each other's keys.
+// Each function returns the violation, or an empty text. Owned by the clients.
+
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "ranges/mvcc/reply.h"
+
+namespace quorate::ranges::simulated {
+
+using mvcc::Timestamp;
+
+/// A transaction's intended change of one key.
+struct Write {
+  mvcc::Mutation::Kind kind = mvcc::Mutation::Kind::put;
+  std::string key{};
+  std::string value{};
+  Timestamp read_ts = 0;  ///< the transaction's start, or the timestamp of its pessimistic lock
+};
+
+/// A read's result for one key.
+struct Seen {
+  std::string key{};
+  bool exists = false;
+  std::optional<std::string> value{};  ///< nothing if the read has not asked for it
+};
+
+class TransactionChecker {
+ public:
+  /// The history at the moment when a request reached its server.
+  struct Before {
+    Timestamp floor = 0;  ///< a new timestamp must be above it
+    std::size_t commits = 0;
+    Timestamp safe_point = 0;
+  };
+  [[nodiscard]] const Before& now() const { return now_; }
+  /// The highest timestamp that a client has got.
+  [[nodiscard]] Timestamp latest() const { return batches_.empty() ? 0 : batches_.rbegin()->first; }
+  [[nodiscard]] bool exists(const std::string& key) const;
+
+  [[nodiscard]] std::string on_timestamps(const Before& before, Timestamp first, Timestamp last);
+  [[nodiscard]] std::string on_read(const Before& before, const mvcc::Snapshot& snapshot, const Seen& seen);
+
+  // ---- writes
+  /// The client is about to send its first prewrite.
+  void on_prepared(Timestamp start_ts, std::vector<Write> writes, Timestamp min_commit_ts);
+  /// A replica has executed a commit of the transaction. The first one takes effect.
+  [[nodiscard]] std::string on_commit(Timestamp start_ts, Timestamp commit_ts);
+  /// Somebody has learnt or decided how the transaction ends.
+  [[nodiscard]] std::string on_outcome(mvcc::Outcome outcome);
+  [[nodiscard]] bool is_committed(Timestamp start_ts) const;
+
+  // ---- locks
+  /// The transaction asks for a lock of any kind.
+  void on_lock_wanted(Timestamp start_ts, const std::string& key) { wanted_.emplace(start_ts, key); }
+  /// A range has shown or granted a lock of the transaction.
+  [[nodiscard]] static std::string on_lock(const Before& before, Timestamp start_ts);
+  [[nodiscard]] std::string on_deadlock(Timestamp start_ts, std::span<const mvcc::Wait> cycle) const;
+
+  // ---- the safe point
+  /// A directory or a range has this safe point.
+  [[nodiscard]] std::string on_safe_point(Timestamp safe_point);
+  [[nodiscard]] std::string on_read_refused(Timestamp ts) const;
+  /// A hold is granted. It does not expire during the run.
+  [[nodiscard]] std::string on_hold(const std::string& name, Timestamp at);
+  /// The client is about to release it.
+  void on_release(const std::string& name) { holds_.erase(name); }
+
+ private:
+  struct Version {
+    Timestamp start_ts = 0;
+    Timestamp commit_ts = 0;
+    std::size_t number = 0;  ///< of its commit, from 1
+    std::optional<std::string> value{};
+  };
+  struct Key {
+    std::vector<Version> versions{Version()};  ///< ascending; before the first commit the key does not exist
+    Timestamp last_commit_ts = 0;              ///< also of a transaction that has only locked it
+    Timestamp last_read_ts = 0;
+
+    [[nodiscard]] const Version& at(Timestamp ts) const;
+  };
+  struct Transaction {
+    std::vector<Write> writes{};
+    Timestamp min_commit_ts = 0;
+    std::optional<Timestamp> outcome{};  ///< its commit timestamp, or 0
+  };
+
+  [[nodiscard]] std::string take(const Write& write, Timestamp start_ts, Timestamp commit_ts);
+
+  Before now_;
+  std::map<Timestamp, Timestamp> batches_;  ///< the first timestamp of each batch, by its last
+  std::map<std::string, Key> keys_;
+  std::map<Timestamp, Transaction> transactions_;
+  std::set<std::pair<Timestamp, std::string>> wanted_;
+  std::map<std::string, Timestamp> holds_;
+};
+
+}  // namespace quorate::ranges::simulated

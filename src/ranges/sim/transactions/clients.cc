@@ -1,0 +1,158 @@
+#include "ranges/sim/transactions/clients.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <span>
+
+#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/records.h"
+#include "ranges/sim/words.h"
+
+namespace quorate::ranges::simulated {
+namespace {
+
+constexpr std::ptrdiff_t kMostSessions = 12;  // without those that stall
+constexpr int kBurstsPerElectionTimeout = 4;
+constexpr int kElectionTimeoutsForASession = 14;  // longer than a stall
+
+/// Empty if the replica has only the present versions of the keys that exist.
+std::string key_with_leftovers(const RangeMachine& machine, const TransactionChecker& checker) {
+  std::map<std::string, Timestamp> present;  // the start of the version, by key; the heads come first
+  for (const Pair& record : stored_pairs(machine)) {
+    const mvcc::RecordKey parts = *mvcc::decode_record_key(record.key.view());
+    const std::string key = mvcc::decode_bound(parts.encoded);
+    if (parts.kind == mvcc::RecordKind::head) {
+      const mvcc::Head head = *mvcc::decode_head(record.value.view());
+      if (head.lock || !checker.exists(key)) {
+        return key;
+      }
+      present[key] = head.present.start_ts;
+    } else if (parts.kind != mvcc::RecordKind::value || parts.ts != present[key]) {
+      return key;
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+TransactionClients::TransactionClients(Cluster& cluster, sim::Random random) : side_(cluster, random) {
+  if (cluster.key_space_options().size() > 1) {
+    cluster.trace({"sim.beside_raw_keys"});
+  }
+  cluster.on_transactional_write = [this](const mvcc::Operation& operation, const Reply& reply) {
+    side_.witness.on_executed(operation, reply);
+  };
+}
+
+void TransactionClients::start(Duration time) {
+  end_ = side_.cluster.now() + time;
+  side_.channel.after(time, [this] { side_.channel.heal(); });
+  change_mix(0);
+  act(0);
+}
+
+void TransactionClients::change_mix(std::uint64_t) {
+  sim::Random& random = side_.random;
+  const std::span<const std::string> all = transaction_keys();
+  const auto count =
+      static_cast<std::size_t>(random.chance(1, 3) ? random.between(3, 6) : random.between(8, all.size()));
+  mix_.keys = all.subspan(static_cast<std::size_t>(random.between(0, all.size() - count)), count);
+  mix_.percent_erasing = random.chance(1, 4) ? 80 : 15;
+  mix_.percent_pessimistic = random.chance(1, 4) ? 90 : 15;
+  if (side_.cluster.now() < end_) {
+    side_.cluster.schedule(static_cast<int>(random.between(2, 6)) * side_.cluster.election_timeout(),
+                           Callback<>::to<&TransactionClients::change_mix>(this));
+  }
+}
+
+void TransactionClients::act(std::uint64_t) {
+  Cluster& cluster = side_.cluster;
+  sim::Random& random = side_.random;
+  if (cluster.now() >= end_) {
+    return;
+  }
+  const Duration timeout = cluster.election_timeout();
+  cluster.schedule(timeout / kBurstsPerElectionTimeout * static_cast<int>(random.between(0, 20)) / 10,
+                   Callback<>::to<&TransactionClients::act>(this));
+  side_.witness.look_at_directories();
+  const auto is_busy = [](const auto& session) { return !session->has_ended() && !session->is_stalled(); };
+  if (std::ranges::count_if(sessions_, is_busy) >= kMostSessions) {
+    return;
+  }
+  const Instant end = std::min(cluster.now() + kElectionTimeoutsForASession * timeout, end_ + timeout);
+  for (std::uint64_t left = random.between(1, 4); left > 0; --left) {
+    begin<ClientTransaction>(end, mix_);
+  }
+  if (random.chance(1, 15)) {
+    begin<ClientBackup>(end, random.chance(1, 3) ? Session::Mishaps::stalls_and_crashes : Session::Mishaps::stalls);
+  }
+  if (random.chance(1, cluster.transaction_options().retention == Duration() ? 10 : 50)) {
+    begin<ClientCollection>(end, false);
+  }
+}
+
+std::string TransactionClients::any_open_request() const {
+  return std::ranges::all_of(sessions_, &Session::has_ended) ? side_.channel.any_open_call() : "a client works";
+}
+
+// ---- after the last fault -------------------------------------------------------------------------------
+
+void TransactionClients::continue_backup() {
+  if (backup_ == nullptr || backup_->has_ended()) {
+    backup_ = &begin<ClientBackup>(Instant::max(), Session::Mishaps::none);
+  }
+}
+
+std::string TransactionClients::clean_up() {
+  side_.witness.look_at_directories();
+  if (std::string open = any_open_request(); !open.empty()) {
+    return open;
+  }
+  if (std::string held = release_holds(); !held.empty()) {
+    return held;
+  }
+  if (side_.cluster.transaction_options().retention != Duration() || has_raised_safe_point_) {
+    return leftovers();
+  }
+  // Only this backup removes the locks of crashed clients, when they expire.
+  if (!has_backup()) {
+    continue_backup();
+    return "a backup";
+  }
+  has_raised_safe_point_ = true;
+  begin<ClientCollection>(Instant::max(), true);
+  return "the last safe point";
+}
+
+std::string TransactionClients::release_holds() {
+  const Server* const server = side_.cluster.any_server(side_.random);
+  if (server == nullptr) {
+    return "no server runs";
+  }
+  for (const Hold& hold : server->transactions().state().holds) {
+    if (ClientBackup::is_lasting(hold.name)) {
+      side_.checker.on_release(hold.name);
+      side_.channel.hold(hold.name, hold.at, Duration(), [](std::optional<Timestamp>) {});
+      return "the hold " + hold.name;
+    }
+  }
+  return {};
+}
+
+std::string TransactionClients::leftovers() const {
+  for (const Server* server : side_.cluster.servers(&Server::is_running)) {
+    for (const RangeId range : server->key_space(KeySpaceKind::transactional).local_ranges()) {
+      const RangeMachine& machine = *server->machine_of(range);
+      if (const std::string key = machine.state().is_blank() ? "" : key_with_leftovers(machine, side_.checker);
+          !key.empty()) {
+        return "a lock or an old record is left: " + key + " in " + text_of(server->id()) + " " + text_of(range);
+      }
+    }
+  }
+  return {};
+}
+
+}  // namespace quorate::ranges::simulated

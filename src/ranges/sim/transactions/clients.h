@@ -1,0 +1,51 @@
+#pragma once
+// The clients of a transactional key space. They begin transactions, a few at once, and now and then a backup or a step
+// of the safe point.
+//
+// Their mix changes every few election timeouts: many keys or a few hot ones, puts or erasures, optimistic or
+// pessimistic. Owned by the run.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "ranges/sim/transactions/chores.h"
+#include "ranges/sim/transactions/transaction.h"
+#include "ranges/sim/workload.h"
+
+namespace quorate::ranges::simulated {
+
+class TransactionClients final : public Workload {
+ public:
+  TransactionClients(Cluster& cluster, sim::Random random);
+
+  void start(Duration time) override;
+  void on_process_ended(const Server& server) override { side_.channel.on_process_ended(server); }
+  [[nodiscard]] std::string any_open_request() const override;
+  /// Releases the holds. Without a retention it takes a backup, and raises the safe point. In the end no lock may be
+  /// left, and only the present version of each key that exists.
+  [[nodiscard]] std::string clean_up() override;
+  void begin_backup() override { backup_ = nullptr; }
+  void continue_backup() override;
+  [[nodiscard]] bool has_backup() const override { return backup_ != nullptr && backup_->is_complete(); }
+
+ private:
+  void change_mix(std::uint64_t);
+  void act(std::uint64_t);
+  template <class Kind, class Argument>
+  Kind& begin(Instant end, const Argument& argument) {
+    return static_cast<Kind&>(*sessions_.emplace_back(std::make_unique<Kind>(side_, end, argument)));
+  }
+  [[nodiscard]] std::string release_holds();
+  [[nodiscard]] std::string leftovers() const;
+
+  ClientSide side_;
+  Instant end_;
+  TransactionMix mix_;
+  std::vector<std::unique_ptr<Session>> sessions_;
+  const ClientBackup* backup_ = nullptr;  ///< one of `sessions_`, after the last fault
+  bool has_raised_safe_point_ = false;    ///< after the last fault
+};
+
+}  // namespace quorate::ranges::simulated

@@ -1,0 +1,23 @@
+#pragma once
+// The reads of a client at one timestamp. It only gets past locks; the witness judges the rows.
+//
+// Owned by its session. Each function calls `then` at its end, also if the read is refused.
+
+#include "ranges/sim/transactions/session.h"
+
+namespace quorate::ranges::simulated {
+
+class SnapshotReader {
+ public:
+  SnapshotReader(Session& session, Timestamp ts) : session_(session), snapshot_{ts} {}
+
+  void get(Keys keys, Action then);
+  /// Goes from range to range until it has `limit` rows. `to` must not be empty. It sets the snapshot.
+  void scan(mvcc::Scan scan, const Action& then);
+
+ private:
+  Session& session_;
+  mvcc::Snapshot snapshot_;
+};
+
+}  // namespace quorate::ranges::simulated

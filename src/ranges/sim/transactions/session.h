@@ -1,0 +1,100 @@
+#pragma once
+// One piece of work of a client: a transaction, a backup, or a step of the safe point. This base class does what
+// client-go's sender does: it groups keys by range, and repeats a request until a range has answered it.
+//
+// A session may crash or stall at each stage. After its end it sends nothing and learns nothing, but its requests are
+// still on their way. Owned by the clients until the run ends, so functions may keep `this`.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "ranges/sim/transactions/channel.h"
+
+namespace quorate::ranges::simulated {
+
+/// The objects that all sessions share.
+struct ClientSide {
+  ClientSide(Cluster& whose, sim::Random stream) : cluster(whose), random(stream) {}
+
+  Cluster& cluster;
+  sim::Random random;
+  TransactionChecker checker;
+  Witness witness{cluster, checker};
+  Channel channel{cluster, random, checker, witness};
+  Routes routes{cluster, KeySpaceKind::transactional, random};
+  std::uint64_t numbers = 0;  ///< makes each value and each name unique
+};
+
+[[nodiscard]] std::vector<Buffer> buffers_of(const Keys& keys);
+
+class Session {
+ public:
+  enum class Stage : std::uint8_t { lock, prewrite, commit, secondaries, rollback, resolve, backup };
+  enum class Mishaps : std::uint8_t { none, stalls, stalls_and_crashes };
+
+  /// One request for each range that has some of the keys.
+  struct Batches {
+    /// The two ways to go on after a reply. Without either, `then` is never called.
+    struct Next {
+      Action done;
+      Action again;
+    };
+    std::function<mvcc::Operation(const Keys& batch)> make{};
+    std::function<void(const Keys& batch, const mvcc::Reply& reply, const Next& next)> on_reply{};  ///< null: done
+    Action then{};               ///< all batches are done
+    bool is_only_first = false;  ///< only the batch with the first key is sent
+  };
+
+  /// It ends at `end` at the latest.
+  Session(ClientSide& side, Instant end, Mishaps mishaps);
+  virtual ~Session() = default;
+  Session(const Session&) = delete;
+  Session& operator=(const Session&) = delete;
+
+  [[nodiscard]] bool has_ended() const { return side_.cluster.now() >= end_; }
+  [[nodiscard]] bool is_stalled() const { return is_stalled_; }
+  /// True if one of its prewrites may take effect without an answer.
+  [[nodiscard]] bool is_in_doubt() const { return is_in_doubt_; }
+  [[nodiscard]] ClientSide& side() const { return side_; }
+  [[nodiscard]] bool chance(std::uint64_t parts, std::uint64_t of) const { return side_.random.chance(parts, of); }
+  /// A random time; the bounds are in tenths of an election timeout.
+  [[nodiscard]] Duration tenths(std::uint64_t least, std::uint64_t most) const;
+  /// A timestamp up to so many tenths of an election timeout before `ts`.
+  [[nodiscard]] Timestamp before(Timestamp ts, std::uint64_t most_tenths) const;
+
+  void end() { end_ = side_.cluster.now(); }
+  void after(Duration delay, Action action);
+  /// The pause grows with each use in a stage.
+  void back_off(Action again);
+  /// Calls `go_on`, perhaps after a stall. In a crash only its first few requests are sent, or none.
+  void enter(Stage stage, Action go_on);
+
+  void timestamp(const std::function<void(Timestamp)>& then);
+  void send(Keys keys, Batches batches);
+  /// One request to the range that has the encoded key `bound`. If it is routed, any server passes it on.
+  void send_to(const std::string& bound, const mvcc::Operation& operation, bool is_routed,
+               const std::function<void(const Descriptor&, const mvcc::Reply&)>& then);
+
+ private:
+  struct Sending;
+
+  void send_batches(Keys keys, const std::shared_ptr<Sending>& sending);
+  void attempt(const Route& route, mvcc::Operation operation, bool is_routed,
+               std::function<void(const mvcc::Reply&)> then, Action again);
+
+  ClientSide& side_;
+  const std::size_t client_;
+  const Mishaps mishaps_;
+  Instant end_;
+  std::uint32_t back_offs_ = 0;
+  std::optional<std::uint64_t> last_requests_;  ///< during a crash: how many it still sends
+  bool is_stalled_ = false;
+  bool is_in_doubt_ = false;
+};
+
+}  // namespace quorate::ranges::simulated

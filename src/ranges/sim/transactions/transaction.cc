@@ -1,0 +1,257 @@
+#include "ranges/sim/transactions/transaction.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+#include <variant>
+
+#include "ranges/mvcc/records.h"
+#include "ranges/sim/transactions/locks.h"
+
+namespace quorate::ranges::simulated {
+namespace {
+
+constexpr std::uint64_t kMostFailedStatements = 4;
+
+}  // namespace
+
+ClientTransaction::ClientTransaction(ClientSide& side, Instant end, const TransactionMix& mix)
+    : Session(side, end, Mishaps::stalls_and_crashes),
+      mix_(mix),
+      ttl_(tenths(1, 15)),
+      reads_left_(side.random.between(0, 2)) {
+  timestamp([this](Timestamp ts) {
+    start_ts_ = ts;
+    read();
+  });
+}
+
+/// In any order, so that deadlocks happen. Often they are neighbours, so that one range has them all.
+Keys ClientTransaction::draw_keys(std::uint64_t most) const {
+  sim::Random& random = side().random;
+  const std::uint64_t spread = chance(1, 2) ? 2 : mix_.keys.size();
+  const std::uint64_t first = random.between(0, mix_.keys.size() - 1);
+  Keys keys;
+  for (std::uint64_t left = random.between(1, most); left > 0; --left) {
+    const std::string& key =
+        mix_.keys[static_cast<std::size_t>((first + random.between(0, spread)) % mix_.keys.size())];
+    if (std::ranges::count(keys, key) == 0) {
+      keys.push_back(key);
+    }
+  }
+  return keys;
+}
+
+// ---- reads ----------------------------------------------------------------------------------------------
+
+Timestamp ClientTransaction::draw_read_ts() const {
+  const Timestamp safe_point = side().checker.now().safe_point;
+  switch (side().random.between(0, 39)) {
+    case 0:
+      return start_ts_ + side().random.between(1, chance(1, 2) ? mvcc::timestamp_at(20) : start_ts_);  // the future
+    case 1:
+    case 2: return safe_point == 0 ? start_ts_ : safe_point;
+    case 3:
+    case 4: return safe_point == 0 ? start_ts_ : before(safe_point - 1, 20);
+    case 5:
+    case 6:
+    case 7: return before(start_ts_, 50);
+    default: return chance(1, 5) ? mvcc::kLatest : start_ts_;
+  }
+}
+
+void ClientTransaction::read() {
+  if (reads_left_-- == 0) {
+    if (chance(1, 8)) {
+      end();
+    } else if (chance(mix_.percent_pessimistic, 100)) {
+      statements_left_ = side().random.between(1, 3);
+      lock_more();
+    } else {
+      after(chance(1, 3) ? tenths(0, 20) : Duration(), [this] { prepare(); });
+    }
+    return;
+  }
+  const Timestamp ts = draw_read_ts();
+  SnapshotReader& reader = readers_.emplace_back(*this, ts);
+  if (ts == mvcc::kLatest || chance(3, 5)) {
+    reader.get(draw_keys(ts == mvcc::kLatest ? 1 : 4), [this] { read(); });
+    return;
+  }
+  const Keys ends = draw_keys(4);
+  const auto [first, last] = std::ranges::minmax(ends);
+  reader.scan({.from = Buffer::copy_of(chance(1, 6) ? "" : first),
+               .to = Buffer::copy_of(first == last || chance(1, 2) ? last + "#" : last),
+               .limit = static_cast<std::uint32_t>(side().random.between(1, 8)),
+               .is_backward = chance(1, 2),
+               .keys_only = chance(1, 6)},
+              [this] { read(); });
+}
+
+// ---- pessimistic locks ----------------------------------------------------------------------------------
+
+std::uint64_t ClientTransaction::lock_ttl_ms() const {
+  return mvcc::physical_ms_of(side().checker.latest()) - mvcc::physical_ms_of(start_ts_) +
+         static_cast<std::uint64_t>(ttl_ / std::chrono::milliseconds(1));
+}
+
+void ClientTransaction::lock_more() {
+  if (statements_left_ == 0) {
+    prepare();
+    return;
+  }
+  Keys keys = draw_keys(2);
+  std::erase_if(keys, [this](const std::string& key) { return locks_.contains(key); });
+  if (keys.empty()) {
+    --statements_left_;
+    lock_more();
+    return;
+  }
+  timestamp([=, this](Timestamp ts) { enter(Stage::lock, [=, this] { lock(keys, ts); }); });
+}
+
+void ClientTransaction::lock(const Keys& keys, Timestamp for_update_ts) {
+  if (std::exchange(for_update_ts_, for_update_ts) == 0) {
+    beat();
+  }
+  // If the first statement fails, the next one has another primary. The locks of both may exist for some time.
+  primary_ = locks_.empty() ? keys.front() : primary_;
+  for (const std::string& key : keys) {
+    wanted_.insert(key);
+    side().checker.on_lock_wanted(start_ts_, key);
+  }
+  const bool inserts = chance(1, 10);
+  const mvcc::LockKeys request{.primary = Buffer::copy_of(primary_),
+                               .start_ts = start_ts_,
+                               .for_update_ts = for_update_ts,
+                               .ttl_ms = lock_ttl_ms(),
+                               .min_commit_ts = for_update_ts + 1,
+                               .returns_values = chance(1, 2),
+                               .checks_existence = chance(1, 4)};
+  const auto make = [=](const Keys& batch) {
+    mvcc::LockKeys part = request;
+    for (Buffer& key : buffers_of(batch)) {
+      part.keys.push_back({std::move(key), inserts});
+    }
+    return part;
+  };
+  const auto on_reply = [=, this, failures = failed_statements_](const Keys& batch, const mvcc::Reply& reply,
+                                                                 const Batches::Next& next) {
+    if (failures != failed_statements_) {
+      return;
+    }
+    if (const mvcc::Lock* const other = lock_in(reply)) {
+      resolve_lock(*this, {*other}, next.again);
+    } else if (!reply.errors.empty()) {
+      on_lock_failed(keys, std::holds_alternative<mvcc::WriteConflict>(reply.errors.front()) ||
+                               std::holds_alternative<mvcc::AlreadyExists>(reply.errors.front()));
+    } else {
+      on_locked(request, batch, reply);
+      next.done();
+    }
+  };
+  send(keys, {make, on_reply, [=, this] {
+                for (const std::string& key : keys) {
+                  locks_[key] = {for_update_ts, inserts};
+                }
+                --statements_left_;
+                after(tenths(0, 1), [this] { lock_more(); });
+              }});
+}
+
+/// A lock that returns a value is a read at its timestamp.
+void ClientTransaction::on_locked(const mvcc::LockKeys& request, const Keys& batch, const mvcc::Reply& reply) {
+  for (std::size_t i = 0; i < batch.size() && (request.returns_values || request.checks_existence); ++i) {
+    const mvcc::Row& row = reply.rows.at(i);
+    const auto value =
+        request.returns_values && row.exists ? std::optional(std::string(row.value.view())) : std::nullopt;
+    side().cluster.check(side().checker.on_read({}, {request.for_update_ts}, {batch[i], row.exists, value}));
+  }
+}
+
+void ClientTransaction::on_lock_failed(const Keys& keys, bool tries_again) {
+  const auto unlock = [this, ts = for_update_ts_](const Keys& batch) {
+    return mvcc::Unlock{buffers_of(batch), start_ts_, ts};
+  };
+  if (++failed_statements_ < kMostFailedStatements && tries_again) {
+    send(keys, {unlock});
+    lock_more();
+    return;
+  }
+  enter(Stage::rollback,
+        [=, this] { send({wanted_.begin(), wanted_.end()}, {.make = unlock, .then = [this] { end(); }}); });
+}
+
+/// The heartbeats stop during a stall.
+void ClientTransaction::beat() {
+  after(ttl_ / 2 + tenths(2, 4), [this] {
+    if (committer_ && !committer_->is_open()) {
+      return;
+    }
+    if (!is_stalled()) {
+      send({primary_}, {[this](const Keys& batch) {
+             return mvcc::Heartbeat{Buffer::copy_of(batch.front()), start_ts_, lock_ttl_ms()};
+           }});
+    }
+    beat();
+  });
+}
+
+// ---- the commit -----------------------------------------------------------------------------------------
+
+void ClientTransaction::prepare() {
+  Keys keys = locks_.empty() || chance(1, 4) ? draw_keys(locks_.empty() ? 4 : 1) : Keys();
+  std::erase_if(keys, [this](const std::string& key) { return wanted_.contains(key); });
+  for (const auto& [key, lock] : locks_) {
+    keys.insert(key == primary_ ? keys.begin() : keys.end(), key);
+  }
+  primary_ = keys.front();
+  Prepared prepared{{.primary = Buffer::copy_of(primary_),
+                     .start_ts = start_ts_,
+                     .ttl_ms = lock_ttl_ms(),
+                     .txn_size = keys.size(),
+                     .for_update_ts = for_update_ts_}};
+  for (const std::string& key : keys) {
+    add_write(prepared, key);
+  }
+  // The Rust client sends no least timestamp. client-go may send one after a new timestamp.
+  const Timestamp latest = side().checker.latest();
+  mvcc::Prewrite& prewrite = prepared.prewrite;
+  prewrite.min_commit_ts = chance(1, 4) ? 0 : chance(1, 4) ? latest + 1 : std::max(start_ts_, for_update_ts_) + 1;
+  if (chance(1, 2)) {
+    prewrite.commit_ts = 1;
+    prewrite.max_commit_ts = chance(1, 6) ? latest + 1 : 0;
+  }
+  if (for_update_ts_ == 0 && chance(1, 4)) {
+    beat();
+  }
+  committer_.emplace(*this, std::move(prepared)).begin();
+}
+
+void ClientTransaction::add_write(Prepared& prepared, const std::string& key) const {
+  using Kind = mvcc::Mutation::Kind;
+  using Check = mvcc::Mutation::Check;
+  const auto lock = locks_.find(key);
+  const bool is_locked = lock != locks_.end();
+  const Kind kind = (is_locked ? lock->second.is_absent : for_update_ts_ == 0 && chance(1, 12)) ? Kind::insert
+                    : for_update_ts_ == 0 && key != primary_ && chance(1, 20)                   ? Kind::check_absent
+                    : chance(1, 10)                                                             ? Kind::lock
+                    : chance(mix_.percent_erasing, 100)                                         ? Kind::erase
+                                                                                                : Kind::put;
+  const Check check = is_locked                             ? Check::locked
+                      : for_update_ts_ != 0 && chance(1, 2) ? Check::since_start
+                                                            : Check::unlocked;
+  const Timestamp read_ts = is_locked                  ? lock->second.for_update_ts
+                            : check == Check::unlocked ? std::max(start_ts_, for_update_ts_)
+                                                       : start_ts_;
+  std::string value;
+  if (kind == Kind::put || kind == Kind::insert) {
+    value = "v" + std::to_string(++side().numbers);
+    value.append(static_cast<std::size_t>(chance(1, 60) ? mvcc::kMostInlineBytes : side().random.between(0, 24)), '.');
+  }
+  prepared.prewrite.mutations.push_back(
+      {.kind = kind, .key = Buffer::copy_of(key), .value = Buffer::copy_of(value), .check = check});
+  prepared.writes.push_back({kind, key, std::move(value), read_ts});
+}
+
+}  // namespace quorate::ranges::simulated

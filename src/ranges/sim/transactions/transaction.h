@@ -1,0 +1,63 @@
+#pragma once
+// One random transaction of a client, up to its commit: reads, then pessimistic locks if it is of that kind.
+//
+// Its values are unique and do not depend on what it has read, because the checker knows the timestamps of its reads.
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+
+#include "ranges/sim/transactions/committer.h"
+#include "ranges/sim/transactions/reader.h"
+
+namespace quorate::ranges::simulated {
+
+/// The kinds of transactions that the clients begin at present.
+struct TransactionMix {
+  std::span<const std::string> keys{};  ///< a part of transaction_keys()
+  std::uint64_t percent_erasing = 0;
+  std::uint64_t percent_pessimistic = 0;
+};
+
+class ClientTransaction final : public Session {
+ public:
+  /// It begins at once.
+  ClientTransaction(ClientSide& side, Instant end, const TransactionMix& mix);
+
+ private:
+  struct HeldLock {
+    Timestamp for_update_ts = 0;
+    bool is_absent = false;  ///< the lock was taken for an insert
+  };
+
+  [[nodiscard]] Keys draw_keys(std::uint64_t most) const;
+  [[nodiscard]] Timestamp draw_read_ts() const;
+  [[nodiscard]] std::uint64_t lock_ttl_ms() const;
+  void read();
+  void lock_more();
+  void lock(const Keys& keys, Timestamp for_update_ts);
+  void on_locked(const mvcc::LockKeys& request, const Keys& batch, const mvcc::Reply& reply);
+  void on_lock_failed(const Keys& keys, bool tries_again);
+  void beat();
+  void prepare();
+  void add_write(Prepared& prepared, const std::string& key) const;
+
+  const TransactionMix mix_;
+  const Duration ttl_;
+  Timestamp start_ts_ = 0;
+  Timestamp for_update_ts_ = 0;  ///< 0: it is optimistic
+  std::uint64_t reads_left_;
+  std::uint64_t statements_left_ = 0;  ///< each takes pessimistic locks
+  std::uint64_t failed_statements_ = 0;
+  std::deque<SnapshotReader> readers_;
+  std::string primary_;
+  std::map<std::string, HeldLock> locks_;
+  std::set<std::string> wanted_;  ///< it has asked for their pessimistic locks, with or without success
+  std::optional<Committer> committer_;
+};
+
+}  // namespace quorate::ranges::simulated
