@@ -51,6 +51,10 @@ bool is_one_of(const Operation& operation) {
   return (std::holds_alternative<Kinds>(operation) || ...);
 }
 
+bool has_lower_limits(const RangeState& state, const mvcc::History& former) {
+  return state.history.fence < former.fence || state.history.safe_point < former.safe_point;
+}
+
 bool ends_after(ByteView end, ByteView other) { return !other.empty() && (end.empty() || end > other); }
 
 /// True if all keys that the request names are in the range.
@@ -283,12 +287,16 @@ std::string Checker::take_change(const Executed& executed, Range& range) {
       }
       if (part.id != after.id) {
         add_range(part, range.is_replaced);
+        ranges_.at(part.id).inherited = range.state.history;
       }
     }
   } else if (const auto* absorb = std::get_if<Absorb>(&executed.request.operation)) {
     Range& source = ranges_.at(absorb->merge.source);
     if (!source.state.is_sealed() || source.is_merged || after.version <= source.state.descriptor.version) {
       return "RG-3: " + text_of(after) + " has absorbed " + text_of(source.state);
+    }
+    if (has_lower_limits(executed.after, source.state.history)) {
+      return "TX-5: " + text_of(executed.after) + " has lost the limits of " + text_of(source.state);
     }
     source.is_merged = !range.is_replaced;
   }
@@ -343,6 +351,9 @@ std::string Checker::on_seen(LogIndex index, const RangeState& state, std::optio
   };
   if (point.state != hash_of(state)) {
     return where() + ", unlike the first one";
+  }
+  if (has_lower_limits(state, range.inherited)) {
+    return "TX-5: " + text_of(state) + " has lost the limits of its parent";
   }
   if (keys && kind_of(descriptor.id) == KeySpaceKind::transactional) {
     point.records = point.records.value_or(hash_of(*keys));

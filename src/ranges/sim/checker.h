@@ -8,7 +8,8 @@
 //   RG-2 a write takes effect at most once, and its answer is true. A refused write never takes effect.
 //   RG-3 at most one range serves a key, and only in the version of the request. A sealed range serves nothing.
 //   RG-4 replicas have equal states and keys at equal indexes, from their birth on.
-// In a transactional key space this judges only the ranges (RG-3, RG-4); transactions/ has a checker for the keys.
+// In a transactional key space this judges only the ranges (RG-3, RG-4), and that splits and merges keep the
+// fence and the safe point (TX-5). transactions/ has a checker for the keys.
 // Each function returns the violation, or an empty text. Owned by the cluster.
 
 #include <cstdint>
@@ -92,6 +93,7 @@ class Checker {
     RangeState state;  ///< at the last of `points`
     std::map<LogIndex, Point> points;
     std::map<std::uint64_t, Service> versions;
+    mvcc::History inherited{};  ///< its parent's, at the split
     bool is_merged = false;
     bool is_replaced = false;  ///< its commands have no effect on the key space any more
   };

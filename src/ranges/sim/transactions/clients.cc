@@ -13,7 +13,7 @@
 namespace quorate::ranges::simulated {
 namespace {
 
-constexpr std::ptrdiff_t kMostSessions = 12;  // without those that stall
+constexpr std::ptrdiff_t kMostSessions = 18;  // without those that stall
 constexpr int kBurstsPerElectionTimeout = 4;
 constexpr int kElectionTimeoutsForASession = 14;  // longer than a stall
 
@@ -83,7 +83,7 @@ void TransactionClients::act(std::uint64_t) {
     return;
   }
   const Instant end = std::min(cluster.now() + kElectionTimeoutsForASession * timeout, end_ + timeout);
-  for (std::uint64_t left = random.between(1, 4); left > 0; --left) {
+  for (std::uint64_t left = random.between(1, 5); left > 0; --left) {
     begin<ClientTransaction>(end, mix_);
   }
   if (random.chance(1, 15)) {

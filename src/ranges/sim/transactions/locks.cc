@@ -52,7 +52,7 @@ class LockResolver {
     } else if (is_alive) {
       session_.back_off([*this] { session_.timestamp([*this](Timestamp) { again_(); }); });
     } else if (const mvcc::Resolve resolve{keys(), {{lock().start_ts, reply.commit_ts}}}; snapshot == nullptr) {
-      send(resolve, again_);
+      session_.chance(1, 4) ? resolve_everywhere(resolve) : send(resolve, again_);
     } else {
       const bool is_visible = reply.commit_ts != 0 && reply.commit_ts <= snapshot->ts;
       (is_visible ? snapshot->committed : snapshot->resolved).push_back(lock().start_ts);
@@ -64,6 +64,12 @@ class LockResolver {
   /// None means: all of the range.
   [[nodiscard]] std::vector<Buffer> keys() const {
     return session_.chance(1, 3) ? std::vector<Buffer>() : std::vector{lock().key};
+  }
+
+  /// It also names the keys that other transactions have locked.
+  void resolve_everywhere(const mvcc::Resolve& resolve) const {
+    const auto make = [resolve](const Keys& batch) { return mvcc::Resolve{buffers_of(batch), resolve.outcomes}; };
+    session_.send(transaction_keys(), {.make = make, .then = again_});
   }
 
   void send(const mvcc::Operation& operation, const Action& then) const {

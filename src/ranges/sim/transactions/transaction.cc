@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "ranges/mvcc/keys.h"
 #include "ranges/mvcc/records.h"
 #include "ranges/sim/transactions/locks.h"
 
@@ -12,6 +13,7 @@ namespace quorate::ranges::simulated {
 namespace {
 
 constexpr std::uint64_t kMostFailedStatements = 4;
+constexpr int kLooksForAChange = 20;
 
 }  // namespace
 
@@ -22,7 +24,7 @@ ClientTransaction::ClientTransaction(ClientSide& side, Instant end, const Transa
       reads_left_(side.random.between(0, 2)) {
   timestamp([this](Timestamp ts) {
     start_ts_ = ts;
-    read();
+    chance(1, 4) ? be_overtaken(draw_keys(1).front()) : read();
   });
 }
 
@@ -86,6 +88,36 @@ void ClientTransaction::read() {
                .is_backward = chance(1, 2),
                .keys_only = chance(1, 6)},
               [this] { read(); });
+}
+
+// ---- a commit after a change of the range ---------------------------------------------------------------
+
+/// A later transaction reads the key. The next leader or range has not seen that read, and must still commit above it.
+void ClientTransaction::be_overtaken(const std::string& key) {
+  timestamp([=, this](Timestamp later) {
+    readers_.emplace_back(*this, later).get({key}, [=, this] {
+      commit_after_change(key, home_of(key), kLooksForAChange);
+    });
+  });
+}
+
+ClientTransaction::Home ClientTransaction::home_of(const std::string& key) const {
+  const Server* const server = side().cluster.any_server(side().random);
+  const std::optional<RangeView> view =
+      server == nullptr ? std::nullopt : server->key_space(KeySpaceKind::transactional).locate(mvcc::encode_key(key));
+  return view ? Home(view->descriptor->id, view->leader) : Home();
+}
+
+void ClientTransaction::commit_after_change(const std::string& key, Home home, int looks_left) {
+  if (const Home now = home_of(key); now != home && !now.second.is_none()) {
+    Prepared prepared = prepare_keys({key});
+    prepared.prewrite.commit_ts = 1;
+    committer_.emplace(*this, std::move(prepared)).begin();
+  } else if (looks_left == 0) {
+    end();
+  } else {
+    after(tenths(0, 2), [=, this] { commit_after_change(key, home, looks_left - 1); });
+  }
 }
 
 // ---- pessimistic locks ----------------------------------------------------------------------------------
@@ -205,15 +237,7 @@ void ClientTransaction::prepare() {
   for (const auto& [key, lock] : locks_) {
     keys.insert(key == primary_ ? keys.begin() : keys.end(), key);
   }
-  primary_ = keys.front();
-  Prepared prepared{{.primary = Buffer::copy_of(primary_),
-                     .start_ts = start_ts_,
-                     .ttl_ms = lock_ttl_ms(),
-                     .txn_size = keys.size(),
-                     .for_update_ts = for_update_ts_}};
-  for (const std::string& key : keys) {
-    add_write(prepared, key);
-  }
+  Prepared prepared = prepare_keys(keys);
   // The Rust client sends no least timestamp. client-go may send one after a new timestamp.
   const Timestamp latest = side().checker.latest();
   mvcc::Prewrite& prewrite = prepared.prewrite;
@@ -226,6 +250,19 @@ void ClientTransaction::prepare() {
     beat();
   }
   committer_.emplace(*this, std::move(prepared)).begin();
+}
+
+Prepared ClientTransaction::prepare_keys(const Keys& keys) {
+  primary_ = keys.front();
+  Prepared prepared{{.primary = Buffer::copy_of(primary_),
+                     .start_ts = start_ts_,
+                     .ttl_ms = lock_ttl_ms(),
+                     .txn_size = keys.size(),
+                     .for_update_ts = for_update_ts_}};
+  for (const std::string& key : keys) {
+    add_write(prepared, key);
+  }
+  return prepared;
 }
 
 void ClientTransaction::add_write(Prepared& prepared, const std::string& key) const {

@@ -10,6 +10,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <utility>
 
 #include "ranges/sim/transactions/committer.h"
 #include "ranges/sim/transactions/reader.h"
@@ -29,6 +30,7 @@ class ClientTransaction final : public Session {
   ClientTransaction(ClientSide& side, Instant end, const TransactionMix& mix);
 
  private:
+  using Home = std::pair<RangeId, NodeId>;  ///< a key's range and its leader; none if unknown
   struct HeldLock {
     Timestamp for_update_ts = 0;
     bool is_absent = false;  ///< the lock was taken for an insert
@@ -38,12 +40,16 @@ class ClientTransaction final : public Session {
   [[nodiscard]] Timestamp draw_read_ts() const;
   [[nodiscard]] std::uint64_t lock_ttl_ms() const;
   void read();
+  void be_overtaken(const std::string& key);
+  [[nodiscard]] Home home_of(const std::string& key) const;
+  void commit_after_change(const std::string& key, Home home, int looks_left);
   void lock_more();
   void lock(const Keys& keys, Timestamp for_update_ts);
   void on_locked(const mvcc::LockKeys& request, const Keys& batch, const mvcc::Reply& reply);
   void on_lock_failed(const Keys& keys, bool tries_again);
   void beat();
   void prepare();
+  [[nodiscard]] Prepared prepare_keys(const Keys& keys);
   void add_write(Prepared& prepared, const std::string& key) const;
 
   const TransactionMix mix_;
