@@ -73,8 +73,7 @@ void Requests::place(Ticket ticket, Waiting& waiting) {
     place_without_leading(ticket, waiting, range);
   } else if (request.version < range->descriptor().version && !QUORATE_INJECTED_BUG(version_checked_only_at_proposal)) {
     finish(ticket, waiting, {.verdict = Verdict::other_version, .ranges = {range->descriptor()}});
-  } else if (!waiting.term.is_none() && waiting.term != range->term &&
-             !QUORATE_INJECTED_BUG(one_phase_proposed_in_later_term)) {
+  } else if (!waiting.term.is_none() && waiting.term != range->term) {
     finish(ticket, waiting, {.verdict = Verdict::not_leader, .leader = context_.self});
   } else if (!request.is_read()) {
     propose(ticket, waiting, *range);
@@ -260,8 +259,7 @@ void Requests::sweep(std::uint64_t) {
     if (waiting.stage != Stage::answered && waiting.deadline < next) {
       const LocalRange* range = ranges_.find(waiting.request.range);
       const bool is_leader = range != nullptr && range->is_leader;
-      if (is_leader && waiting.stage == Stage::proposed && waiting.term == range->term &&
-          !QUORATE_INJECTED_BUG(reads_pass_timed_out_one_phase)) {
+      if (is_leader && waiting.stage == Stage::proposed && waiting.term == range->term) {
         continue;
       }
       end_early(ticket, waiting,

@@ -46,7 +46,7 @@ std::vector<SummaryLine> lines_of(sim::Services services) {
             {"sim.one_phase_commit", "one-phase commits", 10},
             {"sim.one_phase_fallback", "fallbacks to two phases", 100},
             {"sim.pessimistic_commit", "pessimistic commits", 10},
-            {"sim.commit_repeated", "commits repeated", 100},
+            {"sim.commit_repeated", "commits repeated", 1000},
             {"sim.commit_pushed", "commits pushed by readers", 10},
             {"sim.write_conflict", "write conflicts", 10},
             {"sim.deadlock", "deadlocks", 100},
@@ -57,7 +57,7 @@ std::vector<SummaryLine> lines_of(sim::Services services) {
             {"sim.below_safe_point", "refusals below them", 10},
             {"sim.hold_in_force", "holds at the fence", 100},
             {"sim.record_removed", "old records removed", 10},
-            {"sim.beside_raw_keys", "runs with a raw key space", 100}}},
+            {"sim.beside_raw_keys", "runs with a raw key space", 1000}}},
           {"crashes of clients",
            {{"sim.crash_at_lock", "at a pessimistic lock", 100},
             {"sim.crash_at_prewrite", "at the prewrite", 100},
@@ -65,7 +65,7 @@ std::vector<SummaryLine> lines_of(sim::Services services) {
             {"sim.crash_at_secondaries", "at the other commits", 100},
             {"sim.crash_at_rollback", "at a rollback", 100},
             {"sim.crash_at_resolve", "at another's lock", 100},
-            {"sim.crash_at_backup", "in a backup", 100},
+            {"sim.crash_at_backup", "in a backup", 1000},
             {"sim.client_stalled", "stalls", 10}}}};
 }
 

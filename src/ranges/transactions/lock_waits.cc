@@ -2,8 +2,6 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
-
 namespace quorate::ranges {
 namespace {
 
@@ -121,7 +119,7 @@ void LockWaits::enqueue(Ticket ticket, Watched& call, const mvcc::Lock& lock) {
 }
 
 void LockWaits::end_wait(Ticket ticket, Watched& call) {
-  if (std::exchange(call.stage, Stage::delayed) == Stage::waiting && !QUORATE_INJECTED_BUG(ended_wait_stays_in_graph)) {
+  if (std::exchange(call.stage, Stage::delayed) == Stage::waiting) {
     shared_.send(shared_.directory.leader(), EndWait{{context_.incarnation, ticket}});
   }
 }

@@ -105,7 +105,7 @@ void OnePhase::begin_commit(Ticket ticket, Calls::Call& call) {
   }
   Led& led = led_[range->id];
   if ((led.term != range->term && !QUORATE_INJECTED_BUG(one_phase_forgets_other_leaders)) || led.term.is_none() ||
-      (led.version != request.version && !QUORATE_INJECTED_BUG(one_phase_forgets_merged_reads))) {
+      led.version != request.version) {
     led = {.term = range->term, .version = request.version};
   }
   std::vector<Buffer> keys;

@@ -44,7 +44,7 @@ void Oracle::on_ask(NodeId from, const AskTimestamps& ask) {
 }
 
 void Oracle::on_give(const GiveTimestamps& give) {
-  if (give.call.incarnation == context_.incarnation || QUORATE_INJECTED_BUG(timestamp_of_earlier_incarnation)) {
+  if (give.call.incarnation == context_.incarnation) {
     highest_ = std::max(highest_, give.last);
     calls_.finish(give.call.ticket, give.last);
   }
