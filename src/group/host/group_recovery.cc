@@ -163,7 +163,11 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, st
   const bool returns = origin.is_fresh && (config.may_be_blank || is_tombstone(recovered));
   std::vector<storage::LogEntry> lost = lacking(recovered, records.applied);
   storage::RecoveredGroup whole = lost.empty() ? storage::RecoveredGroup() : recovered;
+  const bool is_lost_only_now = recovered.state_lost;
   LogRepair rest = repair_log(recovered, records.applied, config_.records_quarantined || config.may_be_blank);
+  if (config.may_be_blank && !is_lost_only_now && rest.loss.kind == consensus::Loss::Kind::promises) {
+    logged_.note_earlier_damage();
+  }
   const bool is_born = origin.has_birth && (rest.blank || never_had_entries(recovered));
   const bool begins_anew = is_born || returns || rest.blank;
   if (is_born) {

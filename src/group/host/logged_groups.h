@@ -20,6 +20,9 @@ class LoggedGroups {
   [[nodiscard]] storage::RecoveredGroup* find(GroupId group);
   /// Records that the log has lost everything of the group.
   storage::RecoveredGroup& note_lost(GroupId group);
+  /// A range is still being repaired after frames were lost before this start. Its children may have been lost with
+  /// them.
+  void note_earlier_damage() { found_.lost_frames = true; }
   /// The group has a replica now, or its removal has begun.
   void claim(GroupId group);
   void note_tombstone(storage::RecoveredGroup tombstone);

@@ -5,6 +5,7 @@
 // Owned by LocalRanges, on the loop. It outlives its replica.
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "group/host/host.h"
@@ -46,7 +47,9 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   Term term;
   NodeId leader;  ///< none: unknown
   bool is_leader = false;
-  bool may_be_parent = false;              ///< it has given birth, or may have in an earlier incarnation
+  bool may_be_parent = false;  ///< it has given birth, or may have in an earlier incarnation
+  /// A split up to this index may have been executed here before the log was damaged. Nothing: the repair goes on.
+  std::optional<LogIndex> repaired_at = LogIndex();
   bool is_counted_without_leader = false;  ///< see KeySpaceCounts
   std::vector<Ticket> held;                ///< requests that wait for a leader; some may have ended
 
@@ -69,6 +72,9 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
 
   // RangeObserver
   void on_executed(const state::RequestOrigin& origin, Reply reply) override {
+    if (!repaired_at && replica != nullptr && replica->status().loss.kind == consensus::Loss::Kind::none) {
+      repaired_at = replica->status().last;
+    }
     events_.on_executed(*this, origin, std::move(reply));
   }
   void on_changed() override { events_.on_changed(*this); }

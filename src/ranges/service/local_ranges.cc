@@ -111,6 +111,9 @@ Status LocalRanges::add(const Birth& birth) {
   range->replica = &host.replica(group_of(birth.range));
   remains_.erase(birth.range);
   range->may_be_parent = range->replica->committed() > LogIndex(1);
+  if (range->replica->status().loss.kind != consensus::Loss::Kind::none) {
+    range->repaired_at.reset();
+  }
   if (range->replica->committed() > range->machine.applied()) {
     replaying_[birth.range] = range->replica->committed();
   }
@@ -149,9 +152,12 @@ bool LocalRanges::bear(LocalRange& parent, const Descriptor& child, LogIndex ind
   if (births_.empty()) {
     context_.loop.defer(Callback<>::to<&LocalRanges::add_born>(this));
   }
-  births_.push_back({.range = child.id,
-                     .is_new = replica.status().loss.kind == consensus::Loss::Kind::none,
-                     .campaigns = parent.is_leader});
+  // Damage may have destroyed the log of an earlier birth. The parent may be repaired before it comes to this split
+  // again.
+  const bool is_new =
+      replica.status().loss.kind == consensus::Loss::Kind::none &&
+      ((parent.repaired_at && index > *parent.repaired_at) || QUORATE_INJECTED_BUG(repaired_parent_bears_new_child));
+  births_.push_back({.range = child.id, .is_new = is_new, .campaigns = parent.is_leader});
   return true;
 }
 
