@@ -133,7 +133,8 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
   const node::Service& owner;
   DirectoryService directory{context, context.node.place_of({.id = directory_group(context.options.kind)}), *this};
   LocalRanges ranges{context, directory.state(), *this};
-  RangeReader reader{context.node.environment().records, context.clock, context.loop, context.options.page_bytes};
+  RangeReader reader{context.node.environment().records, context.clock, context.loop, context.options.page_bytes,
+                     context.self};
   ClusterView cluster{context, directory, ranges};
   Reporter reporter{context, directory, ranges};
   Requests requests{context, directory.directory(), ranges, cluster, reader};

@@ -18,6 +18,8 @@ namespace {
 constexpr std::size_t kClientPageBytes = 64U << 10;
 /// The garbage of one page is removed without a pause.
 constexpr std::size_t kGarbagePageBytes = 256U << 10;
+/// Between the numbers of nodes that start at the same time. It is odd, so that no bit of a node's id is lost.
+constexpr std::uint64_t kDistanceOfNodes = (1ULL << 32) + 1;
 constexpr std::size_t kMostHeldBytes = 128U << 20;
 /// A page has at least one pair, which may have megabytes. Its size counts only when the loop has got it.
 constexpr std::size_t kMostClientPagesAtOnce = 32;
@@ -158,8 +160,13 @@ Reply too_many_reads() { return {.verdict = Verdict::busy, .why = "too many read
 
 }  // namespace
 
-RangeReader::RangeReader(env::RecordStore& records, const env::Clock& clock, env::Loop& loop, std::size_t page_bytes)
-    : records_(records), clock_(clock), loop_(loop), page_bytes_(page_bytes), last_number_(hash_of_time(clock) >> 1) {}
+RangeReader::RangeReader(env::RecordStore& records, const env::Clock& clock, env::Loop& loop, std::size_t page_bytes,
+                         NodeId self)
+    : records_(records),
+      clock_(clock),
+      loop_(loop),
+      page_bytes_(page_bytes),
+      last_number_(((hash_of_time(clock) >> 1) + self.value() * kDistanceOfNodes) % (1ULL << 63)) {}
 
 RangeReader::~RangeReader() {
   for (const auto& [number, view] : views_) {

@@ -26,7 +26,8 @@ class RangeReader {
   static constexpr std::size_t kPageBytes = 1U << 20;
 
   /// `page_bytes`: the size of a page of a Dump or an Export, at most kPageBytes. Other reads use smaller pages.
-  RangeReader(env::RecordStore& records, const env::Clock& clock, env::Loop& loop, std::size_t page_bytes = kPageBytes);
+  RangeReader(env::RecordStore& records, const env::Clock& clock, env::Loop& loop, std::size_t page_bytes = kPageBytes,
+              NodeId self = {});
   ~RangeReader();
 
   /// Answers from what `machine` has executed now. The caller has confirmed that this is recent enough. Calls
@@ -81,7 +82,7 @@ class RangeReader {
   const env::Clock& clock_;
   env::Loop& loop_;
   const std::size_t page_bytes_;
-  /// Numbers reads and views. It begins with a hash of the time, so the views of other nodes and incarnations differ.
+  /// Numbers reads and views. It begins by the time and the node, so the views of other nodes and incarnations differ.
   std::uint64_t last_number_;
   std::map<std::uint64_t, Read> reads_;  ///< those that wait for a page
   std::deque<std::uint64_t> queued_;     ///< gets and scans whose next page the store was not asked for yet
