@@ -162,7 +162,6 @@ void Operator::add_server() {
 void Operator::remove_server(Server& leaving) {
   cluster_.tell("the operator drains and removes " + text_of(leaving.id()));
   leaving.is_leaving = true;
-  const bool was_gone = leaving.is_gone;
   bool is_removed = false;
   retry("remove " + text_of(leaving.id()), [&](Server& server) {
     const auto& urls = server.node().roster().members().stored_urls();
@@ -180,15 +179,22 @@ void Operator::remove_server(Server& leaving) {
     }
     return is_removed;
   });
-  // Another group may need its vote a little longer. Then it learns of its removal, and ends.
+  // Another group may keep its vote a little longer. Then it learns of its removal, and ends. But it waits for ever for
+  // a successor that is lost, so the operator switches it off after some time.
+  const Instant switch_off_at = cluster_.now() + kElectionTimeoutsForAChange / 2 * cluster_.election_timeout();
   for (const KeySpaceOptions& options : cluster_.key_space_options()) {
     retry("see " + text_of(leaving.id()) + " leave the directory", [&](Server& server) {
+      if (cluster_.now() > switch_off_at && !leaving.is_gone) {
+        cluster_.end(leaving, true);
+        leaving.is_gone = true;
+        return false;
+      }
       const consensus::CoreStatus directory = server.node().host().status(directory_group(options.kind));
       return directory.role == consensus::Role::leader && !directory.is_changing_members &&
              !directory.membership.contains(leaving.id());
     });
   }
-  if (!was_gone) {
+  if (!leaving.is_gone) {
     cluster_.end(leaving, true);
     leaving.is_gone = true;
   }
