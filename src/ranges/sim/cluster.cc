@@ -195,9 +195,11 @@ void Cluster::check(const std::string& wrong) {
   }
 }
 
+/// The heir of a replaced range takes its records before the checker learns of it.
 void Cluster::audit(Server& server) {
   for (const RangeMachine* machine : server.machines()) {
-    if (!machine->state().is_blank()) {
+    const Directory& directory = server.key_space(kind_of(machine->range())).directory();
+    if (!machine->state().is_blank() && !directory.replaced.contains(machine->range())) {
       const std::string wrong =
           checker(kind_of(machine->range())).on_seen(machine->applied(), machine->state(), stored_pairs(*machine));
       check(wrong.empty() ? "" : wrong + " (" + text_of(server.id()) + ")");
