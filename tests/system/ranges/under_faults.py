@@ -100,7 +100,8 @@ def check_ycsb(directory, options, node_type=RangeNode):
         assert keys == RECORDS, f"{keys} of {RECORDS} records were loaded"
         with Operator(cluster, options.seed) as operator:
             for name, properties in WORKLOADS.items():
-                with start_ycsb(cluster, recordcount=next_record, operationcount=10**7, **properties) as ycsb:
+                # go-ycsb's zipfian also draws the record `insertcount`, and an update would create it.
+                with start_ycsb(cluster, recordcount=next_record, insertcount=next_record - 1, operationcount=10**7, **properties) as ycsb:
                     faults.inject(options.seconds / len(WORKLOADS), least=2)
                     counts = counts_of(ycsb.finish())
                 least, keys = keys + counts.get("INSERT", 0), count_keys(cluster)
