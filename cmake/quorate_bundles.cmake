@@ -18,7 +18,10 @@ if(QUORATE_UNITY AND NOT QUORATE_TESTS)
   quorate_bundle(base codec env consensus/quorum consensus/contract consensus/leadership consensus/prefix_log consensus/raft
     consensus/paxos consensus/multipaxos consensus/zab consensus/protocols group/machine)
   quorate_bundle(env/memory net/peer wal group service node/history node/health node)
-  quorate_bundle(env/posix env/rocksdb net/rpc net/tls net/kerberos net/client)
+  quorate_bundle(env/posix net/tls)
+  quorate_bundle(library/state library/service)
+  # No bundle has both a folder that the library needs and one that it does not need (quorate_public.cmake).
+  quorate_bundle(env/rocksdb net/rpc net/kerberos net/client)
   quorate_bundle(server/ui server)
   # The products. No bundle has both platform and product, so a program links only the products that it lists.
   quorate_bundle(etcd/wire etcd/auth etcd/store etcd/files/bbolt etcd/files/backup etcd/service)
@@ -27,8 +30,10 @@ if(QUORATE_UNITY AND NOT QUORATE_TESTS)
   quorate_bundle(etcd/api etcd/gateway etcd/http zookeeper/api register/api ranges/tikv)
   quorate_bundle(server/command_line etcd/files etcd/hosting zookeeper/takeover zookeeper/config zookeeper/files zookeeper/hosting
     register/client register/hosting ranges/hosting)
+endif()
 
-  # A compiler needs up to 1.6 GB for a bundle. And more compilers than cores only push each other out of the processor's cache.
+# A compiler needs up to 1.6 GB for a bundle. And more compilers than cores only push each other out of the processor's cache.
+if(QUORATE_UNITY AND NOT QUORATE_TESTS AND PROJECT_IS_TOP_LEVEL)
   cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
   cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
   if(EXISTS /sys/fs/cgroup/memory.max)
@@ -53,6 +58,6 @@ endif()
 function(quorate_compile_edited_alone target)
   string(REPLACE "," ";" edited "${QUORATE_EDITED}")
   foreach(source IN LISTS edited)
-    set_source_files_properties(${CMAKE_SOURCE_DIR}/${source} TARGET_DIRECTORY ${target} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+    set_source_files_properties(${PROJECT_SOURCE_DIR}/${source} TARGET_DIRECTORY ${target} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
   endforeach()
 endfunction()

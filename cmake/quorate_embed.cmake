@@ -13,8 +13,8 @@ function(quorate_embed_texts target)
   add_custom_command(
     OUTPUT ${source}
     COMMAND ${CMAKE_COMMAND} -DOUTPUT=${source} -DFUNCTION=${arg_FUNCTION} "-DFILES=${arg_FILES}"
-            -P ${CMAKE_SOURCE_DIR}/cmake/embed_texts.cmake
-    DEPENDS ${arg_FILES} ${CMAKE_SOURCE_DIR}/cmake/embed_texts.cmake
+            -P ${PROJECT_SOURCE_DIR}/cmake/embed_texts.cmake
+    DEPENDS ${arg_FILES} ${PROJECT_SOURCE_DIR}/cmake/embed_texts.cmake
     COMMENT "embedding texts: ${name}"
     VERBATIM)
   target_sources(${target} PRIVATE ${source})

@@ -6,7 +6,8 @@
 # A library's sources are compiled together (QUORATE_UNITY), because headers take most of the compile time. So a name in an
 # anonymous namespace must be unique within the library; see also quorate_bundles.cmake.
 function(quorate_libraries)
-  set(libraries)
+  set(libraries "")
+  set(parts "")
   foreach(folder IN LISTS QUORATE_FOLDERS)
     if(folder MATCHES "^apps/" OR (QUORATE_PURE_ONLY AND NOT folder_${folder}_pure))
       continue()
@@ -42,10 +43,10 @@ endfunction()
 
 # quorate_directory(<variable> <folder>)
 function(quorate_directory variable folder)
-  if(NOT folder MATCHES "^(apps|examples|tests)/")
+  if(NOT folder MATCHES "^(apps|tests)/")
     set(folder src/${folder})
   endif()
-  set(${variable} ${CMAKE_SOURCE_DIR}/${folder} PARENT_SCOPE)
+  set(${variable} ${PROJECT_SOURCE_DIR}/${folder} PARENT_SCOPE)
 endfunction()
 
 # quorate_collect(<folder>...): sets sources, tests, and from the table may, test and link, for these folders together.
@@ -92,9 +93,9 @@ function(quorate_library first)
     return()
   endif()
 
-  set(includes ${CMAKE_SOURCE_DIR}/src)
+  set(includes ${PROJECT_SOURCE_DIR}/src)
   if(first MATCHES "^tests/")
-    list(APPEND includes ${CMAKE_SOURCE_DIR})
+    list(APPEND includes ${PROJECT_SOURCE_DIR})
   endif()
   if(sources)
     add_library(${name} STATIC ${sources})
@@ -163,7 +164,7 @@ endfunction()
 # If the folder has tests (*_test.cc), everything but main.cc is a library <name>_parts, which the program and <name>_test link.
 function(quorate_executable name)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "DEPS")
-  file(RELATIVE_PATH folder ${CMAKE_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
+  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_SOURCE_DIR})
   quorate_collect(${folder})
   quorate_names(lower ${may})
   include_directories(${CMAKE_CURRENT_SOURCE_DIR})

@@ -1,9 +1,9 @@
 quorate_libraries()
 
-file(GLOB scenarios CONFIGURE_DEPENDS consensus/*/testdata/*.txt ${CMAKE_SOURCE_DIR}/tests/model/*/testdata/*.txt)
+file(GLOB scenarios CONFIGURE_DEPENDS consensus/*/testdata/*.txt ${PROJECT_SOURCE_DIR}/tests/model/*/testdata/*.txt)
 quorate_embed_texts(quorate_testing_scenarios FUNCTION scenarios::scenario_texts FILES ${scenarios})
 
-if(NOT QUORATE_PURE_ONLY)
+if(NOT QUORATE_PURE_ONLY AND NOT QUORATE_LIBRARY_ONLY)
   # In a bundle the server is a part of the library of its page.
   foreach(library quorate_server_ui quorate_server)
     get_target_property(whole ${library} ALIASED_TARGET)
@@ -16,6 +16,6 @@ if(NOT QUORATE_PURE_ONLY)
   # The page shares some with `quorate sim --serve`.
   file(GLOB page CONFIGURE_DEPENDS server/ui/page/* */hosting/page/*)
   set(shared look.css icon.svg elements.js ring.js)
-  list(TRANSFORM shared PREPEND ${CMAKE_SOURCE_DIR}/apps/simulator/page/)
+  list(TRANSFORM shared PREPEND ${PROJECT_SOURCE_DIR}/apps/simulator/page/)
   quorate_embed_texts(quorate_server_ui FUNCTION ui::operate_files FILES ${page} ${shared})
 endif()

@@ -120,7 +120,7 @@ class Layers:
         (product, layer), (other_product, other_layer) = self.product_of(folder), self.product_of(target)
         if other_product not in (None, product):
             return f"only programs and src/testing know {other_product} from outside"
-        if layer != "sim" and (other_layer == "sim" or target.startswith(("tests/", "testing/"))):
+        if "sim" not in folder.split("/") and (other_layer == "sim" or target.startswith(("tests/", "testing/"))):
             return "a node includes nothing of the simulator"
         heights = {name: height for height, names in enumerate(self.products["layers"]) for name in names.split()}
         if layer in heights and heights.get(other_layer, 0) > heights[layer]:
@@ -176,7 +176,7 @@ class Layers:
                                        "every protocol: say what holds of which, not who")
 
     def check_own(self, where, folder, is_test, target):
-        if target.endswith(".pb.h"):
+        if target.endswith(".pb.h") or target.startswith("quorate/"):
             self.check_external(where, folder, is_test, target)
             return
         if folder.startswith("apps/") and (self.root / folder / target).is_file():

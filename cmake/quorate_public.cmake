@@ -1,0 +1,67 @@
+# What users of the library get: the targets quorate::quorate and quorate::simulate, and the rules that install them.
+#
+# Each is one archive of the objects that the folders' libraries have compiled. So a build of everything compiles nothing twice.
+
+# How the folders of src/library see include/quorate (tools/layers.toml).
+add_library(quorate_public_headers INTERFACE)
+target_include_directories(quorate_public_headers INTERFACE ${PROJECT_SOURCE_DIR}/include)
+target_compile_definitions(quorate_public_headers INTERFACE QUORATE_INTERNAL)
+if(NOT QUORATE_TLS)
+  target_compile_definitions(quorate_public_headers INTERFACE QUORATE_WITHOUT_TLS)
+endif()
+
+# quorate_archive(<name> <file> <folder>...): the target quorate::<name>, which is lib<file>.a with the objects of these folders.
+function(quorate_archive name file)
+  quorate_names(libraries ${ARGN})
+  set(objects "")
+  foreach(library IN LISTS libraries)
+    get_target_property(whole ${library} ALIASED_TARGET)
+    get_target_property(type ${library} TYPE)
+    if(NOT whole AND type STREQUAL "STATIC_LIBRARY")
+      list(APPEND objects $<TARGET_OBJECTS:${library}>)
+    endif()
+  endforeach()
+  add_library(lib${file} STATIC ${objects})
+  add_library(quorate::${name} ALIAS lib${file})
+  set_target_properties(lib${file} PROPERTIES OUTPUT_NAME ${file} EXPORT_NAME ${name} LINKER_LANGUAGE CXX)
+endfunction()
+
+quorate_needed(runtime_folders library/runtime)
+quorate_archive(quorate quorate ${runtime_folders})
+target_include_directories(libquorate INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>)
+target_compile_features(libquorate INTERFACE cxx_std_17)
+target_link_libraries(libquorate INTERFACE Threads::Threads)
+if(QUORATE_TLS)
+  target_link_libraries(libquorate PRIVATE OpenSSL::SSL OpenSSL::Crypto)
+endif()
+
+quorate_needed(simulate_folders library/sim)
+list(REMOVE_ITEM simulate_folders ${runtime_folders})
+quorate_archive(simulate quorate_simulate ${simulate_folders})
+target_link_libraries(libquorate_simulate INTERFACE libquorate ${CMAKE_DL_LIBS})
+
+if(NOT PROJECT_IS_TOP_LEVEL)
+  set_target_properties(libquorate libquorate_simulate PROPERTIES EXCLUDE_FROM_ALL ON) # built if something links them
+  return()
+endif()
+
+include(GNUInstallDirs)
+include(CMakePackageConfigHelpers)
+set(package ${PROJECT_BINARY_DIR}/package)
+install(TARGETS libquorate libquorate_simulate EXPORT quorate INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
+install(DIRECTORY include/quorate TYPE INCLUDE FILES_MATCHING PATTERN *.h)
+
+configure_file(cmake/package/quorate-config.cmake.in ${package}/quorate-config.cmake @ONLY)
+write_basic_package_version_file(${package}/quorate-config-version.cmake COMPATIBILITY SameMinorVersion)
+install(EXPORT quorate NAMESPACE quorate:: FILE quorate-targets.cmake DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/quorate)
+install(FILES ${package}/quorate-config.cmake ${package}/quorate-config-version.cmake DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/quorate)
+
+# The files for pkg-config have relative paths, so that `cmake --install --prefix` works.
+file(RELATIVE_PATH to_headers ${CMAKE_INSTALL_FULL_LIBDIR} ${CMAKE_INSTALL_FULL_INCLUDEDIR})
+if(QUORATE_TLS)
+  set(required_packages "libssl >= 3, libcrypto >= 3")
+endif()
+foreach(file quorate.pc quorate-simulate.pc)
+  configure_file(cmake/package/${file}.in ${package}/${file} @ONLY)
+  install(FILES ${package}/${file} DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig)
+endforeach()

@@ -1,1 +1,0 @@
-quorate_executable(counter-sim DEPS quorate_testing_sim quorate_consensus_protocols)

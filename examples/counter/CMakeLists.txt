@@ -1,1 +1,0 @@
-quorate_executable(counter DEPS quorate_server)

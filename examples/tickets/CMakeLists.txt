@@ -1,1 +1,0 @@
-quorate_executable(tickets DEPS quorate_server quorate_etcd_hosting)
