@@ -1,0 +1,126 @@
+#pragma once
+// The result of a call that has begun. Wait for it, give it a callback, or await it in a coroutine.
+
+#include <condition_variable>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <utility>
+
+#include "quorate/result.h"
+
+namespace quorate::v1 {
+namespace detail {
+
+// The thread on which callbacks run.
+class Executor {
+ public:
+  virtual ~Executor() = default;
+  [[nodiscard]] virtual bool is_current() const = 0;
+  // From any thread. After the node has closed, `work` runs at once on the calling thread.
+  virtual void post(std::function<void()> work) = 0;
+};
+
+// True on the threads of the library, which must not wait for each other.
+[[nodiscard]] bool is_library_thread();
+
+// What a Pending and the library share. The library calls set() exactly once, from any thread.
+template <class T>
+class Promise {
+ public:
+  using Callback = std::function<void(Result<T>)>;
+
+  explicit Promise(std::shared_ptr<Executor> executor) : executor_(std::move(executor)) {}
+
+  void set(Result<T> result) {
+    std::unique_lock lock(mutex_);
+    if (!callback_) {
+      result_.emplace(std::move(result));
+      if (waiter_ != nullptr) waiter_->notify_one();
+      return;
+    }
+    Callback callback = std::exchange(callback_, nullptr);
+    lock.unlock();
+    if (executor_->is_current()) {
+      callback(std::move(result));
+    } else {
+      post(std::move(callback), std::move(result));
+    }
+  }
+
+  void then(Callback callback) {
+    std::unique_lock lock(mutex_);
+    if (!result_) {
+      callback_ = std::move(callback);
+      return;
+    }
+    lock.unlock();
+    post(std::move(callback), std::move(*result_));
+  }
+
+  Result<T> get() {
+    std::unique_lock lock(mutex_);
+    if (!result_) {
+      if (is_library_thread()) {
+        return Error{ErrorCode::unknown, "get() cannot wait inside a machine or a callback: use then() or co_await"};
+      }
+      std::condition_variable waiter;
+      waiter_ = &waiter;
+      waiter.wait(lock, [this] { return result_.has_value(); });
+      waiter_ = nullptr;
+    }
+    return std::move(*result_);
+  }
+
+ private:
+  void post(Callback callback, Result<T> result) {
+    // A std::function must be copyable, and T need not be.
+    auto held = std::make_shared<Result<T>>(std::move(result));
+    executor_->post([callback = std::move(callback), held] { callback(std::move(*held)); });
+  }
+
+  const std::shared_ptr<Executor> executor_;
+  std::mutex mutex_;
+  std::optional<Result<T>> result_;
+  Callback callback_;
+  std::condition_variable* waiter_ = nullptr;
+};
+
+}  // namespace detail
+
+/// The result of a call that has begun. It always comes, at the latest when the call's time-out ends or the node
+/// closes. Take it once, on any thread, in one of three ways: `get()`, `then(callback)` or, in C++20, `co_await`.
+/// Dropping a Pending does not cancel the call.
+template <class T>
+class Pending {
+ public:
+  explicit Pending(std::shared_ptr<detail::Promise<T>> promise) : promise_(std::move(promise)) {}
+  Pending(Pending&&) noexcept = default;
+  Pending& operator=(Pending&&) noexcept = default;
+
+  /// Waits for the result. In a machine or a callback it does not wait, and fails with `unknown`.
+  Result<T> get() { return std::exchange(promise_, nullptr)->get(); }
+
+  /// Calls `callback` with the result. It runs on the thread of the group's machine, between two commands; for a call
+  /// of Node, on a thread of the node. After the node has closed, it runs on the calling thread. It may begin further
+  /// calls. It should be short, and must not throw.
+  void then(std::function<void(Result<T>)> callback) { std::exchange(promise_, nullptr)->then(std::move(callback)); }
+
+  /// For `co_await`, which gives the Result. The coroutine goes on where a callback of `then` would run.
+  [[nodiscard]] bool await_ready() const { return false; }
+  template <class Coroutine>
+  void await_suspend(Coroutine coroutine) {
+    then([this, coroutine](Result<T> result) mutable {
+      awaited_.emplace(std::move(result));
+      coroutine.resume();
+    });
+  }
+  Result<T> await_resume() { return std::move(*awaited_); }
+
+ private:
+  std::shared_ptr<detail::Promise<T>> promise_;
+  std::optional<Result<T>> awaited_;
+};
+
+}  // namespace quorate::v1
