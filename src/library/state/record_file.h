@@ -1,0 +1,74 @@
+#pragma once
+// The library's record store. It is for few and small records: all are in memory, and a flush writes them all.
+//
+// There are two files with the same content (docs/internals/formats/record_file.md). A flush writes one, then the
+// other. Invariants:
+//   1. Those of env/record_store.h.
+//   2. While one file is being written, the other one is whole and durable. So a crash loses no completed flush.
+//   3. After a flush both files have its records. So damage in one of them loses nothing.
+// Deterministic. Owned by the member, on its loop. No callback runs after its destruction.
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "env/files.h"
+#include "env/memory/record_store.h"
+#include "env/record_store.h"
+
+namespace quorate::library {
+
+class RecordFile final : public env::RecordStore {
+ public:
+  /// Blocking. Creates the files if they are missing. ErrorCode::corrupt: both are damaged. The arguments outlive the
+  /// result.
+  [[nodiscard]] static Result<std::unique_ptr<RecordFile>> open(env::FileSystem& files, env::Loop& loop,
+                                                                env::Clock& clock, env::Entropy& entropy);
+
+  [[nodiscard]] env::Lookup get(ByteView key, Callback<> ready) override { return memory_.get(key, ready); }
+  [[nodiscard]] Result<std::optional<Buffer>> get_blocking(ByteView key) override { return records_.find(key); }
+  [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(ByteView from, ByteView to) override {
+    return records_.scan(from, to);
+  }
+  void read_page_async(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
+                       Callback<Result<env::RecordPage>> done) override {
+    memory_.read_page_async(std::move(cursor), max_bytes, done);
+  }
+  [[nodiscard]] Status write(env::RecordBatch batch) override;
+  void flush(Callback<Status> done) override;
+  void drain(Callback<> done) override;
+  [[nodiscard]] bool stalled() const override { return false; }
+  [[nodiscard]] std::uint64_t size_bytes() const override { return records_.bytes(); }
+
+ private:
+  /// The callers that wait for one flush.
+  struct Waiting {
+    std::vector<Callback<Status>> flushes;
+    std::vector<Callback<>> drains;
+  };
+
+  RecordFile(env::Loop& loop, env::Clock& clock, env::Entropy& entropy) : memory_(records_, loop, clock, entropy) {}
+
+  [[nodiscard]] Status recover(env::FileSystem& files);
+  [[nodiscard]] std::string encode();
+  void begin_flush();
+  void on_written(std::uint64_t file, Status written);
+
+  storage::MemoryRecords records_;
+  storage::MemoryRecordStore memory_;  ///< serves the reads
+  std::uint64_t flush_number_ = 0;     ///< of the last flush that began
+  std::string after_last_key_;         ///< greater than every key
+  std::string bytes_;                  ///< the content that is being written
+  ByteView bytes_view_;
+  Waiting running_;  ///< no flushes: no file is being written
+  Waiting next_;
+  Status failure_;
+  std::array<std::unique_ptr<env::File>, 2> files_;  ///< in the order of the writes; destroyed before `bytes_`
+};
+
+}  // namespace quorate::library
