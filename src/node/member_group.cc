@@ -8,6 +8,7 @@ namespace quorate::node {
 namespace {
 
 constexpr std::uint8_t kPublishCommand = 1;
+constexpr std::uint8_t kListCommand = 2;
 
 }  // namespace
 
@@ -15,10 +16,10 @@ MemberGroup::MemberGroup(Node& node)
     : node_(node),
       parts_(node.options().service, kGroup, node.identity().self, node.options().host.mesh.instance.incarnation,
              node.environment().clock, node.environment().loop, node.environment().traces, *this),
-      table_(kGroup, node.environment().records, *this) {}
+      machine_(kGroup, node.environment().records, *this) {}
 
 Status MemberGroup::open() {
-  QUORATE_TRY(node_.start_group(*this, {.id = kGroup, .is_quiet = false, .members = this}, table_, engine_));
+  QUORATE_TRY(node_.start_group(*this, {.id = kGroup, .is_quiet = false, .members = this}, machine_, engine_));
   engine_.attach(node_.host().replica(kGroup));
   tell_version();
   return {};
@@ -43,6 +44,25 @@ service::Ticket MemberGroup::publish(const service::PublishedMember& member, Ins
                        /*while_behind=*/true);
 }
 
+service::Ticket MemberGroup::list_group(GroupId group, Instant deadline, service::AnswerTo to) {
+  const consensus::CoreStatus now = status();
+  if (!has_started(parts_.self) || now.is_changing_members || now.membership.is_joint()) {
+    return engine_.refuse(service::Outcome::catching_up, {}, to);
+  }
+  return engine_.write(kListCommand, MemberTable::listing(group, now.membership), deadline, to);
+}
+
+std::uint64_t MemberGroup::decide(std::uint8_t kind, ByteView /*request*/) const {
+  if (kind == kListCommand) {
+    listing_until_ = parts_.clock.now() + parts_.config.election_timeout / 2;
+  }
+  return 0;
+}
+
+bool MemberGroup::may_list_more() const {
+  return parts_.clock.now() < listing_until_ || machine_.applied() < status().last;
+}
+
 std::vector<consensus::MemberUrls> MemberGroup::urls() const {
   std::vector<consensus::MemberUrls> urls = parts_.replica->member_urls();
   std::erase_if(urls, [members = status().membership](const auto& one) { return !members.contains(one.node); });
@@ -54,26 +74,28 @@ bool MemberGroup::is_linked(NodeId member) const {
 }
 
 std::optional<Version> MemberGroup::first_version_of(std::uint8_t kind, ByteView /*request*/) const {
-  return kind == kPublishCommand ? std::optional<Version>(0) : std::nullopt;
+  return kind == kPublishCommand || kind == kListCommand ? std::optional<Version>(0) : std::nullopt;
 }
 
-void MemberGroup::on_reply(const state::RequestOrigin& origin, LogIndex /*index*/, Buffer /*reply*/) {
+void MemberGroup::on_executed(const state::RequestOrigin& origin) {
   if (service::Request* request = engine_.on_applied(origin); request != nullptr) {
     engine_.complete(*request, {});
   }
   tell_version();
+  changed_();
 }
 
 void MemberGroup::on_replaced() {
   engine_.on_state_replaced();
   tell_version();
+  changed_();
 }
 
 void MemberGroup::tell_version() {
   if (parts_.replica == nullptr) {
     return;  // the log is being replayed
   }
-  const Version version = table_.value().version();
+  const Version version = machine_.table().version();
   if (version > parts_.replica->version()) {
     node_.stop_with({ErrorCode::newer_format, "all members had version " + std::to_string(version) +
                                                   ", so the cluster has it now; start this node with that program"});

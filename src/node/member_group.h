@@ -1,15 +1,17 @@
 #pragma once
 // The group that decides about the cluster's members and version, on a node where no service's group does that.
+// It also lists groups that begin while the cluster runs, so that all members agree on their first members.
 //
 // Invariant: a node asks for a change of the members only after it has published itself. So the table knows the
 // founders before the first change. Owned by the node, on its loop.
 
+#include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include "group/machine/value_machine.h"
-#include "node/member_table.h"
+#include "node/member_machine.h"
 #include "node/service.h"
 #include "service/cluster_members.h"
 #include "service/request_engine.h"
@@ -21,7 +23,7 @@ class Node;
 class MemberGroup final : public Service,
                           private service::ClusterMembers,
                           private service::ServiceState,
-                          private state::ReplyObserver {
+                          private MemberMachine::Observer {
  public:
   static constexpr GroupId kGroup{800'000};
 
@@ -34,6 +36,15 @@ class MemberGroup final : public Service,
   [[nodiscard]] bool is_answering() const override { return parts_.requests.size() > 0; }
   void shut_down() override { engine_.shut_down(); }
 
+  [[nodiscard]] const ListedGroups& listed_groups() const { return machine_.table().groups(); }
+  /// Proposes to list `group`, with the present members as its first ones. Only listed_groups() tells the result: the
+  /// members may have changed meanwhile. May be repeated.
+  service::Ticket list_group(GroupId group, Instant deadline, service::AnswerTo to);
+  /// On the leader: true while a command that is not executed yet may list a group.
+  [[nodiscard]] bool may_list_more() const;
+  /// `changed` is called after each change of the table, inside the state machine.
+  void watch(std::function<void()> changed) { changed_ = std::move(changed); }
+
  private:
   // ClusterMembers
   service::Ticket change(service::MemberChange wanted, Instant deadline, service::AnswerTo to) override;
@@ -42,17 +53,18 @@ class MemberGroup final : public Service,
   void abandon(service::Ticket ticket) override { engine_.abandon(ticket); }
   [[nodiscard]] consensus::CoreStatus status() const override { return parts_.replica->status(); }
   [[nodiscard]] std::vector<consensus::MemberUrls> urls() const override;
-  [[nodiscard]] const service::StoredUrls& stored_urls() const override { return table_.value().urls(); }
-  [[nodiscard]] service::PublishedMembers published() const override { return table_.value().published(); }
+  [[nodiscard]] const service::StoredUrls& stored_urls() const override { return machine_.table().urls(); }
+  [[nodiscard]] service::PublishedMembers published() const override { return machine_.table().published(); }
   [[nodiscard]] bool is_linked(NodeId member) const override;
 
   // ServiceState
   void serve(service::Request& read) override { parts_.finish(read, service::Outcome::ok); }
   [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView request) const override;
-  [[nodiscard]] bool has_started(NodeId member) const override { return table_.value().published().contains(member); }
+  [[nodiscard]] std::uint64_t decide(std::uint8_t kind, ByteView request) const override;
+  [[nodiscard]] bool has_started(NodeId member) const override { return machine_.table().published().contains(member); }
 
-  // ReplyObserver
-  void on_reply(const state::RequestOrigin& origin, LogIndex index, Buffer reply) override;
+  // MemberMachine::Observer
+  void on_executed(const state::RequestOrigin& origin) override;
   void on_replaced() override;
 
   void tell_version();
@@ -60,7 +72,10 @@ class MemberGroup final : public Service,
   Node& node_;
   service::Parts parts_;
   service::RequestEngine engine_{parts_};
-  state::ValueMachine<MemberTable> table_;
+  MemberMachine machine_;
+  std::function<void()> changed_ = [] {};
+  /// Covers the time between the proposal of a listing and its entry in the log.
+  mutable Instant listing_until_{};
 };
 
 }  // namespace quorate::node

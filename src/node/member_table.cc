@@ -17,6 +17,7 @@ constexpr std::uint32_t kFoundersField = 1;
 constexpr std::uint32_t kMembershipField = 2;
 constexpr std::uint32_t kPublicationField = 3;
 constexpr std::uint32_t kClusterVersionField = 4;
+constexpr std::uint32_t kListedGroupField = 5;
 
 /// One member, in a membership or a publication.
 struct MemberEntry {
@@ -53,6 +54,27 @@ struct MemberEntry {
   }
 };
 
+std::string encode_listed(GroupId group, const consensus::Membership& first) {
+  codec::FieldWriter out;
+  out.number(1, group.value());
+  for (const NodeId node : first.all_nodes()) {
+    out.number(first.is_voter(node) ? 2 : 3, node.value());
+  }
+  return out.take();
+}
+
+std::pair<GroupId, consensus::Membership> decode_listed(ByteView message) {
+  std::pair<GroupId, consensus::Membership> listed;
+  for (codec::FieldReader in(message); in.next();) {
+    if (in.is_varint(1)) {
+      listed.first = GroupId(in.value());
+    } else if (in.is_varint(2) || in.is_varint(3)) {
+      (in.number() == 2 ? listed.second.voters : listed.second.learners).emplace_back(in.value());
+    }
+  }
+  return listed;
+}
+
 }  // namespace
 
 Buffer MemberTable::publication(NodeId node, Version version, const service::PublishedMember& member,
@@ -73,6 +95,20 @@ Buffer MemberTable::command_of(std::span<const NodeId> members, std::span<const 
   return Buffer::adopt(out.take());
 }
 
+Buffer MemberTable::listing(GroupId group, const consensus::Membership& first) {
+  return Buffer::adopt(codec::FieldWriter().bytes(kListedGroupField, encode_listed(group, first)).take());
+}
+
+std::vector<NodeId> MemberTable::members() const {
+  std::vector<NodeId> nodes;
+  for (const auto& [node, text] : urls_) {
+    if (is_member(node)) {
+      nodes.push_back(node);
+    }
+  }
+  return nodes;
+}
+
 bool MemberTable::is_member(NodeId node) const {
   const auto found = urls_.find(node);
   return found != urls_.end() && !found->second.view().starts_with(' ');
@@ -80,13 +116,13 @@ bool MemberTable::is_member(NodeId node) const {
 
 /// The log has no entry for the founding. So the first publication brings the founders, and only a member that has
 /// published can change the membership.
-Buffer MemberTable::execute(ByteView command) {
+void MemberTable::execute(ByteView command) {
   const bool is_first = urls_.empty();
-  std::set<NodeId> members;
+  std::set<NodeId> staying;
   for (codec::FieldReader in(command); in.next();) {
     if (in.is_bytes(kMembershipField) || (in.is_bytes(kFoundersField) && is_first)) {
       MemberEntry entry = MemberEntry::decode(in.bytes());
-      members.insert(entry.node);
+      staying.insert(entry.node);
       if (!entry.urls.empty()) {
         urls_[entry.node] = Buffer::adopt(std::move(entry.urls));
       }
@@ -95,13 +131,17 @@ Buffer MemberTable::execute(ByteView command) {
         published_[entry.node] = std::move(entry.published);
         versions_[entry.node] = entry.version;
       }
+    } else if (in.is_bytes(kListedGroupField)) {
+      auto [group, first] = decode_listed(in.bytes());
+      if (!first.voters.empty() && first.all_nodes() == members()) {
+        groups_.try_emplace(group, std::move(first));
+      }
     }
   }
-  if (!members.empty()) {
-    remove_all_but(members);
+  if (!staying.empty()) {
+    remove_all_but(staying);
   }
   raise_version();
-  return {};
 }
 
 void MemberTable::remove_all_but(const std::set<NodeId>& members) {
@@ -132,10 +172,13 @@ Buffer MemberTable::save() const {
   for (const auto& [node, member] : published_) {
     out.bytes(kPublicationField, MemberEntry{node, "", member, versions_.at(node)}.encode());
   }
+  for (const auto& [group, first] : groups_) {
+    out.bytes(kListedGroupField, encode_listed(group, first));
+  }
   return Buffer::adopt(out.number(kClusterVersionField, version_).take());
 }
 
-/// The saved table is a command that rebuilds it from an empty table, followed by the version.
+/// The saved table is a command that rebuilds it from an empty table, followed by groups and version.
 bool MemberTable::load(ByteView saved) {
   *this = {};
   execute(saved);
@@ -143,6 +186,8 @@ bool MemberTable::load(ByteView saved) {
   while (in.next()) {
     if (in.is_varint(kClusterVersionField)) {
       version_ = static_cast<Version>(in.value());
+    } else if (in.is_bytes(kListedGroupField)) {
+      groups_.insert(decode_listed(in.bytes()));
     }
   }
   return in.ok();

@@ -1,20 +1,27 @@
 #pragma once
-// The replicated state of a MemberGroup: the members' URLs, what each has published, and the cluster's version.
+// The replicated state of a MemberGroup: the members' URLs, what each has published, the cluster's version, and the
+// groups that were listed while the cluster ran.
 //
 // Invariants:
 //   1. A removed member keeps its entry in urls(), so its id is never used again.
 //   2. The version is the greatest that all members had published at one time. It never falls.
-// A value for state::ValueMachine. docs/internals/formats/member_table.md has the bytes.
+//   3. A listed group never changes. Its first members were exactly the cluster's members when it was listed.
+// A value. docs/internals/formats/member_table.md has the bytes.
 
 #include <map>
 #include <set>
 #include <span>
+#include <vector>
 
 #include "base/version.h"
+#include "consensus/contract/entry.h"
 #include "group/machine/state_machine.h"
 #include "service/cluster_members.h"
 
 namespace quorate::node {
+
+/// The first members of each group.
+using ListedGroups = std::map<GroupId, consensus::Membership>;
 
 class MemberTable {
  public:
@@ -23,24 +30,29 @@ class MemberTable {
                                           std::span<const consensus::MemberUrls> founders);
   /// The command for a change of the membership; see state::StateMachine::configure().
   [[nodiscard]] static Buffer command_of(std::span<const NodeId> members, std::span<const state::MemberWithUrls> urls);
+  /// The command that lists a group. It does nothing if the group is listed, or if `first` are not the members.
+  [[nodiscard]] static Buffer listing(GroupId group, const consensus::Membership& first);
 
-  Buffer execute(ByteView command);
+  void execute(ByteView command);
   [[nodiscard]] Buffer save() const;
   [[nodiscard]] bool load(ByteView saved);
 
   [[nodiscard]] const service::StoredUrls& urls() const { return urls_; }
   [[nodiscard]] const service::PublishedMembers& published() const { return published_; }
+  [[nodiscard]] const ListedGroups& groups() const { return groups_; }
   [[nodiscard]] Version version() const { return version_; }
 
  private:
   void remove_all_but(const std::set<NodeId>& members);
   void raise_version();
+  [[nodiscard]] std::vector<NodeId> members() const;
   [[nodiscard]] bool is_member(NodeId node) const;
 
   service::StoredUrls urls_;  ///< empty until the first command
   service::PublishedMembers published_;
   std::map<NodeId, Version> versions_;  ///< the versions of the members in `published_`
   Version version_ = 0;
+  ListedGroups groups_;
 };
 
 }  // namespace quorate::node

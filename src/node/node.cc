@@ -82,7 +82,9 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   host_ = std::move(*host);
   QUORATE_TRY(check_keeper_of_members(needs_own_group));
   if (needs_own_group) {
-    services_.insert(services_.begin(), std::make_unique<MemberGroup>(*this));
+    auto own = std::make_unique<MemberGroup>(*this);
+    member_group_ = own.get();
+    services_.insert(services_.begin(), std::move(own));
   }
   for (const auto& service : services_) {
     QUORATE_TRY(service->open());
@@ -161,6 +163,11 @@ group::GroupConfig Node::config_of(const GroupSpec& group) const {
   group::GroupConfig config{group.id, group.cores.value_or(options_.cores), options_.core};
   if (!config.factory.takes_quorum_sizes) {
     config.core.quorum_sizes = {};  // the sizes belong to the cluster's protocol, and this group runs another one
+  }
+  if (const std::optional<consensus::Membership>& first = group.first_members) {
+    // A later member learns the members from the log, like a node that has joined.
+    config.core.initial_membership = first->contains(around_.self) ? *first : consensus::Membership();
+    config.core.campaigns_at_once = first->voters.front() == around_.self;
   }
   if (group.has_weights) {
     config.core.initial_membership.weights = identity().weights;

@@ -41,6 +41,8 @@ class MovedRecords;
 
 namespace quorate::node {
 
+class MemberGroup;
+
 struct NodeOptions {
   ClusterIdentity identity;
   service::PublishedMember published;  ///< this member's name and the URLs for its clients
@@ -82,6 +84,8 @@ struct GroupSpec {
   bool is_quiet = true;                           ///< no notices of roles and members: many groups would flood the log
   /// Only for the group that decides about the cluster's members. It outlives the group.
   service::ClusterMembers* members = nullptr;
+  /// The members with which the group begins; the same on all nodes (member_group.h). None: the cluster's founders.
+  std::optional<consensus::Membership> first_members{};
 };
 
 class Node final : private group::HostEvents {
@@ -109,8 +113,8 @@ class Node final : private group::HostEvents {
 
   /// The objects from which a service for start_following_group() is made.
   [[nodiscard]] service::GroupContext place_of(const GroupSpec& group);
-  /// Starts a group that follows the cluster's members, and attaches `service` to its replica. The group begins with
-  /// the cluster's founders. So it gets a leader only if a majority of them start it too.
+  /// Starts a group that follows the cluster's members, and attaches `service` to its replica. It gets a leader only
+  /// if a majority of its first members start it too.
   [[nodiscard]] Status start_following_group(const Service& owner, const GroupSpec& group,
                                              service::ReplicatedService& service);
   /// Starts a group that changes its members itself, or never.
@@ -134,6 +138,8 @@ class Node final : private group::HostEvents {
   [[nodiscard]] const Surroundings& surroundings() const { return around_; }
   [[nodiscard]] group::Host& host() const { return *host_; }
   [[nodiscard]] const Roster& roster() const { return roster_; }
+  /// From the services' open() on. Null if a service keeps the members, or if they are fixed.
+  [[nodiscard]] MemberGroup* member_group() const { return member_group_; }
   [[nodiscard]] history::NodeHistory& history() { return history_; }
   [[nodiscard]] const std::vector<std::unique_ptr<Service>>& services() const { return services_; }
   /// Ascending.
@@ -190,6 +196,7 @@ class Node final : private group::HostEvents {
   Roster roster_;
   service::RequestBudget request_budget_;
   std::vector<std::unique_ptr<Service>> services_;
+  MemberGroup* member_group_ = nullptr;  ///< the first of `services_`, or null
   std::map<GroupId, Group> groups_;
   GroupId deciding_group_;  ///< none: the members are fixed
   std::unique_ptr<group::Host> host_;

@@ -38,13 +38,13 @@
 #include "etcd/store/records/record.h"
 #include "etcd/store/records/version_record.h"
 #include "group/host/member_url_book.h"
-#include "group/machine/value_machine.h"
 #include "group/message.h"
 #include "group/repair/payload_repair_message.h"
 #include "group/snapshot/message.h"
 #include "net/peer/frame.h"
 #include "net/peer/handshake.h"
 #include "net/peer/heartbeat.h"
+#include "node/member_machine.h"
 #include "service/members/change.h"
 #include "service/service_message.h"
 #include "testing/fakes/loop.h"
@@ -491,26 +491,16 @@ void add_store(std::vector<Format>& formats) {
   }
 }
 
-// ---- small services -------------------------------------------------------------------------------------
-
-/// The smallest value that a small service can have.
-struct TextValue {
-  std::string text = "value";
-  [[nodiscard]] Buffer execute(ByteView command) {
-    text = command;
-    return {};
-  }
-  [[nodiscard]] Buffer read(ByteView /*query*/) const { return save(); }
-  [[nodiscard]] Buffer save() const { return Buffer::copy_of(text); }
-  [[nodiscard]] bool load(ByteView saved) {
-    text = saved;
-    return true;
-  }
-};
+// ---- the member table -----------------------------------------------------------------------------------
 
 /// Its state machine, which reads and writes its record as part of a snapshot.
-class SmallService final : public state::ReplyObserver {
+class TableOfMembers final : public node::MemberMachine::Observer {
  public:
+  void execute(const Buffer& request) {
+    state::Work work;
+    static_cast<void>(
+        machine_.apply({machine_.applied().next(), Term(1)}, state::encode_command({}, request.view()), work, {}));
+  }
   [[nodiscard]] Status restore(ByteView record) {
     machine_.begin_restore(state::kFirstGeneration);
     QUORATE_TRY(machine_.restore("\1", record));
@@ -525,7 +515,7 @@ class SmallService final : public state::ReplyObserver {
   }
   [[nodiscard]] LogIndex applied() const { return machine_.applied(); }
 
-  void on_reply(const state::RequestOrigin& /*origin*/, LogIndex /*index*/, Buffer /*reply*/) override {}
+  void on_executed(const state::RequestOrigin& /*origin*/) override {}
   void on_replaced() override {}
 
  private:
@@ -533,14 +523,20 @@ class SmallService final : public state::ReplyObserver {
   storage::TestEntropy entropy_{1};
   storage::MemoryRecords memory_;
   storage::MemoryRecordStore records_{memory_, loop_, loop_, entropy_};
-  state::ValueMachine<TextValue> machine_{GroupId(3), records_, *this};
+  node::MemberMachine machine_{GroupId(3), records_, *this};
 };
 
-void add_small_services(std::vector<Format>& formats) {
-  formats.push_back({"small_service.value", SmallService().record(LogIndex(300)), [](const Buffer& bytes) {
-                       SmallService service;
-                       return service.restore(bytes.view()) ? service.record(service.applied()) : std::string();
-                     }});
+void add_member_table(std::vector<Format>& formats) {
+  const auto record_again = [](const Buffer& bytes) {
+    TableOfMembers table;
+    return table.restore(bytes.view()) ? table.record(table.applied()) : std::string();
+  };
+  TableOfMembers table;
+  const std::vector<consensus::MemberUrls> founders{{NodeId(1), "a"}, {NodeId(2), "b"}};
+  table.execute(node::MemberTable::publication(NodeId(1), 1, {"n", {"c"}}, founders));
+  formats.push_back({"member_table.record", table.record(LogIndex(300)), record_again});
+  table.execute(node::MemberTable::listing(GroupId(7), {.voters = {NodeId(1)}, .learners = {NodeId(2)}}));
+  formats.push_back({"member_table.record_with_group", table.record(LogIndex(300)), record_again});
 }
 
 // ---- the znode store ------------------------------------------------------------------------------------
@@ -619,7 +615,7 @@ void add_znodes(std::vector<Format>& formats) {
 std::vector<Format> all_formats() {
   std::vector<Format> formats;
   for (auto* add : {add_raft, add_multipaxos, add_zab, add_paxos, add_memberships, add_groups, add_peers, add_services,
-                    add_log, add_store, add_small_services, add_znodes}) {
+                    add_log, add_store, add_member_table, add_znodes}) {
     add(formats);
   }
   return formats;
@@ -687,7 +683,7 @@ TEST(Formats, AnUnknownCriticalFieldOfARecordIsNamed) {
   kv::Image image(kVersionOfToday);
   ASSERT_TRUE(image.add(key(kv::RecordKind::meta), kv::encode_meta({}).view()));
   const std::string status = text(auth::encode_status({.is_enabled = true, .revision = 3})) + field;
-  const Status results[] = {SmallService().restore(value.view()), image.add(key(kv::RecordKind::auth), status)};
+  const Status results[] = {TableOfMembers().restore(value.view()), image.add(key(kv::RecordKind::auth), status)};
   for (const Status& result : results) {
     ASSERT_FALSE(result);
     EXPECT_EQ(result.error().code, ErrorCode::newer_format);
