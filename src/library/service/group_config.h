@@ -1,0 +1,26 @@
+#pragma once
+// The settings of one group on one member. The members of a group need not agree on any of them.
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+#include "base/time.h"
+#include "library/state/file_config.h"
+
+namespace quorate::library {
+
+struct GroupConfig {
+  FileConfig files;
+  Duration timeout = std::chrono::seconds(10);  ///< of each call, except a backup
+  Duration session_timeout = std::chrono::hours(1);
+  std::size_t max_command_bytes = 1U << 20;
+  std::size_t max_entry_bytes = 256U << 10;   ///< of the commands that share a log entry
+  std::size_t max_waiting_bytes = 64U << 20;  ///< memory of the calls without a result; one call always fits
+  std::size_t max_queued_bytes = 4U << 20;    ///< of committed entries in the machine's queue; the rest stay in the log
+  std::uint64_t save_after_bytes = 64U << 20;
+  Duration commit_interval = std::chrono::seconds(1);  ///< of a machine on disk
+  bool applies_on_loop = false;
+};
+
+}  // namespace quorate::library

@@ -1,0 +1,30 @@
+#pragma once
+// A backup: the records of a snapshot in one checksummed file, at a real path.
+//
+// Format: docs/internals/formats/library.md. The functions block.
+
+#include <cstdint>
+#include <filesystem>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "env/files.h"
+#include "env/record_store.h"
+#include "library/state/file_config.h"
+
+namespace quorate::library {
+
+class SnapshotReader;
+
+/// Writes a new file, which has its name only when it is complete and durable.
+[[nodiscard]] Status write_backup(SnapshotReader& snapshot, const std::filesystem::path& backup,
+                                  const FileConfig& config);
+
+/// Gives a group that has never run on this member the state of `backup`. The caller then flushes `records`. The
+/// replica begins as after a snapshot at log index 1, so all first members of the group must have restored the same
+/// file. Returns the file's checksum, for the id of the new cluster.
+[[nodiscard]] Result<std::uint32_t> restore_group(GroupId group, const std::filesystem::path& backup,
+                                                  const FileConfig& config, env::FileSystem& files,
+                                                  env::RecordStore& records);
+
+}  // namespace quorate::library
