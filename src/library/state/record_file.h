@@ -35,6 +35,9 @@ class RecordFile final : public env::RecordStore {
   [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(ByteView from, ByteView to) override {
     return records_.scan(from, to);
   }
+  [[nodiscard]] std::unique_ptr<env::RecordCursor> select(env::Selection selection) override {
+    return memory_.select(std::move(selection));
+  }
   void read_page_async(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
                        Callback<Result<env::RecordPage>> done) override {
     memory_.read_page_async(std::move(cursor), max_bytes, done);
