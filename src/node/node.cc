@@ -291,7 +291,7 @@ group::JoinAnswer Node::on_join_asked(std::string_view question) {
   if (is_stopping_ && options_.admission) {
     return {.standing = group::Standing::awaited};  // another server will answer
   }
-  return admission_ == nullptr ? group::JoinAnswer() : admission_->consider(question);
+  return admission_ == nullptr ? events_.on_join_asked(question) : admission_->consider(question);
 }
 
 std::string Node::name_of(NodeId member) const {

@@ -69,6 +69,8 @@ class NodeEvents {
   /// This node is no longer a member. Called once.
   virtual void on_removed(std::string_view why) = 0;
   virtual void on_link_news(NodeId /*peer*/, peer::LinkNews /*news*/) {}
+  /// See group::HostEvents. Not called if the node has NodeOptions::admission.
+  virtual group::JoinAnswer on_join_asked(std::string_view /*urls*/) { return {}; }
 
   [[nodiscard]] virtual health::DiskReport disk_space() const { return {}; }
   /// The syncs of the log. Called once a second; the node adds the other measurements.
