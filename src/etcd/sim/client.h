@@ -14,7 +14,7 @@
 
 #include "testing/sim/cluster.h"
 #include "testing/sim/history.h"
-#include "testing/sim/random.h"
+#include "testing/world/random.h"
 
 namespace quorate::sim {
 

@@ -21,8 +21,8 @@
 #include <vector>
 
 #include "etcd/service/kv_service.h"
-#include "testing/sim/event_queue.h"
-#include "testing/sim/random.h"
+#include "testing/world/event_queue.h"
+#include "testing/world/random.h"
 
 namespace quorate::sim {
 

@@ -11,7 +11,7 @@
 #include "etcd/service/watch_hub.h"
 #include "testing/sim/cluster.h"
 #include "testing/sim/history.h"
-#include "testing/sim/random.h"
+#include "testing/world/random.h"
 
 namespace quorate::sim {
 

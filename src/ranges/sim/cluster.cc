@@ -8,20 +8,6 @@
 #include "ranges/sim/words.h"
 
 namespace quorate::ranges::simulated {
-namespace {
-
-constexpr std::size_t kMostFoundingVoters = 5;
-
-node::ClusterIdentity identity_of(NodeId self, std::span<const NodeId> members, bool is_founder) {
-  node::ClusterIdentity identity{.cluster = ClusterId(1), .self = self, .members = {}, .founded = is_founder};
-  const std::size_t voters = members.size() >= kMostFoundingVoters ? kMostFoundingVoters : 3;
-  for (const NodeId member : members) {
-    identity.members.push_back({member, text_of(member), {peer_url_of(member)}, identity.members.size() < voters});
-  }
-  return identity;
-}
-
-}  // namespace
 
 std::vector<Pair> stored_pairs(const RangeMachine& machine) {
   const Descriptor& range = machine.state().descriptor;
@@ -50,9 +36,12 @@ struct Cluster::Watcher final : RangeWatcher {
 };
 
 Cluster::Cluster(const sim::RunSettings& settings, ServerOptions options, sim::Random random, sim::RunResult& result)
-    : DataCenter(settings, random, result, kMostServers), options_(std::move(options)), core_checks_(*this) {}
+    : FleetOf(settings.nodes.core.election_timeout, settings.print(), random, result),
+      settings_(settings),
+      options_(std::move(options)),
+      core_checks_(*this, settings) {}
 
-Cluster::~Cluster() = default;
+Cluster::~Cluster() { servers_.clear(); }  // they use the checks
 
 // ---- servers --------------------------------------------------------------------------------------------
 
@@ -68,84 +57,23 @@ Server& Cluster::add_server(std::span<const NodeId> members, bool is_founder) {
       config.factory = sim::watched(config.factory, {server(watcher.id).number(), config.group}, core_checks_);
     };
   }
-  Server::Listener& listener = *this;
-  return *servers_.emplace_back(std::make_unique<Server>(identity_of(id, members, is_founder), std::move(options),
-                                                         *this, listener, random_.split("server")));
+  servers_.push_back(std::make_unique<Server>(next_identity(members, is_founder), settings_.nodes, std::move(options),
+                                              *this, random_.split("server")));
+  return server(id);
 }
 
-Status Cluster::try_to_start(Server& server) {
-  if (server.is_running() || server.is_gone) {
-    return {};
-  }
-  tell(text_of(server.id()) + " starts");
-  const Status started = server.start();
-  if (started || started.error().code == ErrorCode::corrupt) {
-    return started;
-  }
-  if (server.is_leaving && started.error().code == ErrorCode::foreign) {
-    server.is_gone = true;
-  } else {
-    fail("a node that does not start: " + text_of(server.id()) + ": " + started.error().text);
-  }
-  return {};
-}
-
-void Cluster::start(Server& server) {
-  if (const Status started = try_to_start(server); !started) {
-    fail("a node that does not start: " + text_of(server.id()) + ": " + started.error().text);
-  }
-}
-
-void Cluster::end(Server& server, bool loses_power) {
-  server.end(loses_power);
-  core_checks_.on_process_ended(server.number());
+void Cluster::on_ended(sim::Server& ended) {
+  core_checks_.on_process_ended(ended.number());
   if (on_process_ended) {
-    on_process_ended(server);
+    on_process_ended(server(ended.id()));
   }
 }
 
-bool Cluster::runs(sim::Owner process) {
-  const Server& owner = server(NodeId(process.node));
-  return owner.is_running() && owner.process().incarnation == process.incarnation;
+bool Cluster::has_spare_replicas() const {
+  return std::ranges::all_of(present(), [](const RangeState* range) { return range->descriptor.voters.size() >= 3; });
 }
 
-void Cluster::on_stopped(Server& server, const Error& why) {
-  tell(text_of(server.id()) + " stops itself: " + why.text);
-  if (!is_excused || !is_excused(server, why)) {
-    fail("a node that stops itself: " + text_of(server.id()) + ": " + why.text);
-  }
-}
-
-void Cluster::on_removed(Server& server) {
-  if (!server.is_leaving) {
-    fail("a removal: " + text_of(server.id()) + " believes that it was removed");
-  }
-  queue_.schedule(now(), server.process(), Callback<>::to<&Cluster::end_removed>(this, server.number()));
-}
-
-void Cluster::end_removed(std::uint64_t number) {
-  Server& removed = server(NodeId(number));
-  tell(text_of(removed.id()) + " has learnt of its removal");
-  end(removed, false);
-  removed.is_gone = true;
-}
-
-std::vector<Server*> Cluster::servers(const std::function<bool(const Server&)>& is) const {
-  std::vector<Server*> found;
-  for (const auto& server : servers_) {
-    if (!server->is_gone && (!is || is(*server))) {
-      found.push_back(server.get());
-    }
-  }
-  return found;
-}
-
-Server* Cluster::any_server(sim::Random& random) const {
-  const auto found = servers([this](const Server& one) { return one.is_running() && !is_paused(one.number()); });
-  return found.empty() ? nullptr : found[random.between(0, found.size() - 1)];
-}
-
-void Cluster::set_clock(Server& server, std::int64_t offset_ms) {
+void Cluster::set_clock(sim::Server& server, std::int64_t offset_ms) {
   server.clock.wall_offset_ms = offset_ms;
   least_offset_ms_ = std::min(least_offset_ms_, offset_ms);
   most_offset_ms_ = std::max(most_offset_ms_, offset_ms);

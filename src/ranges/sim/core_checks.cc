@@ -5,10 +5,10 @@
 #include <variant>
 
 #include "ranges/sim/words.h"
-#include "testing/sim/invariants/election_safety.h"
-#include "testing/sim/invariants/leader_completeness.h"
-#include "testing/sim/invariants/one_value_per_index.h"
-#include "testing/sim/invariants/vote_rule.h"
+#include "testing/world/invariants/election_safety.h"
+#include "testing/world/invariants/leader_completeness.h"
+#include "testing/world/invariants/one_value_per_index.h"
+#include "testing/world/invariants/vote_rule.h"
 
 namespace quorate::ranges::simulated {
 namespace {
@@ -19,11 +19,12 @@ std::string name_of(const sim::ReplicaName& replica) {
 
 }  // namespace
 
-CoreChecks::CoreChecks(sim::DataCenter& center) : center_(center) {
+CoreChecks::CoreChecks(sim::DataCenter& center, const sim::RunSettings& settings)
+    : center_(center), settings_(settings) {
   invariants_.push_back(std::make_unique<sim::ElectionSafety>());
   invariants_.push_back(std::make_unique<sim::LeaderCompleteness>());
   invariants_.push_back(std::make_unique<sim::OneValuePerIndex>(ledger_));
-  invariants_.push_back(std::make_unique<sim::VoteRule>(ledger_, center.settings().nodes.factory.vote_of));
+  invariants_.push_back(std::make_unique<sim::VoteRule>(ledger_, settings.nodes.factory.vote_of));
 }
 
 void CoreChecks::on_process_ended(std::uint32_t node) {
@@ -118,7 +119,7 @@ void CoreChecks::tell(const sim::ReplicaName& replica, const consensus::Effect& 
     center_.tell(name_of(replica) + " is " + std::string(consensus::name_of(role->to)) + " in term " +
                  std::to_string(role->term.value()) + ": " + std::string(role->why));
   } else if (const auto* send = std::get_if<consensus::Send>(&effect)) {
-    if (const std::string text = center_.settings().scenario->describe_message(send->message.view()); !text.empty()) {
+    if (const std::string text = settings_.scenario->describe_message(send->message.view()); !text.empty()) {
       center_.tell(name_of(replica) + " -> " + text_of(send->to) + ": " + text);
     }
   }

@@ -11,16 +11,17 @@
 #include <string>
 #include <vector>
 
-#include "testing/runs/data_center.h"
-#include "testing/sim/invariants/invariant.h"
-#include "testing/sim/ledger.h"
-#include "testing/sim/watched_core.h"
+#include "testing/runs/run.h"
+#include "testing/world/data_center.h"
+#include "testing/world/invariants/invariant.h"
+#include "testing/world/ledger.h"
+#include "testing/world/watched_core.h"
 
 namespace quorate::ranges::simulated {
 
 class CoreChecks final : public sim::CoreObserver {
  public:
-  explicit CoreChecks(sim::DataCenter& center);
+  CoreChecks(sim::DataCenter& center, const sim::RunSettings& settings);
 
   /// True if the node has ever run this replica.
   [[nodiscard]] bool has_run(const sim::ReplicaName& replica) const { return replicas_.contains(replica); }
@@ -49,6 +50,7 @@ class CoreChecks final : public sim::CoreObserver {
   void tell(const sim::ReplicaName& replica, const consensus::Effect& effect) const;
 
   sim::DataCenter& center_;
+  const sim::RunSettings& settings_;
   sim::Ledger ledger_;
   std::vector<std::unique_ptr<sim::Invariant>> invariants_;
   std::map<sim::ReplicaName, Replica> replicas_;

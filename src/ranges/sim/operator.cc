@@ -147,7 +147,7 @@ void Operator::add_server() {
     if (std::ranges::binary_search(members, id)) {
       return true;
     }
-    ask(server, {.kind = MemberChange::Kind::add_learner, .node = id, .urls = peer_url_of(id)});
+    ask(server, {.kind = MemberChange::Kind::add_learner, .node = id, .urls = sim::peer_url_of(id)});
     return false;
   });
   if (!cluster_.has_failed()) {

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "ranges/sim/clients.h"
-#include "ranges/sim/faults.h"
 #include "ranges/sim/operator.h"
 #include "ranges/sim/settled.h"
 #include "ranges/sim/transactions/clients.h"
+#include "testing/world/fleet_faults.h"
 
 namespace quorate::ranges::simulated {
 namespace {
@@ -107,6 +107,7 @@ class RangeRun {
         workloads_(make_workloads()),
         operator_(cluster_, random_.split("operator")),
         faults_(cluster_, random_.split("faults"), kind_ == Kind::damaged_disks) {
+    cluster_.on_range_changed = [this](const Server& server) { faults_.on_change(server); };
     cluster_.on_process_ended = [this](const Server& server) {
       for (const auto& workload : workloads_) {
         workload->on_process_ended(server);
@@ -215,7 +216,7 @@ class RangeRun {
   Cluster cluster_;
   const std::vector<std::unique_ptr<Workload>> workloads_;
   Operator operator_;
-  Faults faults_;
+  sim::FleetFaults faults_;
 };
 
 sim::RunSettings draw_settings(sim::Services services, std::uint64_t seed, consensus::CoreFactory factory) {

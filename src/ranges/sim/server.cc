@@ -1,11 +1,11 @@
 #include "ranges/sim/server.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "base/assert.h"
-#include "ranges/sim/words.h"
 
 namespace quorate::ranges::simulated {
 namespace {
@@ -30,84 +30,34 @@ class PlainService final : public node::Service {
 
 }  // namespace
 
-std::string peer_url_of(NodeId member) {
-  return "http://" + sim::Network::address_of(static_cast<std::uint32_t>(member.value()));
-}
-
 /// Everything that ends with the process. Members are destroyed from the last to the first.
-struct Server::Process final : node::NodeEvents, TraceSink {
-  explicit Process(Server& whose)
-      : server(whose),
-        center(whose.center_),
-        env(center.queue(), whose.process(), whose.random_.split("process"), whose.clock),
-        transport(center.network().transport(whose.process())),
-        records(*whose.directory_.records, env, env, env) {
-    records.behaviour = whose.engine_;
-  }
+struct Server::Process {
+  Process(storage::MemoryRecords& stored, sim::NodeEnv& env) : records(stored, env, env, env) {}
 
-  void on_notice(const node::Notice& notice) override {
-    std::string text = text_of(server.id()) + " says: " + std::string(notice.message);
-    for (const auto& [name, value] : notice.fields) {
-      text += name == "next" || name == "do" || name == "means" ? "" : "; " + std::string(name) + " " + value;
-    }
-    center.tell(text);
-  }
-  void on_failed(const Error& why) override { server.listener_.on_stopped(server, why); }
-  void on_removed(std::string_view /*why*/) override { server.listener_.on_removed(server); }
-  void trace(const TraceEvent& event) override {
-    center.trace(event);
-    if (center.tells()) {
-      center.tell(text_of(server.id()) + " trace " + std::string(event.name) + " " + std::to_string(event.a) + " " +
-                  std::to_string(event.b));
-    }
-  }
-
-  Server& server;
-  sim::DataCenter& center;
-  sim::NodeEnv env;
-  std::unique_ptr<env::Transport> transport;
   storage::MemoryRecordStore records;
   std::unique_ptr<node::Node> node;
   std::vector<KeySpace*> key_spaces;  ///< these and the next belong to `node`
   Transactions* transactions = nullptr;
 };
 
-Server::Server(node::ClusterIdentity identity, ServerOptions options, sim::DataCenter& center, Listener& listener,
-               sim::Random random)
-    : identity_(std::move(identity)),
-      options_(std::move(options)),
-      center_(center),
-      listener_(listener),
-      random_(random),
-      directory_(center.queue(), random_.split("disk")) {}
+Server::Server(node::ClusterIdentity identity, const sim::NodeSettings& settings, ServerOptions options,
+               sim::Fleet& fleet, sim::Random random)
+    : sim::Server(std::move(identity), fleet, random), settings_(settings), options_(std::move(options)) {}
 
 Server::~Server() = default;
 
-node::NodeOptions Server::node_options() {
-  const sim::NodeSettings& settings = center_.settings().nodes;
-  node::NodeOptions options{.identity = identity_,
-                            .published = {text_of(id())},
-                            .cores = settings.factory,
-                            .host = host_config_of(settings),
-                            .core = settings.core,
-                            .service = static_cast<const service::ServiceConfig&>(settings.service)};
-  options.host.mesh.instance = {directory_.incarnation, directory_.birth, random_.next()};
-  options.host.mesh.listen_addresses = {sim::Network::address_of(number())};
-  options.host.mesh.reconnect_max = settings.core.election_timeout;
-  options.host.records_quarantined = directory_.records_quarantined;
-  return options;
-}
-
-Status Server::start() {
-  QUORATE_ASSERT(!is_running(), "a machine runs one process at a time", id());
-  ++incarnations_;
-  directory_.incarnation = directory_.incarnation.next();
-  directory_.disk->set_owner(process());
-  process_ = std::make_unique<Process>(*this);
+Status Server::open() {
+  process_ = std::make_unique<Process>(*directory_.records, *env_);
   Process& process = *process_;
-  const group::Environment environment{process.env,        process.env,     process.env, *directory_.disk,
-                                       *process.transport, process.records, process};
-  process.node = std::make_unique<node::Node>(node_options(), environment, process);
+  process.records.behaviour = engine_;
+  process.node = std::make_unique<node::Node>(
+      completed({.identity = {},
+                 .published = {},
+                 .cores = settings_.factory,
+                 .host = host_config_of(settings_),
+                 .core = settings_.core,
+                 .service = static_cast<const service::ServiceConfig&>(settings_.service)}),
+      environment(process.records), *this);
   std::vector<std::unique_ptr<node::Service>> services;
   for (const KeySpaceOptions& options : options_.key_spaces) {
     auto service = std::make_unique<PlainService>(*process.node, options);
@@ -117,31 +67,27 @@ Status Server::start() {
     }
     services.push_back(std::move(service));
   }
-  Status started = process.node->open(std::move(services));
-  if (started) {
-    started = process.node->start();
-  }
-  if (!started) {
-    end(false);
-  }
-  return started;
+  QUORATE_TRY(process.node->open(std::move(services)));
+  return process.node->start();
 }
 
-void Server::end(bool loses_power) {
-  ++incarnations_;
+void Server::close() {
   process_.reset();
-  if (loses_power) {
-    directory_.disk->on_power_loss();
-    center_.network().on_power_loss(number());
-  } else {
-    directory_.disk->on_process_crash();
-    center_.network().on_process_crash(number());
-  }
   // The records keep a prefix of the batches that were not flushed. The real engine usually keeps none.
   directory_.records->crash(random_.chance(1, 2) ? 0 : random_.between(0, directory_.records->unflushed()));
 }
 
+void Server::lose_records() {
+  directory_.records = std::make_unique<storage::MemoryRecords>();
+  directory_.records_quarantined = true;
+}
+
 node::Node& Server::node() const { return *process_->node; }
+
+void Server::begin_to_stop() {
+  node().begin_to_stop();
+  std::ranges::for_each(key_spaces(), &KeySpace::begin_to_stop);
+}
 
 const std::vector<KeySpace*>& Server::key_spaces() const { return process_->key_spaces; }
 

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "base/text.h"
-#include "ranges/sim/faults.h"
+#include "testing/world/fleet_faults.h"
 
 namespace quorate::ranges::simulated {
 namespace {
@@ -88,7 +88,7 @@ std::vector<std::string> untested(const sim::Search& search, sim::Services servi
       }
     }
   }
-  for (const sim::Fault fault : Faults::kinds()) {
+  for (const sim::Fault fault : sim::FleetFaults::kinds()) {
     if (search.runs() >= kRunsForAllFaults && search.count_of(fault) == 0) {
       missing.push_back("the fault " + std::string(sim::fault_name(fault)) + " never happened");
     }

@@ -15,7 +15,7 @@
 #include "etcd/sim/client.h"
 #include "register/sim/history.h"
 #include "testing/sim/cluster.h"
-#include "testing/sim/random.h"
+#include "testing/world/random.h"
 
 namespace quorate::sim {
 

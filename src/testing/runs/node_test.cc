@@ -13,9 +13,9 @@
 #include "node/member_group.h"
 #include "service/value_service.h"
 #include "testing/runs/run.h"
-#include "testing/sim/network.h"
-#include "testing/sim/node_directory.h"
-#include "testing/sim/node_env.h"
+#include "testing/world/network.h"
+#include "testing/world/node_directory.h"
+#include "testing/world/node_env.h"
 
 namespace quorate::sim {
 namespace {

@@ -6,10 +6,8 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 
@@ -19,6 +17,7 @@
 #include "testing/sim/cluster.h"
 #include "testing/sim/faults/faults.h"
 #include "testing/sim/history.h"
+#include "testing/world/run_result.h"
 
 namespace quorate::sim {
 
@@ -38,8 +37,6 @@ enum class Services : std::uint8_t {
   transactions,  ///< transactions over ranges
 };
 
-struct RunResult;
-
 struct RunSettings {
   std::uint64_t seed = 1;
   /// Another variant has other delays and operations, but keeps the settings and faults of the seed.
@@ -58,37 +55,13 @@ struct RunSettings {
   const Scenario* scenario = nullptr;          ///< prints what happens; not owned
   /// Called for every fault that has happened. Put these events into `faults` to repeat them in another run.
   std::function<void(const FaultEvent&)> on_fault;
+
+  /// Empty if the run prints nothing.
+  [[nodiscard]] scenarios::Lanes::Print print() const { return scenario == nullptr ? nullptr : scenario->print; }
 };
 
 /// The default settings of a run with this protocol's cores.
 [[nodiscard]] RunSettings default_settings(std::uint64_t seed, consensus::CoreFactory factory);
-
-/// A change of role, and its reason.
-struct RoleChange {
-  consensus::Role from = consensus::Role::follower;
-  consensus::Role to = consensus::Role::follower;
-  std::string_view why;
-  friend auto operator<=>(const RoleChange&, const RoleChange&) = default;
-};
-
-struct RunResult {
-  std::string violation;  ///< empty: clean. Otherwise what was broken, with the id of the invariant or checker
-  /// Names what found the violation: an invariant's ID such as "I-03", or a history checker.
-  std::string checker;
-  std::uint64_t trace_hash = 0;  ///< the hash of all events, and of the replicas and stores at the end
-  std::uint64_t events = 0;
-  std::uint64_t acknowledged = 0;
-  std::uint64_t unknown = 0;
-  std::uint64_t watch_events = 0;
-  std::uint64_t leader_changes = 0;
-  std::uint64_t crashes = 0;
-  std::uint64_t power_losses = 0;
-  bool was_restored = false;  ///< the cluster was lost at the end, and restored from its backup
-  FaultCounts faults{};
-  std::map<std::string_view, std::uint64_t> trace_points;  ///< trace events by name
-  std::set<RoleChange> role_changes;                       ///< the changes that any replica made
-  std::set<std::string_view> invariants;                   ///< IDs of the invariants that checked every step
-};
 
 [[nodiscard]] RunResult run(const RunSettings& settings);
 

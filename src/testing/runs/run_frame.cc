@@ -1,5 +1,7 @@
 #include "testing/runs/run_frame.h"
 
+#include <utility>
+
 #include "testing/sim/invariants/all.h"
 
 namespace quorate::sim {
@@ -26,16 +28,18 @@ RunFrame::RunFrame(const RunSettings& settings)
   if (settings_.scenario != nullptr) {
     timeline_.emplace(*settings_.scenario, settings_.nodes.node_count, settings_.nodes.group_count);
   }
-  invariants_ =
-      invariants_of(settings_.nodes.factory, settings_.nodes.core, {cluster_, ledger_, memberships_, histories_});
+  invariants_ = invariants_of(settings_.nodes.factory, settings_.nodes.core, {cluster_, ledger_, memberships_});
+  if (settings_.nodes.factory.keeps_log()) {
+    auto safety = std::make_unique<StateMachineSafety>(histories_);
+    state_machine_safety_ = safety.get();
+    invariants_.push_back(std::move(safety));
+  }
 }
 
 void RunFrame::on_replaced(std::uint32_t node, GroupId group, std::int64_t revision) {
   tell("n" + std::to_string(node) + " group " + std::to_string(group.value()) + ": a snapshot brought it to revision " +
        std::to_string(revision));
-  for (const auto& invariant : invariants_) {
-    check(*invariant, invariant->on_replaced(node, group, revision));
-  }
+  check(*state_machine_safety_, state_machine_safety_->on_replaced(node, group, revision));
 }
 
 void RunFrame::on_role(std::uint32_t node, GroupId group, const consensus::RoleChanged& change) {
@@ -235,9 +239,7 @@ void RunFrame::on_events(std::uint32_t node, GroupId group, std::int64_t revisio
   if (timeline_) {
     timeline_->on_events({node, group}, revision, events);
   }
-  for (const auto& invariant : invariants_) {
-    check(*invariant, invariant->on_events(node, group, revision, events));
-  }
+  check(*state_machine_safety_, state_machine_safety_->on_events(node, group, revision, events));
 }
 
 void RunFrame::on_process_ended(std::uint32_t node) {

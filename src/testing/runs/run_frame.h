@@ -14,9 +14,10 @@
 
 #include "testing/runs/run.h"
 #include "testing/sim/history.h"
-#include "testing/sim/invariants/invariant.h"
-#include "testing/sim/ledger.h"
-#include "testing/sim/membership_ledger.h"
+#include "testing/sim/invariants/state_machine_safety.h"
+#include "testing/world/invariants/invariant.h"
+#include "testing/world/ledger.h"
+#include "testing/world/membership_ledger.h"
 
 namespace quorate::sim {
 
@@ -84,6 +85,7 @@ class RunFrame : public ReplicaObserver, public TraceSink, public Faults::Listen
   Ledger ledger_;
   MembershipLedger memberships_;
   std::vector<std::unique_ptr<Invariant>> invariants_;
+  StateMachineSafety* state_machine_safety_ = nullptr;  ///< one of them, if the protocol has a log
   Cluster cluster_;
   Faults faults_;
   Hasher states_;  ///< the hash of the stores at the end, if the run compares them

@@ -13,9 +13,9 @@
 
 #include "testing/scenarios/describe.h"
 #include "testing/scenarios/lanes.h"
-#include "testing/sim/faults/schedule.h"
 #include "testing/sim/history.h"
-#include "testing/sim/watched_core.h"
+#include "testing/world/schedule.h"
+#include "testing/world/watched_core.h"
 
 namespace quorate::sim {
 

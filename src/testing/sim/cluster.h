@@ -10,11 +10,11 @@
 #include <vector>
 
 #include "base/hash.h"
-#include "testing/sim/event_queue.h"
-#include "testing/sim/network.h"
 #include "testing/sim/node.h"
 #include "testing/sim/node_mix.h"
-#include "testing/sim/random.h"
+#include "testing/world/event_queue.h"
+#include "testing/world/network.h"
+#include "testing/world/random.h"
 
 namespace quorate::sim {
 

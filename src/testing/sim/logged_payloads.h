@@ -10,7 +10,7 @@
 
 #include "base/ids.h"
 #include "consensus/contract/entry.h"
-#include "testing/sim/disk.h"
+#include "testing/world/disk.h"
 
 namespace quorate::sim {
 

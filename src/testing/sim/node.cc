@@ -77,39 +77,6 @@ class WatchedGroup : public group::GroupEvents {
   group::GroupEvents& service_;
 };
 
-/// Tells the observer of the run about each command before the machine executes it.
-class WatchedMachine : public state::StateMachine {
- public:
-  WatchedMachine(std::uint32_t node, GroupId group, ReplicaObserver& run, state::StateMachine& machine)
-      : node_(node), group_(group), run_(run), machine_(machine) {}
-
-  Result<LogIndex> recover(Generation generation) override { return machine_.recover(generation); }
-  state::Execution apply(const EntryId& id, const Buffer& command, state::Work& work, Callback<> ready) override {
-    if (!machine_.is_applying()) {
-      run_.on_command(node_, group_, id.index, command);
-    }
-    return machine_.apply(id, command, work, ready);
-  }
-  bool is_applying() const override { return machine_.is_applying(); }
-  std::uint64_t additional_writes() const override { return machine_.additional_writes(); }
-  void skip(LogIndex index) override { machine_.skip(index); }
-  void configure(LogIndex index, const state::Members& members) override { machine_.configure(index, members); }
-  LogIndex applied() const override { return machine_.applied(); }
-  LogIndex collect(LogIndex durable, env::RecordBatch& batch) override { return machine_.collect(durable, batch); }
-  void begin_restore(Generation generation) override { machine_.begin_restore(generation); }
-  Status restore(ByteView key, ByteView value) override { return machine_.restore(key, value); }
-  Result<LogIndex> finish_restore() override { return machine_.finish_restore(); }
-  void adopt_restored() override { machine_.adopt_restored(); }
-  void abandon_restore() override { machine_.abandon_restore(); }
-  void hash_into(Hasher& hasher) const override { machine_.hash_into(hasher); }
-
- private:
-  std::uint32_t node_;
-  GroupId group_;
-  ReplicaObserver& run_;
-  state::StateMachine& machine_;
-};
-
 /// The observer of incarnations that are not observed: it does nothing.
 class NobodyWatches : public ReplicaObserver {
  public:
@@ -141,7 +108,6 @@ struct Node::Process : group::HostEvents {
     std::unique_ptr<kv::Store> store;
     std::unique_ptr<WatchedGroup> watched_group;
     std::unique_ptr<service::ReplicatedService> replicated_service;
-    std::unique_ptr<WatchedMachine> watched_machine;
     std::unique_ptr<service::RegisterService> register_service;
     std::unique_ptr<write_once::Register> keys;
   };
@@ -261,11 +227,10 @@ Status Node::add_service(GroupId group) {
                                                      .loop = process_->env,
                                                      .records = process_->records,
                                                      .traces = traces_});
-  parts.watched_machine =
-      std::make_unique<WatchedMachine>(index_, group, process_->observer, parts.replicated_service->machine());
   parts.watched_group =
       std::make_unique<WatchedGroup>(index_, group, process_->observer, parts.replicated_service->events());
-  QUORATE_TRY(process_->host->add_group(group_config(group), *parts.watched_machine, *parts.watched_group));
+  QUORATE_TRY(
+      process_->host->add_group(group_config(group), parts.replicated_service->machine(), *parts.watched_group));
   parts.replicated_service->attach(process_->host->replica(group));
   return {};
 }

@@ -25,14 +25,14 @@
 #include "register/store/register.h"
 #include "service/replicated_service.h"
 #include "testing/sim/backup_reader.h"
-#include "testing/sim/disk.h"
-#include "testing/sim/event_queue.h"
-#include "testing/sim/network.h"
-#include "testing/sim/node_directory.h"
-#include "testing/sim/node_env.h"
 #include "testing/sim/node_mix.h"
 #include "testing/sim/node_settings.h"
-#include "testing/sim/watched_core.h"
+#include "testing/world/disk.h"
+#include "testing/world/event_queue.h"
+#include "testing/world/network.h"
+#include "testing/world/node_directory.h"
+#include "testing/world/node_env.h"
+#include "testing/world/watched_core.h"
 
 namespace quorate::sim {
 
@@ -44,8 +44,6 @@ class ReplicaObserver : public CoreObserver {
                          std::span<const kv::Event> events) = 0;
   /// A snapshot replaced the state of a replica.
   virtual void on_replaced(std::uint32_t node, GroupId group, std::int64_t revision) = 0;
-  /// A replica executes the command at `index`. Only in runs with NodeSettings::make_service.
-  virtual void on_command(std::uint32_t /*node*/, GroupId /*group*/, LogIndex /*index*/, const Buffer& /*command*/) {}
   virtual void on_role(std::uint32_t node, GroupId group, const consensus::RoleChanged& change) = 0;
   virtual void on_node_stopped(std::uint32_t node, const Error& why) = 0;
 };

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "testing/sim/node_settings.h"
-#include "testing/sim/random.h"
+#include "testing/world/random.h"
 
 namespace quorate::sim {
 

@@ -7,7 +7,7 @@
 #include "codec/sha256.h"
 #include "etcd/files/bbolt/reader.h"
 #include "group/host/restored_log.h"
-#include "testing/sim/node_env.h"
+#include "testing/world/node_env.h"
 
 namespace quorate::sim {
 namespace {

@@ -10,7 +10,7 @@
 #include "consensus/contract/core.h"
 #include "env/memory/records.h"
 #include "etcd/files/backup/importer.h"
-#include "testing/sim/disk.h"
+#include "testing/world/disk.h"
 #include "wal/log.h"
 
 namespace quorate::sim {

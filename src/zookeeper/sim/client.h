@@ -13,7 +13,7 @@
 #include <string_view>
 
 #include "testing/sim/cluster.h"
-#include "testing/sim/random.h"
+#include "testing/world/random.h"
 #include "zookeeper/service/znode_service.h"
 #include "zookeeper/sim/watcher.h"
 

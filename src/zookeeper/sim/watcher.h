@@ -22,7 +22,7 @@
 #include <string_view>
 #include <utility>
 
-#include "testing/sim/random.h"
+#include "testing/world/random.h"
 #include "zookeeper/service/client.h"
 #include "zookeeper/tree/stat.h"
 

@@ -9,7 +9,7 @@
 namespace quorate::sim {
 
 Ensemble::Ensemble(const RunSettings& settings, Random random, RunResult& result)
-    : DataCenter(settings, random, result, kMachines),
+    : DataCenter(settings.nodes.core.election_timeout, settings.print(), random, result, kMachines),
       shared_{.settings = settings.nodes,
               .queue = queue_,
               .network = network_,

@@ -12,8 +12,9 @@
 #include <vector>
 
 #include "etcd/sim/intruders.h"
-#include "testing/runs/data_center.h"
 #include "testing/runs/ensemble/machine.h"
+#include "testing/runs/run.h"
+#include "testing/world/data_center.h"
 
 namespace quorate::sim {
 

@@ -18,10 +18,10 @@
 #include "node/first_start.h"
 #include "node/identity.h"
 #include "node/server_list.h"
-#include "testing/sim/network.h"
-#include "testing/sim/node_directory.h"
-#include "testing/sim/node_env.h"
 #include "testing/sim/node_settings.h"
+#include "testing/world/network.h"
+#include "testing/world/node_directory.h"
+#include "testing/world/node_env.h"
 #include "zookeeper/service/znode_service.h"
 
 namespace quorate::sim {

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <map>
 
-#include "testing/sim/invariants/weighted_quorum.h"
 #include "testing/sim/logged_payloads.h"
+#include "testing/world/invariants/weighted_quorum.h"
 
 namespace quorate::sim {
 

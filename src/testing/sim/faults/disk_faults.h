@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "testing/sim/cluster.h"
-#include "testing/sim/disk.h"
+#include "testing/world/disk.h"
 
 namespace quorate::sim {
 

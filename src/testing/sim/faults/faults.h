@@ -16,12 +16,10 @@
 #include "testing/sim/cluster.h"
 #include "testing/sim/faults/disk_faults.h"
 #include "testing/sim/faults/membership_operator.h"
-#include "testing/sim/faults/schedule.h"
-#include "testing/sim/random.h"
+#include "testing/world/random.h"
+#include "testing/world/schedule.h"
 
 namespace quorate::sim {
-
-using FaultCounts = std::array<std::uint64_t, kFaultCount>;
 
 class Faults {
  public:

@@ -3,86 +3,18 @@
 #include <algorithm>
 #include <utility>
 
-#include "testing/sim/invariants/commit_of_leader.h"
-#include "testing/sim/invariants/durable_before_revealed.h"
-#include "testing/sim/invariants/durable_on_quorum.h"
-#include "testing/sim/invariants/election_safety.h"
-#include "testing/sim/invariants/epoch_without_gaps.h"
-#include "testing/sim/invariants/history_is_accepted.h"
-#include "testing/sim/invariants/leader_append_only.h"
-#include "testing/sim/invariants/leader_completeness.h"
 #include "testing/sim/invariants/leader_hears_quorum.h"
-#include "testing/sim/invariants/leader_knows_matches.h"
-#include "testing/sim/invariants/log_matching.h"
-#include "testing/sim/invariants/membership_of_log.h"
-#include "testing/sim/invariants/nothing_goes_back.h"
-#include "testing/sim/invariants/one_change_at_a_time.h"
 #include "testing/sim/invariants/one_incarnation_counts.h"
-#include "testing/sim/invariants/one_value_per_cell.h"
-#include "testing/sim/invariants/one_value_per_index.h"
-#include "testing/sim/invariants/one_value_per_term.h"
-#include "testing/sim/invariants/only_voters_elect.h"
-#include "testing/sim/invariants/own_term_commit.h"
-#include "testing/sim/invariants/primary_integrity.h"
-#include "testing/sim/invariants/promise_kept.h"
-#include "testing/sim/invariants/rollback_restores_membership.h"
-#include "testing/sim/invariants/safe_cell_proposals.h"
-#include "testing/sim/invariants/safe_proposals.h"
-#include "testing/sim/invariants/state_machine_safety.h"
-#include "testing/sim/invariants/vote_rule.h"
+#include "testing/world/invariants/of_cores.h"
 
 namespace quorate::sim {
 
 std::vector<std::unique_ptr<Invariant>> invariants_of(const consensus::CoreFactory& protocol,
                                                       const consensus::CoreConfig& config, const Watched& run) {
-  const Ledger& ledger = run.ledger;
-  std::vector<std::unique_ptr<Invariant>> all;
-  all.push_back(std::make_unique<OneIncarnationCounts>(run.cluster));
-  if (!protocol.keeps_log()) {
-    all.push_back(std::make_unique<DurableBeforeRevealed>(ledger));
-    all.push_back(std::make_unique<OneValuePerCell>());
-    if (protocol.promise_in != nullptr) {
-      all.push_back(std::make_unique<PromiseKept>(protocol.promise_in));
-      all.push_back(std::make_unique<SafeCellProposals>(protocol.promise_in, config.quorum_sizes));
-    }
-    return all;
-  }
-  all.push_back(std::make_unique<ElectionSafety>());
-  all.push_back(std::make_unique<StateMachineSafety>(run.histories));
-  all.push_back(std::make_unique<NothingGoesBack>());
-  all.push_back(std::make_unique<DurableBeforeRevealed>(ledger));
-  if (protocol.commits_by_quorum) {
-    all.push_back(std::make_unique<DurableOnQuorum>(ledger, protocol.ids_identify_prefix ? &run.memberships : nullptr,
-                                                    config.quorum_sizes));
-    all.push_back(std::make_unique<LeaderKnowsMatches>(ledger));
-    if (config.check_quorum) {
-      all.push_back(std::make_unique<LeaderHearsQuorum>(run.cluster, config));
-    }
-  }
-  all.push_back(std::make_unique<MembershipOfLog>(run.memberships, protocol.ids_identify_prefix));
-  if (protocol.promise_in != nullptr || protocol.vote_of != nullptr) {
-    all.push_back(std::make_unique<OnlyVotersElect>(protocol, config.quorum_sizes));
-  }
-  if (protocol.ids_identify_prefix) {
-    all.push_back(std::make_unique<OneChangeAtATime>(ledger, run.memberships));
-    all.push_back(std::make_unique<RollbackRestoresMembership>(run.memberships));
-    all.push_back(std::make_unique<LeaderCompleteness>());
-    all.push_back(std::make_unique<OwnTermCommit>(ledger));
-    all.push_back(std::make_unique<LeaderAppendOnly>(ledger));
-    all.push_back(std::make_unique<LogMatching>(ledger));
-    all.push_back(std::make_unique<EpochWithoutGaps>(ledger));
-    all.push_back(std::make_unique<PrimaryIntegrity>(ledger));
-    all.push_back(std::make_unique<HistoryIsAccepted>());
-    all.push_back(std::make_unique<CommitOfLeader>());
-  }
-  all.push_back(std::make_unique<OneValuePerIndex>(ledger));
-  all.push_back(std::make_unique<OneValuePerTerm>(ledger));
-  all.push_back(std::make_unique<SafeProposals>(ledger));
-  if (protocol.promise_in != nullptr) {
-    all.push_back(std::make_unique<PromiseKept>(protocol.promise_in));
-  }
-  if (protocol.vote_of != nullptr) {
-    all.push_back(std::make_unique<VoteRule>(ledger, protocol.vote_of));
+  std::vector<std::unique_ptr<Invariant>> all = invariants_of_cores(protocol, config, run.ledger, run.memberships);
+  all.insert(all.begin(), std::make_unique<OneIncarnationCounts>(run.cluster));
+  if (protocol.keeps_log() && protocol.commits_by_quorum && config.check_quorum) {
+    all.push_back(std::make_unique<LeaderHearsQuorum>(run.cluster, config));
   }
   return all;
 }

@@ -1,16 +1,14 @@
 #pragma once
 // The invariants that are checked in runs of a protocol.
 
-#include <map>
 #include <memory>
 #include <string_view>
 #include <vector>
 
 #include "testing/sim/cluster.h"
-#include "testing/sim/history.h"
-#include "testing/sim/invariants/invariant.h"
-#include "testing/sim/ledger.h"
-#include "testing/sim/membership_ledger.h"
+#include "testing/world/invariants/invariant.h"
+#include "testing/world/ledger.h"
+#include "testing/world/membership_ledger.h"
 
 namespace quorate::sim {
 
@@ -19,10 +17,9 @@ struct Watched {
   Cluster& cluster;
   const Ledger& ledger;
   const MembershipLedger& memberships;
-  std::map<GroupId, History>& histories;
 };
 
-/// All invariants that hold for the protocol.
+/// All invariants that hold for the protocol, except StateMachineSafety.
 [[nodiscard]] std::vector<std::unique_ptr<Invariant>> invariants_of(const consensus::CoreFactory& protocol,
                                                                     const consensus::CoreConfig& config,
                                                                     const Watched& run);

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "testing/sim/cluster.h"
-#include "testing/sim/invariants/invariant.h"
-#include "testing/sim/invariants/phase_2_quorum.h"
+#include "testing/world/invariants/invariant.h"
+#include "testing/world/invariants/phase_2_quorum.h"
 
 namespace quorate::sim {
 

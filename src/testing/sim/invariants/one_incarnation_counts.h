@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "testing/sim/cluster.h"
-#include "testing/sim/invariants/invariant.h"
+#include "testing/world/invariants/invariant.h"
 
 namespace quorate::sim {
 

@@ -6,7 +6,7 @@
 #include <map>
 
 #include "testing/sim/history.h"
-#include "testing/sim/invariants/invariant.h"
+#include "testing/world/invariants/invariant.h"
 
 namespace quorate::sim {
 
@@ -15,8 +15,9 @@ class StateMachineSafety : public Invariant {
   explicit StateMachineSafety(std::map<GroupId, History>& histories) : histories_(histories) {}
   [[nodiscard]] std::string_view id() const override { return "I-03"; }
 
+  /// A replica executed a revision.
   [[nodiscard]] std::string on_events(std::uint32_t node, GroupId group, std::int64_t revision,
-                                      std::span<const kv::Event> events) override {
+                                      std::span<const kv::Event> events) {
     const std::string where = "node " + std::to_string(node) + ", group " + std::to_string(group.value()) +
                               ", revision " + std::to_string(revision);
     Changes changes;
@@ -35,7 +36,8 @@ class StateMachineSafety : public Invariant {
     return {};
   }
 
-  [[nodiscard]] std::string on_replaced(std::uint32_t node, GroupId group, std::int64_t revision) override {
+  /// A snapshot replaced the state of a replica, which is at `revision` now.
+  [[nodiscard]] std::string on_replaced(std::uint32_t node, GroupId group, std::int64_t revision) {
     std::int64_t& last = last_[{node, group}];
     if (revision < last) {
       return "a snapshot brought node " + std::to_string(node) + ", group " + std::to_string(group.value()) +

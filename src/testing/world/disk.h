@@ -1,0 +1,177 @@
+#pragma once
+// A node's simulated disk. It gives the guarantees of POSIX, and after a power loss nothing more.
+//
+// Invariants: 1. a process crash keeps everything written, because the page cache survives.
+// 2. a power loss keeps what was synced, any subset of the sectors of unsynced writes (F-D1, F-D2), and any prefix of
+// the unsynced name changes (F-D3).
+// 3. asynchronous calls complete after the drawn latency, in order per disk.
+// Outlives the incarnations of its node. Owned by the simulated cluster.
+
+#include <algorithm>
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "env/files.h"
+#include "testing/world/event_queue.h"
+#include "testing/world/random.h"
+
+namespace quorate::sim {
+
+inline constexpr std::uint64_t kSectorBytes = 512;  ///< written as a whole or not at all
+
+struct DiskCounters {
+  std::uint64_t syncs = 0;
+  std::uint64_t bytes_written = 0;
+  std::uint64_t sectors_lost = 0;  ///< unsynced sectors that power losses dropped
+  std::uint64_t sectors_kept = 0;  ///< unsynced sectors that power losses kept
+  std::uint64_t torn_writes = 0;   ///< writes of which some sectors were kept and some lost
+  std::uint64_t names_lost = 0;
+};
+
+/// Faults of the disk. The fault injector changes them during a run.
+struct DiskBehaviour {
+  Duration latency_min = std::chrono::microseconds(100);
+  Duration latency_max = std::chrono::microseconds(300);
+  std::uint64_t fail_writes_per_million = 0;  ///< EIO on write_durably
+  std::uint64_t capacity_bytes = UINT64_MAX;  ///< ENOSPC if all files together would exceed this size
+  bool writes_in_order = false;               ///< a power loss keeps no sector that was written after a lost one
+};
+
+class Disk : public env::FileSystem {
+ public:
+  Disk(EventQueue& queue, Random random) : queue_(queue), random_(random) {}
+
+  /// The incarnation that makes the calls from now on.
+  void set_owner(Owner owner) { owner_ = owner; }
+  void on_process_crash();
+  void on_power_loss();
+
+  [[nodiscard]] Result<std::vector<std::string>> list(std::string_view directory) override;
+  [[nodiscard]] Result<std::unique_ptr<env::File>> open(std::string_view path, env::OpenMode mode) override;
+  [[nodiscard]] Status make_directory(std::string_view path) override;
+  [[nodiscard]] Status rename(std::string_view from, std::string_view to) override;
+  [[nodiscard]] Status remove(std::string_view path) override;
+  [[nodiscard]] Status sync_directory(std::string_view directory) override;
+  void prepare_async(std::string path, std::uint64_t size, Callback<Status> done) override;
+
+  /// Copies the content of `other` as durable content. This disk must be empty.
+  void copy_from(const Disk& other);
+
+  /// Delays all pending and new calls by `time`.
+  void hang(Duration time) { busy_until_ = std::max(busy_until_, queue_.now()) + time; }
+  /// From now on the disk is full.
+  void leave_no_space() { behaviour.capacity_bytes = used_bytes(); }
+
+  /// Ways in which the disk loses bytes that it has confirmed.
+  enum class Corruption : std::uint8_t {
+    flipped_bit,        ///< F-D6
+    lost_write,         ///< F-D7: the old bytes are there again
+    misdirected_write,  ///< F-D8: like lost_write, and the new bytes land at a wrong place
+  };
+  /// Damages confirmed data, whether the node is running or not. `place` selects where. Returns false if there is
+  /// nothing to damage.
+  ///
+  /// A lost or misdirected write is one of the last kRememberedWrites durable writes. The last two writes in a
+  /// directory are never damaged (writes to file headers do not count). A real disk may damage them. But no log can
+  /// distinguish a damaged end from one that was never written (docs/internals/formats/log.md, "Damage that cannot be
+  /// detected").
+  bool corrupt(Corruption how, std::uint64_t place);
+  /// Flips a bit of the byte at `offset`. Like corrupt(), it leaves the last writes alone.
+  bool flip_bit_at(std::string_view path, std::uint64_t offset);
+  /// Reverts the last damage, except where newer writes have replaced it.
+  void make_good();
+
+  DiskBehaviour behaviour;
+  DiskCounters counters;
+
+ private:
+  friend class DiskFile;
+  struct Write {
+    std::uint64_t offset = 0;
+    std::string bytes;
+  };
+  struct Content {
+    std::string directory;
+    std::string durable;
+    std::string current;          ///< content that reads see
+    std::vector<Write> unsynced;  ///< in order
+  };
+  struct NameChange {
+    std::string remove;             ///< the name to remove; empty: none
+    std::string add;                ///< the name to add; empty: none
+    std::shared_ptr<Content> file;  ///< set only for `add`
+  };
+  using Names = std::map<std::string, std::shared_ptr<Content>, std::less<>>;
+
+  static constexpr std::size_t kRememberedWrites = 32;
+  static constexpr std::size_t kSparedWrites = 2;
+
+  /// A part of a file.
+  struct Extent {
+    std::shared_ptr<Content> file;
+    std::uint64_t from = 0;
+    std::uint64_t to = 0;
+    [[nodiscard]] bool overlaps(const Extent& other) const {
+      return file == other.file && from < other.to && other.from < to;
+    }
+  };
+  /// The data of one write_durably().
+  struct Written {
+    Extent extent;
+    std::string before;  ///< the bytes that were there before
+  };
+  /// A part of a file that no longer holds what was written to it.
+  struct Change {
+    Extent extent;
+    std::string before;
+    std::string after;
+  };
+
+  /// An unfinished asynchronous call.
+  struct Pending {
+    std::shared_ptr<Content> file;
+    std::string path;  ///< set only for prepare_async
+    std::uint64_t offset = 0;
+    std::uint64_t size = 0;
+    enum class Kind : std::uint8_t { write, read, prepare } kind = Kind::write;
+    Callback<Status> done;
+    Callback<Result<Buffer>> done_reading;
+  };
+
+  void start(Pending pending);
+  void complete(std::uint64_t number);
+  void put(Content& file, std::uint64_t offset, std::string_view bytes);
+  void make_durable(Content& file);
+  void fail_write(Content& file);
+  void note_written(const std::shared_ptr<Content>& file);
+  [[nodiscard]] static std::shared_ptr<Content> new_file(std::string_view path);
+  [[nodiscard]] bool was_written_last(const Extent& extent) const;
+  void change(Extent extent, std::string after);
+  static void read_again(Content& file, std::uint64_t from, std::size_t size);
+  bool flip_bit(std::uint64_t place);
+  bool lose_write(std::uint64_t place, bool lands_elsewhere);
+  [[nodiscard]] std::optional<Extent> other_place(std::uint64_t size, std::uint64_t place) const;
+  void apply(Names& names, const NameChange& change);
+  void record(NameChange change);
+  void lose_unsynced(Content& file);
+  [[nodiscard]] std::uint64_t used_bytes() const;
+
+  EventQueue& queue_;
+  Random random_;
+  Owner owner_;
+  Names current_;
+  Names durable_;
+  std::vector<NameChange> unsynced_names_;
+  std::map<std::uint64_t, Pending> pending_;
+  std::uint64_t next_pending_ = 1;
+  Instant busy_until_{};
+  std::deque<Written> last_written_;  ///< newest first
+  std::vector<Change> corrupted_;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,89 @@
+#pragma once
+// The servers of a run: it starts and ends their processes. A process that does not start, or that stops without a
+// reason, is a violation. A subclass adds the servers of its service, and the checks that watch them.
+//
+// Owned by the run.
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <span>
+#include <type_traits>
+#include <vector>
+
+#include "testing/world/data_center.h"
+#include "testing/world/server.h"
+
+namespace quorate::sim {
+
+class Fleet : public DataCenter {
+ public:
+  static constexpr std::uint32_t kMostServers = 9;
+
+  Fleet(Duration election_timeout, Print print, Random random, RunResult& result);
+
+  /// The id that the next server gets.
+  [[nodiscard]] NodeId next_id() const { return NodeId(servers_.size() + 1); }
+  /// Does nothing if the server runs, or is gone. ErrorCode::corrupt is returned; any other error is a violation.
+  [[nodiscard]] Status try_to_start(Server& server);
+  void start(Server& server);
+  void end(Server& server, bool loses_power);
+
+  // `Own` is the class of the servers.
+  template <class Own = Server>
+  [[nodiscard]] Own& server(NodeId id) const {
+    return static_cast<Own&>(*servers_[id.value() - 1]);
+  }
+  /// The servers that are not gone, and for which `is` holds.
+  template <class Own = Server>
+  [[nodiscard]] std::vector<Own*> servers(const std::function<bool(const std::type_identity_t<Own>&)>& is = {}) const {
+    std::vector<Own*> found;
+    for (const auto& one : servers_) {
+      if (Own& own = static_cast<Own&>(*one); !own.is_gone && (!is || is(own))) {
+        found.push_back(&own);
+      }
+    }
+    return found;
+  }
+  /// A random server that runs and is not paused; null if there is none.
+  [[nodiscard]] Server* any_server(Random& random) const;
+
+  /// Sets the offset of the server's wall clock.
+  virtual void set_clock(Server& server, std::int64_t offset_ms) { server.clock.wall_offset_ms = offset_ms; }
+  /// True if each group of the service can lose the data of one replica now.
+  [[nodiscard]] virtual bool has_spare_replicas() const = 0;
+
+  // ---- from within a process, so they do not end it at once
+  void on_stopped(Server& server, const Error& why);
+  void on_removed(Server& server);
+
+  /// The server has stopped itself. True if a fault explains it.
+  std::function<bool(Server&, const Error&)> is_excused;
+
+ protected:
+  /// The identity of the next server, which must be among `members`. The first three of them vote, or five if there
+  /// are as many.
+  [[nodiscard]] node::ClusterIdentity next_identity(std::span<const NodeId> members, bool is_founder) const;
+  virtual void on_ended(Server& server) = 0;
+
+  std::vector<std::unique_ptr<Server>> servers_;  ///< by id
+
+ private:
+  [[nodiscard]] bool runs(Owner process) override;
+  void end_removed(std::uint64_t server);
+};
+
+/// A fleet whose servers have the class `Own`.
+template <class Own>
+class FleetOf : public Fleet {
+ public:
+  using Fleet::Fleet;
+
+  [[nodiscard]] Own& server(NodeId id) const { return Fleet::server<Own>(id); }
+  [[nodiscard]] std::vector<Own*> servers(const std::function<bool(const Own&)>& is = {}) const {
+    return Fleet::servers<Own>(is);
+  }
+  [[nodiscard]] Own* any_server(Random& random) const { return static_cast<Own*>(Fleet::any_server(random)); }
+};
+
+}  // namespace quorate::sim

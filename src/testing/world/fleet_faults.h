@@ -1,0 +1,66 @@
+#pragma once
+// The faults of a fleet: a mix drawn from the seed. Each heals by itself. Many come a moment after a delicate change
+// that the service reports. Any number of servers may be down at once.
+//
+// A server's data is damaged only while all other replicas are intact, so that each committed entry has a good copy.
+// Owned by the run.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "testing/world/fleet.h"
+#include "testing/world/schedule.h"
+
+namespace quorate::sim {
+
+class FleetFaults {
+ public:
+  /// The faults that can happen.
+  [[nodiscard]] static std::span<const Fault> kinds();
+
+  FleetFaults(Fleet& fleet, Random random, bool may_damage);
+
+  /// Faults happen for `time` from now. Then all of them end.
+  void start(Duration time);
+  [[nodiscard]] bool have_ended() const { return fleet_.now() > end_; }
+  /// The server has just done a step after which a fault is most likely to show a bug.
+  void on_change(const Server& server);
+
+ private:
+  void begin_lasting(Fault fault);
+  void next(std::uint64_t);
+  void strike_after_change(std::uint64_t server);
+  void inject(Fault fault, Server& victim);
+  void count(Fault fault, const Server& victim, Duration lasts);
+  void take_down(Server& server, bool loses_power, Duration time);
+  void bring_up(std::uint64_t server);
+  void crash_again(std::uint64_t server);
+  void stop_in_order(Server& server);
+  void end_stop(std::uint64_t server);
+  void cut(Fault fault, const Server& victim, Duration time);
+  void heal_links(std::uint64_t server);
+  void cure_disk(std::uint64_t server);
+  [[nodiscard]] bool on_stopped(Server& server, const Error& why);
+  [[nodiscard]] bool is_all_intact();
+  [[nodiscard]] bool damage(Fault fault, Server& victim);
+  void heal(std::uint64_t);
+  [[nodiscard]] Duration up_to(Duration most);
+  template <auto Method>
+  void later(Duration delay, const Server& server) {
+    fleet_.schedule(delay, Callback<>::to<Method>(this, server.number()));
+  }
+
+  Fleet& fleet_;
+  Random random_;
+  std::vector<Fault> enabled_;
+  Duration interval_{};
+  std::uint64_t percent_after_change_ = 0;
+  Instant end_;
+  std::map<NodeId, ErrorCode> refusals_;  ///< the error that the disk may have given to the server's present process
+  NodeId damaged_;                        ///< none: all damage is repaired
+};
+
+}  // namespace quorate::sim

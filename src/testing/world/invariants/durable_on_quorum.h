@@ -1,0 +1,73 @@
+#pragma once
+// I-05 An entry that a leader commits is durable on a quorum of the current configuration (Ongaro and Ousterhout 2014,
+// 5.3; thesis 4.3). A joint configuration needs a quorum in both halves. For protocols that commit when a quorum has
+// the entry on disk, as all consensus protocols do.
+//
+// If ids do not identify a prefix, a new leader may learn decided entries from others. These were checked when they
+// were first decided. A copy that a damaged disk has lost still counts: it was acknowledged before, and the faults
+// leave enough other copies.
+
+#include <algorithm>
+#include <map>
+
+#include "testing/world/invariants/invariant.h"
+#include "testing/world/invariants/phase_2_quorum.h"
+#include "testing/world/ledger.h"
+#include "testing/world/membership_ledger.h"
+
+namespace quorate::sim {
+
+class DurableOnQuorum : public Invariant {
+ public:
+  /// `memberships` is null for protocols that use a membership only when it is committed. Their leaders may commit
+  /// entries that they learnt from others.
+  explicit DurableOnQuorum(const Ledger& ledger, const MembershipLedger* memberships, quorum::PhaseSizes sizes = {})
+      : ledger_(ledger), memberships_(memberships), sizes_(sizes) {}
+  [[nodiscard]] std::string_view id() const override { return "I-05"; }
+
+  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+                                      const consensus::Core& core) override {
+    if (const auto* change = std::get_if<consensus::RoleChanged>(&effect); change != nullptr) {
+      roles_[replica] = change->to;
+    }
+    const auto* commit = std::get_if<consensus::Commit>(&effect);
+    if (commit == nullptr) {
+      return {};
+    }
+    // The core's status is from the end of the step, and role and membership may have changed after the commit.
+    const EntryId id{commit->up_to, ledger_.term_at(replica, commit->up_to)};
+    if (roles_[replica] != consensus::Role::leader || id.term == Term()) {
+      return {};
+    }
+    const consensus::Membership members =
+        memberships_ != nullptr ? memberships_->of(replica).back().membership : core.status().membership;
+    const auto has = [&](NodeId node) {
+      const ReplicaName other{static_cast<std::uint32_t>(node.value()), replica.group};
+      return ledger_.has_durably(other, id) || ledger_.has_lost(other, id);
+    };
+    LogIndex& judged = judged_[replica.group];
+    if (is_phase_2_quorum(members, sizes_, has)) {
+      judged = std::max(judged, id.index);
+      return {};
+    }
+    if (memberships_ == nullptr && id.index <= judged) {
+      return {};
+    }
+    return "node " + std::to_string(replica.node) + " commits " + std::to_string(id.index.value()) + " of term " +
+           std::to_string(id.term.value()) + " in group " + std::to_string(replica.group.value()) +
+           ", which is not durable on a quorum";
+  }
+
+  void on_process_ended(std::uint32_t node) override {
+    std::erase_if(roles_, [node](const auto& one) { return one.first.node == node; });
+  }
+
+ private:
+  const Ledger& ledger_;
+  const MembershipLedger* const memberships_;
+  const quorum::PhaseSizes sizes_;
+  std::map<ReplicaName, consensus::Role> roles_;
+  std::map<GroupId, LogIndex> judged_;  ///< the highest commit index that was found durable on a quorum
+};
+
+}  // namespace quorate::sim

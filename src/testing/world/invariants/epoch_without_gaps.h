@@ -1,0 +1,46 @@
+#pragma once
+// I-39 The entries of a term follow each other without a gap in every log, and the first one is the no-op of its leader
+// (Junqueira, Reed and Serafini 2011: zxids of an epoch are contiguous; ZOOKEEPER-4925). So the last entry tells the
+// epoch of a whole history. For protocols whose ids identify a prefix.
+
+#include "testing/world/invariants/invariant.h"
+#include "testing/world/ledger.h"
+
+namespace quorate::sim {
+
+class EpochWithoutGaps : public Invariant {
+ public:
+  explicit EpochWithoutGaps(const Ledger& ledger) : ledger_(ledger) {}
+  [[nodiscard]] std::string_view id() const override { return "I-39"; }
+
+  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+                                      const consensus::Core& /*core*/) override {
+    const auto* persist = std::get_if<consensus::Persist>(&effect);
+    if (persist == nullptr) {
+      return {};
+    }
+    EntryId last;  // the last entry of this write so far
+    for (const consensus::PersistOp& op : persist->ops) {
+      const auto* put = std::get_if<consensus::Put>(&op);
+      if (put == nullptr) {
+        continue;
+      }
+      const EntryId id = put->entry.id;
+      const LogIndex before = id.index.previous();
+      const Term previous = last.index == before ? last.term : ledger_.term_at(replica, before);
+      const bool is_after_gap = previous.is_none() && before > ledger_.base_of(replica);
+      if (is_after_gap || (previous != id.term && put->entry.kind != consensus::EntryKind::noop)) {
+        return "node " + std::to_string(replica.node) + " of group " + std::to_string(replica.group.value()) +
+               " writes " + std::to_string(id.index.value()) + " of term " + std::to_string(id.term.value()) +
+               (is_after_gap ? " after a gap" : ", although the first entry of that term is missing");
+      }
+      last = id;
+    }
+    return {};
+  }
+
+ private:
+  const Ledger& ledger_;
+};
+
+}  // namespace quorate::sim

@@ -1,0 +1,36 @@
+#pragma once
+// I-23 When a replica removes or replaces a change of membership in its log, it uses the earlier membership from the
+// same step on (thesis 4.1). For protocols whose ids identify a prefix. In others no replica uses an uncommitted
+// membership.
+
+#include "testing/world/invariants/invariant.h"
+#include "testing/world/membership_ledger.h"
+
+namespace quorate::sim {
+
+class RollbackRestoresMembership : public Invariant {
+ public:
+  explicit RollbackRestoresMembership(const MembershipLedger& memberships) : memberships_(memberships) {}
+  [[nodiscard]] std::string_view id() const override { return "I-23"; }
+
+  [[nodiscard]] std::string on_effect(const ReplicaName& replica, const consensus::Effect& effect,
+                                      const consensus::Core& core) override {
+    const auto* persist = std::get_if<consensus::Persist>(&effect);
+    if (persist == nullptr) {
+      return {};
+    }
+    const MembershipLedger::Version& before = memberships_.of(replica).back();
+    const std::optional<MembershipLedger::Version> now = memberships_.new_latest(replica, *persist);
+    if (!now || now->id.index > before.id.index || now->membership == core.status().membership) {
+      return {};
+    }
+    return "node " + std::to_string(replica.node) + " of group " + std::to_string(replica.group.value()) +
+           " no longer has the change at " + std::to_string(before.id.index.value()) +
+           " in its log, but does not use the membership before it";
+  }
+
+ private:
+  const MembershipLedger& memberships_;
+};
+
+}  // namespace quorate::sim

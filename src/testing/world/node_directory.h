@@ -1,0 +1,43 @@
+#pragma once
+// The data directory of a simulated node. It survives the incarnations.
+//
+// A copy holds what the original holds now, like `cp -a` of a stopped node's directory. Later changes to one do not
+// affect the other.
+// Owned by the node, or by the owner of the copy.
+
+#include <cstdint>
+#include <memory>
+
+#include "base/ids.h"
+#include "env/memory/records.h"
+#include "testing/world/disk.h"
+#include "testing/world/event_queue.h"
+#include "testing/world/random.h"
+
+namespace quorate::sim {
+
+struct NodeDirectory {
+  /// An empty directory. `random` decides its faults and delays.
+  NodeDirectory(EventQueue& queue, Random random)
+      : disk(std::make_unique<Disk>(queue, random.split("disk"))),
+        records(std::make_unique<storage::MemoryRecords>()),
+        birth(random.split("birth").next()) {}
+
+  [[nodiscard]] NodeDirectory copy(EventQueue& queue, Random random) const {
+    NodeDirectory result(queue, random);
+    result.disk->copy_from(*disk);
+    result.records = records->copy();
+    result.birth = birth;
+    result.incarnation = incarnation;
+    result.records_quarantined = records_quarantined;
+    return result;
+  }
+
+  std::unique_ptr<Disk> disk;
+  std::unique_ptr<storage::MemoryRecords> records;  ///< the engine's records, as a crash would leave them
+  std::uint64_t birth;
+  Incarnation incarnation;  ///< the last incarnation that used this directory
+  bool records_quarantined = false;
+};
+
+}  // namespace quorate::sim

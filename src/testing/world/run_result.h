@@ -1,0 +1,42 @@
+#pragma once
+// The verdict of one run, and what happened in it. Values.
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "consensus/contract/core.h"
+#include "testing/world/schedule.h"
+
+namespace quorate::sim {
+
+/// A change of role, and its reason.
+struct RoleChange {
+  consensus::Role from = consensus::Role::follower;
+  consensus::Role to = consensus::Role::follower;
+  std::string_view why;
+  friend auto operator<=>(const RoleChange&, const RoleChange&) = default;
+};
+
+struct RunResult {
+  std::string violation;  ///< empty: clean. Otherwise what was broken, with the id of the invariant or checker
+  /// Names what found the violation: an invariant's ID such as "I-03", or a history checker.
+  std::string checker;
+  std::uint64_t trace_hash = 0;  ///< the hash of all events, and of the replicas and stores at the end
+  std::uint64_t events = 0;
+  std::uint64_t acknowledged = 0;
+  std::uint64_t unknown = 0;
+  std::uint64_t watch_events = 0;
+  std::uint64_t leader_changes = 0;
+  std::uint64_t crashes = 0;
+  std::uint64_t power_losses = 0;
+  bool was_restored = false;  ///< the cluster was lost at the end, and restored from its backup
+  FaultCounts faults{};
+  std::map<std::string_view, std::uint64_t> trace_points;  ///< trace events by name
+  std::set<RoleChange> role_changes;                       ///< the changes that any replica made
+  std::set<std::string_view> invariants;                   ///< IDs of the invariants that checked every step
+};
+
+}  // namespace quorate::sim
