@@ -1,5 +1,6 @@
 #include "node/member_group.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "node/node.h"
@@ -95,7 +96,8 @@ void MemberGroup::tell_version() {
   if (parts_.replica == nullptr) {
     return;  // the log is being replayed
   }
-  const Version version = machine_.table().version();
+  // A program may begin with a version, if none of its members can have an older one.
+  const Version version = std::max(machine_.table().version(), node_.options().host.mesh.cluster_version);
   if (version > parts_.replica->version()) {
     node_.stop_with({ErrorCode::newer_format, "all members had version " + std::to_string(version) +
                                                   ", so the cluster has it now; start this node with that program"});

@@ -15,10 +15,19 @@ constexpr std::uint8_t kTableFormat = 1;
 /// In this format, added fields precede the table. Only later versions write it.
 constexpr std::uint8_t kTableFormatWithAddedFields = 2;
 
+Buffer table_key_in(const state::RecordSpace& space) {
+  return Buffer::adopt(std::string(space.first().view()).append(kTableKey));
+}
+
 }  // namespace
 
-Buffer MemberMachine::key() const {
-  return Buffer::adopt(std::string(state::RecordSpace{group_, generation_}.first().view()).append(kTableKey));
+void MemberMachine::put_record(const state::RecordSpace& space, LogIndex index, const MemberTable& table,
+                               env::RecordBatch& batch) {
+  codec::Writer out;
+  out.u8(kTableFormat);
+  out.u64(index.value());
+  out.bytes(table.save().view());
+  batch.put(table_key_in(space), out.take_buffer());
 }
 
 Result<MemberMachine::State> MemberMachine::decode(ByteView record) const {
@@ -38,7 +47,7 @@ Result<MemberMachine::State> MemberMachine::decode(ByteView record) const {
 
 Result<LogIndex> MemberMachine::recover(Generation generation) {
   generation_ = generation;
-  const Result<std::optional<Buffer>> record = records_.get_blocking(key().view());
+  const Result<std::optional<Buffer>> record = records_.get_blocking(table_key_in({group_, generation_}).view());
   QUORATE_TRY(record);
   const Result<State> found = *record ? decode((*record)->view()) : State();
   QUORATE_TRY(found);
@@ -76,11 +85,7 @@ LogIndex MemberMachine::collect(LogIndex durable, env::RecordBatch& batch) {
     saved_.table.execute(unsaved_.front().second.view());
   }
   saved_.index = durable;
-  codec::Writer out;
-  out.u8(kTableFormat);
-  out.u64(durable.value());
-  out.bytes(saved_.table.save().view());
-  batch.put(key(), out.take_buffer());
+  put_record({group_, generation_}, durable, saved_.table, batch);
   return durable;
 }
 

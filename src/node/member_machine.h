@@ -31,6 +31,10 @@ class MemberMachine final : public state::StateMachine {
   MemberMachine(GroupId group, env::RecordStore& records, Observer& observer)
       : group_(group), records_(records), observer_(observer) {}
 
+  /// Adds the record that has `table` at `index`.
+  static void put_record(const state::RecordSpace& space, LogIndex index, const MemberTable& table,
+                         env::RecordBatch& batch);
+
   [[nodiscard]] const MemberTable& table() const { return live_.table; }
 
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
@@ -56,7 +60,6 @@ class MemberMachine final : public state::StateMachine {
   };
 
   void execute(Buffer command, const state::RequestOrigin& origin);
-  [[nodiscard]] Buffer key() const;
   [[nodiscard]] Result<State> decode(ByteView record) const;
 
   const GroupId group_;

@@ -54,7 +54,8 @@ class GroupService : public service::ReplicatedService {
   [[nodiscard]] static std::unique_ptr<GroupService> make(const service::GroupContext& context, GroupConfig config,
                                                           GroupEnvironment environment);
 
-  /// Makes the machine and loads its saved state, on the machine's lane. Until then the calls below fail with `stopped`.
+  /// Makes the machine and loads its saved state, on the machine's lane. Until then the calls below fail with
+  /// `stopped`.
   virtual void open_machine(v1::detail::MachineType type, Done<void> done) = 0;
 
   // ---- the calls of v1::Group, with its errors. submit() checks the size, and calls the machine's `check`.

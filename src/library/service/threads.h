@@ -1,5 +1,6 @@
 #pragma once
-// The threads of one group, as queues of jobs. The runtime has real threads; the simulator runs the jobs in virtual time.
+// The threads of one group, as queues of jobs. The runtime has real threads; the simulator runs the jobs in virtual
+// time.
 //
 // Invariants:
 //   1. The jobs of one lane run one at a time, in the order of posting, and never inside post().

@@ -1,0 +1,50 @@
+#pragma once
+// The first start of a member that Node::add_member has added: it asks the other members for its identity.
+//
+// It asks again until one of them has executed the addition. So a script may start the member before it adds it.
+// Invariant: it takes no id that, by any answer, is a voter's or has had a directory. That one may have made promises.
+// Deterministic. Owned by the caller, on its loop.
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "env/clock.h"
+#include "env/loop.h"
+#include "env/transport.h"
+#include "library/service/group_service.h"
+#include "net/peer/inquiry.h"
+#include "node/identity.h"
+#include "quorate/options.h"
+
+namespace quorate::library {
+
+class Joining {
+ public:
+  /// Begins at once. `done` is called once, after Options::timeout or a little later. Destroy this object after that
+  /// call.
+  Joining(const v1::Options& options, env::Loop& loop, const env::Clock& clock, env::Transport& transport,
+          Done<node::ClusterIdentity> done);
+  ~Joining() { loop_.cancel(timer_); }
+  Joining(const Joining&) = delete;
+  Joining& operator=(const Joining&) = delete;
+
+ private:
+  void ask(std::uint64_t);
+  void on_answers();
+  [[nodiscard]] v1::Result<node::ClusterIdentity> read_answers() const;
+
+  env::Loop& loop_;
+  const env::Clock& clock_;
+  env::Transport& transport_;
+  const v1::Member self_;
+  const Duration election_timeout_;
+  const Instant deadline_;
+  Done<node::ClusterIdentity> done_;
+  std::vector<std::string> addresses_;
+  std::unique_ptr<peer::Inquiry> inquiry_;
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace quorate::library

@@ -1,0 +1,173 @@
+#include "library/service/member.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "base/text.h"
+
+namespace quorate::library {
+
+Member::Member(MemberConfig config, const group::Environment& environment, MemberOwner& owner)
+    : owner_(owner),
+      group_config_(std::move(config.group)),
+      node_(std::move(config.node), environment, *this),
+      changes_(node_, group_config_.timeout) {}
+
+Member::~Member() { node_.surroundings().loop.cancel(timer_); }
+
+Status Member::start() {
+  auto groups = std::make_unique<MemberGroups>(
+      node_, group_config_,
+      MemberGroups::Hooks{[this](v1::GroupNumber group) -> Threads& { return owner_.threads_of(group); },
+                          [this](v1::GroupNumber group, NodeId leader) { on_leader(group, leader); }});
+  groups_ = groups.get();
+  std::vector<std::unique_ptr<node::Service>> services;
+  services.push_back(std::move(groups));
+  QUORATE_TRY(node_.open(std::move(services)));
+  return node_.start();
+}
+
+// ---- members and leaders --------------------------------------------------------------------------------
+
+std::string Member::name_of(NodeId member) const {
+  const std::vector<consensus::MemberUrls> all = node_.host().member_urls();
+  const auto found = std::ranges::find(all, member, &consensus::MemberUrls::node);
+  return member.is_none() ? "" : found == all.end() ? node_.name_of(member) : member_at(found->urls).name;
+}
+
+/// See joining.h. An empty directory may take only an id that is committed, and that no other directory has had.
+group::JoinAnswer Member::on_join_asked(std::string_view urls) {
+  const service::ClusterMembers& members = node_.roster().members();
+  for (const consensus::MemberUrls& member : members.urls()) {
+    if (member.urls != urls || !members.stored_urls().contains(member.node)) {
+      continue;
+    }
+    const bool is_new = !members.published_name(member.node) && !node_.host().has_met(member.node) &&
+                        !members.status().membership.is_voter(member.node);
+    return {is_new ? group::Standing::member : group::Standing::not_listed};
+  }
+  return {group::Standing::awaited};
+}
+
+void Member::transfer_leadership(v1::GroupNumber group, const std::string& name, Done<void> done) {
+  groups_->with_group(group, name.size(), [this, name, done = std::move(done)](v1::Result<GroupService*> open) mutable {
+    if (!open) {
+      done(open.error());
+      return;
+    }
+    for (const consensus::MemberUrls& member : node_.roster().members().urls()) {
+      if (member_at(member.urls).name == name) {
+        (*open)->transfer_leadership(member.node, std::move(done));
+        return;
+      }
+    }
+    done(v1::Error{v1::ErrorCode::refused, "the cluster has no member '" + name + "'"});
+  });
+}
+
+// ---- status and log -------------------------------------------------------------------------------------
+
+v1::GroupStatus Member::status_of(v1::GroupNumber group) const {
+  const consensus::CoreStatus core = groups_->core_status(group);
+  const MachineStatus machine = groups_->machine_status(group);
+  const NodeId leader = stopped_ ? NodeId() : core.leader;
+  return {.number = group,
+          .leader = name_of(leader),
+          .is_leader = !stopped_ && core.role == consensus::Role::leader,
+          .term = core.term.value(),
+          .applied = machine.applied,
+          .version = machine.version,
+          .stopped = machine.stopped ? machine.stopped : stopped_};
+}
+
+v1::NodeStatus Member::status() const {
+  const service::ClusterMembers& members = node_.roster().members();
+  const consensus::Membership cluster = members.status().membership;
+  v1::NodeStatus status{.name = node_.options().published.name,
+                        .is_ready = node_.is_ready() && !node_.roster().lacks_votes() && !stopped_,
+                        .stopped = stopped_};
+  // A member that has just joined knows the others only from their answer.
+  for (const consensus::MemberUrls& one : cluster.voters.empty() ? node_.host().member_urls() : members.urls()) {
+    v1::Member member = member_at(one.urls);
+    status.members.push_back(
+        {std::move(member.name), std::move(member.address), cluster.is_voter(one.node), members.is_linked(one.node)});
+  }
+  std::ranges::sort(status.members, {}, &v1::MemberStatus::name);
+  for (const v1::GroupNumber group : groups_->opened()) {
+    status.groups.push_back(status_of(group));
+  }
+  return status;
+}
+
+void Member::on_notice(const node::Notice& notice) {
+  std::string line(notice.message);
+  for (const auto& [name, value] : notice.fields) {
+    const std::uint64_t group = name == "group" ? parse_number(value).value_or(0) : 0;
+    const std::string shown = group == 0                     ? value
+                              : GroupId(group) > group_of(0) ? std::to_string(number_of(GroupId(group)))
+                                                             : "members";
+    if (!shown.empty()) {
+      line.append(" ").append(name).append("=").append(shown.contains(' ') ? '"' + shown + '"' : shown);
+    }
+  }
+  owner_.on_log(notice.severity == node::Severity::info      ? v1::Severity::info
+                : notice.severity == node::Severity::warning ? v1::Severity::warning
+                                                             : v1::Severity::error,
+                std::move(line));
+}
+
+void Member::on_ready() { on_notice({.message = "ready", .fields = {{"name", node_.options().published.name}}}); }
+
+void Member::on_leader(v1::GroupNumber group, NodeId leader) {
+  on_notice({.message = leader.is_none() ? "no leader is known" : "new leader",
+             .fields = {{"group", std::to_string(group_of(group).value())}, {"leader", name_of(leader)}}});
+  owner_.on_leader(group, name_of(leader));
+}
+
+// ---- stop -----------------------------------------------------------------------------------------------
+
+void Member::close() {
+  if (!stopped_) {
+    node_.begin_to_stop();
+    begin_to_stop("the node was closed", node_.surroundings().election_timeout);
+  }
+}
+
+void Member::on_failed(const Error& why) {
+  on_notice({node::Severity::error, "this node stops", {{"why", why.text}}});
+  begin_to_stop(why.text, Duration());
+}
+
+void Member::on_removed(std::string_view why) {
+  is_removed_ = true;
+  on_notice({node::Severity::error, "this member was removed from the cluster", {{"why", std::string(why)}}});
+  begin_to_stop("this member was removed from the cluster", Duration());
+}
+
+void Member::begin_to_stop(std::string why, Duration patience) {
+  if (!stopped_) {
+    const node::Surroundings& around = node_.surroundings();
+    stopped_ = {v1::ErrorCode::stopped, std::move(why)};
+    end_by_ = around.clock.now() + patience;
+    timer_ = around.loop.arm(around.clock.now(), Callback<>::to<&Member::end_when_idle>(this));
+  }
+}
+
+void Member::end_when_idle(std::uint64_t) {
+  const node::Surroundings& around = node_.surroundings();
+  const std::vector<peer::LinkStatus> links = node_.host().links();
+  const bool has_others = links.empty() || std::ranges::any_of(links, &peer::LinkStatus::up);
+  if (around.clock.now() < end_by_ && has_others && (node_.leads_others() || groups_->is_answering())) {
+    timer_ = around.loop.arm(around.clock.now() + around.election_timeout / 200,
+                             Callback<>::to<&Member::end_when_idle>(this));
+    return;
+  }
+  timer_ = 0;
+  changes_.shut_down(is_removed_);
+  node_.shut_down();
+  owner_.on_ended();
+}
+
+}  // namespace quorate::library

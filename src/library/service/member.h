@@ -1,0 +1,88 @@
+#pragma once
+// One member of a cluster of the library: a node::Node with the user's groups. v1::Node runs it on a thread, and the
+// simulator in virtual time.
+//
+//   Member member(member_config(options, identity, instance), environment, owner);
+//   QUORATE_TRY(member.start());
+//
+// Invariants:
+//   1. Each call gets exactly one result, at the latest before MemberOwner::on_ended().
+//   2. It ends after close(), after its removal from the cluster, and if its disk fails.
+// Deterministic. All functions are called on the loop. End the groups' lanes before you destroy it (threads.h).
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "library/service/member_changes.h"
+#include "library/service/member_groups.h"
+#include "library/service/member_options.h"
+#include "node/node.h"
+#include "quorate/status.h"
+
+namespace quorate::library {
+
+/// Called on the loop.
+class MemberOwner {
+ public:
+  virtual ~MemberOwner() = default;
+  /// Always the same object for a group; it outlives the member.
+  [[nodiscard]] virtual Threads& threads_of(v1::GroupNumber group) = 0;
+  virtual void on_log(v1::Severity severity, std::string line) = 0;
+  virtual void on_leader(v1::GroupNumber /*group*/, std::string /*leader*/) {}
+  /// Called once. The member is still running: destroy it later.
+  virtual void on_ended() = 0;
+  [[nodiscard]] virtual history::Reading read_syncs() { return {}; }
+};
+
+class Member final : private node::NodeEvents {
+ public:
+  /// The objects of `environment` and `owner` outlive the member.
+  Member(MemberConfig config, const group::Environment& environment, MemberOwner& owner);
+  ~Member() override;
+  Member(const Member&) = delete;
+  Member& operator=(const Member&) = delete;
+
+  /// Blocking: recovers the log and the listed groups. Then it listens.
+  [[nodiscard]] Status start();
+  /// Gives leadership away, and lets calls end that have begun. It takes at most an election timeout.
+  void close();
+
+  // ---- after start()
+
+  [[nodiscard]] MemberGroups& groups() const { return *groups_; }
+  [[nodiscard]] MemberChanges& changes() { return changes_; }
+  /// `group` must be opened.
+  void transfer_leadership(v1::GroupNumber group, const std::string& name, Done<void> done);
+  [[nodiscard]] v1::GroupStatus status_of(v1::GroupNumber group) const;
+  [[nodiscard]] v1::NodeStatus status() const;
+  [[nodiscard]] const node::Node& node() const { return node_; }
+
+ private:
+  // node::NodeEvents
+  void on_notice(const node::Notice& notice) override;
+  void on_ready() override;
+  void on_failed(const Error& why) override;
+  void on_removed(std::string_view why) override;
+  group::JoinAnswer on_join_asked(std::string_view urls) override;
+  [[nodiscard]] history::Reading read_syncs() override { return owner_.read_syncs(); }
+
+  void on_leader(v1::GroupNumber group, NodeId leader);
+  [[nodiscard]] std::string name_of(NodeId member) const;
+  void begin_to_stop(std::string why, Duration patience);
+  void end_when_idle(std::uint64_t);
+
+  MemberOwner& owner_;
+  const GroupConfig group_config_;
+  node::Node node_;
+  MemberGroups* groups_ = nullptr;  ///< owned by the node
+  MemberChanges changes_;
+  std::optional<v1::Error> stopped_;
+  Instant end_by_;
+  env::TimerId timer_ = 0;
+  bool is_removed_ = false;
+};
+
+}  // namespace quorate::library

@@ -1,0 +1,66 @@
+#pragma once
+// Adds and removes members by name. A script may do that at once after a start, twice, and on several members.
+//
+// Each attempt is a read round, a look at the committed members, and then perhaps a request to the leader. A refusal
+// that may pass is tried again until the call's time is over.
+// Invariants:
+//   1. A removal concerns the member that had the name at the first look, never a later one with that name.
+//   2. A removal succeeds only when every group has a majority without that member. So it may then be switched off.
+// Owned by the member, on the loop. Destroy it before the node.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "library/service/group_service.h"
+#include "node/node.h"
+#include "quorate/options.h"
+
+namespace quorate::library {
+
+class MemberChanges {
+ public:
+  static constexpr std::size_t kMostAtOnce = 256;
+
+  MemberChanges(node::Node& node, Duration timeout) : node_(node), timeout_(timeout) {}
+  ~MemberChanges();
+  MemberChanges(const MemberChanges&) = delete;
+  MemberChanges& operator=(const MemberChanges&) = delete;
+
+  void add(v1::Member member, Done<void> done);
+  void remove(std::string name, Done<void> done);
+  /// Ends all changes. If this member was removed, its own removal succeeds.
+  void shut_down(bool is_removed);
+
+ private:
+  struct Change {
+    v1::Member member;  ///< without an address: a removal
+    Done<void> done;
+    Instant deadline{};
+    NodeId leaving{};
+    bool is_with_leader = false;
+    bool may_have_happened = false;  ///< an earlier attempt had no answer
+    env::TimerId timer = 0;
+  };
+
+  void begin(Change change);
+  void attempt(std::uint64_t id);
+  void on_confirmed(std::uint64_t id, const service::Answer& answer);
+  void try_to_add(std::uint64_t id);
+  void try_to_remove(std::uint64_t id);
+  void ask_leader(std::uint64_t id, service::MemberChange wanted);
+  void on_answer(std::uint64_t id, const service::Answer& answer);
+  void try_again(std::uint64_t id, const std::string& why);
+  void end(std::uint64_t id, v1::Result<void> result);
+  /// The members as this node has executed them.
+  [[nodiscard]] std::map<NodeId, v1::Member> committed_members() const;
+  [[nodiscard]] bool do_groups_need_former_members() const;
+
+  node::Node& node_;
+  const Duration timeout_;
+  std::map<std::uint64_t, Change> changes_;
+  std::uint64_t last_id_ = 0;
+};
+
+}  // namespace quorate::library

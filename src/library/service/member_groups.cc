@@ -1,0 +1,228 @@
+#include "library/service/member_groups.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/injected_bug.h"
+#include "library/service/member_options.h"
+#include "node/member_group.h"
+
+namespace quorate::library {
+namespace {
+
+v1::Error stopped_member_error() { return {v1::ErrorCode::stopped, "the node has stopped"}; }
+
+}  // namespace
+
+MemberGroups::MemberGroups(node::Node& node, GroupConfig config, Hooks hooks)
+    : node_(node), config_(std::move(config)), hooks_(std::move(hooks)) {}
+
+// ---- replicas -------------------------------------------------------------------------------------------
+
+Status MemberGroups::open() {
+  node_.member_group()->watch([this] { look_after(Duration()); });
+  return start_listed();
+}
+
+Status MemberGroups::start_listed() {
+  for (const auto& [id, first_members] : node_.member_group()->listed_groups()) {
+    const v1::GroupNumber number = number_of(id);
+    Group& group = groups_[number];
+    if (group.service != nullptr) {
+      continue;
+    }
+    node::GroupSpec spec{.id = id, .first_members = first_members};
+    if (QUORATE_INJECTED_BUG(late_group_begins_with_founders)) {
+      spec.first_members.reset();
+    }
+    group.service = GroupService::make(node_.place_of(spec), config_,
+                                       {node_.environment().files, node_.environment().entropy,
+                                        hooks_.threads_of(number), [this, number] { on_changed(number); }});
+    QUORATE_TRY(node_.start_following_group(*this, spec, *group.service));
+    ++replicas_;
+  }
+  return {};
+}
+
+/// The leader checks a removal against its own replicas. A group that is listed just before the removal would count on
+/// the removed member.
+std::optional<std::string> MemberGroups::needs(NodeId /*member*/) const {
+  const node::MemberGroup& members = *node_.member_group();
+  if (members.may_list_more() || replicas_ < members.listed_groups().size()) {
+    return "a new group may be about to begin";
+  }
+  return std::nullopt;
+}
+
+void MemberGroups::look_after(Duration delay) {
+  const node::Surroundings& around = node_.surroundings();
+  if (!is_stopped_ && (timer_ == 0 || delay == Duration())) {
+    around.loop.cancel(timer_);
+    timer_ = around.loop.arm(around.clock.now() + delay, Callback<>::to<&MemberGroups::look>(this));
+  }
+}
+
+void MemberGroups::look(std::uint64_t) {
+  timer_ = 0;
+  if (const Status started = start_listed(); !started) {
+    node_.stop_with(started.error());
+    return;
+  }
+  const Instant now = node_.surroundings().clock.now();
+  for (auto& [number, group] : groups_) {
+    if (group.type && group.service != nullptr) {
+      open_machine(number, *std::exchange(group.type, std::nullopt), [](const v1::Result<void>&) {});
+    } else if (group.type && !std::exchange(group.is_being_listed, true)) {
+      node_.member_group()->list_group(group_of(number), now + node_.surroundings().election_timeout,
+                                       service::AnswerTo::to<&MemberGroups::on_listing_ended>(this, number));
+    }
+    if (!group.held.empty()) {
+      release(group, now,
+              v1::Error{v1::ErrorCode::not_done,
+                        "group " + std::to_string(number) + " has not started in time: " +
+                            (group.type ? "its first start needs a majority of the members" : "its machine loads")});
+    }
+    if (group.type || !group.held.empty()) {
+      look_after(node_.options().core.heartbeat_interval);
+    }
+  }
+}
+
+void MemberGroups::on_listing_ended(std::uint64_t number, const service::Answer& /*answer*/) {
+  groups_.at(static_cast<v1::GroupNumber>(number)).is_being_listed = false;
+}
+
+// ---- machines -------------------------------------------------------------------------------------------
+
+void MemberGroups::open_group(v1::GroupNumber number, v1::detail::MachineType type, Done<void> done) {
+  if (const Status checked = check_group_number(number); is_stopped_ || !checked) {
+    done(is_stopped_ ? stopped_member_error() : public_error(checked.error()));
+    return;
+  }
+  Group& group = groups_[number];
+  if (std::exchange(group.is_opened, true)) {
+    done(v1::Error{v1::ErrorCode::refused, "group " + std::to_string(number) + " is open already"});
+  } else if (group.service == nullptr) {
+    group.type = std::move(type);
+    look_after(Duration());
+    done({});
+  } else {
+    open_machine(number, std::move(type), std::move(done));
+  }
+}
+
+void MemberGroups::open_machine(v1::GroupNumber number, v1::detail::MachineType type, Done<void> done) {
+  auto on_any_lane = [this, number, &threads = hooks_.threads_of(number),
+                      done = std::move(done)](v1::Result<void> opened) mutable {
+    threads.post(Lane::loop, [this, number, opened] { on_machine_opened(number, opened); });
+    done(std::move(opened));
+  };
+  groups_.at(number).service->open_machine(std::move(type), std::move(on_any_lane));
+}
+
+void MemberGroups::on_machine_opened(v1::GroupNumber number, const v1::Result<void>& opened) {
+  Group& group = groups_.at(number);
+  if (opened) {
+    group.has_machine = true;
+    on_changed(number);
+    release(group, Instant::max(), group.service.get());
+  } else {
+    group.failure = {v1::ErrorCode::stopped, opened.error().text};
+    tell_stop(number);
+    release(group, Instant::max(), *group.failure);
+  }
+}
+
+void MemberGroups::tell_stop(v1::GroupNumber number) {
+  const std::optional<v1::Error> stopped = machine_status(number).stopped;
+  if (stopped && !is_stopped_ && !std::exchange(groups_.at(number).has_told_stop, true)) {
+    node_.surroundings().notify({node::Severity::error,
+                                 "a group has stopped on this member",
+                                 {{"group", std::to_string(group_of(number).value())}, {"why", stopped->text}}});
+  }
+}
+
+void MemberGroups::on_changed(v1::GroupNumber number) {
+  Group& group = groups_.at(number);
+  if (group.has_machine) {
+    tell_stop(number);
+    if (const NodeId leader = core_status(number).leader; leader != std::exchange(group.told_leader, leader)) {
+      hooks_.on_leader(number, leader);
+    }
+  }
+}
+
+// ---- calls ----------------------------------------------------------------------------------------------
+
+void MemberGroups::with_group(v1::GroupNumber number, std::size_t bytes, Done<GroupService*> call) {
+  Group& group = groups_.at(number);
+  if (is_stopped_ || node_.is_stopping() || group.failure) {
+    call(group.failure.value_or(stopped_member_error()));
+  } else if (group.has_machine) {
+    call(group.service.get());
+  } else if (held_bytes_ > config_.max_waiting_bytes) {
+    call(v1::Error{v1::ErrorCode::not_done, "too many calls wait for the start of a group"});
+  } else {
+    held_bytes_ += bytes;
+    group.held.push_back({node_.surroundings().clock.now() + config_.timeout, bytes, std::move(call)});
+    look_after(node_.options().core.heartbeat_interval);
+  }
+}
+
+void MemberGroups::release(Group& group, Instant until, const v1::Result<GroupService*>& result) {
+  while (!group.held.empty() && group.held.front().deadline <= until) {
+    HeldCall held = std::move(group.held.front());
+    group.held.pop_front();
+    held_bytes_ -= held.bytes;
+    held.call(result);
+  }
+}
+
+bool MemberGroups::is_answering() const {
+  return std::ranges::any_of(
+      groups_, [](const auto& one) { return one.second.has_machine && one.second.service->pending() > 0; });
+}
+
+void MemberGroups::shut_down() {
+  close();
+  for (auto& [number, group] : groups_) {
+    release(group, Instant::max(), stopped_member_error());
+    if (group.service != nullptr) {
+      group.service->shut_down();
+    }
+  }
+}
+
+void MemberGroups::close() {
+  is_stopped_ = true;
+  node_.surroundings().loop.cancel(std::exchange(timer_, 0));
+}
+
+// ---- status ---------------------------------------------------------------------------------------------
+
+std::vector<v1::GroupNumber> MemberGroups::opened() const {
+  std::vector<v1::GroupNumber> numbers;
+  for (const auto& [number, group] : groups_) {
+    if (group.is_opened) {
+      numbers.push_back(number);
+    }
+  }
+  return numbers;
+}
+
+MachineStatus MemberGroups::machine_status(v1::GroupNumber number) const {
+  const Group& group = groups_.at(number);
+  MachineStatus status = group.service == nullptr ? MachineStatus() : group.service->status();
+  status.stopped = status.stopped ? status.stopped : group.failure;
+  return status;
+}
+
+consensus::CoreStatus MemberGroups::core_status(v1::GroupNumber number) const {
+  return node_.host().has_group(group_of(number)) ? node_.host().status(group_of(number)) : consensus::CoreStatus();
+}
+
+health::ServiceReport MemberGroups::health() const {
+  return {.start_with = "the library", .way_back = "begin a new cluster from backups, with Node::restore"};
+}
+
+}  // namespace quorate::library

@@ -1,0 +1,98 @@
+#pragma once
+// The library's groups on one member.
+//
+// The first member that opens a group has it listed in the members' group, with the members of that moment. Every
+// member runs a replica of every listed group, also if its user has not opened it. So a group gets a leader whenever
+// the cluster has one, and each check of a change of the members sees all groups.
+//
+// Invariants:
+//   1. A replica starts only with the listed first members. So a group never has two histories.
+//   2. No member is removed while the leader may lack the replica of a listed group.
+//   3. A call waits here until its group's machine is open, its time is over, or the member stops.
+// Owned by the node, on its loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "library/service/group_service.h"
+#include "node/node.h"
+#include "quorate/status.h"
+
+namespace quorate::library {
+
+class MemberGroups final : public node::Service {
+ public:
+  struct Hooks {
+    std::function<Threads&(v1::GroupNumber)> threads_of;
+    std::function<void(v1::GroupNumber, NodeId leader)> on_leader;  ///< only for opened groups
+  };
+
+  MemberGroups(node::Node& node, GroupConfig config, Hooks hooks);
+
+  /// If the group is listed, `done` comes when the machine is open. If not, it comes at once: listing needs a majority.
+  void open_group(v1::GroupNumber number, v1::detail::MachineType type, Done<void> done);
+  /// Gives `call` the service of an opened group; at once if its machine is open. `bytes`: the memory of `call`.
+  void with_group(v1::GroupNumber number, std::size_t bytes, Done<GroupService*> call);
+
+  /// The groups of open_group(), ascending.
+  [[nodiscard]] std::vector<v1::GroupNumber> opened() const;
+  [[nodiscard]] MachineStatus machine_status(v1::GroupNumber number) const;
+  /// Empty while the group is not listed.
+  [[nodiscard]] consensus::CoreStatus core_status(v1::GroupNumber number) const;
+
+  // node::Service
+  [[nodiscard]] std::string name() const override { return "library"; }
+  [[nodiscard]] Status open() override;
+  [[nodiscard]] std::optional<std::string> needs(NodeId member) const override;
+  [[nodiscard]] health::ServiceReport health() const override;
+  [[nodiscard]] bool is_answering() const override;
+  void shut_down() override;
+  void close() override;
+
+ private:
+  struct HeldCall {
+    Instant deadline;
+    std::size_t bytes = 0;
+    Done<GroupService*> call;
+  };
+  struct Group {
+    std::unique_ptr<GroupService> service;        ///< null: it is not listed yet
+    std::optional<v1::detail::MachineType> type;  ///< set while the machine waits for the listing
+    bool is_opened = false;                       ///< by the user
+    bool has_machine = false;                     ///< the service's open_machine() has succeeded
+    bool is_being_listed = false;
+    std::optional<v1::Error> failure;  ///< why the machine could not be opened
+    bool has_told_stop = false;
+    NodeId told_leader;
+    std::deque<HeldCall> held;
+  };
+
+  [[nodiscard]] Status start_listed();
+  void look_after(Duration delay);
+  void look(std::uint64_t);
+  void on_listing_ended(std::uint64_t number, const service::Answer& answer);
+  void open_machine(v1::GroupNumber number, v1::detail::MachineType type, Done<void> done);
+  void on_machine_opened(v1::GroupNumber number, const v1::Result<void>& opened);
+  /// Ends the held calls whose deadline is not after `until`.
+  void release(Group& group, Instant until, const v1::Result<GroupService*>& result);
+  void on_changed(v1::GroupNumber number);
+  void tell_stop(v1::GroupNumber number);
+
+  node::Node& node_;
+  const GroupConfig config_;
+  const Hooks hooks_;
+  std::map<v1::GroupNumber, Group> groups_;
+  std::size_t replicas_ = 0;
+  std::size_t held_bytes_ = 0;
+  env::TimerId timer_ = 0;
+  bool is_stopped_ = false;
+};
+
+}  // namespace quorate::library

@@ -1,0 +1,56 @@
+#pragma once
+// From the user's options to the settings and the identity of a member.
+//
+// The cluster stores each member's name as a second URL: "member://host:port,name://a". So the leader refuses a name
+// that is taken, as it refuses such an address, and a member has its name before it has started.
+// Pure functions.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "library/service/group_config.h"
+#include "net/peer/process_instance.h"
+#include "node/node.h"
+#include "quorate/options.h"
+#include "quorate/result.h"
+
+namespace quorate::library {
+
+inline constexpr v1::GroupNumber kLastGroupNumber = 1'000'000;
+
+/// The ids up to 1,000,000 belong to the node and to Quorate's products (node/README.md).
+[[nodiscard]] constexpr GroupId group_of(v1::GroupNumber number) { return GroupId(1'000'000ULL + number); }
+[[nodiscard]] constexpr v1::GroupNumber number_of(GroupId group) {
+  return static_cast<v1::GroupNumber>(group.value() - group_of(0).value());
+}
+
+[[nodiscard]] std::string urls_of(const v1::Member& member);
+[[nodiscard]] v1::Member member_at(std::string_view urls);
+
+// Each error names the field and its limit. `field`: what the user calls the value.
+[[nodiscard]] Status check_member(const v1::Member& member, const std::string& field);
+[[nodiscard]] Status check_group_number(v1::GroupNumber number);
+[[nodiscard]] Status check_options(const v1::Options& options);
+
+/// An error of opening or restoring, for the user: `refused`, or `io`.
+[[nodiscard]] v1::Error public_error(const Error& error);
+
+// ---- for checked options
+
+/// This member, from Options::members.
+[[nodiscard]] const v1::Member& own_member(const v1::Options& options);
+[[nodiscard]] const consensus::CoreFactory& cores_of(const v1::Options& options);
+/// The identity if this member is one of the first ones.
+[[nodiscard]] node::ClusterIdentity founder_identity(const v1::Options& options);
+
+struct MemberConfig {
+  node::NodeOptions node;
+  GroupConfig group;
+};
+[[nodiscard]] MemberConfig member_config(const v1::Options& options, node::ClusterIdentity identity,
+                                         peer::ProcessInstance instance);
+
+}  // namespace quorate::library
