@@ -1,6 +1,6 @@
 #pragma once
-// The interface of a small replicated service, whatever its state is. The server gives it a front end, and the
-// simulator breaks its nodes.
+// The interface of a service in one group, whatever its state is. Through it, the node runs the group and changes its
+// members.
 //
 // Owned by `server` or `sim`, on the node's loop.
 
@@ -28,12 +28,6 @@ class ReplicatedService {
   /// Connects the service to its replica. Call before Host::start().
   virtual void attach(group::Replica& replica) = 0;
 
-  /// Executes `command` on every replica. On any node. The answer has the reply, and as its revision the log index of
-  /// the command. A time-out means that the command may still be executed.
-  virtual Ticket execute(Buffer command, Instant deadline, AnswerTo to) = 0;
-  /// Answers `query` from a state that has everything that was committed before this call. The answer's revision is the
-  /// log index up to which the state was executed.
-  virtual Ticket read(Buffer query, Instant deadline, AnswerTo to) = 0;
   /// As KvService::change_members().
   virtual Ticket change_members(MemberChange change, Instant deadline, AnswerTo to) = 0;
   /// The client went away: no answer will be given.

@@ -44,12 +44,13 @@ class DirectoryService final : public service::ReplicatedService,
   /// False if it was certainly not sent. A message to this node itself is handled inside the call.
   bool send(NodeId to, const Message& message);
 
+  service::Ticket execute(Buffer command, Instant deadline, service::AnswerTo to);
+  service::Ticket read(Buffer query, Instant deadline, service::AnswerTo to);
+
   // service::ReplicatedService
   [[nodiscard]] state::StateMachine& machine() override { return machine_; }
   [[nodiscard]] group::GroupEvents& events() override { return *this; }
   void attach(group::Replica& replica) override { engine_.attach(replica); }
-  service::Ticket execute(Buffer command, Instant deadline, service::AnswerTo to) override;
-  service::Ticket read(Buffer query, Instant deadline, service::AnswerTo to) override;
   service::Ticket change_members(service::MemberChange change, Instant deadline, service::AnswerTo to) override;
   void abandon(service::Ticket ticket) override { engine_.abandon(ticket); }
   [[nodiscard]] std::size_t pending() const override { return parts_.requests.size(); }

@@ -11,7 +11,7 @@
 #include "consensus/protocols/each_protocol_for_test.h"
 #include "env/memory/record_store.h"
 #include "node/member_group.h"
-#include "service/value_service.h"
+#include "service/request_engine.h"
 #include "testing/runs/run.h"
 #include "testing/world/network.h"
 #include "testing/world/node_directory.h"
@@ -24,18 +24,78 @@ using ChangeKind = service::MemberChange::Kind;
 constexpr GroupId kFirstSum(1'000'000);
 constexpr GroupId kSecondSum(1'000'001);
 
-struct Sum {
-  std::uint64_t sum = 0;
-  Buffer execute(ByteView command) {
-    sum += *parse_number(command);
-    return save();
+/// A service and its state machine. The one record has the applied index and the sum.
+class Sum final : public service::ReplicatedService, private service::ServiceState, private state::StateMachine {
+ public:
+  explicit Sum(const service::GroupContext& at)
+      : records_(at.records),
+        parts_(at.config, at.group, at.self, at.incarnation, at.clock, at.loop, at.traces, *this) {}
+
+  state::StateMachine& machine() override { return *this; }
+  group::GroupEvents& events() override { return engine_; }
+  void attach(group::Replica& replica) override { engine_.attach(replica); }
+  service::Ticket execute(Buffer command, Instant deadline, service::AnswerTo to) {
+    return engine_.write(1, std::move(command), deadline, to);
   }
-  [[nodiscard]] Buffer read(ByteView /*query*/) const { return save(); }
-  [[nodiscard]] Buffer save() const { return Buffer::adopt(std::to_string(sum)); }
-  [[nodiscard]] bool load(ByteView saved) {
-    sum = *parse_number(saved);
-    return true;
+  service::Ticket change_members(service::MemberChange change, Instant deadline, service::AnswerTo to) override {
+    return engine_.change_members(std::move(change), deadline, to);
   }
+  void abandon(service::Ticket ticket) override { engine_.abandon(ticket); }
+  std::size_t pending() const override { return parts_.requests.size(); }
+  void shut_down() override { engine_.shut_down(); }
+
+ private:
+  using Sums = std::map<LogIndex, std::uint64_t>;  ///< the sum at each applied index
+
+  static Sums decode(ByteView record) {
+    const std::vector<std::string_view> words = split(record, ' ');
+    return {{LogIndex(*parse_number(words[0])), *parse_number(words[1])}};
+  }
+  Buffer key() const { return state::RecordSpace{parts_.group, generation_}.first(); }
+
+  void serve(service::Request& read) override { parts_.finish(read, service::Outcome::ok); }
+  std::optional<Version> first_version_of(std::uint8_t, ByteView) const override { return 0; }
+
+  Result<LogIndex> recover(Generation generation) override {
+    generation_ = generation;
+    sums_ = decode(records_.get_blocking(key().view())->value_or(Buffer::copy_of("0 0")).view());
+    return applied();
+  }
+  state::Execution apply(const EntryId& id, const Buffer& bytes, state::Work& work, Callback<>) override {
+    const state::Command command = *state::decode_command(bytes.view());
+    work.spend(1);
+    skip(id.index);
+    sums_[id.index] += *parse_number(command.request);
+    if (service::Request* request = engine_.on_applied(command.header.request)) {
+      engine_.complete(*request, {.body = Buffer::adopt(std::to_string(sums_[id.index]))});
+    }
+    return state::Execution::done;
+  }
+  void skip(LogIndex index) override { sums_.emplace(index, sums_.rbegin()->second); }
+  LogIndex applied() const override { return sums_.rbegin()->first; }
+  LogIndex collect(LogIndex durable, env::RecordBatch& batch) override {
+    batch.put(key(), Buffer::adopt(std::to_string(durable.value()) + " " + std::to_string(sums_.at(durable))));
+    return durable;
+  }
+  void begin_restore(Generation generation) override { restored_generation_ = generation; }
+  Status restore(ByteView, ByteView record) override {
+    restored_ = decode(record);
+    return {};
+  }
+  Result<LogIndex> finish_restore() override { return restored_.begin()->first; }
+  void adopt_restored() override {
+    generation_ = restored_generation_;
+    sums_ = restored_;
+    engine_.on_state_replaced();
+  }
+  void abandon_restore() override {}
+  void hash_into(Hasher& hasher) const override { hasher.add(sums_.rbegin()->second); }
+
+  env::RecordStore& records_;
+  service::Parts parts_;
+  service::RequestEngine engine_{parts_};
+  Generation generation_, restored_generation_;
+  Sums sums_, restored_;
 };
 
 /// Has a sum in each of its groups.
@@ -48,13 +108,13 @@ struct Sums final : node::Service {
   void shut_down() override {}
 
   Status add(GroupId group) {
-    sums[group] = service::value_service<Sum>(node.place_of({.id = group}));
+    sums[group] = std::make_unique<Sum>(node.place_of({.id = group}));
     return node.start_following_group(*this, {.id = group}, *sums[group]);
   }
   void on_removed(std::uint64_t group) { sums.erase(GroupId(group)); }
 
   node::Node& node;
-  std::map<GroupId, std::unique_ptr<service::ReplicatedService>> sums;
+  std::map<GroupId, std::unique_ptr<Sum>> sums;
 };
 
 class NodeWithoutProduct : public testing::TestWithParam<const consensus::Protocol*>, public TraceSink {
@@ -171,7 +231,7 @@ class NodeWithoutProduct : public testing::TestWithParam<const consensus::Protoc
   }
   void on_answer(std::uint64_t, const service::Answer& answer) { answer_ = answer; }
   std::string add(std::uint32_t index, const char* number, GroupId group = kFirstSum) {
-    service::ReplicatedService& sum = *at(index).sums->sums.at(group);
+    Sum& sum = *at(index).sums->sums.at(group);
     return std::string(await([&](auto to) { sum.execute(Buffer::copy_of(number), Instant::max(), to); }).body.view());
   }
   service::Outcome change(std::uint32_t index, ChangeKind kind, std::uint32_t member) {

@@ -1,6 +1,6 @@
 #pragma once
 // The store of znodes on top of the request engine, without clients. It tells the engine how sessions expire and what
-// the leader decides, and it serves the commands and queries of tools (ReplicatedService::execute() and read()).
+// the leader decides, and it serves the commands and queries of tools (ZnodeService::execute() and read()).
 //
 // Owned by the service, on the loop.
 

@@ -56,6 +56,14 @@ class ZnodeService : public ReplicatedService {
   virtual ZnodeConnection& connect(const ZnodeConnect& request, std::vector<znode::Identity> identities,
                                    ZnodeClient& client) = 0;
 
+  // For tools, which have no session (znode::ToolCommand).
+  /// Executes `command` on every replica. On any node. The answer has the reply, and as its revision the log index of
+  /// the command. A time-out means that the command may still be executed.
+  virtual Ticket execute(Buffer command, Instant deadline, AnswerTo to) = 0;
+  /// Answers `query` from a state that has everything that was committed before this call. The answer's revision is the
+  /// log index up to which the state was executed.
+  virtual Ticket read(Buffer query, Instant deadline, AnswerTo to) = 0;
+
   [[nodiscard]] virtual ZnodeStats stats() const = 0;
 
   /// See group::Replica::pin_records().

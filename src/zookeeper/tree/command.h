@@ -84,7 +84,7 @@ struct ExpireCommand {
   std::uint64_t attachment = 0;  ///< if the session has a later attachment, the client has reconnected
 };
 
-/// A request without a client session, from ReplicatedService::apply() or read(). Access lists do not apply.
+/// A request without a client session, from ZnodeService::execute() or read(). Access lists do not apply.
 struct ToolCommand {
   std::int32_t operation = 0;
   ByteView body;
