@@ -1,8 +1,11 @@
 """A disk whose power a test can cut. kill -9 keeps the page cache and so proves nothing about syncs; this removes it."""
 
 import os
+import shutil
 import subprocess
 import time
+
+import pytest
 
 IMAGE_BYTES = 1 << 30
 
@@ -41,3 +44,20 @@ class PowerDomain:
         if os.path.ismount(self.mount_point):
             self.unmount()
         self.image.unlink()
+
+
+def three_domains(directory):
+    """The body of a fixture with a disk for each of three nodes. Skips the test if this machine cannot make them."""
+    if os.geteuid() != 0 or shutil.which("mkfs.xfs") is None:
+        pytest.skip("power loss needs root and xfsprogs")
+    domains = []
+    try:
+        for name in ("n1", "n2", "n3"):
+            domains.append(PowerDomain(directory, name))
+    except (subprocess.CalledProcessError, OSError) as error:
+        for domain in domains:
+            domain.remove()
+        pytest.skip(f"this machine has no loop devices: {error}")
+    yield domains
+    for domain in domains:
+        domain.remove()

@@ -4,14 +4,11 @@ kill -9 keeps the page cache and proves nothing about syncs. Shutting XFS down w
 disables the sync with a preloaded library and must find lost writes. Otherwise the first one would prove nothing.
 """
 
-import os
-import shutil
-import subprocess
 import time
 
 import pytest
 
-from power import PowerDomain, run
+from power import run, three_domains
 from processes import Cluster
 from verdict import judge
 from workload import Workload
@@ -25,19 +22,7 @@ int sync_file_range(int fd, long a, long b, unsigned c) { (void)fd; (void)a; (vo
 
 @pytest.fixture
 def power(tmp_path):
-    if os.geteuid() != 0 or shutil.which("mkfs.xfs") is None:
-        pytest.skip("power loss needs root and xfsprogs")
-    domains = []
-    try:
-        for name in ("n1", "n2", "n3"):
-            domains.append(PowerDomain(tmp_path, name))
-    except (subprocess.CalledProcessError, OSError) as error:
-        for domain in domains:
-            domain.remove()
-        pytest.skip(f"this machine has no loop devices: {error}")
-    yield domains
-    for domain in domains:
-        domain.remove()
+    yield from three_domains(tmp_path)
 
 
 def lose_all_power(tmp_path, domains, rounds, environment=None):

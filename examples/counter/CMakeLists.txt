@@ -1,0 +1,14 @@
+# A project of its own: copy this folder, and build it against an installed Quorate.
+cmake_minimum_required(VERSION 3.16)
+project(counter LANGUAGES CXX)
+set(CMAKE_CXX_STANDARD 17)
+
+find_package(quorate 0.2 REQUIRED)
+
+add_executable(counter counter.cc)
+target_link_libraries(counter PRIVATE quorate::quorate)
+
+enable_testing()
+add_executable(counter_test counter_test.cc)
+target_link_libraries(counter_test PRIVATE quorate::simulate)
+add_test(NAME counter_test COMMAND counter_test)

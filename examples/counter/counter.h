@@ -1,0 +1,17 @@
+#pragma once
+// A machine in memory: a number, and commands that add to it.
+
+#include <cstdlib>
+#include <string>
+
+#include <quorate/machine.h>
+
+struct Counter {
+  long value = 0;
+
+  std::string apply(quorate::Step, std::string_view amount) {
+    return std::to_string(value += std::atol(std::string(amount).c_str()));
+  }
+  void save(std::ostream& out) const { out << value; }
+  void load(std::istream& in) { in >> value; }
+};

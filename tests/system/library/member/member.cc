@@ -1,0 +1,119 @@
+// A member with two groups of Store, for tests. Its arguments are NAME=VALUE (options_of). Each line of its input is a
+// call (call_group, call_node). It answers with one line: `ok` and the value, or the error's code and text.
+
+#include <iostream>
+#include <map>
+#include <sstream>
+#include <string>
+
+#include <quorate/node.h>
+
+#include "store.h"
+
+namespace {
+
+using Arguments = std::map<std::string, std::string>;
+
+template <class T = std::string>
+T next(std::istream& words) {
+  T word{};
+  words >> word;
+  return word;
+}
+
+std::string rest(std::istream& words) {
+  std::string text;
+  std::getline(words >> std::ws, text);
+  return text;
+}
+
+std::string line_of(const quorate::Error& error) {
+  const char* const codes[] = {"not_done", "unknown", "refused", "session_expired", "stopped", "io"};
+  return codes[static_cast<int>(error.code)] + (" " + error.text);
+}
+std::string line_of(const quorate::Result<void>& result) { return result ? "ok" : line_of(result.error()); }
+std::string line_of(const quorate::Result<std::string>& result) {
+  return result ? "ok " + *result : line_of(result.error());
+}
+std::string line_of(const quorate::Result<std::uint64_t>& result) {
+  return result ? "ok " + std::to_string(*result) : line_of(result.error());
+}
+
+template <class M>
+std::string call_group(const quorate::Group<M>& group, const std::string& verb, std::istream& words) {
+  if (verb == "submit") return line_of(group.submit(rest(words)).get());
+  if (verb == "once") {
+    const quorate::Once once{next<std::uint64_t>(words), next<std::uint64_t>(words)};
+    return line_of(group.submit(rest(words), once).get());
+  }
+  if (verb == "read") return line_of(group.read(&M::describe).get());
+  if (verb == "read_local") return line_of(group.read_local(&M::describe).get());
+  if (verb == "open_session") return line_of(group.open_session().get());
+  if (verb == "close_session") return line_of(group.close_session(next<std::uint64_t>(words)).get());
+  if (verb == "transfer") return line_of(group.transfer_leadership(next(words)).get());
+  if (verb == "backup") return line_of(group.backup(rest(words)).get());
+  const quorate::GroupStatus status = group.status();
+  if (status.stopped) return line_of(*status.stopped);
+  if (verb == "leader") return "ok " + status.leader;
+  if (verb == "term") return "ok " + std::to_string(status.term);
+  throw std::invalid_argument("no call " + verb);
+}
+
+std::string call_node(const quorate::Node& node, const std::string& verb, std::istream& words) {
+  if (verb == "add_member") return line_of(node.add_member({next(words), next(words)}).get());
+  if (verb == "remove_member") return line_of(node.remove_member(next(words)).get());
+  const quorate::NodeStatus status = node.status();
+  if (status.stopped) return line_of(*status.stopped);
+  if (verb != "voters") throw std::invalid_argument("no call " + verb);
+  std::string line = "ok";
+  for (const quorate::MemberStatus& member : status.members) line += member.is_voter ? " " + member.name : "";
+  return line;
+}
+
+/// A line begins with the number of a group, or with 0 for the node.
+template <class M>
+void serve(quorate::Node node, bool is_broken) {
+  const quorate::Group<M> groups[] = {node.group<M>(1, is_broken).value(), node.group<M>(2, is_broken).value()};
+  for (std::string line; std::getline(std::cin, line);) {
+    std::istringstream words(line);
+    const auto number = next<int>(words);
+    const std::string verb = next(words);
+    std::cout << (number == 0 ? call_node(node, verb, words) : call_group(groups[number - 1], verb, words))
+              << std::endl;
+  }
+}
+
+quorate::Options options_of(Arguments& arguments) {
+  quorate::Options options;
+  options.name = arguments["name"];
+  options.directory = options.name;
+  std::istringstream members(arguments["members"]);
+  for (quorate::Member member; members >> member.name >> member.address;) options.members.push_back(member);
+  options.join = arguments["join"] == "True";
+  options.apply_on_loop = arguments["apply_on_loop"] == "True";
+  if (arguments["protocol"] == "multi_paxos") options.protocol = quorate::Protocol::multi_paxos;
+  if (arguments["protocol"] == "zab") options.protocol = quorate::Protocol::zab;
+  if (arguments.count("key") != 0) options.tls = {arguments["certificate"], arguments["key"], arguments["authority"]};
+  if (arguments.count("timeout_ms") != 0)
+    options.timeout = std::chrono::milliseconds(std::stoi(arguments["timeout_ms"]));
+  if (arguments.count("election_timeout_ms") != 0) {
+    options.election_timeout = std::chrono::milliseconds(std::stoi(arguments["election_timeout_ms"]));
+  }
+  options.save_after_bytes = 64 << 10;
+  options.on_log = [](quorate::Severity, std::string_view line) { std::cerr << std::string(line) + "\n"; };
+  return options;
+}
+
+}  // namespace
+
+int main(int count, char** words) {
+  Arguments arguments;
+  for (int i = 1; i < count; ++i) {
+    const std::string word = words[i];
+    arguments[word.substr(0, word.find('='))] = word.substr(word.find('=') + 1);
+  }
+  const quorate::Options options = options_of(arguments);
+  if (arguments.count("restore") != 0) quorate::Node::restore(options, {{1, arguments["restore"]}}).value();
+  const auto run = arguments["version"] == "2" ? serve<Store<2>> : serve<Store<1>>;
+  run(quorate::Node::open(options).value(), arguments["broken"] == "True");
+}
