@@ -14,6 +14,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 PACKAGES = ROOT / "build" / "package"
 sys.path.insert(0, str(ROOT / "tests" / "harness"))
 
+from library_members import check_counter  # noqa: E402
 from processes import free_ports  # noqa: E402
 
 
@@ -56,13 +57,24 @@ def standalone(tmp_path):
 
 
 def test_debian_package(tmp_path):
-    package = the_package("*.deb")
+    package = the_package("quorate_*.deb")
     said = subprocess.run(["lintian", "--fail-on", "error", package], capture_output=True, text=True)
     assert said.returncode == 0, said.stdout
     run("dpkg", "-x", package, tmp_path / "root")
     assert (tmp_path / "root/usr/bin/etcd").readlink() == pathlib.Path("quorate")
     client, flags = serve_flags(tmp_path / "data")
     write_and_read([tmp_path / "root/usr/bin/quorate", *flags], client, tmp_path / "log")
+
+
+def test_the_example_in_the_package_of_the_library_builds_and_runs(tmp_path):
+    package = the_package("libquorate-dev_*.deb")
+    said = subprocess.run(["lintian", "--fail-on", "error", package], capture_output=True, text=True)
+    assert said.returncode == 0, said.stdout
+    run("dpkg", "-x", package, tmp_path / "root")
+    usr = tmp_path / "root/usr"
+    run("cmake", "-S", usr / "share/doc/libquorate-dev/examples/counter", "-B", tmp_path / "counter", f"-DCMAKE_PREFIX_PATH={usr}")
+    run("cmake", "--build", tmp_path / "counter", "--target", "counter")
+    check_counter(tmp_path / "counter/counter", tmp_path)
 
 
 def test_the_units_sandbox_and_settings_are_known_to_systemd(tmp_path):
