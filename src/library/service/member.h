@@ -58,6 +58,8 @@ class Member final : private node::NodeEvents {
   void transfer_leadership(v1::GroupNumber group, const std::string& name, Done<void> done);
   [[nodiscard]] v1::GroupStatus status_of(v1::GroupNumber group) const;
   [[nodiscard]] v1::NodeStatus status() const;
+  /// Empty for none.
+  [[nodiscard]] std::string name_of(NodeId member) const;
   [[nodiscard]] const node::Node& node() const { return node_; }
 
  private:
@@ -70,7 +72,6 @@ class Member final : private node::NodeEvents {
   [[nodiscard]] history::Reading read_syncs() override { return owner_.read_syncs(); }
 
   void on_leader(v1::GroupNumber group, NodeId leader);
-  [[nodiscard]] std::string name_of(NodeId member) const;
   void begin_to_stop(std::string why, Duration patience);
   void end_when_idle(std::uint64_t);
 

@@ -1,0 +1,61 @@
+#include "library/runtime/group_handle.h"
+
+#include <algorithm>
+
+namespace quorate::library {
+
+template <class T, class Begin>
+v1::Pending<T> GroupHandle::call(std::size_t bytes, Begin begin) {
+  auto promise = std::make_shared<v1::detail::Promise<T>>(executor_);
+  inbox_->call_group(number_, bytes,
+                     [done = done_of(promise), begin = std::move(begin)](v1::Result<GroupService*> group) mutable {
+                       group ? begin(**group, std::move(done)) : done(group.error());
+                     });
+  return v1::Pending<T>(std::move(promise));
+}
+
+v1::Pending<std::string> GroupHandle::submit(std::string command, std::optional<v1::Once> once) {
+  const std::size_t bytes = command.size();
+  return call<std::string>(bytes, [command = std::move(command), once](GroupService& group, Done<std::string> done) {
+    group.submit(command, once, std::move(done));
+  });
+}
+
+void GroupHandle::read(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) {
+  inbox_->call_group(number_, 0, [query = std::move(query), is_linearizable](v1::Result<GroupService*> group) mutable {
+    group ? (*group)->query(std::move(query), is_linearizable) : query->fail(group.error());
+  });
+}
+
+v1::Pending<std::uint64_t> GroupHandle::open_session() {
+  return call<std::uint64_t>(
+      0, [](GroupService& group, Done<std::uint64_t> done) { group.open_session(std::move(done)); });
+}
+
+v1::Pending<void> GroupHandle::close_session(std::uint64_t session) {
+  return call<void>(0,
+                    [session](GroupService& group, Done<void> done) { group.close_session(session, std::move(done)); });
+}
+
+v1::Pending<void> GroupHandle::transfer_leadership(std::string member) {
+  return begin_on_member(*inbox_, executor_,
+                         [number = number_, name = std::move(member)](Member& own, Done<void> done) {
+                           own.transfer_leadership(number, name, std::move(done));
+                         });
+}
+
+v1::Pending<std::uint64_t> GroupHandle::backup(v1::Path file) {
+  return call<std::uint64_t>(0, [file = std::move(file)](GroupService& group, Done<std::uint64_t> done) {
+    group.backup(file, std::move(done));
+  });
+}
+
+v1::GroupStatus GroupHandle::status() const {
+  if (auto status = inbox_->ask([this](const Member& member) { return member.status_of(number_); })) {
+    return std::move(*status);
+  }
+  const v1::NodeStatus last = inbox_->last_status();
+  return *std::ranges::find(last.groups, number_, &v1::GroupStatus::number);
+}
+
+}  // namespace quorate::library

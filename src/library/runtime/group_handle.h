@@ -1,0 +1,59 @@
+#pragma once
+// What a v1::Group points to. It turns each call into one for the loop, and may outlive its node.
+//
+// Any thread.
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "library/runtime/inbox.h"
+#include "quorate/group.h"
+
+namespace quorate::library {
+
+/// A completion callback that gives its result to `promise`.
+template <class T>
+[[nodiscard]] Done<T> done_of(std::shared_ptr<v1::detail::Promise<T>> promise) {
+  return [promise = std::move(promise)](v1::Result<T> result) { promise->set(std::move(result)); };
+}
+
+/// A call of the member. `begin(Member&, Done<void>)` runs on the loop, and the user's callback on `executor`.
+template <class Begin>
+[[nodiscard]] v1::Pending<void> begin_on_member(Inbox& inbox, std::shared_ptr<v1::detail::Executor> executor,
+                                                Begin begin) {
+  auto promise = std::make_shared<v1::detail::Promise<void>>(std::move(executor));
+  inbox.call_member([done = done_of(promise), begin = std::move(begin)](v1::Result<Member*> member) mutable {
+    member ? begin(**member, std::move(done)) : done(member.error());
+  });
+  return v1::Pending<void>(std::move(promise));
+}
+
+class GroupHandle final : public v1::detail::AnyGroup {
+ public:
+  GroupHandle(v1::GroupNumber number, std::shared_ptr<Inbox> inbox, std::shared_ptr<v1::detail::Executor> executor)
+      : number_(number), inbox_(std::move(inbox)), executor_(std::move(executor)) {}
+
+  [[nodiscard]] std::shared_ptr<v1::detail::Executor> executor() const override { return executor_; }
+  v1::Pending<std::string> submit(std::string command, std::optional<v1::Once> once) override;
+  void read(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) override;
+  v1::Pending<std::uint64_t> open_session() override;
+  v1::Pending<void> close_session(std::uint64_t session) override;
+  v1::Pending<void> transfer_leadership(std::string member) override;
+  v1::Pending<std::uint64_t> backup(v1::Path file) override;
+  [[nodiscard]] v1::GroupStatus status() const override;
+
+ private:
+  /// `begin(GroupService&, Done<T>)` runs on the loop.
+  template <class T, class Begin>
+  [[nodiscard]] v1::Pending<T> call(std::size_t bytes, Begin begin);
+
+  const v1::GroupNumber number_;
+  const std::shared_ptr<Inbox> inbox_;
+  const std::shared_ptr<v1::detail::Executor> executor_;
+};
+
+}  // namespace quorate::library

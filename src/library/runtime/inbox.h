@@ -1,0 +1,98 @@
+#pragma once
+// The way from any thread to a node's loop. All that waits crosses in one batch, with at most one wake-up.
+//
+// Invariants:
+//   1. Each call runs exactly once: on the loop, or with an error on the calling thread.
+//   2. The waiting calls take at most kMostBytes, but one always fits.
+//   3. The loop itself adds without a system call. Yet a chain of callbacks cannot keep its iteration from ending.
+// Shared by the node and its handles, so it may outlive the loop.
+
+#include <cstddef>
+#include <functional>
+#include <future>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "env/posix/loop.h"
+#include "library/runtime/lane_thread.h"
+#include "library/service/member.h"
+
+namespace quorate::library {
+
+class Inbox final : public v1::detail::Executor {
+ public:
+  static constexpr std::size_t kMostBytes = 32U << 20;
+  static constexpr std::size_t kBytesOfACall = 256;  ///< with its promise, and without its command
+
+  explicit Inbox(env_posix::EventLoop& loop) : loop_(loop), poster_(loop.shared_poster()) {}
+
+  // ---- on any thread
+
+  /// See MemberGroups::with_group(). `bytes`: the size of its command.
+  void call_group(v1::GroupNumber group, std::size_t bytes, Done<GroupService*> call);
+  /// Not counted against the limit, so that status() works under any load. The member has limits for these calls.
+  void call_member(Done<Member*> call);
+  /// False after close(); `job` is then unchanged.
+  bool add(Job&& job);
+
+  /// Waits for the result of `function(const Member&)`. Nothing after close().
+  template <class Function>
+  [[nodiscard]] auto ask(Function function) {
+    using Answer = std::optional<std::invoke_result_t<Function&, const Member&>>;
+    if (is_current()) {
+      return member_ == nullptr ? Answer() : Answer(function(*member_));
+    }
+    std::promise<Answer> promise;
+    std::future<Answer> answer = promise.get_future();
+    call_member([&function, promise = std::move(promise)](v1::Result<Member*> member) mutable {
+      promise.set_value(member ? Answer(function(**member)) : Answer());
+    });
+    return answer.get();
+  }
+  /// The argument of close().
+  [[nodiscard]] v1::NodeStatus last_status() const;
+
+  [[nodiscard]] bool is_current() const override { return current_executor() == this; }
+  void post(std::function<void()> work) override;
+
+  // ---- on the loop
+
+  void open(Member& member) { member_ = &member; }
+  void begin_iteration() { batches_in_iteration_ = 0; }
+  /// From now on calls fail with `last.stopped`, which must be set.
+  void close(v1::NodeStatus last);
+
+ private:
+  struct GroupCall {
+    v1::GroupNumber group = 0;
+    std::size_t bytes = 0;
+    Done<GroupService*> call;
+  };
+  struct Batch {
+    std::vector<Job> jobs;
+    std::vector<Done<Member*>> member_calls;
+    std::vector<GroupCall> group_calls;
+  };
+
+  /// Unlocks.
+  void schedule(std::unique_lock<std::mutex>& lock);
+  void run_batch(std::uint64_t);
+
+  env_posix::EventLoop& loop_;  ///< used only on the loop, until close()
+  const std::shared_ptr<env_posix::Poster> poster_;
+  Member* member_ = nullptr;
+  unsigned batches_in_iteration_ = 0;
+  Batch running_;  ///< empty between batches; kept for its memory
+
+  mutable std::mutex mutex_;  ///< guards the members below
+  Batch waiting_;
+  std::size_t waiting_bytes_ = 0;
+  bool is_scheduled_ = false;
+  v1::NodeStatus last_;  ///< never changes once `stopped` is set
+};
+
+}  // namespace quorate::library

@@ -1,0 +1,126 @@
+#include "library/runtime/metrics.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <string_view>
+
+#include "base/text.h"
+
+namespace quorate::library {
+namespace {
+
+/// Collects the samples by metric, because those of one metric must be adjacent.
+class MetricsText {
+ public:
+  /// A name that ends with "_total" is a counter. `labels`: `key="value"`, or empty.
+  void add(const std::string& name, std::string_view help, std::uint64_t value, const std::string& labels = "") {
+    lines_of(name, help, name.ends_with("_total") ? "counter" : "gauge") += sample(name, labels, std::to_string(value));
+  }
+
+  void add_times(const std::string& name, std::string_view help, const Histogram& nanoseconds) {
+    std::string& lines = lines_of(name, help, "histogram");
+    std::uint64_t count = 0;
+    for (std::size_t i = 0; i < nanoseconds.counts().size(); ++i) {
+      count += nanoseconds.counts()[i];
+      const std::string bound = i < nanoseconds.bounds().size() ? seconds(nanoseconds.bounds()[i]) : "+Inf";
+      lines += sample(name + "_bucket", label("le", bound), std::to_string(count));
+    }
+    lines += sample(name + "_sum", "", seconds(nanoseconds.sum())) + sample(name + "_count", "", std::to_string(count));
+  }
+
+  [[nodiscard]] std::string text() const {
+    return join(lines_, "", [](const auto& one) { return one.second; });
+  }
+
+  [[nodiscard]] static std::string label(std::string_view key, std::string_view value) {
+    std::string text = std::string(key) + "=\"";
+    for (const char one : value) {
+      text.append(one == '"' || one == '\\' ? "\\" : "").push_back(one);
+    }
+    return text + '"';
+  }
+
+ private:
+  /// Without floating point, whose text would depend on the program's locale.
+  static std::string seconds(std::int64_t nanoseconds) {
+    constexpr std::int64_t kSecond = 1'000'000'000;
+    std::string text =
+        std::to_string(nanoseconds / kSecond) + "." + std::to_string(kSecond + nanoseconds % kSecond).substr(1);
+    return text.erase(std::max(text.find_last_not_of('0'), text.find('.') + 1) + 1);
+  }
+  static std::string sample(const std::string& name, const std::string& labels, const std::string& value) {
+    return name + (labels.empty() ? "" : "{" + labels + "}") + " " + value + "\n";
+  }
+  std::string& lines_of(const std::string& name, std::string_view help, std::string_view type) {
+    std::string& lines = lines_[name];
+    if (lines.empty()) {
+      lines = "# HELP " + name + " " + std::string(help) + "\n# TYPE " + name + " " + std::string(type) + "\n";
+    }
+    return lines;
+  }
+
+  std::map<std::string, std::string> lines_;
+};
+
+void add_node_state(MetricsText& out, bool is_ready, bool is_stopped) {
+  out.add("quorate_node_ready", "1 if the cluster knows that this member runs, and it has its votes.", is_ready);
+  out.add("quorate_node_stopped", "1 if this node was closed or removed, or has failed.", is_stopped);
+}
+
+void add_group_metrics(MetricsText& out, const Member& member, const v1::GroupStatus& group) {
+  const std::string of = MetricsText::label("group", std::to_string(group.number));
+  const MachineStatus machine = member.groups().machine_status(group.number);
+  const bool has_replica = member.node().host().has_group(group_of(group.number));
+  out.add("quorate_group_has_leader", "1 if this member knows a leader.", !group.leader.empty(), of);
+  out.add("quorate_group_is_leader", "1 if this member leads.", group.is_leader, of);
+  out.add("quorate_group_stopped", "1 if the group has stopped on this member.", group.stopped.has_value(), of);
+  out.add("quorate_group_term", "The term, ballot or epoch.", group.term, of);
+  out.add("quorate_group_leader_changes_total", "How often a new leader became known.",
+          has_replica ? member.node().observer_of(group_of(group.number)).leader_changes() : 0, of);
+  out.add("quorate_group_commit_index", "The last committed log entry. An entry may have many commands.",
+          member.groups().core_status(group.number).commit.value(), of);
+  out.add("quorate_group_applied_index", "Step::index of the last applied command.", group.applied, of);
+  out.add("quorate_group_version", "Step::version of the next command.", group.version, of);
+  out.add("quorate_group_saves_total", "Saves or commits of the machine.", machine.saves, of);
+  out.add("quorate_group_saved_bytes", "The last saved state, without a machine's own files.", machine.saved_bytes, of);
+}
+
+void add_link_metrics(MetricsText& out, const Member& member) {
+  for (const peer::LinkStatus& link : member.node().host().links()) {
+    const std::string to = MetricsText::label("member", member.name_of(link.node));
+    out.add("quorate_peer_linked", "1 if there is a connection to that member.", link.up, to);
+    out.add("quorate_peer_link_losses_total", "How often the connection ended.", link.losses, to);
+    out.add("quorate_peer_sent_bytes_total", "Bytes sent to that member.", link.sent_bytes, to);
+    out.add("quorate_peer_received_bytes_total", "Bytes received from that member.", link.received_bytes, to);
+  }
+}
+
+}  // namespace
+
+std::string metrics_of(const Member& member, const env_posix::PosixFiles& files) {
+  MetricsText out;
+  const v1::NodeStatus status = member.status();
+  add_node_state(out, status.is_ready, status.stopped.has_value());
+  out.add("quorate_members", "Members of the cluster, with or without a vote.", status.members.size());
+  for (const v1::GroupStatus& group : status.groups) {
+    add_group_metrics(out, member, group);
+  }
+  add_link_metrics(out, member);
+  const group::Host& host = member.node().host();
+  out.add("quorate_log_written_bytes_total", "Bytes written to the log.", host.log_stats().bytes_written);
+  out.add("quorate_log_live_segments", "Log segments that are still needed.", host.log_stats().live_segments);
+  out.add("quorate_log_damaged_places", "Damaged places in the log, found at start.", host.recovery().damage.size());
+  out.add("quorate_groups_in_repair", "Groups whose replica on this member waits for repair by other members.",
+          host.groups_in_repair());
+  out.add_times("quorate_log_sync_duration_seconds", "The time of each sync of the log.", files.write_times().syncs);
+  return out.text();
+}
+
+std::string metrics_of_stopped_node() {
+  MetricsText out;
+  add_node_state(out, /*is_ready=*/false, /*is_stopped=*/true);
+  return out.text();
+}
+
+}  // namespace quorate::library

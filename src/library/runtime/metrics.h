@@ -1,0 +1,16 @@
+#pragma once
+// A node's metrics in the text format of Prometheus. The server's writer needs prometheus-cpp, so it is not used here.
+//
+// Called on the loop.
+
+#include <string>
+
+#include "env/posix/files.h"
+#include "library/service/member.h"
+
+namespace quorate::library {
+
+[[nodiscard]] std::string metrics_of(const Member& member, const env_posix::PosixFiles& files);
+[[nodiscard]] std::string metrics_of_stopped_node();
+
+}  // namespace quorate::library

@@ -1,0 +1,100 @@
+// The functions of the public headers that are not inline.
+
+#include "quorate/node.h"
+
+#include <filesystem>
+#include <stdexcept>
+#include <system_error>
+#include <thread>
+
+#include "library/runtime/directory.h"
+#include "library/runtime/runtime.h"
+#include "library/service/member_options.h"
+
+namespace quorate::v1 {
+namespace {
+
+/// The program may change its working directory later.
+Result<Options> checked_with_absolute_paths(Options options) {
+  if (const quorate::Status checked = library::check_options(options); !checked) {
+    return library::public_error(checked.error());
+  }
+  std::error_code error;
+  const Path here = std::filesystem::current_path(error);
+  options.directory = here / options.directory;
+  if (!options.directory.has_filename()) {
+    options.directory = options.directory.parent_path();
+  }
+  if (options.tls) {
+    options.tls = Tls{here / options.tls->certificate, here / options.tls->key, here / options.tls->authority};
+  }
+  return options;
+}
+
+}  // namespace
+
+void detail::throw_error(const Error& error) { throw std::runtime_error(error.text); }
+
+class Node::Runtime final : public library::Runtime {
+ public:
+  using library::Runtime::Runtime;
+};
+
+Result<Node> Node::open(const Options& options) {
+  Result<Options> checked = checked_with_absolute_paths(options);
+  if (!checked) {
+    return checked.error();
+  }
+  auto loop = env_posix::EventLoop::make();
+  if (!loop) {
+    return library::public_error(loop.error());
+  }
+  Node node(std::make_unique<Runtime>(std::move(*checked), std::move(*loop)));
+  if (const Result<void> started = node.runtime_->start(); !started) {
+    return started.error();
+  }
+  return node;
+}
+
+Result<void> Node::restore(const Options& options, const std::map<GroupNumber, Path>& backups) {
+  const Result<Options> checked = checked_with_absolute_paths(options);
+  if (!checked) {
+    return checked.error();
+  }
+  const quorate::Status restored = library::restore_directory(*checked, backups);
+  return restored ? Result<void>() : library::public_error(restored.error());
+}
+
+Node::Node(std::unique_ptr<Runtime> runtime) : runtime_(std::move(runtime)) {}
+Node::Node(Node&& other) noexcept = default;
+
+Node& Node::operator=(Node&& other) noexcept {
+  Node replaced(std::move(other));
+  std::swap(runtime_, replaced.runtime_);
+  return *this;
+}
+
+/// A callback may hold the last reference to its node. Its thread cannot wait for itself, so another thread does.
+Node::~Node() {
+  close();  // callbacks may use this object until that ends
+  if (runtime_ != nullptr && detail::is_library_thread()) {
+    std::thread([runtime = std::move(runtime_)] { runtime->close(); }).detach();
+  }
+}
+
+void Node::close() {
+  if (runtime_ != nullptr) {
+    runtime_->close();
+  }
+}
+
+Result<std::shared_ptr<detail::AnyGroup>> Node::open_group(GroupNumber number, detail::MachineType type) {
+  return runtime_->open_group(number, std::move(type));
+}
+
+Pending<void> Node::add_member(Member member) const { return runtime_->add_member(std::move(member)); }
+Pending<void> Node::remove_member(std::string name) const { return runtime_->remove_member(std::move(name)); }
+NodeStatus Node::status() const { return runtime_->status(); }
+std::string Node::metrics() const { return runtime_->metrics(); }
+
+}  // namespace quorate::v1

@@ -1,0 +1,311 @@
+// The public interface, with real threads, sockets and files. It is also the test for ThreadSanitizer.
+
+#include "quorate/node.h"
+
+#include <algorithm>
+#include <atomic>
+#include <coroutine>
+#include <cstdlib>
+#include <future>
+#include <map>
+#include <mutex>
+#include <set>
+#include <thread>
+
+#include <gtest/gtest.h>
+#include <unistd.h>
+
+#include "net/tls/certificates_for_test.h"
+
+namespace quorate::v1 {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct Counter {
+  std::string apply(Step /*step*/, std::string_view add) {
+    return std::to_string(value += std::stol(std::string(add)));
+  }
+  void save(std::ostream& out) const { out << value; }
+  void load(std::istream& in) { in >> value; }
+  long value = 0;
+};
+
+long value_in(const Counter& counter) { return counter.value; }
+
+template <class T>
+std::optional<ErrorCode> code_of(const Result<T>& result) {
+  return result ? std::nullopt : std::optional(result.error().code);
+}
+
+/// The limit only keeps a broken test from hanging.
+bool eventually(const std::function<bool()>& is_so) {
+  for (int look = 0; look < 6000 && !is_so(); ++look) {
+    std::this_thread::sleep_for(10ms);
+  }
+  return is_so();
+}
+
+/// A busy machine causes elections, so every call may have to be repeated.
+template <class Call>
+auto patiently(Call call) {
+  auto result = call().get();
+  for (int attempt = 0;
+       attempt < 100 && (code_of(result) == ErrorCode::not_done || code_of(result) == ErrorCode::unknown); ++attempt) {
+    std::this_thread::sleep_for(20ms);
+    result = call().get();
+  }
+  return std::move(result).value();
+}
+
+struct Detached {
+  struct promise_type {
+    Detached get_return_object() { return {}; }
+    std::suspend_never initial_suspend() { return {}; }
+    std::suspend_never final_suspend() noexcept { return {}; }
+    void return_void() {}
+    void unhandled_exception() { std::abort(); }
+  };
+};
+
+Detached add_ones(Group<Counter> group, Once once, std::uint64_t count, std::promise<void> ended) {
+  while (once.number <= count) {
+    Pending<std::string> pending = group.submit("1", once);
+    const Result<std::string> reply = co_await pending;
+    once.number += reply ? 1U : 0U;
+  }
+  ended.set_value();
+}
+
+class NodeThreads : public testing::Test {
+ protected:
+  NodeThreads() { EXPECT_NE(::mkdtemp(root_.data()), nullptr); }
+  ~NodeThreads() override {
+    nodes_.clear();
+    std::filesystem::remove_all(root_);
+  }
+
+  /// Each test process has a loopback address of its own, so it needs no search for free ports.
+  static Member member(const std::string& name) {
+    const auto pid = static_cast<unsigned>(::getpid());
+    return {name, "127." + std::to_string(1 + (pid >> 16)) + "." + std::to_string(pid >> 8 & 255) + "." +
+                      std::to_string(pid & 255) + ":" + std::to_string(7000 + name[0])};
+  }
+  Options options_of(const std::string& name) {
+    Options options = common_;
+    options.name = name;
+    options.directory = root_ + "/" + name;
+    options.on_log = [this, name](Severity /*severity*/, std::string_view line) {
+      const std::lock_guard lock(mutex_);
+      log_ += name + ": " + std::string(line) + "\n";
+    };
+    options.on_leader = [this](GroupNumber /*group*/, std::string_view leader) {
+      const std::lock_guard lock(mutex_);
+      leaders_.emplace(leader);
+    };
+    return options;
+  }
+  Node& open(const Options& options) {
+    return nodes_.insert_or_assign(options.name, Node::open(options).value()).first->second;
+  }
+  Node& join(const std::string& name, const std::string& running) {
+    Options options = options_of(name);
+    options.members = {member(name), member(running)};
+    options.join = true;
+    Node& node = open(options);
+    EXPECT_TRUE(eventually([&] { return node.status().is_ready; }));
+    return node;
+  }
+  std::vector<Group<Counter>> open_all() {
+    std::vector<Group<Counter>> groups;
+    for (const Member& one : common_.members) {
+      groups.push_back(open(options_of(one.name)).group<Counter>(1).value());
+    }
+    return groups;
+  }
+  static std::string add_once(const Group<Counter>& group, const std::string& number) {
+    const Once once{patiently([&] { return group.open_session(); }), 1};
+    return patiently([&] { return group.submit(number, once); });
+  }
+  static long value_of(const Group<Counter>& group) {
+    return patiently([&] { return group.read(value_in); });
+  }
+  void TearDown() override {
+    const std::lock_guard lock(mutex_);
+    EXPECT_FALSE(HasFailure()) << log_;
+  }
+
+  std::string root_ = std::filesystem::temp_directory_path() / "quorate-node-XXXXXX";
+  Options common_{
+      .members = {member("a"), member("b"), member("c")}, .election_timeout = 300ms, .save_after_bytes = 2000};
+  std::mutex mutex_;
+  std::string log_;
+  std::set<std::string> leaders_;
+  std::map<std::string, Node> nodes_;
+};
+
+class NodeThreadsOfEachProtocol : public NodeThreads, public testing::WithParamInterface<Protocol> {};
+INSTANTIATE_TEST_SUITE_P(All, NodeThreadsOfEachProtocol,
+                         testing::Values(Protocol::raft, Protocol::multi_paxos, Protocol::zab));
+
+TEST_P(NodeThreadsOfEachProtocol, EveryCallWorksFromSeveralThreadsAndTheStateSurvives) {
+  constexpr std::uint64_t kEach = 30;
+  common_.protocol = GetParam();
+  common_.apply_on_loop = GetParam() == Protocol::zab;
+  std::vector<Group<Counter>> groups = open_all();
+  const auto client = [&](const Group<Counter>& group, const Group<Counter>& other, const Node& node) {
+    const std::uint64_t session = patiently([&] { return group.open_session(); });
+    for (Once once{session, 1}; once.number <= kEach; ++once.number) {
+      const std::string reply = patiently([&] { return group.submit("1", once); });
+      EXPECT_EQ(patiently([&] { return other.submit("1", once); }), reply);
+      EXPECT_GE(value_of(other), std::stol(reply));
+      EXPECT_GE(patiently([&] { return group.read_local(value_in); }), std::stol(reply));
+      EXPECT_EQ(node.status().members.size(), 3U);
+      EXPECT_TRUE(node.metrics().contains("quorate_group_applied_index{group=\"1\"} "));
+    }
+    std::promise<void> ended;
+    std::future<void> end = ended.get_future();
+    add_ones(group, {session, kEach + 1}, 2 * kEach, std::move(ended));
+    end.get();
+    patiently([&] { return other.close_session(session); });
+  };
+  {
+    std::vector<std::jthread> clients;
+    for (std::size_t i = 0; i < 6; ++i) {
+      clients.emplace_back(client, groups[i % 3], groups[(i + 1) % 3],
+                           std::cref(nodes_.at(common_.members[i % 3].name)));
+    }
+    patiently([&] { return groups[0].transfer_leadership("b"); });
+  }
+  EXPECT_EQ(code_of(groups[0].transfer_leadership("nobody").get()), ErrorCode::refused);
+  EXPECT_EQ(code_of(nodes_.at("a").group<Counter>(1)), ErrorCode::refused);
+  EXPECT_TRUE(eventually([&] {
+    const std::lock_guard lock(mutex_);
+    return leaders_.contains("b");
+  }));
+  patiently([&] { return groups[2].backup(root_ + "/backup"); });
+
+  nodes_.clear();
+  groups = open_all();
+  EXPECT_EQ(add_once(groups[1], "1"), std::to_string(12 * kEach + 1));
+
+  nodes_.clear();
+  common_.members = {member("d"), member("e")};
+  for (const Member& one : common_.members) {
+    Node::restore(options_of(one.name), {{1, root_ + "/backup"}}).value();
+  }
+  groups = open_all();
+  EXPECT_EQ(value_of(groups[0]), static_cast<long>(12 * kEach));
+  patiently([&] { return nodes_.at("d").add_member(member("f")); });
+  EXPECT_EQ(add_once(join("f", "e").group<Counter>(1).value(), "2"), std::to_string(12 * kEach + 2));
+}
+
+TEST_F(NodeThreads, AllFoundersAreReplacedThoughOnlyOneHasOpenedTheGroup) {
+  for (const Member& one : common_.members) {
+    open(options_of(one.name));
+  }
+  EXPECT_EQ(add_once(nodes_.at("c").group<Counter>(1).value(), "5"), "5");
+  for (const auto& [leaving, coming] : {std::pair("a", "d"), std::pair("b", "e"), std::pair("c", "f")}) {
+    const Node& asked = nodes_.at(leaving == std::string("a") ? "b" : "d");
+    const Member added = member(coming);
+    Pending<void> twice = nodes_.at(leaving).add_member(added);
+    patiently([&] { return asked.add_member(added); });
+    EXPECT_NE(code_of(twice.get()), ErrorCode::refused);
+    join(coming, leaving);
+    const std::string name = leaving;
+    twice = nodes_.at(name).remove_member(name);
+    patiently([&] { return asked.remove_member(name); });
+    EXPECT_NE(code_of(twice.get()), ErrorCode::refused);
+    EXPECT_TRUE(name != "a" || eventually([&] { return nodes_.at(name).status().stopped.has_value(); }));
+    nodes_.erase(name);
+  }
+  EXPECT_EQ(code_of(nodes_.at("d").add_member({"e", "elsewhere:1"}).get()), ErrorCode::refused);
+  EXPECT_EQ(add_once(nodes_.at("e").group<Counter>(1).value(), "1"), "6");
+  EXPECT_EQ(add_once(nodes_.at("f").group<Counter>(2).value(), "7"), "7");
+  EXPECT_EQ(value_of(nodes_.at("d").group<Counter>(2).value()), 7);
+
+  nodes_.erase("f");
+  std::filesystem::remove_all(root_ + "/f");
+  Options emptied = options_of("f");
+  emptied.members = {member("f"), member("d")};
+  emptied.join = true;
+  emptied.timeout = 1ms;
+  EXPECT_TRUE(eventually([&] { return code_of(Node::open(emptied)) == ErrorCode::refused; }));
+}
+
+TEST_F(NodeThreads, EachCallInFlightEndsWhenTheNodeCloses) {
+  for (const bool on_loop : {false, true}) {
+    common_.apply_on_loop = on_loop;
+    const std::vector<Group<Counter>> groups = open_all();
+    const long before = value_of(groups[0]);
+    std::atomic<long> begun = 0;
+    std::atomic<long> ended = 0;
+    std::atomic<long> applied = 0;
+    std::atomic<long> perhaps = 0;
+    std::atomic<bool> is_stopped = false;
+    const auto flood = [&] {
+      while (!is_stopped) {
+        begun += 2;
+        groups[0].read(value_in).then([&](const Result<long>& /*value*/) { ++ended; });
+        groups[0].submit("1").then([&](const Result<std::string>& reply) {
+          applied += reply ? 1 : 0;
+          perhaps += code_of(reply) == ErrorCode::unknown ? 1 : 0;
+          is_stopped = groups[0].status().stopped.has_value();
+          ++ended;
+        });
+        while (begun > ended + 500) {
+          std::this_thread::sleep_for(1ms);
+        }
+      }
+    };
+    {
+      const std::jthread first(flood);
+      const std::jthread second(flood);
+      EXPECT_TRUE(eventually([&] { return applied > 1000; }));
+      const std::jthread closer([&] { nodes_.at("a").close(); });
+      nodes_.at("a").close();
+    }
+    nodes_.erase("a");
+    EXPECT_EQ(ended, begun);
+    EXPECT_EQ(code_of(groups[0].submit("1").get()), ErrorCode::stopped);
+    const long added = value_of(groups[1]) - before;
+    EXPECT_GE(added, applied);
+    EXPECT_LE(added, applied + perhaps);
+    nodes_.clear();
+  }
+}
+
+TEST_F(NodeThreads, OnlyMembersWithACertificateAreLinked) {
+  const tls::CertificateFolder files;
+  const std::string address = member("a").address;
+  files.issue("member", {.hosts = {address.substr(0, address.find(':'))}});
+  const Node& plain = open(options_of("c"));
+  common_.tls = Tls{files.path("member.pem"), files.path("member-key.pem"), files.path("ca.pem")};
+  open(options_of("a"));
+  EXPECT_EQ(add_once(open(options_of("b")).group<Counter>(1).value(), "3"), "3");
+  EXPECT_EQ(std::ranges::count(plain.status().members, true, &MemberStatus::is_linked), 1);
+}
+
+TEST_F(NodeThreads, AWrongOptionIsNamed) {
+  const auto refusal = [&](const std::function<void(Options&)>& change) {
+    Options options = options_of("a");
+    change(options);
+    const Result<Node> node = Node::open(options);
+    return node ? "" : node.error().text;
+  };
+  EXPECT_TRUE(refusal([](Options& o) { o.name = "z"; }).contains("Options::name"));
+  EXPECT_TRUE(refusal([](Options& o) { o.members[1].address = "host"; }).contains("Options::members[1].address"));
+  EXPECT_TRUE(refusal([](Options& o) { o.election_timeout = 1ms; }).contains("from 50 to 50000 ms"));
+  EXPECT_TRUE(refusal([](Options& o) { o.tls = Tls{"no", "such", "files"}; }).contains("Options::tls"));
+  EXPECT_EQ(code_of(open(options_of("a")).group<Counter>(0)), ErrorCode::refused);
+  EXPECT_TRUE(refusal([](Options& /*o*/) {}).contains("in use"));
+  nodes_.clear();
+  EXPECT_TRUE(refusal([](Options& o) { o.name = "b"; }).contains("belongs to 'a'"));
+  EXPECT_TRUE(refusal([](Options& o) { o.protocol = Protocol::zab; }).contains("Options::protocol"));
+  EXPECT_EQ(code_of(Node::restore(options_of("a"), {{1, "backup"}})), ErrorCode::refused);
+  EXPECT_EQ(code_of(Node::restore(options_of("b"), {{1, root_ + "/missing"}})), ErrorCode::io);
+  EXPECT_TRUE(std::filesystem::is_empty(root_ + "/b"));
+}
+
+}  // namespace
+}  // namespace quorate::v1

@@ -1,0 +1,221 @@
+#include "library/runtime/runtime.h"
+
+#include <system_error>
+#include <utility>
+
+#include "base/text.h"
+#include "library/runtime/directory.h"
+#include "library/runtime/group_handle.h"
+#include "library/runtime/metrics.h"
+#include "library/service/joining.h"
+
+namespace quorate::library {
+namespace {
+
+/// If the user's callback is slower than the node, further lines are dropped.
+constexpr std::size_t kMostWaitingLines = 10'000;
+
+v1::Error thread_error(const std::system_error& refused) {
+  return {v1::ErrorCode::io, std::string("cannot start a thread: ") + refused.what()};
+}
+
+}  // namespace
+
+Runtime::GroupLanes::GroupLanes(v1::GroupNumber group, Inbox& the_loop)
+    : loop(the_loop),
+      machine(std::make_shared<LaneThread>("machine-" + std::to_string(group))),
+      saving("saving-" + std::to_string(group)),
+      transfer("transfer-" + std::to_string(group)) {}
+
+void Runtime::GroupLanes::post(Lane lane, Job job) {
+  switch (lane) {
+    case Lane::loop: loop.add(std::move(job)); return;
+    case Lane::machine: machine->add(std::move(job)); return;
+    case Lane::saving: saving.add(std::move(job)); return;
+    case Lane::transfer: transfer.add(std::move(job)); return;
+  }
+}
+
+Runtime::Runtime(v1::Options options, std::unique_ptr<env_posix::EventLoop> loop)
+    : options_(std::move(options)), loop_(std::move(loop)), inbox_(std::make_shared<Inbox>(*loop_)) {}
+
+// ---- on any thread --------------------------------------------------------------------------------------
+
+v1::Result<void> Runtime::start() {
+  std::promise<v1::Result<void>> started;
+  std::future<v1::Result<void>> result = started.get_future();
+  try {
+    thread_ = start_library_thread("quorate-loop", *inbox_,
+                                   [this, started = std::move(started)]() mutable { run(std::move(started)); });
+  } catch (const std::system_error& refused) {
+    return thread_error(refused);
+  }
+  return result.get();
+}
+
+void Runtime::close() {
+  inbox_->call_member([](v1::Result<Member*> member) {
+    if (member) {
+      (*member)->close();
+    }
+  });
+  if (current_executor() == nullptr) {
+    const std::lock_guard lock(closing_);
+    if (thread_.joinable()) {
+      thread_.join();
+    }
+  }
+}
+
+v1::Result<std::shared_ptr<v1::detail::AnyGroup>> Runtime::open_group(v1::GroupNumber number,
+                                                                      v1::detail::MachineType type) {
+  if (current_executor() != nullptr) {
+    return v1::Error{v1::ErrorCode::refused, "Node::group cannot wait inside a machine or a callback"};
+  }
+  if (const Status checked = check_group_number(number); !checked) {
+    return public_error(checked.error());
+  }
+  std::shared_ptr<v1::detail::Executor> executor = inbox_;
+  const auto begin = [&](Member& member, Done<void> done) {
+    if (!options_.apply_on_loop) {
+      try {
+        threads_of(number).machine->add([] {});  // starts the thread while an error can still be returned
+      } catch (const std::system_error& refused) {
+        done(thread_error(refused));
+        return;
+      }
+      executor = threads_of(number).machine;
+    }
+    member.groups().open_group(number, std::move(type), std::move(done));
+  };
+  if (const v1::Result<void> opened = begin_on_member(*inbox_, events_, begin).get(); !opened) {
+    return opened.error();
+  }
+  return std::shared_ptr<v1::detail::AnyGroup>(std::make_shared<GroupHandle>(number, inbox_, std::move(executor)));
+}
+
+v1::Pending<void> Runtime::add_member(v1::Member member) {
+  return begin_on_member(*inbox_, events_, [member = std::move(member)](Member& own, Done<void> done) {
+    own.changes().add(member, std::move(done));
+  });
+}
+
+v1::Pending<void> Runtime::remove_member(std::string name) {
+  return begin_on_member(*inbox_, events_, [name = std::move(name)](Member& own, Done<void> done) {
+    own.changes().remove(name, std::move(done));
+  });
+}
+
+v1::NodeStatus Runtime::status() {
+  std::optional<v1::NodeStatus> status = inbox_->ask([](const Member& member) { return member.status(); });
+  return status ? std::move(*status) : inbox_->last_status();
+}
+
+std::string Runtime::metrics() {
+  std::optional<std::string> text =
+      inbox_->ask([this](const Member& member) { return metrics_of(member, *parts_->files); });
+  return text ? std::move(*text) : metrics_of_stopped_node();
+}
+
+// ---- on the loop's thread -------------------------------------------------------------------------------
+
+void Runtime::run(std::promise<v1::Result<void>> started) {
+  parts_ = std::make_unique<Parts>();
+  v1::Result<node::ClusterIdentity> identity = find_identity();
+  const Status running = identity ? start_member(std::move(*identity)) : Status();
+  if (identity && running) {
+    inbox_->open(*parts_->member);
+    started.set_value({});
+    while (!has_ended_) {
+      inbox_->begin_iteration();
+      loop_->run_once(Duration::max());
+    }
+    inbox_->close(parts_->member->status());
+  } else {
+    const v1::Error error = identity ? public_error(running.error()) : identity.error();
+    inbox_->close({.stopped = error});
+    started.set_value(error);
+  }
+  for (auto& [group, lanes] : parts_->lanes) {
+    lanes.machine->end();
+    lanes.saving.end();
+    lanes.transfer.end();
+  }
+  parts_.reset();
+  loop_.reset();
+  events_->end();
+}
+
+v1::Result<node::ClusterIdentity> Runtime::find_identity() {
+  Result<std::unique_ptr<Links>> links =
+      Links::make(options_, *loop_, [this](std::string line) { on_log(v1::Severity::warning, std::move(line)); });
+  Result<std::optional<node::ClusterIdentity>> stored = stored_identity(options_);
+  if (!links || !stored) {
+    return public_error(links ? stored.error() : links.error());
+  }
+  parts_->links = std::move(*links);
+  if (*stored || !options_.join) {
+    return *stored ? std::move(**stored) : founder_identity(options_);
+  }
+  std::optional<v1::Result<node::ClusterIdentity>> told;
+  const Joining joining(options_, *loop_, *loop_, parts_->links->transport(),
+                        [&told](v1::Result<node::ClusterIdentity> identity) { told = std::move(identity); });
+  while (!told) {
+    loop_->run_once(Duration::max());
+  }
+  return std::move(*told);
+}
+
+Status Runtime::start_member(node::ClusterIdentity identity) {
+  Parts& parts = *parts_;
+  Result<env_posix::DataDirectory> directory = open_directory(options_, identity);
+  QUORATE_TRY(directory);
+  parts.directory = std::move(*directory);
+  identity.cluster = parts.directory->cluster();
+  const std::string known_at = member_at(join(identity.find(identity.self)->peer_urls, ",")).address;
+  if (known_at != own_member(options_).address) {
+    on_log(v1::Severity::warning, "the other members look for this one at " + known_at +
+                                      "; to move it, remove it and add it again with an empty directory");
+  }
+  Result<std::unique_ptr<env_posix::PosixFiles>> files = env_posix::PosixFiles::open(options_.directory, *loop_);
+  QUORATE_TRY(files);
+  parts.files = std::move(*files);
+  Result<std::unique_ptr<RecordFile>> records = RecordFile::open(*parts.files, *loop_, *loop_, parts.entropy);
+  QUORATE_TRY(records);
+  parts.records = std::move(*records);
+  const peer::ProcessInstance instance{parts.directory->incarnation(), parts.directory->birth(), parts.entropy.next()};
+  parts.member = std::make_unique<Member>(
+      member_config(options_, std::move(identity), instance),
+      group::Environment{*loop_, *loop_, parts.entropy, *parts.files, parts.links->transport(), *parts.records, *this},
+      static_cast<MemberOwner&>(*this));
+  return parts.member->start();
+}
+
+Runtime::GroupLanes& Runtime::threads_of(v1::GroupNumber group) {
+  return parts_->lanes.try_emplace(group, group, *inbox_).first->second;
+}
+
+void Runtime::on_log(v1::Severity severity, std::string line) {
+  if (options_.on_log && waiting_lines_ < kMostWaitingLines) {
+    ++waiting_lines_;
+    events_->add([this, severity, line = std::move(line)] {
+      --waiting_lines_;
+      options_.on_log(severity, line);
+    });
+  }
+}
+
+void Runtime::on_leader(v1::GroupNumber group, std::string leader) {
+  if (options_.on_leader) {
+    events_->add([this, group, leader = std::move(leader)] { options_.on_leader(group, leader); });
+  }
+}
+
+history::Reading Runtime::read_syncs() {
+  const env_posix::FileStats& stats = parts_->files->stats();
+  return {.syncs = stats.syncs.load(),
+          .sync_time = Duration(stats.sync_nanoseconds.load()),
+          .longest_sync = parts_->files->take_longest_sync()};
+}
+
+}  // namespace quorate::library

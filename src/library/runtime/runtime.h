@@ -1,0 +1,96 @@
+#pragma once
+// The threads of one node, and the parts on its loop.
+//
+// Invariants:
+//   1. The loop's thread makes, runs and destroys all parts. So a node that has failed or was removed frees its port
+//   and
+//      its directory without close().
+//   2. Without Options::apply_on_loop, the loop runs no callback of the user and applies no command.
+//   3. At the end the inbox closes first, so no other thread waits for the loop while the loop waits for that thread.
+// Owned by v1::Node. The public functions are for any thread.
+
+#include <atomic>
+#include <cstddef>
+#include <future>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <thread>
+
+#include "env/posix/data_directory.h"
+#include "env/posix/entropy.h"
+#include "env/posix/files.h"
+#include "library/runtime/inbox.h"
+#include "library/runtime/lane_thread.h"
+#include "library/runtime/links.h"
+#include "library/state/record_file.h"
+
+namespace quorate::library {
+
+class Runtime : private MemberOwner, private TraceSink {
+ public:
+  /// `options` are checked.
+  Runtime(v1::Options options, std::unique_ptr<env_posix::EventLoop> loop);
+  ~Runtime() override { close(); }
+  Runtime(const Runtime&) = delete;
+  Runtime& operator=(const Runtime&) = delete;
+
+  /// Starts the loop's thread, and waits until the member listens.
+  [[nodiscard]] v1::Result<void> start();
+  /// On a thread of the library it does not wait.
+  void close();
+
+  [[nodiscard]] v1::Result<std::shared_ptr<v1::detail::AnyGroup>> open_group(v1::GroupNumber number,
+                                                                             v1::detail::MachineType type);
+  [[nodiscard]] v1::Pending<void> add_member(v1::Member member);
+  [[nodiscard]] v1::Pending<void> remove_member(std::string name);
+  [[nodiscard]] v1::NodeStatus status();
+  [[nodiscard]] std::string metrics();
+
+ private:
+  struct GroupLanes final : Threads {
+    GroupLanes(v1::GroupNumber group, Inbox& the_loop);
+    void post(Lane lane, Job job) override;
+
+    Inbox& loop;
+    const std::shared_ptr<LaneThread> machine;
+    LaneThread saving;
+    LaneThread transfer;
+  };
+  /// In the order in which they are made.
+  struct Parts {
+    env_posix::SystemEntropy entropy;
+    std::optional<env_posix::DataDirectory> directory;
+    std::unique_ptr<env_posix::PosixFiles> files;
+    std::unique_ptr<RecordFile> records;
+    std::unique_ptr<Links> links;
+    std::map<v1::GroupNumber, GroupLanes> lanes;
+    std::unique_ptr<Member> member;
+  };
+
+  // On the loop's thread.
+  void run(std::promise<v1::Result<void>> started);
+  [[nodiscard]] v1::Result<node::ClusterIdentity> find_identity();
+  [[nodiscard]] Status start_member(node::ClusterIdentity identity);
+  [[nodiscard]] GroupLanes& threads_of(v1::GroupNumber group) override;
+  void on_log(v1::Severity severity, std::string line) override;
+  void on_leader(v1::GroupNumber group, std::string leader) override;
+  void on_ended() override { has_ended_ = true; }
+  [[nodiscard]] history::Reading read_syncs() override;
+  void trace(const TraceEvent& /*event*/) override {}
+
+  const v1::Options options_;
+  std::unique_ptr<env_posix::EventLoop> loop_;
+  const std::shared_ptr<Inbox> inbox_;
+  /// For log lines, news of leaders, and the callbacks of the node's own calls.
+  const std::shared_ptr<LaneThread> events_ = std::make_shared<LaneThread>("quorate-events");
+  std::atomic<std::size_t> waiting_lines_{0};
+  std::unique_ptr<Parts> parts_;
+  bool has_ended_ = false;
+  std::mutex closing_;
+  std::thread thread_;
+};
+
+}  // namespace quorate::library
