@@ -127,7 +127,7 @@ void EngineWriter::write() {
       has_more = has_more || (client->account.written < limit && batch.ops.size() > before);
       wait_flush(*client);
     }
-    client->account.waits_write = client->account.written < client->applied();
+    client->account.waits_write = client->account.written < client->collectable();
     if (client->account.waits_write) {
       // The client's log is still being synced, or it has more records than one iteration may write.
       to_write_.push_back(client);

@@ -30,6 +30,8 @@ class EngineClient {
  public:
   virtual ~EngineClient() = default;
   [[nodiscard]] virtual LogIndex applied() const = 0;
+  /// The index that collect() will reach without further entries.
+  [[nodiscard]] virtual LogIndex collectable() const { return applied(); }
   /// See state::StateMachine::additional_writes().
   [[nodiscard]] virtual std::uint64_t additional_writes() const = 0;
   /// The last index whose records may be written now: executed, and durable in the log.

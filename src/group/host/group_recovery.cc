@@ -10,6 +10,7 @@
 #include "group/host/recovered_state.h"
 #include "group/host/restored_log.h"
 #include "group/host/sole_member.h"
+#include "group/machine/file_machine.h"
 #include "group/machine/record_space.h"
 #include "group/range_groups.h"
 #include "group/snapshot/receiver.h"
@@ -82,6 +83,11 @@ std::vector<NodeId> members_in(const ReplicaStart& start) {
 
 bool has_records(env::RecordStore& records, GroupId group) {
   return !highest_generation(records, group, Generation()).is_none();
+}
+
+bool has_damaged_files(const state::StateMachine* machine) {
+  const auto* files = dynamic_cast<const state::FileMachine*>(machine);
+  return files != nullptr && files->is_damaged();
 }
 
 /// Changes `group` as the log was changed by PayloadRepair::replace_payloads().
@@ -164,7 +170,8 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, st
   std::vector<storage::LogEntry> lost = lacking(recovered, records.applied);
   storage::RecoveredGroup whole = lost.empty() ? storage::RecoveredGroup() : recovered;
   const bool is_lost_only_now = recovered.state_lost;
-  LogRepair rest = repair_log(recovered, records.applied, config_.records_quarantined || config.may_be_blank);
+  LogRepair rest = repair_log(recovered, records.applied,
+                              config_.records_quarantined || config.may_be_blank || has_damaged_files(machine));
   if (config.may_be_blank && !is_lost_only_now && rest.loss.kind == consensus::Loss::Kind::promises) {
     logged_.note_earlier_damage();
   }

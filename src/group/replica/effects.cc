@@ -50,6 +50,7 @@ void ReplicaImpl::carry_out(Persist& effect) {
 
 void ReplicaImpl::on_loss_repaired() {
   events_.on_loss_repaired();
+  drop_old_files();
   if (const Status dropped = receiver_.drop_others(); !dropped) {
     node_.owner.on_fatal(dropped.error());
   }
@@ -174,6 +175,7 @@ void ReplicaImpl::carry_out(RoleChanged& effect) {
     proposals_.forgive_bytes();
     stages_.on_leadership_lost();
     sender_.cancel_all();
+    openings_.clear();
   }
   if (proposals_.has_batch()) {
     drop_batch();

@@ -31,6 +31,7 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, NodeParts& node, const ReplicaLimit
       terms_rise_(start.terms_rise),
       limits_(limits),
       machine_(machine),
+      files_(dynamic_cast<state::FileMachine*>(&machine)),
       events_(events),
       proposals_(start.terms_rise, node.proposed_bytes),
       throttle_(limits.throttle),
@@ -50,6 +51,9 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, NodeParts& node, const ReplicaLimit
       base_membership_(std::move(start.membership)),
       changes_(std::move(start.changes)) {
   applier_.know_committed(secured_);
+  if (files_ != nullptr) {
+    files_->set_owner(this);
+  }
 }
 
 void ReplicaImpl::begin_with(ReplicaStart start) {
@@ -102,6 +106,7 @@ bool ReplicaImpl::must_replace_payload(const EntryId& entry, NodeId asking) cons
 
 void ReplicaImpl::start() {
   receiver_.cancel();  // ends any transfer of a snapshot that was to replace lost payloads
+  drop_old_files();
   CoreDriver::start();
   if (secured_ > applier_.applied()) {
     trace("group.secured_commit_replayed", secured_.value());
@@ -138,6 +143,20 @@ void ReplicaImpl::stop() {
   sender_.stop();
   receiver_.stop();
   pins_.stop();
+  release_files();
+}
+
+void ReplicaImpl::release_files() {
+  if (files_ != nullptr) {
+    std::exchange(files_, nullptr)->set_owner(nullptr);
+  }
+}
+
+/// The files of a damaged replica stay until it is repaired: they may be the last copy.
+void ReplicaImpl::drop_old_files() {
+  if (files_ != nullptr && !has_loss() && adopting_.is_none()) {
+    files_->drop_other_generations();
+  }
 }
 
 void ReplicaImpl::finish_input() {
@@ -178,6 +197,10 @@ void ReplicaImpl::on_durable(WriteSeq write_seq) {
     adopting_ = WriteSeq();
     receiver_.on_adopted_durable();
     serve_pins(0);
+    drop_old_files();
+  }
+  if (files_ != nullptr) {
+    files_->on_log_durable();
   }
 }
 
@@ -384,7 +407,7 @@ bool ReplicaImpl::discard(LogIndex durable) {
     trace("group.discards", target.value());
     handle(SnapshotTaken{{target, *term}, membership_at(target)});
   }
-  return discarded_.index >= applier_.applied();
+  return discarded_.index >= collectable();
 }
 
 const Membership& ReplicaImpl::membership_at(LogIndex index) const {

@@ -8,6 +8,8 @@
 // time (thesis 10.2.1).
 // Owned by the host, on the node's loop.
 
+#include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <utility>
@@ -16,6 +18,7 @@
 #include "consensus/contract/core.h"
 #include "group/host/engine_writer.h"
 #include "group/host/host.h"
+#include "group/machine/file_machine.h"
 #include "group/machine/state_machine.h"
 #include "group/node_parts.h"
 #include "group/replica/applier.h"
@@ -33,10 +36,15 @@
 
 namespace quorate::group {
 
-class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient, private SnapshotTaker {
+class ReplicaImpl final : public CoreDriver,
+                          public Replica,
+                          public EngineClient,
+                          private SnapshotTaker,
+                          private state::FileMachineOwner {
  public:
   ReplicaImpl(ReplicaStart start, NodeParts& node, const ReplicaLimits& limits, state::StateMachine& machine,
               GroupEvents& events);
+  ~ReplicaImpl() override { release_files(); }
 
   /// Replaces the replica's initial state. Call it before start(). The records are unchanged, unless a snapshot has
   /// replaced lost payloads.
@@ -91,6 +99,7 @@ class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient
 
   // EngineClient
   [[nodiscard]] std::uint64_t additional_writes() const override { return machine_.additional_writes(); }
+  [[nodiscard]] LogIndex collectable() const override { return files_ == nullptr ? applied() : files_->saved(); }
   [[nodiscard]] LogIndex writable() const override;
   [[nodiscard]] LogIndex collect(LogIndex limit, env::RecordBatch& batch) override {
     return machine_.collect(limit, batch);
@@ -119,6 +128,8 @@ class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient
   // snapshots: snapshots.cc
   void send_snapshot(NodeId to, bool replaces_payloads);
   void on_snapshot_slot(std::uint64_t to);
+  void open_snapshot(NodeId to, LogIndex at_least, bool replaces_payloads);
+  void on_snapshot_opened(std::uint64_t to, std::shared_ptr<state::SnapshotFile> file);
   void on_offer(NodeId from, const SnapshotOffer& offer);
   [[nodiscard]] bool wants(NodeId from, const SnapshotOffer& offer) override;
   [[nodiscard]] bool adopts(const consensus::SnapshotReceived& snapshot) override;
@@ -137,6 +148,12 @@ class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient
   };
   [[nodiscard]] LogNeeds log_needs(const consensus::CoreStatus& status) const;
   void serve_pins(std::uint64_t);
+
+  // for a machine with files
+  void on_state_saved() override { node_.owner.on_applied(*this); }
+  void on_restore_caught_up() override { receiver_.on_files_caught_up(); }
+  void drop_old_files();
+  void release_files();
 
   void carry_out(consensus::Effect& effect) override;
   // One per effect
@@ -160,6 +177,7 @@ class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient
   const bool terms_rise_;
   const ReplicaLimits& limits_;
   state::StateMachine& machine_;
+  state::FileMachine* files_;  ///< the same machine, if it has files; null after stop()
   GroupEvents& events_;
   Proposals proposals_;
   WriteThrottle throttle_;
@@ -172,6 +190,11 @@ class ReplicaImpl final : public CoreDriver, public Replica, public EngineClient
   SnapshotSender sender_;
   SnapshotReceiver receiver_;
   RecordPins pins_;
+  struct Opening {
+    LogIndex at_least;
+    bool replaces_payloads = false;
+  };
+  std::map<NodeId, Opening> openings_;  ///< the snapshots that `files_` prepares, by receiver
 
   bool may_be_idle_ = false;  ///< the present input has stopped a timer or confirmed that the log is empty
   LogIndex secured_;          ///< see secure_commit()

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <memory>
 #include <utility>
 #include <variant>
 
@@ -85,6 +86,10 @@ ReplicaImpl::LogNeeds ReplicaImpl::log_needs(const CoreStatus& status) const {
 void ReplicaImpl::carry_out(SendSnapshot& effect) {
   QUORATE_ASSERT(account.written >= effect.at_least, "the engine has everything that the log discarded", group_,
                  account.written, effect.at_least);
+  if (files_ != nullptr) {
+    open_snapshot(effect.to, effect.at_least, false);
+    return;
+  }
   const auto granted = Callback<>::to<&ReplicaImpl::on_snapshot_slot>(this, effect.to.value());
   if (!is_range(group_) || sender_.claim_slot(effect.to, granted)) {
     send_snapshot(effect.to, false);
@@ -102,8 +107,39 @@ void ReplicaImpl::on_snapshot_slot(std::uint64_t number) {
 }
 
 void ReplicaImpl::offer_snapshot_for_payloads(NodeId to, LogIndex index) {
-  if (!stopped_ && adopting_.is_none() && account.written >= index && !sender_.index_for(to)) {
+  if (stopped_ || !adopting_.is_none() || sender_.index_for(to) || openings_.contains(to)) {
+    return;
+  }
+  if (files_ != nullptr) {
+    open_snapshot(to, index, true);
+  } else if (account.written >= index) {
     send_snapshot(to, true);
+  }
+}
+
+/// The transfer and its time-outs begin only when the machine has its files ready. That may take minutes.
+void ReplicaImpl::open_snapshot(NodeId to, LogIndex at_least, bool replaces_payloads) {
+  openings_[to] = {at_least, replaces_payloads};
+  files_->open_snapshot(
+      std::max(at_least, discarded_.index),
+      Callback<std::shared_ptr<state::SnapshotFile>>::to<&ReplicaImpl::on_snapshot_opened>(this, to.value()));
+}
+
+void ReplicaImpl::on_snapshot_opened(std::uint64_t number, std::shared_ptr<state::SnapshotFile> file) {
+  const NodeId to(number);
+  const auto opening = openings_.extract(to);
+  if (opening.empty()) {
+    return;
+  }
+  const auto [at_least, replaces_payloads] = opening.mapped();
+  const LogIndex index = file == nullptr ? LogIndex() : file->index();
+  if (!index.is_none() && index >= std::max(at_least, discarded_.index)) {
+    const EntryId id{index, term_at(index)};
+    QUORATE_ASSERT(!id.term.is_none(), "the log knows the term of a saved state", group_, index);
+    sender_.begin(to, {.id = id, .membership = membership_at(index), .replaces_payloads = replaces_payloads},
+                  std::move(file));
+  } else if (!replaces_payloads) {
+    handle(SnapshotSent{.to = to, .delivered = false, .index = LogIndex()});
   }
 }
 

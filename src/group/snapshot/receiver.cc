@@ -95,11 +95,18 @@ void SnapshotReceiver::begin(NodeId from, const SnapshotOffer& offer) {
 /// While the engine cannot keep up, no further chunk is asked for; the timer does that later.
 void SnapshotReceiver::want(bool again) {
   incoming_->asked = node_.clock.now();
-  const std::uint64_t window = node_.records.stalled() ? 0 : limits_.window_chunks;
+  const std::uint64_t window = node_.records.stalled() || are_files_behind() ? 0 : limits_.window_chunks;
   send(incoming_->from, SnapshotWant{.session = incoming_->offer.session,
                                      .next = incoming_->next,
                                      .end = incoming_->next + window,
                                      .again = again});
+}
+
+void SnapshotReceiver::on_files_caught_up() {
+  if (incoming_ && incoming_->stage == Stage::arriving) {
+    incoming_->heard = node_.clock.now();
+    want(false);
+  }
 }
 
 void SnapshotReceiver::on_chunk(NodeId from, const SnapshotChunk& chunk) {
@@ -149,13 +156,18 @@ Status SnapshotReceiver::take(const SnapshotChunk& chunk) {
     Buffer value = chunk.bytes.slice(offset + sizes.key, sizes.value);
     offset += sizes.key + sizes.value;
     QUORATE_TRY(machine_.restore(key, value.view()));
-    const ByteView parts[] = {space.view(), key};
-    batch.put(Buffer::concat(parts), std::move(value));
+    if (files_ == nullptr) {
+      const ByteView parts[] = {space.view(), key};
+      batch.put(Buffer::concat(parts), std::move(value));
+    }
   }
   incoming_->sum = add_to_sum(incoming_->sum, chunk.sum);
   incoming_->records += chunk.sizes.size();
   incoming_->bytes += chunk.bytes.size();
   ++incoming_->next;
+  if (files_ != nullptr) {
+    return {};
+  }
   if (const Status written = node_.records.write(std::move(batch)); !written) {
     node_.owner.on_fatal(written.error());
   }
@@ -167,6 +179,12 @@ void SnapshotReceiver::settle(const SnapshotChunk& last) {
   const bool is_whole = last.whole->sum == incoming_->sum && last.whole->records == incoming_->records;
   if (!is_whole) {
     refuse("chunks are missing");
+    return;
+  }
+  if (files_ != nullptr) {
+    incoming_->stage = Stage::settling;
+    files_->settle_restore(incoming_->offer.id.index, Callback<Status>::to<&SnapshotReceiver::on_files_settled>(
+                                                          this, incoming_->generation.value()));
     return;
   }
   const Result<LogIndex> index = machine_.finish_restore();
@@ -187,6 +205,18 @@ void SnapshotReceiver::settle(const SnapshotChunk& last) {
   slot_.reset();
   want(false);  // the sender frees its slot too, so many snapshots can share the flush
   node_.engine->flush_soon(durable);
+}
+
+/// However long this took, the sender has waited: each of its repeated offers got an answer.
+void SnapshotReceiver::on_files_settled(std::uint64_t generation, Status settled) {
+  if (stopped_ || !incoming_ || incoming_->generation.value() != generation) {
+    return;
+  }
+  if (settled) {
+    node_.records.flush(Callback<Status>::to<&SnapshotReceiver::on_durable>(this, generation));
+  } else {
+    refuse(settled.error().text);
+  }
 }
 
 void SnapshotReceiver::on_durable(std::uint64_t generation, Status flushed) {
@@ -236,7 +266,7 @@ void SnapshotReceiver::on_timer(std::uint64_t generation) {
     tell(SnapshotNews::What::receiving);
   }
   if (incoming_->stage == Stage::arriving) {
-    if (now - incoming_->heard > limits_.stall_timeout) {
+    if (now - incoming_->heard > limits_.stall_timeout && !are_files_behind()) {
       refuse("no more chunks arrived");
       return;
     }

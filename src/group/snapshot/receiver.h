@@ -1,6 +1,7 @@
 #pragma once
 // Receives a snapshot. Its chunks become a new generation of records, and a second state in memory, while the old state
-// still serves. One frame of the log then replaces the old state by the new one.
+// still serves. One frame of the log then replaces the old state by the new one. A state::FileMachine writes the chunks
+// to its own files instead.
 //
 //  nothing  --an offer that the core accepts-->  arriving   (timeout, failure or another offer: back to nothing)
 //  arriving --last chunk, checksums right---->   settling   (the engine makes the records durable)
@@ -20,6 +21,7 @@
 
 #include "consensus/contract/input.h"
 #include "env/record_store.h"
+#include "group/machine/file_machine.h"
 #include "group/machine/state_machine.h"
 #include "group/node_parts.h"
 #include "group/snapshot/message.h"
@@ -50,6 +52,7 @@ class SnapshotReceiver {
         node_(node),
         limits_(limits),
         machine_(machine),
+        files_(dynamic_cast<state::FileMachine*>(&machine)),
         taker_(taker),
         news_(news),
         present_(present),
@@ -62,6 +65,8 @@ class SnapshotReceiver {
   void on_chunk(NodeId from, const SnapshotChunk& chunk);
   void on_end(NodeId from, const SnapshotEnd& end);
   void on_peer_down(NodeId node);
+  /// See state::FileMachineOwner::on_restore_caught_up().
+  void on_files_caught_up();
   /// The frame that adopts the snapshot is durable.
   void on_adopted_durable();
   /// Ends the present transfer, if there is one. Must not be called after its snapshot was adopted.
@@ -110,9 +115,11 @@ class SnapshotReceiver {
   void on_slot(std::uint64_t);
   void stop_waiting();
   void begin(NodeId from, const SnapshotOffer& offer);
+  [[nodiscard]] bool are_files_behind() const { return files_ != nullptr && files_->is_restore_behind(); }
   void want(bool again);
   [[nodiscard]] Status take(const SnapshotChunk& chunk);
   void settle(const SnapshotChunk& last);
+  void on_files_settled(std::uint64_t generation, Status settled);
   void on_durable(std::uint64_t generation, Status flushed);
   void on_timer(std::uint64_t generation);
   void arm();
@@ -128,6 +135,7 @@ class SnapshotReceiver {
   NodeParts& node_;
   const SnapshotLimits& limits_;
   state::StateMachine& machine_;
+  state::FileMachine* const files_;  ///< the same machine, if it has files
   SnapshotTaker& taker_;
   Callback<const SnapshotNews&> news_;
   Generation present_;

@@ -12,6 +12,14 @@ namespace quorate::group {
 
 using consensus::SnapshotSent;
 
+namespace {
+
+bool is_file(const SnapshotSender::Source& source) {
+  return std::holds_alternative<std::shared_ptr<state::SnapshotFile>>(source);
+}
+
+}  // namespace
+
 bool SnapshotSender::claim_slot(NodeId to, Callback<> granted) {
   replace_session(to);
   std::unique_ptr<SnapshotSlots::Claim>& claim = claims_[to];
@@ -44,7 +52,7 @@ void SnapshotSender::replace_session(NodeId to) {
   }
 }
 
-void SnapshotSender::begin(NodeId to, SnapshotOffer content, std::shared_ptr<env::RecordCursor> records) {
+void SnapshotSender::begin(NodeId to, SnapshotOffer content, Source records) {
   replace_session(to);
   const Instant now = node_.clock.now();
   auto session = std::make_unique<Session>();
@@ -160,8 +168,13 @@ void SnapshotSender::read_ahead(Session& session) {
     return;
   }
   session.is_reading = true;
-  node_.records.read_page_async(session.records, limits_.chunk_bytes,
-                                Callback<Result<env::RecordPage>>::to<&SnapshotSender::on_page>(this, session.number));
+  const auto done = Callback<Result<env::RecordPage>>::to<&SnapshotSender::on_page>(this, session.number);
+  if (is_file(session.records)) {
+    std::get<std::shared_ptr<state::SnapshotFile>>(session.records)->read_page(limits_.chunk_bytes, done);
+  } else {
+    node_.records.read_page_async(std::get<std::shared_ptr<env::RecordCursor>>(session.records), limits_.chunk_bytes,
+                                  done);
+  }
 }
 
 void SnapshotSender::on_page(std::uint64_t number, Result<env::RecordPage> page) {
@@ -170,6 +183,11 @@ void SnapshotSender::on_page(std::uint64_t number, Result<env::RecordPage> page)
     return;
   }
   session->is_reading = false;
+  if (!page && is_file(session->records)) {
+    send(session->to, SnapshotEnd{.session = number});
+    end(*session, false);
+    return;
+  }
   if (!page) {
     node_.owner.on_fatal(page.error());
     return;
@@ -180,14 +198,15 @@ void SnapshotSender::on_page(std::uint64_t number, Result<env::RecordPage> page)
 
 void SnapshotSender::add_chunk(Session& session, env::RecordPage page) {
   // Group and generation differ on the receiver, so the keys are sent without them.
+  const std::size_t prefix = is_file(session.records) ? 0 : state::kSpaceBytes;
   std::string bytes;
   bytes.reserve(page.bytes.size());
   std::size_t offset = 0;
   for (env::RecordPage::Sizes& sizes : page.sizes) {
-    QUORATE_ASSERT(sizes.key > state::kSpaceBytes, "a record lies in its group's space", group_, sizes.key);
-    bytes.append(page.bytes, offset + state::kSpaceBytes, sizes.key + sizes.value - state::kSpaceBytes);
+    QUORATE_ASSERT(sizes.key > prefix, "a record lies in its group's space", group_, sizes.key);
+    bytes.append(page.bytes, offset + prefix, sizes.key + sizes.value - prefix);
     offset += sizes.key + sizes.value;
-    sizes.key -= static_cast<std::uint32_t>(state::kSpaceBytes);
+    sizes.key -= static_cast<std::uint32_t>(prefix);
   }
   session.sent_records += page.sizes.size();
   session.sent_bytes += bytes.size();
@@ -199,7 +218,7 @@ void SnapshotSender::add_chunk(Session& session, env::RecordPage page) {
                       .bytes = Buffer::adopt(std::move(bytes))};
   if (page.is_last) {
     chunk.whole = SnapshotChunk::Whole{.sum = session.sum, .records = session.sent_records};
-    session.records.reset();
+    session.records = {};
   }
   Chunk held{.parts = encode_snapshot_message(chunk)};
   for (const Buffer& part : held.parts) {

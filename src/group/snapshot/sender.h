@@ -1,8 +1,8 @@
 #pragma once
 // Sends snapshots of one replica's records to followers that need entries which the log no longer has.
 //
-// There is no snapshot file. A session reads a pinned view of the group's records in the engine, off the loop, chunk by
-// chunk.
+// A session reads a pinned view of the group's records in the engine, off the loop, chunk by chunk. For a
+// state::FileMachine it reads that machine's files instead.
 // Invariants:
 // 1. At most a window of a session's chunks is in memory, and no chunk is sent before the receiver asks for it.
 // 2. Each session that the core asked for ends once, delivered or not. A session that a newer view replaces ends
@@ -15,11 +15,13 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <variant>
 #include <vector>
 
 #include "consensus/contract/input.h"
 #include "env/record_store.h"
 #include "group/host/host.h"
+#include "group/machine/file_machine.h"
 #include "group/node_parts.h"
 #include "group/snapshot/message.h"
 #include "group/snapshot/slots.h"
@@ -28,6 +30,8 @@ namespace quorate::group {
 
 class SnapshotSender {
  public:
+  using Source = std::variant<std::shared_ptr<env::RecordCursor>, std::shared_ptr<state::SnapshotFile>>;
+
   /// `ended` tells the core how a session ended. `news` reports its beginning, its progress and its end.
   SnapshotSender(GroupId group, Incarnation incarnation, NodeParts& node, const SnapshotLimits& limits,
                  Callback<const consensus::SnapshotSent&> ended, Callback<const SnapshotNews&> news)
@@ -47,7 +51,7 @@ class SnapshotSender {
   /// Ends the session with that node, or the wait for one, as not delivered.
   void on_peer_down(NodeId node);
   /// `records` reads all records of the state at `content.id`. The sender chooses the session's number.
-  void begin(NodeId to, SnapshotOffer content, std::shared_ptr<env::RecordCursor> records);
+  void begin(NodeId to, SnapshotOffer content, Source records);
   void on_want(NodeId from, const SnapshotWant& want);
   void on_end(NodeId from, const SnapshotEnd& end);
   /// This replica no longer leads: its sessions end.
@@ -70,7 +74,7 @@ class SnapshotSender {
     EntryId id;
     consensus::Membership membership;
     bool replaces_payloads = false;  ///< see SnapshotOffer
-    std::shared_ptr<env::RecordCursor> records;
+    Source records;
     std::deque<Chunk> held;  ///< read, but not known to have arrived
     std::uint64_t first_held = 0;
     std::uint64_t next = 0;  ///< the next chunk to send
