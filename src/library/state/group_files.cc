@@ -1,0 +1,148 @@
+#include "library/state/group_files.h"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "library/state/real_files.h"
+
+namespace quorate::library {
+namespace {
+
+constexpr std::string_view kUnfinishedEnding = "new";
+
+std::vector<std::uint64_t> numbers_in_name(std::string_view name, std::string_view prefix) {
+  std::vector<std::uint64_t> numbers;
+  const char* const end = name.data() + name.size();
+  const char* at = name.starts_with(prefix) ? name.data() + prefix.size() : end;
+  while (at != end && *at == '-') {
+    std::uint64_t number = 0;
+    const auto [after, error] = std::from_chars(at + 1, end, number);
+    if (error != std::errc()) {
+      break;
+    }
+    numbers.push_back(number);
+    at = after;
+  }
+  return numbers;
+}
+
+Status unless_code(Status status, ErrorCode harmless) {
+  return status || status.error().code == harmless ? Status() : status;
+}
+
+}  // namespace
+
+GroupFiles::GroupFiles(GroupId group, FileConfig config, env::FileSystem& files)
+    : config_(std::move(config)), files_(files), directory_("group-" + std::to_string(group.value())) {}
+
+std::string GroupFiles::path_of(Generation generation, std::string_view ending) const {
+  return directory_ + "/state-" + std::to_string(generation.value()) + "-" + std::string(ending);
+}
+
+std::filesystem::path GroupFiles::machine_directory(Generation generation) const {
+  return config_.machines / directory_ / ("machine-" + std::to_string(generation.value()));
+}
+
+std::filesystem::path GroupFiles::copy_directory(std::uint64_t number) const {
+  return config_.machines / directory_ / ("copy-" + std::to_string(number));
+}
+
+Result<std::unique_ptr<BlockWriter>> GroupFiles::begin_state(Generation generation) {
+  if (!has_directory_) {
+    QUORATE_TRY(unless_code(files_.make_directory(directory_), ErrorCode::already_exists));
+    QUORATE_TRY(files_.sync_directory(""));
+    has_directory_ = true;
+  }
+  const std::string path = path_of(generation, kUnfinishedEnding);
+  QUORATE_TRY(unless_code(files_.remove(path), ErrorCode::not_found));
+  Result<std::unique_ptr<env::File>> file = files_.open(path, env::OpenMode::create_new);
+  QUORATE_TRY(file);
+  return std::make_unique<BlockWriter>(std::move(*file), config_.block_bytes);
+}
+
+Status GroupFiles::finish_state(BlockWriter& file, StateName name) {
+  QUORATE_TRY(file.finish());
+  QUORATE_TRY(files_.rename(path_of(name.generation, kUnfinishedEnding),
+                            path_of(name.generation, std::to_string(name.index.value()))));
+  return files_.sync_directory(directory_);
+}
+
+Result<std::unique_ptr<BlockReader>> GroupFiles::open_state(StateName name) {
+  const std::string path = path_of(name.generation, std::to_string(name.index.value()));
+  Result<std::unique_ptr<env::File>> file = files_.open(path, env::OpenMode::existing);
+  if (!file && file.error().code == ErrorCode::not_found) {
+    return fail(ErrorCode::corrupt, "the saved state is damaged: '" + path + "' is missing");
+  }
+  QUORATE_TRY(file);
+  return std::make_unique<BlockReader>(std::move(*file), path);
+}
+
+Result<std::vector<std::string>> GroupFiles::list() {
+  Result<std::vector<std::string>> names = files_.list(directory_);
+  return names || names.error().code != ErrorCode::not_found ? names : std::vector<std::string>();
+}
+
+Result<std::vector<LogIndex>> GroupFiles::saved_indexes(Generation generation) {
+  const Result<std::vector<std::string>> names = list();
+  QUORATE_TRY(names);
+  std::vector<LogIndex> indexes;
+  for (const std::string& name : *names) {
+    if (const Numbers numbers = numbers_in_name(name, "state");
+        numbers.size() == 2 && numbers[0] == generation.value()) {
+      indexes.emplace_back(numbers[1]);
+    }
+  }
+  std::ranges::sort(indexes, std::greater());
+  return indexes;
+}
+
+Status GroupFiles::remove_states(const Filter& is_removed) {
+  const Result<std::vector<std::string>> names = list();
+  QUORATE_TRY(names);
+  for (const std::string& name : *names) {
+    if (const Numbers numbers = numbers_in_name(name, "state"); !numbers.empty() && is_removed(numbers)) {
+      QUORATE_TRY(unless_code(files_.remove(directory_ + "/" + name), ErrorCode::not_found));
+    }
+  }
+  return {};
+}
+
+Status GroupFiles::remove_directories(std::string_view prefix, const Filter& is_removed) const {
+  std::vector<std::filesystem::path> paths;
+  std::error_code why;
+  for (std::filesystem::directory_iterator at(config_.machines / directory_, why), end; !why && at != end;
+       at.increment(why)) {
+    const Numbers numbers = numbers_in_name(at->path().filename().string(), prefix);
+    if (!numbers.empty() && is_removed(numbers)) {
+      paths.push_back(at->path());
+    }
+  }
+  if (why && why != std::errc::no_such_file_or_directory) {
+    return file_error("list", config_.machines / directory_, why);
+  }
+  for (const std::filesystem::path& path : paths) {
+    QUORATE_TRY(remove_real(path));
+  }
+  return {};
+}
+
+Status GroupFiles::remove_states_before(StateName name) {
+  return remove_states([name](const Numbers& numbers) {
+    return numbers.size() == 2 && numbers[0] == name.generation.value() && numbers[1] < name.index.value();
+  });
+}
+
+Status GroupFiles::remove_generations(Generation first, Generation last) {
+  const auto is_removed = [first, last](const Numbers& numbers) {
+    return first.value() <= numbers[0] && numbers[0] <= last.value();
+  };
+  QUORATE_TRY(remove_states(is_removed));
+  return remove_directories("machine", is_removed);
+}
+
+Status GroupFiles::remove_copies() {
+  return remove_directories("copy", [](const Numbers&) { return true; });
+}
+
+}  // namespace quorate::library

@@ -1,0 +1,72 @@
+#pragma once
+// The files of one group on one member.
+//
+//   group-7/state-G-I    the state of generation G at log index I: the metadata, then the bytes of a machine in memory
+//   group-7/machine-G/   the directory of a machine on disk
+//   group-7/copy-N/      a copy of it, while a snapshot or a backup needs that
+//
+// Invariant: a state file has its name only when it is complete and durable.
+// The calls block. Any thread, but only one at a time for each file.
+
+#include <atomic>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "env/files.h"
+#include "library/state/block_file.h"
+#include "library/state/file_config.h"
+
+namespace quorate::library {
+
+struct StateName {
+  Generation generation;
+  LogIndex index;
+};
+
+class GroupFiles {
+ public:
+  GroupFiles(GroupId group, FileConfig config, env::FileSystem& files);
+
+  [[nodiscard]] const FileConfig& config() const { return config_; }
+
+  /// Begins a state file under a temporary name. A generation has one such file at a time.
+  [[nodiscard]] Result<std::unique_ptr<BlockWriter>> begin_state(Generation generation);
+  /// Makes the file durable under its name. It replaces a file of that name.
+  [[nodiscard]] Status finish_state(BlockWriter& file, StateName name);
+  /// ErrorCode::corrupt if the file is missing.
+  [[nodiscard]] Result<std::unique_ptr<BlockReader>> open_state(StateName name);
+  /// The indexes of the generation's state files, from the highest down.
+  [[nodiscard]] Result<std::vector<LogIndex>> saved_indexes(Generation generation);
+
+  [[nodiscard]] std::filesystem::path machine_directory(Generation generation) const;
+  [[nodiscard]] std::filesystem::path copy_directory(std::uint64_t number) const;
+
+  [[nodiscard]] Status remove_states_before(StateName name);
+  /// Removes the state files and the machine's directories of the generations from `first` to `last`.
+  [[nodiscard]] Status remove_generations(Generation first, Generation last);
+  [[nodiscard]] Status remove_copies();
+
+ private:
+  /// The numbers in a name such as "state-3-17".
+  using Numbers = std::vector<std::uint64_t>;
+  using Filter = std::function<bool(const Numbers&)>;
+
+  [[nodiscard]] std::string path_of(Generation generation, std::string_view ending) const;
+  [[nodiscard]] Result<std::vector<std::string>> list();
+  [[nodiscard]] Status remove_states(const Filter& is_removed);
+  [[nodiscard]] Status remove_directories(std::string_view prefix, const Filter& is_removed) const;
+
+  const FileConfig config_;
+  env::FileSystem& files_;
+  const std::string directory_;
+  std::atomic<bool> has_directory_ = false;
+};
+
+}  // namespace quorate::library

@@ -1,0 +1,29 @@
+#pragma once
+// Files at real paths, outside env::FileSystem: those of machines on disk, and backups.
+//
+// Everything here blocks. Any thread.
+
+#include <filesystem>
+#include <memory>
+#include <string_view>
+#include <system_error>
+
+#include "base/result.h"
+#include "env/files.h"
+#include "library/state/file_config.h"
+
+namespace quorate::library {
+
+[[nodiscard]] std::unexpected<Error> file_error(std::string_view what, const std::filesystem::path& path,
+                                                std::error_code why);
+
+/// An existing file is opened only for reading. The file has no asynchronous calls.
+[[nodiscard]] Result<std::unique_ptr<env::File>> open_real_file(const std::filesystem::path& path, env::OpenMode mode,
+                                                                const FileConfig& config);
+[[nodiscard]] Status sync_real_directory(const std::filesystem::path& path, const FileConfig& config);
+/// Makes the directory and its missing parents, durably. It may exist.
+[[nodiscard]] Status make_real_directory(const std::filesystem::path& path, const FileConfig& config);
+/// Removes a file, or a directory with its content. It need not exist.
+[[nodiscard]] Status remove_real(const std::filesystem::path& path);
+
+}  // namespace quorate::library

@@ -1,0 +1,106 @@
+#include "library/state/sessions.h"
+
+#include "base/injected_bug.h"
+
+namespace quorate::library {
+namespace {
+
+/// An empty reply takes memory too.
+std::uint64_t cost_of_reply(const std::string& reply) { return reply.size() + 8; }
+
+}  // namespace
+
+std::uint64_t Sessions::open(std::uint64_t random, std::uint64_t timeout_ms, std::uint64_t now_ms) {
+  std::uint64_t id = random >> 1;  // fits into a signed column of a database
+  while (id == 0 || sessions_.contains(id)) {
+    ++id;
+  }
+  if (sessions_.size() >= kMaxSessions) {
+    close(by_expiry_.begin()->second);
+  }
+  sessions_.emplace(id, Session{.timeout_ms = timeout_ms, .expires_ms = now_ms + timeout_ms});
+  by_expiry_.emplace(now_ms + timeout_ms, id);
+  return id;
+}
+
+void Sessions::close(std::uint64_t id) {
+  const auto closed = sessions_.extract(id);
+  if (closed.empty()) {
+    return;
+  }
+  by_expiry_.erase({closed.mapped().expires_ms, id});
+  for (const auto& [number, reply] : closed.mapped().replies) {
+    reply_bytes_ -= cost_of_reply(reply);
+  }
+}
+
+void Sessions::expire(std::uint64_t now_ms) {
+  while (!by_expiry_.empty() && by_expiry_.begin()->first < now_ms) {
+    close(by_expiry_.begin()->second);
+  }
+}
+
+Sessions::Known Sessions::look_up(std::uint64_t id, std::uint64_t number, std::uint64_t now_ms) {
+  const auto found = sessions_.find(id);
+  if (found == sessions_.end()) {
+    return {Known::Kind::no_session};
+  }
+  Session& session = found->second;
+  if (const std::uint64_t expires_ms = now_ms + session.timeout_ms; expires_ms != session.expires_ms) {
+    auto place = by_expiry_.extract({session.expires_ms, id});
+    place.value().first = session.expires_ms = expires_ms;
+    by_expiry_.insert(std::move(place));
+  }
+  if (const auto reply = session.replies.find(number); reply != session.replies.end()) {
+    return {Known::Kind::answered, &reply->second};
+  }
+  const std::uint64_t highest = session.replies.empty() ? 0 : session.replies.rbegin()->first;
+  return {number < highest && highest - number >= kWindow ? Known::Kind::forgotten : Known::Kind::is_new};
+}
+
+void Sessions::remember(std::uint64_t id, std::uint64_t number, std::string reply) {
+  std::map<std::uint64_t, std::string>& replies = sessions_.at(id).replies;
+  reply_bytes_ += cost_of_reply(reply);
+  replies.emplace(number, std::move(reply));
+  while (replies.rbegin()->first - replies.begin()->first >= kWindow) {
+    reply_bytes_ -= cost_of_reply(replies.begin()->second);
+    replies.erase(replies.begin());
+  }
+  while (reply_bytes_ > kMaxReplyBytes) {
+    close(by_expiry_.begin()->second);
+  }
+}
+
+void Sessions::write(codec::Writer& out) const {
+  out.varint(sessions_.size());
+  for (const auto& [id, session] : sessions_) {
+    out.u64(id);
+    out.varint(session.timeout_ms);
+    out.varint(session.expires_ms);
+    out.varint(session.replies.size());
+    for (const auto& [number, reply] : session.replies) {
+      out.varint(number);
+      out.sized_bytes(reply);
+    }
+  }
+}
+
+void Sessions::read(codec::Reader& in) {
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    const std::uint64_t id = in.u64();
+    Session session{.timeout_ms = in.varint(), .expires_ms = in.varint()};
+    for (std::uint64_t replies = in.varint(); replies > 0 && in.ok(); --replies) {
+      const std::uint64_t number = in.varint();
+      reply_bytes_ += cost_of_reply(session.replies[number] = in.sized_bytes());
+    }
+    if (QUORATE_INJECTED_BUG(library_load_forgets_replies)) {
+      session.replies.clear();
+    }
+    by_expiry_.emplace(session.expires_ms, id);
+    if (!sessions_.emplace(id, std::move(session)).second) {
+      in.set_failed();
+    }
+  }
+}
+
+}  // namespace quorate::library

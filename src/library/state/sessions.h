@@ -1,0 +1,59 @@
+#pragma once
+// The sessions of a group, with the replies that they remember (Ongaro's thesis, 6.3).
+//
+// Invariants:
+//   1. The table depends only on the log. So the limits below are part of the format: all members need the same.
+//   2. A number is new only if its session has never applied it.
+//   3. Above a limit, the session that would expire first ends.
+// Times are those of the log, in milliseconds. Owned by the machine's thread.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "codec/reader.h"
+#include "codec/writer.h"
+
+namespace quorate::library {
+
+class Sessions {
+ public:
+  static constexpr std::uint64_t kWindow = 64;  ///< a session remembers its highest number and those just below
+  static constexpr std::size_t kMaxSessions = 65'536;
+  static constexpr std::uint64_t kMaxReplyBytes = 64U << 20;  ///< of all sessions together
+
+  struct Known {
+    enum class Kind : std::uint8_t { is_new, answered, no_session, forgotten };
+    Kind kind = Kind::is_new;
+    const std::string* reply = nullptr;  ///< for `answered`; valid until the next change
+  };
+
+  /// Returns the new session's id. It is random, so a cluster from a backup does not repeat the old cluster's ids.
+  [[nodiscard]] std::uint64_t open(std::uint64_t random, std::uint64_t timeout_ms, std::uint64_t now_ms);
+  void close(std::uint64_t id);
+  void expire(std::uint64_t now_ms);
+  /// Also renews the session.
+  [[nodiscard]] Known look_up(std::uint64_t id, std::uint64_t number, std::uint64_t now_ms);
+  /// Only after look_up() has said `is_new`.
+  void remember(std::uint64_t id, std::uint64_t number, std::string reply);
+
+  void write(codec::Writer& out) const;
+  /// Fills an empty table. Wrong bytes make `in` fail.
+  void read(codec::Reader& in);
+
+ private:
+  struct Session {
+    std::uint64_t timeout_ms = 0;
+    std::uint64_t expires_ms = 0;
+    std::map<std::uint64_t, std::string> replies{};  ///< by number
+  };
+
+  std::map<std::uint64_t, Session> sessions_;
+  std::set<std::pair<std::uint64_t, std::uint64_t>> by_expiry_;  ///< expires_ms and id
+  std::uint64_t reply_bytes_ = 0;
+};
+
+}  // namespace quorate::library

@@ -1,0 +1,85 @@
+#pragma once
+// A saved state as a row of records, for another member or for a backup.
+//
+//   key "s"          a piece of the state file's stream; these come first
+//   key "d" + path   a directory of a machine on disk; the first has the empty path
+//   key "f" + path   a piece of one of its files; the pieces of a file follow each other
+//
+// Invariants:
+//   1. The reader checks the state file's checksums, so its damage does not spread.
+//   2. The writer makes files only in its own generation, whatever paths the records have.
+// The calls block. One thread at a time.
+
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "env/record_store.h"
+#include "library/state/group_files.h"
+
+namespace quorate::library {
+
+/// A state that was saved. It never changes, so threads may share it.
+struct SavedState {
+  StateName name;
+  std::uint64_t command_index = 0;  ///< Metadata::index
+  std::uint64_t size_bytes = 0;     ///< of the state file
+  bool is_on_disk = false;
+  /// Only on disk, and only if a copy was asked for: the directory that copy_to() has filled, and the stream of the
+  /// state file. That file may be removed long before the copy.
+  std::filesystem::path copy{};
+  std::string metadata{};
+};
+
+class SnapshotReader {
+ public:
+  /// A state on disk must have a copy.
+  SnapshotReader(GroupFiles& files, std::shared_ptr<const SavedState> state)
+      : files_(files), state_(std::move(state)) {}
+
+  /// Opens the files. After that, a state file may be removed.
+  [[nodiscard]] Status open();
+  /// The next records, about `max_bytes` of them. The last page may be empty.
+  [[nodiscard]] Result<env::RecordPage> read_page(std::size_t max_bytes);
+
+ private:
+  /// Appends at most one record. False at the end.
+  [[nodiscard]] Result<bool> read_record(env::RecordPage& page);
+  [[nodiscard]] Status read_from_copy(env::RecordPage& page);
+
+  GroupFiles& files_;
+  const std::shared_ptr<const SavedState> state_;
+  std::unique_ptr<BlockReader> state_file_;  ///< null on disk
+  std::size_t metadata_offset_ = 0;
+  std::vector<std::string> keys_;  ///< of the copy's directories and files that are still to be read; the next is last
+  std::unique_ptr<env::File> file_;
+  std::uint64_t offset_ = 0;
+};
+
+class SnapshotWriter {
+ public:
+  SnapshotWriter(GroupFiles& files, Generation generation) : files_(files), generation_(generation) {}
+
+  /// The first record removes what a crash may have left of this generation.
+  [[nodiscard]] Status write(ByteView key, ByteView value);
+  /// Makes everything durable, as the state at `index`.
+  [[nodiscard]] Status finish(LogIndex index);
+  [[nodiscard]] bool is_on_disk() const { return !directories_.empty(); }
+
+ private:
+  [[nodiscard]] Status write_to_directory(ByteView key, ByteView value);
+  [[nodiscard]] Status close_file();
+
+  GroupFiles& files_;
+  const Generation generation_;
+  std::unique_ptr<BlockWriter> state_file_;
+  std::vector<std::filesystem::path> directories_;
+  std::string file_key_;
+  std::optional<FileAppender> file_;
+};
+
+}  // namespace quorate::library
