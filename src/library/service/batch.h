@@ -1,0 +1,50 @@
+#pragma once
+// Calls that travel together. The machine's thread answers them in order, and the loop fails the rest at their
+// deadline.
+//
+// Invariant: each call is taken once, by whichever thread comes first.
+// The loop adds all calls before it shares the batch.
+
+#include <atomic>
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "library/service/group_service.h"
+
+namespace quorate::library {
+
+template <class Call>
+class Batch {
+ public:
+  void add(Call call) { calls_.push_back(std::move(call)); }
+  [[nodiscard]] std::size_t size() const { return calls_.size(); }
+  [[nodiscard]] bool is_finished() const { return taken_ == calls_.size(); }
+
+  /// Null if the rest was taken. `position` counts from 0, without gaps.
+  [[nodiscard]] Call take(std::size_t position) {
+    std::size_t expected = position;
+    const bool is_mine = position < calls_.size() && taken_.compare_exchange_strong(expected, position + 1);
+    return is_mine ? std::move(calls_[position]) : Call();
+  }
+
+  [[nodiscard]] std::vector<Call> take_rest() {
+    std::vector<Call> rest;
+    for (std::size_t position = taken_.exchange(calls_.size()); position < calls_.size(); ++position) {
+      rest.push_back(std::move(calls_[position]));
+    }
+    return rest;
+  }
+
+ private:
+  std::vector<Call> calls_;
+  std::atomic<std::size_t> taken_ = 0;
+};
+
+/// One call for each operation of a log entry.
+using Replies = Batch<Done<std::string>>;
+using Queries = Batch<std::unique_ptr<v1::detail::Query>>;
+
+}  // namespace quorate::library

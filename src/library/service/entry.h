@@ -1,0 +1,54 @@
+#pragma once
+// The content of a log entry of a user's group: a row of operations, which one member has collected in one loop
+// iteration. It follows the header of group/machine/command.h.
+//
+// Format: docs/internals/formats/library.md. Pure.
+
+#include <cstdint>
+#include <optional>
+
+#include "base/bytes.h"
+#include "codec/reader.h"
+#include "codec/writer.h"
+
+namespace quorate::library {
+
+/// state::CommandHeader::kind of all these entries. CommandHeader::decided is a random number.
+inline constexpr std::uint8_t kOperationsKind = 1;
+
+struct Operation {
+  enum class Kind : std::uint8_t {
+    command = 1,
+    command_once = 2,
+    open_session = 3,
+    close_session = 4,
+    raise_version = 5
+  };
+  Kind kind = Kind::command;
+  std::uint64_t session = 0;  ///< for command_once and close_session
+  std::uint64_t number = 0;   ///< in the session; for open_session the time-out in ms; for raise_version the version
+  ByteView command{};
+};
+
+inline void write_operation(codec::Writer& out, const Operation& operation) {
+  out.u8(static_cast<std::uint8_t>(operation.kind));
+  if (operation.kind != Operation::Kind::command) {
+    out.u64(operation.session);
+    out.varint(operation.number);
+  }
+  out.sized_bytes(operation.command);
+}
+
+/// Nothing if this program does not know the operation.
+[[nodiscard]] inline std::optional<Operation> read_operation(codec::Reader& in) {
+  Operation operation{.kind = static_cast<Operation::Kind>(in.u8())};
+  if (operation.kind != Operation::Kind::command) {
+    operation.session = in.u64();
+    operation.number = in.varint();
+  }
+  operation.command = in.sized_bytes();
+  const bool is_known = operation.kind >= Operation::Kind::command && operation.kind <= Operation::Kind::raise_version;
+  return in.ok() && is_known ? std::optional(operation) : std::nullopt;
+}
+
+}  // namespace quorate::library

@@ -1,0 +1,133 @@
+#pragma once
+// The state machine of a user's group, as its replica sees it. It feeds the runner with committed entries, and decides
+// when the runner saves. An entry counts as applied once it is in the machine's queue; reads follow it there.
+//
+//   without machine --open_machine()--> loading --> running --exception, or a failed file--> stopped
+//
+// Invariants:
+//   1. Entries enter the queue only while the machine runs and the queue has room. The others stay in the log.
+//   2. A save enters the queue only when the log is durable up to the last entry there. Until then no entry follows.
+//   3. One save is in progress at a time.
+// Owned by the group's service, on the loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "group/machine/file_machine.h"
+#include "library/service/calls.h"
+#include "library/service/group_service.h"
+#include "library/service/machine_queue.h"
+#include "library/service/runner.h"
+#include "library/service/snapshots.h"
+#include "library/state/mark.h"
+
+namespace quorate::library {
+
+class Feeder final : public state::FileMachine, private RunnerEvents, private StateSource {
+ public:
+  /// `on_changed` is called when the machine has begun to run, and when it has stopped.
+  Feeder(const service::GroupContext& context, const GroupConfig& config, const GroupEnvironment& environment,
+         Calls& calls, service::RequestEngine& engine, std::function<void()> on_changed);
+  ~Feeder() override { loop_.cancel(commit_timer_); }
+
+  /// True if a machine is being loaded, or was loaded. One that could not be loaded has got no entry.
+  [[nodiscard]] bool is_taken() const { return opened_ || status_.is_open; }
+  void open_machine(v1::detail::MachineType type, Done<void> done);
+  void run_queries(std::shared_ptr<Queries> queries);
+  [[nodiscard]] Snapshots& snapshots() { return snapshots_; }
+  [[nodiscard]] std::size_t backups() const { return snapshots_.backups(); }
+  [[nodiscard]] bool is_running() const { return status_.is_open && !status_.stopped; }
+  [[nodiscard]] MachineStatus status() const;
+  /// The node stops.
+  void shut_down(const v1::Error& why);
+
+  // state::StateMachine
+  [[nodiscard]] Result<LogIndex> recover(Generation generation) override;
+  [[nodiscard]] state::Execution apply(const EntryId& id, const Buffer& command, state::Work& work,
+                                       Callback<> ready) override;
+  void skip(LogIndex index) override { fed_ = index; }
+  [[nodiscard]] LogIndex applied() const override { return fed_; }
+  [[nodiscard]] LogIndex collect(LogIndex durable, env::RecordBatch& batch) override;
+  void on_saved(LogIndex index) override;
+  void begin_restore(Generation generation) override { snapshots_.begin_receiving(generation); }
+  [[nodiscard]] Status restore(ByteView key, ByteView value) override { return snapshots_.receive(key, value); }
+  void adopt_restored() override;
+  void abandon_restore() override { snapshots_.abandon_receiving(); }
+  void hash_into(Hasher& hasher) const override { hasher.add(fed_); }
+
+  // state::FileMachine
+  void set_owner(state::FileMachineOwner* owner) override;
+  [[nodiscard]] LogIndex saved() const override { return mark_.index; }
+  void on_log_durable() override { schedule(); }
+  [[nodiscard]] bool is_from_backup() const override;
+  [[nodiscard]] bool is_damaged() const override { return mark_.is_damaged; }
+  void drop_other_generations() override;
+  void open_snapshot(LogIndex at_least, Callback<std::shared_ptr<state::SnapshotFile>> opened) override {
+    snapshots_.open(at_least, opened);
+  }
+  [[nodiscard]] bool is_restore_behind() const override { return snapshots_.is_receiving_behind(); }
+  void settle_restore(LogIndex index, Callback<Status> done) override { snapshots_.settle_receiving(index, done); }
+
+ private:
+  // RunnerEvents
+  void on_loaded(std::uint64_t size_bytes) override;
+  void on_state_durable(std::shared_ptr<const SavedState> state) override;
+  void on_machine_stopped(const v1::Error& why, Generation damaged) override;
+
+  // StateSource
+  [[nodiscard]] SavedState last_saved() const override;
+  void save_soon(Wish wish) override;
+
+  void count(std::size_t bytes);
+  [[nodiscard]] bool is_save_due() const { return wants_save_ && !is_saving_; }
+  [[nodiscard]] bool takes_entries() const;
+  /// Calls advance() at the end of the loop iteration, if anything waits for it.
+  void schedule();
+  void advance(std::uint64_t);
+  void on_commit_timer(std::uint64_t);
+  void on_damage_noted(std::uint64_t, Status);
+  void stop(const v1::Error& why);
+
+  const GroupId group_;
+  const GroupConfig& config_;
+  const env::Clock& clock_;
+  env::Loop& loop_;
+  env::RecordStore& records_;
+  Threads& threads_;
+  Calls& calls_;
+  service::RequestEngine& engine_;
+  const std::function<void()> on_changed_;
+  GroupFiles files_;
+  MachineQueue queue_;
+  Runner runner_;
+  Snapshots snapshots_;
+  state::FileMachineOwner* owner_ = nullptr;
+  MachineStatus status_;
+  Done<void> opened_;  ///< set while the machine is loaded for the first time
+  bool is_on_disk_ = false;
+  v1::Error damage_;  ///< reported when the mark says so durably
+
+  Generation generation_;
+  Mark mark_;          ///< of the last saved state
+  LogIndex marked_;    ///< the index in the record of the mark
+  LogIndex tidied_;    ///< the state files before this index were removed
+  LogIndex fed_;       ///< the last entry that is in the queue, or has passed it
+  Callback<> resume_;  ///< set while an entry waits
+  bool is_scheduled_ = false;
+
+  std::size_t queued_bytes_ = 0;      ///< at least the bytes in the queue
+  std::size_t unreported_bytes_ = 0;  ///< those of them that no report will cover yet
+  std::uint64_t unsaved_bytes_ = 0;
+  bool wants_save_ = false;
+  bool is_saving_ = false;
+  std::vector<Wish> wishes_;  ///< for the next save
+  std::vector<Wish> served_;  ///< by the save in progress
+  std::uint64_t copies_ = 0;
+  env::TimerId commit_timer_ = 0;
+};
+
+}  // namespace quorate::library

@@ -1,0 +1,223 @@
+// The implementation of group_service.h. It connects the parts (README.md), and refuses calls that cannot succeed.
+
+#include "library/service/group_service.h"
+
+#include <algorithm>
+#include <chrono>
+#include <limits>
+#include <utility>
+
+#include "library/service/calls.h"
+#include "library/service/feeder.h"
+#include "library/service/leading.h"
+#include "library/service/machine_errors.h"
+#include "service/request_engine.h"
+
+namespace quorate::library {
+namespace {
+
+/// Calls has its own limits for time and memory.
+service::ServiceConfig engine_config_of(service::ServiceConfig engine, const GroupConfig& config) {
+  engine.request_timeout = std::max(engine.request_timeout, config.timeout);
+  engine.max_request_bytes = std::numeric_limits<std::size_t>::max();
+  return engine;
+}
+
+/// A linearizable read that reads nothing.
+class Barrier final : public v1::detail::Query {
+ public:
+  explicit Barrier(Done<void> done) : done_(std::move(done)) {}
+  void run(const void* /*machine*/) override { done_({}); }
+  void fail(v1::Error error) override { done_(std::move(error)); }
+
+ private:
+  Done<void> done_;
+};
+
+class GroupServiceImpl final : public GroupService, private service::ServiceState {
+ public:
+  GroupServiceImpl(const service::GroupContext& context, GroupConfig config, GroupEnvironment environment)
+      : config_(std::move(config)),
+        environment_(std::move(environment)),
+        parts_(engine_config_of(context.config, config_), context.group, context.self, context.incarnation,
+               context.clock, context.loop, context.traces, *this),
+        calls_(config_, parts_, engine_,
+               [this](std::shared_ptr<Queries> queries) { feeder_.run_queries(std::move(queries)); }),
+        feeder_(context, config_, environment_, calls_, engine_, [this] { on_group_changed(); }),
+        leading_(config_, parts_, engine_, calls_, feeder_) {}
+
+  // service::ReplicatedService
+  [[nodiscard]] state::StateMachine& machine() override { return feeder_; }
+  [[nodiscard]] group::GroupEvents& events() override { return engine_; }
+  void attach(group::Replica& replica) override { engine_.attach(replica); }
+  service::Ticket change_members(service::MemberChange change, Instant deadline, service::AnswerTo to) override {
+    return engine_.change_members(std::move(change), deadline, to);
+  }
+  void abandon(service::Ticket ticket) override { engine_.abandon(ticket); }
+  [[nodiscard]] std::size_t pending() const override {
+    return (calls_.is_empty() ? 0 : 1) + leading_.transfers() + feeder_.backups();
+  }
+  void shut_down() override;
+
+  // GroupService
+  void open_machine(v1::detail::MachineType type, Done<void> done) override;
+  void submit(std::string_view command, std::optional<v1::Once> once, Done<std::string> done) override;
+  void query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) override;
+  void open_session(Done<std::uint64_t> done) override;
+  void close_session(std::uint64_t session, Done<void> done) override;
+  void transfer_leadership(NodeId to, Done<void> done) override;
+  void backup(v1::Path file, Done<std::uint64_t> done) override;
+  [[nodiscard]] MachineStatus status() const override { return feeder_.status(); }
+
+ private:
+  // service::ServiceState
+  void serve(service::Request& read) override { parts_.finish(read, service::Outcome::ok); }
+  bool answer_member(service::Request& question) override {
+    leading_.answer(question);
+    return true;
+  }
+  [[nodiscard]] std::optional<Version> first_version_of(std::uint8_t kind, ByteView /*request*/) const override {
+    return kind == kOperationsKind ? std::optional<Version>(0) : std::nullopt;
+  }
+  [[nodiscard]] bool slows_clients() const override { return true; }
+  [[nodiscard]] std::uint64_t decide(std::uint8_t /*kind*/, ByteView /*request*/) const override {
+    return environment_.entropy.next();
+  }
+  void on_group_changed() override;
+
+  [[nodiscard]] v1::Error stopped_error() const;
+  /// The reason why the command is refused; empty: none.
+  [[nodiscard]] std::string check(std::string_view command, const std::optional<v1::Once>& once) const;
+  void write(const Operation& operation, Done<std::string> done);
+
+  const GroupConfig config_;
+  const GroupEnvironment environment_;
+  service::Parts parts_;
+  service::RequestEngine engine_{parts_};
+  Calls calls_;
+  Feeder feeder_;
+  Leading leading_;
+  std::string (*check_)(std::string_view command) = nullptr;
+  bool is_shut_down_ = false;
+};
+
+void GroupServiceImpl::on_group_changed() {
+  leading_.on_changed();
+  if (environment_.on_changed && !is_shut_down_) {
+    environment_.on_changed();
+  }
+}
+
+void GroupServiceImpl::shut_down() {
+  if (!std::exchange(is_shut_down_, true)) {
+    const v1::Error why{v1::ErrorCode::stopped, "the node has stopped"};
+    leading_.shut_down(why);
+    feeder_.shut_down(why);
+    engine_.shut_down();
+  }
+}
+
+v1::Error GroupServiceImpl::stopped_error() const {
+  const std::optional<v1::Error> why = feeder_.status().stopped;
+  return {v1::ErrorCode::stopped,
+          why ? why->text : "group " + std::to_string(parts_.group.value()) + " is not open on this member"};
+}
+
+void GroupServiceImpl::open_machine(v1::detail::MachineType type, Done<void> done) {
+  if (is_shut_down_) {
+    done(stopped_error());
+  } else if (feeder_.is_taken()) {
+    done(v1::Error{v1::ErrorCode::refused, "group " + std::to_string(parts_.group.value()) + " is open already"});
+  } else {
+    check_ = type.check;
+    leading_.set_version(type.version);
+    feeder_.open_machine(std::move(type), std::move(done));
+  }
+}
+
+std::string GroupServiceImpl::check(std::string_view command, const std::optional<v1::Once>& once) const {
+  if (command.size() > config_.max_command_bytes) {
+    return "the command has " + std::to_string(command.size()) + " bytes; Options::max_command_bytes is " +
+           std::to_string(config_.max_command_bytes);
+  }
+  if (once && (once->session == 0 || once->number == 0)) {
+    return once->session == 0 ? "Once::session is 0; use the result of open_session"
+                              : "Once::number is 0; begin with 1";
+  }
+  std::string refusal;
+  const Status called = check_ == nullptr ? Status() : call_machine("check", [&] { refusal = check_(command); });
+  return called ? refusal : called.error().text;
+}
+
+void GroupServiceImpl::write(const Operation& operation, Done<std::string> done) {
+  if (feeder_.is_running()) {
+    calls_.submit(operation, std::move(done));
+  } else {
+    done(stopped_error());
+  }
+}
+
+void GroupServiceImpl::submit(std::string_view command, std::optional<v1::Once> once, Done<std::string> done) {
+  if (std::string refusal = check(command, once); !refusal.empty()) {
+    done(v1::Error{v1::ErrorCode::refused, std::move(refusal)});
+  } else if (once) {
+    write({Operation::Kind::command_once, once->session, once->number, command}, std::move(done));
+  } else {
+    write({.command = command}, std::move(done));
+  }
+}
+
+void GroupServiceImpl::query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable) {
+  if (feeder_.is_running()) {
+    calls_.query(std::move(query), is_linearizable);
+  } else {
+    query->fail(stopped_error());
+  }
+}
+
+void GroupServiceImpl::open_session(Done<std::uint64_t> done) {
+  const auto timeout_ms = static_cast<std::uint64_t>(config_.session_timeout / std::chrono::milliseconds(1));
+  write({.kind = Operation::Kind::open_session, .number = timeout_ms},
+        [done = std::move(done)](v1::Result<std::string> id) mutable {
+          done(id ? v1::Result<std::uint64_t>(codec::Reader(*id).u64()) : id.error());
+        });
+}
+
+void GroupServiceImpl::close_session(std::uint64_t session, Done<void> done) {
+  write({.kind = Operation::Kind::close_session, .session = session},
+        [done = std::move(done)](v1::Result<std::string> closed) mutable {
+          done(closed ? v1::Result<void>() : closed.error());
+        });
+}
+
+void GroupServiceImpl::transfer_leadership(NodeId to, Done<void> done) {
+  if (is_shut_down_) {
+    done(stopped_error());
+  } else {
+    leading_.transfer(to, std::move(done));
+  }
+}
+
+void GroupServiceImpl::backup(v1::Path file, Done<std::uint64_t> done) {
+  if (!feeder_.is_running()) {
+    done(stopped_error());
+    return;
+  }
+  const std::uint64_t number = feeder_.snapshots().add_backup(std::move(done));
+  auto begin = [this, number, file = std::move(file)](v1::Result<void> confirmed) {
+    environment_.threads.post(Lane::loop, [this, number, file, confirmed] {
+      confirmed ? feeder_.snapshots().begin_backup(number, file)
+                : feeder_.snapshots().finish_backup(number, confirmed.error());
+    });
+  };
+  calls_.query(std::make_unique<Barrier>(std::move(begin)), /*is_linearizable=*/true);
+}
+
+}  // namespace
+
+std::unique_ptr<GroupService> GroupService::make(const service::GroupContext& context, GroupConfig config,
+                                                 GroupEnvironment environment) {
+  return std::make_unique<GroupServiceImpl>(context, std::move(config), std::move(environment));
+}
+
+}  // namespace quorate::library

@@ -1,0 +1,138 @@
+#include "library/service/leading.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "base/injected_bug.h"
+
+namespace quorate::library {
+namespace {
+
+constexpr int kLooksPerElection = 10;
+
+}  // namespace
+
+void Leading::transfer(NodeId to, Done<void> done) {
+  const Instant now = parts_.clock.now();
+  transfers_.push_back({.to = to, .deadline = now + config_.timeout, .next_attempt = now, .done = std::move(done)});
+  on_changed();
+}
+
+bool Leading::must_survey() const {
+  return parts_.leadership.is_leader() && (!feeder_.is_running() || version_ > feeder_.status().version);
+}
+
+/// Acts in the next loop iteration, because the core may be running now.
+void Leading::on_changed() {
+  if (!is_stopped_ && (!transfers_.empty() || must_survey())) {
+    parts_.loop.cancel(timer_);
+    timer_ = parts_.loop.arm(parts_.clock.now(), Callback<>::to<&Leading::on_timer>(this));
+  }
+}
+
+void Leading::on_timer(std::uint64_t) {
+  const Instant now = parts_.clock.now();
+  timer_ = 0;
+  if (must_survey() && now >= next_survey_) {
+    next_survey_ = now + parts_.config.election_timeout / 2;
+    versions_.clear();
+    has_acted_ = false;
+    for (const NodeId member : parts_.replica->status().membership.all_nodes()) {
+      ask(member, NodeId());
+    }
+    raise_version();
+  }
+  advance_transfers();
+  if (timer_ == 0 && !is_stopped_ && (!transfers_.empty() || must_survey())) {
+    const Instant due = transfers_.empty() ? next_survey_ : now + parts_.config.election_timeout / kLooksPerElection;
+    timer_ = parts_.loop.arm(due, Callback<>::to<&Leading::on_timer>(this));
+  }
+}
+
+void Leading::advance_transfers() {
+  const Instant now = parts_.clock.now();
+  const NodeId leader = parts_.leadership.leader();
+  const std::string group = "group " + std::to_string(parts_.group.value());
+  for (Transfer& transfer : std::exchange(transfers_, {})) {
+    if (leader == transfer.to) {
+      transfer.done({});
+    } else if (!transfer.was_asked && !leader.is_none() && !parts_.replica->status().membership.is_voter(transfer.to)) {
+      transfer.done(v1::Error{v1::ErrorCode::refused, "that member is not a voter of " + group});
+    } else if (now >= transfer.deadline) {
+      transfer.done(v1::Error{transfer.was_asked ? v1::ErrorCode::unknown : v1::ErrorCode::not_done,
+                              "that member did not become the leader of " + group + " within " +
+                                  std::to_string(config_.timeout / std::chrono::milliseconds(1)) + " ms"});
+    } else {
+      // The leader takes no commands during an attempt, which lasts one election time-out. So leave as much between
+      // two.
+      if (now >= transfer.next_attempt && !leader.is_none() &&
+          (leader == parts_.self || parts_.forwarder->can_send(leader))) {
+        transfer.was_asked = true;
+        transfer.next_attempt = now + 2 * parts_.config.election_timeout;
+        leader == parts_.self ? parts_.replica->transfer_leadership(transfer.to) : ask(leader, transfer.to);
+      }
+      transfers_.push_back(std::move(transfer));
+    }
+  }
+}
+
+void Leading::shut_down(const v1::Error& why) {
+  is_stopped_ = true;
+  parts_.loop.cancel(std::exchange(timer_, 0));
+  for (Transfer& transfer : std::exchange(transfers_, {})) {
+    transfer.done(v1::Error{transfer.was_asked ? v1::ErrorCode::unknown : why.code, why.text});
+  }
+}
+
+// ---- questions between members --------------------------------------------------------------------------------
+
+void Leading::ask(NodeId member, NodeId successor) {
+  if (member != parts_.self) {
+    codec::Writer question;
+    question.u64(successor.value());
+    engine_.ask_member(member, question.take_buffer(), parts_.clock.now() + parts_.config.election_timeout,
+                       service::AnswerTo::to<&Leading::on_answer>(this, member.value()));
+  }
+}
+
+void Leading::answer(service::Request& question) {
+  const NodeId successor(codec::Reader(question.bytes.view()).u64());
+  if (!successor.is_none() && parts_.leadership.is_leader()) {
+    parts_.replica->transfer_leadership(successor);
+  }
+  codec::Writer version;
+  version.u32(feeder_.is_running() ? version_ : 0);
+  parts_.finish(question, service::Answer{.body = version.take_buffer()});
+}
+
+void Leading::on_answer(std::uint64_t number, const service::Answer& answer) {
+  if (answer.outcome != service::Outcome::ok || is_stopped_ || has_acted_ || !must_survey()) {
+    return;
+  }
+  const NodeId member(number);
+  const std::uint32_t version = versions_[member] = codec::Reader(answer.body.view()).u32();
+  if (feeder_.is_running()) {
+    raise_version();
+  } else if (version != 0 && parts_.replica->status().membership.is_voter(member)) {
+    has_acted_ = true;
+    next_survey_ = parts_.clock.now() + 2 * parts_.config.election_timeout;
+    parts_.replica->transfer_leadership(member);
+  }
+}
+
+void Leading::raise_version() {
+  std::uint32_t lowest = feeder_.is_running() ? version_ : 0;
+  for (const NodeId member : parts_.replica->status().membership.all_nodes()) {
+    if (member != parts_.self && !QUORATE_INJECTED_BUG(library_version_without_all)) {
+      lowest = std::min(lowest, versions_.contains(member) ? versions_.at(member) : 0);
+    }
+  }
+  if (lowest > feeder_.status().version) {
+    has_acted_ = true;
+    calls_.submit({.kind = Operation::Kind::raise_version, .number = lowest}, [](v1::Result<std::string>) {});
+  }
+}
+
+}  // namespace quorate::library

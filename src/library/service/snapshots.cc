@@ -1,0 +1,219 @@
+#include "library/service/snapshots.h"
+
+#include <limits>
+#include <string>
+#include <tuple>
+
+#include "library/state/backup.h"
+#include "library/state/real_files.h"
+
+namespace quorate::library {
+namespace {
+
+/// Above this, the receiver asks for no further chunks. Those of one window may still come.
+constexpr std::size_t kMaxUnwrittenBytes = 4U << 20;
+/// An unused copy stays for at most this many election time-outs, so a transfer that fails can begin again with it.
+constexpr int kCopyElectionTimeouts = 10;
+
+}  // namespace
+
+Snapshots::Snapshots(const service::GroupContext& context, GroupFiles& files, Threads& threads, StateSource& source)
+    : group_(context.group),
+      clock_(context.clock),
+      loop_(context.loop),
+      records_(context.records),
+      copy_lifetime_(kCopyElectionTimeouts * context.config.election_timeout),
+      files_(files),
+      threads_(threads),
+      source_(source) {}
+
+// ---- sending ------------------------------------------------------------------------------------------------
+
+class Snapshots::Outgoing final : public state::SnapshotFile {
+ public:
+  Outgoing(Snapshots& all, const std::shared_ptr<const SavedState>& state)
+      : all_(all), index_(state->name.index), reader_(std::make_shared<SnapshotReader>(all.files_, state)) {}
+
+  [[nodiscard]] SnapshotReader& reader() { return *reader_; }
+  [[nodiscard]] LogIndex index() const override { return index_; }
+
+  void read_page(std::size_t max_bytes, Callback<Result<env::RecordPage>> done) override {
+    all_.threads_.post(Lane::transfer, [&all = all_, reader = reader_, max_bytes, done] {
+      all.threads_.post(Lane::loop, [&all, page = reader->read_page(max_bytes), done]() mutable {
+        all.is_last_unreadable_ |= !page;
+        if (all.owner_ != nullptr) {
+          done(std::move(page));
+        }
+      });
+    });
+  }
+
+ private:
+  Snapshots& all_;
+  const LogIndex index_;
+  const std::shared_ptr<SnapshotReader> reader_;  ///< used on the lane for transfers
+};
+
+void Snapshots::open(LogIndex at_least, Callback<std::shared_ptr<state::SnapshotFile>> opened) {
+  auto last = std::make_shared<const SavedState>(source_.last_saved());
+  if (last->is_on_disk) {
+    last = copies_.empty() ? nullptr : copies_.back();
+  }
+  if (last != nullptr && !is_last_unreadable_ && !last->name.index.is_none() && last->name.index >= at_least) {
+    open_state(std::move(last), opened);
+  } else {
+    source_.save_soon(
+        [this, opened](std::shared_ptr<const SavedState> state) { open_state(std::move(state), opened); });
+  }
+}
+
+void Snapshots::open_state(std::shared_ptr<const SavedState> state,
+                           Callback<std::shared_ptr<state::SnapshotFile>> opened) {
+  threads_.post(Lane::transfer, [this, state = std::move(state), opened] {
+    auto file = state == nullptr ? nullptr : std::make_shared<Outgoing>(*this, state);
+    const bool has_failed = file != nullptr && !file->reader().open();
+    threads_.post(Lane::loop, [this, file = has_failed ? nullptr : std::move(file), has_failed, opened] {
+      is_last_unreadable_ |= has_failed;
+      if (owner_ != nullptr) {
+        opened(file);
+      }
+    });
+  });
+}
+
+void Snapshots::on_saved(std::shared_ptr<const SavedState> state) {
+  is_last_unreadable_ &= state->is_on_disk && state->copy.empty();
+  if (!state->copy.empty()) {
+    copies_.push_back(std::move(state));
+    loop_.cancel(copy_timer_);
+    copy_timer_ = loop_.arm(clock_.now() + copy_lifetime_, Callback<>::to<&Snapshots::on_copy_timer>(this));
+  }
+}
+
+/// Only the loop makes new users of a copy. So a copy that nobody shares now stays unused.
+void Snapshots::on_copy_timer(std::uint64_t) {
+  std::erase_if(copies_, [this](const std::shared_ptr<const SavedState>& state) {
+    if (state.use_count() > 1) {
+      return false;
+    }
+    threads_.post(Lane::saving, [copy = state->copy] { std::ignore = remove_real(copy); });
+    return true;
+  });
+  copy_timer_ =
+      copies_.empty() ? 0 : loop_.arm(clock_.now() + copy_lifetime_, Callback<>::to<&Snapshots::on_copy_timer>(this));
+}
+
+// ---- backups ------------------------------------------------------------------------------------------------
+
+std::uint64_t Snapshots::add_backup(Done<std::uint64_t> done) {
+  backups_.emplace(++last_backup_, std::move(done));
+  return last_backup_;
+}
+
+void Snapshots::begin_backup(std::uint64_t number, v1::Path file) {
+  source_.save_soon([this, number, file = std::move(file)](std::shared_ptr<const SavedState> state) {
+    if (state == nullptr) {
+      finish_backup(number, v1::Error{v1::ErrorCode::stopped, "no backup: group " + std::to_string(group_.value()) +
+                                                                  " has stopped on this member"});
+      return;
+    }
+    threads_.post(Lane::saving, [this, number, file, state = std::move(state)] {
+      SnapshotReader reader(files_, state);
+      const Status opened = reader.open();
+      const Status written = opened ? write_backup(reader, file, files_.config()) : opened;
+      threads_.post(Lane::loop, [this, number, written, index = state->command_index] {
+        finish_backup(number, written ? v1::Result<std::uint64_t>(index)
+                                      : v1::Error{v1::ErrorCode::io, "no backup: " + written.error().text});
+      });
+    });
+  });
+}
+
+void Snapshots::finish_backup(std::uint64_t number, v1::Result<std::uint64_t> result) {
+  if (auto backup = backups_.extract(number); !backup.empty()) {
+    backup.mapped()(std::move(result));
+  }
+}
+
+void Snapshots::shut_down(const v1::Error& why) {
+  while (!backups_.empty()) {
+    finish_backup(backups_.begin()->first, why);
+  }
+}
+
+// ---- receiving ----------------------------------------------------------------------------------------------
+
+struct Snapshots::Incoming {
+  Incoming(GroupFiles& files, Generation the_generation) : generation(the_generation), writer(files, the_generation) {}
+
+  const Generation generation;
+  // On the loop.
+  Status known_status;
+  Mark mark;
+  // On the lane for transfers.
+  SnapshotWriter writer;
+  Status status;
+};
+
+void Snapshots::begin_receiving(Generation generation) {
+  abandon_receiving();
+  may_have_remains_ = false;
+  incoming_ = std::make_shared<Incoming>(files_, generation);
+}
+
+Status Snapshots::receive(ByteView key, ByteView value) {
+  unwritten_bytes_ += key.size() + value.size();
+  threads_.post(Lane::transfer, [this, incoming = incoming_, key = std::string(key), value = std::string(value)] {
+    if (incoming->status) {
+      incoming->status = incoming->writer.write(key, value);
+    }
+    threads_.post(Lane::loop, [this, incoming, status = incoming->status, bytes = key.size() + value.size()] {
+      incoming->known_status = status;
+      const bool was_behind = is_receiving_behind();
+      unwritten_bytes_ -= bytes;
+      if (was_behind && !is_receiving_behind() && owner_ != nullptr) {
+        owner_->on_restore_caught_up();
+      }
+    });
+  });
+  return incoming_->known_status;
+}
+
+bool Snapshots::is_receiving_behind() const { return unwritten_bytes_ > kMaxUnwrittenBytes; }
+
+void Snapshots::settle_receiving(LogIndex index, Callback<Status> done) {
+  threads_.post(Lane::transfer, [this, incoming = incoming_, index, done] {
+    const Status status = incoming->status ? incoming->writer.finish(index) : incoming->status;
+    const Mark mark{.index = index, .is_on_disk = incoming->writer.is_on_disk()};
+    threads_.post(Lane::loop, [this, incoming, status, mark, done] {
+      if (incoming == incoming_ && owner_ != nullptr) {
+        incoming->mark = mark;
+        done(status ? write_mark(records_, {group_, incoming->generation}, mark) : status);
+      }
+    });
+  });
+}
+
+void Snapshots::abandon_receiving() {
+  if (incoming_ != nullptr) {
+    threads_.post(Lane::transfer, [this, incoming = std::exchange(incoming_, nullptr)] {
+      std::ignore = files_.remove_generations(incoming->generation, incoming->generation);
+    });
+  }
+}
+
+std::pair<Generation, Mark> Snapshots::take_received() {
+  const std::shared_ptr<Incoming> received = std::exchange(incoming_, nullptr);
+  return {received->generation, received->mark};
+}
+
+/// On the lane for transfers, so that it ends before a new snapshot arrives.
+void Snapshots::remove_remains(Generation present) {
+  if (std::exchange(may_have_remains_, false)) {
+    threads_.post(Lane::transfer, [this, present] {
+      std::ignore = files_.remove_generations(present.next(), Generation(std::numeric_limits<std::uint64_t>::max()));
+    });
+  }
+}
+
+}  // namespace quorate::library

@@ -1,0 +1,94 @@
+#pragma once
+// The saved states of a group that leave this member or arrive here: snapshots and backups.
+//
+// Invariants:
+//   1. The loop touches no file. Snapshots use the lane for transfers, and backups the lane for saving.
+//   2. A bounded number of received bytes waits for the disk.
+//   3. The copy of a machine on disk serves all who ask while it is new enough. It is removed when none has used it for
+//   a
+//      while.
+// Owned by the feeder, on the loop.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+#include "group/machine/file_machine.h"
+#include "library/service/group_service.h"
+#include "library/state/mark.h"
+#include "library/state/snapshot_records.h"
+
+namespace quorate::library {
+
+class StateSource {
+ public:
+  /// Gets a state that can be read; null: there is none.
+  using Wish = std::move_only_function<void(std::shared_ptr<const SavedState>)>;
+
+  virtual ~StateSource() = default;
+  /// Only its name and its kind are set.
+  [[nodiscard]] virtual SavedState last_saved() const = 0;
+  /// Saves a state with all entries that are in the machine's queue now.
+  virtual void save_soon(Wish wish) = 0;
+};
+
+class Snapshots {
+ public:
+  Snapshots(const service::GroupContext& context, GroupFiles& files, Threads& threads, StateSource& source);
+  ~Snapshots() { loop_.cancel(copy_timer_); }
+  Snapshots(const Snapshots&) = delete;
+  Snapshots& operator=(const Snapshots&) = delete;
+
+  void set_owner(state::FileMachineOwner* owner) { owner_ = owner; }
+  void on_saved(std::shared_ptr<const SavedState> state);
+  /// Removes the unfinished snapshots of earlier incarnations. Only the first call does anything.
+  void remove_remains(Generation present);
+  void shut_down(const v1::Error& why);
+
+  /// Returns the backup's number for the next two functions. It ends at the latest in shut_down().
+  [[nodiscard]] std::uint64_t add_backup(Done<std::uint64_t> done);
+  void begin_backup(std::uint64_t number, v1::Path file);
+  void finish_backup(std::uint64_t number, v1::Result<std::uint64_t> result);
+  [[nodiscard]] std::size_t backups() const { return backups_.size(); }
+
+  // See state::FileMachine.
+  void open(LogIndex at_least, Callback<std::shared_ptr<state::SnapshotFile>> opened);
+  void begin_receiving(Generation generation);
+  [[nodiscard]] Status receive(ByteView key, ByteView value);
+  [[nodiscard]] bool is_receiving_behind() const;
+  void settle_receiving(LogIndex index, Callback<Status> done);
+  void abandon_receiving();
+  [[nodiscard]] std::pair<Generation, Mark> take_received();
+
+ private:
+  class Outgoing;
+  struct Incoming;
+
+  void open_state(std::shared_ptr<const SavedState> state, Callback<std::shared_ptr<state::SnapshotFile>> opened);
+  void on_copy_timer(std::uint64_t);
+
+  const GroupId group_;
+  const env::Clock& clock_;
+  env::Loop& loop_;
+  env::RecordStore& records_;
+  const Duration copy_lifetime_;
+  GroupFiles& files_;
+  Threads& threads_;
+  StateSource& source_;
+  state::FileMachineOwner* owner_ = nullptr;
+
+  bool is_last_unreadable_ = false;                        ///< the next snapshot needs a new save
+  std::vector<std::shared_ptr<const SavedState>> copies_;  ///< the newest is last; readers share them
+  env::TimerId copy_timer_ = 0;
+  std::map<std::uint64_t, Done<std::uint64_t>> backups_;
+  std::uint64_t last_backup_ = 0;
+  std::shared_ptr<Incoming> incoming_;
+  std::size_t unwritten_bytes_ = 0;
+  bool may_have_remains_ = true;
+};
+
+}  // namespace quorate::library
