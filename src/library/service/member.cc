@@ -108,7 +108,9 @@ void Member::on_notice(const node::Notice& notice) {
     const std::string shown = group == 0                     ? value
                               : GroupId(group) > group_of(0) ? std::to_string(number_of(GroupId(group)))
                                                              : "members";
-    if (!shown.empty()) {
+    const bool is_for_servers =
+        (name == "do" || name == "next") && (value.contains("quorate ") || value.contains("--"));
+    if (!shown.empty() && !is_for_servers) {
       line.append(" ").append(name).append("=").append(shown.contains(' ') ? '"' + shown + '"' : shown);
     }
   }
