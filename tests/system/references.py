@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Writes the references in docs/reference from the program: its help texts, and /metrics of a running cluster."""
+"""Writes the references in docs/reference from the program: its help texts, /metrics of a running cluster, and the public headers."""
 
 import pathlib
 import re
@@ -9,6 +9,7 @@ import tempfile
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
+import library_reference  # noqa: E402
 from processes import BINARY, ROOT, Cluster, free_ports  # noqa: E402
 
 FOLDER = ROOT / "docs/reference"
@@ -94,7 +95,12 @@ def metrics():
                 "[ZooKeeper](../zookeeper/README.md#metrics).", *parts)
 
 
-REFERENCES = {"commands.md": commands, "flags.md": flags, "metrics.md": metrics}
+def library():
+    return page("The library", "All names are in the namespace `quorate`. Begin with the [tutorial](../library/README.md).",
+                *library_reference.parts())
+
+
+REFERENCES = {"commands.md": commands, "flags.md": flags, "metrics.md": metrics, "library.md": library}
 
 if __name__ == "__main__":
     for file_name, make in REFERENCES.items():
