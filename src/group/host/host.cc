@@ -18,7 +18,6 @@
 #include "group/host/hosted_groups.h"
 #include "group/host/member_links.h"
 #include "group/host/router.h"
-#include "group/machine/file_machine.h"
 #include "group/range_groups.h"
 #include "group/repair/scrubber.h"
 #include "group/replica/slice_budget.h"
@@ -254,9 +253,6 @@ Result<ReplicaStart> HostImpl::recover(const GroupConfig& config, state::StateMa
 
 Status HostImpl::add_group(GroupConfig config, state::StateMachine& machine, GroupEvents& events) {
   QUORATE_ASSERT(config.factory.keeps_log(), "cells are added by add_cells()", config.group);
-  if (const auto* files = dynamic_cast<state::FileMachine*>(&machine); files != nullptr && files->is_from_backup()) {
-    config.birth = config.core.initial_membership;
-  }
   Result<ReplicaStart> start = recover(config, &machine);
   if (!start) {
     return std::unexpected<Error>(std::move(start).error());

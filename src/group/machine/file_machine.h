@@ -46,8 +46,6 @@ class FileMachine : public StateMachine {
   /// FileMachineOwner::writable() may have risen.
   virtual void on_log_durable() = 0;
 
-  /// True if the state is that of a backup: at index 1, in the first generation. See GroupConfig::birth.
-  [[nodiscard]] virtual bool is_from_backup() const = 0;
   /// True if the last recover() returned no index because the files are damaged. Then the replica may start blank.
   [[nodiscard]] virtual bool is_damaged() const = 0;
   /// The files of other generations than the present one are not needed any more.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/injected_bug.h"
+#include "library/state/group_number.h"
 
 namespace quorate::library {
 namespace {
@@ -55,8 +56,8 @@ bool Calls::has_room(std::size_t bytes) {
 }
 
 v1::Error Calls::no_room() const {
-  return {v1::ErrorCode::not_done, "too many calls wait for group " + std::to_string(parts_.group.value()) +
-                                       ": they may take " + std::to_string(config_.max_waiting_bytes) + " bytes"};
+  return {v1::ErrorCode::not_done, "too many calls wait for " + group_text(parts_.group) + ": they may take " +
+                                       std::to_string(config_.max_waiting_bytes) + " bytes"};
 }
 
 Calls::Waiting& Calls::open_batch(Kind kind, std::size_t bytes) {
@@ -238,7 +239,7 @@ void Calls::on_timer(std::uint64_t) {
                                     : parts_.leadership.has_leader()   ? ""
                                                                        : ": it has no leader";
     fail(waiting_.begin()->first, v1::ErrorCode::not_done,
-         "no result from group " + std::to_string(parts_.group.value()) + " within " +
+         "no result from " + group_text(parts_.group) + " within " +
              std::to_string(config_.timeout / std::chrono::milliseconds(1)) + " ms" + std::string(reason));
   }
   for (auto& [id, batch] : waiting_) {

@@ -44,11 +44,6 @@ Result<LogIndex> Feeder::recover(Generation generation) {
   return fed_;
 }
 
-bool Feeder::is_from_backup() const {
-  const Result<Mark> mark = read_mark(records_, {group_, state::kFirstGeneration});
-  return mark && mark->is_from_backup;
-}
-
 void Feeder::set_owner(state::FileMachineOwner* owner) {
   owner_ = owner;
   resume_ = {};
@@ -90,12 +85,15 @@ void Feeder::on_machine_stopped(const v1::Error& why, Generation damaged) {
 void Feeder::on_damage_noted(std::uint64_t, Status) { stop(damage_); }
 
 void Feeder::shut_down(const v1::Error& why) {
-  stop(status_.stopped.value_or(why));
+  files_.cancel();
+  stop(why);
   snapshots_.shut_down(why);
 }
 
 void Feeder::stop(const v1::Error& why) {
-  status_.stopped = why;
+  if (!status_.stopped || opened_) {
+    status_.stopped = why;
+  }
   loop_.cancel(std::exchange(commit_timer_, 0));
   calls_.fail_all(why.text);
   for (std::vector<Wish>* wishes : {&served_, &wishes_}) {

@@ -63,7 +63,6 @@ class Feeder final : public state::FileMachine, private RunnerEvents, private St
   void set_owner(state::FileMachineOwner* owner) override;
   [[nodiscard]] LogIndex saved() const override { return mark_.index; }
   void on_log_durable() override { schedule(); }
-  [[nodiscard]] bool is_from_backup() const override;
   [[nodiscard]] bool is_damaged() const override { return mark_.is_damaged; }
   void drop_other_generations() override;
   void open_snapshot(LogIndex at_least, Callback<std::shared_ptr<state::SnapshotFile>> opened) override {

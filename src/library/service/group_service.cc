@@ -11,6 +11,7 @@
 #include "library/service/feeder.h"
 #include "library/service/leading.h"
 #include "library/service/machine_errors.h"
+#include "library/state/group_number.h"
 #include "service/request_engine.h"
 
 namespace quorate::library {
@@ -119,15 +120,14 @@ void GroupServiceImpl::shut_down() {
 
 v1::Error GroupServiceImpl::stopped_error() const {
   const std::optional<v1::Error> why = feeder_.status().stopped;
-  return {v1::ErrorCode::stopped,
-          why ? why->text : "group " + std::to_string(parts_.group.value()) + " is not open on this member"};
+  return {v1::ErrorCode::stopped, why ? why->text : group_text(parts_.group) + " is not open on this member"};
 }
 
 void GroupServiceImpl::open_machine(v1::detail::MachineType type, Done<void> done) {
   if (is_shut_down_) {
     done(stopped_error());
   } else if (feeder_.is_taken()) {
-    done(v1::Error{v1::ErrorCode::refused, "group " + std::to_string(parts_.group.value()) + " is open already"});
+    done(v1::Error{v1::ErrorCode::refused, group_text(parts_.group) + " is open already"});
   } else {
     check_ = type.check;
     leading_.set_version(type.version);

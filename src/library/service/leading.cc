@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/injected_bug.h"
+#include "library/state/group_number.h"
 
 namespace quorate::library {
 namespace {
@@ -54,7 +55,7 @@ void Leading::on_timer(std::uint64_t) {
 void Leading::advance_transfers() {
   const Instant now = parts_.clock.now();
   const NodeId leader = parts_.leadership.leader();
-  const std::string group = "group " + std::to_string(parts_.group.value());
+  const std::string group = group_text(parts_.group);
   for (Transfer& transfer : std::exchange(transfers_, {})) {
     if (leader == transfer.to) {
       transfer.done({});

@@ -12,20 +12,13 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "library/service/group_config.h"
+#include "library/state/group_number.h"
 #include "net/peer/process_instance.h"
 #include "node/node.h"
 #include "quorate/options.h"
 #include "quorate/result.h"
 
 namespace quorate::library {
-
-inline constexpr v1::GroupNumber kLastGroupNumber = 1'000'000;
-
-/// The ids up to 1,000,000 belong to the node and to Quorate's products (node/README.md).
-[[nodiscard]] constexpr GroupId group_of(v1::GroupNumber number) { return GroupId(1'000'000ULL + number); }
-[[nodiscard]] constexpr v1::GroupNumber number_of(GroupId group) {
-  return static_cast<v1::GroupNumber>(group.value() - group_of(0).value());
-}
 
 [[nodiscard]] std::string urls_of(const v1::Member& member);
 [[nodiscard]] v1::Member member_at(std::string_view urls);

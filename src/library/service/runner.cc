@@ -9,6 +9,7 @@
 #include "base/hash.h"
 #include "group/machine/command.h"
 #include "library/service/machine_errors.h"
+#include "library/state/group_number.h"
 
 namespace quorate::library {
 
@@ -35,6 +36,10 @@ void Runner::apply(LogIndex index, ByteView entry, Replies* replies) {
     const std::optional<Operation> operation = read_operation(in);
     if (!operation) {
       stop_as_too_old();
+      return;
+    }
+    if (files_.is_cancelled()) {
+      stop({kMachineFailed, "the node has stopped"});
       return;
     }
     random.add(std::uint64_t{position});
@@ -130,7 +135,7 @@ void Runner::stop(const Error& why, Generation damaged) {
   const v1::ErrorCode code = why.code == kMachineFailed       ? v1::ErrorCode::stopped
                              : why.code == ErrorCode::foreign ? v1::ErrorCode::refused
                                                               : v1::ErrorCode::io;
-  v1::Error error{code, "group " + std::to_string(group_.value()) + " has stopped on this member: " + why.text};
+  v1::Error error{code, group_text(group_) + " has stopped on this member: " + why.text};
   if (!damaged.is_none()) {
     error.text += "; open the node again, and it gets the state from its log or from the other members";
   }

@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "library/state/backup.h"
+#include "library/state/group_number.h"
 #include "library/state/real_files.h"
 
 namespace quorate::library {
@@ -113,14 +114,14 @@ std::uint64_t Snapshots::add_backup(Done<std::uint64_t> done) {
 void Snapshots::begin_backup(std::uint64_t number, v1::Path file) {
   source_.save_soon([this, number, file = std::move(file)](std::shared_ptr<const SavedState> state) {
     if (state == nullptr) {
-      finish_backup(number, v1::Error{v1::ErrorCode::stopped, "no backup: group " + std::to_string(group_.value()) +
-                                                                  " has stopped on this member"});
+      finish_backup(number, v1::Error{v1::ErrorCode::stopped,
+                                      "no backup: " + group_text(group_) + " has stopped on this member"});
       return;
     }
     threads_.post(Lane::saving, [this, number, file, state = std::move(state)] {
       SnapshotReader reader(files_, state);
       const Status opened = reader.open();
-      const Status written = opened ? write_backup(reader, file, files_.config()) : opened;
+      const Status written = opened ? write_backup(reader, file, files_) : opened;
       threads_.post(Lane::loop, [this, number, written, index = state->command_index] {
         finish_backup(number, written ? v1::Result<std::uint64_t>(index)
                                       : v1::Error{v1::ErrorCode::io, "no backup: " + written.error().text});

@@ -59,7 +59,8 @@ Status read_backup_records(BlockReader& in, const std::string& name, SnapshotWri
 
 }  // namespace
 
-Status write_backup(SnapshotReader& snapshot, const std::filesystem::path& backup, const FileConfig& config) {
+Status write_backup(SnapshotReader& snapshot, const std::filesystem::path& backup, const GroupFiles& files) {
+  const FileConfig& config = files.config();
   std::error_code why;
   if (std::filesystem::exists(backup, why)) {
     return file_error("create", backup, std::make_error_code(std::errc::file_exists));
@@ -68,7 +69,7 @@ Status write_backup(SnapshotReader& snapshot, const std::filesystem::path& backu
   std::filesystem::remove(unfinished, why);
   Result<std::unique_ptr<env::File>> file = open_real_file(unfinished, env::OpenMode::create_new, config);
   QUORATE_TRY(file);
-  BlockWriter out(std::move(*file), config.block_bytes);
+  BlockWriter out(std::move(*file), config.block_bytes, files.is_cancelled());
   if (const Status written = write_backup_records(snapshot, out); !written) {
     std::filesystem::remove(unfinished, why);
     return written;
@@ -90,8 +91,8 @@ Result<std::uint32_t> restore_group(GroupId group, const std::filesystem::path& 
   QUORATE_TRY(read_backup_records(in, backup.string(), state));
   const LogIndex index = group::kRestoredEntry.index;
   QUORATE_TRY(state.finish(index));
-  QUORATE_TRY(write_mark(records, {group, state::kFirstGeneration},
-                         {.index = index, .is_on_disk = state.is_on_disk(), .is_from_backup = true}));
+  QUORATE_TRY(
+      write_mark(records, {group, state::kFirstGeneration}, {.index = index, .is_on_disk = state.is_on_disk()}));
   return in.sum();
 }
 

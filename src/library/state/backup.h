@@ -14,15 +14,15 @@
 
 namespace quorate::library {
 
+class GroupFiles;
 class SnapshotReader;
 
 /// Writes a new file, which has its name only when it is complete and durable.
 [[nodiscard]] Status write_backup(SnapshotReader& snapshot, const std::filesystem::path& backup,
-                                  const FileConfig& config);
+                                  const GroupFiles& files);
 
-/// Gives a group that has never run on this member the state of `backup`. The caller then flushes `records`. The
-/// replica begins as after a snapshot at log index 1, so all first members of the group must have restored the same
-/// file. Returns the file's checksum, for the id of the new cluster.
+/// Gives a group that has never run on this member the state of `backup`. The caller then flushes `records`, and
+/// lets the log begin after group::kRestoredEntry. Returns the file's checksum, for the id of the new cluster.
 [[nodiscard]] Result<std::uint32_t> restore_group(GroupId group, const std::filesystem::path& backup,
                                                   const FileConfig& config, env::FileSystem& files,
                                                   env::RecordStore& records);

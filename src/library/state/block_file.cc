@@ -25,8 +25,11 @@ Status FileAppender::append(ByteView bytes) {
   return before / kSyncStepBytes == size_ / kSyncStepBytes ? Status() : sync();
 }
 
-BlockWriter::BlockWriter(std::unique_ptr<env::File> file, std::size_t block_bytes)
-    : file_(std::move(file)), block_(kBlockHeadBytes + std::clamp<std::size_t>(block_bytes, 1, kMaxBlockBytes), '\0') {
+BlockWriter::BlockWriter(std::unique_ptr<env::File> file, std::size_t block_bytes,
+                         const std::atomic<bool>& is_cancelled)
+    : file_(std::move(file)),
+      is_cancelled_(is_cancelled),
+      block_(kBlockHeadBytes + std::clamp<std::size_t>(block_bytes, 1, kMaxBlockBytes), '\0') {
   setp(block_.data() + kBlockHeadBytes, block_.data() + block_.size());
 }
 
@@ -36,7 +39,8 @@ void BlockWriter::write_block() {
   sum_ = sum_of_block(block_, content, sum_);
   codec::store(block_.data() + 4, sum_);
   if (status_) {
-    status_ = file_.append(ByteView(block_.data(), pptr()));
+    status_ =
+        is_cancelled_ ? fail(ErrorCode::io, "the node has stopped") : file_.append(ByteView(block_.data(), pptr()));
   }
   setp(pbase(), epptr());
 }

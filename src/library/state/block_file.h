@@ -9,11 +9,13 @@
 //   3. After the first error the stream fails, and status() or finish() has the error.
 // Format: docs/internals/formats/library.md. The calls block. One thread at a time.
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <streambuf>
 #include <string>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/result.h"
@@ -38,7 +40,8 @@ class FileAppender {
 
 class BlockWriter final : public std::streambuf {
  public:
-  BlockWriter(std::unique_ptr<env::File> file, std::size_t block_bytes);
+  /// The stream fails once another thread sets `is_cancelled`, which outlives the writer.
+  BlockWriter(std::unique_ptr<env::File> file, std::size_t block_bytes, const std::atomic<bool>& is_cancelled);
 
   void write(ByteView bytes) { sputn(bytes.data(), static_cast<std::streamsize>(bytes.size())); }
   /// Ends the file, and makes its content durable.
@@ -51,6 +54,7 @@ class BlockWriter final : public std::streambuf {
   void write_block();
 
   FileAppender file_;
+  const std::atomic<bool>& is_cancelled_;
   std::string block_;  ///< room for the head, then the stream's buffer
   std::uint32_t sum_ = 0;
   Status status_;

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "library/state/group_number.h"
 #include "library/state/real_files.h"
 
 namespace quorate::library {
@@ -34,7 +35,7 @@ Status unless_code(Status status, ErrorCode harmless) {
 }  // namespace
 
 GroupFiles::GroupFiles(GroupId group, FileConfig config, env::FileSystem& files)
-    : config_(std::move(config)), files_(files), directory_("group-" + std::to_string(group.value())) {}
+    : config_(std::move(config)), files_(files), directory_("group-" + std::to_string(number_of(group))) {}
 
 std::string GroupFiles::path_of(Generation generation, std::string_view ending) const {
   return directory_ + "/state-" + std::to_string(generation.value()) + "-" + std::string(ending);
@@ -58,7 +59,7 @@ Result<std::unique_ptr<BlockWriter>> GroupFiles::begin_state(Generation generati
   QUORATE_TRY(unless_code(files_.remove(path), ErrorCode::not_found));
   Result<std::unique_ptr<env::File>> file = files_.open(path, env::OpenMode::create_new);
   QUORATE_TRY(file);
-  return std::make_unique<BlockWriter>(std::move(*file), config_.block_bytes);
+  return std::make_unique<BlockWriter>(std::move(*file), config_.block_bytes, is_cancelled_);
 }
 
 Status GroupFiles::finish_state(BlockWriter& file, StateName name) {

@@ -35,6 +35,9 @@ class GroupFiles {
   GroupFiles(GroupId group, FileConfig config, env::FileSystem& files);
 
   [[nodiscard]] const FileConfig& config() const { return config_; }
+  /// The node stops: long writes fail from now on, so that nobody waits for them.
+  void cancel() { is_cancelled_ = true; }
+  [[nodiscard]] const std::atomic<bool>& is_cancelled() const { return is_cancelled_; }
 
   /// Begins a state file under a temporary name. A generation has one such file at a time.
   [[nodiscard]] Result<std::unique_ptr<BlockWriter>> begin_state(Generation generation);
@@ -67,6 +70,7 @@ class GroupFiles {
   env::FileSystem& files_;
   const std::string directory_;
   std::atomic<bool> has_directory_ = false;
+  std::atomic<bool> is_cancelled_ = false;
 };
 
 }  // namespace quorate::library

@@ -11,7 +11,7 @@ namespace quorate::library {
 namespace {
 
 constexpr std::uint8_t kMarkFormat = 1;
-enum MarkFlag : std::uint8_t { on_disk_flag = 1, from_backup_flag = 2, damaged_flag = 4 };
+enum MarkFlag : std::uint8_t { on_disk_flag = 1, damaged_flag = 2 };
 
 Buffer key_of_mark(state::RecordSpace space) { return Buffer::adopt(std::string(space.first().view()) + 'm'); }
 
@@ -31,17 +31,13 @@ Result<Mark> read_mark(env::RecordStore& records, state::RecordSpace space) {
     return fail(ErrorCode::newer_format, "the mark of a saved state has format " + std::to_string(format) +
                                              "; this library knows format " + std::to_string(kMarkFormat));
   }
-  return Mark{.index = index,
-              .is_on_disk = (flags & on_disk_flag) != 0,
-              .is_from_backup = (flags & from_backup_flag) != 0,
-              .is_damaged = (flags & damaged_flag) != 0};
+  return Mark{.index = index, .is_on_disk = (flags & on_disk_flag) != 0, .is_damaged = (flags & damaged_flag) != 0};
 }
 
 void put_mark(env::RecordBatch& batch, state::RecordSpace space, const Mark& mark) {
   codec::Writer out;
   out.u8(kMarkFormat);
-  out.u8(static_cast<std::uint8_t>((mark.is_on_disk ? on_disk_flag : 0) | (mark.is_from_backup ? from_backup_flag : 0) |
-                                   (mark.is_damaged ? damaged_flag : 0)));
+  out.u8(static_cast<std::uint8_t>((mark.is_on_disk ? on_disk_flag : 0) | (mark.is_damaged ? damaged_flag : 0)));
   out.u64(mark.index.value());
   batch.put(key_of_mark(space), out.take_buffer());
 }

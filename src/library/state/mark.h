@@ -18,7 +18,6 @@ namespace quorate::library {
 struct Mark {
   LogIndex index{};  ///< none: the machine begins empty, whatever files there are
   bool is_on_disk = false;
-  bool is_from_backup = false;
   bool is_damaged = false;  ///< the files could not be loaded, and `index` is none
 };
 

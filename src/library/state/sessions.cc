@@ -59,6 +59,10 @@ Sessions::Known Sessions::look_up(std::uint64_t id, std::uint64_t number, std::u
 }
 
 void Sessions::remember(std::uint64_t id, std::uint64_t number, std::string reply) {
+  if (cost_of_reply(reply) > kMaxReplyBytes) {
+    close(id);  // it would push out all others, and then end too
+    return;
+  }
   std::map<std::uint64_t, std::string>& replies = sessions_.at(id).replies;
   reply_bytes_ += cost_of_reply(reply);
   replies.emplace(number, std::move(reply));

@@ -1,0 +1,21 @@
+#pragma once
+// The user's number of a group, and its id inside the node. Messages and file names have the number.
+
+#include <string>
+
+#include "base/ids.h"
+#include "quorate/options.h"
+
+namespace quorate::library {
+
+inline constexpr v1::GroupNumber kLastGroupNumber = 1'000'000;
+
+/// The ids up to 1,000,000 belong to the node and to Quorate's products (node/README.md).
+[[nodiscard]] constexpr GroupId group_of(v1::GroupNumber number) { return GroupId(1'000'000ULL + number); }
+[[nodiscard]] constexpr v1::GroupNumber number_of(GroupId group) {
+  return static_cast<v1::GroupNumber>(group.value() - group_of(0).value());
+}
+
+[[nodiscard]] inline std::string group_text(GroupId group) { return "group " + std::to_string(number_of(group)); }
+
+}  // namespace quorate::library
