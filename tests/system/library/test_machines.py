@@ -10,6 +10,7 @@ from library_members import BUILT, Program, killed_at_end, repeating
 from processes import free_ports, wait_for
 
 NODE = 0  # in the place of a group's number
+SPARE_MIB = 128  # the most memory that a member may use beside its state
 
 
 class Member(Program):
@@ -37,7 +38,7 @@ class Member(Program):
 
     def state(self, group=1):
         """The count, the size in MiB and the hash."""
-        return tuple(map(int, self.call("read", group).split()[:3]))
+        return tuple(map(int, self.call("read", group).split()))
 
 
 class Session:
@@ -67,12 +68,12 @@ def leader_first(members, group=1):
     return sorted(members, key=lambda member: member.name != leader)
 
 
-def join(members, name):
+def join(members, name, **options):
     """Adds a member and starts it. Does not wait for its vote."""
     new = Member(name, members[0].directory)
     members[0].call(f"add_member {listed([new])}", NODE)
     members.append(new)
-    return new.start(**{**members[0].options, "join": True, "members": listed([members[0], new])})
+    return new.start(join=True, members=listed([members[0], new]), **options)
 
 
 def wait_for_voters(member, names):
@@ -215,21 +216,26 @@ def test_without_a_majority_only_local_reads_work(members):
 
 
 @pytest.mark.parametrize("mib", [40, pytest.param(1024, marks=pytest.mark.long)])
-def test_a_new_member_gets_a_large_state_under_load(members, mib):
-    start(members, timeout_ms=120_000, election_timeout_ms=3_000)
+def test_a_new_member_gets_a_large_state_under_load(members, mib, tmp_path):
+    """The cluster begins from a backup. So no log has the command that made the state, and only a snapshot can bring it."""
+    patient = {"timeout_ms": 120_000, "election_timeout_ms": 3_000}
+    with killed_at_end([Member("source", tmp_path)]) as (source,):
+        start([source], **patient)
+        source.call(f"submit grow {mib}")
+        source.call(f"backup {tmp_path / 'backup'}")
+        _, _, digest = source.state()
+        assert source.peak_memory_mib() < mib + SPARE_MIB
+    start(members, restore=tmp_path / "backup", **patient)
     a, b, c = members
-    own, load = Session(a), Session(b)
-    own.submit(a, f"grow {mib}")
-    force_save(own, a)
+    load = Session(b)
     term = a.call("term")
     with repeating(lambda: load.submit(b)):
-        new = join(members, "d")
+        new = join(members, "d", **patient)
         wait_for_voters(a, "abcd")
         new.state()
     assert load.commands > 0 and a.call("term") == term
-    assert {member.state() for member in members} == {(own.commands + load.commands, mib, a.state()[2])}
-    assert new.call("read").split()[3] == str(mib), "the state came as a snapshot, and not by the log"
-    assert max(member.peak_memory_mib() for member in members) < mib + 200
+    assert {member.state() for member in members} == {(1 + load.commands, mib, digest)}
+    assert max(member.peak_memory_mib() for member in members) < mib + SPARE_MIB
     new.kill()
     assert new.start().state() == c.state()
 

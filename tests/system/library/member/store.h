@@ -47,22 +47,22 @@ class Store {
   }
 
   void load(std::istream& in) {
-    in >> count_ >> loaded_mib_;
+    std::size_t mib = 0;
+    in >> count_ >> mib;
     in.ignore();
-    while (blocks_.size() < loaded_mib_) {
+    while (blocks_.size() < mib) {
       std::string block(kBlockBytes, 0);
       in.read(block.data(), kBlockBytes);
       blocks_.push_back(std::make_shared<std::string>(std::move(block)));
     }
   }
 
-  /// The count, the size in MiB and a hash of the blocks, which are equal on all members. Then the MiB that came by
-  /// load().
+  /// The count, the size in MiB and a hash of the blocks.
   std::string describe() const {
     std::size_t hash = 0;
     for (const auto& block : blocks_) hash = hash * 31 + std::hash<std::string>()(*block);
     std::ostringstream out;
-    out << count_ << ' ' << blocks_.size() << ' ' << hash << ' ' << loaded_mib_;
+    out << count_ << ' ' << blocks_.size() << ' ' << hash;
     return out.str();
   }
 
@@ -81,5 +81,4 @@ class Store {
   bool is_broken_;
   std::uint64_t count_ = 0;
   std::vector<std::shared_ptr<const std::string>> blocks_;
-  std::size_t loaded_mib_ = 0;
 };

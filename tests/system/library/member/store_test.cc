@@ -10,7 +10,6 @@
 int main(int, char** words) {
   quorate::SimulateOptions<Store<2>> options;
   options.runs = static_cast<std::uint32_t>(std::stoul(words[1]));
-  options.has_unsaved_fields = true;
   const auto workload = [](quorate::Random& random) { return random.chance(1, 4) ? "version" : "add"; };
   const std::string failure = quorate::simulate_upgrade<Store<1>, Store<2>>(workload, options, /*is_broken=*/false);
   std::cerr << failure;
