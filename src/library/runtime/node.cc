@@ -3,7 +3,6 @@
 #include "quorate/node.h"
 
 #include <filesystem>
-#include <stdexcept>
 #include <system_error>
 #include <thread>
 
@@ -32,8 +31,6 @@ Result<Options> checked_with_absolute_paths(Options options) {
 }
 
 }  // namespace
-
-void detail::throw_error(const Error& error) { throw std::runtime_error(error.text); }
 
 class Node::Runtime final : public library::Runtime {
  public:
