@@ -1,0 +1,236 @@
+#include "library/service/group_service.h"
+
+#include <fstream>
+#include <stdexcept>
+#include <string>
+
+#include "library/service/members_for_test.h"
+#include "library/state/backup.h"
+#include "library/state/mark.h"
+
+namespace quorate::library {
+namespace {
+
+using v1::detail::machine_type;
+
+/// Appends each command to its text, and replies with the text.
+struct Text {
+  explicit Text(bool mended = false) : is_mended(mended) {}
+  std::string apply(v1::Step step, std::string_view command) {
+    if (command == "!" && !is_mended) {
+      throw std::runtime_error("not this one");
+    }
+    return command == "version" ? std::to_string(step.version) : text += command;
+  }
+  void save(std::ostream& out) const { out << text; }
+  void load(std::istream& in) { in >> text; }
+  static std::string check(std::string_view command) { return command == "?" ? "no questions" : ""; }
+
+  bool is_mended;
+  std::string text;
+};
+
+struct NewerText : Text {
+  static constexpr std::uint32_t version = 2;
+  [[nodiscard]] std::function<void(std::ostream&)> freeze() const {
+    return [frozen = text](std::ostream& out) { out << frozen; };
+  }
+};
+
+struct TextOnDisk {
+  explicit TextOnDisk(const v1::Path& directory) : file(directory / "inner" / "text") {
+    std::filesystem::create_directory(file.parent_path());
+    std::ifstream(file) >> index >> text;
+  }
+  std::string apply(v1::Step, std::string_view command) { return text += command; }
+  void commit(std::uint64_t up_to) { std::ofstream(file) << (index = up_to) << ' ' << text; }
+  [[nodiscard]] std::uint64_t committed() const { return index; }
+  void copy_to(const v1::Path& directory) const {
+    std::filesystem::copy(file.parent_path().parent_path(), directory, std::filesystem::copy_options::recursive);
+  }
+
+  v1::Path file;
+  std::uint64_t index = 0;
+  std::string text;
+};
+
+class UsersGroup : public TestMembers {
+ protected:
+  /// Enough commands for several saves, and time to discard the log. Returns the text.
+  std::string fill(std::uint64_t number) {
+    std::string text;
+    for (int i = 0; i < 40; ++i) {
+      text = submit(number, "0123456789").value();
+    }
+    run(600);
+    return text;
+  }
+
+  /// The lanes of both sides stand still for longer than a transfer may stall.
+  void expect_snapshot_with_sessions(const v1::detail::MachineType& type) {
+    start_all(type);
+    const std::uint64_t first = leader();
+    const std::uint64_t late = after(first);
+    EXPECT_TRUE(submit(late, "a"));
+    kill(late);
+    const v1::Once once{open_session(first), 1};
+    EXPECT_EQ(submit(first, "b", once).value(), "ab");
+    const std::string text = fill(first);
+    processes[first]->held = {Lane::machine, Lane::transfer};
+    start(late, type);
+    processes[late]->held = {Lane::transfer};
+    run(1500);
+    processes[first]->held = {};
+    run(1500);
+    processes[late]->held = {};
+    EXPECT_EQ(submit(late, "b", once).value(), "ab");
+    EXPECT_EQ(traces.counts["group.snapshot_offered"], 1);
+    run(2500);
+    EXPECT_EQ(traces.counts["group.snapshot_installed"], 1);
+    EXPECT_FALSE(std::filesystem::exists(root / std::to_string(late) / "group-1/machine-1"));
+    EXPECT_FALSE(std::filesystem::exists(root / std::to_string(first) / "group-1/copy-1"));
+    EXPECT_EQ(processes[first]->files.list("group-1")->size(), 1U);
+    start_all(type);
+    EXPECT_EQ(submit(late, "c").value(), text + "c");
+  }
+
+  void expect_damage_repaired(const v1::detail::MachineType& type) {
+    start_all(type);
+    const std::uint64_t damaged = after(leader());
+    const std::string text = fill(leader());
+    kill(damaged);
+    for (auto& [path, content] : disks[damaged].files) {
+      if (path.starts_with("group-1/")) {
+        content.durable[10] ^= 1;
+      }
+    }
+    start(damaged, type);
+    run_until([&] { return status(damaged).stopped.has_value(); });
+    EXPECT_TRUE(status(damaged).stopped->text.contains("is damaged")) << status(damaged).stopped->text;
+    start(damaged, type);
+    EXPECT_EQ(submit(damaged, "z", v1::Once{open_session(leader()), 1}).value(), text + "z");
+  }
+};
+
+TEST_F(UsersGroup, ALateMemberGetsAStateInMemory) { expect_snapshot_with_sessions(machine_type<Text>()); }
+TEST_F(UsersGroup, ALateMemberGetsAStateOnDisk) { expect_snapshot_with_sessions(machine_type<TextOnDisk>()); }
+TEST_F(UsersGroup, ADamagedStateInMemoryIsReplaced) { expect_damage_repaired(machine_type<NewerText>()); }
+TEST_F(UsersGroup, ADamagedStateOnDiskIsReplaced) { expect_damage_repaired(machine_type<TextOnDisk>()); }
+
+TEST_F(UsersGroup, AMachineOnDiskThatIsAheadOfItsMarkGetsNoCommandTwice) {
+  start_all(machine_type<TextOnDisk>());
+  const std::string text = fill(1);
+  const v1::Once once{open_session(1), 1};
+  EXPECT_TRUE(submit(1, "a", once));
+  const std::uint64_t saves = group(1).status().saves;
+  run_until([&] { return group(1).status().saves > saves; });
+  EXPECT_TRUE(submit(1, "b"));
+  start_all(machine_type<TextOnDisk>());
+  EXPECT_EQ(submit(1, "a", once).value(), text + "a");
+  EXPECT_EQ(submit(1, "c").value(), text + "abc");
+}
+
+TEST_F(UsersGroup, AnErrorSaysWhetherTheCommandMayBeApplied) {
+  start_all(machine_type<Text>());
+  const std::uint64_t first = leader();
+  EXPECT_EQ(submit(first, "?").error().code, v1::ErrorCode::refused);
+  EXPECT_EQ(submit(first, "x", v1::Once{77, 1}).error().code, v1::ErrorCode::session_expired);
+  network.cut = {first};
+  EXPECT_EQ(submit(first, "a").error().code, v1::ErrorCode::unknown);
+  EXPECT_EQ(submit(first, "b").error().code, v1::ErrorCode::not_done);
+  network.cut = {};
+  EXPECT_EQ(submit(first, "c").value(), "c");
+}
+
+TEST_F(UsersGroup, OnlyACommandOfASessionIsSentAgain) {
+  start_all(machine_type<Text>());
+  const std::uint64_t follower = after(leader());
+  const v1::Once once{open_session(follower), 1};
+  network.cut = {follower};
+  const auto plain = begin(follower, "a");
+  const auto repeated = begin(follower, "b", once);
+  run(5);
+  network.cut = {};
+  EXPECT_EQ(await(repeated).value(), "b");
+  EXPECT_EQ(await(plain).error().code, v1::ErrorCode::unknown);
+}
+
+TEST_F(UsersGroup, ASlowMachineChangesNoTermAndLosesNoCommand) {
+  start_all(machine_type<Text>());
+  const std::uint64_t first = leader();
+  EXPECT_TRUE(submit(first, "a"));
+  const std::uint64_t term = status(first).term;
+  processes[first]->held = {Lane::machine};
+  const auto waiting = begin(first, "b");
+  const std::string text = fill(after(first));
+  EXPECT_LT(processes[first]->lanes[Lane::machine].size(), 10U);
+  EXPECT_EQ(await(waiting).error().code, v1::ErrorCode::unknown);
+  processes[first]->held = {};
+  EXPECT_EQ(submit(first, "c").value(), text + "c");
+  EXPECT_EQ(status(first).term, term);
+}
+
+TEST_F(UsersGroup, AnExceptionStopsOneMemberAndAMendedProgramGoesOn) {
+  start_all(machine_type<Text>(true));
+  start(1, machine_type<Text>(false));
+  Awaited<void> transfer;
+  group(1).transfer_leadership(processes[1]->member->node().identity().self, transfer.done());
+  EXPECT_TRUE(await(transfer));
+  EXPECT_TRUE(submit(1, "a"));
+  EXPECT_EQ(submit(1, "!").error().code, v1::ErrorCode::unknown);
+  EXPECT_EQ(submit(1, "b").error().code, v1::ErrorCode::stopped);
+  run_until([this] { return leader() > 1; });
+  for (int start_count = 0; start_count < 2; ++start_count) {
+    run_until([this] { return status(1).stopped.has_value(); });
+    EXPECT_EQ(status(1).stopped->text, "group 1 has stopped on this member: at index 2, apply threw: not this one");
+    start(1, machine_type<Text>(start_count == 1));
+  }
+  EXPECT_EQ(submit(1, "c").value(), "a!c");
+}
+
+TEST_F(UsersGroup, TheLeadershipStaysIfAllMachinesHaveStopped) {
+  start_all(machine_type<Text>());
+  EXPECT_FALSE(submit(1, "!"));
+  run(500);
+  const std::uint64_t term = status(1).term;
+  run(1500);
+  EXPECT_EQ(status(1).term, term);
+}
+
+TEST_F(UsersGroup, TheVersionRisesWhenAllMembersHaveIt) {
+  start_all(machine_type<Text>());
+  start(1, machine_type<NewerText>());
+  start(2, machine_type<NewerText>());
+  Awaited<void> transfer;
+  group(2).transfer_leadership(processes[1]->member->node().identity().self, transfer.done());
+  EXPECT_TRUE(await(transfer));
+  run(500);
+  EXPECT_EQ(submit(1, "version").value(), "1");
+  start(3, machine_type<NewerText>());
+  run_until([this] { return status(3).version == 2; });
+  EXPECT_EQ(submit(1, "version").value(), "2");
+  start(3, machine_type<Text>());
+  run_until([this] { return status(3).stopped.has_value(); });
+  EXPECT_TRUE(status(3).stopped->text.contains("needs version 2")) << status(3).stopped->text;
+}
+
+TEST_F(UsersGroup, ABackupHasEveryAnsweredCommandAndNeverReplacesAFile) {
+  start_all(machine_type<TextOnDisk>());
+  EXPECT_TRUE(submit(1, "a"));
+  EXPECT_TRUE(submit(2, "b"));
+  Awaited<std::uint64_t> first;
+  group(3).backup(root / "backup", first.done());
+  EXPECT_EQ(await(first).value(), 2U);
+  Awaited<std::uint64_t> second;
+  group(3).backup(root / "backup", second.done());
+  EXPECT_EQ(await(second).error().code, v1::ErrorCode::io);
+
+  Process& any = *processes[1];
+  ASSERT_TRUE(restore_group(group_of(2), root / "backup", {.machines = root, .syncs_real_files = false}, any.files,
+                            *any.records));
+  EXPECT_EQ(read_mark(*any.records, {group_of(2), state::kFirstGeneration})->index, LogIndex(1));
+  EXPECT_EQ(TextOnDisk(root / "group-2/machine-1").text, "ab");
+}
+
+}  // namespace
+}  // namespace quorate::library
