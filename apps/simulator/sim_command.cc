@@ -9,6 +9,7 @@
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
+#include "library/sim/search.h"
 #include "page_server.h"
 #include "printed_run.h"
 #include "ranges/sim/summary.h"
@@ -82,6 +83,10 @@ int search(const SimOptions& options) {
   if (options.overrides.has_ranges()) {
     print_line(ranges::simulated::summary_of(search, options.overrides.services));
     std::ranges::copy(ranges::simulated::untested(search, options.overrides.services), std::back_inserter(missing));
+  }
+  if (options.overrides.services == sim::Services::library) {
+    const auto count_of = [&search](std::string_view trace_point) { return search.count_of(trace_point); };
+    std::ranges::copy(library::simulated::untested(search.runs(), count_of), std::back_inserter(missing));
   }
   for (const std::string& what : missing) {
     std::printf("NOT CLEAN: %s\n", what.c_str());

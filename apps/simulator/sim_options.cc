@@ -5,10 +5,12 @@
 #include <cstdio>
 #include <cstdlib>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 #include <CLI/CLI.hpp>
 
+#include "library/sim/search.h"
 #include "ranges/sim/range_run.h"
 #include "server/command_line/command_line.h"
 #include "simulated_protocols.h"
@@ -22,17 +24,28 @@ using std::chrono::milliseconds;
 
 constexpr std::string_view kPageAddress = "127.0.0.1:7007";
 
+/// Such a run draws its other settings itself.
+sim::RunSettings library_settings(std::uint64_t seed, consensus::CoreFactory factory) {
+  sim::RunSettings settings = sim::default_settings(seed, std::move(factory));
+  settings.services = sim::Services::library;
+  settings.carry_out = [](const sim::RunSettings& given) {
+    return library::simulated::run_own_machine(given.seed, given.nodes.factory.protocol, given.print());
+  };
+  return settings;
+}
+
 struct SimulatedService {
   sim::Services services;
   std::string_view name;
   sim::RunSettings (*settings)(std::uint64_t seed, consensus::CoreFactory factory);
 };
-constexpr std::array<SimulatedService, 5> kSimulatedServices = {{
+constexpr std::array<SimulatedService, 6> kSimulatedServices = {{
     {sim::Services::etcd, "etcd", &sim::default_settings},
     {sim::Services::znode, "znode", &sim::znode_settings},
     {sim::Services::both, "both", &sim::ensemble_settings},
     {sim::Services::ranges, "ranges", &ranges::simulated::range_settings},
     {sim::Services::transactions, "transactions", &ranges::simulated::transaction_settings},
+    {sim::Services::library, "library", &library_settings},
 }};
 
 const SimulatedService& simulated_service(sim::Services services) {
@@ -55,7 +68,7 @@ void add_options(CLI::App& app, SimOptions& options) {
       ->type_name("NAME");
   app.add_option("--service", options.service,
                  "the clients' service: etcd, znode for ZooKeeper's tree, both with an operator who replaces servers, "
-                 "ranges, or transactions over ranges")
+                 "ranges, transactions over ranges, or library for machines of the C++ library")
       ->capture_default_str()
       ->check(CLI::IsMember(names));
   app.add_option("--inject-bug", options.injected_bug, "activate an injected bug (only in the build `injected-bugs`)")
@@ -110,6 +123,12 @@ std::string objection_to(const SimOptions& options) {
        (!options.protocol.empty() && options.protocol != protocols::default_protocol().name()))) {
     return "--service " + options.service +
            " has one protocol, and none of --shrink, --faults and --nodes; --scenario prints its run";
+  }
+  if (overrides.services == sim::Services::library &&
+      (options.shrinks || !overrides.faults.empty() || overrides.nodes ||
+       (!options.protocol.empty() && protocols::find(options.protocol) == nullptr))) {
+    return "--service library has only the protocols of a cluster, and none of --shrink, --faults and --nodes; "
+           "--scenario prints its run";
   }
   if (overrides.nodes && (*overrides.nodes < 3 || *overrides.nodes > 9)) {
     return "--nodes " + std::to_string(*overrides.nodes) + ": must be 3 to 9";
@@ -166,8 +185,7 @@ std::optional<SimOptions> parse_sim_options(std::span<const std::string> argumen
   if (!options.protocol.empty()) {
     options.overrides.protocol = find_simulated(options.protocol);
   }
-  options.shrink_cpu_seconds =
-      options.service == "both" || options.overrides.has_ranges() ? 0 : options.shrink_cpu_seconds;
+  options.shrink_cpu_seconds = options.service == "etcd" || options.service == "znode" ? options.shrink_cpu_seconds : 0;
   return options;
 }
 

@@ -62,7 +62,7 @@ struct Simulation {
   /// The seed of the first run. Each further run takes the next one.
   std::uint64_t seed = 1;
   /// Each run is a new cluster with some hundred commands. For a small machine the default takes about two seconds.
-  std::uint32_t runs = 24;
+  std::uint32_t runs = 32;
   /// None: the seed chooses one.
   std::optional<Protocol> protocol{};
   /// A simpler machine that must give the same replies. Each run gets a copy, so capture its state by value.

@@ -32,12 +32,12 @@ MemberChanges::~MemberChanges() {
   }
 }
 
-void MemberChanges::add(v1::Member member, Done<void> done) {
+void MemberChanges::add(v1::Member member, Done<void> done, NodeId id) {
   if (const Status checked = check_member(member, "member"); !checked) {
     done(public_error(checked.error()));
     return;
   }
-  begin({std::move(member), std::move(done)});
+  begin({std::move(member), std::move(done), id});
 }
 
 void MemberChanges::remove(std::string name, Done<void> done) { begin({{std::move(name), ""}, std::move(done)}); }
@@ -99,7 +99,7 @@ void MemberChanges::try_to_add(std::uint64_t id) {
       return;
     }
   }
-  ask_leader(id, {.kind = service::MemberChange::Kind::add, .urls = urls_of(wanted)});
+  ask_leader(id, {.kind = service::MemberChange::Kind::add, .node = changes_.at(id).joining, .urls = urls_of(wanted)});
 }
 
 void MemberChanges::try_to_remove(std::uint64_t id) {

@@ -28,7 +28,8 @@ class MemberChanges {
   MemberChanges(const MemberChanges&) = delete;
   MemberChanges& operator=(const MemberChanges&) = delete;
 
-  void add(v1::Member member, Done<void> done);
+  /// `id`: none lets the cluster choose one.
+  void add(v1::Member member, Done<void> done, NodeId id = {});
   void remove(std::string name, Done<void> done);
   /// Ends all changes. If this member was removed, its own removal succeeds.
   void shut_down(bool is_removed);
@@ -37,6 +38,7 @@ class MemberChanges {
   struct Change {
     v1::Member member;  ///< without an address: a removal
     Done<void> done;
+    NodeId joining{};
     Instant deadline{};
     NodeId leaving{};
     bool is_with_leader = false;

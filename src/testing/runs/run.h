@@ -35,6 +35,7 @@ enum class Services : std::uint8_t {
   both,          ///< with an operator who changes the servers: ensemble/ensemble_run.h
   ranges,        ///< a key space in ranges: ranges/sim/range_run.h
   transactions,  ///< transactions over ranges
+  library,       ///< machines of the library: library/sim/search.h
 };
 
 struct RunSettings {

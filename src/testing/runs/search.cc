@@ -72,9 +72,10 @@ std::vector<std::string> Search::not_clean(std::span<const std::string_view> tra
                         one_decimal(least) + " are needed");
     }
   };
-  const bool has_ranges = services == Services::ranges || services == Services::transactions;
+  const bool has_fleet =
+      services == Services::ranges || services == Services::transactions || services == Services::library;
   const bool has_both = services == Services::both;
-  require(acknowledged_, has_both || has_ranges ? 200 : 500, "acknowledged operations");
+  require(acknowledged_, has_both || has_fleet ? 200 : 500, "acknowledged operations");
   require(leader_changes_, keeps_log && !has_both ? 2 : 0, "leader changes");
   require(crashes_, services == Services::transactions ? 2 : 3, "crashes");
   require(power_losses_, 1, "power losses");
@@ -82,7 +83,7 @@ std::vector<std::string> Search::not_clean(std::span<const std::string_view> tra
     require(count_of("sim.operator_step"), 4, "steps of the operator");
     require(count_of("sim.intruder_locked_out"), 1, "intruders that were locked out");
   }
-  if (runs_ < kRunsForCoverage || has_both || has_ranges) {
+  if (runs_ < kRunsForCoverage || has_both || has_fleet) {
     return missing;
   }
   for (std::size_t i = 0; i < kFaultCount; ++i) {

@@ -27,7 +27,7 @@ class Search {
   /// - Only runs with etcd's clients need a restore from a backup, and a member that leaves a group.
   /// - Runs with both services have fewer kinds of faults, and need only averages: 200 operations, 3 crashes,
   ///   1 power loss, 4 steps of the operator and 1 intruder that was locked out.
-  /// - For runs of ranges this checks only the averages; ranges/sim/range_run.h has the rest.
+  /// - For runs of ranges and of the library this checks only the averages; their folders have the rest.
   [[nodiscard]] std::vector<std::string> not_clean(std::span<const std::string_view> trace_points, bool keeps_log,
                                                    Services services = Services::etcd) const;
 

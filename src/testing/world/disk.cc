@@ -40,6 +40,7 @@ class DiskFile : public env::File {
   }
 
   Status write(std::uint64_t offset, ByteView bytes) override {
+    QUORATE_TRY(disk_.allow_change());
     if (disk_.used_bytes() + bytes.size() > disk_.behaviour.capacity_bytes) {
       return fail(ErrorCode::no_space, "no space left on the simulated disk");
     }
@@ -48,6 +49,7 @@ class DiskFile : public env::File {
   }
 
   Status sync() override {
+    QUORATE_TRY(disk_.allow_change());
     disk_.make_durable(*content_);
     ++disk_.counters.syncs;
     return {};
@@ -82,6 +84,7 @@ Result<std::unique_ptr<env::File>> Disk::open(std::string_view path, env::OpenMo
   if (found != current_.end()) {
     return fail(ErrorCode::already_exists, std::string(path) + " exists");
   }
+  QUORATE_TRY(allow_change());
   std::shared_ptr<Content> content = new_file(path);
   record({"", std::string(path), content});
   return std::make_unique<DiskFile>(*this, std::move(content));
@@ -103,9 +106,21 @@ std::shared_ptr<Disk::Content> Disk::new_file(std::string_view path) {
   return content;
 }
 
+Status Disk::allow_change() {
+  if (changes_left == 0U) {
+    has_dropped_changes = true;
+    return fail(ErrorCode::io, "the simulated process has died");
+  }
+  if (changes_left) {
+    --*changes_left;
+  }
+  return {};
+}
+
 Status Disk::make_directory(std::string_view /*path*/) { return {}; }
 
 Status Disk::rename(std::string_view from, std::string_view to) {
+  QUORATE_TRY(allow_change());
   const auto found = current_.find(from);
   if (found == current_.end()) {
     return fail(ErrorCode::not_found, "no file " + std::string(from));
@@ -115,6 +130,7 @@ Status Disk::rename(std::string_view from, std::string_view to) {
 }
 
 Status Disk::remove(std::string_view path) {
+  QUORATE_TRY(allow_change());
   if (current_.find(path) == current_.end()) {
     return fail(ErrorCode::not_found, "no file " + std::string(path));
   }
@@ -123,6 +139,7 @@ Status Disk::remove(std::string_view path) {
 }
 
 Status Disk::sync_directory(std::string_view /*directory*/) {
+  QUORATE_TRY(allow_change());
   for (const NameChange& change : unsynced_names_) {
     apply(durable_, change);
   }

@@ -88,6 +88,10 @@ class Disk : public env::FileSystem {
 
   DiskBehaviour behaviour;
   DiskCounters counters;
+  /// If set, the process dies after this many more blocking changes or syncs. Later ones fail and do nothing. So a
+  /// crash can come in the middle of one event; the caller then ends the process.
+  std::optional<std::uint64_t> changes_left;
+  bool has_dropped_changes = false;
 
  private:
   friend class DiskFile;
@@ -143,6 +147,7 @@ class Disk : public env::FileSystem {
     Callback<Result<Buffer>> done_reading;
   };
 
+  [[nodiscard]] Status allow_change();
   void start(Pending pending);
   void complete(std::uint64_t number);
   void put(Content& file, std::uint64_t offset, std::string_view bytes);

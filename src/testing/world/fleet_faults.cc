@@ -202,7 +202,7 @@ void FleetFaults::crash_again(std::uint64_t number) {
 void FleetFaults::stop_in_order(Server& server) {
   fleet_.tell("the operator restarts " + server.name());
   fleet_.trace({"sim.orderly_stop"});
-  if (!server.node().is_stopping()) {
+  if (!server.is_stopping()) {
     server.begin_to_stop();
     fleet_.queue().schedule(fleet_.now() + up_to(fleet_.election_timeout() / 2), server.process(),
                             Callback<>::to<&FleetFaults::end_stop>(this, server.number()));
@@ -211,7 +211,7 @@ void FleetFaults::stop_in_order(Server& server) {
 
 void FleetFaults::end_stop(std::uint64_t number) {
   Server& server = fleet_.server(NodeId(number));
-  server.node().shut_down();
+  server.shut_down();
   take_down(server, false, up_to(fleet_.election_timeout()));
 }
 

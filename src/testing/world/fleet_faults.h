@@ -28,6 +28,8 @@ class FleetFaults {
   [[nodiscard]] bool have_ended() const { return fleet_.now() > end_; }
   /// The server has just done a step after which a fault is most likely to show a bug.
   void on_change(const Server& server);
+  /// Ends the process, and starts a new one after `time`.
+  void take_down(Server& server, bool loses_power, Duration time);
 
  private:
   void begin_lasting(Fault fault);
@@ -35,7 +37,6 @@ class FleetFaults {
   void strike_after_change(std::uint64_t server);
   void inject(Fault fault, Server& victim);
   void count(Fault fault, const Server& victim, Duration lasts);
-  void take_down(Server& server, bool loses_power, Duration time);
   void bring_up(std::uint64_t server);
   void crash_again(std::uint64_t server);
   void stop_in_order(Server& server);

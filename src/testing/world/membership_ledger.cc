@@ -43,10 +43,11 @@ void begin_behind(Versions& versions, EntryId id, const consensus::Membership& m
 
 }  // namespace
 
-void MembershipLedger::start(const ReplicaName& replica, const consensus::PersistedState& state) {
+void MembershipLedger::start(const ReplicaName& replica, const consensus::PersistedState& state,
+                             const consensus::Membership& first) {
   Versions& versions = logs_[replica];
   const bool is_founded = state.membership.all_nodes().empty();
-  versions = {{state.discarded, is_founded ? founders_ : state.membership}};
+  versions = {{state.discarded, is_founded ? first : state.membership}};
   for (const consensus::PersistedState::Slot& slot : state.log) {
     if (slot.kind == consensus::EntryKind::configuration) {
       versions.push_back({slot.id, membership_in(slot.payload.view())});

@@ -26,7 +26,9 @@ class MembershipLedger {
   /// `founders`: the membership of an empty log.
   explicit MembershipLedger(consensus::Membership founders) : founders_(std::move(founders)) {}
 
-  void start(const ReplicaName& replica, const consensus::PersistedState& state);
+  void start(const ReplicaName& replica, const consensus::PersistedState& state) { start(replica, state, founders_); }
+  /// For a replica whose empty log has other members.
+  void start(const ReplicaName& replica, const consensus::PersistedState& state, const consensus::Membership& first);
   void write(const ReplicaName& replica, const consensus::Persist& persist) { apply(persist, logs_.at(replica)); }
 
   [[nodiscard]] const Versions& of(const ReplicaName& replica) const { return logs_.at(replica); }

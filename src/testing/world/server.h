@@ -39,10 +39,12 @@ class Server : public node::NodeEvents, public TraceSink {
   [[nodiscard]] Owner process() const { return {number(), incarnations_}; }
   [[nodiscard]] NodeDirectory& directory() { return directory_; }
 
-  /// Only while it runs; likewise the next.
+  /// Only while it runs; likewise the next three.
   [[nodiscard]] virtual node::Node& node() const = 0;
-  /// The first step of an orderly stop.
-  virtual void begin_to_stop() { node().begin_to_stop(); }
+  [[nodiscard]] virtual bool is_stopping() const { return node().is_stopping(); }
+  /// The two steps of an orderly stop. The process ends after them.
+  virtual void begin_to_stop() = 0;
+  virtual void shut_down() { node().shut_down(); }
   /// Sets the delays of the threads that keep the state, for this process and later ones.
   virtual void set_engine(const storage::MemoryStoreBehaviour& behaviour) = 0;
   /// Destroys the state of a stopped server, but not its log.

@@ -1,0 +1,301 @@
+#include "library/sim/clients.h"
+
+#include <algorithm>
+#include <array>
+#include <memory>
+#include <utility>
+
+#include "library/state/sessions.h"
+
+namespace quorate::library::simulated {
+namespace {
+
+constexpr std::size_t kMostOpenCalls = 32;
+constexpr std::uint64_t kSessionsInUse = 3;
+constexpr int kTriesForACommand = 100;
+
+/// Also the name of a trace point.
+std::string_view name_of(v1::ErrorCode code) {
+  static constexpr std::array<std::string_view, 6> kNames = {"sim.not_done",        "sim.unknown", "sim.refused",
+                                                             "sim.session_expired", "sim.stopped", "sim.io"};
+  return kNames[static_cast<std::size_t>(code)];
+}
+
+std::string text_of(const v1::Error& error) { return std::string(name_of(error.code).substr(4)) + ": " + error.text; }
+
+}  // namespace
+
+Clients::Clients(Cluster& cluster, const v1::Workload& workload, sim::Random random)
+    : cluster_(cluster),
+      history_(cluster.examiner().history()),
+      workload_(workload),
+      random_(random),
+      workload_random_(random_.next()),
+      seen_(history_.size()) {
+  cluster.on_process_ended = [this](const Server& server) {
+    std::erase_if(calls_, [&server](const auto& call) { return call.second.server == server.id(); });
+  };
+}
+
+// ---- calls ----------------------------------------------------------------------------------------------
+
+std::uint64_t Clients::begin_call(const Server& server, std::string what) {
+  const std::uint64_t number = has_result_.size();
+  has_result_.push_back(false);
+  if (cluster_.tells()) {
+    cluster_.tell("call " + std::to_string(number) + " at " + server.name() + ": " + what);
+  }
+  calls_[number] = {server.id(), std::move(what)};
+  return number;
+}
+
+bool Clients::end_call(std::uint64_t number, const v1::Error* error) {
+  if (has_result_[number]) {
+    cluster_.fail("LB-6: call " + std::to_string(number) + " gets a second result");
+  }
+  has_result_[number] = true;
+  if (cluster_.tells()) {
+    cluster_.tell("call " + std::to_string(number) + ": " + (error == nullptr ? "done" : text_of(*error)));
+  }
+  has_last_call_succeeded_ = error == nullptr;
+  ++(error == nullptr ? cluster_.result().acknowledged : cluster_.result().unknown);
+  if (error != nullptr) {
+    cluster_.trace({name_of(error->code)});
+  }
+  return calls_.erase(number) == 1;
+}
+
+template <class T, class Ask>
+void Clients::call(Server& server, std::string what, Ask ask, std::function<void(const v1::Result<T>&)> done) {
+  const std::size_t bytes = what.size();
+  Done<T> end = [this, number = begin_call(server, std::move(what)), done = std::move(done)](v1::Result<T> result) {
+    if (end_call(number, result ? nullptr : &result.error())) {
+      done(result);
+    }
+  };
+  server.member()->groups().with_group(
+      kGroup, bytes, [ask = std::move(ask), end = std::move(end)](v1::Result<GroupService*> service) mutable {
+        service ? ask(**service, std::move(end)) : end(service.error());
+      });
+}
+
+std::string Clients::open_call() const {
+  const auto& [number, call] = *calls_.begin();
+  return "call " + std::to_string(number) + " at " + member_of(call.server).name + ": " + call.what;
+}
+
+void Clients::start(Duration time) {
+  end_ = cluster_.now() + time;
+  act(0);
+}
+
+void Clients::act(std::uint64_t) {
+  if (cluster_.now() >= end_) {
+    return;
+  }
+  cluster_.schedule(cluster_.election_timeout() * static_cast<int>(random_.between(0, 100)) / 400,
+                    Callback<>::to<&Clients::act>(this));
+  Server* const server = cluster_.any_server(random_);
+  for (std::uint64_t left = random_.between(1, 4); left > 0; --left) {
+    if (server != nullptr && server->has_group() && calls_.size() < kMostOpenCalls) {
+      make_call(*server);
+    }
+  }
+}
+
+void Clients::make_call(Server& server) {
+  const std::uint64_t choice = random_.between(0, 199);
+  const std::uint64_t back = random_.between(1, kSessionsInUse);
+  Session* const session = back <= sessions_.size() ? &sessions_[sessions_.size() - back] : nullptr;
+  const bool is_usable = session != nullptr && !session->is_closed && !session->has_expired;
+  if (choice < 70) {
+    submit_new(server);
+  } else if (choice < 155 && session != nullptr && (is_usable || choice < 90)) {
+    submit_in_session(server, *session, /*repeats=*/choice % 3 == 0 && !session->commands.empty());
+  } else if (choice < 155) {
+    choice % 4 == 0 ? open_session(server) : submit_new(server);
+  } else if (choice < 194) {
+    read(server, /*is_linearizable=*/choice < 188);
+  } else if (choice < 196) {
+    transfer_leadership(server);
+  } else if (choice < 198) {
+    take_backup(server);
+  } else if (choice == 198 && session != nullptr) {
+    close_session(server, *session);
+  } else {
+    submit_wrong(server);
+  }
+}
+
+// ---- commands -------------------------------------------------------------------------------------------
+
+/// Commands that the machine's `check` refuses are left out.
+std::optional<CommandId> Clients::new_command() {
+  std::string refusal;
+  for (int i = 0; i < kTriesForACommand; ++i) {
+    std::string command = workload_(workload_random_);
+    refusal.clear();
+    for (const v1::detail::Subject& kind : cluster_.examiner().kinds()) {
+      refusal += kind.type.check == nullptr ? "" : kind.type.check(command);
+    }
+    if (refusal.empty()) {
+      return history_.add_command(std::move(command));
+    }
+  }
+  cluster_.fail("the workload: check() refuses " + std::to_string(kTriesForACommand) +
+                " commands in a row: " + refusal);
+  return std::nullopt;
+}
+
+void Clients::submit_new(Server& server) {
+  if (const std::optional<CommandId> command = new_command()) {
+    submit(server, *command, nullptr, 0);
+  }
+}
+
+void Clients::submit_in_session(Server& server, Session& session, bool repeats) {
+  const std::uint64_t count = session.commands.size();
+  if (repeats) {
+    const std::uint64_t number =
+        count - random_.between(0, random_.chance(1, 8) ? count - 1 : std::min<std::uint64_t>(count - 1, 3));
+    submit(server, session.commands[number - 1], &session, number);
+  } else if (const std::optional<CommandId> command = new_command()) {
+    session.commands.push_back(*command);
+    submit(server, *command, &session, count + 1);
+  }
+}
+
+void Clients::submit(Server& server, CommandId command, Session* session, std::uint64_t number) {
+  const std::optional<v1::Once> once = session == nullptr ? std::nullopt : std::optional(v1::Once{session->id, number});
+  const bool was_applied = history_.is_applied(command);
+  const bool is_too_late = session != nullptr && session->is_closed;
+  history_.on_submitted(command);
+  if (is_too_late) {
+    history_.on_ruled_out(command, "its session was closed before");
+  }
+  call<std::string>(
+      server,
+      "command " + std::to_string(command) + (once ? " in a session " : " ") + shown(history_.bytes_of(command)),
+      [bytes = with_number(command, history_.bytes_of(command)), once](GroupService& service, Done<std::string> end) {
+        service.submit(bytes, once, std::move(end));
+      },
+      [=, this](const v1::Result<std::string>& result) {
+        if (result) {
+          seen_ = std::max(seen_, history_.on_answered(command, *result));
+          history_.count(was_applied ? "sim.reply_repeated" : "sim.reply");
+        } else if (!is_too_late) {
+          on_error(command, session, number, result.error());
+        }
+      });
+}
+
+void Clients::on_error(CommandId command, Session* session, std::uint64_t number, const v1::Error& error) {
+  using v1::ErrorCode;
+  const bool is_forgotten = session != nullptr && number + Sessions::kWindow <= session->commands.size();
+  const bool may_expire =
+      session != nullptr && (is_forgotten || session->is_closing || cluster_.plan().has_short_sessions);
+  if (error.code == ErrorCode::refused || error.code == ErrorCode::io) {
+    cluster_.fail("LB-6: a correct command fails with " + text_of(error));
+  } else if (error.code == ErrorCode::session_expired && !may_expire) {
+    cluster_.fail("LB-8: command " + std::to_string(command) + " fails without a reason with " + text_of(error));
+  } else if (error.code == ErrorCode::session_expired) {
+    session->has_expired = session->has_expired || !is_forgotten;
+  } else if (!error.may_be_applied()) {
+    history_.on_ruled_out(command, text_of(error));
+  }
+}
+
+/// The history refuses a command with number 0.
+void Clients::submit_wrong(Server& server) {
+  call<std::string>(
+      server, "a wrong command",
+      [](GroupService& service, Done<std::string> end) { service.submit(with_number(0, ""), {}, std::move(end)); },
+      [this](const v1::Result<std::string>& result) {
+        if (result || result.error().may_be_applied()) {
+          cluster_.fail("LB-6: a command is not refused, although check() refuses it");
+        }
+      });
+}
+
+void Clients::open_session(Server& server) {
+  call<std::uint64_t>(
+      server, "open a session",
+      [](GroupService& service, Done<std::uint64_t> end) { service.open_session(std::move(end)); },
+      [this](const v1::Result<std::uint64_t>& id) {
+        if (id) {
+          sessions_.emplace(sessions_.size(), Session{*id});
+        }
+      });
+}
+
+void Clients::close_session(Server& server, Session& session) {
+  session.is_closing = true;
+  call<void>(
+      server, "close a session",
+      [id = session.id](GroupService& service, Done<void> end) { service.close_session(id, std::move(end)); },
+      [&session](const v1::Result<void>& closed) { session.is_closed = session.is_closed || closed; });
+}
+
+// ---- reads, transfers and backups -----------------------------------------------------------------------
+
+class Clients::Read final : public v1::detail::Query {
+ public:
+  Read(Done<std::uint64_t> done, bool compares) : done_(std::move(done)), compares_(compares) {}
+
+  void run(const void* object) override {
+    const auto& machine = *static_cast<const WatchedMachine*>(object);
+    if (compares_) {
+      machine.compare_state();
+    }
+    done_(machine.position());
+  }
+  void fail(v1::Error error) override { done_(std::move(error)); }
+
+ private:
+  Done<std::uint64_t> done_;
+  const bool compares_;
+};
+
+void Clients::read(Server& server, bool is_linearizable, bool compares) {
+  call<std::uint64_t>(
+      server, is_linearizable ? "read" : "local read",
+      [=](GroupService& service, Done<std::uint64_t> end) {
+        service.query(std::make_unique<Read>(std::move(end), compares), is_linearizable);
+      },
+      [this, is_linearizable, least = seen_, who = server.name()](const v1::Result<std::uint64_t>& position) {
+        if (!position && position.error().code != v1::ErrorCode::not_done &&
+            position.error().code != v1::ErrorCode::stopped) {
+          cluster_.fail("LB-6: a read fails with " + text_of(position.error()));
+        } else if (position && is_linearizable) {
+          seen_ = std::max(seen_, *position);
+          if (*position < least) {
+            history_.fail("LB-7", least, "a client knew of it, and a later read at " + who + " does not see it");
+          }
+        }
+      });
+}
+
+void Clients::transfer_leadership(Server& server) {
+  const NodeId to = cluster_.any_server(random_)->id();
+  call<void>(
+      server, "transfer the leadership to " + member_of(to).name,
+      [to](GroupService& service, Done<void> end) { service.transfer_leadership(to, std::move(end)); },
+      [this](const v1::Result<void>& done) { history_.count(done ? "sim.transfer" : "sim.transfer_failed"); });
+}
+
+void Clients::take_backup(Server& server) {
+  const v1::Path file = cluster_.directory() / ("backup-" + std::to_string(has_result_.size()));
+  call<std::uint64_t>(
+      server, "take a backup",
+      [file](GroupService& service, Done<std::uint64_t> end) { service.backup(file, std::move(end)); },
+      [this, file, least = seen_](const v1::Result<std::uint64_t>& index) {
+        if (index && *index < history_.step_at(least).index) {
+          history_.fail("LB-7", least, "a client knew of it, and a later backup lacks it");
+        } else if (index) {
+          last_backup_ = {file, *index};
+          history_.count("sim.backup");
+        }
+      });
+}
+
+}  // namespace quorate::library::simulated

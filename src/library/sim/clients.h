@@ -1,0 +1,91 @@
+#pragma once
+// The callers of a group: commands with and without sessions, repetitions, reads, transfers and backups, at any server.
+//
+//   LB-6 each call gets exactly one result, unless its process ends; and its error code is one that the call may have
+//   LB-7 a linearizable read, and a backup, see every command that was answered or read before they began
+//   LB-8 a session ends only for a reason, and applies nothing after it was closed
+// A command takes effect between its call and its reply (LB-3). So these rules make all calls linearizable.
+// Owned by the run.
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "library/sim/cluster.h"
+
+namespace quorate::library::simulated {
+
+class Clients {
+ public:
+  struct Backup {
+    v1::Path file;
+    std::uint64_t index = 0;
+  };
+
+  /// `workload` must outlive this.
+  Clients(Cluster& cluster, const v1::Workload& workload, sim::Random random);
+
+  /// Makes random calls for `time` from now.
+  void start(Duration time);
+  /// Single calls. The server must have opened the group.
+  void submit_new(Server& server);
+  /// It also compares the machine's state, if `compares`.
+  void read(Server& server, bool is_linearizable, bool compares = false);
+  void take_backup(Server& server);
+
+  [[nodiscard]] bool is_idle() const { return calls_.empty(); }
+  /// Describes a call that has no result yet.
+  [[nodiscard]] std::string open_call() const;
+  [[nodiscard]] bool has_last_call_succeeded() const { return has_last_call_succeeded_; }
+  [[nodiscard]] const std::optional<Backup>& last_backup() const { return last_backup_; }
+
+ private:
+  class Read;
+  struct Call {
+    NodeId server;
+    std::string what;
+  };
+  struct Session {
+    std::uint64_t id = 0;
+    std::vector<CommandId> commands{};  ///< by number, from 1
+    bool is_closing = false;
+    bool is_closed = false;
+    bool has_expired = false;
+  };
+
+  void act(std::uint64_t);
+  void make_call(Server& server);
+  [[nodiscard]] std::optional<CommandId> new_command();
+  void submit(Server& server, CommandId command, Session* session, std::uint64_t number);
+  void on_error(CommandId command, Session* session, std::uint64_t number, const v1::Error& error);
+  void submit_in_session(Server& server, Session& session, bool repeats);
+  void submit_wrong(Server& server);
+  void open_session(Server& server);
+  void close_session(Server& server, Session& session);
+  void transfer_leadership(Server& server);
+
+  /// Makes a call. `ask` gets the service and the function for the result; `done` gets the result.
+  template <class T, class Ask>
+  void call(Server& server, std::string what, Ask ask, std::function<void(const v1::Result<T>&)> done);
+  [[nodiscard]] std::uint64_t begin_call(const Server& server, std::string what);
+  /// False if the call has ended with its process.
+  [[nodiscard]] bool end_call(std::uint64_t number, const v1::Error* error);
+
+  Cluster& cluster_;
+  History& history_;
+  const v1::Workload& workload_;
+  sim::Random random_;
+  v1::Random workload_random_;
+  Instant end_;
+  std::map<std::uint64_t, Call> calls_;        ///< those without a result
+  std::vector<bool> has_result_;               ///< by the number of the call
+  std::map<std::uint64_t, Session> sessions_;  ///< by the order of their opening
+  std::uint64_t seen_ = 0;                     ///< the highest position that a result has shown
+  std::optional<Backup> last_backup_;
+  bool has_last_call_succeeded_ = false;
+};
+
+}  // namespace quorate::library::simulated

@@ -1,0 +1,61 @@
+#pragma once
+// The servers of a run of the library, their faults, and the checks of their cores.
+//
+// It also acts as the supervisor: a process or a group that has stopped for a simulated reason is started again. Any
+// other stop is a violation.
+// Owned by the run.
+
+#include <cstdint>
+#include <functional>
+#include <span>
+#include <string>
+
+#include "library/sim/core_checks.h"
+#include "library/sim/examiner.h"
+#include "library/sim/plan.h"
+#include "library/sim/server.h"
+#include "testing/world/fleet.h"
+#include "testing/world/fleet_faults.h"
+
+namespace quorate::library::simulated {
+
+class Cluster final : public sim::FleetOf<Server> {
+ public:
+  /// `directory` is real, and empty. The references outlive this.
+  Cluster(const Plan& plan, Examiner& examiner, v1::Path directory, Print print, sim::Random random,
+          sim::RunResult& result);
+  ~Cluster() override { servers_.clear(); }  // they use the checks
+
+  /// Adds a stopped server with the next id. It must be among `members`.
+  Server& add_server(std::span<const NodeId> members, bool is_founder);
+  /// Starts all servers. Faults happen for `time` from now.
+  void begin(Duration time);
+  [[nodiscard]] bool has_faults() const { return !faults_.have_ended(); }
+  /// Ends the process now, and starts a new one soon.
+  void take_down(Server& server, bool loses_power);
+  void on_delicate_step(const Server& server) { faults_.on_change(server); }
+
+  [[nodiscard]] bool has_spare_replicas() const override;
+  /// All servers, a line each.
+  [[nodiscard]] std::string describe() const;
+
+  [[nodiscard]] const Plan& plan() const { return plan_; }
+  [[nodiscard]] Examiner& examiner() const { return examiner_; }
+  [[nodiscard]] CoreChecks& core_checks() { return core_checks_; }
+  [[nodiscard]] const v1::Path& directory() const { return directory_; }
+
+  std::function<void(const Server&)> on_process_ended;
+
+ private:
+  void on_ended(sim::Server& server) override { core_checks_.on_process_ended(server.number()); }
+  void look(std::uint64_t);
+  void handle_stop(Server& server, const std::string& why);
+
+  const Plan& plan_;
+  Examiner& examiner_;
+  const v1::Path directory_;
+  CoreChecks core_checks_;
+  sim::FleetFaults faults_;
+};
+
+}  // namespace quorate::library::simulated

@@ -1,0 +1,47 @@
+#pragma once
+// Finds a field that a machine does not save, even if no reply and no saved state depends on it. It looks for bytes of
+// the object that `apply` keeps changing, and that `load` never sets.
+//
+// A saved number never qualifies: if it differs from a new object's, `load` of that state sets it. Bytes that differ
+// between two new objects are left out, because they are addresses or were never initialised. And a few changes are
+// not enough, because a container's capacity changes so.
+// One for each class of machines in a run.
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace quorate::library::simulated {
+
+class FieldCheck {
+ public:
+  /// Padding may hold anything. So an object with padding is looked at in steps of 8 bytes, which all have a field.
+  FieldCheck(std::size_t object_bytes, bool has_padding);
+
+  /// The bytes that are looked at: of a huge object, only the first.
+  [[nodiscard]] std::string bytes_of(const void* object) const;
+  /// A new object was `fresh`, and is `loaded` after `load`. It was made while the one of the last call still existed.
+  void on_loaded(std::string_view fresh, std::string_view loaded);
+  /// Call it after on_loaded() for the state `after`. Returns a description of the field, if one is found.
+  [[nodiscard]] std::optional<std::string> on_applied(std::string_view before, std::string_view after);
+
+ private:
+  struct Unit {
+    bool is_cleared = false;  ///< `load` has set it, or it differs between new objects
+    std::uint32_t changes = 0;
+  };
+
+  [[nodiscard]] std::string_view unit_of(std::string_view bytes, std::size_t number) const {
+    return bytes.substr(number * unit_bytes_, unit_bytes_);
+  }
+
+  const std::size_t bytes_;
+  const std::size_t unit_bytes_;
+  std::vector<Unit> units_;
+  std::string fresh_;
+};
+
+}  // namespace quorate::library::simulated

@@ -1,0 +1,161 @@
+#include "library/sim/history.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <cstring>
+#include <tuple>
+
+namespace quorate::library::simulated {
+namespace {
+
+constexpr std::size_t kShownBytes = 160;
+/// So the cost of comparing states does not grow with their size.
+constexpr std::size_t kStateBytesPerCommand = 1024;
+
+std::size_t first_difference(std::string_view one, std::string_view other) {
+  return static_cast<std::size_t>(std::ranges::mismatch(one, other).in1 - one.begin());
+}
+
+/// "n1 has "a", but n2 has "b"".
+std::string contrast(const std::string& first, std::string_view one, const std::string& verb, const std::string& second,
+                     std::string_view other) {
+  const std::size_t focus = first_difference(one, other);
+  return first + verb + shown(one, focus) + ", but " + second + verb + shown(other, focus);
+}
+
+bool is_reordering(std::string one, std::string other) {
+  std::ranges::sort(one);
+  std::ranges::sort(other);
+  return one == other;
+}
+
+}  // namespace
+
+std::string with_number(std::uint64_t number, std::string_view bytes) {
+  return std::string(reinterpret_cast<const char*>(&number), kNumberBytes).append(bytes);
+}
+
+std::uint64_t number_before(std::string_view bytes) {
+  std::uint64_t number = 0;
+  std::memcpy(&number, bytes.data(), std::min(bytes.size(), kNumberBytes));
+  return number;
+}
+
+std::string shown(std::string_view bytes, std::size_t focus) {
+  const std::size_t from = focus < kShownBytes ? 0 : focus - kShownBytes / 2;
+  std::string text = from == 0 ? "\"" : "(from byte " + std::to_string(from) + ") \"";
+  for (const char byte : bytes.substr(from, kShownBytes)) {
+    char escape[5];
+    std::snprintf(escape, sizeof escape, "\\x%02x", static_cast<unsigned char>(byte));
+    text += byte == '\n' ? "\\n" : byte >= ' ' && byte <= '~' ? std::string(1, byte) : escape;
+  }
+  return text + (from + kShownBytes < bytes.size() ? "\"..." : "\"");
+}
+
+void History::fail(std::string_view rule, std::uint64_t position, const std::string& what) {
+  if (has_failed()) {
+    return;
+  }
+  result_.checker = rule;
+  result_.violation = result_.checker + ": " +
+                      (position == 0 || position > size() ? "before the first command"
+                                                          : "index " + std::to_string(at(position).step.index) +
+                                                                ", command " + shown(bytes_of(at(position).command))) +
+                      ": " + what;
+}
+
+// ---- clients --------------------------------------------------------------------------------------------
+
+CommandId History::add_command(std::string bytes) {
+  commands_.push_back({std::move(bytes)});
+  return commands_.size();
+}
+
+void History::on_ruled_out(CommandId id, const std::string& error) {
+  Command& command = commands_[id - 1];
+  command.last_error = error;
+  if (--command.attempts == 0 && command.position != 0) {
+    fail("LB-3", command.position, "it was applied, but its client got: " + error);
+  }
+}
+
+std::uint64_t History::on_answered(CommandId id, const std::string& reply) {
+  const std::uint64_t position = commands_[id - 1].position;
+  if (position == 0) {
+    fail("LB-3", size(), "after it, a client got a reply to " + shown(bytes_of(id)) + ", which nobody has applied");
+  } else if (const Entry& entry = at(position); entry.reply != reply) {
+    fail("LB-1", position, contrast(entry.who, entry.reply, " has the reply ", "its client", reply));
+  }
+  return position;
+}
+
+// ---- replicas -------------------------------------------------------------------------------------------
+
+void History::on_applied(const std::string& who, std::uint64_t position, const v1::Step& step, CommandId id,
+                         const std::string& reply) {
+  const auto fields = [](const v1::Step& one) { return std::tie(one.index, one.time, one.random, one.version); };
+  if (id == 0 || id > commands_.size() || position > size() + 1) {
+    fail("LB-1", size(), "after it, " + who + " applies a command that nobody has sent, or in an unknown state");
+  } else if (position > size()) {
+    append({step, id, reply, who});
+  } else if (const Entry& first = at(position); first.command != id || fields(first.step) != fields(step)) {
+    fail("LB-1", position,
+         who + " applies " + shown(bytes_of(id)) + " with index " + std::to_string(step.index) + " in its place" +
+             (first.command == id ? ", with another Step" : ""));
+  } else if (first.reply != reply) {
+    fail("LB-1", position, contrast(first.who, first.reply, " replies ", who, reply));
+  }
+}
+
+void History::append(Entry entry) {
+  const v1::Step before = step_at(size());
+  entry.wants_state = ++commands_without_state_ * kStateBytesPerCommand >= last_state_bytes_;
+  commands_without_state_ = entry.wants_state ? 0 : commands_without_state_;
+  const Entry& added = entries_.emplace_back(std::move(entry));
+  Command& command = commands_[added.command - 1];
+  if (command.position != 0) {
+    fail("LB-3", size(), "it was applied before, at index " + std::to_string(at(command.position).step.index));
+  } else if (command.attempts == 0) {
+    fail("LB-3", size(), added.who + " applies it, although it must not take effect: " + command.last_error);
+  } else if (added.step.index <= before.index || added.step.time < before.time || added.step.version < before.version) {
+    fail("LB-4", size(), "its index has not risen, or its time or version has fallen");
+  }
+  command.position = size();
+}
+
+void History::on_state(const std::string& who, std::size_t kind, std::uint64_t position, std::string state) {
+  last_state_bytes_ = state.size();
+  const auto first = states_.find({position, kind});
+  if (first == states_.end()) {
+    states_.emplace(std::pair(position, kind), State{std::move(state), who});
+  } else if (first->second.bytes != state) {
+    const bool follows_gap = position > 1 && !wants_state(position - 1);
+    fail("LB-2", position,
+         contrast(first->second.who, first->second.bytes, " has the state ", who, state) +
+             (follows_gap
+                  ? ". The state is large and not compared after each command, so an earlier one may be the cause"
+                  : "") +
+             (is_reordering(first->second.bytes, state)
+                  ? ". These are the same bytes in another order: sort an unordered container in save() or digest()"
+                  : ""));
+  }
+}
+
+std::optional<std::uint64_t> History::position_of_commit(std::uint64_t index) const {
+  const auto found = commits_.find(index);
+  return found == commits_.end() ? std::nullopt : std::optional(found->second);
+}
+
+void History::go_back_to(std::uint64_t index) {
+  for (; !entries_.empty() && entries_.back().step.index > index; entries_.pop_back()) {
+    commands_[entries_.back().command - 1].position = 0;
+  }
+  for (Command& command : commands_) {
+    command.attempts = command.position == 0 ? 0 : command.attempts;
+    command.last_error = "its cluster was lost";
+  }
+  states_.erase(states_.lower_bound({size() + 1, 0}), states_.end());
+  std::erase_if(commits_, [this](const auto& commit) { return commit.second > size(); });
+}
+
+}  // namespace quorate::library::simulated

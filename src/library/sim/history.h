@@ -1,0 +1,106 @@
+#pragma once
+// The commands of a run in the order in which they took effect, with their replies and states. It judges every replica
+// against the first one that came to the same place. A replica's *position* is the number of commands that it has
+// applied.
+//
+//   LB-1 all replicas apply the same commands with the same v1::Step, and give the same replies
+//   LB-2 replicas of one class of machines have the same state at a position, also after a load
+//   LB-3 a command takes effect at most once, and never if each attempt got an error that rules this out
+//   LB-4 Step::index rises; Step::time and Step::version never fall
+// Owned by the run. It outlives a cluster that is replaced from a backup.
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "quorate/machine.h"
+#include "testing/world/run_result.h"
+
+namespace quorate::library::simulated {
+
+/// Equal commands of the workload are different requests. So each is sent with its number before it.
+using CommandId = std::uint64_t;
+[[nodiscard]] std::string with_number(std::uint64_t number, std::string_view bytes);
+[[nodiscard]] std::uint64_t number_before(std::string_view bytes);
+inline constexpr std::size_t kNumberBytes = 8;
+
+/// In quotes, with escapes. Of long bytes, only those near `focus`.
+[[nodiscard]] std::string shown(std::string_view bytes, std::size_t focus = 0);
+
+class History {
+ public:
+  /// The first violation goes into `result`, which must outlive this.
+  explicit History(sim::RunResult& result) : result_(result) {}
+
+  // ---- clients
+  [[nodiscard]] CommandId add_command(std::string bytes);
+  [[nodiscard]] const std::string& bytes_of(CommandId id) const { return commands_[id - 1].bytes; }
+  /// An attempt that may take effect begins.
+  void on_submitted(CommandId id) { ++commands_[id - 1].attempts; }
+  /// That attempt has had no effect, and never will.
+  void on_ruled_out(CommandId id, const std::string& error);
+  /// Returns the command's position.
+  std::uint64_t on_answered(CommandId id, const std::string& reply);
+  [[nodiscard]] bool is_applied(CommandId id) const { return commands_[id - 1].position != 0; }
+
+  // ---- replicas. `who` is for people; `position` includes the command
+  void on_applied(const std::string& who, std::uint64_t position, const v1::Step& step, CommandId id,
+                  const std::string& reply);
+  /// Large states are not compared at every position.
+  [[nodiscard]] bool wants_state(std::uint64_t position) const { return position == 0 || at(position).wants_state; }
+  /// `kind` numbers the class of the machine.
+  void on_state(const std::string& who, std::size_t kind, std::uint64_t position, std::string state);
+  /// A machine on disk has committed, with this index.
+  void on_committed(std::uint64_t index, std::uint64_t position) { commits_[index] = position; }
+  [[nodiscard]] std::optional<std::uint64_t> position_of_commit(std::uint64_t index) const;
+
+  [[nodiscard]] std::uint64_t size() const { return entries_.size(); }
+  /// For position 0: a default one.
+  [[nodiscard]] v1::Step step_at(std::uint64_t position) const {
+    return position == 0 ? v1::Step() : at(position).step;
+  }
+  /// The cluster is lost, and a new one begins with the command of this Step::index.
+  void go_back_to(std::uint64_t index);
+
+  /// Adds the index and the command of that position to the text.
+  void fail(std::string_view rule, std::uint64_t position, const std::string& what);
+  [[nodiscard]] bool has_failed() const { return !result_.violation.empty(); }
+  void count(std::string_view trace_point) { ++result_.trace_points[trace_point]; }
+
+ private:
+  struct Command {
+    std::string bytes;
+    std::uint32_t attempts = 0;  ///< those that may take effect
+    std::uint64_t position = 0;  ///< 0: not applied
+    std::string last_error{};
+  };
+  struct Entry {
+    v1::Step step;
+    CommandId command = 0;
+    std::string reply;
+    std::string who;
+    bool wants_state = false;
+  };
+  struct State {
+    std::string bytes;
+    std::string who;
+  };
+
+  [[nodiscard]] const Entry& at(std::uint64_t position) const { return entries_[position - 1]; }
+  void append(Entry entry);
+
+  sim::RunResult& result_;
+  std::vector<Command> commands_;                                  ///< by id, from 1
+  std::vector<Entry> entries_;                                     ///< by position, from 1
+  std::map<std::pair<std::uint64_t, std::size_t>, State> states_;  ///< by position and kind
+  std::map<std::uint64_t, std::uint64_t> commits_{{0, 0}};
+  std::size_t last_state_bytes_ = 0;
+  std::size_t commands_without_state_ = 0;
+};
+
+}  // namespace quorate::library::simulated

@@ -1,0 +1,33 @@
+#pragma once
+// Changes the members and upgrades the machines, with the calls that a user has, while faults happen.
+//
+// It trusts their results: a member whose removal has succeeded is switched off for good, often at once.
+// Its functions let virtual time pass until they are done. Owned by the run.
+
+#include <functional>
+#include <string>
+
+#include "library/sim/cluster.h"
+
+namespace quorate::library::simulated {
+
+class Operator {
+ public:
+  Operator(Cluster& cluster, sim::Random random) : cluster_(cluster), random_(random) {}
+
+  /// Adds or removes one member.
+  void change_members();
+  /// Restarts one server that has an old class of machines, with the newest. False if there is none.
+  bool upgrade_one();
+
+ private:
+  void add_member();
+  void remove_member(Server& leaving);
+  /// Calls `ask` at random members until it succeeds.
+  void insist(const std::string& what, const std::function<void(Member&, Done<void>)>& ask);
+
+  Cluster& cluster_;
+  sim::Random random_;
+};
+
+}  // namespace quorate::library::simulated

@@ -1,0 +1,70 @@
+#include "library/sim/plan.h"
+
+#include <chrono>
+#include <utility>
+
+namespace quorate::library::simulated {
+
+Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol) {
+  sim::Random random = sim::Random(seed).split("plan");
+  const std::uint64_t kind = random.between(0, 9);
+  Plan plan{.kind = kind < 4   ? Plan::Kind::fixed_members
+                    : kind < 8 ? Plan::Kind::changing_members
+                               : Plan::Kind::damaged_disks,
+            .protocol = protocol.value_or(static_cast<v1::Protocol>(seed % 3)),
+            .election_timeout = std::chrono::milliseconds(10 * random.between(8, 15))};
+  const bool may_be_alone = plan.kind == Plan::Kind::changing_members;
+  plan.founders = random.chance(1, 8) ? 5 : may_be_alone && random.chance(1, 5) ? 1 : 3;
+  plan.has_short_sessions = random.chance(1, 5);
+  plan.session_timeout = plan.has_short_sessions ? 3 * plan.election_timeout : std::chrono::hours(1);
+  plan.opens_late = random.chance(1, 3);
+  plan.interrupts_jobs = random.chance(1, 2);
+  plan.has_exceptions = random.chance(1, 4);
+  plan.ends_with_restore = random.chance(1, 4);
+  return plan;
+}
+
+MemberConfig draw_config(const Plan& plan, const v1::Options& options, node::ClusterIdentity identity,
+                         sim::Random random) {
+  const auto tenths = [&](std::uint64_t least, std::uint64_t most) {
+    return plan.election_timeout * static_cast<int>(random.between(least, most)) / 10;
+  };
+  const auto bytes = [&](std::uint64_t least_bits, std::uint64_t most_bits) {
+    return std::size_t{1} << random.between(least_bits, most_bits);
+  };
+  MemberConfig config = member_config(options, std::move(identity), {});
+
+  GroupConfig& group = config.group;
+  group.files.syncs_real_files = false;
+  group.files.block_bytes = bytes(plan.least_block_bits, 14);
+  group.session_timeout = plan.session_timeout;
+  group.max_entry_bytes = bytes(5, 14);
+  group.max_waiting_bytes = bytes(11, 24);
+  group.max_queued_bytes = bytes(6, 16);
+  group.save_after_bytes = bytes(7, 12);
+  group.commit_interval = tenths(1, 30);
+  group.applies_on_loop = random.chance(1, 4);
+
+  node::NodeOptions& node = config.node;
+  node.core.heartbeat_interval = node.host.mesh.heartbeat_interval = plan.election_timeout / 5;  // fewer events
+  node.core.window_messages = random.between(1, 16);
+  node.core.max_entries_per_message = random.between(1, 64);
+  node.service.steady_link_after = node.core.heartbeat_interval;
+  node.host.log.segment_bytes = bytes(14, 17);
+  node.host.log.cache_bytes = random.chance(1, 3) ? 2048 : 1U << 20;
+  node.host.log_tail_entries = random.between(0, 20);
+  if (random.chance(1, 3)) {
+    node.host.away_after = tenths(1, 50);
+  } else {
+    node.host.away_after = {};
+    node.host.log_catch_up_entries = random.between(0, 100);
+  }
+  node.host.execution_slice_work = bytes(0, 11);
+  node.host.snapshots.chunk_bytes = bytes(plan.least_block_bits, 15);
+  node.host.snapshots.window_chunks = static_cast<std::uint32_t>(random.between(1, 6));
+  node.host.snapshots.repeat_after = tenths(1, 5);
+  node.host.snapshots.stall_timeout = tenths(10, 40);
+  return config;
+}
+
+}  // namespace quorate::library::simulated

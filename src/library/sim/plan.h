@@ -1,0 +1,44 @@
+#pragma once
+// The settings that the seed of a run draws. All limits are tiny and all times are a few election timeouts. So some
+// hundred commands cause many saves, snapshots and full queues. Values.
+
+#include <cstdint>
+#include <optional>
+
+#include "library/service/member_options.h"
+#include "quorate/options.h"
+#include "testing/world/random.h"
+
+namespace quorate::library::simulated {
+
+inline constexpr v1::GroupNumber kGroup = 1;
+
+struct Plan {
+  /// Some faults do not go together. For example, a log whose end is uncertain needs the answers of all voters.
+  enum class Kind : std::uint8_t {
+    fixed_members,  ///< a power loss keeps any sectors of the last writes
+    changing_members,
+    damaged_disks,
+  };
+
+  Kind kind = Kind::fixed_members;
+  v1::Protocol protocol = v1::Protocol::raft;
+  std::uint32_t founders = 3;
+  Duration election_timeout{};
+  Duration session_timeout{};
+  bool has_short_sessions = false;     ///< they may expire during the run
+  bool opens_late = false;             ///< a member may run for a while before it opens the group
+  bool interrupts_jobs = false;        ///< a process may end between two calls of a job to the disk
+  bool has_exceptions = false;         ///< a machine may throw once, as if it had no memory
+  bool ends_with_restore = false;      ///< at the end the cluster is lost, and a new one begins with the last backup
+  std::uint32_t least_block_bits = 9;  ///< lower only for small states, or their snapshots take too long
+};
+
+/// `protocol`: none lets the seed choose.
+[[nodiscard]] Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol);
+
+/// The settings of one process. The members of a cluster need not agree on them.
+[[nodiscard]] MemberConfig draw_config(const Plan& plan, const v1::Options& options, node::ClusterIdentity identity,
+                                       sim::Random random);
+
+}  // namespace quorate::library::simulated

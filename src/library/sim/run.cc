@@ -1,0 +1,175 @@
+#include "library/sim/run.h"
+
+#include <cerrno>
+#include <cstdlib>
+#include <exception>
+#include <filesystem>
+#include <functional>
+#include <optional>
+#include <string>
+#include <system_error>
+
+#include "library/sim/clients.h"
+#include "library/sim/operator.h"
+
+namespace quorate::library::simulated {
+namespace {
+
+// In election timeouts.
+constexpr int kTimeWithFaults = 25;
+constexpr int kTimeWithFaultsAfterRestore = 8;
+constexpr int kTimeToRecover = 400;  // a large state needs many small chunks
+
+/// A real directory that is removed with this object. In memory if possible, because machines on disk sync often.
+class Scratch {
+ public:
+  Scratch() {
+    for (const v1::Path& parent : {v1::Path("/dev/shm"), std::filesystem::temp_directory_path()}) {
+      if (std::string name = parent / "quorate-simulate-XXXXXX"; mkdtemp(name.data()) != nullptr) {
+        path = name;
+        return;
+      }
+    }
+    throw std::system_error(errno, std::generic_category(), "cannot make a temporary directory");
+  }
+  ~Scratch() {
+    std::error_code ignored;
+    std::filesystem::remove_all(path, ignored);
+  }
+  Scratch(const Scratch&) = delete;
+  Scratch& operator=(const Scratch&) = delete;
+
+  v1::Path path;
+};
+
+/// One cluster, from its founding to its last check.
+class ClusterRun {
+ public:
+  ClusterRun(const Plan& plan, Examiner& examiner, const v1::Workload& workload, const v1::Simulation& options,
+             sim::Random random, sim::RunResult& result)
+      : random_(random),
+        cluster_(plan, examiner, scratch_.path, options.on_event, random_.split("cluster"), result),
+        clients_(cluster_, workload, random_.split("clients")),
+        operator_(cluster_, random_.split("operator")) {}
+
+  ~ClusterRun() {
+    for (Server* server : cluster_.servers(&Server::is_running)) {
+      server->end(false);  // while the clients exist
+    }
+  }
+
+  /// `backup`: null for an empty cluster.
+  void carry_out(const Clients::Backup* backup) {
+    found(backup);
+    work(timeout() * (backup == nullptr ? kTimeWithFaults : kTimeWithFaultsAfterRestore));
+    recover();
+    cluster_.sum_up_events();
+  }
+  [[nodiscard]] const std::optional<Clients::Backup>& last_backup() const { return clients_.last_backup(); }
+
+ private:
+  [[nodiscard]] Duration timeout() const { return cluster_.election_timeout(); }
+
+  void found(const Clients::Backup* backup) {
+    std::vector<NodeId> founders;
+    while (founders.size() < cluster_.plan().founders) {
+      founders.emplace_back(founders.size() + 1);
+    }
+    for (std::size_t i = 0; i < founders.size() && !cluster_.has_failed(); ++i) {
+      Server& server = cluster_.add_server(founders, true);
+      if (backup != nullptr) {
+        server.kind = cluster_.examiner().kinds().size() - 1;
+        server.restore(backup->file);
+      }
+    }
+  }
+
+  void work(Duration time) {
+    cluster_.begin(time);
+    clients_.start(time);
+    while (cluster_.has_faults() && !cluster_.has_failed()) {
+      cluster_.run_until(timeout() * static_cast<int>(random_.between(1, 8)),
+                         [this] { return !cluster_.has_faults(); });
+      operator_.upgrade_one();
+      if (cluster_.plan().kind == Plan::Kind::changing_members && cluster_.has_faults()) {
+        operator_.change_members();
+      }
+    }
+    while (operator_.upgrade_one()) {
+      cluster_.run_for(timeout());
+    }
+  }
+
+  void recover() {
+    limit_ = cluster_.now() + kTimeToRecover * timeout();
+    await_results();
+    const History& history = cluster_.examiner().history();
+    const std::uint32_t version = cluster_.examiner().kinds().back().type.version;
+    for (Server* server : cluster_.servers()) {
+      insist(
+          *server, "a command of version " + std::to_string(version), [&] { clients_.submit_new(*server); },
+          [&] { return history.step_at(history.size()).version == version; });
+    }
+    for (Server* server : cluster_.servers()) {
+      insist(
+          *server, "a read, and its vote", [&] { clients_.read(*server, true, /*compares=*/true); },
+          [&] { return server->member()->status().is_ready; });
+    }
+  }
+
+  void await_results() {
+    if (!cluster_.run_until(limit_ - cluster_.now(), [this] { return clients_.is_idle(); }) && !clients_.is_idle()) {
+      cluster_.fail("LB-6: no result for " + clients_.open_call() + cluster_.describe());
+    }
+  }
+
+  /// Repeats a call until it succeeds and `holds`.
+  void insist(const Server& server, const std::string& what, const std::function<void()>& call,
+              const std::function<bool()>& holds) {
+    while (!cluster_.has_failed()) {
+      if (cluster_.now() + 20 * timeout() > limit_) {
+        cluster_.fail("V-11: without faults, " + server.name() + " waits in vain for " + what + cluster_.describe());
+      } else if (server.has_group()) {
+        call();
+        await_results();
+        if (server.has_group() && clients_.has_last_call_succeeded() && holds()) {
+          return;
+        }
+      }
+      cluster_.run_for(timeout() / 2);
+    }
+  }
+
+  const Scratch scratch_;
+  sim::Random random_;
+  Cluster cluster_;
+  Clients clients_;
+  Operator operator_;
+  Instant limit_;
+};
+
+}  // namespace
+
+sim::RunResult run(std::uint64_t seed, const Plan& plan, const std::vector<v1::detail::Subject>& kinds,
+                   const v1::Workload& workload, const v1::Simulation& options) {
+  sim::Random random = sim::Random(seed).split("run");
+  sim::RunResult result;
+  History history(result);
+  try {
+    Examiner examiner(kinds, options, history, random.split("machines"));
+    ClusterRun first(plan, examiner, workload, options, random.split("first"), result);
+    first.carry_out(nullptr);
+    if (plan.ends_with_restore && first.last_backup() && !history.has_failed()) {
+      history.go_back_to(first.last_backup()->index);
+      examiner.start_over();
+      history.count("sim.restored");
+      ClusterRun(plan, examiner, workload, options, random.split("second"), result).carry_out(&*first.last_backup());
+      result.was_restored = true;
+    }
+  } catch (const std::exception& thrown) {
+    history.fail("an exception", history.size(), thrown.what());
+  }
+  return result;
+}
+
+}  // namespace quorate::library::simulated

@@ -1,0 +1,19 @@
+#pragma once
+// One run of the library: a cluster of the user's machines, its clients and faults, from one seed. README.md has the
+// phases. Equal arguments give equal runs, if the machines are deterministic.
+
+#include <cstdint>
+#include <vector>
+
+#include "library/sim/plan.h"
+#include "quorate/simulate.h"
+#include "testing/world/run_result.h"
+
+namespace quorate::library::simulated {
+
+/// The members begin with the first of `kinds`, and end with the last. The seed and the protocol of `options` are not
+/// used. Exceptions of the workload, the invariant and the model are violations.
+[[nodiscard]] sim::RunResult run(std::uint64_t seed, const Plan& plan, const std::vector<v1::detail::Subject>& kinds,
+                                 const v1::Workload& workload, const v1::Simulation& options);
+
+}  // namespace quorate::library::simulated

@@ -1,0 +1,107 @@
+#include "library/sim/search.h"
+
+#include <filesystem>
+#include <fstream>
+#include <utility>
+
+#include "base/hash.h"
+#include "library/sim/run.h"
+
+namespace quorate::library::simulated {
+namespace {
+
+/// Its reply depends on all commands and steps so far. Its state fills a few blocks.
+struct Journal {
+  std::string apply(v1::Step step, std::string_view command) {
+    Hasher hasher;
+    hasher.add(text);
+    hasher.add(step.random + step.version + static_cast<std::uint64_t>(step.time.time_since_epoch().count()));
+    const std::string reply = std::to_string(hasher.value());
+    text = (reply + "-" + std::string(command) + text).substr(0, 300);
+    return command.empty() ? "" : reply;
+  }
+  void save(std::ostream& out) const { out << text; }
+  void load(std::istream& in) { in >> text; }
+
+  std::string text;
+};
+
+struct FrozenJournal : Journal {
+  static constexpr std::uint32_t version = 3;
+  [[nodiscard]] std::function<void(std::ostream&)> freeze() const {
+    return [copy = text](std::ostream& out) { out << copy; };
+  }
+};
+
+template <std::uint32_t kVersion>
+class JournalOnDisk {
+ public:
+  static constexpr std::uint32_t version = kVersion;
+
+  explicit JournalOnDisk(const v1::Path& directory) : file_(directory / "journal") {
+    std::ifstream(file_) >> committed_ >> journal_.text;
+  }
+  std::string apply(v1::Step step, std::string_view command) { return journal_.apply(step, command); }
+  void commit(std::uint64_t index) { std::ofstream(file_) << (committed_ = index) << ' ' << journal_.text; }
+  [[nodiscard]] std::uint64_t committed() const { return committed_; }
+  void copy_to(const v1::Path& directory) const {
+    if (std::filesystem::exists(file_)) {
+      std::filesystem::copy_file(file_, directory / "journal");
+    }
+    std::filesystem::create_directory(directory / "folder");
+    std::ofstream(directory / "folder" / "empty").flush();
+  }
+  [[nodiscard]] std::string digest() const { return journal_.text; }
+
+ private:
+  const v1::Path file_;
+  std::uint64_t committed_ = 0;
+  Journal journal_;
+};
+
+template <class Old, class New>
+std::vector<v1::detail::Subject> draw_kinds(sim::Random& random) {
+  std::vector<v1::detail::Subject> kinds = {v1::detail::subject<Old>({}), v1::detail::subject<New>({})};
+  if (const std::uint64_t left_out = random.between(0, 2); left_out < kinds.size()) {
+    kinds.erase(kinds.begin() + static_cast<std::ptrdiff_t>(left_out));
+  }
+  return kinds;
+}
+
+std::string draw_command(v1::Random& random) {
+  return std::string(static_cast<std::size_t>(random.between(0, random.chance(1, 30) ? 1000 : 8)),
+                     static_cast<char>(random.between('a', 'z')));
+}
+
+}  // namespace
+
+sim::RunResult run_own_machine(std::uint64_t seed, std::string_view protocol,
+                               std::function<void(std::string_view)> print) {
+  sim::Random random = sim::Random(seed).split("machine");
+  Plan plan = draw_plan(seed, protocol == "raft"  ? v1::Protocol::raft
+                              : protocol == "zab" ? v1::Protocol::zab
+                                                  : v1::Protocol::multi_paxos);
+  plan.least_block_bits = 6;
+  const auto kinds = random.chance(1, 2) ? draw_kinds<Journal, FrozenJournal>(random)
+                                         : draw_kinds<JournalOnDisk<1>, JournalOnDisk<2>>(random);
+  return run(seed, plan, kinds, draw_command, {.on_event = std::move(print)});
+}
+
+std::vector<std::string> untested(std::uint64_t runs, const std::function<std::uint64_t(std::string_view)>& count_of) {
+  // Each must happen at least once in this many runs. The usual rates are several times higher.
+  static constexpr std::pair<std::string_view, std::uint64_t> kCases[] = {
+      {"sim.reply_repeated", 1}, {"sim.not_done", 1},        {"sim.unknown", 1},          {"sim.state_loaded", 1},
+      {"sim.backup", 3},         {"sim.transfer", 3},        {"sim.machine_replaced", 3}, {"sim.session_expired", 5},
+      {"sim.member_added", 10},  {"sim.member_removed", 15}, {"sim.job_interrupted", 15}, {"sim.restored", 20},
+      {"sim.exception", 20},     {"sim.damaged_state", 100}};
+  std::vector<std::string> missing;
+  for (const auto& [name, runs_for_one] : kCases) {
+    if (count_of(name) < runs / runs_for_one) {
+      missing.push_back(std::string(name) + " happened " + std::to_string(count_of(name)) + " times, at least " +
+                        std::to_string(runs / runs_for_one) + " are needed");
+    }
+  }
+  return missing;
+}
+
+}  // namespace quorate::library::simulated

@@ -1,0 +1,22 @@
+#pragma once
+// Runs that test the library itself, with correct machines of ours: `quorate sim --service library`.
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "testing/world/run_result.h"
+
+namespace quorate::library::simulated {
+
+/// The seed chooses a machine in memory or on disk, and whether it is upgraded. `print` may be empty.
+[[nodiscard]] sim::RunResult run_own_machine(std::uint64_t seed, std::string_view protocol,
+                                             std::function<void(std::string_view)> print);
+
+/// The hard cases that `runs` runs should have had, and have not. `count_of` gives the total of a trace point.
+[[nodiscard]] std::vector<std::string> untested(std::uint64_t runs,
+                                                const std::function<std::uint64_t(std::string_view)>& count_of);
+
+}  // namespace quorate::library::simulated

@@ -1,0 +1,84 @@
+#pragma once
+// A simulated server whose process runs a library::Member, as v1::Node does.
+//
+// The library's own files are on the simulated disk. A machine on disk has a real directory. When the process ends,
+// that keeps the files of this moment, without what a destructor would write. Owned by the cluster.
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "library/service/joining.h"
+#include "library/service/member.h"
+#include "library/sim/lanes.h"
+#include "library/sim/watched_machine.h"
+#include "library/state/record_file.h"
+#include "testing/world/server.h"
+
+namespace quorate::library::simulated {
+
+class Cluster;
+
+/// The name and the address of that server.
+[[nodiscard]] v1::Member member_of(NodeId server);
+
+class Server final : public sim::Server, private MemberOwner {
+ public:
+  /// If `identity` is not a founder's, only its `self` counts: the server asks the members for the rest.
+  Server(node::ClusterIdentity identity, Cluster& cluster, sim::Random random);
+  ~Server() override;
+
+  /// Before the first start: fills the directory from a backup.
+  void restore(const v1::Path& backup);
+
+  [[nodiscard]] node::Node& node() const override;
+  [[nodiscard]] bool is_stopping() const override { return member_ == nullptr || member_->node().is_stopping(); }
+  void begin_to_stop() override {
+    is_closed_ = true;
+    member_->close();
+  }
+  void shut_down() override {}
+  void set_engine(const storage::MemoryStoreBehaviour& behaviour) override;
+  void lose_records() override;
+
+  /// Null while no process runs, or it is still joining.
+  [[nodiscard]] Member* member() const { return member_.get(); }
+  /// True if this process has opened the group, so that it takes calls.
+  [[nodiscard]] bool has_group() const { return member_ != nullptr && has_group_; }
+  /// Why the process or its group has stopped, unless it was closed.
+  [[nodiscard]] std::optional<std::string> why_stopped() const;
+
+  std::size_t kind = 0;  ///< the class of machines for its next start
+
+ private:
+  [[nodiscard]] Status open() override;
+  void close() override;
+
+  // MemberOwner
+  [[nodiscard]] Threads& threads_of(v1::GroupNumber /*group*/) override { return lanes_; }
+  void on_log(v1::Severity severity, std::string line) override;
+  void on_ended() override;
+
+  [[nodiscard]] v1::Options options() const;
+  void join(std::uint64_t);
+  void on_joined(std::uint64_t);
+  [[nodiscard]] Status start_member();
+  void open_group(std::uint64_t);
+  void run_job(Lane lane, Job job);
+
+  Cluster& cluster_;
+  const v1::Path machines_;
+  std::optional<node::ClusterIdentity> known_identity_;  ///< none: it has not joined yet
+  std::optional<sim::NodeEnv> restore_env_;              ///< the queue keeps its cancelled timers
+  Lanes lanes_;
+  std::unique_ptr<Joining> joining_;
+  std::unique_ptr<RecordFile> records_;
+  std::unique_ptr<Member> member_;
+  std::size_t running_kind_ = 0;
+  bool has_group_ = false;
+  bool is_closed_ = false;
+};
+
+}  // namespace quorate::library::simulated

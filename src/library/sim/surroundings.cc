@@ -1,0 +1,151 @@
+#include "library/sim/surroundings.h"
+
+#include <cstddef>
+#include <cstdlib>
+#include <ctime>
+#include <utility>
+
+#include <dlfcn.h>
+#include <sys/random.h>
+#include <sys/syscall.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include "base/assert.h"
+#include "testing/world/node_env.h"
+
+namespace quorate::library::simulated {
+namespace {
+
+constexpr std::int64_t kSecondNs = 1'000'000'000;
+constexpr std::uint64_t kYearSeconds = 365 * 86'400;
+
+constinit thread_local Surroundings* t_inside = nullptr;
+
+/// The definition that ours hides. Null in a program without shared libraries.
+template <class Function>
+Function* hidden(const char* name) {
+  return reinterpret_cast<Function*>(dlsym(RTLD_NEXT, name));
+}
+
+template <class Function>
+Function& required(const char* name) {
+  Function* const function = hidden<Function>(name);
+  QUORATE_ASSERT(function != nullptr, "quorate::simulate needs the C and C++ libraries as shared ones", name);
+  return *function;
+}
+
+/// Null until the program's constructors run. An allocator may ask for the time earlier, and dlsym() may allocate.
+auto* const g_real_clock = hidden<int(clockid_t, timespec*)>("clock_gettime");
+
+/// A clock moves by up to a second between two calls, so durations differ too.
+int read_clock(clockid_t clock, timespec* now) {
+  if (t_inside == nullptr) {
+    return g_real_clock != nullptr ? g_real_clock(clock, now)
+                                   : static_cast<int>(syscall(SYS_clock_gettime, clock, now));
+  }
+  const auto passed = static_cast<std::int64_t>(t_inside->random.between(1, kSecondNs));
+  t_inside->wall_ns += passed;
+  t_inside->steady_ns += passed;
+  const bool is_wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE || clock == CLOCK_TAI;
+  const std::int64_t ns = is_wall ? t_inside->wall_ns : t_inside->steady_ns;
+  *now = {.tv_sec = ns / kSecondNs, .tv_nsec = ns % kSecondNs};
+  return 0;
+}
+
+timespec time_of(clockid_t clock) {
+  timespec now{};
+  read_clock(clock, &now);
+  return now;
+}
+
+void fill_randomly(void* bytes, std::size_t size) {
+  for (std::size_t i = 0; i < size; ++i) {
+    static_cast<unsigned char*>(bytes)[i] = static_cast<unsigned char>(t_inside->random.next());
+  }
+}
+
+int next_rand() { return static_cast<int>(t_inside->rand.between(0, RAND_MAX)); }
+
+}  // namespace
+
+Surroundings::Surroundings(std::uint32_t member, sim::Random source) : random(source), rand(random.split("rand")) {
+  const auto away = static_cast<std::int64_t>(random.between(2 * kYearSeconds, 12 * kYearSeconds));
+  wall_ns = (sim::wall_time_at(Instant()).unix_ms / 1000 + (member % 2 == 1 ? -away : away)) * kSecondNs;
+  steady_ns = static_cast<std::int64_t>(random.between(1, 100'000)) * kSecondNs;
+  process_id =
+      static_cast<int>(random.between(5'000'000, 9'000'000));  // above those of Linux: no signal hits a process
+}
+
+Inside::Inside(Surroundings& surroundings) : outer_(std::exchange(t_inside, &surroundings)) {}
+
+Inside::~Inside() { t_inside = outer_; }
+
+extern "C" {
+
+int clock_gettime(clockid_t clock, timespec* now) noexcept { return read_clock(clock, now); }
+
+int gettimeofday(timeval* now, void* /*zone*/) noexcept {
+  const timespec exact = time_of(CLOCK_REALTIME);
+  *now = {.tv_sec = exact.tv_sec, .tv_usec = exact.tv_nsec / 1000};
+  return 0;
+}
+
+time_t time(time_t* also) noexcept {
+  const time_t now = time_of(CLOCK_REALTIME).tv_sec;
+  return also == nullptr ? now : *also = now;
+}
+
+clock_t clock() noexcept {
+  const timespec used = time_of(CLOCK_PROCESS_CPUTIME_ID);
+  return used.tv_sec * CLOCKS_PER_SEC + used.tv_nsec / (kSecondNs / CLOCKS_PER_SEC);
+}
+
+pid_t getpid() noexcept { return t_inside != nullptr ? t_inside->process_id : static_cast<pid_t>(syscall(SYS_getpid)); }
+
+ssize_t getrandom(void* bytes, std::size_t size, unsigned flags) {
+  if (t_inside == nullptr) {
+    return syscall(SYS_getrandom, bytes, size, flags);
+  }
+  fill_randomly(bytes, size);
+  return static_cast<ssize_t>(size);
+}
+
+int getentropy(void* bytes, std::size_t size) { return getrandom(bytes, size, 0) < 0 ? -1 : 0; }
+
+int rand() noexcept { return static_cast<int>(random()); }  // one generator, as in glibc and POSIX
+
+void srand(unsigned seed) noexcept { srandom(seed); }
+
+long random() noexcept {
+  if (t_inside != nullptr) {
+    return next_rand();
+  }
+  static auto& real = required<long()>("random");
+  return real();
+}
+
+void srandom(unsigned seed) noexcept {
+  if (t_inside != nullptr) {
+    t_inside->rand = sim::Random(seed);
+  } else {
+    required<void(unsigned)>("srandom")(seed);
+  }
+}
+
+}  // extern "C"
+
+#ifdef __GLIBCXX__
+// std::random_device asks the processor. So this replaces its private function, unless libstdc++ is linked statically.
+#define QUORATE_RANDOM_DEVICE "_ZNSt13random_device9_M_getvalEv"
+[[gnu::weak]] unsigned read_random_device(void* device) asm(QUORATE_RANDOM_DEVICE);
+unsigned read_random_device(void* device) {
+  if (t_inside != nullptr) {
+    return static_cast<unsigned>(t_inside->random.next());
+  }
+  static auto& real = required<unsigned(void*)>(QUORATE_RANDOM_DEVICE);
+  return real(device);
+}
+#endif
+
+}  // namespace quorate::library::simulated

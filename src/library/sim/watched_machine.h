@@ -1,0 +1,72 @@
+#pragma once
+// The user's machine as the simulator runs it. It tells the history about each command and state, and runs the user's
+// functions in the surroundings of its process. Their exceptions are violations.
+//
+// A saved state begins with the position. A machine on disk finds its position by the index of its last commit.
+// Owned by the library's service, or by the examiner if it is a twin.
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "library/sim/surroundings.h"
+#include "quorate/machine.h"
+
+namespace quorate::library::simulated {
+
+class Examiner;
+
+/// The text of an exception that the simulator throws in place of the machine.
+inline constexpr std::string_view kSimulatedException = "a simulated exception";
+
+/// What the machines of one process share.
+struct MachineHost {
+  std::string name;
+  std::size_t kind = 0;  ///< which of the run's classes of machines it has
+  Surroundings surroundings;
+  /// Called before `apply`, `save` and `commit`. True: the call throws instead. May be empty.
+  std::function<bool()> throws{};
+  std::uint32_t machines_made = 0;
+};
+
+class WatchedMachine final : public v1::detail::AnyMachine {
+ public:
+  WatchedMachine(Examiner& examiner, std::shared_ptr<MachineHost> host, const v1::Path& directory);
+
+  /// A query gets the WatchedMachine, not the user's object.
+  [[nodiscard]] const void* object() const override { return this; }
+  std::string apply(const v1::Step& step, std::string_view command) override;
+  std::optional<std::string> digest() override { return std::nullopt; }
+  void save(std::ostream& out) override;
+  std::function<void(std::ostream&)> freeze() override;
+  void load(std::istream& in) override;
+  void commit(std::uint64_t index) override;
+  std::uint64_t committed() override;
+  void copy_to(const v1::Path& directory) override;
+
+  [[nodiscard]] std::uint64_t position() const { return position_; }
+  [[nodiscard]] std::size_t kind() const { return host_->kind; }
+  [[nodiscard]] const void* users_object() const { return machine_->object(); }
+  /// Gives the history the state, if the machine can show one.
+  void compare_state() const;
+  /// What save() writes.
+  [[nodiscard]] std::string saved() const;
+  /// Known after compare_state().
+  [[nodiscard]] bool has_digest() const { return has_digest_; }
+
+ private:
+  void maybe_throw() const;
+
+  Examiner& examiner_;
+  const std::shared_ptr<MachineHost> host_;
+  std::string who_;
+  std::unique_ptr<v1::detail::AnyMachine> machine_;  ///< null only after a violation
+  std::uint64_t position_ = 0;
+  mutable bool has_digest_ = false;
+};
+
+}  // namespace quorate::library::simulated
