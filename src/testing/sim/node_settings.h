@@ -2,6 +2,8 @@
 // The settings of simulated nodes. Values.
 
 #include <cstdint>
+#include <optional>
+#include <string_view>
 #include <vector>
 
 #include "base/time.h"
@@ -11,6 +13,7 @@
 #include "etcd/store/store.h"
 #include "group/host/host.h"
 #include "service/replicated_service.h"
+#include "testing/world/random.h"
 #include "wal/log.h"
 
 namespace quorate::sim {
@@ -45,7 +48,18 @@ struct NodeSettings {
   group::SnapshotLimits snapshots;
   std::uint64_t snapshot_bytes_per_second = 0;
   Duration scrub_interval{};  ///< 0: never
+  /// Seeds the extras: options that are newer than the recorded seeds. None: a basic run, which has no extras.
+  std::optional<std::uint64_t> extras_seed;
 };
+
+/// The random stream that decides about one extra, or none in a basic run. `node`: 0 for all nodes together.
+[[nodiscard]] inline std::optional<Random> random_of_extra(const NodeSettings& settings, std::string_view name,
+                                                           std::uint64_t node = 0) {
+  if (!settings.extras_seed) {
+    return std::nullopt;
+  }
+  return Random(*settings.extras_seed ^ (node << 48)).split(name);
+}
 
 /// The part of a host's configuration that is the same on all nodes.
 [[nodiscard]] inline group::HostConfig host_config_of(const NodeSettings& settings) {
