@@ -1,6 +1,7 @@
 #include "etcd/service/watchers.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "base/assert.h"
@@ -114,6 +115,7 @@ WatcherId Watchers::create(const WatchSpec& spec, WatchSink& sink) {
   ++count_;
   const std::int64_t now = parts_.store->revision();
   watcher.next = spec.start_revision == 0 ? now + 1 : spec.start_revision;
+  watcher.created_at = now;
   ++behind_count_;
   if (watcher.next > now && growing_ == 0) {
     become_synced(watcher);
@@ -169,10 +171,20 @@ void Watchers::on_sink_ready(WatchSink& sink) {
   if (stream == streams_.end()) {
     return;
   }
+  // One slice may fill the sink again, so the order decides which watchers get anything.
+  const bool is_turn_of_replays = stream->second.is_turn_of_replays = !stream->second.is_turn_of_replays;
+  std::vector<std::tuple<bool, std::int64_t, WatcherId>> order;
   for (const WatcherId id : stream->second.watchers) {
-    if (Watcher& watcher = *find(id); !watcher.is_synced && !watcher.is_fetching) {
-      queue(watcher);
+    if (const Watcher& watcher = *find(id); !watcher.is_synced && !watcher.is_fetching) {
+      const bool is_replay = watcher.next <= watcher.created_at;
+      order.emplace_back(is_replay != is_turn_of_replays, watcher.next, id);
     }
+  }
+  std::ranges::sort(order);
+  for (const auto& [is_second, next, id] : order) {
+    Watcher& watcher = *find(id);
+    watcher.sharers = static_cast<std::uint8_t>(std::min(order.size(), kMostSharers));
+    queue(watcher);
   }
 }
 
@@ -324,7 +336,7 @@ void Watchers::fall_behind(Watcher& watcher, std::int64_t next) {
   } else if (QUORATE_INJECTED_BUG(watch_duplicate_on_resync)) {
     --watcher.next;
   }
-  watcher.slice_events = kFirstSlice;
+  watcher.slice_events = std::min<std::uint16_t>(watcher.slice_events, kFirstSlice);
   ++behind_count_;
 }
 
@@ -344,6 +356,7 @@ void Watchers::resync_all() {
 void Watchers::become_synced(Watcher& watcher) {
   index_.add(watcher.key.view(), watcher.end.view(), watcher.id);
   watcher.is_synced = true;
+  watcher.sharers = 1;
   watcher.slice.reset();
   --behind_count_;
 }
@@ -364,7 +377,8 @@ void Watchers::schedule_pump() {
 void Watchers::pump(std::uint64_t) {
   pump_timer_ = 0;
   std::size_t slices = 0;
-  for (std::size_t left = queue_.size(); left > 0 && slices < kSlicesPerIteration; --left) {
+  std::size_t left = queue_.size();
+  for (; left > 0 && slices < kSlicesPerIteration; --left) {
     Watcher* watcher = find(queue_.front());
     queue_.pop_front();
     if (watcher == nullptr) {
@@ -384,9 +398,23 @@ void Watchers::pump(std::uint64_t) {
     serve_slice(*watcher);
   }
   last_slice_.reset();
+  unqueue_blocked(left);
   if (!queue_.empty()) {
     schedule_pump();
   }
+}
+
+/// A watcher that was just served would otherwise be ahead of those that on_sink_ready() queues, again and again.
+void Watchers::unqueue_blocked(std::size_t from) {
+  const auto is_blocked = [this](WatcherId id) {
+    Watcher* watcher = find(id);
+    if (watcher != nullptr) {
+      watcher->is_queued = watcher->sink->can_take();
+    }
+    return watcher != nullptr && !watcher->is_queued;
+  };
+  queue_.erase(std::remove_if(queue_.begin() + static_cast<std::ptrdiff_t>(from), queue_.end(), is_blocked),
+               queue_.end());
 }
 
 void Watchers::serve_slice(Watcher& watcher) {
@@ -423,17 +451,25 @@ void Watchers::serve_slice(Watcher& watcher) {
     return;
   }
   watcher.slice.reset();
-  if (slice->bytes < kSmallSliceBytes) {
-    watcher.slice_events = static_cast<std::uint16_t>(std::min<std::size_t>(watcher.slice_events * 2U, kLargestSlice));
-  } else if (slice->bytes > kLargeSliceBytes) {
-    watcher.slice_events = static_cast<std::uint16_t>(std::max<std::size_t>(watcher.slice_events / 2U, 1));
-  }
+  size_next_slice(watcher, *slice);
   if (watcher.next > parts_.store->revision() && growing_ == 0) {
     parts_.trace(TracePoint::watcher_caught_up, id);
     become_synced(watcher);
   } else {
     queue(watcher);
   }
+}
+
+/// Many watchers of one stream get small slices, so that each of them has its turn soon.
+void Watchers::size_next_slice(Watcher& watcher, const Slice& last) {
+  const std::size_t large = kLargeSliceBytes / watcher.sharers;
+  std::size_t events = watcher.slice_events;
+  if (last.bytes > large) {
+    events = std::min(events, last.events.size()) / (last.bytes / large + 1);
+  } else if (last.bytes < kSmallSliceBytes / watcher.sharers) {
+    events *= 2;
+  }
+  watcher.slice_events = static_cast<std::uint16_t>(std::clamp<std::size_t>(events, 1, kLargestSlice));
 }
 
 std::shared_ptr<Watchers::Slice> Watchers::read_slice(Watcher& watcher) {

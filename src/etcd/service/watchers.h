@@ -11,6 +11,8 @@
 //   2. A watcher that is behind has got everything below `next` and nothing above. It becomes synced only in a step in
 //      which nothing is executed.
 //   3. Sinks may create and cancel watchers while they receive events.
+//   4. When a full sink has room again, the watcher that is furthest behind gets it. So the watchers of a stream lag
+//      alike. Watchers that replay the time before their creation get only every second turn, and the others the rest.
 // Owned by the group's service, on the loop.
 
 #include <cstdint>
@@ -59,6 +61,7 @@ class Watchers final : public WatchHub {
   static constexpr std::size_t kLargestSlice = 1024;
   static constexpr std::size_t kSmallSliceBytes = 256U << 10;
   static constexpr std::size_t kLargeSliceBytes = 1U << 20;
+  static constexpr std::size_t kMostSharers = 16;
 
   /// Events from the history, shared by all watchers that read from the same revision.
   struct Slice {
@@ -83,9 +86,12 @@ class Watchers final : public WatchHub {
     bool progress_notify = false;
     auth::Caller::Kind caller = auth::Caller::Kind::anonymous;
     std::uint16_t slice_events = kFirstSlice;
+    std::uint8_t sharers =
+        1;  ///< watchers of the stream that are behind, up to kMostSharers; they share a slice's bytes
     std::uint32_t first_hit = kNone;  ///< the first event of this loop iteration, in hits_
     std::uint32_t last_hit = kNone;
     std::int64_t next = 0;
+    std::int64_t created_at = 0;  ///< the store's revision when the watcher was created
     WatchSink* sink = nullptr;
     Buffer key;
     Buffer end;
@@ -103,6 +109,7 @@ class Watchers final : public WatchHub {
     std::set<WatcherId> watchers;
     env::TimerId timer = 0;
     Duration interval{};
+    bool is_turn_of_replays = false;
   };
 
   [[nodiscard]] Watcher* find(WatcherId id);
@@ -123,7 +130,10 @@ class Watchers final : public WatchHub {
   void queue(Watcher& watcher);
   void schedule_pump();
   void pump(std::uint64_t);
+  /// Removes the watchers of full sinks from the queue, from position `from` on.
+  void unqueue_blocked(std::size_t from);
   void serve_slice(Watcher& watcher);
+  static void size_next_slice(Watcher& watcher, const Slice& last);
   [[nodiscard]] std::shared_ptr<Slice> read_slice(Watcher& watcher);
   /// Reads more of a large revision. False if records are being fetched.
   [[nodiscard]] bool extend_slice(Watcher& watcher);

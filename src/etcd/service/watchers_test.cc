@@ -254,6 +254,57 @@ TEST(Watchers, AFullSinkCatchesUpWhenItCanTakeAgain) {
   EXPECT_EQ(node.sink.told[watcher][2].value, "3");
 }
 
+/// The client reads one response, and the sink is full again.
+void read_one_response(OneNode& node) {
+  node.sink.is_full = false;
+  node.sink.fills_up_after = 1;
+  node.hub().on_sink_ready(node.sink);
+  node.cluster.pass(1ms);
+}
+
+TEST(Watchers, WatchersOfOneStreamLagAlike) {
+  constexpr std::int64_t kMostApart = 6 * 64;  // a slice has 64 events, so it covers 5 * 64 revisions of "a"
+  const std::string value(4096, 'v');          // so slices do not grow
+  OneNode node;
+  std::vector<WatcherId> watchers;
+  for (const char* key : {"a", "b", "busy"}) {
+    watchers.push_back(node.hub().create(spec_of(key, 0), node.sink));
+  }
+  node.sink.is_full = true;
+  for (int round = 0; round < 15; ++round) {
+    for (int i = 0; i < 40; ++i) {  // nearly twice as many events as a response has
+      for (const char* key : {"a", "busy", "b", "busy", "busy"}) {
+        node.cluster.put(1, key, value);
+      }
+    }
+    node.cluster.pass(1ms);
+    read_one_response(node);
+    std::vector<std::int64_t> reached;
+    for (const WatcherId watcher : watchers) {
+      reached.push_back(node.sink.told[watcher].empty() ? 1 : node.sink.told[watcher].back().revision);
+    }
+    ASSERT_LE(std::ranges::max(reached) - std::ranges::min(reached), kMostApart) << "round " << round;
+  }
+  EXPECT_EQ(node.sink.calls, 15);
+}
+
+TEST(Watchers, ALongReplayAndLiveWatchersTakeTurns) {
+  const std::string value(4096, 'v');
+  OneNode node;
+  for (int i = 0; i < 640; ++i) {
+    node.put("old", value);
+  }
+  node.sink.is_full = true;
+  const WatcherId replay = node.hub().create(spec_of("old", 1), node.sink);
+  const WatcherId live = node.hub().create(spec_of("new", 0), node.sink);
+  for (int round = 0; round < 6; ++round) {
+    node.put("new", "1");
+    read_one_response(node);
+  }
+  EXPECT_EQ(node.sink.ends[replay].size(), 3U);
+  EXPECT_EQ(node.sink.ends[live].size(), 3U);
+}
+
 TEST(Watchers, ACompactedStartIsReported) {
   OneNode node;
   for (int i = 0; i < 8; ++i) {
