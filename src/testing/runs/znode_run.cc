@@ -158,11 +158,13 @@ RunSettings znode_settings(std::uint64_t seed, consensus::CoreFactory factory) {
 
 RunResult run_znodes(RunSettings settings, ZnodeFigures& figures) {
   settings.nodes.make_service = [random = std::make_shared<Random>(settings.seed),
-                                 mixes = settings.nodes.mix.flags](const service::GroupContext& context) {
+                                 saves = random_of_extra(settings.nodes, "saves put off"),
+                                 mixes = settings.nodes.mix.flags](const service::GroupContext& context) mutable {
     service::ZnodeConfig config;
     static_cast<service::ServiceConfig&>(config) = context.config;
     config.entropy = random.get();
     config.min_session_timeout = std::chrono::milliseconds(100);
+    config.most_saves_put_off = saves && saves->chance(2, 3) ? static_cast<std::uint32_t>(saves->between(1, 32)) : 0;
     if (mixes) {
       mix_flags(config, *random);
     }

@@ -36,6 +36,7 @@ constexpr std::string_view kZookeeperVersion = "3.9.5-quorate, built on 2026-02-
 service::ZnodeConfig znode_config_of(const ServiceContext& context, const ZookeeperSettings& settings,
                                      const service::GroupContext& place) {
   service::ZnodeConfig config;
+  config.most_saves_put_off = 32;  // batches are 10 to 50 ms apart
   static_cast<service::ServiceConfig&>(config) = place.config;
   // Space for the identities that go with each write; see zookeeper/api/connection.cc.
   constexpr std::size_t kIdentities = 64U << 10;

@@ -31,7 +31,7 @@ ReplicatedTree::ReplicatedTree(const ZnodeConfig& config, const GroupContext& co
       parts_(config, context.group, context.self, context.incarnation, context.clock, context.loop, context.traces,
              *this),
       engine_(parts_),
-      store_(context.group, context.records, observer, config.version, config.hash_key),
+      store_(context.group, context.records, observer, config.version, config.hash_key, config.most_saves_put_off),
       group_changed_(group_changed) {}
 
 void ReplicatedTree::attach(group::Replica& replica) {

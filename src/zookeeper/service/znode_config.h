@@ -49,6 +49,9 @@ struct ZnodeConfig : ServiceConfig {
   std::chrono::milliseconds unused_container_time{};  ///< lifetime of a container that never had a child; 0: no limit
   /// Each read of a client waits for a read round, as `sync` does. So it sees every write that was answered before.
   bool linearizable_reads = false;
+  /// While the same nodes change again and again, the tree leaves out so many batches for the engine in a row. The log
+  /// has those changes, and the engine then gets each record only once.
+  std::uint32_t most_saves_put_off = 0;
   /// Carries out `reconfig`; null if that is disabled.
   ClusterMembers* members = nullptr;
   /// ZooKeeper's extendedTypesEnabled, enforceQuota and skipACL. The leader's values count, for all servers.

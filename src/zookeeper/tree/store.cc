@@ -20,12 +20,13 @@ bool has_decided(const state::CommandHeader& header, Decided what) {
 }  // namespace
 
 Store::Store(GroupId group, env::RecordStore& records, StoreObserver& observer, quorate::Version runs_as,
-             HashKey hash_key)
+             HashKey hash_key, std::uint32_t most_put_off)
     : group_(group),
       records_(records),
       observer_(observer),
       runs_as_(runs_as),
       hash_key_(hash_key),
+      most_put_off_(most_put_off),
       live_(std::make_unique<State>(hash_key)) {
   live_->generation = state::kFirstGeneration;
 }
@@ -275,6 +276,7 @@ void Store::report_changes(std::int64_t zxid) {
 
 void Store::end_step() {
   step_end_ = live_->index;
+  put_off_ = 0;
   unsaved_.end_step({live_->index, live_->zxid}, live_->tree, live_->sessions, {group_, live_->generation});
 }
 
@@ -284,9 +286,14 @@ void Store::end_full_step() {
   }
 }
 
+bool Store::put_off_step() {
+  const bool is_busy = std::exchange(put_off_at_, live_->index) != live_->index;
+  return is_busy && unsaved_.is_repetitive() && ++put_off_ <= most_put_off_;
+}
+
 /// The latest entries are usually not durable yet. So a step that ends now may stay here until a later call.
 LogIndex Store::collect(LogIndex durable, env::RecordBatch& batch) {
-  if (!unsaved_.has_step() && step_end_ < live_->index && !is_applying()) {
+  if (!unsaved_.has_step() && step_end_ < live_->index && !is_applying() && !put_off_step()) {
     end_step();
   }
   if (const std::optional<StateRecord> end = unsaved_.take_step(durable, batch)) {

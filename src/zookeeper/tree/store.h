@@ -68,9 +68,9 @@ class StoreObserver {
 
 class Store final : public state::StateMachine {
  public:
-  /// `runs_as`: the version that this node runs as.
+  /// `runs_as`: the version that this node runs as. `most_put_off`: see ZnodeConfig::most_saves_put_off.
   Store(GroupId group, env::RecordStore& records, StoreObserver& observer, quorate::Version runs_as = kNewestVersion,
-        HashKey hash_key = {});
+        HashKey hash_key = {}, std::uint32_t most_put_off = 0);
 
   [[nodiscard]] const Tree& tree() const { return live_->tree; }
   [[nodiscard]] std::int64_t zxid() const { return live_->zxid; }
@@ -151,12 +151,15 @@ class Store final : public state::StateMachine {
   void end_step();
   /// Ends the step if it is full, so that no step keeps the loop busy for long. Called after each entry.
   void end_full_step();
+  /// True if the open step should take more entries, because they will probably change the same records.
+  [[nodiscard]] bool put_off_step();
 
   const GroupId group_;
   env::RecordStore& records_;
   StoreObserver& observer_;
   const quorate::Version runs_as_;
   const HashKey hash_key_;
+  const std::uint32_t most_put_off_;
   std::unique_ptr<State> live_;
   std::unique_ptr<State> restored_;
   std::optional<Ending> ending_;
@@ -165,6 +168,8 @@ class Store final : public state::StateMachine {
   ReplyWriter replies_;
   UnsavedRecords unsaved_;
   LogIndex step_end_;                    ///< log index of the last step in unsaved_
+  std::uint32_t put_off_ = 0;            ///< how often collect() has left the open step open
+  LogIndex put_off_at_;                  ///< the applied index when it last did so
   LogIndex collected_;                   ///< log index of the last step that the engine got
   std::deque<StateRecord> unconfirmed_;  ///< the ends of steps that the engine may not have made durable yet
 };

@@ -267,6 +267,40 @@ TEST(znode_store, saves_a_node_once_for_each_entry) {
   EXPECT_EQ(batch.ops.size(), 3U) << "the node, the session and the state";
 }
 
+TEST(znode_store, puts_off_saving_only_while_the_same_nodes_change) {
+  constexpr int kNodes = 100;
+  World world(kNewestVersion, 3);
+  Client client = world.connect();
+  const auto collected = [&] {
+    env::RecordBatch batch;
+    static_cast<void>(world.store->collect(world.store->applied(), batch));
+    const std::size_t records = batch.ops.size();
+    EXPECT_TRUE(world.records.write(std::move(batch)).has_value());
+    return records;
+  };
+  const auto set_all = [&] {
+    for (int i = 0; i < kNodes; ++i) {
+      world.write(client, Operation::set_data, test::set_data_body("/a" + std::to_string(i), "x"));
+    }
+  };
+  for (int i = 0; i < kNodes; ++i) {
+    world.create(client, {.path = "/a" + std::to_string(i)});
+  }
+  EXPECT_GT(collected(), 0U) << "new nodes do not wait";
+  for (int round = 0; round < 3; ++round) {
+    set_all();
+    EXPECT_EQ(collected(), 0U);
+  }
+  set_all();
+  EXPECT_EQ(collected(), kNodes + 2U) << "each node once, the session and the state";
+  set_all();
+  EXPECT_EQ(collected(), 0U);
+  EXPECT_EQ(collected(), kNodes + 2U) << "the writes have ended";
+  const std::uint64_t hash = world.hash();
+  world.restart();
+  EXPECT_EQ(world.hash(), hash);
+}
+
 TEST(znode_store, lets_the_cleaner_delete_only_containers_and_nodes_with_a_time_to_live) {
   World world;
   Client client = world.connect();

@@ -30,10 +30,10 @@ struct Client {
 
 class World final : public StoreObserver {
  public:
-  explicit World(quorate::Version the_version = kNewestVersion)
+  explicit World(quorate::Version the_version = kNewestVersion, std::uint32_t most_put_off = 0)
       : version(the_version),
         records(memory, loop, loop, entropy),
-        store(std::make_unique<Store>(GroupId(1), records, *this, version)) {
+        store(std::make_unique<Store>(GroupId(1), records, *this, version, HashKey{}, most_put_off)) {
     EXPECT_TRUE(store->recover(state::kFirstGeneration).has_value());
   }
 

@@ -4,25 +4,14 @@
 #include <iterator>
 #include <utility>
 
+#include "base/injected_bug.h"
+
 namespace quorate::znode {
 namespace {
 
 using Op = env::RecordBatch::Op;
 
-template <class Place>
-void remove_duplicates(std::vector<Place>& places) {
-  std::ranges::sort(places);
-  const auto rest = std::ranges::unique(places);
-  places.erase(rest.begin(), rest.end());
-}
-
-/// A client's writes come in runs, often to the same node or parent.
-template <class Place>
-void add_unless_last(std::vector<Place>& places, Place place) {
-  if (places.empty() || places.back() != place) {
-    places.push_back(place);
-  }
-}
+constexpr std::size_t kManyPlaces = 4096;
 
 }  // namespace
 
@@ -35,28 +24,35 @@ void UnsavedRecords::note(const Tree& tree, std::span<const Change> changes) {
     } else if (tree.nodes().is_used(change.node)) {
       note_node(change.node, bytes + tree.nodes().data(change.node).value_or(ByteView()).size());
     }
-    if (change.parent != kNoNode) {
-      add_unless_last(parents_, change.parent);
+    if (change.parent != kNoNode && (parents_.empty() || parents_.back() != change.parent)) {
+      parents_.push_back(change.parent);
     }
   }
 }
 
 void UnsavedRecords::note_node(NodeIndex node, std::size_t bytes) {
-  if (!nodes_.empty() && nodes_.back() == node) {
-    bytes_ -= last_node_bytes_;  // the node gets only one record
+  Recent& recent = recent_[node];
+  if (recent.step == step_) {
+    bytes_ -= recent.bytes;  // the node gets only one record
   } else {
     nodes_.push_back(node);
+    rare_nodes_ += recent.step == 0 ? 1 : 0;
   }
   bytes_ += bytes;
-  last_node_bytes_ = bytes;
+  recent = {step_, bytes};
 }
 
-void UnsavedRecords::note_session(std::int64_t id) { add_unless_last(sessions_, id); }
+void UnsavedRecords::note_session(std::int64_t id) { sessions_.insert(id); }
 
 bool UnsavedRecords::is_step_full() const {
-  constexpr std::size_t kManyPlaces = 4096;
   constexpr std::size_t kManyBytes = 1U << 20;
   return nodes_.size() + erased_.size() + sessions_.size() >= kManyPlaces || bytes_ >= kManyBytes;
+}
+
+/// Waiting saves nothing for the other records, and the loop would have to make many of them at once.
+bool UnsavedRecords::is_repetitive() const {
+  constexpr std::size_t kFewPlaces = 64;
+  return rare_nodes_ + erased_.size() <= kFewPlaces;
 }
 
 void UnsavedRecords::end_step(const StateRecord& state, const Tree& tree, const Sessions& sessions,
@@ -76,21 +72,23 @@ void UnsavedRecords::end_step(const StateRecord& state, const Tree& tree, const 
       erase(RecordKind::children, erased.path);
     }
   }
-  remove_duplicates(nodes_);
+  std::ranges::sort(nodes_);
   for (const NodeIndex node : nodes_) {
     if (tree.nodes().is_used(node)) {
       put(RecordKind::node, tree.nodes().path(node), encode(tree.image(node), tree.access()));
     }
   }
-  remove_duplicates(parents_);
+  std::ranges::sort(parents_);
+  parents_.erase(std::ranges::unique(parents_).begin(), parents_.end());
   for (const NodeIndex parent : parents_) {
     // The index may now belong to another node. If that node never had children, it must not get this record.
     if (tree.nodes().is_used(parent) && tree.children(parent).created != 0) {
       put(RecordKind::children, tree.nodes().path(parent), encode(tree.children(parent)));
     }
   }
-  remove_duplicates(sessions_);
-  for (const std::int64_t id : sessions_) {
+  std::vector<std::int64_t> ids(sessions_.begin(), sessions_.end());
+  std::ranges::sort(ids);
+  for (const std::int64_t id : ids) {
     const auto session = sessions.find(id);
     session == sessions.end() ? erase(RecordKind::session, session_key(id))
                               : put(RecordKind::session, session_key(id), encode(session->second));
@@ -100,6 +98,13 @@ void UnsavedRecords::end_step(const StateRecord& state, const Tree& tree, const 
   parents_.clear();
   sessions_.clear();
   bytes_ = 0;
+  rare_nodes_ = 0;
+  if (!QUORATE_INJECTED_BUG(znode_repeated_change_unsaved)) {
+    ++step_;
+  }
+  if (recent_.size() > kManyPlaces) {
+    recent_.clear();
+  }
 }
 
 std::optional<StateRecord> UnsavedRecords::take_step(LogIndex durable, env::RecordBatch& batch) {
