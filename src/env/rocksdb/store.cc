@@ -16,6 +16,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/sst_file_reader.h>
+#include <rocksdb/write_batch.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -37,6 +38,7 @@ constexpr std::size_t kKeysOfAPrefetch = 16;
 /// After each erased range, the next read sorts all those of the memtable again. So it is flushed when it has this
 /// many.
 constexpr std::size_t kMostErasedRanges = 256;
+constexpr std::size_t kMostKeptBatchBytes = 4U << 20;
 /// Pause between two files while all of them are verified.
 constexpr auto kPauseBetweenFiles = std::chrono::milliseconds(500);
 constexpr auto kPauseSlice = std::chrono::milliseconds(50);
@@ -194,6 +196,7 @@ class RocksDbStore final : public env::RecordStore {
 
   const EngineHooks hooks_;
   rocksdb::WriteOptions write_options_;
+  rocksdb::WriteBatch write_batch_;  ///< a member, because new memory for each batch costs many page faults
   rocksdb::ReadOptions cached_only_;
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< used on the loop only
   std::shared_ptr<Watcher> watcher_;
@@ -387,7 +390,8 @@ Result<env::RecordPage> RocksDbStore::read_records(const std::vector<Buffer>& ke
 
 Status RocksDbStore::write(env::RecordBatch batch) {
   using Kind = env::RecordBatch::Op::Kind;
-  rocksdb::WriteBatch out;
+  rocksdb::WriteBatch& out = write_batch_;
+  out.Clear();
   for (const env::RecordBatch::Op& op : batch.ops) {
     const rocksdb::Slice key = slice_of(op.key.view());
     rocksdb::Status status;
@@ -409,6 +413,9 @@ Status RocksDbStore::write(env::RecordBatch batch) {
   unflushed_bytes_ += out.GetDataSize();
   if (const rocksdb::Status status = db_->Write(write_options_, &out); !status.ok()) {
     return std::unexpected(engine_error("write", status));
+  }
+  if (out.Data().capacity() > kMostKeptBatchBytes) {
+    out = rocksdb::WriteBatch();
   }
   if (erased_ranges_ >= kMostErasedRanges) {
     flush({});
