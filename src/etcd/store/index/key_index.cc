@@ -9,9 +9,10 @@
 namespace quorate::kv {
 
 /// Loads all words into the cache at once. Otherwise the binary search would wait for one cache line after the other.
+/// The pointers after the words come too, because the search ends at one of them.
 void KeyIndex::fetch_words(const Node* node) {
   const auto* bytes = reinterpret_cast<const char*>(node);
-  for (std::size_t line = 0; line < sizeof(Node); line += 64) {
+  for (std::size_t line = 0; line < sizeof(Leaf); line += 64) {
     __builtin_prefetch(bytes + line);
   }
 }

@@ -96,7 +96,10 @@ struct KeyIndex::Leaf : Node {
     }
     return at;
   }
-  [[nodiscard]] bool has(unsigned at, ByteView key) const { return at < size && entries[at]->key() == key; }
+  /// The word comes first, because the entry is seldom in the processor's cache.
+  [[nodiscard]] bool has(unsigned at, ByteView key) const {
+    return at < size && words[at] == word_of(key, skip) && entries[at]->key() == key;
+  }
 
   void rebuild() {
     skip = size < 2 ? 0 : common_prefix(entries[0]->key(), entries[size - 1]->key());
