@@ -105,12 +105,12 @@ def h2load(node, path, body, operations, connections, streams, directory):
     return {"operations": operations, "rate": float(match.group(3))}
 
 
-def load(nodes, kind, operations, connections, clients):
+def load(nodes, kind, operations, connections, clients, *flags):
     """etcd's own Go client."""
     result = subprocess.run(
         [os.environ["QUORATE_PEER_LOAD"], "-endpoints",
          ",".join(f"{scheme_of(node.cluster)}://{node.endpoint}" for node in nodes), "-kind", kind,
-         "-total", str(operations), "-connections", str(connections), "-clients", str(clients)],
+         "-total", str(operations), "-connections", str(connections), "-clients", str(clients), *flags],
         capture_output=True, text=True, timeout=900)
     if result.returncode != 0:
         raise RuntimeError(f"load: {result.stderr[-500:]}")
@@ -120,7 +120,8 @@ def load(nodes, kind, operations, connections, clients):
     return figures
 
 
-GO_ROWS = ("put-1", "put-1000", "put-1000-tls", "range-1", "watch", "watch-raw", "put-long")
+GO_ROWS = ("put-1", "put-1000", "put-1000-tls", "range-1", "watch", "watch-raw", "put-long",
+           "put-512", "put-512-few", "watch-lag")
 PUT = "/etcdserverpb.KV/Put"
 RANGE = "/etcdserverpb.KV/Range"
 
@@ -143,6 +144,20 @@ def h2(path, body, operations, connections, streams):
 def watch(kind, operations, streams, watchers):
     return lambda cluster, leader, directory: counted(
         cluster, lambda: load([leader], kind, operations, streams, watchers))
+
+
+def writers(operations, connections, clients):
+    return lambda cluster, leader, directory: counted(
+        cluster, lambda: load([leader], "put", operations, connections, clients, "-value=512"))
+
+
+def watch_lag(operations):
+    """The latencies are those of the events, the rate is that of the puts."""
+    def measure(cluster, leader, directory):
+        figures = counted(cluster, lambda: load([leader], "watch-lag", operations, 1, 200, "-value=2048"))
+        return {**figures, "p99_by_p50": figures["p99"] / figures["p50"]}
+
+    return measure
 
 
 def failover(how):
@@ -189,6 +204,10 @@ def rows(scale):
             watch("watch", int(600 * scale), 100, 1000)),
         Row("watch-raw", "watch fan-out, 100 streams x 10 watchers of one key, a reader that decodes nothing",
             watch("watch-raw", int(2000 * scale), 100, 1000)),
+        Row("watch-lag", "200 watchers of one stream on 20 prefixes, with previous values of 2 KB, and 50 writers",
+            watch_lag(int(20_000 * scale))),
+        Row("put-512", "put of 512 bytes, 100 connections x 10, distinct random keys", writers(int(100_000 * scale), 100, 1000)),
+        Row("put-512-few", "the same, 8 connections x 8", writers(int(50_000 * scale), 8, 64)),
         Row("kill", "first write after kill -9 of the leader", failover(signal.SIGKILL)),
         Row("stop", "first write after SIGSTOP of the leader", failover(signal.SIGSTOP)),
         Row("put-long", "put, 100 x 10, to 2 million revisions", puts_go(int(2_000_000 * min(scale, 1)), 100, 1000),

@@ -3,8 +3,9 @@
 //	load -endpoints 127.0.0.1:2379 -connections 100 -clients 1000 -kind put -total 100000
 //
 // Kinds: put, range (linearizable), serializable, watch (one key, -clients watchers on -connections streams, events
-// per second), watch-raw (the same, received by a reader that decodes nothing). Prints one line of key=value pairs: operations, seconds, rate, p50, p99, p999 and worst in
-// microseconds, errors.
+// per second), watch-raw (the same, received by a reader that decodes nothing), watch-lag (how late the events are for
+// -clients watchers of one stream that cannot keep up). Prints one line of key=value pairs: operations, seconds, rate,
+// p50, p99, p999 and worst in microseconds, errors.
 package main
 
 import (
@@ -28,7 +29,7 @@ var (
 	endpoints   = flag.String("endpoints", "127.0.0.1:2379", "comma-separated host:port; with https:// before it, over TLS")
 	connections = flag.Int("connections", 1, "gRPC connections")
 	clients     = flag.Int("clients", 1, "concurrent clients over all connections")
-	kind        = flag.String("kind", "put", "put, range, serializable, watch or watch-raw")
+	kind        = flag.String("kind", "put", "put, range, serializable, watch, watch-raw or watch-lag")
 	total       = flag.Int64("total", 10000, "operations; for watch: puts of the watched key")
 	valueSize   = flag.Int("value", 256, "bytes of a value")
 	keySpace    = flag.Int64("keys", 0, "distinct keys; 0: every key is new and random")
@@ -43,6 +44,8 @@ func main() {
 		watch(pool)
 	case "watch-raw":
 		watchRaw(pool)
+	case "watch-lag":
+		watchLag(pool[0])
 	default:
 		operate(pool)
 	}
@@ -116,18 +119,18 @@ func operate(pool []*clientv3.Client) {
 		}(worker)
 	}
 	group.Wait()
-	report(took, time.Since(began), failed.Load())
+	report(*total, took, time.Since(began), failed.Load())
 }
 
-func report(took [][]time.Duration, elapsed time.Duration, failed int64) {
+func report(operations int64, took [][]time.Duration, elapsed time.Duration, failed int64) {
 	var all []time.Duration
 	for _, some := range took {
 		all = append(all, some...)
 	}
 	sort.Slice(all, func(i, j int) bool { return all[i] < all[j] })
 	at := func(per float64) int64 { return all[int(per*float64(len(all)-1))].Microseconds() }
-	fmt.Printf("operations=%d seconds=%.3f rate=%.0f p50=%d p99=%d p999=%d worst=%d errors=%d\n", len(all),
-		elapsed.Seconds(), float64(len(all))/elapsed.Seconds(), at(0.5), at(0.99), at(0.999), at(1), failed)
+	fmt.Printf("operations=%d seconds=%.3f rate=%.0f p50=%d p99=%d p999=%d worst=%d errors=%d\n", operations,
+		elapsed.Seconds(), float64(operations)/elapsed.Seconds(), at(0.5), at(0.99), at(0.999), at(1), failed)
 }
 
 // watch counts the events that all watchers of one key receive while it is put -total times.
