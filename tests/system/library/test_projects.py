@@ -129,3 +129,9 @@ def test_the_threads_are_clean_under_thread_sanitizer():
     run("cmake", "--preset", "tsan", cwd=ROOT)
     build(ROOT / "build/tsan", "quorate_library_runtime_test")
     run(ROOT / "build/tsan/src/quorate_library_runtime_test", cwd=ROOT / "src/library/runtime")
+
+
+def test_the_tutorial_shows_the_code_of_the_example():
+    blocks = re.findall(r"^```cpp\n(.*?)^```", (ROOT / "docs/library/README.md").read_text(), re.M | re.S)
+    for block, name in zip(blocks, ["counter.h", "counter.cc", "counter_test.cc"], strict=True):
+        assert (COUNTER / name).read_text().endswith(block), name
