@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "library/service/machine_errors.h"
+
 namespace quorate::library {
 
 template <class T, class Begin>
@@ -15,6 +17,13 @@ v1::Pending<T> GroupHandle::call(std::size_t bytes, Begin begin) {
 }
 
 v1::Pending<std::string> GroupHandle::submit(std::string command, std::optional<v1::Once> once) {
+  std::string refusal;
+  const Status checked = check_ == nullptr ? Status() : call_machine("check", [&] { refusal = check_(command); });
+  if (!checked || !refusal.empty()) {
+    auto promise = std::make_shared<v1::detail::Promise<std::string>>(executor_);
+    promise->set(v1::Error{v1::ErrorCode::refused, checked ? refusal : checked.error().text});
+    return v1::Pending<std::string>(std::move(promise));
+  }
   const std::size_t bytes = command.size();
   return call<std::string>(bytes, [command = std::move(command), once](GroupService& group, Done<std::string> done) {
     group.submit(command, once, std::move(done));

@@ -8,6 +8,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "library/runtime/inbox.h"
@@ -34,8 +35,12 @@ template <class Begin>
 
 class GroupHandle final : public v1::detail::AnyGroup {
  public:
-  GroupHandle(v1::GroupNumber number, std::shared_ptr<Inbox> inbox, std::shared_ptr<v1::detail::Executor> executor)
-      : number_(number), inbox_(std::move(inbox)), executor_(std::move(executor)) {}
+  /// The machine's `check`; may be null. It runs on the caller's thread, so that a slow one does not delay the loop.
+  using Check = std::string (*)(std::string_view command);
+
+  GroupHandle(v1::GroupNumber number, Check check, std::shared_ptr<Inbox> inbox,
+              std::shared_ptr<v1::detail::Executor> executor)
+      : number_(number), check_(check), inbox_(std::move(inbox)), executor_(std::move(executor)) {}
 
   [[nodiscard]] std::shared_ptr<v1::detail::Executor> executor() const override { return executor_; }
   v1::Pending<std::string> submit(std::string command, std::optional<v1::Once> once) override;
@@ -52,6 +57,7 @@ class GroupHandle final : public v1::detail::AnyGroup {
   [[nodiscard]] v1::Pending<T> call(std::size_t bytes, Begin begin);
 
   const v1::GroupNumber number_;
+  const Check check_;
   const std::shared_ptr<Inbox> inbox_;
   const std::shared_ptr<v1::detail::Executor> executor_;
 };

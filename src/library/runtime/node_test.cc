@@ -6,6 +6,7 @@
 #include <atomic>
 #include <coroutine>
 #include <cstdlib>
+#include <fstream>
 #include <future>
 #include <map>
 #include <mutex>
@@ -29,6 +30,29 @@ struct Counter {
   void save(std::ostream& out) const { out << value; }
   void load(std::istream& in) { in >> value; }
   long value = 0;
+};
+
+struct FrozenCounter : Counter {
+  static std::string check(std::string_view /*add*/) { return detail::is_library_thread() ? "wrong thread" : ""; }
+  [[nodiscard]] std::function<void(std::ostream&)> freeze() const {
+    return [frozen = value](std::ostream& out) { out << frozen; };
+  }
+};
+
+/// It is not safe against crashes, and these tests have none.
+struct CounterOnDisk {
+  explicit CounterOnDisk(const Path& directory) : file(directory / "counter") {
+    std::ifstream(file) >> last >> counter.value;
+  }
+  static std::string check(std::string_view add) { return std::stol(std::string(add)) < 0 ? "negative" : ""; }
+  std::string apply(Step step, std::string_view add) { return counter.apply(step, add); }
+  void commit(std::uint64_t index) { std::ofstream(file) << (last = index) << ' ' << counter.value; }
+  [[nodiscard]] std::uint64_t committed() const { return last; }
+  void copy_to(const Path& directory) const { std::filesystem::copy_file(file, directory / "counter"); }
+
+  Path file;
+  std::uint64_t last = 0;
+  Counter counter;
 };
 
 long value_in(const Counter& counter) { return counter.value; }
@@ -123,7 +147,8 @@ class NodeThreads : public testing::Test {
     }
     return groups;
   }
-  static std::string add_once(const Group<Counter>& group, const std::string& number) {
+  template <class M>
+  static std::string add_once(const Group<M>& group, const std::string& number) {
     const Once once{patiently([&] { return group.open_session(); }), 1};
     return patiently([&] { return group.submit(number, once); });
   }
@@ -273,6 +298,50 @@ TEST_F(NodeThreads, EachCallInFlightEndsWhenTheNodeCloses) {
     EXPECT_LE(added, applied + perhaps);
     nodes_.clear();
   }
+}
+
+TEST_F(NodeThreads, FrozenStatesAndStatesOnDiskReachANewMemberWhileCommandsGoOn) {
+  common_.members = {member("a")};
+  common_.save_after_bytes = 1;
+  Node& first = open(options_of("a"));
+  const Group<FrozenCounter> frozen = first.group<FrozenCounter>(1).value();
+  const Group<CounterOnDisk> on_disk = first.group<CounterOnDisk>(2).value();
+  EXPECT_EQ(on_disk.submit("-1").get().error().text, "negative");
+  EXPECT_TRUE(on_disk.submit("no number").get().error().text.starts_with("check threw"));
+  long sum = 0;
+  std::jthread client([&](const std::stop_token& token) {
+    while (!token.stop_requested()) {
+      ++sum;
+      EXPECT_EQ(add_once(frozen, "1"), add_once(on_disk, "1"));
+    }
+  });
+  EXPECT_TRUE(eventually([&] { return on_disk.status().applied > 10; }));
+  patiently([&] { return first.add_member(member("b")); });
+  Node& second = join("b", "a");
+  const Group<FrozenCounter> frozen_copy = second.group<FrozenCounter>(1).value();
+  const Group<CounterOnDisk> on_disk_copy = second.group<CounterOnDisk>(2).value();
+  patiently([&] { return on_disk_copy.backup(root_ + "/backup"); });
+  client = {};
+  EXPECT_EQ(add_once(frozen_copy, "0"), std::to_string(sum));
+  EXPECT_EQ(add_once(on_disk_copy, "0"), std::to_string(sum));
+}
+
+TEST_F(NodeThreads, ACallbackMayDestroyItsNode) {
+  common_.members = {member("a")};
+  Options options = options_of("a");
+  options.on_log = nullptr;
+  options.on_leader = nullptr;
+  auto node = std::make_shared<Node>(Node::open(options).value());
+  const Group<Counter> group = node->group<Counter>(1).value();
+  std::promise<void> destroyed;
+  group.read(value_in).then([&](const Result<long>& /*value*/) {
+    EXPECT_EQ(code_of(node->group<Counter>(2)), ErrorCode::refused);
+    node.reset();
+    destroyed.set_value();
+  });
+  destroyed.get_future().get();
+  EXPECT_TRUE(eventually([&] { return static_cast<bool>(Node::open(options)); }));
+  EXPECT_TRUE(group.status().stopped);
 }
 
 TEST_F(NodeThreads, OnlyMembersWithACertificateAreLinked) {

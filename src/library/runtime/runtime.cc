@@ -75,6 +75,7 @@ v1::Result<std::shared_ptr<v1::detail::AnyGroup>> Runtime::open_group(v1::GroupN
   if (const Status checked = check_group_number(number); !checked) {
     return public_error(checked.error());
   }
+  const GroupHandle::Check check = std::exchange(type.check, nullptr);
   std::shared_ptr<v1::detail::Executor> executor = inbox_;
   const auto begin = [&](Member& member, Done<void> done) {
     if (!options_.apply_on_loop) {
@@ -91,7 +92,8 @@ v1::Result<std::shared_ptr<v1::detail::AnyGroup>> Runtime::open_group(v1::GroupN
   if (const v1::Result<void> opened = begin_on_member(*inbox_, events_, begin).get(); !opened) {
     return opened.error();
   }
-  return std::shared_ptr<v1::detail::AnyGroup>(std::make_shared<GroupHandle>(number, inbox_, std::move(executor)));
+  return std::shared_ptr<v1::detail::AnyGroup>(
+      std::make_shared<GroupHandle>(number, check, inbox_, std::move(executor)));
 }
 
 v1::Pending<void> Runtime::add_member(v1::Member member) {

@@ -5,7 +5,7 @@
 //   1. The loop's thread makes, runs and destroys all parts. So a node that has failed or was removed frees its port
 //   and
 //      its directory without close().
-//   2. Without Options::apply_on_loop, the loop runs no callback of the user and applies no command.
+//   2. Without Options::apply_on_loop, the loop runs no code of the user, except the machines' destructors.
 //   3. At the end the inbox closes first, so no other thread waits for the loop while the loop waits for that thread.
 // Owned by v1::Node. The public functions are for any thread.
 
