@@ -79,6 +79,9 @@ class Feeder final : public state::FileMachine, private RunnerEvents, private St
 
   // StateSource
   [[nodiscard]] SavedState last_saved() const override;
+  [[nodiscard]] bool is_last_saved_old() const override {
+    return is_running() && (is_saving_ || unsaved_bytes_ > config_.save_after_bytes);
+  }
   void save_soon(Wish wish) override;
 
   void count(std::size_t bytes);

@@ -59,6 +59,8 @@ void Snapshots::open(LogIndex at_least, Callback<std::shared_ptr<state::Snapshot
   auto last = std::make_shared<const SavedState>(source_.last_saved());
   if (last->is_on_disk) {
     last = copies_.empty() ? nullptr : copies_.back();
+  } else if (source_.is_last_saved_old()) {
+    last = nullptr;
   }
   if (last != nullptr && !is_last_unreadable_ && !last->name.index.is_none() && last->name.index >= at_least) {
     open_state(std::move(last), opened);
@@ -86,7 +88,8 @@ void Snapshots::on_saved(std::shared_ptr<const SavedState> state) {
   is_last_unreadable_ &= state->is_on_disk && state->copy.empty();
   if (!state->copy.empty()) {
     copies_.push_back(std::move(state));
-    loop_.cancel(copy_timer_);
+  }
+  if (!copies_.empty() && copy_timer_ == 0) {
     copy_timer_ = loop_.arm(clock_.now() + copy_lifetime_, Callback<>::to<&Snapshots::on_copy_timer>(this));
   }
 }

@@ -32,6 +32,9 @@ class StateSource {
   virtual ~StateSource() = default;
   /// Only its name and its kind are set.
   [[nodiscard]] virtual SavedState last_saved() const = 0;
+  /// True if much log follows that state, and a new one can be saved. The leader would delay its writes for a receiver
+  /// that begins so far behind.
+  [[nodiscard]] virtual bool is_last_saved_old() const = 0;
   /// Saves a state with all entries that are in the machine's queue now.
   virtual void save_soon(Wish wish) = 0;
 };
