@@ -24,14 +24,12 @@ std::uint64_t Sessions::open(std::uint64_t random, std::uint64_t timeout_ms, std
 }
 
 void Sessions::close(std::uint64_t id) {
-  const auto closed = sessions_.extract(id);
+  auto closed = sessions_.extract(id);
   if (closed.empty()) {
     return;
   }
   by_expiry_.erase({closed.mapped().expires_ms, id});
-  for (const auto& [number, reply] : closed.mapped().replies) {
-    reply_bytes_ -= cost_of_reply(reply);
-  }
+  set_reply_bytes(id, closed.mapped(), 0);
 }
 
 void Sessions::expire(std::uint64_t now_ms) {
@@ -59,20 +57,27 @@ Sessions::Known Sessions::look_up(std::uint64_t id, std::uint64_t number, std::u
 }
 
 void Sessions::remember(std::uint64_t id, std::uint64_t number, std::string reply) {
-  if (cost_of_reply(reply) > kMaxReplyBytes) {
-    close(id);  // it would push out all others, and then end too
-    return;
-  }
-  std::map<std::uint64_t, std::string>& replies = sessions_.at(id).replies;
-  reply_bytes_ += cost_of_reply(reply);
+  Session& session = sessions_.at(id);
+  std::map<std::uint64_t, std::string>& replies = session.replies;
+  std::uint64_t bytes = session.reply_bytes + cost_of_reply(reply);
   replies.emplace(number, std::move(reply));
   while (replies.rbegin()->first - replies.begin()->first >= kWindow) {
-    reply_bytes_ -= cost_of_reply(replies.begin()->second);
+    bytes -= cost_of_reply(replies.begin()->second);
     replies.erase(replies.begin());
   }
+  set_reply_bytes(id, session, bytes);
   while (reply_bytes_ > kMaxReplyBytes) {
-    close(by_expiry_.begin()->second);
+    close(large_.empty() ? by_expiry_.begin()->second : large_.rbegin()->second);
   }
+}
+
+void Sessions::set_reply_bytes(std::uint64_t id, Session& session, std::uint64_t bytes) {
+  large_.erase({session.reply_bytes, id});
+  if (bytes > kLargeBytes) {
+    large_.emplace(bytes, id);
+  }
+  reply_bytes_ = reply_bytes_ - session.reply_bytes + bytes;
+  session.reply_bytes = bytes;
 }
 
 void Sessions::write(codec::Writer& out) const {
@@ -95,7 +100,7 @@ void Sessions::read(codec::Reader& in) {
     Session session{.timeout_ms = in.varint(), .expires_ms = in.varint()};
     for (std::uint64_t replies = in.varint(); replies > 0 && in.ok(); --replies) {
       const std::uint64_t number = in.varint();
-      reply_bytes_ += cost_of_reply(session.replies[number] = in.sized_bytes());
+      set_reply_bytes(id, session, session.reply_bytes + cost_of_reply(session.replies[number] = in.sized_bytes()));
     }
     if (QUORATE_INJECTED_BUG(library_load_forgets_replies)) {
       session.replies.clear();

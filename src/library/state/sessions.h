@@ -4,7 +4,8 @@
 // Invariants:
 //   1. The table depends only on the log. So the limits below are part of the format: all members need the same.
 //   2. A number is new only if its session has never applied it.
-//   3. Above a limit, the session that would expire first ends.
+//   3. Above a limit, the session that would expire first ends. But sessions with large replies make room first, so one
+//      of them cannot end all others.
 // Times are those of the log, in milliseconds. Owned by the machine's thread.
 
 #include <cstddef>
@@ -24,6 +25,7 @@ class Sessions {
   static constexpr std::uint64_t kWindow = 64;  ///< a session remembers its highest number and those just below
   static constexpr std::size_t kMaxSessions = 65'536;
   static constexpr std::uint64_t kMaxReplyBytes = 64U << 20;  ///< of all sessions together
+  static constexpr std::uint64_t kLargeBytes = 1U << 20;      ///< of one session
 
   struct Known {
     enum class Kind : std::uint8_t { is_new, answered, no_session, forgotten };
@@ -49,10 +51,14 @@ class Sessions {
     std::uint64_t timeout_ms = 0;
     std::uint64_t expires_ms = 0;
     std::map<std::uint64_t, std::string> replies{};  ///< by number
+    std::uint64_t reply_bytes = 0;
   };
+
+  void set_reply_bytes(std::uint64_t id, Session& session, std::uint64_t bytes);
 
   std::map<std::uint64_t, Session> sessions_;
   std::set<std::pair<std::uint64_t, std::uint64_t>> by_expiry_;  ///< expires_ms and id
+  std::set<std::pair<std::uint64_t, std::uint64_t>> large_;      ///< reply_bytes and id, of those above kLargeBytes
   std::uint64_t reply_bytes_ = 0;
 };
 

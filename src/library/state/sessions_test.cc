@@ -41,14 +41,15 @@ TEST(Sessions, ACommandRenewsItsSession) {
   EXPECT_EQ(sessions.look_up(busy, 1, 1001).kind, Kind::is_new);
 }
 
-TEST(Sessions, TooManyRepliesEndTheSessionThatWouldExpireFirst) {
+TEST(Sessions, TooManyRepliesEndTheLargestSessionFirst) {
   Sessions sessions;
   const std::uint64_t older = sessions.open(2, 1000, 0);
   const std::uint64_t newer = sessions.open(4, 1000, 1);
-  sessions.remember(older, 1, "small");
   sessions.remember(newer, 1, std::string(Sessions::kMaxReplyBytes - 10, 'x'));
-  EXPECT_EQ(sessions.look_up(older, 1, 1).kind, Kind::no_session);
-  EXPECT_EQ(sessions.look_up(newer, 1, 1).kind, Kind::answered);
+  sessions = saved_and_loaded(sessions);
+  sessions.remember(older, 1, "small");
+  EXPECT_EQ(sessions.look_up(older, 1, 1).kind, Kind::answered);
+  EXPECT_EQ(sessions.look_up(newer, 1, 1).kind, Kind::no_session);
 }
 
 }  // namespace
