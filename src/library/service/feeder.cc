@@ -40,6 +40,11 @@ Result<LogIndex> Feeder::recover(Generation generation) {
   QUORATE_TRY(mark);
   generation_ = generation;
   mark_ = *mark;
+  if (mark_.is_damaged) {
+    // This blocks, but only at a start after damage. An operator may have put the files back.
+    mark_.is_damaged = !files_.check_state({generation, mark_.index}, mark_.is_on_disk);
+    mark_.index = mark_.is_damaged ? LogIndex() : mark_.index;
+  }
   marked_ = fed_ = mark_.index;
   return fed_;
 }
@@ -54,6 +59,10 @@ void Feeder::open_machine(v1::detail::MachineType type, Done<void> done) {
   if (!damage_.text.empty()) {
     done(damage_);
   } else {
+    // The log is complete, and the machine begins empty. The old mark must not fit the files that it will write.
+    if (mark_.is_damaged && write_mark(records_, {group_, generation_}, {})) {
+      records_.flush(Callback<Status>::to<&Feeder::on_mark_flushed>(this));
+    }
     opened_ = std::move(done);
     is_on_disk_ = type.is_on_disk;
     queue_.add([this, type = std::move(type), from = StateName{generation_, mark_.index}]() mutable {
@@ -74,15 +83,20 @@ void Feeder::on_loaded(std::uint64_t size_bytes) {
 }
 
 void Feeder::on_machine_stopped(const v1::Error& why, Generation damaged) {
-  if (damaged != generation_ || !write_mark(records_, {group_, generation_}, {.is_damaged = true})) {
+  const Mark mark{.index = mark_.index, .is_on_disk = mark_.is_on_disk, .is_damaged = true};
+  if (damaged != generation_ || !write_mark(records_, {group_, generation_}, mark)) {
     stop(why);
     return;
   }
   damage_ = why;
-  records_.flush(Callback<Status>::to<&Feeder::on_damage_noted>(this));
+  records_.flush(Callback<Status>::to<&Feeder::on_mark_flushed>(this));
 }
 
-void Feeder::on_damage_noted(std::uint64_t, Status) { stop(damage_); }
+void Feeder::on_mark_flushed(std::uint64_t, Status) {
+  if (!damage_.text.empty()) {
+    stop(damage_);
+  }
+}
 
 void Feeder::shut_down(const v1::Error& why) {
   files_.cancel();

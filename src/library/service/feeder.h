@@ -91,7 +91,7 @@ class Feeder final : public state::FileMachine, private RunnerEvents, private St
   void schedule();
   void advance(std::uint64_t);
   void on_commit_timer(std::uint64_t);
-  void on_damage_noted(std::uint64_t, Status);
+  void on_mark_flushed(std::uint64_t, Status);
   void stop(const v1::Error& why);
 
   const GroupId group_;

@@ -99,15 +99,22 @@ class UsersGroup : public TestMembers {
     const std::uint64_t damaged = after(leader());
     const std::string text = fill(leader());
     kill(damaged);
-    for (auto& [path, content] : disks[damaged].files) {
-      if (path.starts_with("group-1/")) {
-        content.durable[10] ^= 1;
+    const auto flip_and_start = [&] {
+      for (auto& [path, content] : disks[damaged].files) {
+        if (path.starts_with("group-1/")) {
+          content.durable[10] ^= 1;
+        }
       }
-    }
-    start(damaged, type);
-    run_until([&] { return status(damaged).stopped.has_value(); });
-    EXPECT_TRUE(status(damaged).stopped->text.contains("is damaged")) << status(damaged).stopped->text;
-    start(damaged, type);
+      start(damaged, type);
+      run_until([&] { return status(damaged).stopped || status(damaged).applied == 40; });
+    };
+    flip_and_start();
+    EXPECT_TRUE(status(damaged).stopped.value().text.contains("is damaged"));
+    flip_and_start();  // the files are whole again
+    EXPECT_EQ(traces.counts["group.snapshot_offered"], 0);
+    EXPECT_FALSE(status(damaged).stopped);
+    flip_and_start();
+    EXPECT_EQ(traces.counts["group.snapshot_offered"], 1);
     EXPECT_EQ(submit(damaged, "z", v1::Once{open_session(leader()), 1}).value(), text + "z");
   }
 };
@@ -122,12 +129,13 @@ TEST_F(UsersGroup, AMachineOnDiskThatIsAheadOfItsMarkGetsNoCommandTwice) {
   const std::string text = fill(1);
   const v1::Once once{open_session(1), 1};
   EXPECT_TRUE(submit(1, "a", once));
+  EXPECT_TRUE(submit(1, "-"));
   const std::uint64_t saves = group(1).status().saves;
   run_until([&] { return group(1).status().saves > saves; });
   EXPECT_TRUE(submit(1, "b"));
   start_all(machine_type<TextOnDisk>());
   EXPECT_EQ(submit(1, "a", once).value(), text + "a");
-  EXPECT_EQ(submit(1, "c").value(), text + "abc");
+  EXPECT_EQ(submit(1, "c").value(), text + "a-bc");
 }
 
 TEST_F(UsersGroup, AnErrorSaysWhetherTheCommandMayBeApplied) {

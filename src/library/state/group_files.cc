@@ -98,6 +98,22 @@ Result<std::vector<LogIndex>> GroupFiles::saved_indexes(Generation generation) {
   return indexes;
 }
 
+Status GroupFiles::check_state(StateName name, bool is_on_disk) {
+  Result<std::vector<LogIndex>> indexes = saved_indexes(name.generation);
+  QUORATE_TRY(indexes);
+  std::erase_if(*indexes, [&](LogIndex index) { return !is_on_disk || index <= name.index; });
+  indexes->push_back(name.index);
+  for (const LogIndex index : *indexes) {
+    const Result<std::unique_ptr<BlockReader>> file = open_state({name.generation, index});
+    QUORATE_TRY(file);
+    QUORATE_TRY((*file)->finish());
+  }
+  if (std::error_code why; is_on_disk && !std::filesystem::exists(machine_directory(name.generation), why)) {
+    return fail(ErrorCode::corrupt, "the machine's directory is missing");
+  }
+  return {};
+}
+
 Status GroupFiles::remove_states(const Filter& is_removed) {
   const Result<std::vector<std::string>> names = list();
   QUORATE_TRY(names);

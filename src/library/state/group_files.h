@@ -48,6 +48,9 @@ class GroupFiles {
   /// The indexes of the generation's state files, from the highest down.
   [[nodiscard]] Result<std::vector<LogIndex>> saved_indexes(Generation generation);
 
+  /// Reads all files of the library from which that state would be loaded.
+  [[nodiscard]] Status check_state(StateName name, bool is_on_disk);
+
   [[nodiscard]] std::filesystem::path machine_directory(Generation generation) const;
   [[nodiscard]] std::filesystem::path copy_directory(std::uint64_t number) const;
 

@@ -18,7 +18,7 @@ namespace quorate::library {
 struct Mark {
   LogIndex index{};  ///< none: the machine begins empty, whatever files there are
   bool is_on_disk = false;
-  bool is_damaged = false;  ///< the files could not be loaded, and `index` is none
+  bool is_damaged = false;  ///< the files could not be loaded; each start checks them again
 };
 
 /// An empty mark if there is no record.
