@@ -101,6 +101,11 @@ void Calls::close_batches(std::uint64_t) {
 
 // ---- attempts -----------------------------------------------------------------------------------------------
 
+bool Calls::is_held(const Waiting& batch, Instant now) const {
+  const Duration waited = config_.timeout - (batch.deadline - now);
+  return must_hold_ && must_hold_() && waited < std::min(2 * parts_.config.election_timeout, config_.timeout / 2);
+}
+
 /// A write gets no deadline in the engine, because its time-out would not say whether the write has left this member.
 void Calls::send(std::uint64_t id, Waiting& batch) {
   const auto to = service::AnswerTo::to<&Calls::on_answer>(this, id);
@@ -109,7 +114,7 @@ void Calls::send(std::uint64_t id, Waiting& batch) {
     note_queued(id, batch);
   } else if (batch.kind == Kind::linearizable) {
     batch.ticket = engine_.barrier_read(service::RequestEngine::ReadFrom::newest, batch.deadline, to);
-  } else {
+  } else if (!is_held(batch, batch.sent)) {
     batch.ticket = engine_.write(kOperationsKind, batch.request, batch.deadline, to, /*while_behind=*/true);
     if (const service::Request* request = parts_.requests.find_waiting(batch.ticket); request != nullptr) {
       parts_.requests.forget_deadline(*request);
@@ -133,6 +138,9 @@ std::shared_ptr<Replies> Calls::on_committed(const state::RequestOrigin& origin)
   }
   const std::uint64_t id = std::exchange(request->to, {}).token();
   engine_.complete(*request, {});
+  if (id == 0) {
+    return nullptr;  // a write of the service itself
+  }
   Waiting& batch = waiting_.at(id);
   batch.ticket = 0;
   batch.may_be_logged = true;

@@ -36,6 +36,8 @@ class Calls {
 
   void submit(const Operation& operation, Done<std::string> done);
   void query(std::unique_ptr<v1::detail::Query> query, bool is_linearizable);
+  /// While `is_so` holds, new commands wait for at most two election time-outs.
+  void hold_commands_while(std::function<bool()> is_so) { must_hold_ = std::move(is_so); }
   /// This entry goes into the machine's queue. Returns the calls that wait for it; null: none.
   [[nodiscard]] std::shared_ptr<Replies> on_committed(const state::RequestOrigin& origin);
   /// Ends all calls, because the group or the node has stopped.
@@ -73,6 +75,7 @@ class Calls {
   [[nodiscard]] Waiting& open_batch(Kind kind, std::size_t bytes);
   void close_batch(Open& open);
   void close_batches(std::uint64_t);
+  [[nodiscard]] bool is_held(const Waiting& batch, Instant now) const;
   void send(std::uint64_t id, Waiting& batch);
   void on_answer(std::uint64_t id, const service::Answer& answer);
   void note_queued(std::uint64_t id, Waiting& batch);
@@ -88,6 +91,7 @@ class Calls {
   service::Parts& parts_;
   service::RequestEngine& engine_;
   const std::function<void(std::shared_ptr<Queries>)> run_queries_;
+  std::function<bool()> must_hold_;
   std::map<std::uint64_t, Waiting> waiting_;  ///< by id, which rises with the deadline
   Open open_[kKinds];
   Fifo<std::uint64_t> queued_;  ///< in the machine's order

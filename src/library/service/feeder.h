@@ -41,6 +41,10 @@ class Feeder final : public state::FileMachine, private RunnerEvents, private St
   [[nodiscard]] Snapshots& snapshots() { return snapshots_; }
   [[nodiscard]] std::size_t backups() const { return snapshots_.backups(); }
   [[nodiscard]] bool is_running() const { return status_.is_open && !status_.stopped; }
+  /// True if the machine has applied no command, and the group has a lower version.
+  [[nodiscard]] bool is_unused_and_below(std::uint32_t version) const {
+    return runner_.applied() == 0 && runner_.version() < version;
+  }
   [[nodiscard]] MachineStatus status() const;
   /// The node stops.
   void shut_down(const v1::Error& why);

@@ -45,7 +45,7 @@ class GroupServiceImpl final : public GroupService, private service::ServiceStat
         calls_(config_, parts_, engine_,
                [this](std::shared_ptr<Queries> queries) { feeder_.run_queries(std::move(queries)); }),
         feeder_(context, config_, environment_, calls_, engine_, [this] { on_group_changed(); }),
-        leading_(config_, parts_, engine_, calls_, feeder_) {}
+        leading_(config_, parts_, engine_, feeder_) {}
 
   // service::ReplicatedService
   [[nodiscard]] state::StateMachine& machine() override { return feeder_; }
@@ -131,6 +131,8 @@ void GroupServiceImpl::open_machine(v1::detail::MachineType type, Done<void> don
   } else {
     check_ = type.check;
     leading_.set_version(type.version);
+    // In a new group, the first command should already see the version that all members have.
+    calls_.hold_commands_while([this, version = type.version] { return feeder_.is_unused_and_below(version); });
     feeder_.open_machine(std::move(type), std::move(done));
   }
 }

@@ -222,6 +222,11 @@ TEST_F(UsersGroup, TheVersionRisesWhenAllMembersHaveIt) {
   EXPECT_TRUE(status(3).stopped->text.contains("needs version 2")) << status(3).stopped->text;
 }
 
+TEST_F(UsersGroup, TheFirstCommandOfANewGroupSeesTheVersionOfAllMembers) {
+  start_all(machine_type<NewerText>());
+  EXPECT_EQ(submit(leader(), "version").value(), "2");
+}
+
 TEST_F(UsersGroup, ABackupHasEveryAnsweredCommandAndNeverReplacesAFile) {
   start_all(machine_type<TextOnDisk>());
   EXPECT_TRUE(submit(1, "a"));

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/injected_bug.h"
+#include "library/service/entry.h"
 #include "library/state/group_number.h"
 
 namespace quorate::library {
@@ -132,7 +133,9 @@ void Leading::raise_version() {
   }
   if (lowest > feeder_.status().version) {
     has_acted_ = true;
-    calls_.submit({.kind = Operation::Kind::raise_version, .number = lowest}, [](v1::Result<std::string>) {});
+    codec::Writer operation;
+    write_operation(operation, {.kind = Operation::Kind::raise_version, .number = lowest});
+    engine_.write_own(kOperationsKind, operation.take_buffer(), {});
   }
 }
 

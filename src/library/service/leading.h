@@ -13,7 +13,6 @@
 #include <map>
 #include <vector>
 
-#include "library/service/calls.h"
 #include "library/service/feeder.h"
 #include "service/request_engine.h"
 
@@ -21,9 +20,8 @@ namespace quorate::library {
 
 class Leading {
  public:
-  Leading(const GroupConfig& config, service::Parts& parts, service::RequestEngine& engine, Calls& calls,
-          const Feeder& feeder)
-      : config_(config), parts_(parts), engine_(engine), calls_(calls), feeder_(feeder) {}
+  Leading(const GroupConfig& config, service::Parts& parts, service::RequestEngine& engine, const Feeder& feeder)
+      : config_(config), parts_(parts), engine_(engine), feeder_(feeder) {}
   ~Leading() { parts_.loop.cancel(timer_); }
   Leading(const Leading&) = delete;
   Leading& operator=(const Leading&) = delete;
@@ -57,7 +55,6 @@ class Leading {
   const GroupConfig& config_;
   service::Parts& parts_;
   service::RequestEngine& engine_;
-  Calls& calls_;
   const Feeder& feeder_;
   std::uint32_t version_ = 1;
   std::vector<Transfer> transfers_;
