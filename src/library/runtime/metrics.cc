@@ -81,6 +81,8 @@ void add_group_metrics(MetricsText& out, const Member& member, const v1::GroupSt
   out.add("quorate_group_commit_index", "The last committed log entry. An entry may have many commands.",
           member.groups().core_status(group.number).commit.value(), of);
   out.add("quorate_group_applied_index", "Step::index of the last applied command.", group.applied, of);
+  out.add("quorate_group_backlog_entries", "Committed log entries that wait for the machine. The log keeps them.",
+          member.groups().backlog(group.number), of);
   out.add("quorate_group_version", "Step::version of the next command.", group.version, of);
   out.add("quorate_group_saves_total", "Saves or commits of the machine.", machine.saves, of);
   out.add("quorate_group_saved_bytes", "The last saved state, without a machine's own files.", machine.saved_bytes, of);

@@ -21,6 +21,7 @@ MemberGroups::MemberGroups(node::Node& node, GroupConfig config, Hooks hooks)
 
 Status MemberGroups::open() {
   node_.member_group()->watch([this] { look_after(Duration()); });
+  tell_backlogs(0);
   return start_listed();
 }
 
@@ -142,6 +143,33 @@ void MemberGroups::tell_stop(v1::GroupNumber number) {
   }
 }
 
+std::uint64_t MemberGroups::backlog(v1::GroupNumber number) const {
+  if (!node_.host().has_group(group_of(number))) {
+    return 0;
+  }
+  const group::Replica& replica = node_.host().replica(group_of(number));
+  return replica.committed().value() - replica.applied().value();
+}
+
+/// The log keeps all entries that the machine has not applied, and nothing slows the other members down.
+void MemberGroups::tell_backlogs(std::uint64_t) {
+  constexpr std::uint64_t kManyEntries = 10'000;
+  constexpr int kElectionTimeoutsBetweenWarnings = 60;
+  const node::Surroundings& around = node_.surroundings();
+  for (const auto& [number, group] : groups_) {
+    const bool runs = group.has_machine && !machine_status(number).stopped;
+    if (const std::uint64_t entries = backlog(number); entries >= (runs ? kManyEntries : 1)) {
+      around.notify({node::Severity::warning,
+                     runs              ? "the log grows, because a machine is slower than its group"
+                     : group.is_opened ? "the log grows, because a machine does not run"
+                                       : "the log grows, because a group was not opened on this member",
+                     {{"group", std::to_string(group_of(number).value())}, {"entries", std::to_string(entries)}}});
+    }
+  }
+  backlog_timer_ = around.loop.arm(around.clock.now() + kElectionTimeoutsBetweenWarnings * around.election_timeout,
+                                   Callback<>::to<&MemberGroups::tell_backlogs>(this));
+}
+
 void MemberGroups::on_changed(v1::GroupNumber number) {
   Group& group = groups_.at(number);
   if (group.has_machine) {
@@ -194,6 +222,7 @@ void MemberGroups::shut_down() {
 }
 
 void MemberGroups::close() {
+  node_.surroundings().loop.cancel(std::exchange(backlog_timer_, 0));
   is_stopped_ = true;
   node_.surroundings().loop.cancel(std::exchange(timer_, 0));
 }

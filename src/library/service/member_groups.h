@@ -44,6 +44,8 @@ class MemberGroups final : public node::Service {
   /// The groups of open_group(), ascending.
   [[nodiscard]] std::vector<v1::GroupNumber> opened() const;
   [[nodiscard]] MachineStatus machine_status(v1::GroupNumber number) const;
+  /// The committed log entries that wait for room in the machine's queue, or for a machine.
+  [[nodiscard]] std::uint64_t backlog(v1::GroupNumber number) const;
   /// Empty while the group is not listed.
   [[nodiscard]] consensus::CoreStatus core_status(v1::GroupNumber number) const;
 
@@ -83,6 +85,7 @@ class MemberGroups final : public node::Service {
   /// Ends the held calls whose deadline is not after `until`.
   void release(Group& group, Instant until, const v1::Result<GroupService*>& result);
   void on_changed(v1::GroupNumber number);
+  void tell_backlogs(std::uint64_t);
   void tell_stop(v1::GroupNumber number);
 
   node::Node& node_;
@@ -92,6 +95,7 @@ class MemberGroups final : public node::Service {
   std::size_t replicas_ = 0;
   std::size_t held_bytes_ = 0;
   env::TimerId timer_ = 0;
+  env::TimerId backlog_timer_ = 0;
   bool is_stopped_ = false;
 };
 
