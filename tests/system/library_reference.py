@@ -22,7 +22,7 @@ def declarations(lines, indent):
             continue
         code.append(text.strip())
         if behind or text.endswith((";", "{", "}")):
-            whole = re.split(r" : \w+_\(| \{(?: |$|\})|[;,]$", " ".join(code).replace("[[nodiscard]] ", ""))[0]
+            whole = re.split(r" : \w+_\(|(?<!=) \{(?: |$|\})|[;,]$", " ".join(code).replace("[[nodiscard]] ", ""))[0]
             yield "\n".join(comment) or behind, whole, number
             comment, code = [], []
 
@@ -48,7 +48,7 @@ def header(name):
     for comment, code, last in declarations(lines, ""):
         assert comment, f"no comment explains `{code}`"
         yield from (f"### `{name_of(code)}`", f"```cpp\n{code}\n```", comment)
-        if re.search(r"(class|struct) [\w<>]+$", code):
+        if re.search(r"(class|struct) [\w<>]+( : \w+)?$", code):
             yield "\n".join(members(lines[last + 1:]))
 
 
