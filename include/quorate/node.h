@@ -19,21 +19,24 @@ namespace quorate::v1 {
 /// several nodes. All functions may be called from any thread.
 class Node {
  public:
-  /// Recovers the directory, and listens for the other members. It does not wait for them, except at the first start
-  /// with Options::join. Errors: `refused` for a wrong option or the directory of another member, `io`, and `not_done`
-  /// if no member let it join in time.
+  /// Recovers the directory, and listens for the other members. It does not wait for them. But with an empty directory
+  /// it asks them once whether it has run before, and with Options::join until it is added. Errors: `refused` for a
+  /// wrong option, a lost directory or that of another member, `io`, and `not_done` if no member let it join in time.
   static Result<Node> open(const Options& options);
 
   /// Prepares the empty directory of a member of a **new** cluster from files of Group::backup, one for each group.
   /// Call it on all first members with the same files, and then `open`. Errors: `refused`, `io`.
   static Result<void> restore(const Options& options, const std::map<GroupNumber, Path>& backups);
 
+  /// Afterwards `other` may only be closed, assigned to or destroyed.
   Node(Node&& other) noexcept;
   Node& operator=(Node&& other) noexcept;
   /// Closes the node.
   ~Node();
 
   /// Starts this member's replica of a group, with a machine of class `M`, and waits until its saved state is loaded.
+  /// A group that is new on this member first needs a majority. Then this call returns at once, the group's calls
+  /// wait, and GroupStatus::stopped shows an error of the machine.
   /// Every member opens each group, at each start. The constructor of `M` gets copies of `arguments`; for a machine on
   /// disk, after its directory. Not inside a machine or a callback.
   /// Errors: `refused` if the group is open already or has another kind of machine, `stopped`, `io`.
@@ -59,7 +62,8 @@ class Node {
   [[nodiscard]] std::string metrics() const;
 
   /// Gives up leadership, ends all calls, destroys the machines, and waits for the threads. A second call does nothing.
-  /// Not inside a machine or a callback. A crash in place of it loses nothing.
+  /// Inside a machine or a callback it does not wait. A crash in place of it loses nothing. It never ends while a
+  /// callback repeats its call after `stopped`.
   void close();
 
  private:

@@ -24,16 +24,16 @@ struct GroupStatus {
 
 /// A member, as this member sees it.
 struct MemberStatus {
-  std::string name;        ///< Empty while a new member has not started.
+  std::string name;        ///< As in Options::members or Node::add_member.
   std::string address;     ///< `host:port`.
-  bool is_voter = false;   ///< False while a new member catches up.
+  bool is_voter = false;   ///< A new member may still lack states then; see its own NodeStatus::is_ready.
   bool is_linked = false;  ///< True if this member has a connection to it, and for this member itself.
 };
 
 /// The node, and what it knows of the cluster.
 struct NodeStatus {
-  std::string name;                   ///< This member's name.
-  bool is_ready = false;              ///< True once the cluster knows that this member runs, and it is a voter.
+  std::string name;       ///< This member's name.
+  bool is_ready = false;  ///< True once the cluster knows that this member runs, and it votes in every group.
   std::vector<MemberStatus> members;  ///< All members, this one included.
   std::vector<GroupStatus> groups;    ///< The groups that this node has opened, by number.
   std::optional<Error> stopped{};  ///< Why the node has stopped, such as a failed disk or its removal; none: it runs.

@@ -326,6 +326,32 @@ TEST_F(NodeThreads, FrozenStatesAndStatesOnDiskReachANewMemberWhileCommandsGoOn)
   EXPECT_EQ(add_once(on_disk_copy, "0"), std::to_string(sum));
 }
 
+TEST_F(NodeThreads, AFounderThatHasLostItsDirectoryBeginsNoSecondCluster) {
+  common_.members = {member("a")};
+  Node& first = open(options_of("a"));
+  patiently([&] { return first.add_member(member("b")); });
+  join("b", "a");
+  nodes_.erase("a");
+  std::filesystem::remove_all(root_ + "/a");
+  const Node& alone = open(options_of("a"));
+  EXPECT_TRUE(eventually([&] { return alone.status().stopped.has_value(); }));
+
+  nodes_.erase("a");
+  std::filesystem::remove_all(root_ + "/a");
+  common_.members = {member("a"), member("b")};
+  EXPECT_EQ(code_of(Node::open(options_of("a"))), ErrorCode::refused);
+}
+
+TEST_F(NodeThreads, ChangesOfOneMemberKeepTheirOrder) {
+  common_.members = {member("a")};
+  const Node& node = open(options_of("a"));
+  patiently([&] { return node.add_member(member("b")); });
+  Pending<void> removed = node.remove_member("b");
+  EXPECT_TRUE(node.add_member(member("b")).get());
+  EXPECT_TRUE(removed.get());
+  EXPECT_EQ(node.status().members.size(), 2U);
+}
+
 TEST_F(NodeThreads, ACallbackMayDestroyItsNode) {
   common_.members = {member("a")};
   Options options = options_of("a");
@@ -369,6 +395,7 @@ TEST_F(NodeThreads, AWrongOptionIsNamed) {
   EXPECT_EQ(code_of(open(options_of("a")).group<Counter>(0)), ErrorCode::refused);
   EXPECT_TRUE(refusal([](Options& /*o*/) {}).contains("in use"));
   nodes_.clear();
+  EXPECT_TRUE(refusal([](Options& o) { o.members.pop_back(); }).contains("was made for a new cluster"));
   EXPECT_TRUE(refusal([](Options& o) { o.name = "b"; }).contains("belongs to 'a'"));
   EXPECT_TRUE(refusal([](Options& o) { o.protocol = Protocol::zab; }).contains("Options::protocol"));
   EXPECT_EQ(code_of(Node::restore(options_of("a"), {{1, "backup"}})), ErrorCode::refused);

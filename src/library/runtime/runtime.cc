@@ -19,6 +19,23 @@ v1::Error thread_error(const std::system_error& refused) {
   return {v1::ErrorCode::io, std::string("cannot start a thread: ") + refused.what()};
 }
 
+/// A first start with a wrong list makes a cluster that never begins. The corrected list must not be ignored in
+/// silence.
+Status check_first_members(const v1::Options& options, const node::Node& node) {
+  const consensus::CoreStatus cluster = node.roster().members().status();
+  const bool has_begun = !cluster.term.is_none() || !cluster.last.is_none() || cluster.uncertain_tail ||
+                         cluster.loss.kind != consensus::Loss::Kind::none;
+  if (has_begun || !node.identity().founded ||
+      (!options.join && node.identity().member_urls() == founder_identity(options).member_urls())) {
+    return {};
+  }
+  return fail(ErrorCode::foreign, "Options::directory '" + options.directory.string() +
+                                      "' was made for a new cluster of " +
+                                      join(node.identity().members, ", ", &node::MemberIdentity::name) +
+                                      ", which Options::members and Options::join do not describe. This member has "
+                                      "not taken part in it: empty the directory, or give the first options again");
+}
+
 }  // namespace
 
 Runtime::GroupLanes::GroupLanes(v1::GroupNumber group, Inbox& the_loop)
@@ -156,7 +173,7 @@ v1::Result<node::ClusterIdentity> Runtime::find_identity() {
     return public_error(links ? stored.error() : links.error());
   }
   parts_->links = std::move(*links);
-  if (*stored || !options_.join) {
+  if (*stored || options_.members.size() == 1) {
     return *stored ? std::move(**stored) : founder_identity(options_);
   }
   std::optional<v1::Result<node::ClusterIdentity>> told;
@@ -190,7 +207,8 @@ Status Runtime::start_member(node::ClusterIdentity identity) {
       member_config(options_, std::move(identity), instance),
       group::Environment{*loop_, *loop_, parts.entropy, *parts.files, parts.links->transport(), *parts.records, *this},
       static_cast<MemberOwner&>(*this));
-  return parts.member->start();
+  QUORATE_TRY(parts.member->start());
+  return check_first_members(options_, parts.member->node());
 }
 
 Runtime::GroupLanes& Runtime::threads_of(v1::GroupNumber group) {

@@ -14,6 +14,7 @@ Joining::Joining(const v1::Options& options, env::Loop& loop, const env::Clock& 
       clock_(clock),
       transport_(transport),
       self_(own_member(options)),
+      as_founder_(options.join ? std::nullopt : std::optional(founder_identity(options))),
       election_timeout_(options.election_timeout),
       deadline_(clock.now() + options.timeout),
       done_(std::move(done)) {
@@ -35,7 +36,7 @@ void Joining::ask(std::uint64_t) {
 /// A refusal is tried again too: it may come from a member that has not executed the removal of the old id yet.
 void Joining::on_answers() {
   v1::Result<node::ClusterIdentity> identity = read_answers();
-  if (identity || clock_.now() >= deadline_) {
+  if (identity || as_founder_ || clock_.now() >= deadline_) {
     done_(std::move(identity));
   } else {
     timer_ = loop_.arm(clock_.now() + election_timeout_ / 10, Callback<>::to<&Joining::ask>(this));
@@ -56,8 +57,11 @@ v1::Result<node::ClusterIdentity> Joining::read_answers() const {
     if (answer->standing == group::Standing::not_listed) {
       return v1::Error{v1::ErrorCode::refused,
                        "member '" + self_.name +
-                           "' is a first member or has run before, so it cannot join with an empty directory; if it "
-                           "has lost its data, call Node::remove_member and Node::add_member"};
+                           "' has run before, and Options::directory is empty; if it has lost its data, call "
+                           "Node::remove_member and Node::add_member, and open it with Options::join"};
+    }
+    if (answer->standing == group::Standing::no_data && !as_founder_) {
+      return v1::Error{v1::ErrorCode::refused, "'" + self_.name + "' is a first member: Options::join must be false"};
     }
     if (answer->standing != group::Standing::member || told.self.is_none()) {
       reasons.push_back(outcome.address + " has no member '" + self_.name + "' at " + self_.address +
@@ -68,8 +72,8 @@ v1::Result<node::ClusterIdentity> Joining::read_answers() const {
       found = std::move(told);
     }
   }
-  if (found) {
-    return std::move(*found);
+  if (found || as_founder_) {
+    return found ? std::move(*found) : *as_founder_;
   }
   return v1::Error{v1::ErrorCode::not_done, "no member has let this one join: " + join(reasons, "; ")};
 }

@@ -1,12 +1,14 @@
 #pragma once
-// The first start of a member that Node::add_member has added: it asks the other members for its identity.
+// The start of a member with an empty directory: it asks the other members for its identity.
 //
-// It asks again until one of them has executed the addition. So a script may start the member before it adds it.
-// Invariant: it takes no id that, by any answer, is a voter's or has had a directory. That one may have made promises.
-// Deterministic. Owned by the caller, on its loop.
+// With Options::join it asks until one of them has executed the addition. So a script may start the member before it
+// adds it. Without that option it asks once, and is a founder unless an answer says otherwise. Invariant: it takes no
+// id that, by any answer, has had a directory. That one may have made promises. Deterministic. Owned by the caller, on
+// its loop.
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,8 +24,8 @@ namespace quorate::library {
 
 class Joining {
  public:
-  /// Begins at once. `done` is called once, after Options::timeout or a little later. Destroy this object after that
-  /// call.
+  /// Begins at once. `done` is called once, a little after Options::timeout at the latest. Destroy this object after
+  /// that call.
   Joining(const v1::Options& options, env::Loop& loop, const env::Clock& clock, env::Transport& transport,
           Done<node::ClusterIdentity> done);
   ~Joining() { loop_.cancel(timer_); }
@@ -39,6 +41,7 @@ class Joining {
   const env::Clock& clock_;
   env::Transport& transport_;
   const v1::Member self_;
+  const std::optional<node::ClusterIdentity> as_founder_;  ///< none with Options::join
   const Duration election_timeout_;
   const Instant deadline_;
   Done<node::ClusterIdentity> done_;

@@ -37,16 +37,18 @@ std::string Member::name_of(NodeId member) const {
   return member.is_none() ? "" : found == all.end() ? node_.name_of(member) : member_at(found->urls).name;
 }
 
-/// See joining.h. An empty directory may take only an id that is committed, and that no other directory has had.
+/// See joining.h. `not_listed`: that member has run before. `no_data`: it is a founder that has not started.
+/// `member`: its addition is committed, and it has not started. `awaited`: nothing is known.
 group::JoinAnswer Member::on_join_asked(std::string_view urls) {
   const service::ClusterMembers& members = node_.roster().members();
   for (const consensus::MemberUrls& member : members.urls()) {
     if (member.urls != urls || !members.stored_urls().contains(member.node)) {
       continue;
     }
-    const bool is_new = !members.published_name(member.node) && !node_.host().has_met(member.node) &&
-                        !members.status().membership.is_voter(member.node);
-    return {is_new ? group::Standing::member : group::Standing::not_listed};
+    if (members.published_name(member.node) || node_.host().has_met(member.node)) {
+      return {group::Standing::not_listed};
+    }
+    return {members.status().membership.is_voter(member.node) ? group::Standing::no_data : group::Standing::member};
   }
   return {group::Standing::awaited};
 }
@@ -118,6 +120,21 @@ void Member::on_notice(const node::Notice& notice) {
                 : notice.severity == node::Severity::warning ? v1::Severity::warning
                                                              : v1::Severity::error,
                 std::move(line));
+  if (notice.message == "peer rejected" && !stopped_ && shows_lost_directory(notice.fields.back().second)) {
+    on_failed({ErrorCode::foreign,
+               "the cluster knows this member with another directory, so it has lost its data; call "
+               "Node::remove_member and Node::add_member, and open it empty with Options::join"});
+  }
+}
+
+/// Members with new directories could otherwise form a second cluster. The texts are those of net/peer/handshake.cc.
+/// The second case: this member has always been alone, and yet its cluster has another member.
+bool Member::shows_lost_directory(std::string_view refusal) const {
+  const std::string self = hex(node_.identity().self.value());
+  const service::ClusterMembers& members = node_.roster().members();
+  return refusal.starts_with("lost data: node " + self + " ") ||
+         (refusal.ends_with(" is not a member that node " + self + " knows") && members.all_ids().size() <= 1 &&
+          members.status().membership.all_nodes() == std::vector{node_.identity().self});
 }
 
 void Member::on_ready() { on_notice({.message = "ready", .fields = {{"name", node_.options().published.name}}}); }

@@ -7,7 +7,8 @@
 //
 // Invariants:
 //   1. Each call gets exactly one result, at the latest before MemberOwner::on_ended().
-//   2. It ends after close(), after its removal from the cluster, and if its disk fails.
+//   2. It ends after close(), after its removal from the cluster, if its disk fails, and if the others know it with
+//      another directory.
 // Deterministic. All functions are called on the loop. End the groups' lanes before you destroy it (threads.h).
 
 #include <cstddef>
@@ -72,6 +73,7 @@ class Member final : private node::NodeEvents {
   [[nodiscard]] history::Reading read_syncs() override { return owner_.read_syncs(); }
 
   void on_leader(v1::GroupNumber group, NodeId leader);
+  [[nodiscard]] bool shows_lost_directory(std::string_view refusal) const;
   void begin_to_stop(std::string why, Duration patience);
   void end_when_idle(std::uint64_t);
 

@@ -57,6 +57,14 @@ void MemberChanges::begin(Change change) {
 void MemberChanges::attempt(std::uint64_t id) {
   Change& change = changes_.at(id);
   change.timer = 0;
+  const auto comes_first = [&own = change.member](const auto& earlier) {
+    const v1::Member& other = earlier.second.member;
+    return other.name == own.name || other.address.empty() != own.address.empty();  // a removal has no address
+  };
+  if (std::any_of(changes_.begin(), changes_.find(id), comes_first)) {
+    try_again(id, "an earlier change of the members has not ended");
+    return;
+  }
   node_.roster().members().confirm(change.deadline, service::AnswerTo::to<&MemberChanges::on_confirmed>(this, id));
 }
 

@@ -6,6 +6,7 @@
 // Invariants:
 //   1. A removal concerns the member that had the name at the first look, never a later one with that name.
 //   2. A removal succeeds only when every group has a majority without that member. So it may then be switched off.
+//   3. A change waits for earlier calls on this member that have the same name, or are of the other kind.
 // Owned by the member, on the loop. Destroy it before the node.
 
 #include <cstddef>

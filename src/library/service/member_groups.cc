@@ -102,7 +102,8 @@ void MemberGroups::open_group(v1::GroupNumber number, v1::detail::MachineType ty
   }
   Group& group = groups_[number];
   if (std::exchange(group.is_opened, true)) {
-    done(v1::Error{v1::ErrorCode::refused, "group " + std::to_string(number) + " is open already"});
+    done(group.failure.value_or(
+        v1::Error{v1::ErrorCode::refused, "group " + std::to_string(number) + " is open already"}));
   } else if (group.service == nullptr) {
     group.type = std::move(type);
     look_after(Duration());
