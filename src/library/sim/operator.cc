@@ -47,15 +47,35 @@ void Operator::add_member() {
 
 void Operator::remove_member(Server& leaving) {
   leaving.is_leaving = true;
+  if (can_lose_one() && random_.chance(1, 2)) {
+    switch_off(leaving);
+    cluster_.trace({"sim.member_lost"});
+  }
   insist("remove " + leaving.name(),
          [&leaving](Member& member, Done<void> done) { member.changes().remove(leaving.name(), std::move(done)); });
   cluster_.run_for(cluster_.election_timeout() * static_cast<int>(random_.chance(1, 2) ? 0 : random_.between(1, 3)));
-  if (!leaving.is_gone) {
-    cluster_.tell("the operator switches off " + leaving.name());
-    cluster_.end(leaving, true);
-    leaving.is_gone = true;
-  }
+  switch_off(leaving);
   cluster_.trace({"sim.member_removed"});
+}
+
+bool Operator::can_lose_one() const {
+  const std::size_t count = cluster_.servers().size();
+  const auto knows_all_voters = [count](const Server& server) {
+    return server.member() != nullptr && std::ranges::all_of(server.node().host().groups(), [&](GroupId group) {
+             const consensus::CoreStatus status = server.node().host().status(group);
+             return !status.is_changing_members && status.membership.voters.size() == count &&
+                    status.membership.all_nodes() == server.node().roster().members().status().membership.voters;
+           });
+  };
+  return count >= 3 && cluster_.servers(knows_all_voters).size() == count;
+}
+
+void Operator::switch_off(Server& server) {
+  if (!server.is_gone) {
+    cluster_.tell(server.name() + " is switched off for good");
+    cluster_.end(server, true);
+    server.is_gone = true;
+  }
 }
 
 void Operator::insist(const std::string& what, const std::function<void(Member&, Done<void>)>& ask) {

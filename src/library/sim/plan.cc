@@ -21,6 +21,7 @@ Plan draw_plan(std::uint64_t seed, std::optional<v1::Protocol> protocol) {
   plan.interrupts_jobs = random.chance(1, 2);
   plan.has_exceptions = random.chance(1, 4);
   plan.ends_with_restore = random.chance(1, 4);
+  plan.begins_late = plan.kind == Plan::Kind::changing_members && random.chance(1, 5);
   return plan;
 }
 

@@ -26,8 +26,9 @@ struct Plan {
   std::uint32_t founders = 3;
   Duration election_timeout{};
   Duration session_timeout{};
-  bool has_short_sessions = false;     ///< they may expire during the run
-  bool opens_late = false;             ///< a member may run for a while before it opens the group
+  bool has_short_sessions = false;  ///< they may expire during the run
+  bool opens_late = false;          ///< a member may run for a while before it opens the group
+  bool begins_late = false;  ///< nobody opens the group at first, so it may begin with other members than the founders
   bool interrupts_jobs = false;        ///< a process may end between two calls of a job to the disk
   bool has_exceptions = false;         ///< a machine may throw once, as if it had no memory
   bool ends_with_restore = false;      ///< at the end the cluster is lost, and a new one begins with the last backup

@@ -93,7 +93,7 @@ std::vector<std::string> untested(std::uint64_t runs, const std::function<std::u
       {"sim.reply_repeated", 1}, {"sim.not_done", 1},        {"sim.unknown", 1},          {"sim.state_loaded", 1},
       {"sim.backup", 3},         {"sim.transfer", 3},        {"sim.machine_replaced", 3}, {"sim.session_expired", 5},
       {"sim.member_added", 10},  {"sim.member_removed", 15}, {"sim.job_interrupted", 15}, {"sim.restored", 20},
-      {"sim.exception", 20},     {"sim.damaged_state", 100}};
+      {"sim.exception", 20},     {"sim.member_lost", 50},    {"sim.damaged_state", 100}};
   std::vector<std::string> missing;
   for (const auto& [name, runs_for_one] : kCases) {
     if (count_of(name) < runs / runs_for_one) {

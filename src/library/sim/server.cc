@@ -1,5 +1,6 @@
 #include "library/sim/server.h"
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <utility>
@@ -113,7 +114,8 @@ Status Server::start_member() {
   QUORATE_TRY(member_->start());
   const bool is_late = cluster_.plan().opens_late && cluster_.has_faults() && random_.chance(1, 2);
   const Duration delay = cluster_.election_timeout() * static_cast<int>(is_late ? random_.between(1, 80) : 0) / 10;
-  env_->arm(env_->now() + delay, Callback<>::to<&Server::open_group>(this));
+  const Instant first_opening(cluster_.election_timeout() * (cluster_.plan().begins_late ? 15 : 0));
+  env_->arm(env_->now() + std::max(delay, first_opening - cluster_.now()), Callback<>::to<&Server::open_group>(this));
   return {};
 }
 
