@@ -67,10 +67,8 @@ def test_debian_package(tmp_path):
 
 
 def test_the_example_in_the_package_of_the_library_builds_and_runs(tmp_path):
-    package = the_package("libquorate-dev_*.deb")
-    said = subprocess.run(["lintian", "--fail-on", "error", package], capture_output=True, text=True)
-    assert said.returncode == 0, said.stdout
-    run("dpkg", "-x", package, tmp_path / "root")
+    """Without lintian, which can take many minutes for large archives of C++."""
+    run("dpkg", "-x", the_package("libquorate-dev_*.deb"), tmp_path / "root")
     usr = tmp_path / "root/usr"
     run("cmake", "-S", usr / "share/doc/libquorate-dev/examples/counter", "-B", tmp_path / "counter", f"-DCMAKE_PREFIX_PATH={usr}")
     run("cmake", "--build", tmp_path / "counter", "--target", "counter")
