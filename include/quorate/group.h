@@ -109,7 +109,7 @@ class Group {
   /// answered before this call. The result is the Step::index of its last command. `io`: the file cannot be written.
   Pending<std::uint64_t> backup(Path file) const { return group_->backup(std::move(file)); }
 
-  /// What this member knows now. It waits neither for the machine nor for another member.
+  /// This member's present view. It waits neither for the machine nor for another member.
   [[nodiscard]] GroupStatus status() const { return group_->status(); }
 
  private:

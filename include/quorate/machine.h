@@ -49,7 +49,7 @@ namespace quorate::v1 {
 /// The path of a file or a directory.
 using Path = std::filesystem::path;
 
-/// What a machine may know beside the command. It is equal on all members. Use it in place of clocks and random
+/// The facts that come with a command. They are equal on all members. Use them in place of clocks and random
 /// numbers.
 struct Step {
   /// Identifies the command in its group. It is above 0, rises with each command, and may have gaps.

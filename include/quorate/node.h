@@ -55,7 +55,7 @@ class Node {
   /// Errors: `not_done` while a group would lose its majority, `refused`, `unknown`, `stopped`.
   Pending<void> remove_member(std::string name) const;
 
-  /// What this member knows now. It waits neither for a machine nor for another member.
+  /// This member's present view. It waits neither for a machine nor for another member.
   [[nodiscard]] NodeStatus status() const;
 
   /// This member's metrics in the text format of Prometheus, for your own `/metrics`.

@@ -25,7 +25,7 @@ class Executor {
 // True on the threads of the library, which must not wait for each other.
 [[nodiscard]] bool is_library_thread();
 
-// What a Pending and the library share. The library calls set() exactly once, from any thread.
+// The state that a Pending shares with the library. The library calls set() exactly once, from any thread.
 template <class T>
 class Promise {
  public:

@@ -1,5 +1,5 @@
 #pragma once
-// What one member knows about its cluster and its groups at one moment.
+// The view that one member has of its cluster and its groups at one moment.
 
 #include <cstdint>
 #include <optional>

@@ -5,7 +5,7 @@ import re
 
 INCLUDE = pathlib.Path(__file__).resolve().parents[2] / "include" / "quorate"
 ORDER = ["machine.h", "node.h", "options.h", "group.h", "pending.h", "result.h", "status.h", "simulate.h"]
-#: What needs no comment: constructors for the library, moves, overloads for constants, and the protocol of co_await.
+#: These need no comment: constructors for the library, moves, overloads for constants, and the protocol of co_await.
 SELF_EVIDENT = re.compile(r"detail::|operator(=|\*|->)|&&( other)?\) noexcept|const&$|await_(suspend|resume)")
 
 

@@ -172,12 +172,12 @@ void Watchers::on_sink_ready(WatchSink& sink) {
     return;
   }
   // One slice may fill the sink again, so the order decides which watchers get anything.
-  const bool is_turn_of_replays = stream->second.is_turn_of_replays = !stream->second.is_turn_of_replays;
+  const bool are_replays_first = stream->second.are_replays_first = !stream->second.are_replays_first;
   std::vector<std::tuple<bool, std::int64_t, WatcherId>> order;
   for (const WatcherId id : stream->second.watchers) {
     if (const Watcher& watcher = *find(id); !watcher.is_synced && !watcher.is_fetching) {
       const bool is_replay = watcher.next <= watcher.created_at;
-      order.emplace_back(is_replay != is_turn_of_replays, watcher.next, id);
+      order.emplace_back(is_replay != are_replays_first, watcher.next, id);
     }
   }
   std::ranges::sort(order);

@@ -109,7 +109,7 @@ class Watchers final : public WatchHub {
     std::set<WatcherId> watchers;
     env::TimerId timer = 0;
     Duration interval{};
-    bool is_turn_of_replays = false;
+    bool are_replays_first = false;
   };
 
   [[nodiscard]] Watcher* find(WatcherId id);

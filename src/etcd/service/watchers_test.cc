@@ -288,7 +288,7 @@ TEST(Watchers, WatchersOfOneStreamLagAlike) {
   EXPECT_EQ(node.sink.calls, 15);
 }
 
-TEST(Watchers, ALongReplayAndLiveWatchersTakeTurns) {
+TEST(Watchers, ALongReplayAndLiveWatchersAlternate) {
   const std::string value(4096, 'v');
   OneNode node;
   for (int i = 0; i < 640; ++i) {

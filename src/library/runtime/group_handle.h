@@ -1,5 +1,5 @@
 #pragma once
-// What a v1::Group points to. It turns each call into one for the loop, and may outlive its node.
+// The object behind a v1::Group. It turns each call into one for the loop, and may outlive its node.
 //
 // Any thread.
 

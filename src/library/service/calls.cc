@@ -195,7 +195,7 @@ void Calls::fail(std::uint64_t id, v1::ErrorCode code_without_effect, const std:
   abandon(batch);
   bytes_ -= batch.bytes;
   const v1::Error error = batch.may_be_logged ? v1::Error{v1::ErrorCode::unknown, why + "; the command may be applied"}
-                                              : v1::Error{code_without_effect, why};
+                                              : v1::Error{code_without_effect, why + "; the call had no effect"};
   if (batch.replies != nullptr) {
     for (Done<std::string>& done : batch.replies->take_rest()) {
       done(error);

@@ -15,9 +15,9 @@ using v1::detail::machine_type;
 
 /// Appends each command to its text, and replies with the text.
 struct Text {
-  explicit Text(bool mended = false) : is_mended(mended) {}
+  explicit Text(bool repaired = false) : is_repaired(repaired) {}
   std::string apply(v1::Step step, std::string_view command) {
-    if (command == "!" && !is_mended) {
+    if (command == "!" && !is_repaired) {
       throw std::runtime_error("not this one");
     }
     return command == "version" ? std::to_string(step.version) : text += command;
@@ -26,7 +26,7 @@ struct Text {
   void load(std::istream& in) { in >> text; }
   static std::string check(std::string_view command) { return command == "?" ? "no questions" : ""; }
 
-  bool is_mended;
+  bool is_repaired;
   std::string text;
 };
 

@@ -1,5 +1,5 @@
 #pragma once
-// What the members of a user's group arrange with its leader, outside the log.
+// The things that the members of a user's group arrange with its leader, outside the log.
 //
 //   - A member asks the leader to transfer its leadership.
 //   - A leader without a running machine looks for a member that has one, and transfers its leadership there. So the

@@ -165,11 +165,11 @@ void Member::on_removed(std::string_view why) {
   begin_to_stop("this member was removed from the cluster", Duration());
 }
 
-void Member::begin_to_stop(std::string why, Duration patience) {
+void Member::begin_to_stop(std::string why, Duration timeout) {
   if (!stopped_) {
     const node::Surroundings& around = node_.surroundings();
     stopped_ = {v1::ErrorCode::stopped, std::move(why)};
-    end_by_ = around.clock.now() + patience;
+    end_by_ = around.clock.now() + timeout;
     timer_ = around.loop.arm(around.clock.now(), Callback<>::to<&Member::end_when_idle>(this));
   }
 }

@@ -74,7 +74,7 @@ class Member final : private node::NodeEvents {
 
   void on_leader(v1::GroupNumber group, NodeId leader);
   [[nodiscard]] bool shows_lost_directory(std::string_view refusal) const;
-  void begin_to_stop(std::string why, Duration patience);
+  void begin_to_stop(std::string why, Duration timeout);
   void end_when_idle(std::uint64_t);
 
   MemberOwner& owner_;

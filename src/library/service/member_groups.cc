@@ -78,10 +78,12 @@ void MemberGroups::look(std::uint64_t) {
                                        service::AnswerTo::to<&MemberGroups::on_listing_ended>(this, number));
     }
     if (!group.held.empty()) {
-      release(group, now,
-              v1::Error{v1::ErrorCode::not_done,
-                        "group " + std::to_string(number) + " has not started in time: " +
-                            (group.type ? "its first start needs a majority of the members" : "its machine loads")});
+      release(
+          group, now,
+          v1::Error{v1::ErrorCode::not_done,
+                    "group " + std::to_string(number) + " has not started in time: " +
+                        (group.type ? "its first start needs a majority that accepts this member; see Options::on_log"
+                                    : "its machine loads")});
     }
     if (group.type || !group.held.empty()) {
       look_after(node_.options().core.heartbeat_interval);

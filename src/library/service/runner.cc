@@ -14,10 +14,10 @@
 namespace quorate::library {
 
 void Runner::apply(LogIndex index, ByteView entry, Replies* replies) {
-  if (is_stopped_ || index <= position_.index) {
+  if (is_stopped_ || index <= reached_.index) {
     return;
   }
-  position_.index = index;
+  reached_.index = index;
   const auto stop_as_too_old = [this, index] {
     stop({ErrorCode::newer_format, "log entry " + std::to_string(index.value()) + " needs a newer version of Quorate"});
   };

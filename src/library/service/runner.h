@@ -76,7 +76,7 @@ class Runner {
   bool is_stopped_ = true;
   Machine machine_;  ///< shared with the writer of a frozen state, which may point into it
   Metadata metadata_;
-  StateName position_;                 ///< the last log entry that the machine has
+  StateName reached_;                  ///< the last log entry that the machine has
   std::uint64_t committed_index_ = 0;  ///< on disk: the argument of the last commit()
   std::atomic<std::uint64_t> applied_ = 0;
   std::atomic<std::uint32_t> version_ = 1;

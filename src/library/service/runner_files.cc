@@ -55,7 +55,7 @@ void Runner::load(StateName from) {
   }
   machine_.reset();
   metadata_ = {.is_on_disk = type_.is_on_disk};
-  position_ = from;
+  reached_ = from;
   std::uint64_t size_bytes = 0;
   // Without a mark the log is complete. Files of that generation may be the remains of a transfer.
   Status loaded = from.index.is_none() ? files_.remove_generations(from.generation, from.generation) : Status();
@@ -126,7 +126,7 @@ Status Runner::open_on_disk(StateName from) {
       failure = std::unexpected(metadata.error());
     } else if (metadata->index == committed_index_) {
       metadata_ = std::move(*metadata);
-      position_.index = QUORATE_INJECTED_BUG(library_applies_committed_again) ? from.index : index;
+      reached_.index = QUORATE_INJECTED_BUG(library_applies_committed_again) ? from.index : index;
       return check_metadata(metadata_);
     }
   }
@@ -142,7 +142,7 @@ void Runner::save(LogIndex index, const std::filesystem::path& copy) {
     return;
   }
   auto state = std::make_shared<SavedState>(SavedState{
-      .name = {position_.generation, index}, .command_index = metadata_.index, .is_on_disk = type_.is_on_disk});
+      .name = {reached_.generation, index}, .command_index = metadata_.index, .is_on_disk = type_.is_on_disk});
   const Status saved = type_.is_on_disk ? commit_on_disk(std::move(state), copy) : save_in_memory(std::move(state));
   if (!saved) {
     stop({saved.error().code, "at index " + std::to_string(metadata_.index) + ", " + saved.error().text});
@@ -183,7 +183,7 @@ Status Runner::save_in_memory(std::shared_ptr<SavedState> state) {
 
 Status Runner::commit_on_disk(std::shared_ptr<SavedState> state, const std::filesystem::path& copy) {
   // A machine that is still ahead of the replayed log has a newer state file already.
-  if (state->name.index >= position_.index) {
+  if (state->name.index >= reached_.index) {
     std::string metadata = encode_metadata(metadata_);
     const Result<std::unique_ptr<BlockWriter>> file = files_.begin_state(state->name.generation);
     QUORATE_TRY(file);

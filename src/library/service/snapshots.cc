@@ -11,7 +11,7 @@
 namespace quorate::library {
 namespace {
 
-/// Above this, the receiver asks for no further chunks. Those of one window may still come.
+/// Above this, the receiver asks for no further chunks. The chunks of one window may still come.
 constexpr std::size_t kMaxUnwrittenBytes = 4U << 20;
 /// An unused copy stays for at most this many election time-outs, so a transfer that fails can begin again with it.
 constexpr int kCopyElectionTimeouts = 10;

@@ -247,7 +247,7 @@ class Clients::Read final : public v1::detail::Query {
     if (compares_) {
       machine.compare_state();
     }
-    done_(machine.position());
+    done_(machine.ordinal());
   }
   void fail(v1::Error error) override { done_(std::move(error)); }
 
@@ -262,13 +262,13 @@ void Clients::read(Server& server, bool is_linearizable, bool compares) {
       [=](GroupService& service, Done<std::uint64_t> end) {
         service.query(std::make_unique<Read>(std::move(end), compares), is_linearizable);
       },
-      [this, is_linearizable, least = seen_, who = server.name()](const v1::Result<std::uint64_t>& position) {
-        if (!position && position.error().code != v1::ErrorCode::not_done &&
-            position.error().code != v1::ErrorCode::stopped) {
-          cluster_.fail("LB-6: a read fails with " + text_of(position.error()));
-        } else if (position && is_linearizable) {
-          seen_ = std::max(seen_, *position);
-          if (*position < least) {
+      [this, is_linearizable, least = seen_, who = server.name()](const v1::Result<std::uint64_t>& ordinal) {
+        if (!ordinal && ordinal.error().code != v1::ErrorCode::not_done &&
+            ordinal.error().code != v1::ErrorCode::stopped) {
+          cluster_.fail("LB-6: a read fails with " + text_of(ordinal.error()));
+        } else if (ordinal && is_linearizable) {
+          seen_ = std::max(seen_, *ordinal);
+          if (*ordinal < least) {
             history_.fail("LB-7", least, "a client knew of it, and a later read at " + who + " does not see it");
           }
         }

@@ -83,7 +83,7 @@ class Clients {
   std::map<std::uint64_t, Call> calls_;        ///< those without a result
   std::vector<bool> has_result_;               ///< by the number of the call
   std::map<std::uint64_t, Session> sessions_;  ///< by the order of their opening
-  std::uint64_t seen_ = 0;                     ///< the highest position that a result has shown
+  std::uint64_t seen_ = 0;                     ///< the highest ordinal that a result has shown
   std::optional<Backup> last_backup_;
   bool has_last_call_succeeded_ = false;
 };

@@ -35,10 +35,10 @@ v1::detail::MachineType Examiner::type_for(std::shared_ptr<MachineHost> host) {
   return type;
 }
 
-void Examiner::call(MachineHost& host, std::string_view function, std::uint64_t position,
+void Examiner::call(MachineHost& host, std::string_view function, std::uint64_t ordinal,
                     const std::function<void()>& body) {
   const auto fail = [&](const std::string& what) {
-    history_.fail("LB-5", position, std::string(function) + " of " + host.name + " throws: " + what);
+    history_.fail("LB-5", ordinal, std::string(function) + " of " + host.name + " throws: " + what);
   };
   if (history_.has_failed()) {
     return;
@@ -60,17 +60,17 @@ std::string Examiner::bytes_of(const WatchedMachine& machine) const {
 void Examiner::on_first(const WatchedMachine& machine, std::string_view before, const v1::Step& step,
                         std::string_view command, const std::string& reply) {
   const v1::detail::Subject& kind = kinds_[machine.kind()];
-  const std::uint64_t position = machine.position();
+  const std::uint64_t ordinal = machine.ordinal();
   if (step.version > kind.type.version) {
-    history_.fail("LB-4", position, "a machine of version " + std::to_string(kind.type.version) + " gets a higher one");
+    history_.fail("LB-4", ordinal, "a machine of version " + std::to_string(kind.type.version) + " gets a higher one");
   }
   if (const std::string wrong = kind.invariant ? kind.invariant(machine.users_object()) : ""; !wrong.empty()) {
-    history_.fail("LB-5", position, "the invariant does not hold: " + wrong);
+    history_.fail("LB-5", ordinal, "the invariant does not hold: " + wrong);
   }
   if (model_) {
     given_to_model_.emplace_back(step, command.substr(kNumberBytes));
     if (const std::string expected = model_(step, given_to_model_.back().second); expected != reply) {
-      history_.fail("LB-5", position,
+      history_.fail("LB-5", ordinal,
                     "the machine replies " + shown(reply) + ", but the model replies " + shown(expected));
     }
   }
@@ -79,13 +79,13 @@ void Examiner::on_first(const WatchedMachine& machine, std::string_view before, 
   } else if (twin_ != nullptr) {
     twin_->apply(step, command);
   }
-  if (kind.type.is_on_disk || history_.has_failed() || !history_.wants_state(position)) {
+  if (kind.type.is_on_disk || history_.has_failed() || !history_.wants_state(ordinal)) {
     return;
   }
   twin_ = load_twin(machine.kind(), machine.saved());
   if (!options_.has_unsaved_fields && !machine.has_digest() && !history_.has_failed()) {
     if (const auto field = fields_[machine.kind()].on_applied(before, bytes_of(machine))) {
-      history_.fail("LB-5", position, *field);
+      history_.fail("LB-5", ordinal, *field);
     }
   }
 }

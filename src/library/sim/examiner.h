@@ -34,7 +34,7 @@ class Examiner {
   [[nodiscard]] History& history() const { return history_; }
 
   /// Runs a function of the user's machine. Does nothing after a violation.
-  void call(MachineHost& host, std::string_view function, std::uint64_t position, const std::function<void()>& body);
+  void call(MachineHost& host, std::string_view function, std::uint64_t ordinal, const std::function<void()>& body);
   /// The machine's object, for on_first().
   [[nodiscard]] std::string bytes_of(const WatchedMachine& machine) const;
   /// The machine is the first that has applied this command. Its object was `before`.

@@ -52,15 +52,15 @@ std::string shown(std::string_view bytes, std::size_t focus) {
   return text + (from + kShownBytes < bytes.size() ? "\"..." : "\"");
 }
 
-void History::fail(std::string_view rule, std::uint64_t position, const std::string& what) {
+void History::fail(std::string_view rule, std::uint64_t ordinal, const std::string& what) {
   if (has_failed()) {
     return;
   }
   result_.checker = rule;
   result_.violation = result_.checker + ": " +
-                      (position == 0 || position > size() ? "before the first command"
-                                                          : "index " + std::to_string(at(position).step.index) +
-                                                                ", command " + shown(bytes_of(at(position).command))) +
+                      (ordinal == 0 || ordinal > size() ? "before the first command"
+                                                        : "index " + std::to_string(at(ordinal).step.index) +
+                                                              ", command " + shown(bytes_of(at(ordinal).command))) +
                       ": " + what;
 }
 
@@ -74,36 +74,38 @@ CommandId History::add_command(std::string bytes) {
 void History::on_ruled_out(CommandId id, const std::string& error) {
   Command& command = commands_[id - 1];
   command.last_error = error;
-  if (--command.attempts == 0 && command.position != 0) {
-    fail("LB-3", command.position, "it was applied, but its client got: " + error);
+  if (--command.attempts == 0 && command.ordinal != 0) {
+    fail("LB-3", command.ordinal, "it was applied, but its client got: " + error);
   }
 }
 
 std::uint64_t History::on_answered(CommandId id, const std::string& reply) {
-  const std::uint64_t position = commands_[id - 1].position;
-  if (position == 0) {
+  const std::uint64_t ordinal = commands_[id - 1].ordinal;
+  if (ordinal == 0) {
     fail("LB-3", size(), "after it, a client got a reply to " + shown(bytes_of(id)) + ", which nobody has applied");
-  } else if (const Entry& entry = at(position); entry.reply != reply) {
-    fail("LB-1", position, contrast(entry.who, entry.reply, " has the reply ", "its client", reply));
+  } else if (const Entry& entry = at(ordinal); entry.reply != reply) {
+    fail("LB-1", ordinal, contrast(entry.who, entry.reply, " has the reply ", "its client", reply));
   }
-  return position;
+  return ordinal;
 }
 
 // ---- replicas -------------------------------------------------------------------------------------------
 
-void History::on_applied(const std::string& who, std::uint64_t position, const v1::Step& step, CommandId id,
+void History::on_applied(const std::string& who, std::uint64_t ordinal, const v1::Step& step, CommandId id,
                          const std::string& reply) {
   const auto fields = [](const v1::Step& one) { return std::tie(one.index, one.time, one.random, one.version); };
-  if (id == 0 || id > commands_.size() || position > size() + 1) {
+  if (id == 0 || id > commands_.size() || ordinal > size() + 1) {
     fail("LB-1", size(), "after it, " + who + " applies a command that nobody has sent, or in an unknown state");
-  } else if (position > size()) {
+  } else if (ordinal > size()) {
     append({step, id, reply, who});
-  } else if (const Entry& first = at(position); first.command != id || fields(first.step) != fields(step)) {
-    fail("LB-1", position,
+  } else if (const Entry& first = at(ordinal); first.command != id || fields(first.step) != fields(step)) {
+    fail("LB-1", ordinal,
          who + " applies " + shown(bytes_of(id)) + " with index " + std::to_string(step.index) + " in its place" +
              (first.command == id ? ", with another Step" : ""));
   } else if (first.reply != reply) {
-    fail("LB-1", position, contrast(first.who, first.reply, " replies ", who, reply));
+    fail("LB-1", ordinal,
+         contrast(first.who, first.reply, " replies ", who, reply) +
+             ". Does apply use something outside the state, or do save and load leave out a field?");
   }
 }
 
@@ -113,24 +115,24 @@ void History::append(Entry entry) {
   commands_without_state_ = entry.wants_state ? 0 : commands_without_state_;
   const Entry& added = entries_.emplace_back(std::move(entry));
   Command& command = commands_[added.command - 1];
-  if (command.position != 0) {
-    fail("LB-3", size(), "it was applied before, at index " + std::to_string(at(command.position).step.index));
+  if (command.ordinal != 0) {
+    fail("LB-3", size(), "it was applied before, at index " + std::to_string(at(command.ordinal).step.index));
   } else if (command.attempts == 0) {
     fail("LB-3", size(), added.who + " applies it, although it must not take effect: " + command.last_error);
   } else if (added.step.index <= before.index || added.step.time < before.time || added.step.version < before.version) {
     fail("LB-4", size(), "its index has not risen, or its time or version has fallen");
   }
-  command.position = size();
+  command.ordinal = size();
 }
 
-void History::on_state(const std::string& who, std::size_t kind, std::uint64_t position, std::string state) {
+void History::on_state(const std::string& who, std::size_t kind, std::uint64_t ordinal, std::string state) {
   last_state_bytes_ = state.size();
-  const auto first = states_.find({position, kind});
+  const auto first = states_.find({ordinal, kind});
   if (first == states_.end()) {
-    states_.emplace(std::pair(position, kind), State{std::move(state), who});
+    states_.emplace(std::pair(ordinal, kind), State{std::move(state), who});
   } else if (first->second.bytes != state) {
-    const bool follows_gap = position > 1 && !wants_state(position - 1);
-    fail("LB-2", position,
+    const bool follows_gap = ordinal > 1 && !wants_state(ordinal - 1);
+    fail("LB-2", ordinal,
          contrast(first->second.who, first->second.bytes, " has the state ", who, state) +
              (follows_gap
                   ? ". The state is large and not compared after each command, so an earlier one may be the cause"
@@ -148,10 +150,10 @@ std::optional<std::uint64_t> History::position_of_commit(std::uint64_t index) co
 
 void History::go_back_to(std::uint64_t index) {
   for (; !entries_.empty() && entries_.back().step.index > index; entries_.pop_back()) {
-    commands_[entries_.back().command - 1].position = 0;
+    commands_[entries_.back().command - 1].ordinal = 0;
   }
   for (Command& command : commands_) {
-    command.attempts = command.position == 0 ? 0 : command.attempts;
+    command.attempts = command.ordinal == 0 ? 0 : command.attempts;
     command.last_error = "its cluster was lost";
   }
   states_.erase(states_.lower_bound({size() + 1, 0}), states_.end());

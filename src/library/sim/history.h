@@ -1,10 +1,10 @@
 #pragma once
 // The commands of a run in the order in which they took effect, with their replies and states. It judges every replica
-// against the first one that came to the same place. A replica's *position* is the number of commands that it has
+// against the first one that came to the same place. A replica's *ordinal* is the number of commands that it has
 // applied.
 //
 //   LB-1 all replicas apply the same commands with the same v1::Step, and give the same replies
-//   LB-2 replicas of one class of machines have the same state at a position, also after a load
+//   LB-2 replicas of one class of machines have the same state at an ordinal, also after a load
 //   LB-3 a command takes effect at most once, and never if each attempt got an error that rules this out
 //   LB-4 Step::index rises; Step::time and Step::version never fall
 // Owned by the run. It outlives a cluster that is replaced from a backup.
@@ -44,31 +44,29 @@ class History {
   void on_submitted(CommandId id) { ++commands_[id - 1].attempts; }
   /// That attempt has had no effect, and never will.
   void on_ruled_out(CommandId id, const std::string& error);
-  /// Returns the command's position.
+  /// Returns the command's ordinal.
   std::uint64_t on_answered(CommandId id, const std::string& reply);
-  [[nodiscard]] bool is_applied(CommandId id) const { return commands_[id - 1].position != 0; }
+  [[nodiscard]] bool is_applied(CommandId id) const { return commands_[id - 1].ordinal != 0; }
 
-  // ---- replicas. `who` is for people; `position` includes the command
-  void on_applied(const std::string& who, std::uint64_t position, const v1::Step& step, CommandId id,
+  // ---- replicas. `who` is for people; `ordinal` includes the command
+  void on_applied(const std::string& who, std::uint64_t ordinal, const v1::Step& step, CommandId id,
                   const std::string& reply);
-  /// Large states are not compared at every position.
-  [[nodiscard]] bool wants_state(std::uint64_t position) const { return position == 0 || at(position).wants_state; }
+  /// Large states are not compared at every ordinal.
+  [[nodiscard]] bool wants_state(std::uint64_t ordinal) const { return ordinal == 0 || at(ordinal).wants_state; }
   /// `kind` numbers the class of the machine.
-  void on_state(const std::string& who, std::size_t kind, std::uint64_t position, std::string state);
+  void on_state(const std::string& who, std::size_t kind, std::uint64_t ordinal, std::string state);
   /// A machine on disk has committed, with this index.
-  void on_committed(std::uint64_t index, std::uint64_t position) { commits_[index] = position; }
+  void on_committed(std::uint64_t index, std::uint64_t ordinal) { commits_[index] = ordinal; }
   [[nodiscard]] std::optional<std::uint64_t> position_of_commit(std::uint64_t index) const;
 
   [[nodiscard]] std::uint64_t size() const { return entries_.size(); }
-  /// For position 0: a default one.
-  [[nodiscard]] v1::Step step_at(std::uint64_t position) const {
-    return position == 0 ? v1::Step() : at(position).step;
-  }
+  /// For ordinal 0: a default one.
+  [[nodiscard]] v1::Step step_at(std::uint64_t ordinal) const { return ordinal == 0 ? v1::Step() : at(ordinal).step; }
   /// The cluster is lost, and a new one begins with the command of this Step::index.
   void go_back_to(std::uint64_t index);
 
-  /// Adds the index and the command of that position to the text.
-  void fail(std::string_view rule, std::uint64_t position, const std::string& what);
+  /// Adds the index and the command of that ordinal to the text.
+  void fail(std::string_view rule, std::uint64_t ordinal, const std::string& what);
   [[nodiscard]] bool has_failed() const { return !result_.violation.empty(); }
   void count(std::string_view trace_point) { ++result_.trace_points[trace_point]; }
 
@@ -76,7 +74,7 @@ class History {
   struct Command {
     std::string bytes;
     std::uint32_t attempts = 0;  ///< those that may take effect
-    std::uint64_t position = 0;  ///< 0: not applied
+    std::uint64_t ordinal = 0;   ///< 0: not applied
     std::string last_error{};
   };
   struct Entry {
@@ -91,13 +89,13 @@ class History {
     std::string who;
   };
 
-  [[nodiscard]] const Entry& at(std::uint64_t position) const { return entries_[position - 1]; }
+  [[nodiscard]] const Entry& at(std::uint64_t ordinal) const { return entries_[ordinal - 1]; }
   void append(Entry entry);
 
   sim::RunResult& result_;
   std::vector<Command> commands_;                                  ///< by id, from 1
-  std::vector<Entry> entries_;                                     ///< by position, from 1
-  std::map<std::pair<std::uint64_t, std::size_t>, State> states_;  ///< by position and kind
+  std::vector<Entry> entries_;                                     ///< by ordinal, from 1
+  std::map<std::pair<std::uint64_t, std::size_t>, State> states_;  ///< by ordinal and kind
   std::map<std::uint64_t, std::uint64_t> commits_{{0, 0}};
   std::size_t last_state_bytes_ = 0;
   std::size_t commands_without_state_ = 0;

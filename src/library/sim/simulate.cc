@@ -12,7 +12,7 @@ thread_local const std::string* t_how_to_repeat = nullptr;
 
 void tell_how_to_repeat(std::string_view /*report*/) {
   if (t_how_to_repeat != nullptr) {
-    std::fprintf(stderr, "This is a bug of Quorate, not of your machine. %s\n", t_how_to_repeat->c_str());
+    std::fprintf(stderr, "This is a bug of Quorate, not of your machine. %s", t_how_to_repeat->c_str());
   }
 }
 
@@ -36,7 +36,7 @@ std::string detail::simulate(const std::vector<Subject>& versions, const Workloa
   [[maybe_unused]] static const bool has_hook = (set_assert_hook(&tell_how_to_repeat), true);
   for (std::uint64_t seed = options.seed; seed != options.seed + options.runs; ++seed) {
     const std::string how_to_repeat = "To repeat it, set SimulateOptions::seed to " + std::to_string(seed) +
-                                      ". SimulateOptions::on_event tells what happens in the run.";
+                                      ". SimulateOptions::on_event tells what happens in the run.\n";
     t_how_to_repeat = &how_to_repeat;
     const sim::RunResult result = library::simulated::run(seed, library::simulated::draw_plan(seed, options.protocol),
                                                           versions, workload, options);

@@ -19,16 +19,16 @@ void prepare_like_library(std::ios& stream) {
   stream.precision(std::numeric_limits<double>::max_digits10);
 }
 
-/// The position, the size of the user's bytes, and those bytes.
-std::string saved_by(Examiner& examiner, MachineHost& host, std::uint64_t position,
+/// The ordinal, the size of the user's bytes, and those bytes.
+std::string saved_by(Examiner& examiner, MachineHost& host, std::uint64_t ordinal,
                      const std::function<void(std::ostream&)>& write) {
   std::ostringstream out;
   prepare_like_library(out);
-  examiner.call(host, "save()", position, [&] { write(out); });
+  examiner.call(host, "save()", ordinal, [&] { write(out); });
   if (!out) {
-    examiner.history().fail("LB-5", position, "save() leaves its stream in a failed state");
+    examiner.history().fail("LB-5", ordinal, "save() leaves its stream in a failed state");
   }
-  return with_number(position, with_number(out.view().size(), out.view()));
+  return with_number(ordinal, with_number(out.view().size(), out.view()));
 }
 
 }  // namespace
@@ -40,16 +40,16 @@ WatchedMachine::WatchedMachine(Examiner& examiner, std::shared_ptr<MachineHost> 
   examiner_.call(*host_, "the constructor", 0, [&] { machine_ = type.make(directory); });
   if (type.is_on_disk) {
     const std::uint64_t index = committed();
-    const std::optional<std::uint64_t> position = history.position_of_commit(index);
-    if (!position) {
+    const std::optional<std::uint64_t> ordinal = history.position_of_commit(index);
+    if (!ordinal) {
       history.fail(
           "LB-5", history.size(),
           "later, committed() of " + who_ + " returns " + std::to_string(index) + ", which no commit() has got");
     }
-    position_ = position.value_or(0);
+    ordinal_ = ordinal.value_or(0);
     who_ += index == 0 ? "" : " (which has opened its commit " + std::to_string(index) + ")";
     history.count(index == 0 ? "sim.empty_machine" : "sim.state_loaded");
-    if (history.wants_state(position_)) {
+    if (history.wants_state(ordinal_)) {
       compare_state();
     }
   }
@@ -67,11 +67,11 @@ std::string WatchedMachine::apply(const v1::Step& step, std::string_view command
   if (history.has_failed()) {
     return {};
   }
-  const bool is_first = position_ == history.size();
+  const bool is_first = ordinal_ == history.size();
   const std::string before = is_first ? examiner_.bytes_of(*this) : std::string();
   std::string reply;
   std::exception_ptr thrown;
-  examiner_.call(*host_, "apply()", position_, [&] {
+  examiner_.call(*host_, "apply()", ordinal_, [&] {
     try {
       reply = machine_->apply(step, command.substr(kNumberBytes));
     } catch (...) {
@@ -79,13 +79,13 @@ std::string WatchedMachine::apply(const v1::Step& step, std::string_view command
     }
   });
   if (!thrown || is_first) {
-    history.on_applied(who_, position_ + 1, step, number_before(command), reply);
+    history.on_applied(who_, ordinal_ + 1, step, number_before(command), reply);
   }
-  ++position_;
+  ++ordinal_;
   if (thrown) {  // reported only now, when the history knows the command
-    examiner_.call(*host_, "apply()", position_, [&] { std::rethrow_exception(thrown); });
+    examiner_.call(*host_, "apply()", ordinal_, [&] { std::rethrow_exception(thrown); });
   }
-  if (!history.has_failed() && history.wants_state(position_)) {
+  if (!history.has_failed() && history.wants_state(ordinal_)) {
     compare_state();
   }
   if (!history.has_failed() && is_first) {
@@ -96,20 +96,20 @@ std::string WatchedMachine::apply(const v1::Step& step, std::string_view command
 
 void WatchedMachine::compare_state() const {
   std::optional<std::string> state;
-  examiner_.call(*host_, "digest()", position_, [&] { state = machine_->digest(); });
+  examiner_.call(*host_, "digest()", ordinal_, [&] { state = machine_->digest(); });
   has_digest_ = state.has_value();
   if (!state && !examiner_.kinds()[kind()].type.is_on_disk) {
     state = saved().substr(2 * kNumberBytes);
   }
   if (state) {
-    examiner_.history().on_state(who_, kind(), position_, std::move(*state));
+    examiner_.history().on_state(who_, kind(), ordinal_, std::move(*state));
   }
 }
 
 // ---- in memory ------------------------------------------------------------------------------------------
 
 std::string WatchedMachine::saved() const {
-  return saved_by(examiner_, *host_, position_, [this](std::ostream& out) { machine_->save(out); });
+  return saved_by(examiner_, *host_, ordinal_, [this](std::ostream& out) { machine_->save(out); });
 }
 
 void WatchedMachine::save(std::ostream& out) {
@@ -119,12 +119,12 @@ void WatchedMachine::save(std::ostream& out) {
 
 std::function<void(std::ostream&)> WatchedMachine::freeze() {
   std::function<void(std::ostream&)> write;
-  examiner_.call(*host_, "freeze()", position_, [&] { write = machine_->freeze(); });
+  examiner_.call(*host_, "freeze()", ordinal_, [&] { write = machine_->freeze(); });
   if (!write) {
     return nullptr;
   }
-  return [&examiner = examiner_, host = host_, position = position_, write = std::move(write)](std::ostream& out) {
-    const std::string saved = saved_by(examiner, *host, position, write);
+  return [&examiner = examiner_, host = host_, ordinal = ordinal_, write = std::move(write)](std::ostream& out) {
+    const std::string saved = saved_by(examiner, *host, ordinal, write);
     examiner.load_twin(host->kind, saved);  // later commands must not have changed it
     out << saved;
   };
@@ -140,14 +140,14 @@ void WatchedMachine::load(std::istream& in) {
   std::istringstream whole(saved.substr(2 * kNumberBytes));
   prepare_like_library(whole);
   History& history = examiner_.history();
-  position_ = number_before(saved);
-  if (position_ > history.size()) {
+  ordinal_ = number_before(saved);
+  if (ordinal_ > history.size()) {
     history.fail("LB-2", history.size(), "later, " + who_ + " loads a state that nobody has had");
     return;
   }
-  who_ += " (which has loaded the state of index " + std::to_string(history.step_at(position_).index) + ")";
-  examiner_.call(*host_, "load()", position_, [&] { machine_->load(whole); });
-  if (history.wants_state(position_)) {
+  who_ += " (which has loaded the state of index " + std::to_string(history.step_at(ordinal_).index) + ")";
+  examiner_.call(*host_, "load()", ordinal_, [&] { machine_->load(whole); });
+  if (history.wants_state(ordinal_)) {
     compare_state();
   }
   if (host_->throws) {
@@ -159,23 +159,23 @@ void WatchedMachine::load(std::istream& in) {
 
 void WatchedMachine::commit(std::uint64_t index) {
   maybe_throw();
-  examiner_.call(*host_, "commit()", position_, [&] { machine_->commit(index); });
-  examiner_.history().on_committed(index, position_);
+  examiner_.call(*host_, "commit()", ordinal_, [&] { machine_->commit(index); });
+  examiner_.history().on_committed(index, ordinal_);
   if (const std::uint64_t told = committed(); told != index) {
     examiner_.history().fail(
-        "LB-5", position_,
+        "LB-5", ordinal_,
         "committed() returns " + std::to_string(told) + " after commit(" + std::to_string(index) + ")");
   }
 }
 
 std::uint64_t WatchedMachine::committed() {
   std::uint64_t index = 0;
-  examiner_.call(*host_, "committed()", position_, [&] { index = machine_->committed(); });
+  examiner_.call(*host_, "committed()", ordinal_, [&] { index = machine_->committed(); });
   return index;
 }
 
 void WatchedMachine::copy_to(const v1::Path& directory) {
-  examiner_.call(*host_, "copy_to()", position_, [&] { machine_->copy_to(directory); });
+  examiner_.call(*host_, "copy_to()", ordinal_, [&] { machine_->copy_to(directory); });
 }
 
 }  // namespace quorate::library::simulated

@@ -2,7 +2,7 @@
 // The user's machine as the simulator runs it. It tells the history about each command and state, and runs the user's
 // functions in the surroundings of its process. Their exceptions are violations.
 //
-// A saved state begins with the position. A machine on disk finds its position by the index of its last commit.
+// A saved state begins with the ordinal. A machine on disk finds its ordinal by the index of its last commit.
 // Owned by the library's service, or by the examiner if it is a twin.
 
 #include <cstddef>
@@ -23,7 +23,7 @@ class Examiner;
 /// The text of an exception that the simulator throws in place of the machine.
 inline constexpr std::string_view kSimulatedException = "a simulated exception";
 
-/// What the machines of one process share.
+/// The state that the machines of one process share.
 struct MachineHost {
   std::string name;
   std::size_t kind = 0;  ///< which of the run's classes of machines it has
@@ -48,12 +48,12 @@ class WatchedMachine final : public v1::detail::AnyMachine {
   std::uint64_t committed() override;
   void copy_to(const v1::Path& directory) override;
 
-  [[nodiscard]] std::uint64_t position() const { return position_; }
+  [[nodiscard]] std::uint64_t ordinal() const { return ordinal_; }
   [[nodiscard]] std::size_t kind() const { return host_->kind; }
   [[nodiscard]] const void* users_object() const { return machine_->object(); }
   /// Gives the history the state, if the machine can show one.
   void compare_state() const;
-  /// What save() writes.
+  /// The bytes that save() writes.
   [[nodiscard]] std::string saved() const;
   /// Known after compare_state().
   [[nodiscard]] bool has_digest() const { return has_digest_; }
@@ -65,7 +65,7 @@ class WatchedMachine final : public v1::detail::AnyMachine {
   const std::shared_ptr<MachineHost> host_;
   std::string who_;
   std::unique_ptr<v1::detail::AnyMachine> machine_;  ///< null only after a violation
-  std::uint64_t position_ = 0;
+  std::uint64_t ordinal_ = 0;
   mutable bool has_digest_ = false;
 };
 

@@ -3,7 +3,7 @@
 //
 // There are two files with the same content (docs/internals/formats/record_file.md). A flush writes one, then the
 // other. Invariants:
-//   1. Those of env/record_store.h.
+//   1. The invariants of env/record_store.h.
 //   2. While one file is being written, the other one is whole and durable. So a crash loses no completed flush.
 //   3. After a flush both files have its records. So damage in one of them loses nothing.
 // Deterministic. Owned by the member, on its loop. No callback runs after its destruction.

@@ -1,4 +1,4 @@
-"""What the library promises about machines, with three processes of member/member.cc."""
+"""The library's promises about machines, with three processes of member/member.cc."""
 
 import re
 import signal
@@ -122,7 +122,7 @@ def test_a_command_of_five_seconds_changes_no_term_and_delays_no_other_group(mem
     assert [member.call("term") for member in members] == terms
 
 
-def test_an_exception_stops_only_its_group_and_the_mended_program_goes_on(members):
+def test_an_exception_stops_only_its_group_and_the_repaired_program_goes_on(members):
     start(members, broken=True)
     assert members[0].call("submit add") == "1"
     assert members[0].attempt("submit throw")[0] == "unknown"

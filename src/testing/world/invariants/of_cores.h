@@ -10,7 +10,7 @@
 
 namespace quorate::sim {
 
-/// Those that hold for the protocol. The ledgers must outlive them.
+/// The invariants that hold for the protocol. The ledgers must outlive them.
 [[nodiscard]] std::vector<std::unique_ptr<Invariant>> invariants_of_cores(const consensus::CoreFactory& protocol,
                                                                           const consensus::CoreConfig& config,
                                                                           const Ledger& ledger,

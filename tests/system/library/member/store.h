@@ -3,7 +3,7 @@
 //
 //   add ...       counts, and replies with the count
 //   sleep S       takes S seconds, and counts
-//   throw         throws in a broken program, and counts in a mended one
+//   throw         throws in a broken program, and counts in a repaired one
 //   grow N        makes the state N MiB larger
 //   version       replies with Step::version
 
