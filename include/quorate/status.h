@@ -26,7 +26,7 @@ struct GroupStatus {
 struct MemberStatus {
   std::string name;        ///< As in Options::members or Node::add_member.
   std::string address;     ///< `host:port`.
-  bool is_voter = false;   ///< A new member may still lack states then; see its own NodeStatus::is_ready.
+  bool is_voter = false;   ///< True if it votes in all groups. False while a new member catches up.
   bool is_linked = false;  ///< True if this member has a connection to it, and for this member itself.
 };
 

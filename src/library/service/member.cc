@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/text.h"
+#include "node/member_group.h"
 
 namespace quorate::library {
 
@@ -90,11 +91,19 @@ v1::NodeStatus Member::status() const {
   v1::NodeStatus status{.name = node_.options().published.name,
                         .is_ready = node_.is_ready() && !node_.roster().lacks_votes() && !stopped_,
                         .stopped = stopped_};
+  // A replica that waits for its first snapshot knows no voters. That only shows that this member has no vote there.
+  const auto votes_in_all_groups = [&](NodeId node) {
+    return cluster.is_voter(node) &&
+           std::ranges::all_of(node_.member_group()->listed_groups(), [&](const auto& listed) {
+             const consensus::Membership group = groups_->core_status(number_of(listed.first)).membership;
+             return group.voters.empty() ? node != node_.identity().self : group.is_voter(node);
+           });
+  };
   // A member that has just joined knows the others only from their answer.
   for (const consensus::MemberUrls& one : cluster.voters.empty() ? node_.host().member_urls() : members.urls()) {
     v1::Member member = member_at(one.urls);
-    status.members.push_back(
-        {std::move(member.name), std::move(member.address), cluster.is_voter(one.node), members.is_linked(one.node)});
+    status.members.push_back({std::move(member.name), std::move(member.address), votes_in_all_groups(one.node),
+                              members.is_linked(one.node)});
   }
   std::ranges::sort(status.members, {}, &v1::MemberStatus::name);
   for (const v1::GroupNumber group : groups_->opened()) {

@@ -165,7 +165,7 @@ def test_a_member_of_the_queue_is_replaced_under_load(queues, tmp_path):
         queues.append(d)
         a.request("PUT", "/members/d", d.address)
         d.start([a, d], "join")
-        wait_for(lambda: a.voters() == ["a", "b", "d"], 60, "the new member votes")
+        wait_for(lambda: d.voters() == ["a", "b", "d"], 60, "the new member votes")
     a.kill()
     Producer(d, added).add()
     assert d.jobs() == added

@@ -1,5 +1,6 @@
 """The library's promises about machines, with three processes of member/member.cc."""
 
+import os
 import re
 import signal
 
@@ -211,6 +212,7 @@ def test_without_a_majority_only_local_reads_work(members):
     Session(leader).submit(leader)
     for member in others:
         member.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, member.process.pid, os.WSTOPPED)  # until then, its other threads still answer
     assert leader.attempt("read")[0] == "not_done"
     assert leader.call("read_local").split()[0] == "1"
 
