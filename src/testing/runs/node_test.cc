@@ -51,7 +51,9 @@ class Sum final : public service::ReplicatedService, private service::ServiceSta
     const std::vector<std::string_view> words = split(record, ' ');
     return {{LogIndex(*parse_number(words[0])), *parse_number(words[1])}};
   }
-  Buffer key() const { return state::RecordSpace{parts_.group, generation_}.first(); }
+  Buffer key() const {
+    return Buffer::adopt(std::string(state::RecordSpace{parts_.group, generation_}.first().view()) + "sum");
+  }
 
   void serve(service::Request& read) override { parts_.finish(read, service::Outcome::ok); }
   std::optional<Version> first_version_of(std::uint8_t, ByteView) const override { return 0; }
