@@ -22,7 +22,7 @@
 ///     std::uint64_t committed();                                   // the index of the last commit; 0: none
 ///     void copy_to(const quorate::Path& empty_directory);          // copies the files, directly after a commit
 ///
-/// Both kinds may also have:
+/// Both kinds may also have the following. `check` runs on the thread that submits, so several may run at once.
 ///
 ///     static std::string check(std::string_view command);  // not empty: refuses the command before it is logged
 ///     static constexpr std::uint32_t version = 2;          // from 1, which is the default; see Step::version

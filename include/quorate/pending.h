@@ -89,9 +89,9 @@ class Promise {
 
 }  // namespace detail
 
-/// The result of a call that has begun. It always comes, at the latest when the call's time-out ends or the node
-/// closes. Take it once, on any thread, in one of three ways: `get()`, `then(callback)` or, in C++20, `co_await`.
-/// Dropping a Pending does not cancel the call.
+/// The result of a call that has begun. Take it once, on any thread, in one of three ways: `get()`, `then(callback)`
+/// or, in C++20, `co_await`. Dropping a Pending does not cancel the call.
+/// `get()` ends at the latest with the call's time-out or the node. The other two also wait for a busy machine.
 template <class T>
 class Pending {
  public:
