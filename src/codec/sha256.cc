@@ -25,6 +25,50 @@ std::uint32_t read_word(const char* from) {
   return word;
 }
 
+#if defined(__x86_64__)
+using FourWords = std::uint32_t __attribute__((vector_size(16)));
+using FourInts = int __attribute__((vector_size(16)));  ///< as the compiler's functions take them
+using SixteenBytes = char __attribute__((vector_size(16)));
+
+FourInts add_four(FourInts a, FourInts b) {
+  return std::bit_cast<FourInts>(std::bit_cast<FourWords>(a) + std::bit_cast<FourWords>(b));
+}
+
+FourInts load_four(const void* from) {
+  FourInts words;
+  std::memcpy(&words, from, sizeof words);
+  return words;
+}
+
+/// The instructions keep the state in two registers, as (a, b, e, f) and (c, d, g, h) from the highest word down.
+__attribute__((target("sha,sse4.1"))) void add_block_by_instructions(std::array<std::uint32_t, 8>& state,
+                                                                     const char* block) {
+  const FourInts first = load_four(state.data());
+  const FourInts second = load_four(state.data() + 4);
+  FourInts abef = __builtin_shufflevector(first, second, 5, 4, 1, 0);
+  FourInts cdgh = __builtin_shufflevector(first, second, 7, 6, 3, 2);
+  FourInts words[16];
+#pragma GCC unroll 16
+  for (std::size_t i = 0; i < 16; ++i) {
+    if (i < 4) {
+      const auto bytes = std::bit_cast<SixteenBytes>(load_four(block + 16 * i));
+      words[i] = std::bit_cast<FourInts>(
+          __builtin_shufflevector(bytes, bytes, 3, 2, 1, 0, 7, 6, 5, 4, 11, 10, 9, 8, 15, 14, 13, 12));
+    } else {
+      const FourInts far = __builtin_ia32_sha256msg1(words[i - 4], words[i - 3]);
+      const FourInts near = __builtin_shufflevector(words[i - 2], words[i - 1], 1, 2, 3, 4);
+      words[i] = __builtin_ia32_sha256msg2(add_four(far, near), words[i - 1]);
+    }
+    const FourInts added = add_four(words[i], load_four(&kRoundConstants[4 * i]));
+    cdgh = __builtin_ia32_sha256rnds2(cdgh, abef, added);
+    abef = __builtin_ia32_sha256rnds2(abef, cdgh, __builtin_shufflevector(added, added, 2, 3, 2, 3));
+  }
+  const FourInts sums[] = {add_four(first, __builtin_shufflevector(abef, cdgh, 3, 2, 7, 6)),
+                           add_four(second, __builtin_shufflevector(abef, cdgh, 1, 0, 5, 4))};
+  std::memcpy(state.data(), sums, sizeof sums);
+}
+#endif
+
 }  // namespace
 
 void Sha256::add_block(const char* block) {
@@ -63,7 +107,13 @@ void Sha256::add(ByteView bytes) {
   total_bytes_ += bytes.size();
   while (!bytes.empty()) {
     if (partial_bytes_ == 0 && bytes.size() >= kBlockBytes) {
+#if defined(__x86_64__)
+      // Partial blocks always take the portable way, so tests cover both on any processor.
+      static const bool has_instructions = __builtin_cpu_supports("sha") != 0;
+      has_instructions ? add_block_by_instructions(state_, bytes.data()) : add_block(bytes.data());
+#else
       add_block(bytes.data());
+#endif
       bytes.remove_prefix(kBlockBytes);
       continue;
     }

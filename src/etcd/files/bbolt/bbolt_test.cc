@@ -117,6 +117,15 @@ TEST(Bbolt, UsesSeveralPagesForALargeValue) {
   }
 }
 
+TEST(Bbolt, WastesLittleSpaceAfterLargeValues) {
+  for (const std::size_t bytes : {2100U, 3000U, 4100U, 8200U}) {
+    const Buckets buckets = many(500, bytes);
+    const std::string file = write(buckets);
+    EXPECT_LT(file.size(), 600 * bytes) << bytes;
+    EXPECT_EQ(read(file).value_or(Buckets()), buckets) << bytes;
+  }
+}
+
 TEST(Bbolt, NeedsOnePageOfMemoryPerLevel) {
   std::size_t most_held = 0;
   static_cast<void>(write(many(200'000, 10), &most_held));

@@ -17,6 +17,13 @@ void write_page_header(codec::Writer& out, PageId id, std::uint16_t flags, std::
   out.u32(static_cast<std::uint32_t>(overflow));
 }
 
+/// A large value alone in its leaf may leave half of the pages empty. Such a leaf takes more values, until at most an
+/// eighth is padding.
+bool is_wasteful(std::size_t leaf_bytes, ByteView first_value) {
+  const std::size_t padding = (kPageBytes - leaf_bytes % kPageBytes) % kPageBytes;
+  return first_value.size() > kPageBytes / 2 && 8 * padding > leaf_bytes;
+}
+
 }  // namespace
 
 Writer::Writer(Totals totals) : promised_(totals) { write_head(totals); }
@@ -93,7 +100,8 @@ void Writer::add_element(std::size_t level, Element element) {
   const std::size_t kept_back = is_leaf ? 0 : kMinChildren;
   // A branch page is written only if at least two children remain for the next one.
   const std::size_t count = levels_[level].elements.size();
-  if (levels_[level].bytes + bytes > kPageBytes && count >= (is_leaf ? 1 : 2 * kMinChildren)) {
+  const bool is_full = levels_[level].bytes + bytes > kPageBytes && count >= (is_leaf ? 1 : 2 * kMinChildren);
+  if (is_full && !is_wasteful(levels_[level].bytes, levels_[level].elements.front().value)) {
     std::string first_key = levels_[level].elements.front().key;
     const PageId page = write_page(level, count - kept_back);
     add_element(level + 1, {.key = std::move(first_key), .child = page});
