@@ -1,6 +1,7 @@
 #include "env/rocksdb/store.h"
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cerrno>
 #include <chrono>
@@ -8,6 +9,7 @@
 #include <cstring>
 #include <iterator>
 #include <map>
+#include <span>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -112,6 +114,31 @@ class NoLog final : public rocksdb::Logger {
   void Logv(const char*, va_list) override {}
 };
 
+/// A read of many records. Each of the clients' threads reads a part, so that their waits for the disk overlap.
+struct SharedRead {
+  std::vector<Buffer> keys;
+  std::array<Result<env::RecordPage>, kClientReaders> parts;
+  std::atomic<std::size_t> parts_left = kClientReaders;
+
+  [[nodiscard]] std::span<const Buffer> keys_of(std::size_t part) const {
+    return {keys.data() + keys.size() * part / parts.size(), keys.data() + keys.size() * (part + 1) / parts.size()};
+  }
+  [[nodiscard]] Result<env::RecordPage> join() const {
+    env::RecordPage all;
+    std::size_t bytes = 0;
+    for (const Result<env::RecordPage>& part : parts) {
+      QUORATE_TRY(part);
+      bytes += part->bytes.size();
+    }
+    all.bytes.reserve(bytes);
+    for (const Result<env::RecordPage>& part : parts) {
+      all.bytes += part->bytes;
+      all.sizes.insert(all.sizes.end(), part->sizes.begin(), part->sizes.end());
+    }
+    return all;
+  }
+};
+
 class RocksDbStore final : public env::RecordStore {
  public:
   explicit RocksDbStore(EngineHooks hooks) : hooks_(std::move(hooks)) {
@@ -191,7 +218,8 @@ class RocksDbStore final : public env::RecordStore {
   void start_fetch(const std::string& key);
   void on_fetched(const std::string& key, const Result<std::optional<Buffer>>& value);
   void forget(ByteView from, ByteView to);
-  [[nodiscard]] Result<env::RecordPage> read_records(const std::vector<Buffer>& keys) const;
+  [[nodiscard]] Result<env::RecordPage> read_records(std::span<const Buffer> keys) const;
+  [[nodiscard]] env_posix::WorkerThread& next_client_reader();
   [[nodiscard]] Status verify_files() const;
 
   const EngineHooks hooks_;
@@ -329,13 +357,16 @@ void RocksDbStore::read_page_async(std::shared_ptr<env::RecordCursor> cursor, st
   });
 }
 
-void RocksDbStore::read_page_for_client(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
-                                        Callback<Result<env::RecordPage>> done) {
+env_posix::WorkerThread& RocksDbStore::next_client_reader() {
   if (client_readers_.size() < kClientReaders) {
     client_readers_.push_back(std::make_unique<env_posix::WorkerThread>("engine-client"));
   }
-  env_posix::WorkerThread& thread = *client_readers_[client_pages_++ % kClientReaders];
-  thread.add([this, cursor = std::move(cursor), max_bytes, done, alive = alive_] {
+  return *client_readers_[client_pages_++ % kClientReaders];
+}
+
+void RocksDbStore::read_page_for_client(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
+                                        Callback<Result<env::RecordPage>> done) {
+  next_client_reader().add([this, cursor = std::move(cursor), max_bytes, done, alive = alive_] {
     hooks_.post([this, done, alive, page = env::read_page(*cursor, max_bytes)]() mutable {
       if (!*alive) {
         return;
@@ -349,41 +380,65 @@ void RocksDbStore::read_page_for_client(std::shared_ptr<env::RecordCursor> curso
 }
 
 void RocksDbStore::read_async(std::vector<Buffer> keys, Callback<Result<env::RecordPage>> done) {
-  const auto wanted = std::make_shared<const std::vector<Buffer>>(std::move(keys));
-  scanner_->add([this, wanted, done, alive = alive_] {
-    hooks_.post([done, alive, failed = hooks_.failed, page = read_records(*wanted)]() mutable {
-      if (!*alive) {
+  const auto read = std::make_shared<SharedRead>();
+  read->keys = std::move(keys);
+  for (std::size_t part = 0; part < kClientReaders; ++part) {
+    next_client_reader().add([this, read, part, done, alive = alive_] {
+      read->parts[part] = read_records(read->keys_of(part));
+      if (--read->parts_left > 0) {
         return;
       }
-      if (!page && failed) {
-        failed(page.error());
-      }
-      done(std::move(page));
+      hooks_.post([this, done, alive, page = read->join()]() mutable {
+        if (!*alive) {
+          return;
+        }
+        if (!page && hooks_.failed) {
+          hooks_.failed(page.error());
+        }
+        done(std::move(page));
+      });
     });
-  });
+  }
 }
 
 /// Records that were written one after the other are adjacent, so the next record is often the next one wanted.
-Result<env::RecordPage> RocksDbStore::read_records(const std::vector<Buffer>& keys) const {
+/// But a seek reads a block of every level, and a lookup only one. So scattered records are looked up.
+Result<env::RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys) const {
+  constexpr std::size_t kRecordsPerSeek = 4;
+  constexpr std::size_t kFreeSeeks = 2;
   rocksdb::ReadOptions options;
   options.fill_cache = false;
   const std::unique_ptr<rocksdb::Iterator> at(db_->NewIterator(options));
   env::RecordPage page;
-  for (const Buffer& key : keys) {
+  const auto add = [&page](const Buffer& key, const rocksdb::Slice& value) {
+    page.sizes.push_back({static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(value.size())});
+    page.bytes.append(key.view()).append(view_of(value));
+  };
+  auto key = keys.begin();
+  const auto is_found = [&] { return at->Valid() && view_of(at->key()) == key->view(); };
+  for (std::size_t seeks = 0; key != keys.end() && seeks < kFreeSeeks + page.sizes.size() / kRecordsPerSeek; ++key) {
     if (at->Valid()) {
       at->Next();
     }
-    if (!at->Valid() || view_of(at->key()) != key.view()) {
-      at->Seek(slice_of(key.view()));
+    if (!is_found()) {
+      at->Seek(slice_of(key->view()));
+      ++seeks;
     }
-    if (!at->Valid() || view_of(at->key()) != key.view()) {
+    if (!is_found()) {
       break;
     }
-    page.sizes.push_back({static_cast<std::uint32_t>(key.size()), static_cast<std::uint32_t>(at->value().size())});
-    page.bytes.append(key.view()).append(at->value().data(), at->value().size());
+    add(*key, at->value());
   }
-  if (!at->status().ok()) {
-    return std::unexpected(engine_error("read", at->status()));
+  rocksdb::Status status = at->status();
+  for (; key != keys.end() && status.ok(); ++key) {
+    rocksdb::PinnableSlice value;
+    status = db_->Get(options, db_->DefaultColumnFamily(), slice_of(key->view()), &value);
+    if (status.ok()) {
+      add(*key, value);
+    }
+  }
+  if (!status.ok() && !status.IsNotFound()) {
+    return std::unexpected(engine_error("read", status));
   }
   return page;
 }

@@ -21,8 +21,9 @@ constexpr std::size_t kFlagBytes = 1;          // precedes the pair in a record'
 
 }  // namespace
 
-RangeWalker::RangeWalker(Source source, Buffer request, std::int64_t revision)
-    : source_(source), bytes_(std::move(request)), revision_(revision) {
+RangeWalker::RangeWalker(Source source, PageCounts& page_counts, Buffer request, std::int64_t revision,
+                         std::optional<std::int64_t> count)
+    : source_(source), page_counts_(page_counts), bytes_(std::move(request)), revision_(revision), known_count_(count) {
   const bool is_read = codec::read_request(bytes_.view(), request_);
   QUORATE_ASSERT(is_read, "only a valid request begins a walk", bytes_.size());
 }
@@ -72,6 +73,10 @@ bool RangeWalker::choose(state::Work& work) {
                                : items_.max_size();
   KeyIndex::Cursor at = source_.index.lower_bound(next_key_.empty() ? range.from : ByteView(next_key_));
   for (; at.valid() && range.contains(at.entry().key()); at.next()) {
+    if (known_count_ && items_.size() == most) {
+      count_ = *known_count_;
+      break;
+    }
     const KeyEntry& entry = at.entry();
     if (work.is_used_up()) {
       next_key_.assign(entry.key());
@@ -86,6 +91,10 @@ bool RangeWalker::choose(state::Work& work) {
     if (items_.size() < most && passes_filters(request_, info)) {
       items_.push_back({&entry, sort_number(request_.sort_target, info)});
     }
+  }
+  if (most > 0 && items_.size() == most) {  // another page follows
+    page_counts_.add(key_range(items_[most - 2].entry->key(), request_.range_end), revision_,
+                     count_ - request_.limit + 1);
   }
   return true;
 }

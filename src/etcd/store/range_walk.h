@@ -12,11 +12,13 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "env/record_store.h"
 #include "etcd/store/index/key_index.h"
+#include "etcd/store/page_counts.h"
 #include "etcd/store/records/recent_records.h"
 #include "etcd/store/records/record.h"
 #include "etcd/wire/request.h"
@@ -57,8 +59,9 @@ class RangeWalker final : public RangeWalk, public std::enable_shared_from_this<
     const RecordKeys& keys;
   };
 
-  /// The request must be valid and its revision readable.
-  RangeWalker(Source source, Buffer request, std::int64_t revision);
+  /// The request must be valid and its revision readable. `count`: the number of keys in its range, if that is known.
+  RangeWalker(Source source, PageCounts& page_counts, Buffer request, std::int64_t revision,
+              std::optional<std::int64_t> count);
 
   [[nodiscard]] state::Execution prepare(state::Work& work, Callback<> ready) override;
   [[nodiscard]] std::uint64_t size_bytes() const override { return size_bytes_; }
@@ -99,9 +102,11 @@ class RangeWalker final : public RangeWalk, public std::enable_shared_from_this<
   void on_records(std::uint64_t, Result<env::RecordPage> page);
 
   const Source source_;
+  PageCounts& page_counts_;
   const Buffer bytes_;  ///< the encoded request; request_ points into it
   codec::RangeRequest request_;
   const std::int64_t revision_;
+  const std::optional<std::int64_t> known_count_;
   Stage stage_ = Stage::choose;
   bool is_lost_ = false;
 

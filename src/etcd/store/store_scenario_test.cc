@@ -96,6 +96,30 @@ TEST(StoreScenario, a_transaction_of_reads_waits_for_the_command_in_progress) {
   EXPECT_GT(world.readies, 0U) << "the read is called at the end of the command";
 }
 
+// Pages of 5 keys take one step. Pages of 20 are walks.
+TEST(StoreScenario, only_the_first_page_of_a_list_counts_the_keys) {
+  for (const std::int64_t limit : {5, 20}) {
+    World world({.max_read_keys = 10});
+    World plain;
+    for (World* each : {&world, &plain}) {
+      for (int i = 100; i < 300; ++i) {
+        each->put("k" + std::to_string(i), "value");
+      }
+      each->erase("k150", "k170");
+      each->put("k2000", "later");
+    }
+    for (std::int64_t first = 100; first < 300; first += limit) {
+      const std::string key = first == 100 ? "k" : "k" + std::to_string(first - 1) + '\0';
+      const codec::RangeRequest page{.key = key, .range_end = "l", .limit = limit, .revision = 201};
+      state::Work work{100};
+      const state::Execution execution = world.store->walk(codec::encode_request(page))->prepare(work, {});
+      EXPECT_EQ(execution == state::Execution::done, first > 100);
+      EXPECT_EQ(world.range(page).body, plain.range(page).body);
+    }
+    EXPECT_EQ(world.walks, limit == 5 ? 1U : 10U);
+  }
+}
+
 // Its response has the same bytes as that of a command.
 TEST(StoreScenario, a_large_transaction_of_reads_takes_many_steps) {
   World world({.max_read_keys = 10});

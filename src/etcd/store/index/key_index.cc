@@ -26,7 +26,18 @@ KeyIndex::Cursor::Cursor(Leaf* leaf, unsigned position) : leaf_(leaf), position_
 
 KeyEntry& KeyIndex::Cursor::entry() const { return *leaf_->entries[position_]; }
 
-void KeyIndex::Cursor::next() { *this = Cursor(leaf_, position_ + 1); }
+/// Entries are scattered in memory, so a walk asks for them some steps before it needs them.
+void KeyIndex::Cursor::next() {
+  constexpr unsigned kAhead = 8;
+  const unsigned ahead = position_ + kAhead;
+  const Leaf* leaf = ahead < leaf_->size ? leaf_ : leaf_->next;
+  const unsigned at = ahead < leaf_->size ? ahead : ahead - leaf_->size;
+  if (leaf != nullptr && at < leaf->size) {
+    __builtin_prefetch(leaf->entries[at]);
+    __builtin_prefetch(leaf->entries[at] + 1);  // its key
+  }
+  *this = Cursor(leaf_, position_ + 1);
+}
 
 void KeyIndex::Cursor::skip_dead() {
   while (leaf_ != nullptr) {

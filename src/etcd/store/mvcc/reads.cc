@@ -34,8 +34,11 @@ std::shared_ptr<RangeWalk> Reads::walk(Buffer bytes) {
   codec::RangeRequest request;
   const bool is_read = codec::read_request(bytes.view(), request);
   QUORATE_ASSERT(is_read, "range() has read this request", bytes.size());
-  auto walk = std::make_shared<RangeWalker>(source_, std::move(bytes),
-                                            request.revision <= 0 ? mvcc_.revision() : request.revision);
+  const std::int64_t revision = request.revision <= 0 ? mvcc_.revision() : request.revision;
+  const KeyRange range = key_range(request.key, request.range_end);
+  const std::optional<std::int64_t> count =
+      range.single || request.limit <= 0 ? std::nullopt : view_.count_at(range, revision, bound_.keys);
+  auto walk = std::make_shared<RangeWalker>(source_, view_.page_counts(), std::move(bytes), revision, count);
   walks_.push_back(walk);
   return walk;
 }

@@ -41,8 +41,6 @@ bool View::read_value(const Version& at, Buffer& value) {
   return state == env::Lookup::State::value;
 }
 
-/// The number of keys of the range that exist at the revision. Nothing if more than `most` keys would have to be
-/// checked.
 std::optional<std::int64_t> View::count_at(const KeyRange& range, std::int64_t revision, std::size_t most) const {
   if (!range.open && range.to <= range.from) {
     return 0;
@@ -51,6 +49,15 @@ std::optional<std::int64_t> View::count_at(const KeyRange& range, std::int64_t r
     const std::uint64_t end = range.open ? mvcc_.index().live_count() : mvcc_.index().rank(range.to);
     return static_cast<std::int64_t>(end - mvcc_.index().rank(range.from));
   }
+  if (const PageCounts::Known* known = page_counts_.find(range, revision)) {
+    if (const std::optional<std::int64_t> passed = count_each({known->from, range.from}, revision, most)) {
+      return known->count - *passed;
+    }
+  }
+  return count_each(range, revision, most);
+}
+
+std::optional<std::int64_t> View::count_each(const KeyRange& range, std::int64_t revision, std::size_t most) const {
   VersionInfo info;
   std::int64_t count = 0;
   KeyIndex::Cursor at = mvcc_.index().lower_bound(range.from);
@@ -165,6 +172,10 @@ void View::select(const RangeRequest& request, const Bound& bound, Selection& ou
     out.more = all > limit;
   } else {
     gather(range, revision, plain && request.limit > 0 ? limit + 1 : out.found.max_size(), out.found);
+    if (plain && all > limit && all > bound.keys && sees_ == Sees::committed) {
+      page_counts_.add(key_range(out.found[limit - 1].entry->key(), request.range_end), revision,
+                       out.count - request.limit + 1);
+    }
     std::erase_if(out.found, [&request](const Found& one) { return !passes_filters(request, one.info); });
     if (request.sort_target == RangeRequest::by_value) {
       if (!is_within(bound, out.found)) {

@@ -12,6 +12,7 @@
 
 #include "etcd/store/key_range.h"
 #include "etcd/store/mvcc/mvcc.h"
+#include "etcd/store/page_counts.h"
 #include "etcd/store/records/record_reader.h"
 #include "etcd/wire/request.h"
 
@@ -58,11 +59,16 @@ class View {
   /// Reads the records of the selection and encodes its pairs. Nothing if a record is being fetched. The result is
   /// valid until the next call.
   [[nodiscard]] std::optional<codec::RangeFields> read_pairs(const codec::RangeRequest& request, Selection& selection);
+  /// The number of keys of an interval that exist at the revision. Nothing if more than `most` keys would have to be
+  /// checked.
+  [[nodiscard]] std::optional<std::int64_t> count_at(const KeyRange& range, std::int64_t revision,
+                                                     std::size_t most) const;
+  [[nodiscard]] PageCounts& page_counts() { return page_counts_; }
 
  private:
   void select_one(const codec::RangeRequest& request, std::int64_t revision, Selection& out) const;
-  [[nodiscard]] std::optional<std::int64_t> count_at(const KeyRange& range, std::int64_t revision,
-                                                     std::size_t most) const;
+  [[nodiscard]] std::optional<std::int64_t> count_each(const KeyRange& range, std::int64_t revision,
+                                                       std::size_t most) const;
   void gather(const KeyRange& range, std::int64_t revision, std::size_t limit, std::vector<Found>& out) const;
   void gather_last(const KeyRange& range, std::size_t limit, std::vector<Found>& out) const;
   void sort_by_value(Selection& selection, bool descend);
@@ -70,6 +76,7 @@ class View {
   const Mvcc& mvcc_;
   RecordReader reader_;
   const Sees sees_;
+  PageCounts page_counts_;
   std::string key_pairs_;        ///< the encoded pairs of a keys_only reply
   std::vector<ByteView> pairs_;  ///< a member so that its memory is reused
 };
