@@ -107,6 +107,12 @@ void add_store(Metrics& metrics, const EtcdFigures& figures) {
   metrics.gauge("quorate_record_store_bytes",
                 "Size of the record store's files, which keep what was deleted until they are written again.",
                 number(figures.engine_bytes));
+  metrics.gauge(
+      "quorate_saved_index_revision",
+      "Revision of the saved key index. A start reads only later values. 0: there is none, as in a small store.",
+      static_cast<double>(stats.saved_index_revision));
+  metrics.gauge("quorate_start_read_bytes", "Bytes of keys and values that the start has read to build the key index.",
+                number(stats.start_read_bytes));
   metrics.gauge("etcd_mvcc_db_open_read_transactions", "The number of currently open read transactions", 0);
   metrics.counter("etcd_mvcc_put_total", "Total number of puts seen by this member.", number(stats.puts));
   metrics.counter("etcd_mvcc_delete_total", "Total number of deletes seen by this member.", number(stats.deletes));

@@ -43,7 +43,7 @@ class Compaction {
  private:
   void measure(Instant before, bool has_more) {
     if (!began_) {
-      return;  // the work was a HashKV, or was left from before a restart
+      return;  // the work was a HashKV or a save of the index, or was left from before a restart
     }
     const Instant now = parts_.clock.now();
     KvStats& stats = parts_.kv_stats;

@@ -393,6 +393,9 @@ void KvServiceImpl::on_reply(const kv::RequestOrigin& origin, kv::Reply reply) {
 
 void KvServiceImpl::on_events(std::int64_t revision, std::span<const kv::Event> events) {
   watchers_.on_applied(revision, events);
+  if (parts_.store != nullptr && parts_.store->is_index_due()) {
+    compaction_.begin();  // saving the index uses the same slices
+  }
 }
 
 void KvServiceImpl::on_first_events(std::int64_t revision, std::span<const kv::Event> events) {

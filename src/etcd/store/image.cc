@@ -43,6 +43,8 @@ Status Image::add(ByteView key, ByteView value) {
     case RecordKind::user: return add_auth(auth::ChangedRecord::Kind::user, key, value);
     case RecordKind::role: return add_auth(auth::ChangedRecord::Kind::role, key, value);
     case RecordKind::revision: return add_revision(key, value);
+    case RecordKind::index_head:
+    case RecordKind::index_page: has_unused_index = true; return {};
   }
   if (is_skipped_if_unknown(kind)) {
     return {};
@@ -59,6 +61,7 @@ Status Image::add_meta(ByteView key, ByteView value) {
   }
   has_meta_ = true;
   meta = *read;
+  complete_above_ = meta.compact_revision;
   expected_ = {std::max<std::int64_t>(meta.compact_revision + 1, 2), 0};
   return {};
 }
@@ -136,33 +139,60 @@ Status Image::add_revision(ByteView key, ByteView value) {
   if (!view) {
     return fail(view.error().code, view.error().text + " (revision " + std::to_string(at.main) + ")");
   }
-  has_compacted_revision = has_compacted_revision || at.main == meta.compact_revision;
-  if (at.main > meta.compact_revision) {
+  if (at.main > complete_above_) {
     if (at != expected_) {
       return fail(ErrorCode::corrupt, "the record of revision " + text(expected_) +
                                           " is missing; the store is at revision " + std::to_string(meta.revision));
     }
     expected_ = view->last ? Revision{at.main + 1, 0} : Revision{at.main, at.sub + 1};
   }
-  index_record(at, *view, kSpaceBytes + 1 + key.size() + value.size());
+  const Version version{.main = at.main,
+                        .sub = static_cast<std::uint32_t>(at.sub),
+                        .size_bytes = static_cast<std::uint32_t>(kRevisionKeyBytes + value.size()),
+                        .checksum = codec::crc32c(view->key_value),
+                        .tombstone = view->tombstone};
+  read_bytes += version.size_bytes;
+  add_row({view->kv.key, {version, view->kv.create_revision, view->kv.version}, view->kv.lease});
   return {};
 }
 
-void Image::index_record(Revision at, const RecordView& view, std::size_t size) {
-  KeyEntry& entry = index.insert_live(view.kv.key);
-  const Version version{.main = at.main,
-                        .sub = static_cast<std::uint32_t>(at.sub),
-                        .size_bytes = static_cast<std::uint32_t>(size),
-                        .checksum = codec::crc32c(view.key_value),
-                        .tombstone = view.tombstone};
-  size_bytes += size;
-  if (view.tombstone) {
+KeyEntry& Image::add_row(const IndexRow& row) {
+  const Version& at = row.info.at;
+  KeyEntry& entry = index.insert_live(row.key);
+  has_compacted_revision = has_compacted_revision || at.main == meta.compact_revision;
+  size_bytes += at.size_bytes;
+  if (at.tombstone) {
     leases.attach(entry, 0);
-    entry.erase(version);
+    entry.erase(at);
     index.set_live(entry.key(), false);
   } else {
-    entry.put(version, view.kv.create_revision, view.kv.version);
-    leases.attach(entry, view.kv.lease);
+    entry.put(at, row.info.create_revision, row.info.version);
+    leases.attach(entry, row.lease);
+  }
+  return entry;
+}
+
+bool Image::begin_saved(const IndexHead& head) {
+  if (!has_meta_ || head.revision > meta.revision || head.removed > std::max<std::int64_t>(meta.compact_revision, 0)) {
+    return false;
+  }
+  saved_index = head;
+  complete_above_ = head.revision;
+  expected_ = {head.revision + 1, 0};
+  return true;
+}
+
+/// Drops the versions whose records were erased after the save.
+void Image::add_saved(const IndexRow& row) {
+  KeyEntry& entry = add_row(row);
+  const std::size_t erased = entry.obsolete_at(saved_index->removed);
+  for (std::size_t i = 0; i < erased; ++i) {
+    size_bytes -= entry.version_at(i).size_bytes;
+  }
+  if (erased == entry.version_count()) {
+    index.remove(entry.key());
+  } else {
+    entry.drop_oldest(erased);
   }
 }
 

@@ -5,11 +5,12 @@
 // Invariants:
 //   1. Records are added in the order of their keys, so the meta record is the first.
 //   2. finish() succeeds only if no record above the compacted revision is missing. A state that lost a record is not
-//      used.
+//      used. With a saved index, the same holds for the records above its revision.
 // Owned by the store. The bytes are in docs/internals/formats/records.md.
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 
@@ -20,6 +21,7 @@
 #include "etcd/store/lease_table.h"
 #include "etcd/store/records/record.h"
 #include "etcd/store/records/version_record.h"
+#include "etcd/store/saved_index/format.h"
 
 namespace quorate::kv {
 
@@ -30,6 +32,10 @@ class Image {
 
   /// `key` is without group and generation.
   [[nodiscard]] Status add(ByteView key, ByteView value);
+  /// The rows of a saved index will stand for the records up to its revision. Call it after the records that precede
+  /// the revisions. False if the index does not fit them.
+  [[nodiscard]] bool begin_saved(const IndexHead& head);
+  void add_saved(const IndexRow& row);
   /// Call after all records were added.
   [[nodiscard]] Status finish() const;
 
@@ -48,6 +54,9 @@ class Image {
   std::uint64_t size_bytes = 0;
   /// False for a cluster that was restored with a raised revision, until the next compaction.
   bool has_compacted_revision = false;
+  std::optional<IndexHead> saved_index;  ///< the one that this state was built from
+  bool has_unused_index = false;         ///< the records have another one, or a part of one
+  std::uint64_t read_bytes = 0;          ///< of the revisions that add() got
 
  private:
   [[nodiscard]] Status add_meta(ByteView key, ByteView value);
@@ -57,12 +66,13 @@ class Image {
   [[nodiscard]] Status add_version(ByteView key, ByteView value);
   [[nodiscard]] Status add_auth(auth::ChangedRecord::Kind kind, ByteView name, ByteView value);
   [[nodiscard]] Status add_revision(ByteView key, ByteView value);
-  void index_record(Revision at, const RecordView& view, std::size_t size);
+  KeyEntry& add_row(const IndexRow& row);
 
   quorate::Version runs_as_;
   bool has_meta_ = false;
   std::string last_key_;
-  Revision expected_{2, 0};  ///< the next revision expected above the compacted revision
+  std::int64_t complete_above_ = -1;  ///< no later revision may be missing
+  Revision expected_{2, 0};           ///< the next of these revisions
 };
 
 }  // namespace quorate::kv

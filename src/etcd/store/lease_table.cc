@@ -15,7 +15,7 @@ void LeaseTable::attach(KeyEntry& entry, std::int64_t id) {
     }
   }
   if (const auto lease = leases_.find(id); lease != leases_.end()) {
-    lease->second.keys.insert(&entry);
+    lease->second.keys.insert(lease->second.keys.end(), &entry);  // a saved index brings them in order
   }
   entry.set_lease(id);
 }

@@ -14,6 +14,8 @@
 #include "etcd/store/mvcc/hash_job.h"
 #include "etcd/store/mvcc/reads.h"
 #include "etcd/store/mvcc/writes.h"
+#include "etcd/store/saved_index/recovery.h"
+#include "etcd/store/saved_index/saver.h"
 #include "etcd/store/users.h"
 
 namespace quorate::kv {
@@ -80,6 +82,7 @@ class StoreImpl final : public Store {
     return users_.may_use_lease(caller, lease, access);
   }
   bool compact_step(std::size_t max_records) override;
+  bool is_index_due() const override { return saver_.is_due(); }
   std::uint64_t size_bytes() const override { return mvcc_.size_bytes(); }
   std::uint64_t key_count() const override { return mvcc_.index().live_count(); }
   const StoreStats& stats() const override { return stats_; }
@@ -105,6 +108,7 @@ class StoreImpl final : public Store {
   Reads reads_;
   Writes writes_;
   Compactor compactor_;
+  IndexSaver saver_;
   HashJob hash_job_;
   Members members_;
   Users users_;
@@ -128,6 +132,7 @@ StoreImpl::StoreImpl(GroupId group, env::RecordStore& records, StoreLimits limit
              {.keys = limits.max_read_keys, .bytes = limits.max_read_bytes}, stats_),
       writes_(mvcc_, make_reader(), journal_, observer, stats_),
       compactor_(mvcc_),
+      saver_(mvcc_, journal_, records, limits.saved_index, stats_),
       hash_job_(mvcc_, reads_.reader(), compactor_.last()),
       members_(journal_, observer, limits.version),
       users_(journal_, mvcc_.leases(), observer),
@@ -203,10 +208,23 @@ state::Execution StoreImpl::run(Task& task, state::Work& work) {
 
 bool StoreImpl::compact_step(std::size_t max_records) {
   hash_job_.step();
-  if (compactor_.is_active() && !reads_.holds_compaction()) {
-    compactor_.step(max_records);
+  const LogIndex index = task_ ? task_->id.index : applied_;
+  const bool pass_needs_save = !compactor_.is_in_pass() && mvcc_.compact_revision() > saver_.removable_revision();
+  if (!saver_.is_saving() && (saver_.is_due() || pass_needs_save)) {
+    saver_.begin(index);
   }
-  return compactor_.is_active() || hash_job_.is_active();
+  if (saver_.is_saving()) {
+    saver_.step(index);
+  }
+  // A pass begins in the step that ends a save. Otherwise frequent Compact commands could cause nothing but saves.
+  if (compactor_.is_active() && !saver_.is_saving() && !reads_.holds_compaction()) {
+    compactor_.step(max_records, saver_.removable_revision());
+    if (!compactor_.is_in_pass()) {
+      saver_.on_removed(compactor_.pass_revision(), index);
+    }
+  }
+  saver_.write();
+  return compactor_.is_active() || hash_job_.is_active() || saver_.is_saving() || saver_.is_due();
 }
 
 void StoreImpl::hash_into(Hasher& hasher) const {
@@ -228,18 +246,13 @@ LogIndex StoreImpl::collect(LogIndex durable, env::RecordBatch& batch) {
 
 Result<LogIndex> StoreImpl::recover(Generation generation) {
   QUORATE_ASSERT(journal_.is_collected(applied_), "a store is recovered before its first command", applied_);
-  begin_restore(generation);
-  const state::RecordSpace space{group_, generation};
-  const auto cursor = records_.scan(space.first().view(), space.end_key().view());
-  for (; cursor->valid(); cursor->next()) {
-    QUORATE_TRY(restore(cursor->key().substr(kSpaceBytes), cursor->value()));
-  }
-  QUORATE_TRY(cursor->status());
-  const Result<LogIndex> index = finish_restore();
-  if (index) {
-    adopt_image();
-  }
-  return index;
+  Result<std::unique_ptr<Image>> image = recover_image(records_, {group_, generation}, limits_);
+  QUORATE_TRY(image);
+  restoring_ = std::move(*image);
+  restoring_generation_ = generation;
+  stats_.start_read_bytes = restoring_->read_bytes;
+  adopt_image();
+  return applied_;
 }
 
 void StoreImpl::begin_restore(Generation generation) {
@@ -274,6 +287,7 @@ void StoreImpl::adopt_image() {
   journal_.restart({group_, restoring_generation_}, image.meta);
   mvcc_.adopt(image);
   compactor_.restart();
+  saver_.restart(image);
   members_.adopt(image);
   users_.adopt(image);
   alarms_.adopt(image);

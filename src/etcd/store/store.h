@@ -119,6 +119,14 @@ struct Alarm {
 /// Seconds, as in etcd. A greater TTL is refused.
 inline constexpr std::int64_t kMaxLeaseTtl = 9'000'000'000;
 
+/// When a store saves its key index (docs/internals/decisions/saved-index.md).
+struct SavedIndexLimits {
+  bool is_known = true;  ///< false: the store neither reads nor changes a saved index, like an older program
+  std::uint64_t least_bytes = 64U << 20;  ///< a smaller store has none; also the least bytes between two saves
+  std::uint64_t bytes_per_row = 256;  ///< the next save is due after so many bytes of records for each saved version
+  std::size_t page_rows = 4096;       ///< most versions that one step looks at
+};
+
 /// Settings of one replica. Only min_lease_ttl can change the state, and only for entries from before version 1.
 struct StoreLimits {
   quorate::Version version = kNewestVersion;  ///< the version that this node runs as
@@ -129,6 +137,7 @@ struct StoreLimits {
   std::size_t max_read_bytes = 1U << 20;      ///< most bytes of records that it reads in one step
   std::size_t max_events = 4096;              ///< most events in one call of the observer
   Duration slow_command = std::chrono::milliseconds(100);  ///< StoreStats counts slower commands
+  SavedIndexLimits saved_index{};
 };
 
 /// A page of history for a watcher that lags.
@@ -191,9 +200,12 @@ class Store : public state::StateMachine {
   [[nodiscard]] virtual Failure may_use_lease(const auth::Caller& caller, std::int64_t lease,
                                               auth::Access access) const = 0;
 
-  /// Does a bounded slice of background work: physical compaction, or a HashKV that a client waits for. True while more
-  /// is left. Call it between loop iterations after a Compact, a pending hash_kv, recover() and on_replaced().
+  /// Does a bounded slice of background work: physical compaction, saving the index, or a HashKV that a client waits
+  /// for. True while more is left. Call it between loop iterations after a Compact, a pending hash_kv, recover() and
+  /// on_replaced(), and if is_index_due().
   virtual bool compact_step(std::size_t max_records) = 0;
+  /// True if so much was written that the index should be saved.
+  [[nodiscard]] virtual bool is_index_due() const { return false; }
   /// Approximate bytes of all live records, for quota and status.
   [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;
   [[nodiscard]] virtual std::uint64_t key_count() const = 0;

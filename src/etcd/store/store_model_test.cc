@@ -143,7 +143,11 @@ class Trial {
                .cache_bytes = 64 * 40,
                .max_read_keys = static_cast<std::size_t>(1 + seed % 5),
                .max_read_bytes = 40 * (seed % 7),
-               .max_events = static_cast<std::size_t>(1 + seed % 3)}) {
+               .max_events = static_cast<std::size_t>(1 + seed % 3),
+               .saved_index = {.is_known = seed % 4 != 0,
+                               .least_bytes = 200,
+                               .bytes_per_row = 10 * (seed % 5),
+                               .page_rows = static_cast<std::size_t>(2 + seed)}}) {
     poor_.records.pending_percent = 60;
     poor_.records.random.seed(seed);
   }
@@ -303,6 +307,10 @@ class Trial {
       while (world->store->compact_step(3)) {
       }
       world->collect_all();
+      const RecordKeys record_keys({GroupId(3), state::kFirstGeneration});
+      env::RecordBatch batch;
+      batch.erase_range(record_keys.index_head(), record_keys.index_end());
+      ASSERT_TRUE(world->records.write(std::move(batch)).has_value());
       EXPECT_EQ(world->records.record_count(), model_.records.size() + model_.leases.size() + 1);
       for (std::int64_t id = 1; id <= 3; ++id) {
         std::vector<std::string> keys;

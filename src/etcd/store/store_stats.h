@@ -21,7 +21,9 @@ struct StoreStats {
   std::uint64_t txns = 0;  ///< transactions with at least two operations
   std::uint64_t put_bytes = 0;
   std::uint64_t compacted_records = 0;
-  std::uint64_t slow_commands = 0;  ///< took longer than StoreLimits::slow_command
+  std::int64_t saved_index_revision = 0;  ///< 0: the store has no saved index
+  std::uint64_t start_read_bytes = 0;     ///< of the revisions that the start has read
+  std::uint64_t slow_commands = 0;        ///< took longer than StoreLimits::slow_command
   /// Times by kind of command and success. A loop iteration times all its commands together, and each command is
   /// counted with the average.
   std::map<std::pair<CommandKind, bool>, Histogram> execution_times;

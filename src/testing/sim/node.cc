@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "testing/sim/publisher.h"
 #include "testing/sim/restored_node.h"
+#include "testing/sim/saved_index.h"
 
 namespace quorate::sim {
 namespace {
@@ -161,6 +162,13 @@ Status Node::begin_process(NodeDirectory& directory, ReplicaObserver& observer) 
   directory.incarnation = directory.incarnation.next();
   directory.disk->set_owner(owner());
   process_ = std::make_unique<Process>(*this, owner(), directory, observer);
+  if (std::optional<Random> random = random_of_extra(settings_, "saved index", incarnations_ << 4 | index_);
+      random && has_stores()) {
+    own_settings_.store.saved_index = draw_saved_index_limits(*random);
+    if (random->chance(1, 3)) {
+      damage_saved_index(*directory.records, GroupId(random->between(1, settings_.group_count)), *random, traces_);
+    }
+  }
   group::HostConfig config = host_config_of(settings_);
   config.mesh.cluster = ClusterId(1);
   config.mesh.self = id();
@@ -210,6 +218,7 @@ Status Node::add_group(GroupId group) {
   parts.service = service::KvService::make(own_settings_.service, group, id(), process_->incarnation, process_->env,
                                            process_->env, traces_);
   parts.watched_store = std::make_unique<WatchedStore>(index_, group, process_->observer, *parts.service);
+  check_saved_index(process_->records, group, *parts.watched_store, traces_);
   parts.store = kv::Store::make(group, process_->records, own_settings_.store, *parts.watched_store);
   parts.watched_group = std::make_unique<WatchedGroup>(index_, group, process_->observer, parts.service->events());
   QUORATE_TRY(process_->host->add_group(group_config(group), *parts.store, *parts.watched_group));

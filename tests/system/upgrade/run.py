@@ -23,6 +23,7 @@ import grpc  # noqa: E402
 from etcd_client import Client  # noqa: E402
 from loads import KvLoad, RegisterLoad  # noqa: E402
 from processes import Cluster, wait_for  # noqa: E402
+from saved_index import check_saved_index  # noqa: E402
 from tree_load import TreeLoad  # noqa: E402
 
 REGISTER = "paxos"  # the protocol without a log; its clusters serve the register and not etcd's API
@@ -85,6 +86,7 @@ class Upgrade:
         self.load = (RegisterLoad if self.is_register else TreeLoad if has_tree else KvLoad)(cluster)
         self.own_flags = {node: node.extra_flags for node in cluster.nodes}  # set by the load
         self.began = time.monotonic()
+        self.has_one_version = False  # known after run()
 
     def run(self, history):
         """Returns what is wrong, worst first. Raises AssertionError if the cluster did not continue."""
@@ -107,7 +109,8 @@ class Upgrade:
         old_version, new_version = last.metric("quorate_version"), changed[0].metric("quorate_version")
         assert old_version <= new_version, f"the old program has version {old_version:g}, the new one only {new_version:g}"
         self.wait_for_version(old_version)
-        if old_version == new_version:  # else the cluster's version would rise now, and there would be no way back
+        self.has_one_version = old_version == new_version
+        if self.has_one_version:  # else the cluster's version would rise now, and there would be no way back
             self.restart(last, self.new)
             changed = leader_first
         for node in reversed(changed):
@@ -185,6 +188,9 @@ def upgrade(options, protocol, directory):
     changed = Upgrade(cluster, options.old, options.new, options.seconds)
     try:
         findings = changed.run(directory / "history")
+        if changed.has_one_version and not changed.is_register and protocol == options.protocols[0]:
+            check_saved_index(directory / "large", options.old.binary, options.new.binary)
+            changed.say("a store with a saved index went back and forward")
     except AssertionError as error:
         findings = [str(error)]
     finally:

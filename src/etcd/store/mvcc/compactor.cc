@@ -48,8 +48,7 @@ void Compactor::remember_removed(const KeyEntry& entry, std::size_t count) {
 }
 
 /// Returns the number of removed records. The entry may be destroyed afterwards.
-std::size_t Compactor::compact_entry(KeyEntry& entry, std::size_t max_records) {
-  std::size_t obsolete = entry.obsolete_at(mvcc_.compact_revision());
+std::size_t Compactor::compact_entry(KeyEntry& entry, std::size_t obsolete, std::size_t max_records) {
   if (QUORATE_INJECTED_BUG(compaction_drops_live) && entry.is_live() &&
       entry.latest().main < mvcc_.compact_revision() && entry.latest().main % 4 == 0) {
     obsolete = entry.version_count();
@@ -64,9 +63,10 @@ std::size_t Compactor::compact_entry(KeyEntry& entry, std::size_t max_records) {
   return count;
 }
 
-void Compactor::step(std::size_t max_records) {
+void Compactor::step(std::size_t max_records, std::int64_t max_revision) {
+  const std::int64_t revision = std::min(mvcc_.compact_revision(), max_revision);
   if (pass_key_.empty()) {
-    pass_revision_ = mvcc_.compact_revision();
+    pass_revision_ = revision;
   }
   // Looking at a key costs much less than removing a record, but it is not free.
   std::size_t keys_left = 8 * max_records;
@@ -75,16 +75,15 @@ void Compactor::step(std::size_t max_records) {
   while (at.valid() && keys_left > 0 && records_left > 0) {
     --keys_left;
     KeyEntry& entry = at.entry();
-    const std::size_t obsolete = entry.obsolete_at(mvcc_.compact_revision());
+    const std::size_t obsolete = entry.obsolete_at(revision);
     if (obsolete == 0 && !QUORATE_INJECTED_BUG(compaction_drops_live)) {
       at.next();
       continue;
     }
     pass_key_.assign(entry.key());
-    records_left -= compact_entry(entry, records_left);
+    records_left -= compact_entry(entry, obsolete, records_left);
     at = mvcc_.index().lower_bound(pass_key_);
-    if (at.valid() && at.entry().key() == ByteView(pass_key_) &&
-        at.entry().obsolete_at(mvcc_.compact_revision()) == 0) {
+    if (at.valid() && at.entry().key() == ByteView(pass_key_) && at.entry().obsolete_at(revision) == 0) {
       at.next();
     }
   }

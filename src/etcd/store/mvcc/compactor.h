@@ -27,18 +27,21 @@ class Compactor {
   /// Call it when the keys were replaced.
   void restart();
   [[nodiscard]] bool is_active() const { return is_active_; }
-  /// Removes at most `max_records` records.
-  void step(std::size_t max_records);
+  [[nodiscard]] bool is_in_pass() const { return !pass_key_.empty(); }
+  /// Removes at most `max_records` records, and only those that are obsolete at `max_revision` too.
+  void step(std::size_t max_records, std::int64_t max_revision);
+  /// Between two passes: all that is obsolete at this revision is removed.
+  [[nodiscard]] std::int64_t pass_revision() const { return pass_revision_; }
   [[nodiscard]] const LastCompaction& last() const { return last_; }
 
  private:
-  std::size_t compact_entry(KeyEntry& entry, std::size_t max_records);
+  std::size_t compact_entry(KeyEntry& entry, std::size_t obsolete, std::size_t max_records);
   void remember_removed(const KeyEntry& entry, std::size_t count);
 
   Mvcc& mvcc_;
   bool is_active_ = false;
   LogIndex command_index_;           ///< log index of the last Compact command
-  std::int64_t pass_revision_ = -1;  ///< the compacted revision when the current pass began
+  std::int64_t pass_revision_ = -1;  ///< the revision with which the current pass began
   std::string pass_key_;             ///< where the pass continues
   LastCompaction last_;
 };

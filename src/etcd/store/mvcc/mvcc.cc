@@ -14,6 +14,7 @@ void Mvcc::adopt(Image& image) {
   compact_revision_ = image.meta.compact_revision;
   revision_without_records_ = image.has_compacted_revision ? -1 : compact_revision_;
   size_bytes_ = image.size_bytes;
+  added_bytes_ = image.read_bytes;
   changes_ = 0;
   events_.clear();
   leases_before_.clear();
@@ -131,6 +132,7 @@ void Mvcc::add_change(NewRecord record, const Version& at, Event event) {
   event.key = block.slice_of(record.user_key());
   event.value = block.slice_of(record.user_value());
   size_bytes_ += record.size_bytes();
+  added_bytes_ += record.size_bytes();
   if (events_.size() >= max_events_) {
     observer_.on_first_events(revision_ + 1, events_);
     events_.clear();

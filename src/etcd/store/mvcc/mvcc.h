@@ -44,6 +44,8 @@ class Mvcc {
   /// The compacted revision of a restored cluster whose revision was raised. No command made it, so it has no records.
   [[nodiscard]] std::int64_t revision_without_records() const { return revision_without_records_; }
   [[nodiscard]] std::uint64_t size_bytes() const { return size_bytes_; }
+  /// The bytes of the revisions that the adopted image has read, and of all later ones. A compaction does not lower it.
+  [[nodiscard]] std::uint64_t added_bytes() const { return added_bytes_; }
   void hash_into(Hasher& hasher) const;
 
   void put(ByteView key, ByteView value, std::int64_t lease);
@@ -73,6 +75,7 @@ class Mvcc {
   std::int64_t compact_revision_ = -1;
   std::int64_t revision_without_records_ = -1;
   std::uint64_t size_bytes_ = 0;
+  std::uint64_t added_bytes_ = 0;
 
   // ---- the changes in progress
   std::int64_t changes_ = 0;  ///< the number of changes so far, which is also the next sub-revision

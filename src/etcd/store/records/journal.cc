@@ -44,4 +44,18 @@ LogIndex Journal::collect(LogIndex applied, env::RecordBatch& batch) {
   return collected_;
 }
 
+bool Journal::write_late_changes(env::RecordStore& records) {
+  env::RecordBatch batch;
+  std::size_t count = 0;
+  for (; count < ops_.size() && ops_[count].index <= collected_; ++count) {
+    batch.ops.push_back(ops_[count].op);
+  }
+  if (count > 0 && records.write(std::move(batch))) {
+    for (; count > 0; --count) {
+      ops_.pop_front();
+    }
+  }
+  return ops_.empty();
+}
+
 }  // namespace quorate::kv

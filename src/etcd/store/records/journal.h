@@ -3,7 +3,7 @@
 //
 // Invariants:
 //   1. A change goes to the engine only when its entry is durable.
-//   2. Each batch ends with the meta record. All other records are complete up to its applied index.
+//   2. Each collected batch ends with the meta record. All other records are complete up to its applied index.
 // Owned by the store.
 
 #include <cstdint>
@@ -35,9 +35,15 @@ class Journal {
     ops_.push_back({index, {Op::Kind::put, std::move(key), std::move(value)}});
   }
   void erase(LogIndex index, Buffer key) { ops_.push_back({index, {Op::Kind::erase, std::move(key), {}}}); }
+  void erase_range(LogIndex index, Buffer from, Buffer to) {
+    ops_.push_back({index, {Op::Kind::erase_range, std::move(from), std::move(to)}});
+  }
 
   /// See StateMachine::collect(). Entries up to `applied` are executed and durable.
   [[nodiscard]] LogIndex collect(LogIndex applied, env::RecordBatch& batch);
+  /// Writes the changes that background work has made for entries that are collected already. True if no change is
+  /// left. After a failure they stay here, and the runtime meets the error with its next batch.
+  [[nodiscard]] bool write_late_changes(env::RecordStore& records);
 
  private:
   using Op = env::RecordBatch::Op;

@@ -76,6 +76,13 @@ RevisionKey RecordKeys::revision(Revision at) const {
   return key;
 }
 
+Buffer RecordKeys::index_page(std::int64_t saved_at, std::uint32_t number) const {
+  char raw[12];
+  codec::store<std::endian::big>(raw, static_cast<std::uint64_t>(saved_at));
+  codec::store<std::endian::big>(raw + 8, number);
+  return make(RecordKind::index_page, {raw, sizeof raw});
+}
+
 RecordView view_of(const Buffer& record) {
   const Result<RecordView> view = read_record(record.view());
   QUORATE_ASSERT(view.has_value(), "a record of the engine is readable", record.size());

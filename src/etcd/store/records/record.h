@@ -32,7 +32,9 @@ enum class RecordKind : std::uint8_t {
   auth = 0x07,
   user = 0x08,
   role = 0x09,
-  revision = 0x10
+  revision = 0x10,
+  index_head = 0x80,
+  index_page = 0x81
 };
 
 /// Later versions may add kinds that older versions skip. Any other unknown kind stops the node from starting.
@@ -66,6 +68,14 @@ class RecordKeys {
   /// `name` is the name of the user or role.
   [[nodiscard]] Buffer auth(auth::ChangedRecord::Kind kind, ByteView name) const;
   [[nodiscard]] RevisionKey revision(Revision at) const;
+  /// The prefix of all revisions.
+  [[nodiscard]] Buffer revisions() const { return make(RecordKind::revision, {}); }
+  /// The first key of a saved index. All records of the state are before it.
+  [[nodiscard]] Buffer index_head() const { return make(RecordKind::index_head, {}); }
+  /// A page of the index that was saved at the revision `saved_at`.
+  [[nodiscard]] Buffer index_page(std::int64_t saved_at, std::uint32_t number) const;
+  /// A key after all pages.
+  [[nodiscard]] Buffer index_end() const { return make(RecordKind::index_page, "\xFF"); }
 
  private:
   [[nodiscard]] Buffer make(RecordKind kind, ByteView rest) const;
