@@ -1,0 +1,214 @@
+"""Measures one member with a large store, beside etcd: a start, its memory, a list, a backup, a compaction, a new member.
+
+The keys look like those of Kubernetes and are written in no order. Their values have 4 KB and cannot be compressed. It needs
+2.5 times the store's size on the disk, and twice that for etcd. Nothing is asserted about times.
+
+    bench/run large [--gigabytes N] [--alone] [--before PROGRAM] [--row NAME]
+"""
+
+import argparse
+import concurrent.futures
+import contextlib
+import os
+import pathlib
+import random
+import select
+import subprocess
+import sys
+import tempfile
+import time
+
+from beside_etcd import EtcdNode, field
+
+from etcd_client import Client, grpc, pb
+from processes import BINARY, Cluster, Node, free_ports, wait_for
+
+VALUE_BYTES = 4096
+KEYS_PER_GIGABYTE = 250_000
+PUTS_PER_TRANSACTION = 100
+KEYS_PER_PAGE = 500  # as kubectl asks
+PATIENCE_SECONDS = 3600
+
+
+class LargeEtcdNode(EtcdNode):
+    def arguments(self):
+        return [*super().arguments(), *self.cluster.extra_flags, *self.extra_flags]
+
+
+def key_of(number):
+    mixed = number * 0x9E3779B97F4A7C15 % 2**64
+    return b"/registry/pods/team-%03d/%016x" % (mixed % 997, mixed)
+
+
+def connect(node):
+    return contextlib.closing(Client(node.endpoint))
+
+
+def write(node, numbers):
+    """Puts the keys with these numbers. The requests are encoded here, because protobuf's library would be the bottleneck."""
+    noise = os.urandom(16 << 20)
+
+    def put_of(number):
+        at = random.randrange(len(noise) - VALUE_BYTES)
+        return field(2, field(2, field(1, key_of(number)) + field(2, noise[at:at + VALUE_BYTES])))
+
+    def send(first):
+        request = b"".join(map(put_of, numbers[first:first + PUTS_PER_TRANSACTION]))
+        wait_for(lambda: succeeds(lambda: txn(request, timeout=60)), 300, "a transaction succeeds")
+
+    with connect(node) as client, concurrent.futures.ThreadPoolExecutor(4) as pool:
+        txn = client.channel.unary_unary("/etcdserverpb.KV/Txn")
+        list(pool.map(send, range(0, len(numbers), PUTS_PER_TRANSACTION)))
+
+
+def succeeds(call):
+    try:
+        return call()
+    except grpc.RpcError:
+        return None
+
+
+def wait_until(node, condition, what):
+    """Each attempt has a new connection, because gRPC would wait for seconds before it connects again."""
+    def attempt():
+        time.sleep(0.05)
+        with connect(node) as client:
+            return succeeds(lambda: condition(client))
+
+    wait_for(attempt, PATIENCE_SECONDS, what)
+
+
+def put_steadily(endpoint):
+    """Puts until its input ends. Then it prints the seconds of each put."""
+    client, took = Client(endpoint), []
+    client.put(b"small", b"", timeout=60)
+    print("began", flush=True)
+    while not took or not select.select([sys.stdin], [], [], 0.005)[0]:
+        began = time.monotonic()
+        succeeds(lambda: client.put(b"small", b"x" * 100))
+        took.append(time.monotonic() - began)
+    print(*took)
+
+
+def beside_small_puts(node, name, work):
+    """Times `work`, and the puts of one client in another process meanwhile."""
+    with subprocess.Popen([sys.executable, "-Bc", f"import large_store; large_store.put_steadily('{node.endpoint}')"],
+                          cwd=pathlib.Path(__file__).parent, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as writer:
+        writer.stdout.readline()
+        began = time.monotonic()
+        work()
+        seconds = time.monotonic() - began
+        took = sorted(map(float, writer.communicate()[0].split()))
+    return {f"{name}, s": seconds, f"{name}: p99 of small puts, ms": 1000 * took[len(took) * 99 // 100],
+            f"{name}: slowest small put, ms": 1000 * took[-1]}
+
+
+def forget_cached_files(directory):
+    for path in filter(pathlib.Path.is_file, directory.rglob("*")):
+        with open(path, "rb") as file:
+            os.fsync(file.fileno())
+            os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+
+
+def own_memory_bytes(node):
+    """With the program's caches, but without mapped files, such as etcd's database."""
+    status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
+    return 1024 * int(status.split("RssAnon:")[1].split()[0])
+
+
+def start(node, keys):
+    node.kill()
+    forget_cached_files(node.data_dir)
+    began = time.monotonic()
+    node.start()
+    wait_until(node, lambda client: client.range(key_of(keys - 1)).kvs, "it serves")
+    return {"start after kill -9, s": time.monotonic() - began, "memory after it, MB": own_memory_bytes(node) / 1e6}
+
+
+def calm(node, _keys):
+    return beside_small_puts(node, "nothing else", lambda: time.sleep(3))
+
+
+def list_all(node, keys):
+    def read_pages():
+        key, revision, left = b"/registry/", 0, keys
+        while left > 0:
+            page = client.range(key, range_end=b"/registry0", limit=KEYS_PER_PAGE, revision=revision, timeout=600)
+            assert page.count == left, (page.count, left)
+            key, revision, left = page.kvs[-1].key + b"\0", revision or page.header.revision, left - len(page.kvs)
+
+    with connect(node) as client:
+        return beside_small_puts(node, "paged list", read_pages)
+
+
+def backup(node, _keys):
+    """The client only counts the bytes."""
+    sizes = []
+    with connect(node) as client:
+        snapshot = client.channel.unary_stream("/etcdserverpb.Maintenance/Snapshot")
+        figures = beside_small_puts(node, "backup", lambda: sizes.extend(map(len, snapshot(b""))))
+    return {**figures, "backup, GB": sum(sizes) / 1e9}
+
+
+def compaction(node, keys):
+    """Removes an old version of every tenth key."""
+    write(node, range(0, keys, 10))
+    with connect(node) as client:
+        revision = client.status().header.revision
+        return beside_small_puts(node, "compaction", lambda: client.compact(revision, True, PATIENCE_SECONDS))
+
+
+def new_member(node, _keys):
+    cluster = node.cluster
+    new = type(node)(cluster, "n2", *free_ports(2), cluster.directory / "n2")
+    new.extra_flags = ["--initial-cluster-state=existing"]
+    cluster.nodes.append(new)
+    cluster.known.append(new)
+    with connect(node) as client:
+        request = pb.MemberAddRequest(peerURLs=[new.peer_url], isLearner=True)
+        client.call("Cluster", "MemberAdd", request, pb.MemberAddResponse)
+        revision = client.status().header.revision
+
+    def catch_up():
+        new.start()
+        wait_until(new, lambda client: client.status().header.revision > revision, "it has everything")
+
+    return beside_small_puts(node, "new member", catch_up)
+
+
+ROWS = {"start": start, "calm": calm, "list": list_all, "backup": backup, "compaction": compaction, "member": new_member}
+
+
+def measure(system, binary, keys, rows):
+    with tempfile.TemporaryDirectory(dir=".") as directory, Cluster(
+            pathlib.Path(directory) / system, size=1, binary=binary, node_type=LargeEtcdNode if system == "etcd" else Node,
+            extra_flags=[f"--quota-backend-bytes={4 * keys * VALUE_BYTES}"]) as cluster:
+        node = cluster.start().nodes[0]
+        began = time.monotonic()
+        write(node, range(keys))
+        figures = {"fill, s": time.monotonic() - began, "fill: server's CPU, s": node.cpu_seconds()}
+        for row in rows:
+            print(f"{system}: {row}", flush=True)
+            figures |= ROWS[row](node, keys)
+        return figures
+
+
+def main():
+    parser = argparse.ArgumentParser(prog="./dev bench large", description=__doc__.splitlines()[0])
+    parser.add_argument("--gigabytes", type=float, default=1.6, help="the size of the store (1.6)")
+    parser.add_argument("--alone", action="store_true", help="without etcd")
+    parser.add_argument("--before", metavar="PROGRAM", help="also measure this other build of quorate")
+    parser.add_argument("--row", action="append", choices=ROWS, help="only this row; may be repeated")
+    options = parser.parse_args()
+    keys = int(options.gigabytes * KEYS_PER_GIGABYTE)
+    rows = [row for row in ROWS if row in (options.row or ROWS)]
+    programs = {"quorate": BINARY, "before": options.before, "etcd": None if options.alone else os.environ["QUORATE_PEER_ETCD"]}
+    others = {system: measure(system, binary, keys, rows) for system, binary in programs.items() if binary}
+    ours = others.pop("quorate")
+    print(f"\n{f'{keys} keys':40}{'quorate':>10}" + "".join(f"{system:>10}{'ratio':>7}" for system in others))
+    for name, figure in ours.items():
+        print(f"{name:40}{figure:10.1f}" + "".join(f"{other[name]:10.1f}{figure / other[name]:7.2f}" for other in others.values()))
+
+
+if __name__ == "__main__":
+    main()
