@@ -21,8 +21,19 @@ KeyEntry& KeyIndex::insert_live(ByteView key) {
     memory_bytes_ += sizeof(Leaf);
   }
   Path path;
-  Leaf* leaf = descend(key, path);
-  unsigned at = leaf->lower_bound(key);
+  // A key after all others needs no search. A saved index brings millions of them.
+  Node* last = root_;
+  for (unsigned level = 0; level < height_; ++level) {
+    auto* inner = static_cast<Inner*>(last);
+    path.steps[level] = {inner, inner->size - 1};
+    last = inner->children[inner->size - 1];
+  }
+  auto* leaf = static_cast<Leaf*>(last);
+  unsigned at = leaf->size;
+  if (at == 0 || key <= leaf->entries[at - 1]->key()) {
+    leaf = descend(key, path);
+    at = leaf->lower_bound(key);
+  }
   if (!leaf->has(at, key)) {
     if (leaf->size == kCapacity) {
       split_leaf(*leaf, at, key, path);

@@ -15,6 +15,7 @@
 #include <cstring>
 #include <string>
 
+#include "codec/endian.h"
 #include "etcd/store/index/key_index.h"
 
 namespace quorate::kv {
@@ -27,15 +28,14 @@ inline std::size_t common_prefix(ByteView a, ByteView b) {
 
 /// Eight bytes of the key from `skip` on, as a number with the same order. A shorter key is padded with zeros.
 inline std::uint64_t word_of(ByteView key, std::size_t skip) {
-  unsigned char raw[8] = {};
+  char raw[8] = {};
+  if (key.size() >= skip + sizeof raw) {
+    return codec::load<std::uint64_t, std::endian::big>(key.data() + skip);
+  }
   if (key.size() > skip) {
-    std::memcpy(raw, key.data() + skip, std::min<std::size_t>(8, key.size() - skip));
+    key.copy(raw, sizeof raw, skip);
   }
-  std::uint64_t word = 0;
-  for (const unsigned char byte : raw) {
-    word = word << 8 | byte;
-  }
-  return word;
+  return codec::load<std::uint64_t, std::endian::big>(raw);
 }
 
 /// The first of `count` ascending words that is >= `word`. The code has no branches that depend on the words.
