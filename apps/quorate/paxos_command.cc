@@ -57,8 +57,7 @@ int learn(const RegisterOptions& options) {
 
 int paxos_command(std::span<const std::string> arguments) {
   RegisterOptions options;
-  CLI::App app("quorate paxos: a register of keys that are written once, on a cluster of `--consensus paxos`.",
-               "quorate paxos");
+  CLI::App app("a register of keys that are written once, on a cluster of Basic Paxos", "quorate paxos");
   app.require_subcommand(1);
   CLI::App* const proposing = app.add_subcommand("propose",
                                                  "proposes VALUE for KEY and prints the decided value; exit code 3: "
@@ -68,6 +67,7 @@ int paxos_command(std::span<const std::string> arguments) {
     verb->add_option("KEY", options.key, "1 to 4,096 bytes")->required();
     verb->add_option("--endpoints", options.endpoints,
                      "client addresses, separated by commas; the first one that answers is used")
+        ->envname("ETCDCTL_ENDPOINTS")
         ->capture_default_str();
   }
   proposing->add_option("VALUE", options.value, "at most 1.5 MiB")->required();

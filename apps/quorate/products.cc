@@ -1,29 +1,75 @@
 #include "products.h"
 
+#include "base/text.h"
 #include "etcd/hosting/product.h"
 #include "page/command.h"
 #include "ranges/hosting/product.h"
 #include "register/hosting/product.h"
+#include "server/command_line/usage.h"
 #include "server/serve.h"
 #include "zookeeper/hosting/product.h"
 
 namespace quorate {
+namespace {
+
+std::string value_of_server_flag(const server::Flag& flag) {
+  if (flag.form != server::FlagForm::text) {
+    return flag.form == server::FlagForm::duration ? "DURATION" : "";
+  }
+  return !flag.choices.empty()             ? join(flag.choices, "|")
+         : parse_number(flag.default_text) ? "N"
+                                           : value_of_flag("--" + flag.name);
+}
+
+Usage usage_of_serve(const server::Program& program) {
+  Usage usage{
+      .name = "quorate serve",
+      .summary = "one member of a cluster, with the APIs of etcd, ZooKeeper and TiKV",
+      .notes =
+          "Without flags it is a cluster of one on localhost:2379, with its data in default.quorate/. The program "
+          "`etcd` is this command. With `--zookeeper-config` it takes the place of a ZooKeeper server.\n"
+          "Each flag is also a variable, such as `ETCD_DATA_DIR`, and a key of the configuration file. "
+          "`--help-all` also lists the flags of etcd that have no effect or are refused.\n"
+          "The Debian package starts a member with the settings in /etc/default/quorate. Its data is in "
+          "/var/lib/quorate.\n"
+          "The exit code is 0 after an orderly stop, 1 if the member cannot go on, and 2 for wrong flags.",
+      .flags = {{.name = "--config-file",
+                 .value = "FILE",
+                 .meaning = "YAML file with flags as keys; all other flags and variables are then ignored"},
+                {.name = "--help-all", .meaning = "every flag with its default"}}};
+  server::ServerOptions options;
+  for (const server::Flag& flag : server::flags_of_program(program, options)) {
+    if (flag.effect == server::FlagEffect::acts) {
+      usage.flags.push_back({.name = "--" + flag.name,
+                             .value = value_of_server_flag(flag),
+                             .meaning = flag.meaning,
+                             .default_text = flag.default_text,
+                             .group = flag.is_common ? "Flags" : "More flags"});
+    }
+  }
+  return usage;
+}
+
+}  // namespace
 
 int serve_command(std::span<const std::string> arguments, std::string_view data_suffix) {
   const auto etcd = server::make_etcd_product(make_operator_page);
   const auto zookeeper = server::make_zookeeper_product();
   const auto ranges = server::make_ranges_products();
   const auto write_once = server::make_register_product();
-  return server::serve_main(
-      {.products = {etcd.get(), zookeeper.get(), ranges.raw.get(), ranges.transactional.get(), write_once.get()},
-       .variable_prefix = "ETCD_",
-       .data_suffix = data_suffix,
-       .help_head = "quorate serve: one member of a cluster, with the APIs of etcd and ZooKeeper\n\n"
-                    "Without flags: a cluster of one on localhost:2379, data in default.quorate/.\n"
-                    "Flags, ETCD_* variables and the YAML file (--config-file) are etcd's.\n\n",
-       .help_foot = "\nIn place of a ZooKeeper server: quorate serve --zookeeper-config=zoo.cfg\n"
-                    "Three nodes on this machine, ready to try: quorate dev\n"},
-      arguments);
+  const server::Program program{
+      .products = {etcd.get(), zookeeper.get(), ranges.raw.get(), ranges.transactional.get(), write_once.get()},
+      .variable_prefix = "ETCD_",
+      .data_suffix = data_suffix,
+      .help_head =
+          "quorate serve: one member of a cluster, with the APIs of etcd, ZooKeeper and TiKV\n\n"
+          "Without flags: a cluster of one on localhost:2379, data in default.quorate/.\n"
+          "Flags, ETCD_* variables and the YAML file (--config-file) are etcd's.\n\n",
+      .help_foot =
+          "\nIn place of a ZooKeeper server: quorate serve --zookeeper-config=zoo.cfg\n"
+          "Three nodes on this machine, ready to try: quorate dev\n"};
+  return asks_about_usage(arguments) ? answer_about_usage(usage_of_serve(program), arguments)
+                                     : server::serve_main(program, arguments);
 }
 
 }  // namespace quorate

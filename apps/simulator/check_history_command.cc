@@ -49,7 +49,7 @@ int judge(const std::string& path) {
 int check_history_command(std::span<const std::string> words) {
   std::string path;
   CLI::App app(
-      "quorate check-history: checks a recorded history of what clients saw; the format is "
+      "checks a recorded history of what clients saw; the format is "
       "docs/internals/formats/history.md",
       "quorate check-history");
   app.add_option("FILE", path, "the recorded history")->required();

@@ -13,6 +13,7 @@
 #include "consensus/protocols/protocols.h"
 #include "search_progress.h"
 #include "server/command_line/command_line.h"
+#include "server/command_line/usage.h"
 #include "testing/explore/search.h"
 
 namespace quorate {
@@ -93,9 +94,12 @@ std::array<std::pair<const char*, std::uint8_t*>, 6> budgets_of(explore::Budget&
 }
 
 void add_options(CLI::App& app, Choices& choices) {
-  app.add_option("protocol,--protocol", choices.protocol, protocols::names())->required();
+  app.add_option("PROTOCOL,--consensus,--protocol", choices.protocol, "one of " + protocols::names())
+      ->type_name(value_of_flag("--consensus"))
+      ->required();
   app.add_option("--bounds", choices.bounds,
                  explore::names_of_bounds(true) + "; without a log " + explore::names_of_bounds(false))
+      ->type_name("NAME")
       ->capture_default_str();
   explore::Budget names;
   for (std::size_t i = 0; i < choices.budget.size(); ++i) {
@@ -142,8 +146,7 @@ std::optional<explore::Bounds> chosen_bounds(const Choices& choices, const conse
 
 int explore_command(std::span<const std::string> arguments) {
   Choices choices;
-  CLI::App app("quorate explore: checks every schedule of a small cluster within bounds, on the real consensus code",
-               "quorate explore");
+  CLI::App app("checks every schedule of a small cluster within bounds, on the real consensus code", "quorate explore");
   add_options(app, choices);
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;

@@ -10,6 +10,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/text.h"
 #include "library/sim/search.h"
 #include "ranges/sim/range_run.h"
 #include "server/command_line/command_line.h"
@@ -41,7 +42,7 @@ struct SimulatedService {
 };
 constexpr std::array<SimulatedService, 6> kSimulatedServices = {{
     {sim::Services::etcd, "etcd", &sim::default_settings},
-    {sim::Services::znode, "znode", &sim::znode_settings},
+    {sim::Services::znode, "zookeeper", &sim::znode_settings},
     {sim::Services::both, "both", &sim::ensemble_settings},
     {sim::Services::ranges, "ranges", &ranges::simulated::range_settings},
     {sim::Services::transactions, "transactions", &ranges::simulated::transaction_settings},
@@ -64,12 +65,13 @@ void add_options(CLI::App& app, SimOptions& options) {
       ->check(CLI::Range(1, 1'000'000'000));
   app.add_option("--cpu-seconds", options.cpu_seconds, "stop the search after so many seconds of CPU (exit code 3)")
       ->check(above_zero());
-  app.add_option("--protocol", options.protocol, "the consensus protocol: " + protocols::names(simulated_protocols()))
-      ->type_name("NAME");
+  add_consensus_flag(app, options.protocol, "the protocol")
+      ->type_name(join(simulated_protocols(), "|", &consensus::Protocol::name));
   app.add_option("--service", options.service,
-                 "the clients' service: etcd, znode for ZooKeeper's tree, both with an operator who replaces servers, "
+                 "the clients' service: etcd, zookeeper, both with an operator who replaces servers, "
                  "ranges, transactions over ranges, or library for machines of the C++ library")
       ->capture_default_str()
+      ->transform([](const std::string& name) { return name == "znode" ? "zookeeper" : name; })
       ->check(CLI::IsMember(names));
   app.add_option("--inject-bug", options.injected_bug, "activate an injected bug (only in the build `injected-bugs`)")
       ->envname("QUORATE_INJECTED_BUG");
@@ -83,7 +85,7 @@ void add_options(CLI::App& app, SimOptions& options) {
   app.add_option("--serve", options.serve, "serve the page Play, on which protocols and scenarios run step by step")
       ->expected(0, 1)
       ->default_str(std::string(kPageAddress))
-      ->type_name("[HOST:PORT]");
+      ->type_name("[[HOST:]PORT]");
   app.add_flag("--shrink", options.shrinks, "find the smallest run that fails like this seed, and print it");
   app.add_option("--shrink-cpu-seconds", options.shrink_cpu_seconds,
                  "seconds of CPU to make a failing run smaller; 0: leave it as it is")
@@ -93,6 +95,7 @@ void add_options(CLI::App& app, SimOptions& options) {
     if constexpr (!std::is_same_v<std::remove_cvref_t<decltype(value)>, std::string>) {
       option->check(whole_number());
     }
+    return option;
   };
   reduced("--variant", options.overrides.variant, "another random order of events with the same settings and faults");
   reduced("--nodes", options.overrides.nodes, "nodes (default 3, in some runs 5)");
@@ -101,16 +104,18 @@ void add_options(CLI::App& app, SimOptions& options) {
   reduced("--watchers", options.overrides.watchers, "watchers");
   reduced("--safety-ms", options.overrides.safety_ms, "length of the phase with faults, in simulated milliseconds");
   reduced("--mix", options.overrides.mix,
-          "what differs between nodes: only `versions`, only `flags`, or `none`; without this flag both");
+          "what differs between nodes: only `versions`, only `flags`, or `none`; without this flag both")
+      ->type_name("versions|flags|none");
   reduced("--faults", options.overrides.faults,
-          "these faults instead of random ones: NAME@MS/NODE/DETAIL/..., separated by commas; or none");
+          "these faults instead of random ones: NAME@MS/NODE/DETAIL/..., separated by commas; or none")
+      ->type_name("FAULT,...");
 }
 
 /// Returns what is wrong with the values, or an empty text.
 std::string objection_to(const SimOptions& options) {
   const RunOverrides& overrides = options.overrides;
   if (!options.protocol.empty() && find_simulated(options.protocol) == nullptr) {
-    return "--protocol " + options.protocol + ": unknown protocol; there are " +
+    return "--consensus " + options.protocol + ": unknown protocol; there are " +
            protocols::names(simulated_protocols());
   }
   if (options.service != "etcd" && !options.protocol.empty() && !find_simulated(options.protocol)->keeps_log()) {
@@ -166,8 +171,7 @@ std::string objection_to(const SimOptions& options) {
 
 std::optional<SimOptions> parse_sim_options(std::span<const std::string> arguments, int& exit_code) {
   SimOptions options;
-  CLI::App app("quorate sim: the deterministic simulator; the seed decides everything that happens in a run",
-               "quorate sim");
+  CLI::App app("the deterministic simulator; the seed decides everything that happens in a run", "quorate sim");
   add_options(app, options);
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     exit_code = *ended;
@@ -177,6 +181,7 @@ std::optional<SimOptions> parse_sim_options(std::span<const std::string> argumen
   if (app.count("--serve") > 0 && options.serve.empty()) {
     options.serve = kPageAddress;
   }
+  options.serve = with_loopback_host(options.serve);
   options.overrides.services =
       std::ranges::find(kSimulatedServices, options.service, &SimulatedService::name)->services;
   if (const std::string objection = objection_to(options); !objection.empty()) {
@@ -187,7 +192,8 @@ std::optional<SimOptions> parse_sim_options(std::span<const std::string> argumen
   if (!options.protocol.empty()) {
     options.overrides.protocol = find_simulated(options.protocol);
   }
-  options.shrink_cpu_seconds = options.service == "etcd" || options.service == "znode" ? options.shrink_cpu_seconds : 0;
+  options.shrink_cpu_seconds =
+      options.service == "etcd" || options.service == "zookeeper" ? options.shrink_cpu_seconds : 0;
   return options;
 }
 
@@ -220,7 +226,7 @@ std::string repeat_command(const sim::RunSettings& settings, const std::string& 
   const sim::RunSettings whole = settings_of(settings.seed, {.services = settings.services});
   std::string command = "quorate sim --seed " + std::to_string(settings.seed);
   if (const std::string_view name = settings.nodes.factory.protocol; name != whole.nodes.factory.protocol) {
-    command += " --protocol " + std::string(name);
+    command += " --consensus " + std::string(name);
   }
   if (settings.services != sim::Services::etcd) {
     command += " --service " + std::string(simulated_service(settings.services).name);

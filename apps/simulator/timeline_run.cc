@@ -59,7 +59,7 @@ std::optional<std::string> tell_simulated_run(std::string_view run) {
   ::posix_spawn_file_actions_init(&actions);
   ::posix_spawn_file_actions_adddup2(&actions, writing.get(), STDOUT_FILENO);
   std::array<std::string, 8> words = {own_program(), "sim",
-                                      "--protocol",  std::string(named->protocol->name()),
+                                      "--consensus", std::string(named->protocol->name()),
                                       "--seed",      std::to_string(named->seed),
                                       "--basic",     "--scenario"};
   std::array<char*, words.size() + 1> arguments{};

@@ -1,6 +1,7 @@
 #include "server/daemon.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 #include "base/text.h"
@@ -76,12 +77,17 @@ Status Daemon::open_node() {
   Result<node::NodeOptions> options = node_options();
   QUORATE_TRY(options);
   QUORATE_TRY(open_records());
+  faults_.reset();
   peers_.reset();
   transport_ = std::make_unique<env_posix::TcpTransport>(loop_, kConnectTime + options->core.election_timeout);
   TlsTransportOrError peers = add_peer_tls(options_.peers, options_.member.data_dir, loop_, *transport_, log_);
   QUORATE_TRY(peers);
   peers_ = std::move(*peers);
-  const group::Environment environment{loop_, loop_, entropy_, *home_.files, *peers_, *records_, *this};
+  if (const char* const path = std::getenv(FaultFile::kVariable); path != nullptr) {
+    faults_ = std::make_unique<FaultFile>(path, home_, *peers_, log_);
+  }
+  env::Transport& links = faults_ == nullptr ? *peers_ : faults_->transport();
+  const group::Environment environment{loop_, loop_, entropy_, *home_.files, links, *records_, *this};
   node_ = std::make_unique<node::Node>(std::move(*options), environment, static_cast<node::NodeEvents&>(*this));
   node_->history().add(history::EventKind::start, "started, version " QUORATE_VERSION);
   QUORATE_TRY(open_services());

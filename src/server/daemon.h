@@ -15,6 +15,7 @@
 #include "env/posix/entropy.h"
 #include "env/posix/tcp_transport.h"
 #include "net/tls/transport.h"
+#include "server/faults/fault_file.h"
 #include "server/metrics/trace_counts.h"
 #include "server/product.h"
 
@@ -93,6 +94,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   std::unique_ptr<env::RecordStore> records_;
   std::unique_ptr<env_posix::TcpTransport> transport_;
   std::unique_ptr<tls::TlsTransport> peers_;  ///< on top of `transport_`
+  std::unique_ptr<FaultFile> faults_;         ///< null, except in nodes of `quorate dev`
   std::unique_ptr<node::Node> node_;
   std::unique_ptr<ServiceFront> members_port_;  ///< null: a product serves the client URLs
   std::vector<ServiceFront*> fronts_;

@@ -131,16 +131,21 @@ int serve(const Program& program, const ServerOptions& options, EventLog& log) {
 std::string version_text() { return "quorate " QUORATE_VERSION; }
 std::string version_number() { return QUORATE_VERSION; }
 
+Flags flags_of_program(const Program& program, ServerOptions& options) {
+  Flags flags = server_flags(options);
+  for (Product* product : program.products) {
+    std::ranges::move(product->flags(options), std::back_inserter(flags));
+  }
+  return flags;
+}
+
 int serve_main(const Program& program, std::span<const std::string> arguments) {
   if (std::ranges::find(arguments, "--version") != arguments.end()) {
     std::puts(version_text().c_str());
     return 0;
   }
   ServerOptions options;
-  Flags flags = server_flags(options);
-  for (Product* product : program.products) {
-    std::ranges::move(product->flags(options), std::back_inserter(flags));
-  }
+  const Flags flags = flags_of_program(program, options);
   const Result<ParsedFlags> parsed = parse_flags(flags, arguments, variables_of(program.variable_prefix, environ));
   if (!parsed) {
     return complain(parsed.error(), 2);

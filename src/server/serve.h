@@ -19,6 +19,9 @@ struct Program {
   std::string_view help_foot{};
 };
 
+/// The flags of the server and of all products. They set `options`, which must outlive them.
+[[nodiscard]] Flags flags_of_program(const Program& program, ServerOptions& options);
+
 /// Exit codes: 0: orderly stop. 1: the node cannot continue; one line on stderr says why and what to do. 2: wrong
 /// flags.
 [[nodiscard]] int serve_main(const Program& program, std::span<const std::string> arguments);

@@ -56,12 +56,19 @@ def standalone(tmp_path):
     return folder
 
 
+def check_share(share, ending):
+    pages = [f"man/man1/{name}{ending}" for name in ("quorate", "quorate-serve", "quorate-member-add", "quorate-sim")]
+    for name in (*pages, "bash-completion/completions/quorate", "zsh/vendor-completions/_quorate", "fish/vendor_completions.d/quorate.fish"):
+        assert (share / name).stat().st_size > 0
+
+
 def test_debian_package(tmp_path):
     package = the_package("quorate_*.deb")
     said = subprocess.run(["lintian", "--fail-on", "error", package], capture_output=True, text=True)
     assert said.returncode == 0, said.stdout
     run("dpkg", "-x", package, tmp_path / "root")
     assert (tmp_path / "root/usr/bin/etcd").readlink() == pathlib.Path("quorate")
+    check_share(tmp_path / "root/usr/share", ".1.gz")
     client, flags = serve_flags(tmp_path / "data")
     write_and_read([tmp_path / "root/usr/bin/quorate", *flags], client, tmp_path / "log")
 
@@ -103,6 +110,10 @@ def test_tarball_has_the_library_for_kerberos(standalone):
 def test_tarball_has_the_simulator(standalone):
     command = ["chroot", standalone, "/bin/quorate", "sim", "--seed", "3"]
     assert "clean: no rule was broken" in subprocess.run(command, capture_output=True, text=True, timeout=60).stdout
+
+
+def test_tarball_has_manual_pages_and_completions(standalone):
+    check_share(standalone / "share", ".1")
 
 
 def test_tarball_through_links(standalone, tmp_path):

@@ -14,7 +14,8 @@ from processes import BINARY, ROOT, Cluster, free_ports  # noqa: E402
 
 FOLDER = ROOT / "docs/reference"
 GENERATED = "<!-- Written from the program by `./dev fix references`. -->"
-OPTION = re.compile(r"^  -.*\n(?: {10,}.*\n)*", re.M)  # with the lines that continue it
+CONNECTION = re.compile(r"^\nConnection flags:\n(?: .*\n)*", re.M)
+COMMON = re.compile(r"^\nCommon flags:\n(?: .*\n)*", re.M)
 #: The title of each part of the metrics, and how their names begin. The last part has all others.
 METRIC_PARTS = {"Quorate's own": ("quorate_",), "With etcd's names": ("etcd_", "grpc_"),
                 "The process": ("process_", "go_", "os_", "promhttp_"), "With ZooKeeper's names": ("",)}
@@ -41,20 +42,18 @@ def helps_of(command):
     """The command with its help, and then each of its subcommands."""
     text = output_of(*command, "--help")
     yield command, text
-    for name in re.findall(r"^  ([a-z-]+) ", text.partition("\nSubcommands:\n")[2], re.M):
+    for name in re.findall(r"^  ([a-z-]+) ", text.partition("\nCommands:\n")[2].partition("\n\n")[0], re.M):
         yield from helps_of([*command, name])
 
 
 def commands():
-    overview = output_of("--help")
-    connection = [option for option in OPTION.findall(output_of("status", "--help")) if re.search(r"\$ETCDCTL_(?!ENDPOINTS)", option)]
-    parts = [block(overview), "## Connection flags", "Commands that connect to a cluster take these flags of `etcdctl`, or its variables.",
-             block("".join(connection))]
-    for name in re.findall(r"^  quorate ([a-z-]+)", overview, re.M):
-        for command, text in helps_of([name]) if name != "version" else []:
-            text = text.replace(connection[0], "  the connection flags\n")
-            text = OPTION.sub(lambda option: "" if option[0] in connection or "-h,--help" in option[0] else option[0], text)
-            parts += ["#" * (len(command) + 1) + " quorate " + " ".join(command), block(re.sub(r"\nOptions:\n(?!  )", "", text))]
+    (_, overview), *helps = helps_of([])
+    parts = [block(overview), "A command also takes the flags of the command above it. `man quorate` has the same texts.", "## Connection flags",
+             "Commands that connect to a cluster take these flags of `etcdctl`, or its variables.",
+             block(CONNECTION.search(output_of("status", "--help"))[0])]
+    for command, text in helps:
+        text = CONNECTION.sub("" if COMMON.search(text) else "\nIt takes the connection flags.\n", text)
+        parts += ["#" * (len(command) + 1) + " quorate " + " ".join(command), block(COMMON.sub("", text))]
     return page("Commands", *parts)
 
 

@@ -1,5 +1,6 @@
 """`quorate dev`: a local cluster of three nodes, in the background and in the foreground."""
 
+import json
 import os
 import re
 import signal
@@ -9,6 +10,7 @@ import time
 import urllib.error
 import urllib.request
 
+import grpc
 import pytest
 
 from etcd_client import Client
@@ -66,12 +68,12 @@ def test_up_down_and_up_again_keeps_the_data(directory):
     nodes = rows(result.stdout)
     assert sorted(nodes) == ["n1", "n2", "n3"]
     assert sorted(row[1] for row in nodes.values()) == ["follower", "follower", "leader"]
-    for line in ("etcdctl put greeting hello", "etcdctl get greeting", "kill -9 ", "dev --data-dir ", "/ui\n"):
+    for line in ("etcdctl put greeting hello", "etcdctl get greeting", " break leader", "dev --data-dir ", "/ui\n"):
         assert line in result.stdout
     for address in re.search(r"zkCli.sh -server (\S+) create /greeting hello", result.stdout)[1].split(","):
         wait_for(lambda: "Mode: " in answer_to_srvr(address), 60, f"ZooKeeper's API on {address}")
     Client(nodes["n1"][2]).put(b"greeting", b"hello")
-    killed = re.search(r"# the leader, (n\d)", result.stdout)[1]
+    killed = next(name for name, row in nodes.items() if row[1] == "leader")
     assert f"{nodes[killed][2]}/ui" not in result.stdout, "the page outlives the suggested kill"
     os.kill(int(nodes["n3"][0]), signal.SIGSTOP)
     try:
@@ -102,6 +104,75 @@ def test_the_page_play_runs_beside_the_nodes(directory):
     assert address() == page
     assert dev(directory, "reset", "--yes").returncode == 0
     assert not directory.exists()
+
+
+def succeeds(call):
+    try:
+        return call()
+    except grpc.RpcError:
+        return None
+
+
+def test_each_fault_shows_what_it_promises_and_heal_ends_it(directory):
+    nodes = rows(dev(directory, "up").stdout)
+
+    def write(name, value):
+        wait_for(lambda: succeeds(lambda: Client(nodes[name][2]).put(b"k", value)), 60, f"a write through {name}")
+
+    def read(name, **fields):
+        return wait_for(lambda: succeeds(lambda: Client(nodes[name][2]).range(b"k", **fields)), 60, "a read").kvs[0].value
+
+    def break_it(*words):
+        """Returns the broken node, and another one."""
+        done = dev(directory, "break", *words)
+        assert done.returncode == 0 and "Watch:" in done.stdout and " heal\n" in done.stdout, done
+        return done.stdout[:2], next(name for name in nodes if name != done.stdout[:2])
+
+    def heal(value):
+        done = dev(directory, "heal")
+        assert done.returncode == 0 and "broken" not in done.stdout, done
+        assert {read(name) for name in nodes} == {value}
+
+    killed, other = break_it("leader")
+    assert status(directory)[killed][1] == "down"
+    assert f"{killed} is down" in dev(directory, "break", "disk", killed).stderr
+    write(other, b"1")
+    heal(b"1")
+
+    cut, other = break_it("link")
+    assert f"broken: the link of {cut}" in dev(directory, "status").stdout
+    write(other, b"2")
+    assert not succeeds(lambda: Client(nodes[cut][2]).range(b"k", timeout=1))
+    assert read(cut, serializable=True) == b"1"
+    assert "No majority is left" in dev(directory, "break", "link", other).stdout
+    heal(b"2")
+
+    slow, other = break_it("disk")
+
+    def findings():
+        write(other, b"3")
+        return subprocess.run([BINARY, "doctor", "--endpoints", nodes[other][2]], capture_output=True, text=True).stdout
+    wait_for(lambda: f"{slow}: the disk is slow" in findings(), 60, "the doctor names the disk")
+    heal(b"3")
+
+    break_it("link", "n2", "n3")
+    assert dev(directory, "stop", "n2").returncode == dev(directory, "start", "n2").returncode == 0
+    assert [node["link_is_cut"] for node in json.loads(dev(directory, "status", "-w", "json").stdout)] == [False, False, True]
+    assert dev(directory, "reset", "--yes").returncode == 0 and not directory.exists()
+
+
+def test_a_cluster_keeps_the_ports_that_were_chosen(directory):
+    up = dev(directory, "up", "--port", "9300")  # below those of free_ports()
+    assert up.returncode == 0, up.stderr
+    assert "ETCDCTL_API" not in up.stdout + dev(directory, "env").stdout, "newer versions of etcdctl warn of it"
+    assert "the cluster keeps its ports, and n1 has 9300" in dev(directory, "up", "--port", "9400").stderr
+    grown = rows(dev(directory, "up", "--nodes", "4").stdout)
+    assert [row[2] for row in grown.values()] == [f"127.0.0.1:{port}" for port in (9300, 9310, 9320, 9330)]
+    wait_for(lambda: "Mode: " in answer_to_srvr("127.0.0.1:9312"), 60, "ZooKeeper's API of n2")
+
+    def listed():
+        return re.findall(r"^n\d", subprocess.run([BINARY, "status", "--endpoints=127.0.0.1:9300"], capture_output=True, text=True).stdout, re.M)
+    wait_for(lambda: listed() == ["n1", "n2", "n3", "n4"], 60, "the status lists the members by name")
 
 
 def test_a_killed_node_stays_down_until_asked(directory):

@@ -14,6 +14,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/text.h"
 #include "bench/put_report.h"
 #include "cluster/http_get.h"
 #include "codec/varint.h"
@@ -65,7 +66,7 @@ class OwnCluster {
     if (!consensus.empty()) {
       flags.push_back("--consensus=" + consensus);
     }
-    Result<dev::Cluster> cluster = dev::Cluster::open(directory_, std::move(flags), false, 0, notes);
+    Result<dev::Cluster> cluster = dev::Cluster::open(directory_, {.flags = std::move(flags)}, notes);
     QUORATE_TRY(cluster);
     cluster_ = std::move(*cluster);
     for (const dev::NodePlan& node : cluster_->nodes()) {
@@ -199,15 +200,15 @@ int carry_out(const BenchOptions& options) {
 
 int bench_command(std::span<const std::string> words) {
   BenchOptions options;
-  CLI::App app("quorate bench: how long one client's requests take, and in which stage", "quorate bench");
+  CLI::App app("how long one client's requests take, and in which stage", "quorate bench");
   app.require_subcommand(1);
   CLI::App& put = *app.add_subcommand("put", "one client that puts, one after the other, with random keys of 8 bytes");
   put.add_flag("--stages", options.stages, "print the time of each stage of a put");
   put.add_option("--endpoints", options.endpoints, "client endpoints of all members (default: it starts three nodes)")
       ->delimiter(',');
   add_security_flags(put, options.security);
-  put.add_option("--consensus", options.consensus,
-                 "the consensus protocol, if it starts its own nodes: " + protocols::names(protocols::ordered()));
+  add_consensus_flag(put, options.consensus, "the protocol, if it starts its own nodes")
+      ->type_name(join(protocols::ordered(), "|", &consensus::Protocol::name));
   put.add_option("--total", options.total, "puts that are measured")->check(CLI::Range(1, 100'000'000));
   put.add_option("--value-bytes", options.value_bytes, "bytes of a value")->check(CLI::Range(0, 1'000'000));
   if (const std::optional<int> ended = parse_command_line(app, words)) {

@@ -307,12 +307,10 @@ int member_command(std::span<const std::string> arguments) {
   CLI::App app("the members of a cluster, and how to change them", "quorate member");
   app.require_subcommand(1);
   add_security_flags(app, options.security);
-  app.add_option("--endpoints", options.endpoints, "host:port of one node or several, separated by commas")
+  app.add_option("--endpoints", options.endpoints, "one node or several, separated by commas")
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
-  app.add_option("-w,--write-out", options.format, "simple or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"simple", "json"}));
+  add_format_flag(app, options.format);
   app.fallthrough();
   const auto take_member = [&options](CLI::App* command) {
     command->add_option("MEMBER", options.member, "its name, id or peer URL, as `quorate member list` shows them")

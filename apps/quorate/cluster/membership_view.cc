@@ -1,6 +1,7 @@
 #include "cluster/membership_view.h"
 
 #include <algorithm>
+#include <tuple>
 
 #include "base/text.h"
 #include "codec/json.h"
@@ -133,6 +134,11 @@ std::optional<MembershipView> read_membership_view(const std::string& message) {
     view.members.push_back({member.id(), member.name(), vector_of(member.peer_urls()), vector_of(member.client_urls()),
                             member.match(), member.joining(), member.unreachable()});
   }
+  // By name, with n2 before n10. Members that never started have none, and come last.
+  std::ranges::stable_sort(view.members, {}, [](const MemberLine& member) {
+    const std::string_view name = member.name;
+    return std::tuple(name.empty(), name.substr(0, name.find_last_not_of("0123456789") + 1), name.size(), name);
+  });
   return view;
 }
 

@@ -24,14 +24,11 @@ int status_command(std::span<const std::string> arguments) {
       "the state of all members and services, with leaders, alarms and disks; the exit code is 0 if all is well, else "
       "1",
       "quorate status");
-  app.add_option("--endpoints", endpoints,
-                 "host:port of one node or several, separated by commas; the other members are asked too")
+  app.add_option("--endpoints", endpoints, "one node or several, separated by commas; the other members are asked too")
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
   add_security_flags(app, security);
-  app.add_option("-w,--write-out", format, "simple or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"simple", "json"}));
+  add_format_flag(app, format);
   app.add_option("--timeout", timeout, "seconds to wait for a node")->capture_default_str()->check(CLI::Range(1, 3600));
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;

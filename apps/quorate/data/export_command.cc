@@ -14,7 +14,7 @@ namespace quorate {
 int export_command(std::span<const std::string> words) {
   std::vector<std::string> directories;
   std::string target;
-  CLI::App app("quorate export: gives the data to another system", "quorate export");
+  CLI::App app("gives the data to another system", "quorate export");
   app.require_subcommand(1);
   CLI::App& zookeeper = *app.add_subcommand(
       "zookeeper", "write the tree of stopped members as a snapshot from which ZooKeeper 3.5 to 3.9 starts");
@@ -24,6 +24,7 @@ int export_command(std::span<const std::string> words) {
                   "have every acknowledged write")
       ->required();
   zookeeper.add_option("--to", target, "ZooKeeper's new dataDir; every server of the ensemble gets the same files")
+      ->type_name("DIR")
       ->required();
   if (const std::optional<int> ended = parse_command_line(app, words)) {
     return *ended;

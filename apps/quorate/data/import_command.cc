@@ -175,13 +175,15 @@ void add_zookeeper(CLI::App& app, ImportOptions& options) {
       },
       "the zoo.cfg with which the member will be started");
   zookeeper
-      .add_option(
-          "--from", options.live.servers,
-          "HOST:PORT,... where the servers of a running ensemble serve their clients: follows the ensemble until "
-          "--take-over, and then makes the data directory")
+      .add_option("--from", options.live.servers,
+                  "where the servers of a running ensemble serve their clients: follows the ensemble until "
+                  "--take-over, and then makes the data directory")
+      ->type_name("HOST:PORT,...")
       ->delimiter(',');
-  zookeeper.add_option("--relay", options.live.listen,
-                       "with --from: HOST:PORT where clients connect already; their requests are passed on");
+  zookeeper
+      .add_option("--relay", options.live.listen,
+                  "with --from: where clients connect already; their requests are passed on")
+      ->type_name("HOST:PORT");
   zookeeper.add_flag("--take-over", options.live.takes_over,
                      "with --from: tells all members that follow the ensemble to take over now");
   zookeeper.add_option("--zookeeper-consensus", options.zookeeper.consensus,
@@ -193,7 +195,7 @@ void add_zookeeper(CLI::App& app, ImportOptions& options) {
 
 int import_command(std::span<const std::string> words) {
   ImportOptions options;
-  CLI::App app("quorate import: takes over the data of another system", "quorate import");
+  CLI::App app("takes over the data of another system", "quorate import");
   app.require_subcommand(1);
   CLI::App& etcd = *app.add_subcommand("etcd",
                                        "create the data directory of one member from that of a stopped etcd member: "

@@ -24,7 +24,7 @@ void add_member_flags(CLI::App& command, server::MemberOptions& member) {
       continue;  // these flags matter only when a member starts
     }
     command.add_option_function<std::string>(
-        "--" + std::string(flag.name),
+        "--" + flag.name + (flag.name == "consensus" ? ",--protocol" : ""),
         [flag](const std::string& value) {
           if (const Status set = flag.set(flag.name, value); !set) {
             throw CLI::ValidationError(set.error().text);

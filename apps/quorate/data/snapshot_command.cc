@@ -139,8 +139,7 @@ int restore(SnapshotOptions& options) {
 
 int snapshot_command(std::span<const std::string> words) {
   SnapshotOptions options;
-  CLI::App app("quorate snapshot: backups of a whole cluster in etcd's format, and new clusters from them",
-               "quorate snapshot");
+  CLI::App app("backups of a whole cluster in etcd's format, and new clusters from them", "quorate snapshot");
   app.require_subcommand(1);
   CLI::App& save_app = *app.add_subcommand("save", "write a backup from a running node to FILE, and check it");
   CLI::App& status_app = *app.add_subcommand("status", "check FILE and print what it contains");
@@ -155,7 +154,7 @@ int snapshot_command(std::span<const std::string> words) {
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
   add_security_flags(save_app, options.security);
-  status_app.add_option("-w,--write-out", options.format, "simple or json")->check(CLI::IsMember({"simple", "json"}));
+  add_format_flag(status_app, options.format);
   for (CLI::App* command : {&status_app, &restore_app}) {
     command->add_flag("--skip-hash-check", options.skip_hash_check,
                       "accept a FILE without SHA-256: a copy of etcd's member/snap/db");

@@ -1,6 +1,7 @@
 #include "dev/cluster.h"
 
 #include <algorithm>
+#include <cstdio>
 #include <filesystem>
 #include <fstream>
 #include <string_view>
@@ -105,6 +106,32 @@ Status plan_port(int usual, const std::string& product, const std::string& node,
                                    std::to_string(usual) + ", " + std::to_string(usual + 10) + " and so on");
 }
 
+Result<NodePlan> plan_usual_ports(int index, bool with_all_apis, std::vector<std::string>& notes) {
+  Result<NodePlan> node = plan_node(index, notes);
+  if (node && with_all_apis) {
+    QUORATE_TRY(plan_port(kZookeeperPort + index, "ZooKeeper", node->name, node->zookeeper_port, notes));
+    QUORATE_TRY(plan_port(kTikvPort + index, "TiKV", node->name, node->tikv_port, notes));
+    QUORATE_TRY(plan_port(kTxnPort + index, "TxnKV", node->name, node->txn_port, notes));
+  }
+  return node;
+}
+
+NodePlan plan_chosen_ports(int index, bool with_all_apis, int first_port) {
+  const auto port = [&](int offset) { return static_cast<std::uint16_t>(first_port + index * kPortsOfNode + offset); };
+  NodePlan node{.name = name_of_node(static_cast<std::size_t>(index)), .client_port = port(0), .peer_port = port(1)};
+  if (with_all_apis) {
+    node.zookeeper_port = port(2);
+    node.tikv_port = port(3);
+    node.txn_port = port(4);
+  }
+  return node;
+}
+
+/// The --port with which the cluster began, or 0.
+int chosen_port_of(const std::vector<NodePlan>& nodes) {
+  return nodes[1].client_port == nodes[0].client_port + kPortsOfNode ? nodes[0].client_port : 0;
+}
+
 /// The flag that tells the node of the other members.
 std::string members_argument(const Cluster& cluster, const NodePlan& node) {
   std::vector<std::string> members;
@@ -151,15 +178,22 @@ std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan&
 
 }  // namespace
 
-Result<Cluster> Cluster::open(const std::string& directory, std::vector<std::string> flags, bool with_all_apis,
-                              std::size_t size, std::vector<std::string>& notes) {
+Result<Cluster> Cluster::open(const std::string& directory, const ClusterPlan& plan, std::vector<std::string>& notes) {
+  const std::size_t size = plan.size;
   Result<DevFolder> folder = DevFolder::make_and_lock(directory);
   QUORATE_TRY(folder);
   Cluster cluster(std::move(*folder));
-  cluster.flags_ = std::move(flags);
+  cluster.flags_ = plan.flags;
   std::vector<NodePlan> nodes = cluster.nodes();
   cluster.is_new_ = nodes.empty();
   cluster.old_size_ = nodes.size();
+  const int first_port = cluster.is_new_ ? plan.first_port : chosen_port_of(nodes);
+  if (plan.first_port != 0 && plan.first_port != first_port) {
+    return fail(ErrorCode::invalid, "--port " + std::to_string(plan.first_port) +
+                                        ": the cluster keeps its ports, and n1 has " +
+                                        std::to_string(nodes.front().client_port) +
+                                        "; delete it with `quorate dev reset`, or choose another --data-dir");
+  }
   if (!cluster.is_new_ && (size == 0 || size == nodes.size())) {
     return cluster;
   }
@@ -171,14 +205,12 @@ Result<Cluster> Cluster::open(const std::string& directory, std::vector<std::str
   }
   while (nodes.size() < std::max(size, kLeastNodes)) {
     const int index = static_cast<int>(nodes.size());
-    Result<NodePlan> made = plan_node(index, notes);
+    const bool with_all_apis = plan.with_all_apis || !cluster.is_new_;
+    Result<NodePlan> made = first_port == 0 ? plan_usual_ports(index, with_all_apis, notes)
+                                            : plan_chosen_ports(index, with_all_apis, first_port);
     QUORATE_TRY(made);
-    if (with_all_apis || !cluster.is_new_) {
-      QUORATE_TRY(plan_port(kZookeeperPort + index, "ZooKeeper", made->name, made->zookeeper_port, notes));
-      QUORATE_TRY(plan_port(kTikvPort + index, "TiKV", made->name, made->tikv_port, notes));
-    }
-    if (cluster.is_new_ ? with_all_apis : nodes.front().txn_port != 0) {
-      QUORATE_TRY(plan_port(kTxnPort + index, "TxnKV", made->name, made->txn_port, notes));
+    if (!cluster.is_new_ && nodes.front().txn_port == 0) {
+      made->txn_port = 0;
     }
     made->joins = !cluster.is_new_;
     nodes.push_back(*made);
@@ -211,8 +243,14 @@ Result<pid_t> Cluster::start(const NodePlan& node, bool dies_with_parent) {
   std::error_code no_log;
   const std::uintmax_t log_bytes = std::filesystem::file_size(log, no_log);
   log_begins_[node.name] = no_log ? 0 : log_bytes;
-  return start_process(
-      {node.name, serve_arguments(*this, node, flags_), log, folder_.pid_file(node), dies_with_parent});
+  const std::string faults = folder_.fault_file(node);
+  std::remove(faults.c_str());
+  return start_process({node.name,
+                        serve_arguments(*this, node, flags_),
+                        log,
+                        folder_.pid_file(node),
+                        dies_with_parent,
+                        {std::string(server::FaultFile::kVariable) + "=" + faults}});
 }
 
 Result<bool> Cluster::stop(const NodePlan& node) {
@@ -234,6 +272,10 @@ NodeState Cluster::state(const NodePlan& node) const {
   state.is_leader = metrics && metrics->body.find("\netcd_server_is_leader 1") != std::string::npos;
   state.ready = is_ready(node, kHttpTimeoutMs);
   return state;
+}
+
+server::DevFaults Cluster::faults(const NodePlan& node) const {
+  return running_pid(node) == 0 ? server::DevFaults() : server::DevFaults::read(folder_.fault_file(node));
 }
 
 bool Cluster::answers(const NodePlan& node) const {

@@ -14,6 +14,7 @@
 
 #include "base/result.h"
 #include "dev/folder.h"
+#include "server/faults/fault_file.h"
 
 namespace quorate::dev {
 
@@ -25,14 +26,20 @@ struct NodeState {
   bool is_leader = false;
 };
 
+struct ClusterPlan {
+  std::vector<std::string> flags{};  ///< flags of `quorate serve` for new nodes, which check them
+  bool with_all_apis = false;        ///< a new cluster also serves clients of ZooKeeper and of TiKV
+  std::size_t size = 0;              ///< a smaller cluster grows to it. 0: as it is, or three
+  std::uint16_t first_port = 0;      ///< each node has kPortsOfNode ports from here on. 0: the usual ports
+};
+
+inline constexpr int kPortsOfNode = 10;
+
 class Cluster {
  public:
-  /// Opens the cluster in `directory`, or creates one with the usual ports. If these are in use, it takes others and
-  /// adds a note. New nodes get `flags`, which are flags of `quorate serve`; the nodes themselves check them.
-  /// `with_all_apis`: a new cluster also serves clients of ZooKeeper and of TiKV. `size`: the number of nodes; a
-  /// smaller cluster grows to it. 0: as it is, or three.
-  [[nodiscard]] static Result<Cluster> open(const std::string& directory, std::vector<std::string> flags,
-                                            bool with_all_apis, std::size_t size, std::vector<std::string>& notes);
+  /// Opens the cluster in `directory`, or creates one. If a usual port is in use, it takes another and adds a note.
+  [[nodiscard]] static Result<Cluster> open(const std::string& directory, const ClusterPlan& plan,
+                                            std::vector<std::string>& notes);
   /// `folder` must already list its nodes.
   explicit Cluster(DevFolder folder) : folder_(std::move(folder)) {}
 
@@ -45,11 +52,14 @@ class Cluster {
   [[nodiscard]] std::size_t old_size() const { return old_size_; }
   [[nodiscard]] Result<NodePlan> find(const std::string& name) const;
 
-  /// Starts the node unless it runs. With `dies_with_parent` the kernel kills it when this process ends.
+  /// Starts the node, without faults, unless it runs. With `dies_with_parent` the kernel kills it when this process
+  /// ends.
   [[nodiscard]] Result<pid_t> start(const NodePlan& node, bool dies_with_parent);
   /// Sends SIGTERM, and SIGKILL after ten seconds. Returns false if the node was not running.
   [[nodiscard]] Result<bool> stop(const NodePlan& node);
   [[nodiscard]] NodeState state(const NodePlan& node) const;
+  /// None while the node is down.
+  [[nodiscard]] server::DevFaults faults(const NodePlan& node) const;
   /// True if its HTTP port answers, whether it may serve clients or not.
   [[nodiscard]] bool answers(const NodePlan& node) const;
   /// True if a linearizable read through this node is answered within `timeout_ms`.

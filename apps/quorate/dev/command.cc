@@ -13,6 +13,7 @@
 
 #include "consensus/protocols/protocols.h"
 #include "dev/cluster.h"
+#include "dev/faults.h"
 #include "dev/options.h"
 #include "dev/play.h"
 #include "dev/print.h"
@@ -144,6 +145,25 @@ int start_nodes(Cluster& cluster, const std::vector<NodePlan>& nodes) {
   return 0;
 }
 
+int heal(Cluster& cluster) {
+  const Result<bool> had_faults = end_faults(cluster);
+  if (!had_faults) {
+    return fail_with(had_faults.error().text);
+  }
+  std::vector<NodePlan> down = cluster.nodes();
+  std::erase_if(down, [&](const NodePlan& node) { return cluster.running_pid(node) != 0; });
+  if (!*had_faults && down.empty()) {
+    std::puts("all nodes run, and `quorate dev break` has left no fault");
+    return 0;
+  }
+  if (start_nodes(cluster, down) != 0 || start_all(cluster, false) != 0) {
+    return 1;
+  }
+  print_table(cluster);
+  std::puts("\nWatch: a read at any node now finds every confirmed write, also those that the node had missed.");
+  return 0;
+}
+
 // ---- stopping -------------------------------------------------------------------------------------------
 
 /// Also stops the server of the Play page. Returns how many nodes were running.
@@ -263,8 +283,12 @@ bool has_log(const DevOptions& options) {
 
 int bring_up(const DevOptions& options) {
   std::vector<std::string> notes;
-  Result<Cluster> cluster =
-      Cluster::open(options.directory, options.node_flags, has_log(options), options.nodes, notes);
+  Result<Cluster> cluster = Cluster::open(options.directory,
+                                          {.flags = options.node_flags,
+                                           .with_all_apis = has_log(options),
+                                           .size = options.nodes,
+                                           .first_port = options.port},
+                                          notes);
   if (!cluster) {
     return fail_with(cluster.error().text);
   }
@@ -319,6 +343,13 @@ int change(const DevOptions& options) {
     }
     nodes.push_back(*node);
   }
+  if (options.command == "break") {
+    const Status broken = break_nodes(cluster, options.fault, nodes);
+    return broken ? 0 : fail_with(broken.error().text);
+  }
+  if (options.command == "heal") {
+    return heal(cluster);
+  }
   return options.command == "start" ? start_nodes(cluster, nodes) : stop_nodes(cluster, nodes);
 }
 
@@ -327,7 +358,8 @@ int show_status(const DevOptions& options) {
   if (!folder || folder->nodes().empty()) {
     return no_cluster(options);
   }
-  print_table(Cluster(std::move(*folder)));
+  const Cluster cluster(std::move(*folder));
+  options.format == "json" ? print_as_json(cluster) : print_table(cluster);
   return 0;
 }
 

@@ -145,6 +145,19 @@ class Remover {
   Status outcome_;
 };
 
+std::unexpected<Error> not_ours(const std::string& path, const std::vector<std::string>& names) {
+  std::string shown;
+  for (std::size_t i = 0; i < std::min(names.size(), kNamesShown); ++i) {
+    shown += (i == 0 ? "" : ", ") + names[i];
+  }
+  return fail(ErrorCode::foreign, "'" + path + "' holds files that are not of `quorate dev`: " + shown +
+                                      (names.size() > kNamesShown ? ", ..." : "") +
+                                      ". Nothing was changed. Name a new or an empty folder: --data-dir '" + path +
+                                      "/quorate-dev'");
+}
+
+}  // namespace
+
 Status write_whole(const std::string& path, const std::string& text) {
   const std::string unfinished = path + ".new";
   errno = 0;
@@ -159,19 +172,6 @@ Status write_whole(const std::string& path, const std::string& text) {
   }
   return {};
 }
-
-std::unexpected<Error> not_ours(const std::string& path, const std::vector<std::string>& names) {
-  std::string shown;
-  for (std::size_t i = 0; i < std::min(names.size(), kNamesShown); ++i) {
-    shown += (i == 0 ? "" : ", ") + names[i];
-  }
-  return fail(ErrorCode::foreign, "'" + path + "' holds files that are not of `quorate dev`: " + shown +
-                                      (names.size() > kNamesShown ? ", ..." : "") +
-                                      ". Nothing was changed. Name a new or an empty folder: --data-dir '" + path +
-                                      "/quorate-dev'");
-}
-
-}  // namespace
 
 std::string absolute_path(const std::string& path) {
   std::error_code ignored;
@@ -280,6 +280,7 @@ Result<std::vector<std::string>> DevFolder::remove() {
     remover.node_data(path);
     remover.file(path + ".pid");
     remover.file(path + ".log");
+    remover.file(path + ".faults");
   }
   remover.file(play_file(".pid"));
   remover.file(play_file(".log"));

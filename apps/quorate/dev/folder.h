@@ -5,6 +5,7 @@
 //                         port and peer port; optionally its ports for ZooKeeper's and TiKV's clients, 1 if it
 //                         has joined later, and its port for TiKV's transactional clients
 // n1/  n1.log  n1.pid     for each node: its data directory, its output, its process id
+// n1.faults               the faults of that node, while it has some (faults.h)
 // play.log  play.pid      output and process id of the Play page's server (play.h)
 //
 // Invariants: 1. a folder is used only if it was empty or has the marker file.
@@ -49,6 +50,9 @@ inline constexpr std::size_t kMostNodes = 9;
 /// Removes ".", ".." and a slash at the end.
 [[nodiscard]] std::string absolute_path(const std::string& path);
 
+/// Replaces the file in one step.
+[[nodiscard]] Status write_whole(const std::string& path, const std::string& text);
+
 class DevFolder {
  public:
   /// The folder at `path` if it has the marker file. Creates nothing and waits for no lock.
@@ -63,6 +67,7 @@ class DevFolder {
   [[nodiscard]] std::string data_directory(const NodePlan& node) const { return path_ + "/" + node.name; }
   [[nodiscard]] std::string log_file(const NodePlan& node) const { return path_ + "/" + node.name + ".log"; }
   [[nodiscard]] std::string pid_file(const NodePlan& node) const { return path_ + "/" + node.name + ".pid"; }
+  [[nodiscard]] std::string fault_file(const NodePlan& node) const { return path_ + "/" + node.name + ".faults"; }
 
   [[nodiscard]] std::string play_file(std::string_view ending) const { return path_ + "/play" + std::string(ending); }
 

@@ -9,25 +9,6 @@
 namespace quorate::dev {
 namespace {
 
-constexpr const char* kDevHelp =
-    "quorate dev: three nodes on this machine, real processes with data on disk\n"
-    "\n"
-    "  quorate dev             start them here and print what changes; Ctrl-C ends them all\n"
-    "  quorate dev up          start them in the background (data of an earlier run is kept)\n"
-    "  quorate dev status      which nodes run, and which one leads\n"
-    "  quorate dev env         variables for etcdctl: eval \"$(quorate dev env)\"\n"
-    "  quorate dev start n2    start one node again, or several\n"
-    "  quorate dev stop n2     stop one node with SIGTERM, or several\n"
-    "  quorate dev down        stop all nodes, keep their data\n"
-    "  quorate dev reset       stop all nodes and delete their data (asks; --yes does not)\n"
-    "\n"
-    "  --data-dir DIR          the cluster's folder: a new or an empty one, or one of an earlier run\n"
-    "                          (.quorate-dev)\n"
-    "  --nodes N               3 to 9 nodes; if the cluster has fewer, new ones join it (3)\n"
-    "  --consensus NAME        the protocol of a new cluster, which keeps it; `quorate protocols` lists them\n"
-    "  --phase-1-quorum N      of a new cluster of a protocol with two phases: how many nodes elect,\n"
-    "  --phase-2-quorum M      and how many decide; N + M is more than all nodes (majorities)\n";
-
 struct NodeFlag {
   const char* name;
   std::string value;
@@ -47,30 +28,63 @@ std::string objection_to_flags(const std::string& command, const std::vector<Nod
   return {};
 }
 
+void add_start_flags(CLI::App& command, DevOptions& options, std::vector<NodeFlag>& flags) {
+  command.add_option("--nodes", options.nodes, "3 to 9 nodes; if the cluster has fewer, new ones join it (default: 3)")
+      ->check(CLI::Range(kLeastNodes, kMostNodes));
+  command
+      .add_option(
+          "--port", options.port,
+          "the first port of a new cluster; n1 gets N for etcd's clients and the page, N+1 for peers, N+2 for "
+          "ZooKeeper's clients, N+3 and N+4 for TiKV's; n2 begins at N+10 (default: the usual ports, or free ones)")
+      ->check(CLI::Range(1024, 65'536 - static_cast<int>(kMostNodes) * kPortsOfNode));
+  add_consensus_flag(command, flags[0].value, "the protocol of a new cluster, which keeps it");
+  command.add_option(flags[1].name, flags[1].value,
+                     "in a new cluster with Paxos: how many nodes elect (default: a majority)");
+  command.add_option(flags[2].name, flags[2].value,
+                     "how many nodes decide; both quorums together are more than all nodes");
+}
+
+CLI::Option* add_node_names(CLI::App* command, DevOptions& options, const std::string& meaning) {
+  return command->add_option("NODE", options.node_names, meaning)->type_name("n1|n2|n3");
+}
+
+void add_dev_commands(CLI::App& app, DevOptions& options, std::vector<NodeFlag>& flags) {
+  add_start_flags(*app.add_subcommand("up", "start the nodes in the background; data of an earlier run is kept"),
+                  options, flags);
+  add_format_flag(*app.add_subcommand("status", "which nodes run, which one leads, and what is broken"),
+                  options.format);
+  app.add_subcommand("env", "variables for etcdctl: eval \"$(quorate dev env)\"");
+  CLI::App* const faults =
+      app.add_subcommand("break", "kill the leader, cut links or slow a disk, and say what to watch");
+  faults->require_subcommand(1);
+  faults->add_subcommand("leader", "kill the leader with SIGKILL");
+  add_node_names(faults->add_subcommand("link", "cut a node off from all others; clients still reach it"), options,
+                 "one node or several (default: the leader)");
+  add_node_names(faults->add_subcommand("disk", "make each write to a node's log slow"), options,
+                 "one node or several (default: a follower)");
+  app.add_subcommand("heal", "end all faults, and start the nodes that are down");
+  add_node_names(app.add_subcommand("start", "start nodes again"), options, "such as n2")->required();
+  add_node_names(app.add_subcommand("stop", "stop nodes with SIGTERM"), options, "such as n2")->required();
+  app.add_subcommand("down", "stop all nodes, and keep their data");
+  app.add_subcommand("reset", "stop all nodes, and delete their data")->add_flag("--yes", options.yes, "do not ask");
+}
+
 }  // namespace
 
 std::optional<DevOptions> parse_dev_options(std::span<const std::string> words, int& exit_code) {
   DevOptions options;
   std::vector<NodeFlag> flags = {{"--consensus", ""}, {"--phase-1-quorum", ""}, {"--phase-2-quorum", ""}};
-  CLI::App app("", "quorate dev");
-  class Help final : public CLI::Formatter {
-    std::string make_help(const CLI::App*, std::string, CLI::AppFormatMode) const override { return kDevHelp; }
-  };
-  app.formatter(std::make_shared<Help>());  // must come before the commands, which inherit it
+  CLI::App app("three nodes on this machine, real processes with data on disk", "quorate dev");
   app.require_subcommand(0, 1);
   app.fallthrough();
-  app.add_option("--data-dir", options.directory);
-  app.add_option("--nodes", options.nodes)->check(CLI::Range(kLeastNodes, kMostNodes));
-  for (NodeFlag& flag : flags) {
-    app.add_option(flag.name, flag.value);
-  }
-  for (const char* command : {"up", "status", "env", "down"}) {
-    app.add_subcommand(command);
-  }
-  for (const char* command : {"start", "stop"}) {
-    app.add_subcommand(command)->add_option("NODE", options.node_names)->required();
-  }
-  app.add_subcommand("reset")->add_flag("--yes", options.yes);
+  app.add_option("--data-dir", options.directory,
+                 "the cluster's folder: a new or an empty one, or one of an earlier run")
+      ->capture_default_str();
+  add_dev_commands(app, options, flags);
+  // The next lines come after the commands, which would inherit them.
+  app.footer("Without a command it starts the nodes here, and prints what changes. Ctrl-C ends them all.");
+  app.option_defaults()->group(kFlagsWithoutCommand);
+  add_start_flags(app, options, flags);
   const std::optional<int> ended = parse_command_line(app, words);
   if (ended) {
     exit_code = *ended;
@@ -79,9 +93,15 @@ std::optional<DevOptions> parse_dev_options(std::span<const std::string> words, 
   if (!app.get_subcommands().empty()) {
     options.command = app.get_subcommands().front()->get_name();
   }
+  if (options.command == "break") {
+    options.fault = app.get_subcommand("break")->get_subcommands().front()->get_name();
+  }
   std::string objection = objection_to_flags(options.command, flags);
   if (options.nodes != 0 && !options.command.empty() && options.command != "up") {
     objection = "--nodes is for a start: quorate dev up --nodes " + std::to_string(options.nodes);
+  }
+  if (options.port != 0 && !options.command.empty() && options.command != "up") {
+    objection = "--port is for a new cluster: quorate dev up --port " + std::to_string(options.port);
   }
   if (objection.empty() && options.directory.empty()) {
     objection = "--data-dir needs the path of a folder";

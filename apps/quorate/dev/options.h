@@ -2,6 +2,7 @@
 // The command line of `quorate dev`.
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
@@ -14,9 +15,12 @@ namespace quorate::dev {
 struct DevOptions {
   std::string command;  ///< empty: in the foreground
   std::string directory = kDefaultDirectory;
-  std::vector<std::string> node_names;  ///< the arguments of `start` and `stop`
+  std::vector<std::string> node_names;  ///< the arguments of `start`, `stop` and `break`
   std::vector<std::string> node_flags;  ///< flags of `quorate serve` for a new cluster
   std::size_t nodes = 0;                ///< 0: not given
+  std::uint16_t port = 0;               ///< 0: not given
+  std::string fault;                    ///< of `break`: "leader", "link" or "disk"
+  std::string format;                   ///< of `status`
   bool yes = false;
 };
 

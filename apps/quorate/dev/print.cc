@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <ranges>
 
+#include "codec/json.h"
 #include "consensus/protocols/protocols.h"
 #include "dev/process.h"
 #include "env/posix/data_directory.h"
@@ -14,7 +15,10 @@ namespace {
 
 std::string endpoint_of(const NodePlan& node) { return "127.0.0.1:" + std::to_string(node.client_port); }
 
-/// False if the cluster serves a register of keys and not etcd's API.
+void print_exports(const std::string& endpoints) { std::printf("export ETCDCTL_ENDPOINTS=%s\n", endpoints.c_str()); }
+
+}  // namespace
+
 bool keeps_log(const Cluster& cluster) {
   const auto stored = env_posix::DataDirectory::look(cluster.folder().data_directory(cluster.nodes().front()));
   if (!stored || !stored->has_value()) {
@@ -23,12 +27,6 @@ bool keeps_log(const Cluster& cluster) {
   const consensus::Protocol* protocol = protocols::find((*stored)->who.protocol);
   return protocol == nullptr || protocol->keeps_log();
 }
-
-void print_exports(const std::string& endpoints) {
-  std::printf("export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=%s\n", endpoints.c_str());
-}
-
-}  // namespace
 
 std::string role_of(const NodeState& state) {
   if (state.pid == 0) {
@@ -51,24 +49,45 @@ void print_table(const Cluster& cluster) {
                 state.pid == 0 ? "-" : std::to_string(state.pid).c_str(), role_of(state).c_str(),
                 node.client_url().c_str(), node.peer_url().c_str(), cluster.folder().data_directory(node).c_str());
   }
+  for (const NodePlan& node : cluster.nodes()) {
+    if (const server::DevFaults faults = cluster.faults(node); faults != server::DevFaults()) {
+      std::printf("broken: the %s of %s\n", faults.text().c_str(), node.name.c_str());
+    }
+  }
+}
+
+void print_as_json(const Cluster& cluster) {
+  const auto describe = [&cluster](const NodePlan& node) {
+    const NodeState state = cluster.state(node);
+    const server::DevFaults faults = cluster.faults(node);
+    return json::Object()
+        .text("name", node.name)
+        .number("pid", state.pid)
+        .text("role", role_of(state))
+        .text("client_url", node.client_url())
+        .text("peer_url", node.peer_url())
+        .number("zookeeper_port", node.zookeeper_port)
+        .number("tikv_raw_port", node.tikv_port)
+        .number("tikv_txn_port", node.txn_port)
+        .text("data_dir", cluster.folder().data_directory(node))
+        .flag("link_is_cut", faults.link)
+        .flag("disk_is_slow", faults.disk)
+        .done();
+  };
+  std::puts(json::list(cluster.nodes(), describe).c_str());
 }
 
 void print_what_next(const Cluster& cluster, const std::string& program) {
   std::string endpoints;
   std::string trees;  // the addresses for ZooKeeper's clients
-  pid_t leader = 0;
-  std::string leader_name = "n1";
-  std::string page;  // the page of a node that survives the suggested kill
+  std::string page;   // the page of a node that survives the suggested kill
   for (const NodePlan& node : cluster.nodes()) {
     endpoints += (endpoints.empty() ? "" : ",") + endpoint_of(node);
     if (node.zookeeper_port != 0) {
       trees += (trees.empty() ? "" : ",") + node.zookeeper_address();
     }
     const NodeState state = cluster.state(node);
-    if (state.is_leader) {
-      leader = state.pid;
-      leader_name = node.name;
-    } else if (page.empty() && state.answers) {
+    if (!state.is_leader && page.empty() && state.answers) {
       page = node.client_url();
     }
   }
@@ -82,7 +101,7 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
     std::fflush(stdout);
     return;
   }
-  std::printf("  export ETCDCTL_API=3 ETCDCTL_ENDPOINTS=%s\n", endpoints.c_str());
+  std::printf("  export ETCDCTL_ENDPOINTS=%s\n", endpoints.c_str());
   std::printf("  etcdctl put greeting hello\n");
   std::printf("  etcdctl get greeting\n");
   if (!trees.empty()) {
@@ -101,11 +120,8 @@ void print_what_next(const Cluster& cluster, const std::string& program) {
     }
     std::printf("  %s range split --key-space raw --count 100 && %s range nodes\n", quorate.c_str(), quorate.c_str());
   }
-  if (leader != 0) {
-    std::printf("  kill -9 %-8d                  # the leader, %s; then put again\n", static_cast<int>(leader),
-                leader_name.c_str());
-  }
-  std::printf("  %s start %s\n", program.c_str(), leader_name.c_str());
+  std::printf("  %s break leader    # or link, or disk; it says what to watch\n", program.c_str());
+  std::printf("  %s heal\n", program.c_str());
   std::printf("\nSee the cluster in a browser: %s/ui\n",
               (page.empty() ? cluster.nodes().front().client_url() : page).c_str());
   std::fflush(stdout);

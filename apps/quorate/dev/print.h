@@ -7,11 +7,16 @@
 
 namespace quorate::dev {
 
+/// False if the cluster serves a register of keys and not etcd's API.
+[[nodiscard]] bool keeps_log(const Cluster& cluster);
+
 /// "leader", "follower", "no-leader", "starting" or "down".
 [[nodiscard]] std::string role_of(const NodeState& state);
 
-/// Prints one line for each node: process, role, addresses, data.
+/// Prints one line for each node: process, role, addresses, data. Then the faults.
 void print_table(const Cluster& cluster);
+/// The same as a list of objects.
+void print_as_json(const Cluster& cluster);
 
 /// Prints commands to try. `program`: the command that runs `quorate dev` on this cluster.
 void print_what_next(const Cluster& cluster, const std::string& program);

@@ -63,15 +63,14 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
 }
 
 /// Runs in the child. A successful exec closes the pipe `report`. If exec fails, errno is written to the pipe.
-[[noreturn]] void become_program(std::vector<std::string> arguments, const std::string& log_file, bool dies_with_parent,
-                                 int report) {
-  if (dies_with_parent) {
+[[noreturn]] void become_program(ProcessPlan plan, int report) {
+  if (plan.dies_with_parent) {
     ::prctl(PR_SET_PDEATHSIG, SIGTERM);
     ::setpgid(0, 0);  // so that Ctrl-C goes only to the parent, which stops the nodes in order
   } else {
     ::setsid();
   }
-  const int log = ::open(log_file.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
+  const int log = ::open(plan.log_file.c_str(), O_WRONLY | O_CREAT | O_APPEND, 0600);
   const int null = ::open("/dev/null", O_RDONLY);
   if (log >= 0 && null >= 0) {
     ::dup2(null, STDIN_FILENO);
@@ -80,7 +79,8 @@ std::vector<char*> pointers_to(std::vector<std::string>& words) {
     // Otherwise a pipe or a lock of the caller would stay open as long as the process runs.
     ::close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
     std::vector<std::string> environment = environment_without_etcd();
-    ::execve(arguments[0].c_str(), pointers_to(arguments).data(), pointers_to(environment).data());
+    environment.insert(environment.begin(), plan.variables.begin(), plan.variables.end());
+    ::execve(plan.arguments[0].c_str(), pointers_to(plan.arguments).data(), pointers_to(environment).data());
   }
   const int why = errno;
   (void)!::write(report, &why, sizeof(why));
@@ -100,7 +100,7 @@ Result<pid_t> start_process(ProcessPlan plan) {
   }
   const pid_t pid = ::fork();
   if (pid == 0) {
-    become_program(plan.arguments, plan.log_file, plan.dies_with_parent, report[1]);
+    become_program(plan, report[1]);
   }
   const int fork_error = errno;
   ::close(report[1]);

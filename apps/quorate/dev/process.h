@@ -15,7 +15,8 @@ struct ProcessPlan {
   std::vector<std::string> arguments;  ///< the first one is the path of the program
   std::string log_file;                ///< gets what the process prints
   std::string pid_file;
-  bool dies_with_parent = false;  ///< the kernel stops it when this process ends
+  bool dies_with_parent = false;         ///< the kernel stops it when this process ends
+  std::vector<std::string> variables{};  ///< "NAME=value", in addition to those of this process
 };
 
 /// Waits until the program runs, and returns its process id.

@@ -26,7 +26,7 @@ struct DoctorOptions {
   std::string endpoints = dev::default_endpoints();
   std::vector<std::string> directories;
   client::Security security;
-  bool is_json = false;
+  std::string format;
   int timeout = 5;  ///< seconds
 };
 
@@ -76,18 +76,17 @@ void print_diagnosis(const Diagnosis& diagnosis, bool is_json) {
 int doctor_command(std::span<const std::string> arguments) {
   DoctorOptions options;
   CLI::App app(
-      "a cluster's problems and what to do, the most urgent first; the exit code is 0 if nothing is wrong, 1 "
-      "if "
+      "a cluster's problems and what to do, the most urgent first; the exit code is 0 if nothing is wrong, 1 if "
       "something is, 2 if it could not look",
       std::string(kDoctor));
   app.add_option("--endpoints", options.endpoints,
-                 "host:port of one node or several, separated by commas; the other members are asked too")
+                 "one node or several, separated by commas; the other members are asked too")
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
   add_security_flags(app, options.security);
   app.add_option("--data-dir", options.directories,
                  "look at the data directories of stopped members instead; nothing is changed there");
-  app.add_flag("--json", options.is_json, "print JSON");
+  add_format_flag(app, options.format);
   app.add_option("--timeout", options.timeout, "seconds to wait for a node")
       ->capture_default_str()
       ->check(CLI::Range(1, 3600));
@@ -97,7 +96,7 @@ int doctor_command(std::span<const std::string> arguments) {
   ClusterClient cluster(options.endpoints, options.security, options.timeout * 1000);
   const Diagnosis diagnosis =
       options.directories.empty() ? examine_running(cluster, kLinkTimeout) : examine_stopped(options);
-  print_diagnosis(diagnosis, options.is_json);
+  print_diagnosis(diagnosis, options.format == "json");
   return !diagnosis.findings.empty() ? 1 : diagnosis.not_seen.empty() ? 0 : 2;
 }
 

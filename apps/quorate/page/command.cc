@@ -90,16 +90,18 @@ int ui_command(std::span<const std::string> arguments) {
   client::Security security;
   bool may_write = false;
   CLI::App app("serves the page of a cluster on this machine, with your certificate or user", std::string(kUi));
-  app.add_option("--endpoints", endpoints,
-                 "host:port of one node or several, separated by commas; the other members are asked too")
+  app.add_option("--endpoints", endpoints, "one node or several, separated by commas; the other members are asked too")
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
-  app.add_option("--listen", address, "host:port of this machine; port 0: a free one")->capture_default_str();
+  app.add_option("--listen", address, "an address on loopback; port 0: a free one")
+      ->type_name("[HOST:]PORT")
+      ->capture_default_str();
   app.add_flag("--ui-write", may_write, "the page can also change keys and move the leader, as you may");
   add_security_flags(app, security);
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }
+  address = with_loopback_host(address);
   const std::string host = env_posix::host_of(address);
   if (host != "localhost" && host != "::1" && !host.starts_with("127.")) {
     return complain(kUi, "--listen " + address + ": must be on loopback, as 127.0.0.1:7000; the page has your rights",

@@ -24,15 +24,16 @@ CLI::Option* add_range_id(CLI::App& command, Options& options) {
 
 void add_views(CLI::App& app, Options& options) {
   CLI::App* list = app.add_subcommand("list", "the ranges by key: state, leader, voters, size, load");
-  list->add_option("--from", options.key, "begin with the range of this key");
+  list->add_option("--from", options.key, "begin with the range of this key")->type_name("KEY");
   list->add_option("--limit", options.limit, "at most so many ranges")->check(whole_number());
   CLI::App* show = app.add_subcommand("show", "one range, and what placement does with it and why");
   CLI::Option* id = add_range_id(*show, options);
-  show->add_option("--at", options.key, "the range of this key, in place of an ID")->excludes(id);
+  show->add_option("--at", options.key, "the range of this key, in place of an ID")->type_name("KEY")->excludes(id);
   app.add_subcommand("nodes", "the nodes: state, labels, replicas, leaders, size, load");
   app.add_subcommand("transactions", "the present timestamp, the safe point and what holds it, old locks")
       ->add_option("--release", options.released_hold,
-                   "first release the hold of this name; its owner's reads may then fail");
+                   "first release the hold of this name; its owner's reads may then fail")
+      ->type_name("NAME");
 }
 
 void add_changes(CLI::App& app, Options& options) {
@@ -41,16 +42,20 @@ void add_changes(CLI::App& app, Options& options) {
   split->add_option("--file", options.file, "more keys, one a line; - is the standard input");
   CLI::Option* count = split->add_option("--count", options.count, "the keys that give so many even ranges")
                            ->check(CLI::Range(1U, kMostEvenRanges));
-  split->add_option("--prefix", options.key, "--count divides the keys that begin with this")->needs(count);
+  split->add_option("--prefix", options.key, "--count divides the keys that begin with this")
+      ->type_name("KEY")
+      ->needs(count);
   split->add_flag("--digits", options.uses_digits, "--count divides decimal digits, not all bytes")->needs(count);
   add_range_id(*app.add_subcommand("merge", "merge a small range into its left neighbour"), options)->required();
   CLI::App* move = app.add_subcommand("move", "move a range's replicas or its leader; balancing may move them again");
   add_range_id(*move, options)->required();
-  CLI::Option* from = move->add_option("--from", options.from, "the node that loses its replica");
-  CLI::Option* to = move->add_option("--to", options.to, "the node that gets it")->needs(from);
+  CLI::Option* from = move->add_option("--from", options.from, "the node that loses its replica")->type_name("NODE");
+  CLI::Option* to = move->add_option("--to", options.to, "the node that gets it")->type_name("NODE")->needs(from);
   from->needs(to);
-  move->add_option("--voters", options.voters, "all nodes of the range, separated by commas")->excludes(from);
-  move->add_option("--leader", options.leader, "the voter that shall lead");
+  move->add_option("--voters", options.voters, "all nodes of the range, separated by commas")
+      ->type_name("NODE,...")
+      ->excludes(from);
+  move->add_option("--leader", options.leader, "the voter that shall lead")->type_name("NODE");
 }
 
 void add_repairs(CLI::App& app, Options& options) {
@@ -62,7 +67,8 @@ void add_repairs(CLI::App& app, Options& options) {
   CLI::App* recover =
       app.add_subcommand("recover", "bring back ranges whose majority is lost for good; may lose writes");
   recover->add_option("ID", options.ranges, "only these ranges")->check(whole_number());
-  recover->add_option("--lost", options.lost, "the nodes that will never start again, separated by commas");
+  recover->add_option("--lost", options.lost, "the nodes that will never start again, separated by commas")
+      ->type_name("NODE,...");
   recover->add_flag("--accept-data-loss", options.accepts_loss,
                     "do it; without this flag it only says what may be lost");
   app.add_subcommand("backup", "save all keys to one file: txn at one timestamp, raw range by range")
@@ -147,10 +153,8 @@ int range_main(std::span<const std::string> arguments) {
   app.add_option("--endpoints", endpoints, "the client URL of one node or several, separated by commas")
       ->envname("ETCDCTL_ENDPOINTS")
       ->capture_default_str();
-  app.add_option("-w,--write-out", options.format, "simple or json")
-      ->capture_default_str()
-      ->check(CLI::IsMember({"simple", "json"}));
-  app.add_option("--key-space", key_space, "raw or txn; split, backup and show --at need it if the cluster has both")
+  add_format_flag(app, options.format);
+  app.add_option("--key-space", key_space, "split, backup and show --at need it if the cluster has both")
       ->check(CLI::IsMember({"raw", "txn"}));
   app.add_flag("--hex", options.is_hex, "keys are hexadecimal; otherwise they are text, with \\xNN for any byte");
   app.add_option("--wait", wait_s, "give up after so many seconds without progress")

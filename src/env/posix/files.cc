@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <chrono>
 #include <climits>
+#include <thread>
 #include <utility>
 
 #include <dirent.h>
@@ -197,7 +198,7 @@ class PosixFiles::OpenFile final : public env::File {
       }
     }
     owner_.stats_->written_bytes += bytes;
-    if (owner_.sync_place_.is_loop_for(bytes)) {
+    if (owner_.sync_place_.is_loop_for(bytes) && owner_.write_delay_ == Duration()) {
       write_on_loop(offset, std::move(list), done);
     } else {
       write_on_thread(offset, std::move(list), done);
@@ -260,8 +261,8 @@ class PosixFiles::OpenFile final : public env::File {
 
   void write_on_thread(std::uint64_t offset, std::vector<iovec> list, Callback<Status> done) {
     owner_.syncing_.add([this, poster = owner_.poster_, stats = owner_.stats_, descriptor = descriptor_, alive = alive_,
-                         path = path_, offset, list = std::move(list), done]() mutable {
-      Written written = write_and_sync(*stats, descriptor->get(), path, offset, std::move(list));
+                         path = path_, offset, list = std::move(list), delay = owner_.write_delay_, done]() mutable {
+      Written written = write_and_sync(*stats, descriptor->get(), path, offset, std::move(list), delay);
       poster->post([this, alive, done, written = std::move(written)]() mutable {
         if (*alive) {
           finish(std::move(written), done);
@@ -279,12 +280,13 @@ class PosixFiles::OpenFile final : public env::File {
   }
 
   static Written write_and_sync(FileStats& stats, int descriptor, const std::string& path, std::uint64_t offset,
-                                std::vector<iovec> parts) {
+                                std::vector<iovec> parts, Duration delay = {}) {
     const std::int64_t start = monotonic_nanoseconds();
     stats.writing_since = start;
     int failed = write_all(descriptor, offset, std::move(parts));
     const std::int64_t written_at = monotonic_nanoseconds();
     const bool written = failed == 0;
+    std::this_thread::sleep_for(delay);  // no system call for zero
     if (written && ::fdatasync(descriptor) != 0) {
       failed = errno;
     }

@@ -79,6 +79,8 @@ class PosixFiles final : public env::FileSystem {
   [[nodiscard]] const WriteTimes& write_times() const { return write_times_; }
   /// The longest durable write since the last call. A running write counts with its time so far.
   [[nodiscard]] Duration take_longest_sync();
+  /// Plays a slow disk: each durable write takes so much longer, and runs on the sync thread.
+  void delay_writes(Duration delay) { write_delay_ = delay; }
 
  private:
   class OpenFile;
@@ -91,6 +93,7 @@ class PosixFiles final : public env::FileSystem {
   const std::shared_ptr<FileStats> stats_ = std::make_shared<FileStats>();
   WriteTimes write_times_;
   SyncPolicy sync_place_;
+  Duration write_delay_{};
   WorkerThread syncing_{"log-sync"};
   WorkerThread reading_{"file-read"};
   WorkerThread background_{"file-background"};

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "server/command_line/help.h"
 #include "server/command_line/output.h"
 #include "server/config/flag.h"
 
@@ -130,28 +131,62 @@ std::shared_ptr<client::Login> make_login(const std::string& user, const std::st
                                          colon == std::string::npos ? ask_for_password(name) : user.substr(colon + 1));
 }
 
-/// CLI11 shows its own types in the help, such as "INT:INT in [1 - 3600]=5". This writes "N", and the default in words.
-void simplify_help(CLI::App& command) {
-  for (CLI::Option* option : command.get_options()) {
-    std::string value = option->get_type_name();
-    if (const std::size_t list = value.find('{'); list != std::string::npos) {
-      value = join(split(std::string_view(value).substr(list + 1, value.find('}') - list - 1), ','), "|");
-    } else if (!value.starts_with('[')) {  // "[HOST:PORT]" is our own text
-      value = value.substr(0, value.find(':'));
-    }
-    value = value == "INT" || value == "UINT" || value == "FLOAT" ? "N" : value;
-    if (option->get_option_text().empty()) {
-      option->option_text(value.empty() || !option->nonpositional() ? " " : value);
-    }
-    std::string text = option->get_description();
-    text += option->get_required() && !option->get_positional() ? " (required)" : "";
-    text += option->get_default_str().empty() ? "" : " (default: " + option->get_default_str() + ")";
-    text += option->get_envname().empty() ? "" : " [$" + option->get_envname() + "]";
-    option->description(text);
+/// CLI11 has types such as "INT:INT in [1 - 3600]" and "TEXT:{simple,json}". Any other one is from type_name().
+std::string value_of_option(const CLI::Option& option, const std::string& name) {
+  const std::string type = option.get_type_name();
+  if (const std::size_t list = type.find('{'); list != std::string::npos) {
+    return join(split(std::string_view(type).substr(list + 1, type.find('}') - list - 1), ','), "|");
   }
-  for (CLI::App* subcommand : command.get_subcommands([](const CLI::App*) { return true; })) {
-    simplify_help(*subcommand);
+  const std::string kind = type.substr(0, type.find(':'));
+  if (kind == "TEXT") {
+    return name.starts_with('-') ? value_of_flag(name) : name;
   }
+  return kind == "INT" || kind == "UINT" || kind == "FLOAT" ? "N" : type;
+}
+
+Parameter parameter_of(const CLI::Option& option, const std::string& name) {
+  return {.name = name,
+          .letter = option.get_snames().empty() ? "" : "-" + option.get_snames().front(),
+          .value = option.get_items_expected_max() == 0 ? "" : value_of_option(option, name),
+          .meaning = option.get_description(),
+          .default_text = std::string(trim(option.get_default_str(), "[]")),
+          .variable = option.get_envname(),
+          .group = option.get_group() == "Options" ? "Flags" : option.get_group(),
+          .is_required = option.get_required() && option.get_positional() != name.starts_with('-'),
+          .repeats = option.get_items_expected_max() > 1};
+}
+
+Usage usage_of_app(const CLI::App& app, const Usage* parent = nullptr) {
+  Usage usage{.name = (parent == nullptr ? "" : parent->name + " ") + app.get_name(),
+              .summary = app.get_description(),
+              .notes = app.get_footer(),
+              .needs_command = app.get_require_subcommand_min() > 0};
+  for (const CLI::Option* option : app.get_options()) {
+    if (option->get_positional()) {
+      usage.arguments.push_back(parameter_of(*option, option->get_name(true)));
+    }
+    if (option->nonpositional() && option != app.get_help_ptr() && !option->get_group().empty()) {
+      usage.flags.push_back(parameter_of(*option, "--" + option->get_lnames().front()));
+    }
+  }
+  if (parent != nullptr && app.get_fallthrough()) {
+    for (Parameter flag : parent->flags) {
+      if (flag.group != kFlagsWithoutCommand) {
+        flag.group = flag.group == "Flags" ? "Common flags" : flag.group;
+        usage.flags.push_back(std::move(flag));
+      }
+    }
+  }
+  for (const CLI::App* command : app.get_subcommands([](const CLI::App*) { return true; })) {
+    usage.commands.push_back(usage_of_app(*command, &usage));
+  }
+  return usage;
+}
+
+/// The usage of the subcommand that was typed.
+Usage usage_of_typed(const CLI::App& app, const Usage* parent = nullptr) {
+  const Usage usage = usage_of_app(app, parent);
+  return app.get_subcommands().empty() ? usage : usage_of_typed(*app.get_subcommands().front(), &usage);
 }
 
 }  // namespace
@@ -181,11 +216,30 @@ CLI::Validator above_zero() {
   return CLI::Validator(check, "");
 }
 
+void add_format_flag(CLI::App& command, std::string& format) {
+  command.add_option("-w,--write-out", format, "print text for people, or JSON")
+      ->default_str("simple")
+      ->check(CLI::IsMember({"simple", "json"}));
+  command.add_flag_callback("--json", [&format] { format = "json"; })->group("");
+}
+
+CLI::Option* add_consensus_flag(CLI::App& command, std::string& protocol, const std::string& meaning) {
+  return command.add_option("--consensus,--protocol", protocol, meaning);
+}
+
+std::string with_loopback_host(const std::string& address) {
+  return parse_number(address) ? "127.0.0.1:" + address : address;
+}
+
 void add_security_flags(CLI::App& command, client::Security& security) {
+  command.option_defaults()->group("Connection flags");
   command.add_option("--cacert", security.ca_file, "certificate authorities of the nodes (PEM)")
+      ->type_name("FILE")
       ->envname("ETCDCTL_CACERT");
-  command.add_option("--cert", security.cert_file, "certificate that says who you are (PEM)")->envname("ETCDCTL_CERT");
-  command.add_option("--key", security.key_file, "key of --cert")->envname("ETCDCTL_KEY");
+  command.add_option("--cert", security.cert_file, "certificate that says who you are (PEM)")
+      ->type_name("FILE")
+      ->envname("ETCDCTL_CERT");
+  command.add_option("--key", security.key_file, "key of --cert")->type_name("FILE")->envname("ETCDCTL_KEY");
   command
       .add_flag("--insecure-transport", security.insecure_transport,
                 "use plaintext for endpoints without https://, if there is no --cacert and no --cert")
@@ -195,9 +249,13 @@ void add_security_flags(CLI::App& command, client::Security& security) {
       ->envname("ETCDCTL_INSECURE_SKIP_TLS_VERIFY");
   const auto user = std::make_shared<std::string>();
   const auto password = std::make_shared<std::string>();
-  command.add_option("--user", *user, "while authentication is on: NAME, or NAME:PASSWORD")->envname("ETCDCTL_USER");
+  command.add_option("--user", *user, "while authentication is on: NAME, or NAME:PASSWORD")
+      ->type_name("NAME")
+      ->envname("ETCDCTL_USER");
   command.add_option("--password", *password, "of --user; others on this machine can see it, unlike ETCDCTL_PASSWORD")
+      ->type_name("PASSWORD")
       ->envname("ETCDCTL_PASSWORD");
+  command.option_defaults()->group("Options");
   command.final_callback([user, password, &security] { security.login = make_login(*user, *password); });
 }
 
@@ -216,13 +274,16 @@ std::string nearest_name(std::string_view word, const std::vector<std::string>& 
 }
 
 std::optional<int> parse_command_line(CLI::App& app, std::span<const std::string> words) {
+  if (asks_about_usage(words)) {
+    return answer_about_usage(usage_of_app(app), words);
+  }
   std::vector<std::string> reversed(words.rbegin(), words.rend());
   try {
     app.parse(reversed);
     return std::nullopt;
-  } catch (const CLI::Success& help) {
-    simplify_help(app);
-    return app.exit(help);
+  } catch (const CLI::Success&) {
+    std::fputs(help_text(usage_of_typed(app)).c_str(), stdout);
+    return 0;
   } catch (const CLI::ParseError& error) {
     const CLI::App* command = &app;
     std::string name = app.get_name();

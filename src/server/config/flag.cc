@@ -15,6 +15,7 @@ Flag Flag::require(std::function<bool()> holds, std::string expected) && {
 }
 
 Flag Flag::one_of(std::vector<std::string> values, std::string expected) && {
+  choices = values;
   set = [read = std::move(set), values = std::move(values), expected = std::move(expected)](std::string_view own,
                                                                                             std::string_view value) {
     return std::ranges::count(values, value) == 0 ? bad_value(own, value, expected)

@@ -47,8 +47,9 @@ struct Flag {
   Setter set{};  ///< only for flags that act
   FlagForm form = FlagForm::text;
   FlagEffect effect = FlagEffect::acts;
-  bool is_common = false;    ///< the short help shows it
-  bool comes_first = false;  ///< the flag sets many options, and all other flags have priority
+  bool is_common = false;              ///< the short help shows it
+  bool comes_first = false;            ///< the flag sets many options, and all other flags have priority
+  std::vector<std::string> choices{};  ///< of one_of()
 
   /// Returns this flag with a check: a value is refused unless `holds()` after it was set. `expected` ends the error.
   [[nodiscard]] Flag require(std::function<bool()> holds, std::string expected) &&;

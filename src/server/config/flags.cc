@@ -50,6 +50,9 @@ Status apply_setting(const Setting& setting, std::span<const Flag> flags, Parsed
 
 bool asks_for_help(std::string_view name) { return name == "help" || name == "h" || name == "help-all"; }
 
+/// All commands accept --protocol. It is no variable, because scripts use ETCD_PROTOCOL for "https".
+std::string_view usual_word(std::string_view name) { return name == "protocol" ? "consensus" : name; }
+
 /// Parses "--name=value", "--name value", "-name value" and flags without a value.
 Result<std::vector<Setting>> split_arguments(std::span<const std::string> arguments, std::span<const Flag> flags) {
   std::vector<Setting> given;
@@ -61,9 +64,10 @@ Result<std::vector<Setting>> split_arguments(std::span<const std::string> argume
     word.remove_prefix(word.starts_with("--") ? 2 : 1);
     const std::size_t equals = word.find('=');
     if (equals != std::string_view::npos) {
-      given.push_back({std::string(word.substr(0, equals)), std::string(word.substr(equals + 1))});
+      given.push_back({std::string(usual_word(word.substr(0, equals))), std::string(word.substr(equals + 1))});
       continue;
     }
+    word = usual_word(word);
     Setting argument{std::string(word), "true"};
     const Flag* const flag = find_flag(flags, word);
     if (flag == nullptr && word != kFileFlag && !asks_for_help(word)) {
@@ -187,7 +191,8 @@ std::string long_help(std::span<const Flag> flags) {
     std::string lines;
     for (const Flag& flag : flags) {
       if (flag.effect == effect) {
-        lines += "--" + flag.name + " (" + flag.default_text + ")\n    " + flag.meaning + "\n";
+        lines += "--" + flag.name + (flag.default_text.empty() ? "" : " (" + flag.default_text + ")") + "\n    " +
+                 flag.meaning + "\n";
       }
     }
     return lines.empty() ? lines : head + lines;

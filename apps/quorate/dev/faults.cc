@@ -1,0 +1,192 @@
+#include "dev/faults.h"
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <csignal>
+#include <cstdio>
+#include <fstream>
+#include <thread>
+
+#include "dev/print.h"
+#include "env/posix/system_error.h"
+#include "server/command_line/output.h"
+#include "server/faults/fault_file.h"
+
+namespace quorate::dev {
+namespace {
+
+using server::DevFaults;
+using server::FaultFile;
+
+template <class Condition>
+bool comes_true(Condition holds) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
+  while (!holds()) {
+    if (std::chrono::steady_clock::now() > deadline) {
+      return false;
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
+  }
+  return true;
+}
+
+/// Returns when the node has logged the change.
+Status set_faults(const Cluster& cluster, const NodePlan& node, DevFaults wanted) {
+  const std::string path = cluster.folder().fault_file(node);
+  const DevFaults before = cluster.faults(node);
+  if (wanted == before) {
+    return {};
+  }
+  std::ifstream log(cluster.folder().log_file(node), std::ios::ate);
+  QUORATE_TRY(write_whole(path, wanted.text() + "\n"));
+  std::string news;
+  const bool has_obeyed = comes_true([&] {
+    log.clear();
+    for (std::string line; std::getline(log, line);) {
+      news += line;
+    }
+    return news.contains(FaultFile::kChanged);
+  });
+  if (!has_obeyed) {
+    QUORATE_TRY(write_whole(path, before.text() + "\n"));
+    return fail(ErrorCode::io,
+                node.name + " does not react: it is frozen, or of an older version; stop it and start it again");
+  }
+  return {};
+}
+
+Status break_node(const Cluster& cluster, const std::string& fault, const NodePlan& node) {
+  const pid_t pid = cluster.running_pid(node);
+  if (pid == 0) {
+    return fail(ErrorCode::invalid, node.name + " is down; `quorate dev heal` starts it");
+  }
+  if (fault == "leader") {
+    if (::kill(pid, SIGKILL) != 0) {
+      return std::unexpected(env_posix::system_error("kill " + node.name, errno));
+    }
+    // The kernel closes the ports a moment after the process has gone.
+    comes_true([&] { return cluster.running_pid(node) == 0 && port_is_free(node.client_port); });
+    print_line(node.name + ", the leader, is killed.");
+    return {};
+  }
+  DevFaults faults = cluster.faults(node);
+  (fault == "link" ? faults.link : faults.disk) = true;
+  QUORATE_TRY(set_faults(cluster, node, faults));
+  print_line(node.name + (fault == "link" ? " is cut off from all other nodes. Clients still reach it."
+                                          : " has a slow disk: each write of its log takes " +
+                                                std::to_string(FaultFile::kDiskDelay.count()) + " ms longer."));
+  return {};
+}
+
+/// The nodes that run without a fault.
+std::vector<NodePlan> sound_nodes(const Cluster& cluster) {
+  std::vector<NodePlan> nodes = cluster.nodes();
+  std::erase_if(nodes, [&](const NodePlan& node) {
+    return cluster.running_pid(node) == 0 || cluster.faults(node) != DevFaults();
+  });
+  return nodes;
+}
+
+bool has_linked_majority(const Cluster& cluster) {
+  const auto is_linked = [&](const NodePlan& node) {
+    return cluster.running_pid(node) != 0 && !cluster.faults(node).link;
+  };
+  return 2 * std::ranges::count_if(cluster.nodes(), is_linked) > std::ssize(cluster.nodes());
+}
+
+/// Waits for an election that is under way.
+Result<NodePlan> find_leader(const Cluster& cluster) {
+  if (!keeps_log(cluster)) {
+    return fail(ErrorCode::not_found, "this cluster's protocol has no leader; name a node: quorate dev break link n1");
+  }
+  auto leader = cluster.nodes().end();
+  comes_true([&] {
+    leader = std::ranges::find_if(cluster.nodes(), [&](const NodePlan& node) {
+      return !cluster.faults(node).link && cluster.state(node).is_leader;
+    });
+    return leader != cluster.nodes().end() || !has_linked_majority(cluster);
+  });
+  if (leader == cluster.nodes().end()) {
+    return fail(ErrorCode::not_found, "no node leads; `quorate dev heal` brings a majority back");
+  }
+  return *leader;
+}
+
+Result<NodePlan> find_follower(const Cluster& cluster) {
+  for (const NodePlan& node : sound_nodes(cluster)) {
+    if (!cluster.state(node).is_leader) {
+      return node;
+    }
+  }
+  return fail(ErrorCode::not_found, "no follower is left without a fault; name a node, or run `quorate dev heal`");
+}
+
+void print_step(const std::string& what, const std::string& command) { print_line("  " + what + "\n      " + command); }
+
+void print_what_to_watch(const Cluster& cluster, const std::string& fault, const NodePlan& broken) {
+  const std::string program = command_for(cluster.folder().path());
+  const std::string quorate = program.substr(0, program.rfind(" dev"));
+  const std::vector<NodePlan> sound = sound_nodes(cluster);
+  const NodePlan& other = sound.empty() ? broken : sound.front();
+  const bool has_log = keeps_log(cluster);
+  // etcdctl refuses --endpoints while the variable is set.
+  const auto at = [](const NodePlan& node) {
+    return "ETCDCTL_ENDPOINTS=127.0.0.1:" + std::to_string(node.client_port) + " ";
+  };
+  const std::string write = has_log ? "etcdctl put greeting again" : quorate + " paxos propose key$RANDOM red";
+  print_line("\nWatch:");
+  if (!has_linked_majority(cluster)) {
+    print_step("No majority is left, so writes fail. Nothing that was confirmed is lost:", at(other) + write);
+  } else if (2 * sound.size() <= cluster.nodes().size()) {
+    print_step("Every majority has a slow disk now, so each write waits:", "time " + at(other) + write);
+  } else if (fault == "disk") {
+    print_step("Writes stay fast, because a majority has fast disks. Break more disks, and they wait:",
+               "time " + at(other) + write);
+  } else {
+    print_step("The others are a majority, so writes go on:", at(other) + write);
+  }
+  if (fault == "link") {
+    print_step(broken.name + " alone cannot write:", at(broken) + write);
+  }
+  if (fault == "link" && has_log) {
+    print_step("It answers only reads that may be stale:", at(broken) + "etcdctl get greeting --consistency=s");
+  }
+  print_step(fault == "disk" ? "After a write, the doctor names the disk:" : "The doctor names the missing node:",
+             at(other) + quorate + " doctor");
+  if (has_log) {
+    print_step(fault == "disk" ? "The page plots the time of each disk:" : "The page shows who leads now, and why:",
+               other.client_url() + "/ui");
+  }
+  print_line("\nEnd it with: " + program + " heal");
+}
+
+}  // namespace
+
+Status break_nodes(const Cluster& cluster, const std::string& fault, std::vector<NodePlan> nodes) {
+  if (nodes.empty()) {
+    const Result<NodePlan> chosen = fault == "disk" ? find_follower(cluster) : find_leader(cluster);
+    QUORATE_TRY(chosen);
+    nodes.push_back(*chosen);
+  }
+  for (const NodePlan& node : nodes) {
+    QUORATE_TRY(break_node(cluster, fault, node));
+  }
+  print_what_to_watch(cluster, fault, nodes.front());
+  return {};
+}
+
+Result<bool> end_faults(const Cluster& cluster) {
+  bool had_any = false;
+  for (const NodePlan& node : cluster.nodes()) {
+    if (const DevFaults faults = cluster.faults(node); faults != DevFaults()) {
+      QUORATE_TRY(set_faults(cluster, node, {}));
+      print_line(node.name + " has its " + faults.text() + " back");
+      had_any = true;
+    }
+    std::remove(cluster.folder().fault_file(node).c_str());
+  }
+  return had_any;
+}
+
+}  // namespace quorate::dev

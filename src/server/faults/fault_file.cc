@@ -1,0 +1,34 @@
+#include "server/faults/fault_file.h"
+
+#include <fstream>
+#include <utility>
+
+#include <unistd.h>
+
+namespace quorate::server {
+
+DevFaults DevFaults::read(const std::string& path) {
+  std::string line;
+  if (::access(path.c_str(), F_OK) == 0) {
+    std::getline(std::ifstream(path), line);
+  }
+  return {.link = line.contains("link"), .disk = line.contains("disk")};
+}
+
+FaultFile::FaultFile(std::string path, NodeHome& home, env::Transport& peers, EventLog& log)
+    : path_(std::move(path)), home_(home), log_(log), transport_(peers) {
+  look(0);
+}
+
+void FaultFile::look(std::uint64_t) {
+  constexpr Duration kInterval = std::chrono::milliseconds(100);
+  if (const DevFaults wanted = DevFaults::read(path_); wanted != faults_) {
+    faults_ = wanted;
+    transport_.set_cut(faults_.link);
+    home_.files->delay_writes(faults_.disk ? Duration(kDiskDelay) : Duration());
+    log_.warn(kChanged, {{"faults", faults_.text()}, {"change", std::to_string(++changes_)}});
+  }
+  timer_ = home_.loop->arm(home_.loop->now() + kInterval, Callback<>::to<&FaultFile::look>(this));
+}
+
+}  // namespace quorate::server

@@ -1,0 +1,61 @@
+#pragma once
+// The faults of `quorate dev break`. A node reads them from a file, ten times a second.
+//
+// Invariants:
+// 1. Only a node that was started with the variable kVariable has this object. No flag and no request creates it.
+// 2. A fault loses or delays. It never changes data, and never skips a sync.
+// Owned by the Daemon, on the loop.
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "server/data/node_home.h"
+#include "server/faults/cuttable_transport.h"
+
+namespace quorate::server {
+
+struct DevFaults {
+  bool link = false;  ///< nothing goes to other members, and nothing comes from them
+  bool disk = false;  ///< each write of the log takes FaultFile::kDiskDelay longer
+
+  /// A missing file means no faults.
+  [[nodiscard]] static DevFaults read(const std::string& path);
+  /// The content of the file: "link", "disk", "link and disk" or "none".
+  [[nodiscard]] std::string text() const {
+    return link && disk ? "link and disk" : link ? "link" : disk ? "disk" : "none";
+  }
+  friend bool operator==(const DevFaults&, const DevFaults&) = default;
+};
+
+class FaultFile {
+ public:
+  static constexpr const char* kVariable = "QUORATE_DEV_FAULT_FILE";
+  /// The node logs this when a change has taken effect.
+  static constexpr std::string_view kChanged = "quorate dev has changed the faults of this node";
+  /// More than half of the default election timeout, so that the node reports a slow disk.
+  static constexpr std::chrono::milliseconds kDiskDelay{600};
+
+  /// The references outlive this object.
+  FaultFile(std::string path, NodeHome& home, env::Transport& peers, EventLog& log);
+  ~FaultFile() { home_.loop->cancel(timer_); }
+  FaultFile(const FaultFile&) = delete;
+  FaultFile& operator=(const FaultFile&) = delete;
+
+  /// The node uses this in place of `peers`.
+  [[nodiscard]] env::Transport& transport() { return transport_; }
+
+ private:
+  void look(std::uint64_t);
+
+  const std::string path_;
+  NodeHome& home_;
+  EventLog& log_;
+  CuttableTransport transport_;
+  DevFaults faults_;
+  std::uint64_t changes_ = 0;  ///< in each line of the log, which would leave out an equal line
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace quorate::server
