@@ -154,6 +154,9 @@ Status Daemon::open_services() {
   };
   const auto operator_calls = [this] {
     service::OperatorCalls calls;
+    calls[std::string(kLoadCall)] = {
+        .needs_root = false,
+        .serve = [this](const Buffer&, const service::OperatorCall::Done& done) { done(load_report()); }};
     for (ServiceFront* front : fronts_) {
       front->add_operator_calls(calls);
     }
@@ -286,6 +289,14 @@ history::Reading Daemon::read_syncs() {
 
 health::ServiceReport Daemon::describe_absent(GroupId group) const {
   return describe(group, products_).value_or(NodeEvents::describe_absent(group));
+}
+
+std::string Daemon::load_report() const {
+  std::vector<ServiceLoad> services;
+  for (const ServiceFront* front : fronts_) {
+    front->add_load(services);
+  }
+  return load_as_json(ProcessUse::read(), services);
 }
 
 std::string Daemon::metrics_text() const {

@@ -79,6 +79,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   void end_when_answered(std::uint64_t);
   void leave_loop(std::uint64_t) { loop_.stop(); }
   [[nodiscard]] std::string metrics_text() const;
+  [[nodiscard]] std::string load_report() const;
 
   const ServerOptions& options_;
   const std::span<Product* const> products_;

@@ -7,12 +7,14 @@
 
 #include <functional>
 #include <string>
+#include <vector>
 
 #include "consensus/contract/protocol.h"
 #include "node/node.h"
 #include "server/config/options.h"
 #include "server/data/node_home.h"
 #include "server/logging/event_log.h"
+#include "server/metrics/load.h"
 #include "server/metrics/metrics.h"
 #include "server/ui/question.h"
 #include "service/operator_call.h"
@@ -43,6 +45,7 @@ class ServiceFront {
   virtual void begin_to_stop() = 0;
   [[nodiscard]] virtual bool has_clients() const = 0;
   virtual void add_metrics(Metrics& metrics) const = 0;
+  virtual void add_load(std::vector<ServiceLoad>& /*services*/) const {}
   virtual void add_page_parts(ui::Parts& /*parts*/) const {}
   /// Called after open(). The member serves them on its client port.
   virtual void add_operator_calls(service::OperatorCalls& /*calls*/) {}

@@ -1,10 +1,13 @@
 """The data that visitors of the cluster's page get, tested without a browser."""
 
+import collections
 import json
+import re
 import urllib.error
 import urllib.request
 
 from certificates import Authority
+from etcd_client import Client, pb
 from processes import Cluster, free_ports, wait_for
 from test_auth import add_user, enable, login
 
@@ -28,10 +31,30 @@ def test_only_root_sees_the_tree_while_authentication_is_on(tmp_path):
         wait_for(lambda: ask(node, "znode?path=/")[0] == 200, 60, "everybody sees it")
         root = enable(cluster)
         add_user(root, "u", "r")
+        assert ask(node, "load")[0] == 401
+        assert "memory_bytes" in ask(node, "load", login(node.endpoint, "u"))[1]
         for question in ("znode?path=/", "%7Anode?path=/"):
             assert ask(node, question)[0] in (403, 404)
         assert ask(node, "znode?path=/", login(node.endpoint, "u"))[0] == 403
         wait_for(lambda: "zookeeper" in ask(node, "znode?path=/", root)[1], 60, "root sees it")
+
+
+def test_pages_of_a_folder_have_each_key_once(tmp_path):
+    """Also if its folders are larger than one read, and more than one page may read."""
+    keys = [b"/a/%02d/%d" % (folder, key) for folder in range(27) for key in range(102)]
+    keys += [b"/a/", b"/a/00", b"/a/000", b"/a/\xff/\xff", *(b"/a/k%03d" % key for key in range(250))]
+    with Cluster(tmp_path / "c", size=1, extra_flags=["--max-txn-ops=4000"]) as cluster:
+        node = cluster.start().nodes[0]
+        Client(node.endpoint).txn(pb.TxnRequest(success=[{"request_put": {"key": key}} for key in [*keys, b"/b"]]))
+
+        def listed(prefix, start=""):
+            page = json.loads(ask(node, f"keys?prefix={prefix.hex()}&from={start}")[1])
+            entries = [(bytes.fromhex(one.get("folder") or one["key"]), one.get("count", 1)) for one in page["entries"]]
+            return entries + (listed(prefix, page["next"]) if page["next"] else [])
+
+        assert listed(b"") == [(b"/a/", len(keys)), (b"/b", 1)]
+        assert listed(b"/a/") == sorted(collections.Counter(re.match(rb"/a/[^/]*/?", key)[0] for key in keys).items())
+        assert listed(b"/c") == []
 
 
 def test_a_certificate_only_for_servers(tmp_path_factory):

@@ -6,8 +6,11 @@ does. With --png DIRECTORY it also takes photographs at 1,280 and 360 pixels, to
 """
 
 import argparse
-import itertools
+import collections
+import contextlib
+import math
 import pathlib
+import random
 import re
 import sys
 import tempfile
@@ -18,21 +21,22 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
 from browser import open_tab, set_screen, start_chromium  # noqa: E402
 from etcd_client import Client, grpc  # noqa: E402
-from processes import ROOT, Cluster, wait_for  # noqa: E402
+from kazoo.client import KazooClient  # noqa: E402
+from kazoo.exceptions import KazooException  # noqa: E402
+from processes import ROOT, free_ports, wait_for  # noqa: E402
+from ranges import RangeCluster, RawAndTxnNode  # noqa: E402
+from raw_client import RawClient, TxnClient  # noqa: E402
 
 WIDTH = 1280
+VALUE = b"x" * 200
 
 SERIALIZE = """() => {
 const copy = document.body.cloneNode(true);
-for (const gone of copy.querySelectorAll("noscript, [hidden], #keys, #login, #play")) gone.remove();
-copy.querySelector("#event-list").replaceChildren(...[...copy.querySelectorAll("#event-list li")].slice(0, 8));
+for (const gone of copy.querySelectorAll("noscript, [hidden], #keys, #znodes, #login, #play, footer")) gone.remove();
+copy.querySelector("#event-list").replaceChildren(...[...copy.querySelectorAll("#event-list li")].slice(0, 5));
 return new XMLSerializer().serializeToString(copy);
 }"""
-HEIGHT = """() => {
-const [events] = document.querySelectorAll("#event-list li:nth-child(9)");
-const list = document.getElementById("event-list");
-return Math.ceil(document.getElementById("keys").getBoundingClientRect().top - (events ? list.clientHeight - 8 * 29 : 0)) + 44;
-}"""
+HEIGHT = "Math.ceil(document.getElementById('keys').getBoundingClientRect().top)"
 
 
 def styles():
@@ -41,24 +45,36 @@ def styles():
     return text.partition("@media")[0].replace("&", "&amp;").replace("<", "&lt;")
 
 
-def work(cluster, is_over):
-    """Some writes all the time, and more now and then. After a failure it asks the next node, as client libraries do."""
-    clients = itertools.cycle([Client(node.endpoint) for node in cluster.nodes])
-    client = next(clients)
-    number = 0
-    while not is_over.wait(0.25 if number // 100 % 3 else 0.15):  # so few that their messages can be told apart
-        number += 1
+def writers(cluster, zookeeper):
+    """For each service a function that writes a key. After a failure it asks another node, as client libraries do."""
+    clients = collections.deque(Client(node.endpoint) for node in cluster.nodes)
+    raw, txn = RawClient(cluster), TxnClient(cluster)
+
+    def to_etcd(key):
         try:
-            client.put(f"orders/{number % 400}".encode(), b"x" * 200, timeout=1)
+            clients[0].put(key, VALUE, timeout=1)
         except grpc.RpcError:
-            client = next(clients)
+            clients.rotate()
+
+    def to_zookeeper(key):
+        with contextlib.suppress(KazooException):
+            zookeeper.ensure_path(key.decode())
+            zookeeper.set(key.decode(), VALUE)
+
+    return [(to_etcd, 0.02), (to_zookeeper, 0.06), (lambda key: raw.put(key, VALUE), 0.01), (lambda key: txn.put(key, VALUE), 0.3)]
+
+
+def work(write, pause, is_over):
+    """Some writes all the time, and more now and then."""
+    while not is_over.wait(pause * (1.5 + math.sin(time.monotonic() / 9))):
+        write(b"/orders/%03d" % min(999, abs(int(random.gauss(400, 60)))))
 
 
 def picture(tab, url):
     set_screen(tab, WIDTH, 1600)
     tab.goto(url)
     wait_for(lambda: "leads in term" in tab.content(), 60, "the page shows events")
-    time.sleep(3)
+    time.sleep(40)  # for the lines beside the rates
     body = re.sub(r' tabindex="[-0-9]+"|[ \t]+$', "", tab.evaluate(SERIALIZE), flags=re.M)
     height = tab.evaluate(HEIGHT)
     return (f'<svg xmlns="http://www.w3.org/2000/svg" width="{WIDTH}" height="{height}" viewBox="0 0 {WIDTH} {height}">\n'
@@ -67,10 +83,10 @@ def picture(tab, url):
 
 def photographs(tab, url, folder):
     for width, scheme in ((1280, "light"), (1280, "dark"), (360, "light"), (360, "dark")):
-        set_screen(tab, width, 900, scheme)
+        set_screen(tab, width, 720, scheme)
         tab.goto(url)
         wait_for(lambda: "leads in term" in tab.content(), 60, "the page shows events")
-        time.sleep(3)
+        time.sleep(5)
         tab.screenshot(path=f"{folder}/operate-{width}-{scheme}.png", full_page=True)
 
 
@@ -80,10 +96,17 @@ def main():
     parser.add_argument("--png", help="a folder for photographs")
     options = parser.parse_args()
     is_over = threading.Event()
-    with tempfile.TemporaryDirectory() as folder, Cluster(pathlib.Path(folder) / "c") as cluster:
+    with tempfile.TemporaryDirectory() as folder, RangeCluster(pathlib.Path(folder) / "c", node_type=RawAndTxnNode) as cluster:
+        addresses = [f"127.0.0.1:{port}" for port in free_ports(3)]
+        for node, address in zip(cluster.nodes, addresses):
+            node.extra_flags = [f"--zookeeper-listen={address}"]
         cluster.start().wait_linked()
-        writer = threading.Thread(target=work, args=(cluster, is_over))
-        writer.start()
+        cluster.range("split", "--count", 24, "--prefix", "/orders/", "--digits", "--key-space", "raw")
+        zookeeper = KazooClient(hosts=",".join(addresses))
+        zookeeper.start()
+        threads = [threading.Thread(target=work, args=(*writer, is_over)) for writer in writers(cluster, zookeeper)]
+        for thread in threads:
+            thread.start()
         try:
             time.sleep(options.minutes * 40)
             leader = cluster.leader()
@@ -99,7 +122,9 @@ def main():
                     photographs(tab, url, options.png)
         finally:
             is_over.set()
-            writer.join()
+            for thread in threads:
+                thread.join()
+            zookeeper.stop()
 
 
 if __name__ == "__main__":

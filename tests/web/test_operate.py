@@ -1,19 +1,23 @@
 """The page of a running cluster (/ui) in a real browser, while its leader is killed, and what other sites and users get."""
 
+import contextlib
 import http.client
 import json
 import re
 import subprocess
 import urllib.parse
 
+import grpc
 import pytest
 from browser import findings_of_axe, open_tab, set_screen
 from certificates import Authority
 from etcd_client import Client
 from kazoo.client import KazooClient
+from kazoo.exceptions import KazooException
 from kazoo.security import make_acl
 from processes import BINARY, Cluster, free_ports, wait_for
 from ranges import RangeCluster, RawAndTxnNode
+from raw_client import RawClient, TxnClient
 from test_auth import PASSWORD, add_user, enable, permit
 
 TIMEOUT = 60
@@ -43,7 +47,7 @@ class Operate:
         return field
 
     def press(self, label, within="keys"):
-        self.tab.locator(f"#{within} button", has_text=re.compile(rf"^\s*{re.escape(label)}")).first.click()
+        self.tab.locator(f"#{within} :is(button, a)", has_text=re.compile(rf"^\s*{re.escape(label)}")).first.click()
 
     def log_in(self, name, password=PASSWORD):
         self.type("user", name)
@@ -76,7 +80,7 @@ def test_an_operator_sees_how_a_killed_leader_is_replaced(running, page):
     verdict = page.waits_for("verdict", rf"(n\d) leads, but {first.name} does not answer: 2 of 3 voting members are up")
     page.waits_for("reason", "Reason for the election: the connection to the leader ended")
     page.waits_for("event-list", rf"{verdict[1]}\s+leads in term \d+: the connection to the leader ended")
-    page.waits_for("cards", rf"{first.name}\s+down")
+    page.waits_for("member-rows", rf"{first.name}\s+down")
     page.waits_for("findings", f"member {first.name} does not answer")
     assert "memory lost" not in page.tab.locator("#ring").text_content()
     page.waits_for("event-list", f"member {first.name} does not answer")
@@ -114,7 +118,7 @@ def test_a_tree_without_a_majority_is_not_green_and_a_dead_node_shows_no_leader(
         page.open(f"http://{first.endpoint}/ui")
         page.waits_for("verdict", "leads, but zookeeper has no majority")
         assert page.tab.locator("#state").get_attribute("class") == "bad"
-        page.waits_for("services", "zookeeper: not served, 1 of 3 voters")
+        page.waits_for("services", r"zookeeper\s+not served, 1 of 3 voters")
         page.waits_for("findings", "start n2 and n3 with --zookeeper-listen")
         cluster.nodes[2].kill()
         cluster.nodes[1].kill()
@@ -122,7 +126,7 @@ def test_a_tree_without_a_majority_is_not_green_and_a_dead_node_shows_no_leader(
         assert "`" not in page.text("findings")
         first.kill()
         page.waits_for("verdict", "This node does not answer")
-        assert page.tab.locator("#cards .leads, #ring .node.leader").count() == 0
+        assert page.tab.locator("#members .leads, .light.good, #ring .node.leader").count() == 0
 
 
 def test_the_messages_between_the_members_travel(running, page):
@@ -135,10 +139,103 @@ def test_the_messages_between_the_members_travel(running, page):
     assert drawn.startswith(f"{leader.name}, leader, term ")
 
 
+def test_of_many_messages_a_link_shows_few_and_the_rare_ones(running, page):
+    page.open(f"http://{running.nodes[0].endpoint}/ui")
+    flights = [{"from": 1, "to": 2, "begin": at, "text": "vote?" if at == 450 else "append"} for at in range(1, 901)]
+    kept = page.tab.evaluate("(flights) => import('./traffic.js').then(({ thinOut }) => thinOut(flights, 0))", flights)
+    assert [(one["begin"], one["text"]) for one in kept] == [(300, "append"), (600, "vote?"), (900, "append")]
+
+
+def test_rates_add_up_over_members_and_survive_a_restart(running, page):
+    def member(name, seconds, fast, slow=0):
+        service = {"name": "s", "requests": fast + slow, "errors": slow, "latencies": {"1000": fast, "8000": slow},
+                   "latency_sum_us": 500 * fast + 5500 * slow, "own": {"watches": 2}, "shared": {"sessions": 3}}
+        return {"id": name, "load": {"uptime_ms": 1000 * seconds, "cpu_ms": 250 * seconds, "services": [service]}}
+
+    page.open(f"http://{running.nodes[0].endpoint}/ui")
+    answers = [[member("a", 10, 1000), member("b", 50, 0), member("restarted", 90, 5)],
+               [member("a", 12, 1080), member("b", 52, 10, 10), member("restarted", 1, 7), {"id": "old", "load": None}]]
+    service, first, missing = page.tab.evaluate("""(answers) => import('./load.js').then(({ Load }) => {
+        const load = new Load();
+        answers.forEach((members, at) => load.take(members, at));
+        return [load.ofService('s'), load.ofMember('a'), load.missing];
+    })""", answers)
+    assert [service[name] for name in ("requests", "errors", "mean", "tail")] == [50, 5, 1000, 8000]
+    assert service["figures"] == {"watches": 6, "sessions": 3}
+    assert (first["cpu"], first["requests"], missing) == (0.25, 40, ["old"])
+
+
+def test_keys_have_folders_links_and_differences(tmp_path, page):
+    def changes():
+        return page.tab.locator(".difference :is(del, ins)").all_text_contents()
+
+    with Cluster(tmp_path / "c", size=1) as cluster:
+        client = Client(cluster.start().nodes[0].endpoint)
+        for colour in (b"red", b"green", b"blue"):
+            client.put("/app/a&b é/look".encode(), b'{"size":"1,2","colour":"%s","x":0}' % colour)
+        client.put(b"/app/later", b"")
+        page.open(f"http://{cluster.nodes[0].endpoint}/ui")
+        page.waits_for("key-list", r"^/app/\s+2 keys$")
+        for name in ("/app/", "a&b é/", "look"):
+            page.press(name, "key-list")
+        wait_for(lambda: changes() == ['- "colour":"green",', '+ "colour":"blue",'], TIMEOUT, "the last change")
+        page.tab.get_by_label("Difference from revision").select_option("2")
+        page.tab.reload()
+        wait_for(lambda: changes() == ['- "colour":"red",', '+ "colour":"blue",'], TIMEOUT, "the link has both revisions")
+        assert findings_of_axe(page.tab) == []
+        page.press("Revision 3")
+        page.waits_for("key-count", "at revision 3")
+        page.press("/app/", "key-path")
+        page.waits_for("key-list", r"^a&b é/\s+1 key$")
+        page.tab.go_back()
+        page.waits_for("key-list", "^look")
+
+
+def test_one_screen_says_how_busy_each_service_is(tmp_path, page):
+    def figure(row, title):
+        return page.tab.locator(f"[data-service={row}], [data-member={row}]").locator(f"[data-title='{title}']").text_content()
+
+    def are_above_zero(rows, *titles):
+        return all(re.search("[1-9]", figure(row, title)) for row in rows for title in titles)
+
+    services = ("etcd", "zookeeper", "ranges", "transactions")
+    with RangeCluster(tmp_path / "c", node_type=RawAndTxnNode, consensus="multipaxos") as cluster, contextlib.ExitStack() as stack:
+        for node, port in zip(cluster.nodes, free_ports(3)):
+            node.extra_flags = [f"--zookeeper-listen=127.0.0.1:{port}"]
+        cluster.start().wait_linked()
+        zookeeper = KazooClient(hosts=f"127.0.0.1:{port}", timeout=TIMEOUT)
+        zookeeper.start(timeout=TIMEOUT)
+        stack.callback(zookeeper.stop)
+        zookeeper.create("/secret", acl=[make_acl("ip", "192.0.2.1", all=True)])
+        etcd, raw, txn = Client(cluster.nodes[1].endpoint), RawClient(cluster), TxnClient(cluster)
+        set_screen(page.tab, 1280, 720)
+        page.open(f"http://{cluster.nodes[0].endpoint}/ui")
+
+        def shows_work():
+            with pytest.raises(grpc.RpcError):
+                etcd.put(b"k", b"v", lease=7)
+            with pytest.raises(KazooException):
+                zookeeper.set("/secret", b"v")
+            raw.put(b"k", b"v")
+            txn.put(b"k", b"v")
+            return are_above_zero(services, "Requests/s", "Latency", "99% below") and are_above_zero(services[:2], "Errors/s")
+        wait_for(shows_work, TIMEOUT, "requests of each service, and errors")
+        page.waits_for("services", r"(?s)etcd.*Multi-Paxos.*zookeeper.*ZAB.*1 session.*ranges.*Raft.*transactions.*Raft")
+        wait_for(lambda: are_above_zero(("n1", "n2", "n3"), "Memory", "Uptime") and "%" in figure("n2", "CPU"), TIMEOUT, "the processes")
+        wait_for(lambda: figure("etcd", "Requests/s") == "0", TIMEOUT, "the page's own questions do not count")
+        page.waits_for("event-list", "leads in term")
+        # A busy machine may have findings, which rightly push the rest down.
+        assert page.tab.evaluate("""() => {
+            for (const id of ['problems', 'member-notes', 'gaps', 'load-gaps', 'verdict']) document.getElementById(id).hidden = true;
+            const verdict = 25;
+            return ['services', 'members', 'plots', 'events'].filter((id) => document.getElementById(id).getBoundingClientRect().bottom + verdict > 720);
+        }""") == []
+
+
 def test_keys_and_values_are_text_also_if_they_hold_html(running, page):
     page.open(f"http://{running.nodes[0].endpoint}/ui")
     page.waits_for("key-count", "2 keys at revision")
-    button = page.tab.locator("#key-list button").first
+    button = page.tab.locator("#key-list a").first
     assert HTML in button.inner_text()
     button.press("Enter")
     page.waits_for("key-history", "It was created here")
@@ -156,7 +253,7 @@ def test_everybody_can_use_it(running, page, width, scheme):
     page.open(f"http://{running.nodes[0].endpoint}/ui")
     page.waits_for("event-list", "leads in term")
     page.waits_for("key-count", "2 keys")
-    page.tab.locator("#key-list button").nth(1).press("Enter")
+    page.tab.locator("#key-list a").nth(1).press("Enter")
     page.waits_for("key-history", "hello")
     page.tab.get_by_role("link", name="Play").click()
     assert "quorate sim --serve" in page.tab.locator(":target").inner_text()
@@ -284,6 +381,11 @@ def test_the_tree_shows_what_everybody_may_read(changeable, page):
         page.waits_for("znode-list", r"config\s+live\s+secret")
         page.press("config", "znode-list")
         page.waits_for("znode-about", re.escape(HTML))
+        assert page.tab.url.endswith("#znodes?path=/app/config")
+        page.tab.reload()
+        page.waits_for("znode-about", re.escape(HTML))
+        zookeeper.set("/app/config", b"new")
+        page.waits_for("znode-about", rf"Difference from version 0\s+- {re.escape(HTML)}\s+\+ new")
         assert findings_of_axe(page.tab) == []
         assert page.tab.locator("img").count() == 0
         page.press("app", "znode-path")
@@ -325,8 +427,8 @@ def test_each_user_sees_and_changes_what_he_may(tmp_path, page):
         page.waits_for("verdict", "n1 leads")
         page.waits_for("key-count", "permission denied")
         page.type("prefix", "app/").press("Enter")
-        page.waits_for("key-list", "app/colour")
-        page.press("app/colour")
+        page.waits_for("key-list", "colour")
+        page.press("colour")
         page.waits_for("key-history", "version 1")
         page.tab.locator(".editor textarea").fill("blue")
         page.press("Save")

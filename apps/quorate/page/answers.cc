@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <future>
 #include <utility>
 #include <vector>
 
@@ -15,6 +16,7 @@
 #include "page/key_history.h"
 #include "page/member_answers.h"
 #include "ranges/admin/messages.h"
+#include "server/metrics/load.h"
 #include "service/operator_call.h"
 
 namespace quorate {
@@ -73,6 +75,28 @@ ui::Answer find_problems(ClusterClient& cluster) {
                       .add("not_seen", json::texts(diagnosis.not_seen))
                       .add("not_looked_at", json::texts(diagnosis.not_looked_at))
                       .done()};
+}
+
+/// A member of an older version reports no load, and gets null.
+ui::Answer collect_load(ClusterClient& cluster) {
+  const std::vector<NodeAnswer> answers = cluster.ask_all();
+  if (best_view(answers) == nullptr) {
+    return failure(answers.front().view.error());
+  }
+  const auto ask = [&cluster](const NodeAnswer* member) {
+    const Result<std::string> sent =
+        client::call_node(member->endpoint, service::kInspectMethod,
+                          service::encode_operator_request(server::kLoadCall, ""), kAskTimeoutMs, cluster.security());
+    const Result<std::string> load = sent ? service::decode_operator_answer(*sent) : sent;
+    return json::Object().text("id", hex(member->view->node.id)).add("load", load.value_or("null")).done();
+  };
+  std::vector<std::shared_future<std::string>> members;
+  for (const NodeAnswer& answer : answers) {
+    if (answer.view) {
+      members.push_back(std::async(std::launch::async, ask, &answer).share());
+    }
+  }
+  return {.json = json::Object().add("members", json::list(members, [](const auto& one) { return one.get(); })).done()};
 }
 
 /// Gives null if the member does not serve the key space.
@@ -181,6 +205,9 @@ ui::Answer PageAnswers::answer(const ui::Question& question) const {
     request.set_history_since_ms(std::max<std::int64_t>(number_in(question, "since"), 1));
     return from_members(cluster.ask_all(request), history_as_json);
   }
+  if (question.name == "load") {
+    return collect_load(cluster);
+  }
   if (question.name == "findings") {
     return find_problems(cluster);
   }
@@ -194,8 +221,8 @@ ui::Answer PageAnswers::answer(const ui::Question& question) const {
     KeyReader reader(first_endpoint(), cluster.security(), kOnceTimeoutMs);
     const Result<std::string> found =
         question.name == "keys"
-            ? reader.list({.prefix = std::string(question.parameter("prefix")),
-                           .after = bytes_from_hex(question.parameter("after")),
+            ? reader.list({.prefix = bytes_from_hex(question.parameter("prefix")),
+                           .from = bytes_from_hex(question.parameter("from")),
                            .revision = number_in(question, "revision")})
             : reader.history(bytes_from_hex(question.parameter("key")), number_in(question, "revision"));
     return found ? ui::Answer{.json = *found} : failure(found.error());

@@ -121,6 +121,7 @@ std::string services_as_json(const health::Survey& survey) {
                            .text("leader", report.leader.is_none() ? "" : survey.name_of(report.leader))
                            .number("voters", report.membership.voters.size())
                            .number("working", service.working.size())
+                           .number("alarms", report.alarms.size())
                            .flag("survives_failure", service.survives_failure)
                            .done());
   }

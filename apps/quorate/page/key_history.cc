@@ -60,28 +60,73 @@ json::Object describe_key(const mvccpb::KeyValue& line) {
       .text("lease", line.lease() == 0 ? "" : hex(static_cast<std::uint64_t>(line.lease())));
 }
 
+/// A key or a folder in a list.
+struct ListedName {
+  std::string name;
+  bool is_folder = false;
+  std::int64_t revision = 0;
+  std::int64_t keys_left = 0;  ///< the keys with the list's prefix, from this entry on
+};
+
+/// A slash at the very beginning makes no folder of its own.
+void add_listed_names(const etcdserverpb::RangeResponse& answer, const std::string& prefix,
+                      std::vector<ListedName>& names) {
+  std::int64_t keys_left = answer.count();
+  for (const mvccpb::KeyValue& line : answer.kvs()) {
+    const std::size_t slash = line.key().find('/', std::max<std::size_t>(prefix.size(), 1));
+    const bool is_folder = slash != std::string::npos;
+    const std::string name = is_folder ? line.key().substr(0, slash + 1) : line.key();
+    if (names.empty() || names.back().name != name) {
+      names.push_back({name, is_folder, line.mod_revision(), keys_left});
+    }
+    --keys_left;
+  }
+}
+
+/// The last of `names` is not shown: the next page begins with it.
+std::string listed_names_as_json(const std::vector<ListedName>& names, std::int64_t revision) {
+  std::vector<std::string> entries;
+  for (std::size_t i = 0; i + 1 < names.size(); ++i) {
+    const ListedName& one = names[i];
+    entries.push_back(one.is_folder
+                          ? json::Object()
+                                .text("folder", bytes_to_hex(one.name))
+                                .number("count", one.keys_left - names[i + 1].keys_left)
+                                .done()
+                          : json::Object().text("key", bytes_to_hex(one.name)).number("revision", one.revision).done());
+  }
+  return json::Object()
+      .number("revision", revision)
+      .number("count", names.front().keys_left)
+      .text("next", bytes_to_hex(names.back().name))
+      .add("entries", json::list(entries))
+      .done();
+}
+
 }  // namespace
 
 Result<std::string> KeyReader::list(const KeyList& wanted) const {
   const Result<std::unique_ptr<client::RpcClient>> client = connect(endpoint_, security_, timeout_ms_);
   QUORATE_TRY(client);
-  const std::string begin = wanted.after.empty() ? wanted.prefix : wanted.after + '\0';
+  std::string begin = std::max({wanted.prefix, wanted.from, std::string(1, '\0')});
   etcdserverpb::RangeRequest page;
   page.set_range_end(end_of_prefix(wanted.prefix));
-  page.set_limit(kPageKeys);
+  page.set_limit(kPageKeys + 1);
   page.set_keys_only(true);
-  const auto answer = ask_range(**client, begin.empty() ? std::string(1, '\0') : begin, wanted.revision, page);
-  QUORATE_TRY(answer);
-  std::vector<std::string> keys;
-  for (const mvccpb::KeyValue& line : answer->kvs()) {
-    keys.push_back(describe_key(line).text("key", bytes_to_hex(line.key())).done());
+  std::vector<ListedName> names;
+  std::int64_t revision = wanted.revision;
+  for (int reads = 0; reads < kMostReads && std::ssize(names) <= kPageKeys; ++reads) {
+    const auto answer = ask_range(**client, begin, revision, page);
+    QUORATE_TRY(answer);
+    revision = revision == 0 ? answer->header().revision() : revision;
+    add_listed_names(*answer, wanted.prefix, names);
+    if (!answer->more() || answer->kvs().empty()) {
+      names.emplace_back();
+      break;
+    }
+    begin = names.back().is_folder ? end_of_prefix(names.back().name) : names.back().name + '\0';
   }
-  return json::Object()
-      .number("revision", answer->header().revision())
-      .number("count", answer->count())
-      .flag("more", answer->more())
-      .add("keys", json::list(keys))
-      .done();
+  return listed_names_as_json(names, revision);
 }
 
 Result<std::string> KeyReader::history(const std::string& key, std::int64_t revision) const {

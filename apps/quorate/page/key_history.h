@@ -16,20 +16,22 @@ namespace quorate {
 
 struct KeyList {
   std::string prefix;
-  std::string after;          ///< the last key of the previous page; empty: the first page
+  std::string from;           ///< "next" of the previous page; empty: the first page
   std::int64_t revision = 0;  ///< 0: the current revision
 };
 
 class KeyReader {
  public:
   static constexpr int kPageKeys = 100;
+  static constexpr int kMostReads = 25;  ///< for one page; each large folder costs one
   static constexpr int kMostVersions = 50;
   static constexpr std::size_t kMostValueBytes = 16384;  ///< a longer value is cut off
 
   KeyReader(std::string endpoint, client::Security security, int timeout_ms)
       : endpoint_(std::move(endpoint)), security_(std::move(security)), timeout_ms_(timeout_ms) {}
 
-  /// {"revision", "count", "more", "keys": [{"key", "revision", "created", "version", "lease"}]}
+  /// Keys with a further slash after the prefix are shown as their folder. "next" is empty on the last page.
+  /// {"revision", "count", "next", "entries": [{"key", "revision"} or {"folder", "count"}]}
   [[nodiscard]] Result<std::string> list(const KeyList& wanted) const;
   /// The versions since the key was last created, the newest first, at `revision` (0: now):
   /// {"revision", "versions": [{"revision", "created", "version", "lease", "value", "bytes"}], "ended": why it ends

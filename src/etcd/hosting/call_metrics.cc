@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include "etcd/hosting/metrics.h"
@@ -64,6 +65,27 @@ std::string request_type(const etcd::MethodStats& stats) {
 }
 
 }  // namespace
+
+void add_call_load(ServiceLoad& load, const etcd::Api& api) {
+  const auto add_latencies = [&load](const etcd::TimesBySuccess& times) {
+    for (const Histogram& histogram : times.histograms) {
+      load.add_latencies(histogram);
+    }
+  };
+  add_latencies(api.call_times().read_txns);
+  for (const etcd::MethodStats& stats : api.method_stats()) {
+    const std::string_view name = stats.service.substr(stats.service.rfind('.') + 1);
+    if (name == "KV" || name == "Lease") {
+      add_latencies(stats.requests);
+    } else if (name != "Watch" && name != "Auth" && name != "Lock" && name != "Election") {
+      continue;
+    }
+    load.requests += stats.type == "bidi_stream" ? stats.received : stats.started;
+    if (stats.type == "unary") {  // a stream usually ends by being cancelled
+      load.errors += std::accumulate(stats.handled.begin() + 1, stats.handled.end(), std::uint64_t{0});
+    }
+  }
+}
 
 void add_call_metrics(Metrics& metrics, const etcd::Api& api, bool is_extensive) {
   constexpr std::string_view kRequests = "etcd_server_request_duration_seconds";

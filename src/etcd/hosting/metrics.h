@@ -9,6 +9,7 @@
 #include "etcd/service/kv_service.h"
 #include "group/replica/put_stages.h"
 #include "node/snapshot_counts.h"
+#include "server/metrics/load.h"
 #include "server/metrics/metrics.h"
 
 namespace quorate::server {
@@ -30,6 +31,8 @@ struct EtcdFigures {
 void add_etcd_metrics(Metrics& metrics, const EtcdFigures& figures);
 /// The calls of each gRPC method, and how long requests took.
 void add_call_metrics(Metrics& metrics, const etcd::Api& api, bool is_extensive);
+/// The same for the page. It leaves out the calls with which tools, and the page itself, watch the cluster.
+void add_call_load(ServiceLoad& load, const etcd::Api& api);
 
 /// Adds metrics for the parts of etcd that do not exist here, so that no dashboard panel is empty. They are 0, as in an
 /// etcd that does not use these parts.

@@ -17,6 +17,7 @@
 #include "etcd/http/pages.h"
 #include "etcd/service/auto_compaction.h"
 #include "etcd/service/kv_service.h"
+#include "etcd/service/watch_hub.h"
 #include "node/health/rules.h"
 #include "node/history/sent_messages.h"
 #include "server/listen/client_port.h"
@@ -334,6 +335,17 @@ std::vector<http::ServiceCheck> EtcdService::check_other_services() const {
   }
   checks.erase(checks.begin());
   return checks;
+}
+
+void EtcdService::add_load(std::vector<ServiceLoad>& services) const {
+  ServiceLoad load{.name = name(), .protocol = std::string(context_.protocol.name())};
+  add_call_load(load, *front_end_->api);
+  for (const auto& group : groups_) {
+    load.own["watchers"] += group->service->watches().watcher_count();
+    load.shared["keys"] += group->store->key_count();
+    load.shared["bytes"] += group->store->size_bytes();
+  }
+  services.push_back(std::move(load));
 }
 
 void EtcdService::add_metrics(Metrics& metrics) const {

@@ -37,6 +37,7 @@ class EtcdService final : public HostedService {
   void begin_to_stop() override;
   [[nodiscard]] bool has_clients() const override;
   void add_metrics(Metrics& metrics) const override;
+  void add_load(std::vector<ServiceLoad>& services) const override;
 
  private:
   struct Group;

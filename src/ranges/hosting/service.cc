@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <chrono>
 #include <iterator>
+#include <numeric>
+#include <utility>
 
 #include "ranges/admin/findings.h"
 #include "ranges/hosting/metrics.h"
@@ -77,6 +79,22 @@ void RangesService::add_metrics(Metrics& metrics) const {
     add_transaction_metrics(metrics, *transactions_, self);
   }
   port_->add_metrics(metrics);
+}
+
+void RangesService::add_load(std::vector<ServiceLoad>& services) const {
+  const tikv::CommandCounts& counts = port_->counts();
+  const ranges::Census& census = census_.present();
+  ServiceLoad load{.name = name(),
+                   .protocol = std::string(settings_.key_space.cores.protocol),
+                   .requests = std::accumulate(counts.commands.begin(), counts.commands.end(), std::uint64_t{0}),
+                   .errors = counts.failures,
+                   .own = {{"connections", port_->clients().connection_count()}},
+                   .shared = {{"ranges", census.ranges}, {"bytes", census.size_bytes}}};
+  if (transactions_ != nullptr) {
+    load.own["lock_waiters"] = transactions_->counts().lock_waiters;
+  }
+  load.add_latencies(counts.times);
+  services.push_back(std::move(load));
 }
 
 bool RangesService::is_answering() const { return key_space_.is_answering() || port_->is_answering(); }

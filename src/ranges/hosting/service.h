@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "ranges/admin/calls.h"
 #include "ranges/hosting/settings.h"
@@ -39,6 +40,7 @@ class RangesService final : public HostedService {
   void begin_to_stop() override;
   [[nodiscard]] bool has_clients() const override;
   void add_metrics(Metrics& metrics) const override;
+  void add_load(std::vector<ServiceLoad>& services) const override;
   void add_operator_calls(service::OperatorCalls& calls) override { admin_->add_to(calls); }
 
  private:

@@ -85,6 +85,8 @@ void TikvPort::add_metrics(Metrics& metrics) const {
   }
   metrics.counter("quorate_tikv_failed_commands_total", "Commands that the server could not serve.",
                   static_cast<double>(counts.failures), {space});
+  metrics.histogram("quorate_tikv_command_seconds", "Time of the commands of TiKV's clients, sampled under load.",
+                    counts.times, kNsPerSecond, {space});
   metrics.gauge("quorate_tikv_pending_commands", "Commands that wait for an answer.",
                 static_cast<double>(api_.commands().pending()), {space});
 }

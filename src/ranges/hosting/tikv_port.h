@@ -32,6 +32,7 @@ class TikvPort final : private tikv::Ranges {
 
   [[nodiscard]] bool is_answering() const { return api_.commands().pending() > 0; }
   [[nodiscard]] const ClientListener& clients() const { return clients_; }
+  [[nodiscard]] const tikv::CommandCounts& counts() const { return api_.commands().counts(); }
   void add_metrics(Metrics& metrics) const;
 
  private:

@@ -25,6 +25,10 @@ constexpr int kMostPauses = 20;
 
 constexpr std::size_t kMostFreeSlots = 4096;
 
+// A busy node reads the clock only for one of so many commands. A prime, because clients repeat short patterns.
+constexpr std::uint32_t kCommandsOfSample = 31;
+constexpr std::size_t kFewCommands = 4;
+
 }  // namespace
 
 void Commands::start(const Command& command, Buffer message, rpc::Call& call, Stream* stream, std::uint64_t id) {
@@ -43,6 +47,12 @@ void Commands::start(const Command& command, Buffer message, rpc::Call& call, St
   slot.command = &command;
   slot.message = std::move(message);
   slot.pauses = 0;
+  slot.timed_for = pending_ <= kFewCommands               ? 1
+                   : ++since_sample_ == kCommandsOfSample ? std::exchange(since_sample_, 0U)
+                                                          : 0;
+  if (slot.timed_for != 0) {
+    slot.began = context_.clock.now();
+  }
   slot.can_commit = false;
   if (stream == nullptr) {
     call.owner = &slot;
@@ -257,6 +267,9 @@ void Commands::abandon(std::list<Slot>& slots) {
 }
 
 void Commands::release(Slot& slot) {
+  if (slot.timed_for != 0) {
+    counts_.times.add(context_.clock.now() - slot.began, slot.timed_for);
+  }
   --pending_;
   weight_ -= std::exchange(slot.weight, 0);
   slot.message = {};

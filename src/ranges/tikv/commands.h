@@ -19,6 +19,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/histogram.h"
 #include "net/rpc/server.h"
 #include "ranges/tikv/command.h"
 #include "ranges/tikv/context.h"
@@ -30,6 +31,7 @@ struct CommandCounts {
   std::array<std::uint64_t, kCommandCount> commands{};
   std::map<std::string_view, std::uint64_t> region_errors{{"epoch_not_match", 0}, {"not_leader", 0}};
   std::uint64_t failures = 0;
+  Histogram times{kFineLatencyBounds};  ///< sampled while many commands are in progress
 };
 
 class Commands {
@@ -87,6 +89,8 @@ class Commands {
     bool can_commit = false;
     std::size_t weight = 0;
     int pauses = 0;
+    std::uint32_t timed_for = 0;  ///< the number of commands for which its time counts; 0: `began` is not set
+    Instant began;
     ranges::Ticket ticket = 0;  ///< at most one of these two is set
     env::TimerId timer = 0;
   };
@@ -119,6 +123,7 @@ class Commands {
   std::size_t weight_ = 0;  ///< of the pending commands
   /// Ranges for which a command has waited in vain. While they lack a majority, further commands do not wait.
   std::set<ranges::RangeId> unavailable_;
+  std::uint32_t since_sample_ = 0;
   CommandCounts counts_;
 };
 

@@ -2,7 +2,6 @@
 
 #include <chrono>
 #include <filesystem>
-#include <fstream>
 #include <limits>
 #include <map>
 
@@ -10,8 +9,8 @@
 #include <prometheus/metric_family.h>
 #include <prometheus/text_serializer.h>
 #include <sys/resource.h>
-#include <unistd.h>
 
+#include "server/metrics/load.h"
 #include "server/metrics/open_descriptors.h"
 
 namespace quorate::server {
@@ -88,23 +87,14 @@ void Metrics::histogram(std::string_view name, std::string_view help, const Hist
 }
 
 void Metrics::add_process() {
-  std::ifstream statm("/proc/self/statm");
-  double virtual_pages = 0;
-  double resident_pages = 0;
-  statm >> virtual_pages >> resident_pages;
-  const auto page = static_cast<double>(::sysconf(_SC_PAGE_SIZE));
-  rusage usage{};
-  ::getrusage(RUSAGE_SELF, &usage);
-  const auto seconds = [](const timeval& time) {
-    return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
-  };
+  const ProcessUse use = ProcessUse::read();
   const std::uint64_t descriptors = count_open_descriptors();
   rlimit limit{};
   ::getrlimit(RLIMIT_NOFILE, &limit);
-  gauge("process_resident_memory_bytes", "Resident memory size in bytes.", resident_pages * page);
-  gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", virtual_pages * page);
+  gauge("process_resident_memory_bytes", "Resident memory size in bytes.", static_cast<double>(use.resident_bytes));
+  gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.", static_cast<double>(use.virtual_bytes));
   counter("process_cpu_seconds_total", "Total user and system CPU time spent in seconds.",
-          seconds(usage.ru_utime) + seconds(usage.ru_stime));
+          std::chrono::duration<double>(use.cpu).count());
   std::error_code ignored;
   const auto threads = std::distance(std::filesystem::directory_iterator("/proc/self/task", ignored), {});
   const struct mallinfo2 heap = ::mallinfo2();

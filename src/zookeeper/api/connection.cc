@@ -46,6 +46,13 @@ bool may_be_refused(std::int32_t operation) {
          operation != std::to_underlying(znode::Operation::set_watches_with_persistent);
 }
 
+/// Clients expect some errors in their usual work, for example when they try to take a lock.
+bool is_failure(znode::ErrorCode error) {
+  using enum znode::ErrorCode;
+  return error != ok && error != no_node && error != node_exists && error != bad_version && error != not_empty &&
+         error != no_watcher;
+}
+
 }  // namespace
 
 Connection::Connection(FrontEnd& front_end, rpc::Output& output)
@@ -369,6 +376,9 @@ void Connection::on_answer(const service::ZnodeAnswer& answer) {
   traffic_.latencies.add(latency);
   front_end_.traffic_.latencies.add(latency);
   (is_update ? front_end_.traffic_.updates : front_end_.traffic_.reads).add(latency);
+  if (is_failure(answer.error)) {
+    ++front_end_.traffic_.failed_requests;
+  }
   last_ = {.operation = request.operation,
            .xid = answer.xid < 0 ? last_.xid : answer.xid,
            .zxid = answer.zxid,
@@ -411,7 +421,10 @@ void Connection::on_closed(service::ZnodeClosed why) {
     case ZnodeClosed::session_closed: close_after_output("session_closed", false); break;
     case ZnodeClosed::session_moved: close_after_output("session_moved", false); break;
     case ZnodeClosed::behind: close_after_output("client_has_seen_more", false); break;
-    case ZnodeClosed::unavailable: close_after_output("unavailable", false); break;
+    case ZnodeClosed::unavailable:
+      front_end_.traffic_.failed_requests += in_flight_.size();
+      close_after_output("unavailable", false);
+      break;
     case ZnodeClosed::refused: close_after_output("refused_request", true); break;
   }
 }

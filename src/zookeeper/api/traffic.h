@@ -62,6 +62,7 @@ struct ServerTraffic : Traffic {
   std::uint64_t throttle_waits = 0;        ///< requests that had to wait in the request throttle
   std::uint64_t throttled_requests = 0;    ///< requests that waited too long in the throttle, and failed
   std::uint64_t dropped_requests = 0;      ///< requests whose connection ended while they waited in the throttle
+  std::uint64_t failed_requests = 0;       ///< refused, or lost with the leader; "no node" and the like are answers
   std::uint64_t failed_authentications = 0;
   std::uint64_t failed_handshakes = 0;        ///< failed TLS handshakes
   std::uint64_t expired_without_session = 0;  ///< connections whose client did not say anything

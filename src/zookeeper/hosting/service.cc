@@ -127,6 +127,7 @@ Status ZookeeperService::open() {
   QUORATE_TRY(protocol);
   QUORATE_TRY(check_weights_fit(**protocol, context_.node.identity()));
   group_ = zookeeper_group_of(**protocol);
+  protocol_ = (*protocol)->name();
   const node::GroupSpec spec{.id = group_, .cores = (*protocol)->cores, .has_weights = true};
   const service::GroupContext place = context_.node.place_of(spec);
   quorum_sizes_ = place.config.quorum_sizes;
@@ -349,6 +350,19 @@ void ZookeeperService::add_broken_connections(Metrics& metrics) const {
     metrics.gauge("quorate_zookeeper_broken_connection_limit_bytes", "The limit for that size.",
                   static_cast<double>(broken.limit), labels);
   }
+}
+
+void ZookeeperService::add_load(std::vector<ServiceLoad>& services) const {
+  const zookeeper::ServerReport report = front_end_->protocol.report_numbers();
+  ServiceLoad load{.name = name(),
+                   .protocol = protocol_,
+                   .requests = report.traffic.latencies.count,
+                   .errors = report.traffic.failed_requests,
+                   .own = {{"watches", report.tree.watches}},
+                   .shared = {{"sessions", report.tree.sessions}, {"znodes", report.tree.nodes - 1}}};
+  load.add_latencies(report.traffic.reads.times);
+  load.add_latencies(report.traffic.updates.times);
+  services.push_back(std::move(load));
 }
 
 void ZookeeperService::add_metrics(Metrics& metrics) const {

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "env/posix/entropy.h"
 #include "server/hosted_service.h"
@@ -40,6 +41,7 @@ class ZookeeperService final : public HostedService {
   void begin_to_stop() override;
   [[nodiscard]] bool has_clients() const override;
   void add_metrics(Metrics& metrics) const override;
+  void add_load(std::vector<ServiceLoad>& services) const override;
   void add_page_parts(ui::Parts& parts) const override;
 
  private:
@@ -61,6 +63,7 @@ class ZookeeperService final : public HostedService {
   const ServiceContext context_;
   const ZookeeperSettings& settings_;
   GroupId group_;
+  std::string protocol_;
   quorum::PhaseSizes quorum_sizes_;
   Duration recovery_{};  ///< how long it took to load the tree from disk
   env_posix::SystemEntropy entropy_;

@@ -1,71 +1,118 @@
-// Lists keys, and shows every version of one. Keys and values are bytes: bytes that are no text are shown in
-// hexadecimal.
+// Lists keys in folders, and shows every version of one. The window's address says what is shown, so each view has a link.
+// Keys and values are bytes: bytes that are no text are shown in hexadecimal.
 
-import { $, make, shown as textOf, toHex, whole } from "./make.js";
+import { $, count, make, shown as textOf, toHex } from "./make.js";
 import { ask, change } from "./ask.js";
+import { showDifference } from "./difference.js";
+import { linkTo, linked, onLink, pathOf, replaceLinks } from "./links.js";
 
-let wanted = { prefix: "", revision: "" };
-let last = null; // the last key of the list
+const SLASH = toHex("/");
+
+let view = {}; // as in links.js: prefix, revision, key, and the revisions `from` and `to` that are compared
 let mayWrite = false;
 
+const numberIn = (hex = "") => textOf(hex).replace(/\D/g, "");
+const linkWith = (values) => linkTo("keys", { prefix: view.prefix, revision: view.revision, ...values });
+
+/// The folders that contain a key, from the top down. A slash at the very beginning makes none.
+const foldersOf = (key) => ["", ...(key.match(/../g) || []).flatMap((byte, i) => (i && byte === SLASH ? [key.slice(0, 2 * i + 2)] : []))];
+
+/// Returns null after a failure, and if somebody has gone on meanwhile.
 async function attempt(place, question) {
+  const asked = view;
   try {
-    return await question();
+    const answer = await question();
+    return asked === view ? answer : null;
   } catch (error) {
-    place.replaceChildren(make("span", { class: "refused" }, error.message.replace(/^etcdserver: /, "")));
+    if (asked === view) place.replaceChildren(make("span", { class: "refused" }, error.message.replace(/^etcdserver: /, "")));
     return null;
   }
 }
 
-async function more(after) {
-  const answer = await attempt($("key-count"), () => ask("keys", { ...wanted, after }));
-  if (!answer) return;
-  last = answer.keys.at(-1)?.key || null;
-  $("key-list").querySelector(".more")?.remove();
-  $("key-list").append(
-    ...answer.keys.map((one) => make("li", {}, make("button", { type: "button", "data-key": one.key, onclick: (event) => choose(event.currentTarget, one.key) }, textOf(one.key), make("small", {}, `revision ${one.revision}`)))),
-    ...(answer.more ? [make("li", { class: "more" }, make("button", { type: "button", onclick: () => more(last) }, "More"))] : []),
-  );
-  if (!after) $("key-count").textContent = `${whole(answer.count)} ${answer.count === 1 ? "key" : "keys"} at revision ${wanted.revision || answer.revision}`;
+function entry({ key, revision, folder, count: keys }) {
+  const name = textOf((folder || key).slice(foldersOf(view.prefix).at(-1).length) || key);
+  const link = folder ? { href: linkWith({ prefix: folder }), class: "folder" } : { href: linkWith({ key }), "data-key": key, "aria-current": key === view.key && "true" };
+  return make("li", {}, make("a", link, make("span", {}, name), " ", make("small", {}, folder ? count(keys, "key") : `revision ${revision}`)));
 }
 
-export function showKeys() {
-  wanted = { prefix: $("prefix").value, revision: $("revision").value.replace(/\D/g, "") };
-  $("key-list").replaceChildren();
-  $("key-history").replaceChildren();
-  return more("");
+async function list(from = "") {
+  const asked = view;
+  const earlier = from ? [...$("key-list").querySelectorAll("li:not(.more)")] : [];
+  const answer = await attempt($("key-count"), () => ask("keys", { prefix: view.prefix, revision: numberIn(view.revision), from }));
+  if (asked !== view) return;
+  const more = answer?.next ? [make("li", { class: "more" }, make("button", { type: "button", onclick: () => list(answer.next) }, "More"))] : [];
+  replaceLinks($("key-list"), [...earlier, ...(answer?.entries.map(entry) || []), ...more]);
+  $("key-list").dataset.shows = linkWith({});
+  if (answer && !from) $("key-count").textContent = `${count(answer.count, "key")} at revision ${answer.revision}`;
 }
 
-async function choose(button, key) {
-  for (const other of $("key-list").querySelectorAll("[aria-pressed]")) other.removeAttribute("aria-pressed");
-  button.setAttribute("aria-pressed", "true");
-  const answer = await attempt($("key-history"), () => ask("key", { key, revision: wanted.revision }));
-  if (!answer) return;
-  $("key-history").replaceChildren(
-    make("h3", {}, textOf(key)),
-    ...(mayWrite && !wanted.revision && answer.versions.length ? [editor(key, answer.versions[0])] : []),
-    make(
-      "ol",
-      {},
-      ...answer.versions.map((one) =>
-        make(
-          "li",
-          {},
-          make("p", {}, `Revision ${one.revision}, version ${one.version}${one.lease ? `, lease ${one.lease}` : ""}, ${whole(one.bytes)} bytes`),
-          make("pre", { tabindex: "0", "aria-label": `Value at revision ${one.revision}` }, textOf(one.value) || " ", one.value.length < 2 * one.bytes ? "…" : ""),
-        ),
-      ),
-    ),
-    make("p", { class: "end" }, `${answer.ended[0].toUpperCase()}${answer.ended.slice(1)}.`),
+/// Any two versions can be chosen; at first the last two. A link may name a revision that is older than all in `versions`.
+async function comparison(versions) {
+  const result = make("div");
+  const choice = (hex, usual) => {
+    const chosen = Number(numberIn(hex)) || usual.revision;
+    return make("select", {}, ...[...new Set([...versions.map((one) => one.revision), chosen])].map((revision) => new Option(revision, revision, false, revision === chosen)));
+  };
+  const [from, to] = [choice(view.from, versions[1] || versions[0]), choice(view.to, versions[0])];
+  const valueAt = async ({ value: revision }) => versions.find((one) => `${one.revision}` === revision) || (await ask("key", { key: view.key, revision })).versions[0] || { value: "", bytes: 0 };
+  const show = async () => {
+    const pair = await attempt(result, () => Promise.all([from, to].map(valueAt)));
+    if (pair) result.replaceChildren(...showDifference(...pair));
+  };
+  const choices = make("p", {}, make("label", {}, "Difference from revision", from), " ", make("label", {}, "to", to));
+  choices.addEventListener("change", () => {
+    history.replaceState(null, "", linkWith({ key: view.key, from: toHex(from.value), to: toHex(to.value) }));
+    show();
+  });
+  await show();
+  return [choices, result];
+}
+
+const describeVersion = (one) =>
+  make(
+    "li",
+    {},
+    make("p", {}, make("a", { href: linkWith({ key: view.key, revision: toHex(one.revision) }) }, `Revision ${one.revision}`), `, version ${one.version}${one.lease ? `, lease ${one.lease}` : ""}, ${count(one.bytes, "byte")}`),
+    make("pre", { tabindex: "0", "aria-label": `Value at revision ${one.revision}` }, textOf(one.value) || " ", one.value.length < 2 * one.bytes ? "…" : ""),
   );
+
+async function showVersions() {
+  const { key, revision, from } = view;
+  const parts = await attempt($("key-history"), async () => {
+    if (!key) return [];
+    const { versions, ended } = await ask("key", { key, revision: numberIn(revision) });
+    return [
+      make("h3", {}, textOf(key)),
+      ...(mayWrite && !revision && versions.length ? [editor(key, versions[0])] : []),
+      ...(versions.length > (from ? 0 : 1) ? await comparison(versions) : []),
+      make("ol", {}, ...versions.map(describeVersion)),
+      make("p", { class: "end" }, `${ended[0].toUpperCase()}${ended.slice(1)}.`),
+    ];
+  });
+  if (parts) replaceLinks($("key-history"), parts);
+}
+
+/// Shows what the window's address names. With `keepsList`, choosing a key does not load its folder again.
+export function showKeys(keepsList = false) {
+  view = linked("keys") || {};
+  view.prefix ??= foldersOf(view.key || "").at(-1);
+  $("prefix").value = textOf(view.prefix);
+  $("revision").value = numberIn(view.revision);
+  const folders = foldersOf(view.prefix);
+  replaceLinks($("key-path"), pathOf(folders.map((prefix, i) => [i ? textOf(prefix.slice(folders[i - 1].length)) : "All keys", linkWith({ prefix })])));
+  for (const link of $("key-list").querySelectorAll("[data-key]")) link.ariaCurrent = link.dataset.key === view.key ? "true" : null;
+  const isListed = keepsList && view.key && $("key-list").dataset.shows === linkWith({});
+  return Promise.all([isListed || list(), showVersions()]);
+}
+
+function go(values) {
+  history.pushState(null, "", linkTo("keys", values));
+  return showKeys();
 }
 
 /// Carries a change out, and shows what is there then.
 async function apply(place, name, parameters) {
-  if ((await attempt(place, () => change(name, parameters))) === null) return;
-  await showKeys();
-  const button = [...$("key-list").querySelectorAll("button")].find((one) => one.dataset.key === parameters.key);
-  if (button) await choose(button, parameters.key);
+  if (await attempt(place, () => change(name, parameters))) await go(name === "put" ? { key: parameters.key } : { prefix: view.prefix });
 }
 
 /// Fields to change a key, of which the user sees this version.
@@ -97,5 +144,7 @@ $("new-key").addEventListener("submit", async (event) => {
 });
 $("key-form").addEventListener("submit", (event) => {
   event.preventDefault();
-  showKeys();
+  const typed = $("prefix").value;
+  go({ prefix: typed === textOf(view.prefix || "") ? view.prefix : toHex(typed), revision: toHex($("revision").value) });
 });
+onLink("keys", () => showKeys(true));

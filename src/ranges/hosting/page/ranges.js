@@ -1,7 +1,7 @@
 // The map of ranges over nodes: a row for each node, and the keys from left to right. Neighbouring ranges share a column.
 // It shows one key space at a time.
 
-import { $, bytes, draw, make, whole } from "./make.js";
+import { $, bytes, count, draw, make, whole } from "./make.js";
 import { ask } from "./ask.js";
 
 const COLUMN_PX = 7;
@@ -13,7 +13,6 @@ let spaces = []; // the key spaces that the member serves; null: not known yet
 let part = { first: 0, count: 0 }; // the ranges that are shown; a count of 0 means all
 let map = null;
 
-const count = (number, word) => `${whole(number)} ${word}${number === 1 ? "" : "s"}`;
 const chosen = () => Math.min(Number($("range-column").value), map.columns.length - 1);
 
 /// A bar in each column, as one path. `height` gives 0 to 1; what is not 0 stays visible.
@@ -90,7 +89,7 @@ async function findSpaces() {
 async function askForMap(asked) {
   if (spaces === null) await findSpaces();
   if (!spaces?.length) return null;
-  const width = $("range-map").querySelector("svg")?.clientWidth || $("members").clientWidth * 0.75;
+  const width = $("range-map").querySelector("svg")?.clientWidth || $("state").clientWidth * 0.3; // a low guess, before the first map
   return ask("ranges", { ...asked, space: $("range-space").value, columns: Math.max(20, Math.floor(width / COLUMN_PX)) });
 }
 

@@ -4,7 +4,7 @@ import { $, clock, draw, list, make } from "./make.js";
 import { all, colourOf, range } from "./hour.js";
 import { timeAxis } from "./plots.js";
 
-const LANE = 24;
+const LANE = 19;
 const BOTTOM = 18;
 const MOST_LINES = 60;
 /// The most important first: of signs that would cover each other, that one is drawn. The list has all.
@@ -65,8 +65,8 @@ function drawLanes(members, width, time) {
     const to = x(Math.min(reign.end, time.to));
     const name = names.get(reign.leader) || "?";
     return [
-      draw("rect", { x: from, y: 4, width: Math.max(2, to - from - 1), height: LANE - 8, rx: 3, class: `reign c${colourOf(name)}` }),
-      to - from > 34 ? draw("text", { x: from + 6, y: 17, class: "on-reign" }, name) : null,
+      draw("rect", { x: from, y: 1, width: Math.max(2, to - from - 1), height: LANE - 3, rx: 3, class: `reign c${colourOf(name)}` }),
+      to - from > 34 ? draw("text", { x: from + 6, y: 13, class: "on-reign" }, name) : null,
     ];
   });
   const lanes = members.flatMap((member, i) => {
@@ -77,7 +77,7 @@ function drawLanes(members, width, time) {
       ...signsOf(member, x).map((sign) => draw("text", { x: sign.x, y: y + 5, "text-anchor": "middle", class: `mark ${sign.kind}` }, SIGNS[sign.kind] || "?")),
     ];
   });
-  return draw("svg", { width, height, viewBox: `0 0 ${width} ${height}`, "aria-hidden": "true" }, draw("text", { x: 0, y: 17, class: "name" }, "leader"), ...[...bars, ...lanes, ...marks].filter(Boolean));
+  return draw("svg", { width, height, viewBox: `0 0 ${width} ${height}`, "aria-hidden": "true" }, draw("text", { x: 0, y: 13, class: "name" }, "leader"), ...[...bars, ...lanes, ...marks].filter(Boolean));
 }
 
 /// "n1 leads in term 7", but "n1: the disk is slow"

@@ -21,6 +21,16 @@ function fill(element, attributes, children) {
   return element;
 }
 
+/// A cell of a table. In a narrow window it shows the title of its column itself.
+export const cell = (title, ...content) => make("td", { "data-title": title }, ...content);
+
+/// Fills a table's body. Equal cells stay, so a link in them keeps the focus, and a click is not lost.
+export function setRows(body, rows) {
+  const isAlike = rows.length === body.rows.length && rows.every((row, i) => row.cells.length === body.rows[i].cells.length && row.cloneNode().isEqualNode(body.rows[i].cloneNode()));
+  if (!isAlike) return body.replaceChildren(...rows);
+  rows.forEach((row, i) => [...row.cells].forEach((one, j) => one.isEqualNode(body.rows[i].cells[j]) || body.rows[i].cells[j].replaceWith(one)));
+}
+
 /// The parts of a text, with what stands between backticks as code.
 export const withCode = (text) => text.split("`").map((part, i) => (i % 2 ? make("code", {}, part) : part));
 
@@ -39,6 +49,14 @@ export function shown(hex) {
 }
 
 export const whole = (number) => Number(number).toLocaleString("en");
+
+/// "1 key", "2,000 keys"
+export const count = (number, one, many = `${one}s`) => `${whole(number)} ${number === 1 ? one : many}`;
+
+export const rate = (number) => (number > 0 && number < 9.95 ? Math.max(number, 0.1).toFixed(1) : whole(Math.round(number)));
+
+/// A dash for a value that is not known.
+export const orDash = (value, asText) => (value === undefined ? "–" : asText(value));
 
 export function bytes(count) {
   const units = ["B", "KiB", "MiB", "GiB", "TiB"];

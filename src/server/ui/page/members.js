@@ -1,9 +1,10 @@
-// The state of the cluster in one sentence, its figures, and a card for each member.
+// The state of the cluster in one sentence, and a row for each member.
 
-import { $, bytes, clock, list, make, span, whole } from "./make.js";
+import { $, bytes, cell, clock, list, make, orDash, rate, setRows, span, whole } from "./make.js";
 import { change } from "./ask.js";
+import { load } from "./load.js";
 
-let before = null; // the answer before, for rates
+let before = null; // the last answer
 let mayMove = false;
 let findings = 0;
 
@@ -11,6 +12,9 @@ const nameOf = (cluster, id) => cluster.members.find((member) => member.id === i
 
 /// A member whose clients use a unix socket cannot be asked from here. Then the word of the others counts.
 export const isUp = (member) => member.answers || (!member.can_be_asked && member.linked);
+
+/// It runs, but the leader has no connection to it. Only a leader reports `match`.
+export const isCutOff = (member) => member.answers && !member.linked && member.match !== undefined;
 
 /// How bad it is, and the sentence. It is good only if no rule has found anything.
 function judge(cluster) {
@@ -28,9 +32,6 @@ function judge(cluster) {
   if (findings) return ["warn", `${leader} leads, and all members answer. ${findings === 1 ? "One thing needs" : `${findings} things need`} attention.`];
   return ["good", `${leader} leads, and all members answer.`];
 }
-
-const describeService = (service) =>
-  `${service.name}: ${service.serves ? `${service.leader} leads` : "not served"}${service.voters ? `, ${service.working} of ${service.voters} voters` : ""}.`;
 
 function showVerdict(cluster) {
   const [kind, sentence] = judge(cluster);
@@ -51,67 +52,59 @@ function reason(cluster) {
   return `It leads ${since}, in term ${cluster.term}.${cluster.leader_cause ? ` Reason for the election: ${cluster.leader_cause}.` : ""}`;
 }
 
-function writesPerSecond(cluster) {
-  const passed = before ? (cluster.at - before.at) / 1000 : 0;
-  return passed > 0 && cluster.commit >= before.commit ? whole(Math.round((cluster.commit - before.commit) / passed)) : "–";
-}
-
-function showFigures(cluster, leases) {
-  const answering = cluster.members.filter((member) => member.answers);
-  const newest = answering.reduce((one, other) => (other.revision > one.revision ? other : one));
-  const figures = [
-    ["Log entries a second", writesPerSecond(cluster)],
-    ["Revision", whole(newest.revision)],
-    ["Keys", whole(newest.keys)],
-    ["Leases", leases === null ? "–" : whole(leases)],
-    ["Watchers", whole(answering.reduce((sum, member) => sum + member.watchers, 0))],
-    ["Database", bytes(Math.max(...answering.map((member) => member.database_bytes)))],
-  ];
-  $("figures").replaceChildren(...figures.map(([name, value]) => make("div", {}, make("dt", {}, name), make("dd", {}, value))));
-}
-
 function stateOf(member) {
   if (!member.started) return ["off", "never started"];
   if (!isUp(member)) return ["off", member.linked ? "not reached from here" : "down"];
+  if (isCutOff(member)) return ["off", "cut off"];
   if (member.not_ready) return ["off", "not ready"];
   return member.role === "leader" ? ["leads", "leader"] : ["", member.role === "voter" ? "follower" : member.role];
 }
 
 function lagOf(cluster, member) {
-  if (member.match === undefined || !member.answers) return null;
+  if (!member.match || !member.answers) return null;
   const behind = Math.max(0, cluster.commit - member.match);
-  return behind === 0 ? "up to date" : `${whole(behind)} ${behind === 1 ? "entry" : "entries"} behind`;
+  return behind === 0 ? "up to date" : `${whole(behind)} behind`;
 }
 
 /// The page of that member itself: also a way on when this node does not answer any more.
-function placeOf(member) {
+function linkTo(member) {
   const url = member.client_urls.find((one) => /^https?:\/\//.test(one));
-  const text = member.endpoint || url || "";
-  return make("p", { class: "place" }, url && member.answers ? make("a", { href: `${url}/ui`, rel: "noreferrer" }, text) : text);
+  return url && member.answers ? make("a", { href: `${url}/ui`, rel: "noreferrer" }, member.endpoint || url) : url || member.peer_urls.join(", ");
 }
 
-function card(cluster, member) {
+function row(cluster, member) {
   const [kind, state] = stateOf(member);
-  const rows = member.answers
-    ? [
-        ["Log", lagOf(cluster, member)],
-        ["Committed", whole(member.commit)],
-        ["Applied", whole(member.applied)],
-        ["Database", bytes(member.database_bytes) + (member.quota_bytes ? ` of ${bytes(member.quota_bytes)}` : "")],
-        ["Disk free", member.disk_bytes ? `${bytes(member.disk_free_bytes)} of ${bytes(member.disk_bytes)}` : null],
-        ["Watchers", whole(member.watchers)],
-        ["Version", member.version],
-      ]
-    : [["Peer URL", member.peer_urls.join(", ")]];
-  rows.push(["In ZooKeeper's tree", member.zookeeper]); // only if weights decide there, or it has observers
+  const busy = member.answers ? load.ofMember(member.id) : {};
+  const share = (part, all) => (all ? make("span", { title: `of ${bytes(all)}` }, bytes(part), make("small", {}, ` (${Math.round((100 * part) / all)}%)`)) : orDash(part, bytes));
+  const indexes = member.answers && `committed ${whole(member.commit)}, applied ${whole(member.applied)}, revision ${whole(member.revision)}`;
   return make(
-    "li",
-    { class: `card ${kind}`, "data-member": member.name },
-    make("h3", {}, member.name, " ", make("span", { class: "state" }, state)),
-    placeOf(member),
-    make("dl", {}, ...rows.filter(([, value]) => value).map(([name, value]) => make("div", {}, make("dt", {}, name), make("dd", {}, value)))),
-    ...[...(member.not_ready ? [member.not_ready] : []), ...(member.warnings || [])].map((text) => make("p", { class: "warning" }, text)),
+    "tr",
+    { class: kind, "data-member": member.name },
+    make("th", { scope: "row" }, member.name),
+    cell("State", make("span", { class: "state" }, state)),
+    cell("Log", make("span", { title: indexes }, lagOf(cluster, member) || orDash(member.commit, (index) => `at ${whole(index)}`))),
+    cell("Requests/s", orDash(busy.requests, rate)),
+    cell("CPU", orDash(busy.cpu, (cores) => `${Math.round(cores * 100)}%`)),
+    cell("Memory", orDash(busy.memory, bytes)),
+    cell("Uptime", orDash(busy.uptime, span)),
+    cell("Database", share(member.database_bytes, member.quota_bytes)),
+    cell("Disk free", member.disk_bytes ? share(member.disk_free_bytes, member.disk_bytes) : "–"),
+    cell("Election timeout", orDash(member.election_timeout_ms, (ms) => `${whole(ms)} ms`)),
+    cell("Version", member.version || "–"),
+    cell("Address", linkTo(member)),
   );
+}
+
+/// The facts that only some members have. Members with the same one share a line.
+function notesOf(members) {
+  const lines = (textsOf, kind) => {
+    const texts = new Set(members.flatMap(textsOf).filter(Boolean));
+    return [...texts].map((text) => make("li", { class: kind }, `${list(members.filter((one) => textsOf(one).includes(text)).map((one) => one.name))}: ${text}`));
+  };
+  return [
+    ...lines((member) => [member.not_ready, ...(member.warnings || [])], "warning"),
+    ...lines((member) => [member.zookeeper && `${member.zookeeper} in ZooKeeper's tree`], null), // only with weights or observers
+  ];
 }
 
 /// The voters that could lead. The list stays as it is while nothing changes, because somebody may be choosing.
@@ -134,25 +127,22 @@ $("move").addEventListener("submit", async (event) => {
   $("moved").textContent = await change("lead", { member: $("new-leader").value }).then(() => "Done.", (error) => error.message.replace(/^etcdserver: /, ""));
 });
 
-export function showCluster(cluster, leases) {
+export function showCluster(cluster) {
   showVerdict(cluster);
-  $("services").textContent = cluster.services.map(describeService).join(" ");
   $("reason").textContent = reason(cluster);
   $("from").textContent = `seen from ${nameOf(cluster, cluster.asked)}`;
-  showFigures(cluster, leases);
   const members = cluster.members.toSorted((one, other) => one.name.localeCompare(other.name, "en", { numeric: true }));
-  $("cards").replaceChildren(...members.map((member) => card(cluster, member)));
+  setRows($("member-rows"), members.map((member) => row(cluster, member)));
+  $("member-notes").replaceChildren(...notesOf(members));
   offerLeaders(cluster);
   before = cluster;
 }
 
 /// The node does not answer: what is shown is old.
 export function showSilence(text) {
-  $("services").textContent = "";
-  for (const card of $("cards").children) {
-    card.className = "card off";
-    card.querySelector(".state").textContent = "unknown";
-  }
+  for (const row of $("member-rows").rows) row.className = "off";
+  for (const light of document.querySelectorAll(".light")) light.className = "light";
+  for (const state of document.querySelectorAll("td .state, .light")) state.textContent = "unknown";
   $("state").className = "bad";
   $("verdict").textContent = text;
   $("reason").textContent = before ? `What you see is from ${clock(before.at)}.` : "";

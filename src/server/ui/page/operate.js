@@ -3,18 +3,23 @@
 import { $ } from "./make.js";
 import { ask, isLoggedIn, logIn, logOut } from "./ask.js";
 import { allowMoves, noteFindings, showCluster, showSilence } from "./members.js";
+import { scrollToLinked } from "./links.js";
 import { showFindings } from "./findings.js";
-import { leases, since, take } from "./hour.js";
+import { since, take } from "./hour.js";
+import { load } from "./load.js";
+import { showServices } from "./services.js";
 import { showPlots } from "./plots.js";
 import { noteLeader, showEvents } from "./events.js";
 import { followMessages, forgetMembers, showMembers } from "./traffic.js";
 import { allowChanges, showKeys } from "./keys.js";
 import { followRanges, lookForRanges } from "./ranges.js";
-import { showZnode } from "./znodes.js";
+import { followZnode, showZnode } from "./znodes.js";
 
 const QUESTIONS = [
   { every: 1000, ask: askCluster },
   { every: 1000, ask: followMessages },
+  { every: 2000, ask: async () => load.take((await ask("load")).members, Date.now()) },
+  { every: 2000, ask: followZnode },
   { every: 2000, ask: followRanges },
   { every: 5000, ask: async () => showHour(await ask("history", { since: since() })) },
   { every: 20000, ask: askFindings },
@@ -24,7 +29,8 @@ let condition = ""; // who leads, who answers, and what is wrong
 
 async function askCluster() {
   const cluster = { ...(await ask("cluster")), at: Date.now() };
-  showCluster(cluster, leases);
+  showCluster(cluster);
+  showServices(cluster);
   showMembers(cluster);
   noteLeader(cluster.leader);
   const now = JSON.stringify([cluster.leader, cluster.problems.map((one) => one.kind), cluster.members.map((member) => member.answers)]);
@@ -60,7 +66,7 @@ function onFailure(error) {
 
 function showLogin(isNeeded) {
   const wasNeeded = !$("login").hidden;
-  for (const section of document.querySelectorAll("main > section")) {
+  for (const section of document.querySelectorAll("main section")) {
     if (!["problems", "ranges", "znodes", "play"].includes(section.id)) section.hidden = (section.id === "login") !== isNeeded;
   }
   if (isNeeded) $("problems").hidden = $("ranges").hidden = $("znodes").hidden = true;
@@ -85,15 +91,17 @@ async function learnAbilities() {
     $("rights").textContent = "This page can change the cluster, with your rights.";
   }
   $("znodes").hidden = $("to-znodes").hidden = !znodes;
-  if (znodes) await showZnode("/");
+  if (znodes) await showZnode();
 }
 
 async function enter() {
   showLogin(false);
   lookForRanges();
-  for (const question of QUESTIONS) question.ask().catch(onFailure);
+  const answers = QUESTIONS.map((question) => question.ask().catch(onFailure));
   await learnAbilities().catch(onFailure);
   await showKeys();
+  await Promise.all(answers); // they change the height of the page
+  scrollToLinked();
 }
 
 $("login").querySelector("form").addEventListener("submit", async (event) => {

@@ -3,14 +3,14 @@
 import { $, clock, draw, latency, make, whole } from "./make.js";
 import { SAMPLE, all, colourOf, range } from "./hour.js";
 
-const HEIGHT = 130;
-const LEFT = 52;
+const HEIGHT = 140;
+const LEFT = 48;
 const BOTTOM = 18;
 
 const PLOTS = [
-  { title: "Disk: longest write of the log", value: (sample) => sample.longest_sync || null, text: latency, isLatency: true },
-  { title: "Network: longest round trip to a member", value: (sample) => Math.max(0, ...Object.values(sample.round_trips)) || null, text: latency, isLatency: true },
-  { title: "Committed log entries a second", value: (sample) => sample.committed / (SAMPLE / 1000), text: (value) => whole(Math.round(value)), isLatency: false },
+  { title: "Disk: longest write", value: (sample) => sample.longest_sync || null, text: latency, isLatency: true },
+  { title: "Network: longest round trip", value: (sample) => Math.max(0, ...Object.values(sample.round_trips)) || null, text: latency, isLatency: true },
+  { title: "Commits a second in etcd's log", value: (sample) => sample.committed / (SAMPLE / 1000), text: (value) => whole(Math.round(value)), isLatency: false },
 ];
 
 /// Latencies differ by powers of ten, so their axis is logarithmic.
@@ -29,8 +29,8 @@ function scaleOf(plot, highest) {
 
 export function timeAxis(width, { from, to }, height) {
   const x = (at) => LEFT + ((at - from) / (to - from)) * (width - LEFT - 4);
-  const most = (width - LEFT) / 60;
-  const step = [1, 2, 5, 10, 20, 30].find((minutes) => (to - from) / (minutes * 60e3) <= most) * 60e3;
+  const most = Math.max(1, (width - LEFT) / 50);
+  const step = [1, 2, 5, 10, 20, 30, 60].find((minutes) => (to - from) / (minutes * 60e3) <= most) * 60e3;
   const marks = [];
   for (let at = Math.ceil(from / step) * step; at <= to; at += step) {
     marks.push(draw("text", { x: Math.min(Math.max(x(at), LEFT + 14), width - 16), y: height - 4, "text-anchor": "middle" }, clock(at).slice(0, 5)));
@@ -96,7 +96,7 @@ export function showPlots() {
   const isNow = slider.value === slider.max;
   const moment = isNow ? time.to : time.from + (slider.value / slider.max) * (time.to - time.from);
   $("moment-time").textContent = isNow ? "now" : clock(moment);
-  const columns = place.clientWidth >= 900 ? 3 : 1;
+  const columns = place.clientWidth >= 600 ? 3 : 1;
   const width = Math.floor((place.clientWidth - 20 * (columns - 1)) / columns);
   if (width > 100) place.replaceChildren(...PLOTS.map((plot) => drawPlot(plot, width, time, moment)));
 }

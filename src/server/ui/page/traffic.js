@@ -1,14 +1,14 @@
 // The members in a circle, and the messages between them, as on the page Play. A message needs less than a millisecond, so
 // it is shown slower than it was. The page asks once a second; what came in that second travels in the next.
 
-import { $, whole } from "./make.js";
+import { $, make, whole } from "./make.js";
 import { ask } from "./ask.js";
-import { isUp } from "./members.js";
+import { isCutOff, isUp } from "./members.js";
 import { Ring } from "./ring.js";
 
-const TRAVEL_MS = 700;
+const TRAVEL_MS = 900;
 const DELAY_MS = 1100; // a little more than the time between two questions
-const MOST = 300; // on their way at once
+const SLOT_MS = 300; // a link shows one message of this time in each direction, so that none covers another
 
 const isStill = matchMedia("(prefers-reduced-motion: reduce)");
 const colors = new Map();
@@ -16,10 +16,10 @@ const colorOf = (term) => {
   if (!colors.has(term)) colors.set(term, `t${1 + (colors.size % 7)}`);
   return colors.get(term);
 };
-const ring = new Ring($("ring"), ({ node }) => node && $("cards").querySelector(`[data-member="${CSS.escape(members[node - 1].name)}"]`)?.scrollIntoView({ block: "center" }), colorOf);
+const ring = new Ring($("ring"), ({ node }) => node && $("member-rows").querySelector(`[data-member="${CSS.escape(members[node - 1].name)}"]`)?.scrollIntoView({ block: "center" }), colorOf);
 
 let members = [];
-let flights = []; // by the time when they begin
+let flights = [];
 const seen = new Map(); // for each member, the number of its last message, and of all
 let isMoving = false;
 
@@ -34,13 +34,35 @@ export function showMembers(cluster) {
     term: `${member.term ?? 0}`,
     memory: { state: "", log: [] },
   }]));
-  ring.draw({ count: members.length, cut: [], slow: [], nodes }, null, () => 0);
+  const leader = members.findIndex((member) => member.id === cluster.leader) + 1;
+  const cut = members.flatMap((member, i) => (isCutOff(member) ? [[leader, i + 1]] : []));
+  ring.draw({ count: members.length, cut, slow: [], nodes }, null, () => 0);
 }
 
 /// The node that serves the page does not answer, so nothing is known of the others.
 export function forgetMembers() {
   const nodes = Object.fromEntries(members.map((member, i) => [i + 1, { name: member.name, up: true, role: "unknown", term: "0", memory: { state: "", log: [] } }]));
   if (members.length) ring.draw({ count: members.length, cut: [], slow: [], nodes }, null, () => 0);
+}
+
+/// Elections and refusals are rare, and tell most. Heartbeats and commit notifications tell least.
+const interestOf = ({ text }) => (/vote|prepare|promise|epoch|refused|rejected|snapshot/.test(text) ? 2 : /^(heartbeat|commit)/.test(text) ? 0 : 1);
+
+/// Keeps the most interesting message of each link and slot, and lets it begin with the slot. One that travels stays.
+export function thinOut(all, now) {
+  const kept = new Map();
+  for (const flight of all) {
+    const begin = Math.ceil(flight.begin / SLOT_MS) * SLOT_MS;
+    const slot = `${flight.from} ${flight.to} ${begin}`;
+    if (!kept.has(slot) || (begin > now && interestOf(flight) > interestOf(kept.get(slot)))) kept.set(slot, { ...flight, begin });
+  }
+  return [...kept.values()];
+}
+
+/// The same messages as text: one for each link.
+function listMessages() {
+  const byLink = new Map(flights.toSorted((one, other) => interestOf(one) - interestOf(other)).map((one) => [`${members[one.from - 1]?.name} → ${members[one.to - 1]?.name}`, one.text]));
+  $("last-messages").replaceChildren(...[...byLink].sort().map(([link, text]) => make("li", { title: text }, make("b", {}, link), " ", text)));
 }
 
 /// Takes what the members have sent since the last question.
@@ -62,14 +84,15 @@ export async function followMessages() {
       if (to) flights.push({ id: `${from}.${number}`, from, to, text, begin, term: `${members[from - 1].term ?? 0}` });
     }
   }
-  flights.sort((one, other) => one.begin - other.begin);
-  $("traffic").textContent = `${whole(Math.round(count))} messages a second${count > 100 ? ", of which some are shown" : ""}. Dot: heartbeat. Box: log entries. ?: request. ✓ and ✗: answers.`;
+  flights = thinOut(flights, now);
+  listMessages();
+  $("traffic").textContent = `${whole(Math.round(count))} messages a second for etcd's log; some are shown. Dot: heartbeat. Box: log entries. ?: request. ✓ and ✗: answers.`;
   if (!isMoving && flights.length) requestAnimationFrame(move);
 }
 
 function move(now) {
   flights = flights.filter((flight) => now - flight.begin < TRAVEL_MS);
-  const present = flights.filter((flight) => flight.begin <= now).slice(0, MOST);
+  const present = flights.filter((flight) => flight.begin <= now && (!isStill.matches || now - flight.begin < SLOT_MS));
   for (const flight of present) flight.part = isStill.matches ? 0.5 : (now - flight.begin) / TRAVEL_MS;
   ring.drawMessages(present, [], null);
   isMoving = flights.length > 0;

@@ -1,50 +1,74 @@
-// Walks through the part of ZooKeeper's tree that everybody may read.
+// Walks through the part of ZooKeeper's tree that everybody may read. Each node has a link.
+// The tree keeps no old versions. So the page follows the open node, and compares it with the version that it saw before.
 
-import { $, clock, make, shown, whole } from "./make.js";
+import { $, clock, count, make, shown, toHex } from "./make.js";
 import { ask } from "./ask.js";
+import { showDifference } from "./difference.js";
+import { linkTo, linked, onLink, pathOf, replaceLinks } from "./links.js";
 
 const REFUSALS = { no_node: "There is no such node.", no_auth: "Its access list does not let everybody read it." };
 const join = (path, name) => `${path === "/" ? "" : path}/${name}`;
+const linkOf = (path) => linkTo("znodes", { path: toHex(path) });
 
-let path = "/";
+let open = null; // {path, node, earlier}: the last answer, and the last one with another version
 
-function wayTo(place) {
-  const names = place.split("/").filter(Boolean);
-  const steps = [["/", "/"], ...names.map((name, i) => [name, `/${names.slice(0, i + 1).join("/")}`])];
-  return steps.map(([name, to], i) => make("button", { type: "button", onclick: () => showZnode(to), "aria-current": i === steps.length - 1 && "location" }, name));
+const showRefusal = (text) => $("znode-about").replaceChildren(make("h3", {}, open.path), make("p", { class: "refused" }, text));
+
+/// Returns null after a failure, and if somebody has gone on meanwhile.
+async function read(after) {
+  const asked = open;
+  const node = await ask("znode", { path: asked.path, after }).catch((error) => {
+    asked.node = null;
+    if (asked === open) showRefusal(error.message);
+  });
+  return (asked === open && node) || null;
 }
 
-async function more(place, after) {
-  const node = await ask("znode", { path: place, after });
-  if (place !== path) return null; // somebody has gone on meanwhile
-  const last = node.children.at(-1);
-  const list = $("znode-list");
-  list.querySelector(".more")?.remove();
-  list.append(...node.children.map((name) => make("li", {}, make("button", { type: "button", onclick: () => showZnode(join(place, name)) }, name))));
-  if (last && list.children.length < node.child_count) list.append(make("li", { class: "more" }, make("button", { type: "button", onclick: () => more(place, last) }, "More")));
-  return node;
+function listChildren(node, earlier = []) {
+  const items = [...earlier, ...node.children.map((name) => make("li", {}, make("a", { href: linkOf(join(open.path, name)) }, name)))];
+  const more = () => read(node.children.at(-1)).then((next) => next && listChildren(next, items));
+  const hasMore = node.children.length && items.length < node.child_count;
+  replaceLinks($("znode-list"), [...items, ...(hasMore ? [make("li", { class: "more" }, make("button", { type: "button", onclick: more }, "More"))] : [])]);
 }
 
-export async function showZnode(place) {
-  path = place;
-  $("znode-path").replaceChildren(...wayTo(place));
-  $("znode-list").replaceChildren();
-  const about = $("znode-about");
-  try {
-    const node = await more(place, "");
-    if (!node) return;
-    const facts = [
-      `Version ${node.version}, ${whole(node.child_count)} ${node.child_count === 1 ? "child" : "children"}, ${whole(node.bytes)} bytes`,
-      node.modified ? `Changed on ${new Date(node.modified).toLocaleDateString("en-GB")} at ${clock(node.modified)}` : null,
-      node.owner ? `Ephemeral: it goes with session 0x${node.owner}` : null,
-    ];
-    about.replaceChildren(
-      make("h3", {}, place),
-      ...(node.error
-        ? [make("p", { class: "refused" }, REFUSALS[node.error])]
-        : [...facts.filter(Boolean).map((text) => make("p", {}, text)), node.bytes ? make("pre", { tabindex: "0", "aria-label": `Data of ${place}` }, shown(node.data), node.data.length < 2 * node.bytes ? "…" : "") : ""]),
-    );
-  } catch (error) {
-    about.replaceChildren(make("p", { class: "refused" }, error.message));
-  }
+function describe({ path, node, earlier }) {
+  if (node.error) return showRefusal(REFUSALS[node.error]);
+  const facts = [
+    `Version ${node.version}, ${count(node.child_count, "child", "children")}, ${count(node.bytes, "byte")}`,
+    node.modified ? `Changed on ${new Date(node.modified).toLocaleDateString("en-GB")} at ${clock(node.modified)}` : null,
+    node.owner ? `Ephemeral: it goes with session 0x${node.owner}` : null,
+  ];
+  const valueOf = ({ data, bytes }) => ({ value: data, bytes });
+  $("znode-about").replaceChildren(
+    make("h3", {}, path),
+    ...facts.filter(Boolean).map((text) => make("p", {}, text)),
+    node.bytes ? make("pre", { tabindex: "0", "aria-label": `Data of ${path}` }, shown(node.data), node.data.length < 2 * node.bytes ? "…" : "") : "",
+    ...(earlier ? [make("p", {}, `Difference from version ${earlier.version}`), ...showDifference(valueOf(earlier), valueOf(node))] : []),
+  );
 }
+
+async function refresh() {
+  const node = await read("");
+  const before = open.node;
+  if (!node || JSON.stringify(node) === JSON.stringify(before)) return;
+  if (before?.error || before?.created !== node.created) open.earlier = null;
+  else if (before.version !== node.version) open.earlier = before;
+  open.node = node;
+  if (before?.children.join("/") !== node.children.join("/")) listChildren(node);
+  describe(open);
+}
+
+/// Listing very many children costs the member time, so such a node is read only once.
+export async function followZnode() {
+  if (open && linked("znodes") && !(open.node?.child_count > open.node?.children.length)) await refresh();
+}
+
+/// Shows the node that the window's address names.
+export function showZnode() {
+  open = { path: shown(linked("znodes")?.path || toHex("/")) };
+  const names = open.path.split("/").filter(Boolean);
+  replaceLinks($("znode-path"), pathOf([["/", linkOf("/")], ...names.map((name, i) => [name, linkOf(`/${names.slice(0, i + 1).join("/")}`)])]));
+  return refresh();
+}
+
+onLink("znodes", showZnode);

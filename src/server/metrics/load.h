@@ -1,0 +1,47 @@
+#pragma once
+// How busy a member is, for the cluster's page. All counts only grow; the page makes rates from two reports.
+//
+// Values, collected only when somebody asks. Layout: docs/internals/formats/operator_calls.md.
+
+#include <cstdint>
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "base/histogram.h"
+
+namespace quorate::server {
+
+/// The operators' call that returns load_as_json().
+inline constexpr std::string_view kLoadCall = "node/load";
+
+struct ServiceLoad {
+  using Figures = std::map<std::string, std::uint64_t>;
+
+  std::string name;
+  std::string protocol;
+  std::uint64_t requests = 0;
+  std::uint64_t errors = 0;
+  Figures own{};                                      ///< figures of this member, which the page adds up: "connections"
+  Figures shared{};                                   ///< figures of the cluster, which all members report: "sessions"
+  std::map<std::int64_t, std::uint64_t> latencies{};  ///< requests by an upper bound of their time, in microseconds
+  std::int64_t latency_sum_us = 0;
+
+  /// `times` are in nanoseconds.
+  void add_latencies(const Histogram& times);
+};
+
+/// The resources that this process uses.
+struct ProcessUse {
+  Duration uptime{};
+  Duration cpu{};
+  std::uint64_t resident_bytes = 0;
+  std::uint64_t virtual_bytes = 0;
+
+  [[nodiscard]] static ProcessUse read();
+};
+
+[[nodiscard]] std::string load_as_json(const ProcessUse& process, std::span<const ServiceLoad> services);
+
+}  // namespace quorate::server

@@ -1,0 +1,49 @@
+// A row for each service: is it served, and how busy is it?
+
+import { $, bytes, cell, count, draw, latency, list, make, orDash, rate, setRows } from "./make.js";
+import { leases } from "./hour.js";
+import { TREND_MS, load } from "./load.js";
+import { isCutOff } from "./members.js";
+
+const PROTOCOLS = { raft: "Raft", multipaxos: "Multi-Paxos", zab: "ZAB" };
+const counted = (one, many) => (number) => count(number, one, many);
+const CLIENTS = { sessions: counted("session"), leases: counted("lease"), connections: counted("connection"), watchers: counted("watcher"), watches: counted("watch", "watches"), lock_waiters: counted("lock wait") };
+const DATA = { keys: counted("key"), znodes: counted("znode"), ranges: counted("range"), bytes };
+
+const describe = (figures, kinds) => Object.entries(kinds).filter(([name]) => name in figures).map(([name, asText]) => asText(figures[name])).join(", ") || "–";
+
+function drawTrend(trend) {
+  const most = Math.max(1, ...trend.map((point) => point.requests));
+  const time = Math.max(TREND_MS / 6, trend.at(-1)?.at - trend[0]?.at);
+  const points = trend.map((point) => `${(70 - (70 * (trend.at(-1).at - point.at)) / time).toFixed(1)},${(15 - (14 * point.requests) / most).toFixed(1)}`);
+  return draw("svg", { class: "trend", width: 70, height: 16, "aria-hidden": "true" }, draw("polyline", { points: points.join(" ") }));
+}
+
+function row(service, cutOff) {
+  const busy = load.ofService(service.name);
+  const figures = service.name === "etcd" && leases !== null ? { ...busy.figures, leases } : busy.figures;
+  const voters = service.voters && `${service.working} of ${service.voters} voters`;
+  const trouble = service.alarms ? count(service.alarms, "alarm") : cutOff && `${cutOff} cut off`;
+  const state = service.serves ? [`${service.leader} leads`, trouble || voters] : ["not served", voters];
+  const kind = !service.serves ? "bad" : service.working < service.voters || trouble ? "warn" : "good";
+  return make(
+    "tr",
+    { "data-service": service.name },
+    make("th", { scope: "row" }, service.name),
+    cell("State", make("span", { class: `light ${kind}` }, state.filter(Boolean).join(", "))),
+    cell("Protocol", orDash(busy.protocol, (name) => PROTOCOLS[name] || name)),
+    cell("Requests/s", make("span", { class: "requests" }, drawTrend(busy.trend), make("b", {}, orDash(busy.requests, rate)))),
+    cell("Latency", orDash(busy.mean, latency)),
+    cell("99% below", orDash(busy.tail, latency)),
+    cell("Errors/s", make(busy.errors ? "b" : "span", { class: busy.errors > 0 && "refused" }, orDash(busy.errors, rate))),
+    cell("Clients", describe(figures, CLIENTS)),
+    cell("Data", describe(figures, DATA)),
+  );
+}
+
+export function showServices(cluster) {
+  const cutOff = list(cluster.members.filter(isCutOff).map((member) => member.name));
+  setRows($("service-rows"), cluster.services.map((service) => row(service, cutOff)));
+  const missing = cluster.members.filter((member) => load.missing.includes(member.id)).map((member) => member.name);
+  $("load-gaps").textContent = missing.length ? `The figures leave out ${list(missing)}: an older version, or not ready.` : "";
+}
