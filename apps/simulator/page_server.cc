@@ -63,7 +63,7 @@ rpc::HttpResponse PageServer::answer(const rpc::HttpRequest& request) {
                                       .body = std::move(*answer)}
                   : refusal(404, "There is no such run.");
   }
-  return ui::answer_with_file(page_files(), path.substr(1));
+  return ui::answer_with_file(page_files(), path.substr(path.rfind('/') + 1));
 }
 
 void PageServer::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {

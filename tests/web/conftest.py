@@ -36,7 +36,12 @@ class Page:
         self.tab.goto("about:blank")
         self.tab.goto(f"{self.url}#{link}")
         wait_for(lambda: self.text("where"), 60, "the page shows a step")
+        self.settle()
         return self
+
+    def settle(self):
+        """The ring follows a new size of its card two frames later."""
+        self.tab.evaluate("async () => { for (let i = 0; i < 3; ++i) await new Promise(requestAnimationFrame); }")
 
     def text(self, name):
         return self.tab.locator(f"#{name}").inner_text()
@@ -48,7 +53,7 @@ class Page:
         self.tab.locator("#actions").get_by_role("button", name=label, exact=True).click()
 
     def choose(self, node):
-        self.tab.locator(f"#ring [data-node='{node}']").press("Enter")
+        self.tab.locator(f"#cluster [data-node='{node}']").press("Enter")
 
     def key(self, key):
         """Presses a key and waits for another step."""
@@ -66,8 +71,11 @@ class Page:
             self.key("n")
         raise AssertionError(f"not within 300 changes: {what}")
 
+    def logs(self, cluster="cluster"):
+        return self.text(f"{cluster} .rows")
+
     def seen(self):
-        return [self.text(name) for name in ("where", "why", "table")]
+        return [self.text("where"), self.text("why"), self.logs()]
 
 
 @pytest.fixture

@@ -14,10 +14,9 @@ from processes import BINARY, wait_for  # noqa: E402
 
 # file: (link, width, height, scheme)
 PICTURES = {
-    "learn.webp": ("learn/figure-8", 1280, 900, "light"),
-    "beside.webp": ("async_copy/1-3/1:expire.n1,20:cut.n1.n2,21:cut.n1.n3,22:write.n1.a,25:crash.n1,32:write.n2.b"
-                    "&raft/1-3/1:expire.n1,32:cut.n1.n2,33:cut.n1.n3,34:write.n1.a,37:crash.n1,60:write.n2.b@43",
-                    1280, 1150, "light"),
+    "learn.webp": ("learn/majority.1/raft/1/1:expire.n1,40:write.n1.x=1,58:crash.n4,59:crash.n5,60:write.n1.y=2@74", 1280, 720, "light"),
+    "beside.webp": ("async_copy/1-3/1:expire.n1,12:cut.n1.n2,13:cut.n1.n3,14:write.n1.x=1,16:crash.n1"
+                    "&raft/1-3/1:expire.n1,22:cut.n1.n2,23:cut.n1.n3,24:write.n1.x=1,26:crash.n1@22", 1280, 720, "light"),
 }
 
 
@@ -30,7 +29,8 @@ def main():
                 set_screen(tab, *screen)
                 tab.goto(f"{url}#{link}")
                 wait_for(lambda: tab.locator("#where").inner_text(), 60, "the page shows a step")
-                picture = tab.context.new_cdp_session(tab).send("Page.captureScreenshot", {"format": "webp", "quality": 60})
+                tab.wait_for_timeout(500)  # the rings follow the size of their cards
+                picture = tab.context.new_cdp_session(tab).send("Page.captureScreenshot", {"format": "webp", "quality": 85})
                 (ROOT / "docs/pictures" / name).write_bytes(base64.b64decode(picture["data"]))
     server.terminate()
 

@@ -27,7 +27,7 @@ def test_another_action_in_the_past_makes_another_future(page):
     page.open("raft/1")
     page.go_until(page.leaders, "a leader")
     page.press("Write to the leader")
-    wait_for(lambda: "the write a" in page.text("why"), 20, "the write is a step")
+    wait_for(lambda: "the write x=1" in page.text("why"), 20, "the write is a step")
     written = page.seen()
     page.key("ArrowLeft")
     page.press("Crash the leader")
@@ -60,7 +60,7 @@ def test_a_person_takes_over_from_a_scenario(page):
 
 def test_a_short_pull_slows_a_link_and_a_long_one_cuts_it(page):
     page.open("raft/1@40")
-    link, mouse = page.tab.locator("#ring [data-link='1 3']"), page.tab.mouse
+    link, mouse = page.tab.locator("#cluster [data-link='1 3']"), page.tab.mouse
     for way, offer, done in ((30, "slow the link", "You slow the link between n1 and n3"),
                              (110, "cut the link", "You cut the link between n1 and n3")):
         box = link.bounding_box()
@@ -68,7 +68,7 @@ def test_a_short_pull_slows_a_link_and_a_long_one_cuts_it(page):
         mouse.move(x, y)
         mouse.down()
         mouse.move(x + way, y)
-        assert page.tab.locator("#ring .offer").text_content() == f"Let go to {offer}"
+        assert page.tab.locator("#cluster .offer").text_content() == f"Let go to {offer}"
         mouse.up()
         wait_for(lambda done=done: done in page.text("why"), 60, "the page says what was done")
     page.press("Repair link")
@@ -96,7 +96,7 @@ def test_a_run_of_the_simulator_is_stepped_and_told_as_text(page):
     printed = subprocess.run([BINARY, "sim", "--basic", "--seed", "7", "--protocol", "raft", "--scenario"], check=True,
                              capture_output=True, text=True).stdout
     assert page.tab.locator("#told-lines").text_content() == printed.strip()
-    page.tab.locator("#told summary").click()
+    page.tab.locator("#told-text summary").click()
     page.tab.locator("#told-part").select_option("changes")
     shown = page.tab.locator("#told-lines").text_content().splitlines()
     assert 20 < len(shown) < len(printed.splitlines()) / 4
@@ -106,7 +106,7 @@ def test_a_run_of_the_simulator_is_stepped_and_told_as_text(page):
     for node in page.tab.locator(".node").all():
         assert roles[node.get_attribute("data-node")] in node.get_attribute("aria-label")
     terms = {line.split(" vote")[0] for line in re.findall(r"^ *n\d: (?:\[g1\] )?(term .*)$", printed, re.M)}
-    assert all(term in page.text("table") for term in terms)
+    assert all(term in page.logs() for term in terms)
 
 
 def test_a_failing_run_opens_at_its_end(page):
@@ -116,9 +116,9 @@ def test_a_failing_run_opens_at_its_end(page):
     assert page.tab.locator("#actions button").count() == 0
     # It shows the group in which the rule is broken. Another one has other logs at the same time.
     assert "group 3" in page.text("verdict") and "A rule is broken: node 2 of group 3" in page.text("why")
-    logs = page.text("table")
+    logs = page.logs()
     page.tab.locator("#group").select_option("1")
-    wait_for(lambda: page.text("table") != logs, 60, "the logs of group 1")
+    wait_for(lambda: page.logs() != logs, 60, "the logs of group 1")
     seen = page.seen()
     assert page.open(urllib.parse.urlsplit(page.tab.url).fragment).seen() == seen
 
@@ -126,24 +126,47 @@ def test_a_failing_run_opens_at_its_end(page):
 def test_two_protocols_get_the_same_schedule(page):
     page.open("raft/1-3&zab/1-3@60")
     page.choose(1)
-    page.press("Write a")
-    wait_for(lambda: "the write a" in page.text("why"), 20, "the write is a step")
+    page.press("Write x=1")
+    wait_for(lambda: "the write x=1" in page.text("why"), 20, "the write is a step")
     page.tab.locator("#slider").fill("120")
-    wait_for(lambda: page.text("measured").count("ms") == 2, 60, "both have committed the write")
-    assert [line.split()[0] for line in page.text("measured").splitlines()] == ["raft", "zab"]
-    seen = [*page.seen(), page.text("beside-table"), page.text("measured")]
-    assert page.tab.url.count("write.n1.a") == 2
+    wait_for(lambda: page.tab.locator(".client.done").count() == 2, 60, "both have committed the write")
+    assert page.tab.locator(".title").all_text_contents() == ["Raft", "ZAB"]
+    seen = [*page.seen(), page.logs("beside"), page.text("beside .cost")]
+    assert page.tab.url.count("write.n1.x=1") == 2
     page.open(urllib.parse.urlsplit(page.tab.url).fragment)
-    assert [*page.seen(), page.text("beside-table"), page.text("measured")] == seen
+    assert [*page.seen(), page.logs("beside"), page.text("beside .cost")] == seen
 
 
 @pytest.mark.parametrize(("link", "lit"), [
-    ("raft/1@7", ["follower n1 n2 n4 n5", "asks first n3"]), ("zab/1-3@60", ["leads: broadcast n2", "follows: broadcast n1 n3"]),
-    ("paxos/1-3/1:write.n1.k=a@60", ["decided n1 n2 n3"])])
+    ("raft/1@7", ["follower n1 n2 n4 n5", "pre-vote n3"]), ("zab/1-3@60", ["broadcast n1 n2 n3"]),
+    ("paxos/1-3/1:write.n1.k=a@60", ["chosen n1 n2 n3"])])
 def test_the_present_states_light_up(page, link, lit):
     page.open(link)
     states = page.tab.locator(".state.lit").all()
     assert [" ".join(state.locator("text").all_text_contents()) for state in states] == lit
+
+
+@pytest.mark.parametrize(("link", "words"), [
+    ("raft/1-3/1:expire.n1", ["RequestVote", "AppendEntries", "term 1"]),
+    ("zab/1-3/1:expire.n1", ["NEWEPOCH(1)", "ACKEPOCH", "discovery", "synchronisation", "zxid 1:1"]),
+    ("paxos/1-3/1:write.n1.k=a", ["Prepare(1.n1)", "Promise(1.n1)", "Accept(1.n1, a)", "Accepted(1.n1)"])])
+def test_each_protocol_is_shown_in_its_own_words(page, link, words):
+    page.open(link)
+    shown = ""
+    for _ in range(16):
+        page.key("ArrowRight")
+        shown += page.tab.locator("#cluster").text_content()
+    assert [word for word in words if word not in shown] == []
+    assert ("term" in shown) == link.startswith("raft")
+
+
+def test_the_classic_examples_come_first_and_no_title_has_a_code(page):
+    page.open("raft/1")
+    assert [title for title in page.tab.locator("#begin option").all_text_contents() if re.search(r"[A-Z]-\d\d", title)] == []
+    for index, (name, nodes) in enumerate([("five_acceptors", 5), ("timeline", 5), ("replication", 5), ("divergent_log", 3)]):
+        page.tab.locator("#begin").select_option(index=index)
+        page.tab.wait_for_url(re.compile(name))
+        assert page.tab.locator(".node").count() == nodes
 
 
 @pytest.mark.parametrize("width", [360, 820, 1280])
@@ -155,7 +178,7 @@ def test_nothing_is_wider_than_the_window(page, width):
 
 def test_every_decision_of_a_protocol_has_a_sentence(page):
     page.open()
-    sentences = page.tab.evaluate("import('./why.js').then((why) => why.SENTENCES)")
+    sentences = page.tab.evaluate("import('./words/why.js').then((why) => why.SENTENCES)")
     assert sentences
     for protocol, known in sentences.items():
         folders = [protocol, "prefix_log"] if protocol in ("raft", "zab") else [protocol]
@@ -170,13 +193,19 @@ def test_every_command_of_a_scenario_has_a_sentence(page):
     steps = sorted(one for one in commands if not re.match("(nodes?|preload|forgive|status|network|timers) ?", one))
     assert "repeat n1->n2" in steps
     page.open()
-    told = page.tab.evaluate("""(steps) => import('./why.js').then(({ why }) =>
+    told = page.tab.evaluate("""(steps) => import('./words/why.js').then(({ why }) =>
         steps.map((cause) => why({ number: 1, cause, nodeEvents: [], nodes: {} })))""", steps)
     assert [one for one in told if re.search("Step of|undefined", one)] == []
 
 
+def test_the_files_of_the_page_have_different_names():
+    """The server finds a file by its name without folder and extension."""
+    names = [file.stem for file in PAGE.rglob("*.*")]
+    assert len(set(names)) == len(names)
+
+
 def test_the_page_is_small():
-    assert sum(len(gzip.compress(file.read_bytes())) for file in PAGE.iterdir()) < 200_000
+    assert sum(len(gzip.compress(file.read_bytes())) for file in PAGE.rglob("*.*")) < 200_000
 
 
 def ask(play, path, method="GET", **headers):
@@ -203,7 +232,7 @@ def test_other_sites_get_no_answer(play):
 def test_invalid_links_are_refused_and_large_ones_bounded(play):
     for link in ("", "raft", "nothing/1", "raft/no_such_scenario", "raft/1-0", "raft/1-10", "raft/1-3-3", "raft/-1", "raft/1/x",
                  "raft/1/5", "raft/1/5:", "raft/1/5:crash..n1", "raft/1/5:crash.n1,5:crash.n2", "raft/1/5:write.n1.%00",
-                 "raft/1/5:write.n1." + "x" * 99, "raft/1/1:a/2", "raft/99999999999999999999"):
+                 "raft/1/5:write.n1." + "x" * 99, "raft/1/1:a/2", "paxos/lock", "zab/ranges", "raft/99999999999999999999"):
         assert ask(play, f"/play/{link}")[0] == 404, link
     for run in ("", "raft", "raft/", "raft/x", "raft/1/2", "nothing/1", "raft/-1", "raft/" + "9" * 30):
         assert ask(play, f"/told/{run}")[0] == 404, run

@@ -18,7 +18,7 @@ def plain(chromium, play):
 
 
 @pytest.mark.parametrize("link", ["raft/4/60:crash.n1,90:write.n2.x,91:cut.n2.n3@150", "paxos/1/1:write.n1.k=red@30",
-                                  SIMULATOR_RUN])
+                                  "zab/lock/0:lock.A,1:lock.B@4", "raft/ranges/0:put.a.b.c.d.e.f.g@25", SIMULATOR_RUN])
 def test_it_shows_the_same_steps_as_the_server(plain, play, link):
     seen = plain.open(link).seen()
     assert plain.step() == int(link.split("@")[1])

@@ -2,7 +2,7 @@
 
 import { change, draw as make } from "./elements.js";
 
-const RADIUS = 41;
+export const RADIUS = 41;
 
 const isRequest = (text) => /\?|^prepare|^accept in|^accept .*=/.test(text);
 const isRefusal = (text) => /refused|rejected|would not/.test(text);
@@ -21,6 +21,7 @@ export class Ring {
     this.nodes = make("g");
     this.groups = [];
     this.names = [];
+    this.scale = 1; // of the nodes
     this.drawn = new Map(); // the elements of the messages
     svg.append(this.links, this.nodes, this.messages, this.losses);
     this.resize();
@@ -111,29 +112,24 @@ export class Ring {
     change(group.parts.timer, { "stroke-dasharray": `${(length * left).toFixed(1)} ${length.toFixed(1)}` });
   }
 
+  /// The texts in and beside a node, and the key of its colour.
+  wordsOf(node) {
+    if (!node.up) return { role: "down", below: node.absence };
+    return node.term === "0" ? { role: node.role } : { role: node.role, term: `term ${node.term}`, color: node.term };
+  }
+
   /// Draws the texts of a node if the node has changed.
   drawWords(id, group) {
     const { node, place: [x, y], isChosen, parts } = group;
-    const state = node.memory?.state || "";
-    const vote = state.match(/vote (n\d+)/)?.[1];
-    const cell = node.memory?.cells?.at(-1)?.[1]; // only protocols without a log have cells
-    const value = cell?.match(/decided (\S+)/) || cell?.match(/accepted (\S+) in/) || cell?.match(/promised (\S+)/);
-    const decided = cell?.match(/decided (\S+)/)?.[1];
-    const promised = state.startsWith("promised") ? state.split(",")[0].replace(" in all cells", "") : "";
-    const below = node.removed ? "" : !node.up ? (node.absence ?? "memory lost") : value ? value[0].replace(/ in$|,$/, "") : vote ? `voted ${vote}` : promised;
-    const role = node.removed ? "removed" : !node.up ? "down" : node.hangs ? "disk hangs" : node.memory.cells ? "" : node.role === "pre-candidate" ? "asks first" : node.role;
-    const hasTerm = node.up && node.term !== "0" && Boolean(node.memory.log);
-    const isOn = hasTerm || Boolean(decided);
-    const term = !hasTerm ? "" : node.term.includes(".") ? node.term : `term ${node.term}`;
+    const { role = "", term = "", below = "", color } = this.wordsOf(node);
     const attributes = {
-      class: `node ${node.up ? node.role : "down"}${isOn ? " on" : ""}${isChosen ? " chosen" : ""}`,
-      transform: `translate(${x} ${y})`,
+      class: `node ${node.up ? node.role : "down"}${color ? " on" : ""}${isChosen ? " chosen" : ""}`,
+      transform: `translate(${x} ${y}) scale(${this.scale})`,
       "aria-label": [this.nameOf(id), role, term, below].filter(Boolean).join(", "),
       "aria-pressed": isChosen,
     };
     change(group, attributes);
-    const color = hasTerm ? this.colorOf(node.term) : decided ? this.colorOf(`value ${decided}`) : "t0";
-    change(parts.disc, { class: `disc ${color}` });
+    change(parts.disc, { class: `disc ${color ? this.colorOf(color) : "t0"}` });
     change(parts.name, { y: role ? -7 : 6 }, this.nameOf(id));
     change(parts.role, { y: 9 }, role);
     change(parts.term, { y: 23 }, term);

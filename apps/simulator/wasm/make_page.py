@@ -12,9 +12,9 @@ import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
 PAGE = HERE.parent / "page"
-REPLACED = {"server.js": HERE / "server.js", "simulator.mjs": HERE / "simulator.mjs"}
-IMPORT = re.compile(r'^import \{ (.*) \} from "\./(.*)";\n', re.M)
-EXPORT = re.compile(r"^export ((?:async )?function|class|const) (\w+)", re.M)
+MODULES = {file.name: file for file in PAGE.rglob("*.js")} | {"server.js": HERE / "server.js", "simulator.mjs": HERE / "simulator.mjs"}
+IMPORT = re.compile(r'^import \{ (.*) \} from ".*/(.*)";\n', re.M)
+EXPORT = re.compile(r"^export ((?:async )?function|class|const) ([\w$]+)", re.M)
 # The page can ask no other host, not even its own.
 POLICY = ("default-src 'none'; script-src 'unsafe-inline' 'wasm-unsafe-eval'; style-src 'unsafe-inline'; img-src data:; "
           "base-uri 'none'; form-action 'none'")
@@ -25,7 +25,7 @@ def add_module(name, done):
     if name in done:
         return
     done[name] = ""  # a cycle would find an empty module
-    text = (REPLACED.get(name) or PAGE / name).read_text()
+    text = MODULES[name].read_text()
     imports = IMPORT.findall(text)
     for _, needed in imports:
         add_module(needed, done)

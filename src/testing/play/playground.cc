@@ -5,7 +5,8 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "base/text.h"
+#include "testing/play/action.h"
+#include "testing/play/adversary.h"
 #include "testing/scenarios/describe.h"
 
 namespace quorate::play {
@@ -19,31 +20,10 @@ using std::chrono::milliseconds;
 namespace {
 
 constexpr Duration kScenarioStep = milliseconds(4);
-constexpr Duration kLeastTravel = milliseconds(3);
-constexpr Duration kMostTravel = milliseconds(5);
-constexpr Duration kBetweenMessages = std::chrono::microseconds(100);  // the shortest gap on one link
 constexpr int kSlowFactor = 10;
-constexpr Duration kLeastSync = milliseconds(1);
-constexpr Duration kMostSync = milliseconds(3);
 constexpr Duration kBetweenChanges = milliseconds(5);  // the gap between two changes of the members
 constexpr Duration kSnapshotTime = milliseconds(15);
-constexpr Duration kSilenceLimit = milliseconds(1000);  // the same as in peer::MeshConfig
 constexpr std::uint64_t kIdsOfOneCluster = 1'000'000;
-/// Ids of forwarded writes begin here, after those of the cluster's messages.
-constexpr std::uint64_t kForwardIds = std::uint64_t{1} << 40;
-
-std::vector<std::string> words_of(const std::string& text) {
-  std::istringstream stream(text);
-  std::vector<std::string> words;
-  for (std::string word; stream >> word;) {
-    words.push_back(word);
-  }
-  return words;
-}
-
-std::uint64_t number_of(std::string_view text) { return parse_number(text).value_or(0); }
-
-NodeId node_of(std::string_view text) { return NodeId(text.starts_with('n') ? number_of(text.substr(1)) : 0); }
 
 }  // namespace
 
@@ -92,11 +72,17 @@ void Playground::note_flights() {
     present.insert(id);
     if (!flights_.contains(id)) {
       Duration& last = last_due_[{packet.from, packet.to}];
-      last = std::max(last + kBetweenMessages, now_ + travel_time(packet.from, packet.to));
-      flights_[id] = {packet.from, packet.to, own_cluster().describe_message(packet), now_, last};
+      const Duration sent = departure_of(packet);
+      last = std::max(last + timing_.between_messages, sent + travel_time(packet.from, packet.to));
+      flights_[id] = {packet.from, packet.to, own_cluster().describe_message(packet), sent, last};
     }
   }
   std::erase_if(flights_, [&](const auto& one) { return one.first < kForwardIds && !present.contains(one.first); });
+}
+
+Duration Playground::departure_of(const scenarios::Packet& packet) const {
+  const bool waits = is_serial_ && !packet.entries.empty() && cluster().unconfirmed(packet.from) > 0;
+  return waits ? now_ + timing_.most_sync : now_;
 }
 
 Duration Playground::draw(Duration min, Duration max) {
@@ -104,7 +90,7 @@ Duration Playground::draw(Duration min, Duration max) {
 }
 
 Duration Playground::travel_time(NodeId from, NodeId to) {
-  return draw(kLeastTravel, kMostTravel) * (slow_.contains({from, to}) ? kSlowFactor : 1);
+  return draw(timing_.least_travel, timing_.most_travel) * (slow_.contains({from, to}) ? kSlowFactor : 1);
 }
 
 bool Playground::exists(NodeId node) const { return std::ranges::count(cluster().node_ids(), node) != 0; }
@@ -221,7 +207,7 @@ void Playground::become_free() {
   }
   for (auto& [id, flight] : flights_) {
     Duration& last = last_due_[{flight.from, flight.to}];
-    last = std::max(last + kBetweenMessages, now_ + travel_time(flight.from, flight.to));
+    last = std::max(last + timing_.between_messages, now_ + travel_time(flight.from, flight.to));
     flight.due = last;
   }
   const std::vector<NodeId> nodes = own_cluster().node_ids();
@@ -242,11 +228,12 @@ bool Playground::step_free() {
     start_all();
     return true;
   }
-  const std::set<std::uint64_t> held = held_messages();
+  const std::set<std::uint64_t> held = has_adversary_ ? held_packets(cluster()) : std::set<std::uint64_t>();
+  const auto is_held = [&](std::uint64_t id) { return held.contains(id - first_id_); };
   const auto event = std::ranges::min_element(events_, {}, &Event::at);
   const auto flight = std::ranges::min_element(
-      flights_, {}, [&](const auto& one) { return std::pair(held.contains(one.first), one.second.due); });
-  if (flight != flights_.end() && !held.contains(flight->first) &&
+      flights_, {}, [&](const auto& one) { return std::pair(is_held(one.first), one.second.due); });
+  if (flight != flights_.end() && !is_held(flight->first) &&
       (event == events_.end() || flight->second.due <= event->at)) {
     now_ = std::max(now_, flight->second.due);
     arrive(flight->first);
@@ -273,42 +260,12 @@ void Playground::start_all() {
   end_step();
 }
 
-/// The adversary of Fischer, Lynch and Paterson loses no message and stops no node. It only delays messages. It holds a
-/// leader's messages while that node leads. Without a log, it holds a proposal until there is one in a higher ballot.
-std::set<std::uint64_t> Playground::held_messages() const {
-  std::set<std::uint64_t> held;
-  if (!has_adversary_) {
-    return held;
-  }
-  const consensus::CoreFactory& cores = cluster().protocol().cores;
-  const NodeId leader = present_leader();
-  Term highest;
-  for (const scenarios::Packet& packet : cluster().network) {
-    if (cores.keeps_log()) {
-      if (packet.from == leader) {
-        held.insert(first_id_ + packet.id);
-      }
-      continue;
-    }
-    const std::optional<consensus::ImpliedPromise> promise = cores.promise_in(packet.message.view());
-    if (!promise || promise->kind != consensus::ImpliedPromise::Kind::proposed || promise->term < highest) {
-      continue;
-    }
-    if (promise->term > highest) {
-      highest = promise->term;
-      held.clear();
-    }
-    held.insert(first_id_ + packet.id);
-  }
-  return held;
-}
-
 void Playground::arrive(std::uint64_t id) {
   const Flight flight = flights_.at(id);
   begin_step("deliver " + name_of(flight.from) + "->" + name_of(flight.to));
   if (id >= kForwardIds) {
     flights_.erase(id);
-    own_cluster().propose(flight.to, {flight.payload}, flight.from);
+    own_cluster().propose(flight.to, flight.commands, flight.from);
     return;
   }
   const auto packet = std::ranges::find(own_cluster().network, id - first_id_, &scenarios::Packet::id);
@@ -337,7 +294,14 @@ void Playground::carry_out(const Event& event) {
       break;
     case Event::Kind::members:
       begin_step("members " + name_of(event.node));
-      change_members();
+      if (const NodeId removed = members_.go_on(own_cluster()); !removed.is_none() && cluster().is_alive(removed)) {
+        stop(removed, false);
+      }
+      break;
+    case Event::Kind::queued_write:
+      begin_step("write " + name_of(event.node) + " " + queued_[event.node].front());
+      write(event.node, {queued_[event.node].front()});
+      queued_[event.node].pop_front();
       break;
   }
 }
@@ -350,8 +314,16 @@ void Playground::schedule_work() {
   for (const NodeId node : own_cluster().node_ids()) {
     const std::size_t writes = own_cluster().is_alive(node) ? own_cluster().unconfirmed(node) : 0;
     if (writes > 0 && !hanging_.contains(node) && !is_planned(Event::Kind::sync, node)) {
-      events_.push_back(
-          {.kind = Event::Kind::sync, .at = now_ + draw(kLeastSync, kMostSync), .node = node, .writes = writes});
+      events_.push_back({.kind = Event::Kind::sync,
+                         .at = now_ + draw(timing_.least_sync, timing_.most_sync),
+                         .node = node,
+                         .writes = writes});
+    }
+  }
+  for (const auto& [node, writes] : queued_) {
+    const consensus::CoreStatus status = cluster().core(node).status();
+    if (!writes.empty() && status.commit == status.last && !is_planned(Event::Kind::queued_write, node)) {
+      events_.push_back({.kind = Event::Kind::queued_write, .at = now_, .node = node});
     }
   }
   if (!own_cluster().snapshots.empty() && !is_planned(Event::Kind::snapshot, own_cluster().snapshots.front().from)) {
@@ -359,8 +331,8 @@ void Playground::schedule_work() {
         {.kind = Event::Kind::snapshot, .at = now_ + kSnapshotTime, .node = own_cluster().snapshots.front().from});
   }
   std::erase_if(events_, [](const Event& event) { return event.kind == Event::Kind::members; });
-  if (const std::optional<MemberChange> change = next_member_change()) {
-    events_.push_back({.kind = Event::Kind::members, .at = now_ + kBetweenChanges, .node = change->node});
+  if (const NodeId node = members_.next_node(cluster()); !node.is_none()) {
+    events_.push_back({.kind = Event::Kind::members, .at = now_ + kBetweenChanges, .node = node});
   }
 }
 
@@ -377,6 +349,7 @@ void Playground::start(NodeId node) {
 void Playground::stop(NodeId node, bool loses_power) {
   own_cluster().crash(node, loses_power ? 0 : own_cluster().unconfirmed(node));
   hanging_.erase(node);
+  queued_.erase(node);
   std::erase_if(events_, [node](const Event& event) { return event.node == node; });
   for (const NodeId other : own_cluster().node_ids()) {
     if (other != node && own_cluster().is_alive(other) && !own_cluster().cut_links.contains({node, other})) {
@@ -406,243 +379,6 @@ void Playground::lose_messages(NodeId one, NodeId other) {
   };
   std::erase_if(own_cluster().network, is_between);
   std::erase_if(flights_, [&](const auto& flight) { return is_between(flight.second); });
-}
-
-// ---- a person's actions -----------------------------------------------------------------------------------
-
-void Playground::act(const std::string& action) {
-  const bool takes_over = !is_free_ && !own_cluster().node_ids().empty();
-  begin_step(action);
-  if (takes_over) {
-    become_free();
-  }
-  const std::vector<std::string> words = words_of(action);
-  if (words.empty() || own_cluster().node_ids().empty() || !do_action(words)) {
-    say({}, "This is not possible now.");
-  }
-  end_step();
-}
-
-bool Playground::do_action(const std::vector<std::string>& words) {
-  const std::string& verb = words.front();
-  if (verb == "go" && words.size() == 1) {
-    return true;
-  }
-  if (verb == "adversary" && words.size() == 1) {
-    has_adversary_ = !has_adversary_;
-    return true;
-  }
-  if (verb == "add" && words.size() == 1) {
-    return add_member();
-  }
-  if (verb == "drop" && words.size() == 2) {
-    return drop(number_of(words[1]));
-  }
-  const NodeId node = words.size() > 1 ? node_of(words[1]) : NodeId();
-  if (!exists(node)) {
-    return false;
-  }
-  if (words.size() == 2) {
-    return do_node_action(verb, node);
-  }
-  if (verb == "write" && words.size() == 3 && own_cluster().is_alive(node)) {
-    write(node, words[2]);
-    return true;
-  }
-  const NodeId other = words.size() == 3 ? node_of(words[2]) : NodeId();
-  return exists(other) && other != node && do_link_action(verb, node, other);
-}
-
-bool Playground::do_node_action(const std::string& verb, NodeId node) {
-  if (verb == "remove") {
-    return remove_member(node);
-  }
-  if (verb == "restart") {
-    if (own_cluster().is_alive(node) || is_removed(node)) {
-      return false;
-    }
-    start(node);
-    return true;
-  }
-  if (!own_cluster().is_alive(node)) {
-    return false;
-  }
-  if (verb == "crash" || verb == "power") {
-    stop(node, verb == "power");
-  } else if (verb == "hang") {
-    if (hanging_.erase(node) == 0) {
-      hanging_.insert(node);
-      std::erase_if(events_,
-                    [node](const Event& event) { return event.kind == Event::Kind::sync && event.node == node; });
-    }
-  } else if (verb == "read") {
-    own_cluster().read(node, own_cluster().protocol().keeps_log() ? "the read" : "k");
-  } else if (verb == "expire" && own_cluster().is_armed(node, TimerKind::election)) {
-    std::erase_if(events_, [node](const Event& event) {
-      return event.kind == Event::Kind::timer && event.node == node && event.timer == TimerKind::election;
-    });
-    own_cluster().fire(node, TimerKind::election);
-  } else {
-    return false;
-  }
-  return true;
-}
-
-bool Playground::do_link_action(const std::string& verb, NodeId one, NodeId other) {
-  Links& cut = own_cluster().cut_links;
-  if (verb == "cut") {
-    cut.insert({one, other});
-    cut.insert({other, one});
-    lose_messages(one, other);
-    for (const auto& [node, lost] : {std::pair(one, other), std::pair(other, one)}) {
-      if (own_cluster().is_alive(node)) {
-        events_.push_back({.kind = Event::Kind::link_lost, .at = now_ + kSilenceLimit, .node = node, .other = lost});
-      }
-    }
-  } else if (verb == "slow") {
-    slow_.insert({one, other});
-    slow_.insert({other, one});
-  } else if (verb == "heal") {
-    slow_.erase({one, other});
-    slow_.erase({other, one});
-    const bool was_cut = cut.erase({one, other}) + cut.erase({other, one}) != 0;
-    if (was_cut) {
-      connect(one, other);
-    }
-  } else {
-    return false;
-  }
-  return true;
-}
-
-/// A node that does not lead passes a client's write to the leader that it knows, as the service does.
-void Playground::write(NodeId node, const std::string& text) {
-  if (!own_cluster().protocol().keeps_log()) {
-    own_cluster().propose(node, {text.find('=') == std::string::npos ? "k=" + text : text});
-    return;
-  }
-  const NodeId leader = own_cluster().core(node).status().leader;
-  if (leader == node || leader.is_none()) {
-    own_cluster().propose(node, {text});
-  } else if (own_cluster().cut_links.contains({node, leader})) {
-    say(node, "cannot reach its leader " + name_of(leader) + ", so the client gets no answer");
-  } else {
-    flights_[kForwardIds + ++forwards_] = {node, leader, "write " + text, now_, now_ + travel_time(node, leader), text};
-    say(node, "passes the write to its leader " + name_of(leader));
-  }
-}
-
-bool Playground::drop(std::uint64_t id) {
-  const bool is_known = flights_.erase(id) != 0;
-  std::erase_if(own_cluster().network, [&](const scenarios::Packet& packet) { return first_id_ + packet.id == id; });
-  return is_known;
-}
-
-// ---- members ----------------------------------------------------------------------------------------------
-
-bool Playground::can_change_members() const {
-  const consensus::CoreFactory& cores = cluster().protocol().cores;
-  return cores.keeps_log() && cores.commits_by_quorum;
-}
-
-bool Playground::add_member() {
-  const std::vector<NodeId> nodes = own_cluster().node_ids();
-  if (!can_change_members() || nodes.size() >= kMaxNodes) {
-    return false;
-  }
-  const NodeId node(nodes.back().value() + 1);
-  own_cluster().add_node(node, {.core = own_cluster().config_of(nodes.front()), .manual_disk = true});
-  start(node);
-  joining_.insert(node);
-  return true;
-}
-
-bool Playground::remove_member(NodeId node) {
-  const NodeId leader = present_leader();
-  if (!can_change_members() || leader.is_none() || leaving_.contains(node)) {
-    return false;
-  }
-  const consensus::Membership& membership = own_cluster().core(leader).status().membership;
-  const auto stays = [this, node](NodeId voter) { return voter != node && !leaving_.contains(voter); };
-  if (!membership.contains(node) || std::ranges::none_of(membership.voters, stays)) {
-    return false;
-  }
-  joining_.erase(node);
-  leaving_.insert(node);
-  return true;
-}
-
-/// The leader of the highest term: a deposed one may not know it yet.
-NodeId Playground::present_leader() const {
-  NodeId leader;
-  Term term;
-  for (const NodeId node : cluster().node_ids()) {
-    if (!cluster().is_alive(node)) {
-      continue;
-    }
-    const consensus::CoreStatus status = cluster().core(node).status();
-    if (status.role == consensus::Role::leader && (leader.is_none() || status.term > term)) {
-      leader = node;
-      term = status.term;
-    }
-  }
-  return leader;
-}
-
-std::optional<Playground::MemberChange> Playground::next_member_change() const {
-  const NodeId leader = joining_.empty() && leaving_.empty() ? NodeId() : present_leader();
-  if (leader.is_none()) {
-    return std::nullopt;
-  }
-  const consensus::CoreStatus status = cluster().core(leader).status();
-  if (status.is_changing_members || status.membership.is_joint() || status.commit.is_none()) {
-    return std::nullopt;
-  }
-  if (!leaving_.empty()) {
-    const NodeId node = *leaving_.begin();
-    if (!status.membership.contains(node)) {
-      return MemberChange{leader, node, std::nullopt};
-    }
-    consensus::Membership target = status.membership;
-    std::erase(target.voters, node);
-    std::erase(target.learners, node);
-    return MemberChange{leader, node, std::move(target)};
-  }
-  for (const NodeId node : joining_) {
-    consensus::Membership target = status.membership;
-    if (!target.contains(node)) {
-      target.learners.push_back(node);
-      return MemberChange{leader, node, std::move(target)};
-    }
-    const std::vector<consensus::MemberProgress> progress = cluster().core(leader).progress();
-    const auto known = std::ranges::find(progress, node, &consensus::MemberProgress::node);
-    if (!target.is_voter(node) && known != progress.end() && known->match >= status.commit) {
-      std::erase(target.learners, node);
-      target.voters.push_back(node);
-      std::ranges::sort(target.voters);
-      return MemberChange{leader, node, std::move(target)};
-    }
-  }
-  return std::nullopt;
-}
-
-void Playground::change_members() {
-  const std::optional<MemberChange> change = next_member_change();
-  if (!change) {
-    return;
-  }
-  if (change->target) {
-    own_cluster().reconfigure(change->leader, *change->target);
-    if (change->target->is_voter(change->node)) {
-      joining_.erase(change->node);
-    }
-    return;
-  }
-  leaving_.erase(change->node);
-  removed_.insert(change->node);
-  if (own_cluster().is_alive(change->node)) {
-    stop(change->node, false);
-  }
 }
 
 }  // namespace quorate::play

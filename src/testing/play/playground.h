@@ -13,7 +13,6 @@
 #include <cstdint>
 #include <deque>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -22,6 +21,8 @@
 
 #include "base/embedded_text.h"
 #include "base/time.h"
+#include "testing/play/member_changes.h"
+#include "testing/play/timing.h"
 #include "testing/scenarios/random_schedule.h"
 #include "testing/scenarios/transcript.h"
 
@@ -42,8 +43,8 @@ struct Flight {
   std::string text;
   Duration sent{};
   Duration due{};  ///< when it arrives, if nothing happens to it
-  /// A client's write that `from` forwards to its leader `to`. Empty for a message of the protocol.
-  std::string payload{};
+  /// A client's writes that `from` forwards to its leader `to`. Empty for a message of the protocol.
+  std::vector<std::string> commands{};
 };
 
 class Playground : private scenarios::Law {
@@ -62,11 +63,12 @@ class Playground : private scenarios::Law {
   /// Carries out a person's action:
   /// - crash N, restart N, power N (a power loss: unsynced writes are lost)
   /// - hang N (N's disk hangs; a second "hang" ends that), expire N (N's election timer)
-  /// - cut A B, slow A B, heal A B, drop ID (a message), write N TEXT, read N
-  /// - go (takes over from a scenario), add (a new member), remove N (permanently)
-  /// - adversary (switches it on or off; see held_messages)
-  /// Members change as in a real cluster: the leader is asked for one change after the other. A new member gets the log
-  /// first, and votes when it has caught up. A removed one stops when the change is committed.
+  /// - cut A B, slow A B, heal A B, drop ID (a message)
+  /// - read N, write N TEXT.. (one batch), queue N TEXT.. (each when the leader N has committed the one before)
+  /// - compact N (a snapshot replaces the committed part of N's log)
+  /// - add [COUNT] (new members, in one change), remove N (permanently): see member_changes.h
+  /// - go (takes over from a scenario), wait MICROSECONDS (until that virtual time), steady (see timing.h)
+  /// - two switches: adversary (see adversary.h), serial (entries leave a node only after the time of its own sync)
   void act(const std::string& action);
 
   [[nodiscard]] const Step& last_step() const { return step_; }
@@ -77,7 +79,7 @@ class Playground : private scenarios::Law {
   [[nodiscard]] const Links& slow_links() const { return slow_; }
   [[nodiscard]] bool hangs(NodeId node) const { return hanging_.contains(node); }
   /// True if the node was a member, and will never be one again.
-  [[nodiscard]] bool is_removed(NodeId node) const { return removed_.contains(node); }
+  [[nodiscard]] bool is_removed(NodeId node) const { return members_.is_removed(node); }
   [[nodiscard]] bool can_change_members() const;
   /// False while a scenario decides what happens next.
   [[nodiscard]] bool is_free() const { return is_free_; }
@@ -90,8 +92,12 @@ class Playground : private scenarios::Law {
   [[nodiscard]] Timer election_timer(NodeId node) const;
 
  private:
+  static constexpr Duration kSilenceLimit = std::chrono::seconds(1);  ///< the same as in peer::MeshConfig
+  /// Ids of forwarded writes begin here, after those of the cluster's messages.
+  static constexpr std::uint64_t kForwardIds = std::uint64_t{1} << 40;
+
   struct Event {
-    enum class Kind : std::uint8_t { timer, sync, link_lost, snapshot, members };
+    enum class Kind : std::uint8_t { timer, sync, link_lost, snapshot, members, queued_write };
     Kind kind = Kind::timer;
     Duration at{};
     NodeId node;
@@ -101,14 +107,6 @@ class Playground : private scenarios::Law {
     Duration min{};                                               ///< timer: its delay is between min and max
     Duration max{};
     Duration set{};  ///< timer: when it was set
-  };
-
-  /// The next thing to do for a member that a person adds or removes.
-  struct MemberChange {
-    NodeId leader;
-    NodeId node;
-    /// The membership to ask the leader for; none: the removal is committed.
-    std::optional<consensus::Membership> target;
   };
 
   std::string check(const scenarios::Cluster& cluster, NodeId node, const consensus::Effect& effect) override;
@@ -122,7 +120,6 @@ class Playground : private scenarios::Law {
   void become_free();
   bool step_free();
   void start_all();
-  [[nodiscard]] std::set<std::uint64_t> held_messages() const;
   void arrive(std::uint64_t id);
   void carry_out(const Event& event);
   void schedule_work();
@@ -130,21 +127,24 @@ class Playground : private scenarios::Law {
   void stop(NodeId node, bool loses_power);
   void connect(NodeId one, NodeId other);
   void lose_messages(NodeId one, NodeId other);
-  void write(NodeId node, const std::string& text);
+
+  // ---- a person's actions
   [[nodiscard]] bool do_action(const std::vector<std::string>& words);
+  [[nodiscard]] bool do_plain_action(const std::string& verb);
+  [[nodiscard]] bool do_client_action(const std::string& verb, NodeId node, const std::vector<std::string>& commands);
   [[nodiscard]] bool do_node_action(const std::string& verb, NodeId node);
   [[nodiscard]] bool do_link_action(const std::string& verb, NodeId one, NodeId other);
   [[nodiscard]] bool drop(std::uint64_t id);
-  [[nodiscard]] bool add_member();
-  [[nodiscard]] bool remove_member(NodeId node);
-  [[nodiscard]] NodeId present_leader() const;
-  [[nodiscard]] std::optional<MemberChange> next_member_change() const;
-  void change_members();
+  void write(NodeId node, std::vector<std::string> commands);
+  [[nodiscard]] bool compact(NodeId node);
+  [[nodiscard]] bool add_members(std::uint64_t count);
 
+  // ---- every step
   void begin_step(std::string cause);
   void end_step();
   void say(NodeId node, std::string text);
   void note_flights();
+  [[nodiscard]] Duration departure_of(const scenarios::Packet& packet) const;
   [[nodiscard]] Duration draw(Duration min, Duration max);
   [[nodiscard]] Duration travel_time(NodeId from, NodeId to);
   [[nodiscard]] bool exists(NodeId node) const;
@@ -165,11 +165,12 @@ class Playground : private scenarios::Law {
   std::map<std::pair<NodeId, NodeId>, Duration> last_due_;  ///< messages of one link arrive in order
   Links slow_;
   std::set<NodeId> hanging_;
+  Timing timing_ = kRandomTiming;
   bool has_adversary_ = false;
+  bool is_serial_ = false;
   std::uint64_t forwards_ = 0;
-  std::set<NodeId> joining_;
-  std::set<NodeId> leaving_;
-  std::set<NodeId> removed_;
+  std::map<NodeId, std::deque<std::string>> queued_;  ///< writes that wait; only for live nodes
+  MemberChanges members_;
 };
 
 }  // namespace quorate::play

@@ -141,6 +141,55 @@ TEST(Playground, AMemberJoinsAndAnotherOneLeaves) {
   }
 }
 
+TEST(Playground, TwoMembersJoinThroughTheJointState) {
+  Playground playground(raft(), 2, 3);
+  step_until_led(playground);
+  playground.act("add 2");
+  take_steps(playground, 300);
+  EXPECT_TRUE(playground.cluster().trace_points().contains("raft.joint_state_left"));
+  EXPECT_EQ(playground.cluster().core(NodeId(5)).status().membership.voters.size(), 5U);
+}
+
+TEST(Playground, SteadyDelaysAddUp) {
+  const auto virtual_ms_of = [](const std::string& mode, const std::string& writes) {
+    Playground playground(raft(), 1, 3);
+    take_steps(playground, 1);
+    playground.act("steady");
+    playground.act("expire n1");
+    take_steps(playground, 60);
+    playground.act(mode);
+    playground.act(writes);
+    const Duration begin = playground.last_step().at;
+    for (int i = 0; i < 200 && playground.cluster().committed().rbegin()->second.payload.view() != "z"; ++i) {
+      take_steps(playground, 1);
+    }
+    return std::chrono::duration<double, std::milli>(playground.last_step().at - begin).count();
+  };
+  EXPECT_EQ(virtual_ms_of("serial", "write n1 z"), 3);
+  EXPECT_EQ(virtual_ms_of("go", "write n1 z"), 2);
+  EXPECT_EQ(virtual_ms_of("go", "queue n1 x y z"), 6);
+  EXPECT_EQ(virtual_ms_of("go", "write n1 x y z"), 2);
+}
+
+TEST(Playground, RandomActionsBreakNoRule) {
+  const std::vector<std::string> actions = {
+      "write n# x=1 y=2", "queue n# x=3 y=4", "compact n#", "compact n#", "crash n#", "power n#",   "restart n#",
+      "restart n#",       "restart n#",       "remove n#",  "add 2",      "serial",   "wait #00000"};
+  for (const consensus::Protocol* protocol : protocols::all()) {
+    for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+      Playground playground(*protocol, seed, 3);
+      scenarios::Dice dice(seed);
+      for (int i = 0; i < 60; ++i) {
+        take_steps(playground, static_cast<int>(dice.roll(30)));
+        std::string action = actions[dice.roll(actions.size())];
+        std::ranges::replace(action, '#', static_cast<char>('1' + dice.roll(4)));
+        playground.act(action);
+      }
+      EXPECT_EQ(playground.cluster().violations(), std::vector<std::string>()) << protocol->name() << " " << seed;
+    }
+  }
+}
+
 TEST(Playground, AnAdversaryThatOnlyDelaysPreventsEveryDecision) {
   for (const consensus::Protocol* protocol : protocols::all()) {
     SCOPED_TRACE(std::string(protocol->name()));

@@ -127,7 +127,7 @@ export class RecordedRun {
     this.canChangeMembers = false;
     this.ended = "recorded";
     this.flights = new Map();
-    this.steps = [{ number: 0, at: 0, cause: "", nodeEvents: [], nodes: {}, count: 0, free: false, cut: [], slow: [], flights: new Set(), lost: [] }];
+    this.steps = [{ number: 0, at: 0, cause: "", nodeEvents: [], nodes: {}, count: 0, free: false, cut: [], slow: [], flights: new Set(), lost: [], requests: [], isRecorded: true }];
     this.waiting = new Map(); // messages under way, by "from to text"
     for (const line of text.split("\n")) {
       const found = LINE.exec(line);

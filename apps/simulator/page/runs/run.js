@@ -1,11 +1,14 @@
 // A run: its steps, loaded in parts. The server sends differences; here each step gets its whole state.
 
+import { ask } from "../server.js";
+import { isHeartbeat } from "./facts.js";
 import { pathOf } from "./link.js";
-import { ask } from "./server.js";
+import { requestsAfter } from "./requests.js";
 
 const PART = 250;
 const AHEAD = 1000; // steps, while the page runs: enough for a second at the highest speed
 const READ_MS = 2; // of the time of a frame
+const SNAPSHOT_MS = 14.9; // just below kSnapshotTime of the playground, because times are rounded
 
 export class Run {
   constructor(link) {
@@ -30,7 +33,7 @@ export class Run {
   /// A new run: the same until `step`, and then a person's actions, one in each step.
   fork(step, ...actionsNow) {
     const actions = [...this.link.actions.filter((one) => one.step < step), ...actionsNow.map((words, i) => ({ step: step + i, words }))];
-    const fork = new Run({ ...this.link, actions });
+    const fork = new this.constructor({ ...this.link, actions });
     fork.keepsLog = this.keepsLog;
     fork.canChangeMembers = this.canChangeMembers;
     for (const [id, flight] of this.flights) {
@@ -89,32 +92,38 @@ export class Run {
     return wasOn ? `${cause} stops` : cause;
   }
 
-  add(step, isWhole) {
-    const before = this.steps.at(-1);
-    const nodes = { ...(before && !isWhole ? before.nodes : {}), ...step.nodes };
-    const count = step.count ?? before?.count ?? 0;
-    for (const id of Object.keys(nodes)) if (id > count) delete nodes[id];
-    for (const id of Object.keys(step.nodes)) completeNode(step.nodes[id], before?.nodes[id]);
-    const under = new Set(before?.flights);
-    for (const [id, from, to, sent, due, text] of step.sent) {
+  /// The ids of the messages that are under way after `step`, and the messages that it has lost.
+  followFlights(step, nodes, isWhole) {
+    const under = new Set(this.steps.at(-1)?.flights);
+    for (const [id, from, to, sent, due, text] of [...step.sent, ...snapshotsOf(step)]) {
       under.add(id);
       if (!this.flights.has(id)) this.flights.set(id, { id, from, to, sent, due, text, term: nodes[from]?.term ?? "0" });
     }
     const lost = [];
     for (const id of [...under]) {
       const flight = this.flights.get(id);
-      const isGone = step.gone.includes(id) || (isWhole && !step.sent.some((one) => one[0] === id));
+      const isGone = id < 0 ? step.at >= flight.due : step.gone.includes(id) || (isWhole && !step.sent.some((one) => one[0] === id));
       if (!isGone) continue;
       under.delete(id);
       flight.gone = step.at;
       flight.goneStep = step.step;
-      const arrives = step.cause === "settle" || step.cause.startsWith(`deliver n${flight.from}->n${flight.to}`);
+      const arrives = id < 0 || step.cause === "settle" || step.cause.startsWith(`deliver n${flight.from}->n${flight.to}`);
       if (!arrives) {
         flight.isLost = true;
         lost.push(flight);
       }
     }
     for (const one of step.nodeEvents) if (one.kind === "lost") lost.push({ from: one.node, to: one.other, text: one.text });
+    return { under, lost };
+  }
+
+  add(step, isWhole) {
+    const before = this.steps.at(-1);
+    const nodes = { ...(before && !isWhole ? before.nodes : {}), ...step.nodes };
+    const count = step.count ?? before?.count ?? 0;
+    for (const id of Object.keys(nodes)) if (id > count) delete nodes[id];
+    for (const id of Object.keys(step.nodes)) completeNode(step.nodes[id], before?.nodes[id]);
+    const { under, lost } = this.followFlights(step, nodes, isWhole);
     const isAction = this.link.actions.some((one) => one.step + 1 === step.step);
     this.steps.push({
       number: step.step,
@@ -129,17 +138,35 @@ export class Run {
       slow: step.slow ?? before?.slow ?? [],
       flights: under,
       lost,
+      requests: requestsAfter(before?.requests ?? [], step, nodes, isAction),
       isAction,
-      isRoutine: isRoutine(step),
+      isRoutine: !isAction && isRoutine(step),
       isChange: isAction || isChange(step, nodes),
     });
   }
 }
 
+/// A run of whole servers (src/testing/play/service_play.h). Each step brings its whole scene, and no messages.
+export class ServiceRun extends Run {
+  add({ step, us, cause, problem, scene }) {
+    const nodes = Object.fromEntries(scene.servers.map((server, i) => [i + 1, { role: "server", ...server }]));
+    this.steps.push({
+      number: step, at: us / 1000, cause, problem, scene, nodes, count: scene.servers.length, isAction: Boolean(cause), isChange: true,
+      nodeEvents: [], cut: [], slow: [], flights: new Set(), lost: [], requests: [],
+    });
+  }
+}
+
+/// A snapshot travels outside the network of the cores. Here it becomes a message, with a negative id.
+const snapshotsOf = ({ step, at, nodeEvents }) =>
+  nodeEvents.filter((one) => one.kind === "sent" && one.text.startsWith("a snapshot")).map((one) => [-10 * step - one.other, one.node, one.other, at, at + SNAPSHOT_MS, one.text]);
+
 /// If a step does not mention memory or disk, they are as in the step before. Equal entries are not copied: thousands
 /// of copies would keep the browser busy with its memory.
 function completeNode(node, before) {
   if (node.up) node.memory ??= before.memory;
+  if (node.up) node.values ??= before.values;
+  node.commit ??= before?.commit ?? 0; // a crash does not undo a commit
   node.disk ??= before.disk;
   for (const side of ["memory", "disk"]) {
     const [log, known] = [node[side]?.log, before?.[side]?.log];
@@ -158,7 +185,7 @@ export function isRoutine(step) {
   const isIgnored = step.nodeEvents.some((one) => one.kind === "trace" && /stale|late_|_late/.test(one.text));
   return step.nodeEvents.every(
     (one) =>
-      (["sent", "lost", "arrived"].includes(one.kind) && /^(heartbeat|copy behind \d+$|has \d+$)/.test(one.text)) ||
+      (["sent", "lost", "arrived"].includes(one.kind) && isHeartbeat(one.text)) ||
       (one.kind === "arrived" && isIgnored) ||
       ["durable", "missed"].includes(one.kind) ||
       (one.kind === "trace" && /stale|late_|_late|noted/.test(one.text)),

@@ -1,8 +1,8 @@
 // The text of a run of the simulator, one lane for each node, and its verdict.
 
-import { ask } from "./server.js";
+import { ask } from "../server.js";
+import { $ } from "./controls.js";
 
-const $ = (id) => document.getElementById(id);
 let lines = [];
 
 /// A role with its reason, a fault, or one of the lines without time at the end.

@@ -29,3 +29,9 @@ export function pathOf(link) {
 /// The whole link, for the address bar.
 export const addressOf = (link, at, beside) =>
   `#${link.lesson ? `learn/${link.lesson}/` : ""}${pathOf(link)}${beside ? `&${pathOf(beside)}` : ""}${at ? `@${at}` : ""}`;
+
+/// True for a run of the simulator with random faults. A person can only look at it.
+export const isRecorded = (link) => link.begin.startsWith("simulator-");
+
+/// The same run without the actions after `step`.
+export const until = (link, step) => ({ ...link, actions: link.actions.filter((one) => one.step < step), at: step });

@@ -1,6 +1,6 @@
 // A person pulls a link like a string: a short pull slows it, a long one cuts it. During the pull, words say what will happen.
 
-import { change, draw } from "./elements.js";
+import { change, draw } from "../elements.js";
 
 const SHORT = 10; // pixels; a shorter way is a click
 const LONG = 75;

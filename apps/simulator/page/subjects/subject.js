@@ -1,0 +1,56 @@
+// A subject tells the views how to show one kind of run: the cores of a protocol, ZooKeeper's lock, or ranges.
+//
+//   title, tableTitle      headings
+//   legend                 [options of a sample entry, its meaning] for the table
+//   wordsOf(node)          for a node that is up; see Ring
+//   clientsOf(step)        [{ name, node, request, answer, state }]; the state is "", "waits", "done" or "failed"
+//   rowsOf(step, isRunning)  the rows of the table
+//   why(step, before)      the sentence of a step
+//   offersOf(step)         only services: their clients' actions, as [label, action]
+//   protocol               only cores: see words/protocols.js
+
+import { has, leader } from "../runs/facts.js";
+import { latestRequests } from "../runs/requests.js";
+import { PROTOCOLS } from "../words/protocols.js";
+import { why } from "../words/why.js";
+import { LOCK } from "./lock.js";
+import { rowsOfAcceptors, rowsOfLogs } from "./logs.js";
+import { RANGES } from "./ranges.js";
+
+/// The client of the last requests to one node.
+function clientOf(protocol, step, node) {
+  const requests = latestRequests({ requests: step.requests.filter((one) => one.node === node) });
+  if (!requests.length) return { name: "client", request: "", answer: "no request yet", state: "" };
+  const { command, answer, isDone, took } = requests.findLast((one) => !one.answer) ?? requests.at(-1);
+  const client = { name: "client", node, request: requests.length > 1 && command !== "read" ? `${requests.length} writes` : command.replace("<-", "←") };
+  if (!answer) return { ...client, answer: "waits…", state: "waits" };
+  const isLost = answer === "OK" && protocol === PROTOCOLS.async_copy && leader(step) && !has(leader(step).memory, command);
+  if (isLost) return { ...client, answer: "OK, but lost", state: "failed" };
+  return { ...client, answer: answer === "OK" && step.free ? `OK in ${took.toFixed(1)} ms` : answer, state: isDone ? "done" : "failed" };
+}
+
+/// Requests to different nodes come from different clients. The last two of them are shown.
+function clientsOf(protocol, step) {
+  const last = step.requests.at(-1)?.node;
+  const other = step.requests.findLast(({ node }) => node !== last)?.node;
+  return (other ? [other, last].sort() : [last]).map((node) => clientOf(protocol, step, node));
+}
+
+const ofProtocol = (protocol) => ({
+  protocol,
+  title: protocol.title,
+  tableTitle: protocol.logs,
+  legend: [[{ isOpen: true }, "in memory"], [{ isOpen: true, isSaved: true }, "on disk"], [{ isSaved: true }, protocol.committed]],
+  wordsOf: (node) => ({ ...protocol.wordsOf(node), ...(node.hangs && { below: "disk hangs" }) }),
+  clientsOf: (step) => (step.isRecorded ? [] : clientsOf(protocol, step)),
+  rowsOf: (step, isRunning) => (protocol === PROTOCOLS.paxos ? rowsOfAcceptors(step) : rowsOfLogs(protocol, step, isRunning)),
+  why: (step) => why(step, protocol),
+});
+
+const CORES = new Map(Object.entries(PROTOCOLS).map(([name, protocol]) => [name, ofProtocol(protocol)]));
+export const SERVICES = new Map([["lock", LOCK], ["ranges", RANGES]]);
+
+export const subjectOf = ({ link }) => SERVICES.get(link.begin) ?? CORES.get(link.protocol);
+
+/// Empty if there is nothing to say about the step.
+export const sentenceOf = (run, step) => (step.why ??= step.problem || subjectOf(run).why(step, run.steps[step.number - 1]));

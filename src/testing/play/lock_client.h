@@ -1,0 +1,66 @@
+#pragma once
+// A program that uses ZooKeeper: it announces its address in an ephemeral znode, and takes a lock when it is told to.
+//
+// The lock is one ephemeral znode with the holder's name. A client that finds it there watches it, and tries again when
+// it is deleted. After a lost connection the client continues its session at the next server.
+// Owned by the LockPlay.
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "testing/runs/ensemble/ensemble.h"
+#include "zookeeper/service/client.h"
+
+namespace quorate::play {
+
+inline constexpr std::uint32_t kLockServers = 3;
+inline constexpr std::string_view kLockPath = "/locks/resource_1";
+inline constexpr std::string_view kConfigPath = "/config/database_url";
+
+class LockClient final : private service::ZnodeClient {
+ public:
+  /// `number` counts from 1. It is also the first server that the client tries.
+  LockClient(sim::Ensemble& ensemble, std::uint32_t number);
+
+  /// "lock", "unlock" or "kill". False if that is impossible now.
+  [[nodiscard]] bool act(std::string_view verb);
+  /// Call it before the server's process ends.
+  void on_server_ends(std::uint32_t server);
+
+  /// "A" for the first client.
+  [[nodiscard]] std::string name() const { return {static_cast<char>('A' + number_ - 1)}; }
+  [[nodiscard]] std::string own_path() const { return "/services/payment/instance_" + std::to_string(number_); }
+  /// A JSON object.
+  [[nodiscard]] std::string describe() const;
+
+ private:
+  enum class State : std::uint8_t { idle, asks, waits, holds, releases, dead };
+  /// The xid of a request says why it was sent.
+  enum class Purpose : std::uint8_t { other, look };
+
+  void keep_connected(std::uint64_t);
+  void announce();
+  void look_at_lock();
+  void send_look(std::uint64_t);
+  void ask(znode::Operation operation, std::string body, Purpose purpose = Purpose::other);
+
+  // service::ZnodeClient
+  void on_connected(const service::ZnodeSession& session) override;
+  void on_answer(const service::ZnodeAnswer& answer) override;
+  [[nodiscard]] bool takes_answers() const override { return true; }
+  void on_event(const service::ZnodeEvent& /*event*/) override { look_at_lock(); }
+  void on_closed(service::ZnodeClosed why) override;
+
+  sim::Ensemble& ensemble_;
+  const std::uint32_t number_;
+  std::uint32_t server_;
+  State state_ = State::idle;
+  service::ZnodeSession session_;
+  std::int64_t zxid_ = 0;
+  service::ZnodeConnection* connection_ = nullptr;
+  bool is_connected_ = false;
+  bool is_looking_ = false;  ///< at most one look is under way, so the lock is never deleted twice
+};
+
+}  // namespace quorate::play

@@ -1,0 +1,46 @@
+#pragma once
+// Adds and removes the members of a playground as in a real cluster: the leader is asked for one change after the
+// other. A new member gets the log first, and votes when it has caught up.
+//
+// Owned by the playground.
+
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "testing/scenarios/cluster.h"
+
+namespace quorate::play {
+
+/// The leader of the highest term: a deposed one may not know it yet. None if no node leads.
+[[nodiscard]] NodeId leader_of(const scenarios::Cluster& cluster);
+
+class MemberChanges {
+ public:
+  /// These nodes get their votes in one change.
+  void add(std::vector<NodeId> nodes) { joining_.push_back(std::move(nodes)); }
+  /// False if no node leads, or if `node` is no member or the last voter.
+  [[nodiscard]] bool remove(const scenarios::Cluster& cluster, NodeId node);
+  /// The node for which go_on() can do something now, or none.
+  [[nodiscard]] NodeId next_node(const scenarios::Cluster& cluster) const;
+  /// Asks the leader for the next change. Returns a node whose removal is committed, or none.
+  [[nodiscard]] NodeId go_on(scenarios::Cluster& cluster);
+  [[nodiscard]] bool is_removed(NodeId node) const { return removed_.contains(node); }
+
+ private:
+  struct Change {
+    NodeId node;
+    /// The membership to ask the leader for; none: the removal is committed.
+    std::optional<consensus::Membership> target;
+  };
+
+  [[nodiscard]] std::optional<Change> next(const scenarios::Cluster& cluster) const;
+  void end_joining(NodeId node);
+
+  std::vector<std::vector<NodeId>> joining_;  ///< no list is empty
+  std::set<NodeId> leaving_;
+  std::set<NodeId> removed_;
+};
+
+}  // namespace quorate::play

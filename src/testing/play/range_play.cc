@@ -1,0 +1,191 @@
+#include "testing/play/range_play.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+#include <deque>
+#include <optional>
+#include <span>
+
+#include "codec/json.h"
+#include "ranges/sim/cluster.h"
+#include "testing/play/action.h"
+
+namespace quorate::play {
+namespace {
+
+using RangeServer = ranges::simulated::Server;
+
+constexpr std::array kRangeServers = {NodeId(1), NodeId(2), NodeId(3), NodeId(4), NodeId(5)};
+constexpr std::size_t kValueBytes = 200;
+constexpr std::size_t kMostWaitingKeys = 52;
+constexpr Duration kPutRetry = std::chrono::milliseconds(200);
+
+ranges::KeySpaceOptions small_ranges(const consensus::CoreFactory& cores, NodeId node) {
+  return {.cores = cores,
+          .address = "n" + std::to_string(node.value()) + ":1",
+          .placement = {.range_max_bytes = 7 * kValueBytes, .merge_max_bytes = 0},
+          .split_load = 0,
+          .dead_after = std::chrono::seconds(10),
+          .measure_after = std::chrono::milliseconds(500)};
+}
+
+bool is_letter(const std::string& key) { return key.size() == 1 && key[0] >= 'a' && key[0] <= 'z'; }
+
+std::string describe_replica(const RangeServer& server, const ranges::RangeMachine& machine) {
+  const ranges::Descriptor& range = machine.state().descriptor;
+  const consensus::CoreStatus status = *server.status_of(machine.range());
+  const auto key_of = [](const ranges::Pair& pair) { return pair.key.view(); };
+  return json::Object()
+      .number("range", machine.range().value())
+      .number("version", range.version)
+      .text("start", range.start)
+      .text("end", range.end)
+      .text("role", consensus::name_of(status.role))
+      .number("term", status.term.value())
+      .text("keys", join(ranges::simulated::stored_pairs(machine), "", key_of))
+      .done();
+}
+
+std::string describe_range_server(const RangeServer* server) {
+  std::vector<std::string> replicas;
+  if (server->is_running()) {
+    for (const ranges::RangeMachine* machine : server->machines()) {
+      if (!machine->state().is_blank()) {
+        replicas.push_back(describe_replica(*server, *machine));
+      }
+    }
+  }
+  return json::Object().flag("up", server->is_running()).add("replicas", json::list(replicas)).done();
+}
+
+}  // namespace
+
+class RangePlay::Servers final : public sim::FleetOf<RangeServer> {
+ public:
+  Servers(const sim::NodeSettings& settings, sim::RunResult& result)
+      : FleetOf(settings.core.election_timeout, nullptr, sim::Random(1), result) {
+    for (const NodeId node : kRangeServers) {
+      const ranges::simulated::ServerOptions options{.key_spaces = {small_ranges(settings.factory, node)}};
+      servers_.push_back(std::make_unique<RangeServer>(next_identity(kRangeServers, true), settings, options, *this,
+                                                       random_.split("server")));
+      start(server(node));
+    }
+  }
+
+ private:
+  [[nodiscard]] bool has_spare_replicas() const override { return false; }
+  void on_ended(sim::Server& /*server*/) override {}
+};
+
+/// Puts one key after the other. It asks any server for the key's range, and then that range's leader.
+class RangePlay::Client {
+ public:
+  explicit Client(Servers& servers) : servers_(servers) {}
+
+  [[nodiscard]] bool put(std::span<const std::string> keys) {
+    if (!std::ranges::all_of(keys, is_letter) || waiting_.size() + keys.size() > kMostWaitingKeys) {
+      return false;
+    }
+    if (waiting_.empty()) {
+      send_after({});
+    }
+    waiting_.insert(waiting_.end(), keys.begin(), keys.end());
+    return true;
+  }
+
+  void on_server_ends(NodeId server) {
+    if (is_asking_ && server == server_) {
+      send_after(kPutRetry);
+    }
+  }
+
+  [[nodiscard]] std::string describe() const {
+    return json::Object()
+        .text("waiting", join(waiting_, ""))
+        .text("done", done_)
+        .number("server", server_.value())
+        .done();
+  }
+
+ private:
+  void send_after(Duration delay) {
+    is_asking_ = false;
+    servers_.schedule(delay, Callback<>::to<&Client::send>(this));
+  }
+
+  void send(std::uint64_t) {
+    const std::vector<RangeServer*> running = servers_.servers(&RangeServer::is_running);
+    const std::optional<ranges::RangeView> view =
+        running.empty() ? std::nullopt : running.front()->key_space().locate(waiting_.front());
+    if (!view || view->leader.is_none() || !servers_.server(view->leader).is_running()) {
+      send_after(kPutRetry);
+      return;
+    }
+    server_ = view->leader;
+    is_asking_ = true;
+    ranges::Put put;
+    put.pairs.push_back({Buffer::copy_of(waiting_.front()), Buffer::adopt(std::string(kValueBytes, 'v')), 0});
+    servers_.server(server_).key_space().submit({view->descriptor->id, view->descriptor->version, std::move(put)},
+                                                Instant::max(), ranges::ReplyTo::to<&Client::on_reply>(this));
+  }
+
+  void on_reply(std::uint64_t, const ranges::Reply& reply) {
+    if (reply.verdict != ranges::Verdict::done) {
+      send_after(kPutRetry);
+      return;
+    }
+    is_asking_ = false;
+    done_ = waiting_.front();
+    waiting_.pop_front();
+    if (!waiting_.empty()) {
+      send_after({});
+    }
+  }
+
+  Servers& servers_;
+  std::deque<std::string> waiting_;  ///< the first key is under way
+  std::string done_;                 ///< the last key that was confirmed
+  NodeId server_;                    ///< it got the last request
+  bool is_asking_ = false;
+};
+
+RangePlay::RangePlay(const consensus::CoreFactory& cores)
+    : ServicePlay(cores),
+      servers_(std::make_unique<Servers>(settings_.nodes, result_)),
+      client_(std::make_unique<Client>(*servers_)) {
+  servers_->run_for(std::chrono::seconds(10));
+}
+
+RangePlay::~RangePlay() = default;
+
+sim::DataCenter& RangePlay::world() { return *servers_; }
+
+std::string RangePlay::scene() {
+  return json::Object()
+      .add("servers", json::list(servers_->servers(), describe_range_server))
+      .add("client", client_->describe())
+      .done();
+}
+
+bool RangePlay::do_action(const std::vector<std::string>& words) {
+  if (words[0] == "put") {
+    return client_->put(std::span(words).subspan(1));
+  }
+  const NodeId node = node_of(words[1]);
+  if (std::ranges::count(kRangeServers, node) == 0) {
+    return false;
+  }
+  RangeServer& server = servers_->server(node);
+  if (words[0] == "crash" && server.is_running()) {
+    servers_->end(server, false);
+    client_->on_server_ends(node);
+  } else if (words[0] == "restart" && !server.is_running()) {
+    servers_->start(server);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+}  // namespace quorate::play

@@ -1,0 +1,33 @@
+#pragma once
+// Five servers with one key space in ranges, and a client. A range splits at a few keys, so that a person can see it.
+//
+// Actions: put KEY.. (each key is one lower-case letter), crash N, restart N.
+// Owned by the caller.
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "testing/play/service_play.h"
+
+namespace quorate::play {
+
+class RangePlay final : public ServicePlay {
+ public:
+  /// Runs until the first range has its replicas. The groups of `cores` must be able to rest.
+  explicit RangePlay(const consensus::CoreFactory& cores);
+  ~RangePlay() override;
+
+ private:
+  class Servers;
+  class Client;
+
+  [[nodiscard]] sim::DataCenter& world() override;
+  [[nodiscard]] std::string scene() override;
+  [[nodiscard]] bool do_action(const std::vector<std::string>& words) override;
+
+  std::unique_ptr<Servers> servers_;
+  std::unique_ptr<Client> client_;
+};
+
+}  // namespace quorate::play

@@ -1,0 +1,44 @@
+#pragma once
+// Whole servers that a person plays with: the real node, log, links and service, in virtual time.
+//
+// Their events are too many to look at. So a subclass describes the visible state, the scene, and a step lasts until
+// the scene changes. The invariants of playground.h hold here too. Owned by the caller.
+
+#include <string>
+#include <vector>
+
+#include "testing/runs/run.h"
+#include "testing/world/data_center.h"
+
+namespace quorate::play {
+
+class ServicePlay {
+ public:
+  virtual ~ServicePlay() = default;
+
+  /// False if nothing more happens without an action.
+  bool step();
+  void act(const std::string& action);
+  /// The last step as JSON: its time, its action if it had one, and the scene after it.
+  [[nodiscard]] std::string describe(std::uint64_t number);
+
+ protected:
+  /// The time-outs are those of a real server.
+  explicit ServicePlay(const consensus::CoreFactory& cores);
+
+  [[nodiscard]] virtual sim::DataCenter& world() = 0;
+  /// A JSON object.
+  [[nodiscard]] virtual std::string scene() = 0;
+  /// False if the action is impossible. There are at least two words.
+  [[nodiscard]] virtual bool do_action(const std::vector<std::string>& words) = 0;
+
+  sim::RunSettings settings_;
+  sim::RunResult result_;
+
+ private:
+  std::string action_;
+  bool was_possible_ = true;
+  Duration at_{};  ///< the time of the last step, since step 0
+};
+
+}  // namespace quorate::play

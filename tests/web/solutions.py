@@ -1,0 +1,77 @@
+"""How a person solves each task of the lessons.
+
+"n5" clicks a node, "a follower" one that follows, and "the leader" the latest one. "step" is one step, and "until TEXT" goes on until the
+ring shows that text. Anything else is the beginning of a button's label, in which HOLDER is the client with the lock.
+After the last press the run goes on until the task has ended.
+"""
+
+ATTACK = ["n1", "Crash process", "n2", "Crash process", "n4", "Start again", "n5", "Start again"]
+
+SOLUTIONS = {
+    "majority": [["Write to the leader"], ["n4", "Crash process", "n5", "Crash process", "n1", "Write"],
+                 ["n3", "Crash process", "n1", "Write"], ["n4", "Start again"]],
+    "copies": [["n1", "Cut off", "Write"], ["Crash process"], ["n1", "Cut off", "Write", "step", "Crash process"]],
+    "paxos": [["Write k=a to n1"], []],
+    "take-over": [["Write k=b to n5"], [], ["n2", "Cut off", "n5", "Write k=b"]],
+    "duel": [["Write k=a to n1", "Write k=b to n3"], ["Start the adversary"], ["Stop the adversary"]],
+    "multi-paxos": [[], ["Write to the leader"], ["Crash the leader"]],
+    "election": [["n5", "Expire timer"], ["n5", "Crash process"], ["a follower", "Expire timer", "Expire timer"]],
+    "repair": [["n3", "Connect again"], []],
+    "figure-8": [ATTACK, ["n1", "Connect again"], ATTACK],
+    "power": [["n1", "Write", "Cut power"], ["Start again", "until leader", "Write", "until OK", "Cut power"],
+              ["n1", "Write", "Crash process"]],
+    "zab": [["Write to the leader", "Write to the leader"], ["n3", "Start again"], []],
+    "cut-off": [["Make the partition", "Write to the leader"], ["Let n3"], ["the leader", "Write"], ["Heal the partition"]],
+    "stuck": [["Let all three"], ["Start the adversary"], ["Stop the adversary", "Write to the leader"]],
+    "lock": [["A locks", "B locks"], ["the leader", "Crash process"], ["Kill HOLDER"]],
+    "ranges": [["Put 7 keys"], ["Put all keys"], ["n1", "Crash process"]],
+    "members": [["Add n4"], ["Add n5"], ["Add n4 and n5"], ["n2", "Crash process", "n3", "Crash process"], ["n2", "Start again"]],
+    "latency": [["Write to the leader"], ["Write four"], ["Write four"], ["Write four"]],
+    "size": [["Write to the leader"], ["n2", "Crash process", "n1", "Write"], ["n3", "Crash process", "n1", "Write"]],
+    "snapshots": [["Snapshot"], ["n3", "Start again"], ["Write"]],
+}
+
+# Presses everything in the browser, which is much quicker than a call for each button.
+PLAYER = """
+async (presses) => {
+  const $ = (id) => document.getElementById(id);
+  const all = (selector) => [...document.querySelectorAll(selector)];
+  const place = () => $("where").textContent;
+  const stepBy = (button) => new Promise((resolve, reject) => {
+    if (!button || button.disabled) reject(new Error(`a button is missing at ${location.hash}`));
+    const before = place();
+    new MutationObserver((_, observer) => {
+      if ($("why").matches(".broken")) reject(new Error($("why").textContent));
+      if (place() !== before) resolve(observer.disconnect());
+    }).observe($("now"), { childList: true, subtree: true });
+    button.click();
+  });
+  const until = async (isTrue) => { while (!isTrue()) await stepBy($("jump")); };
+  const termOf = (node) => Number(/term (\\d+)/.exec(node.textContent)[1]);
+  const find = (name) =>
+    name === "a follower" ? all("#cluster .node.follower")[0] :
+    name === "the leader" ? all("#cluster .node.leader").sort((a, b) => termOf(b) - termOf(a))[0] :
+    /^n\\d$/.test(name) && all(`[data-node="${name.slice(1)}"]`)[0];
+  const labelOf = (press) => press.replace("HOLDER", () => all(".client.done tspan")[0].textContent);
+  const task = $("lesson-count").textContent;
+  for (const press of presses) {
+    if (find(press)) find(press).dispatchEvent(new MouseEvent("click"));
+    else if (press === "step") await stepBy($("forward"));
+    else if (press.startsWith("until ")) await until(() => all(".ring")[0].textContent.includes(press.slice(6)));
+    else await stepBy(all("#lesson-offers button, #actions button").find((one) => one.textContent.startsWith(labelOf(press))));
+  }
+  await until(() => $("lesson-count").textContent !== task || all(".missed").length);
+}
+"""
+
+
+def attempt(page, presses):
+    """Returns when the task is solved or missed."""
+    page.tab.evaluate(PLAYER, presses)
+
+
+def go_to_next_task(page):
+    following = page.tab.locator("#lesson-offers a", has_text="Next task")
+    if following.count():
+        following.click()
+        page.tab.locator("#lesson-text .task").wait_for()
