@@ -21,6 +21,17 @@
 namespace quorate::kv {
 namespace {
 
+/// The size of the versions that the compactor has yet to remove. It visits all keys.
+std::uint64_t obsolete_bytes_of(const Mvcc& mvcc) {
+  std::uint64_t bytes = 0;
+  for (KeyIndex::Cursor at = mvcc.index().lower_bound({}); at.valid(); at.next()) {
+    for (std::size_t i = at.entry().obsolete_at(mvcc.compact_revision()); i > 0; --i) {
+      bytes += at.entry().version_at(i - 1).size_bytes;
+    }
+  }
+  return bytes;
+}
+
 constexpr std::size_t kKeysReleasedAtOnce = 16'384;
 
 class StoreImpl final : public Store {
@@ -83,7 +94,7 @@ class StoreImpl final : public Store {
   }
   bool compact_step(std::size_t max_records) override;
   bool is_index_due() const override { return saver_.is_due(); }
-  std::uint64_t size_bytes() const override { return mvcc_.size_bytes(); }
+  std::uint64_t size_bytes() const override;
   std::uint64_t key_count() const override { return mvcc_.index().live_count(); }
   const StoreStats& stats() const override { return stats_; }
 
@@ -109,6 +120,8 @@ class StoreImpl final : public Store {
   Writes writes_;
   Compactor compactor_;
   IndexSaver saver_;
+  /// After a start from a saved index: the size without obsolete versions, less Mvcc::added_bytes() of that time.
+  std::optional<std::uint64_t> size_before_additions_;
   HashJob hash_job_;
   Members members_;
   Users users_;
@@ -227,6 +240,13 @@ bool StoreImpl::compact_step(std::size_t max_records) {
   return compactor_.is_active() || hash_job_.is_active() || saver_.is_saving() || saver_.is_due();
 }
 
+/// A saved index may list obsolete versions whose records are erased already. They must not count for the quota, or a
+/// restart could raise the alarm NOSPACE. After the compactor's first pass, the size of `mvcc_` is the smaller one.
+std::uint64_t StoreImpl::size_bytes() const {
+  return size_before_additions_ ? std::min(mvcc_.size_bytes(), *size_before_additions_ + mvcc_.added_bytes())
+                                : mvcc_.size_bytes();
+}
+
 void StoreImpl::hash_into(Hasher& hasher) const {
   hasher.add(applied_);
   mvcc_.hash_into(hasher);
@@ -288,6 +308,10 @@ void StoreImpl::adopt_image() {
   mvcc_.adopt(image);
   compactor_.restart();
   saver_.restart(image);
+  size_before_additions_.reset();
+  if (image.saved_index && image.saved_index->removed < mvcc_.compact_revision()) {
+    size_before_additions_ = mvcc_.size_bytes() - obsolete_bytes_of(mvcc_) - mvcc_.added_bytes();  // may wrap around
+  }
   members_.adopt(image);
   users_.adopt(image);
   alarms_.adopt(image);

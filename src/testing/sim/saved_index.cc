@@ -75,8 +75,8 @@ void check_saved_index(env::RecordStore& records, GroupId group, kv::StoreObserv
     const bool is_recovered = with->recover(generation).has_value();
     QUORATE_ASSERT(is_recovered && hash_of_store(*with) == hash_of_store(*without),
                    "a saved index gives the same state as the records", group, generation);
-    QUORATE_ASSERT(with->size_bytes() >= without->size_bytes(), "a saved index knows each record that is not erased",
-                   group, generation);
+    QUORATE_ASSERT(with->size_bytes() <= without->size_bytes(), "erased records do not count for the quota", group,
+                   generation);
     traces.trace(
         {with->stats().saved_index_revision > 0 ? "sim.saved_index_used" : "sim.saved_index_refused", group.value()});
   }

@@ -120,6 +120,17 @@ TEST_F(SavedIndex, is_stale_after_an_older_program_has_compacted) {
   expect_rebuilt();
 }
 
+TEST_F(SavedIndex, does_not_count_erased_versions_for_the_quota) {
+  run_older_program();
+  world.compact(world.store->revision());
+  settle();
+  world.collect_all();
+  EXPECT_EQ(restart(), 0U);
+  const std::uint64_t size = world.store->size_bytes();
+  settle();
+  EXPECT_EQ(world.store->size_bytes(), size);
+}
+
 TEST_F(SavedIndex, is_erased_when_the_store_has_become_small) {
   world.erase("k", "l");
   for (int i = 0; i < 2; ++i) {
