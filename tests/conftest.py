@@ -14,6 +14,7 @@ def pytest_addoption(parser):
 
 
 def pytest_configure(config):
+    Cluster.has_fixed_timeout = True
     try:
         choose_consensus(config.getoption("--consensus"))
     except ValueError as error:

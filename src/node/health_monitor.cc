@@ -152,7 +152,8 @@ void HealthMonitor::add_peers(health::NodeReport& report) const {
                             .has_started = published.empty() || published.contains(link.node) || link.losses > 0,
                             .is_linked = link.up,
                             .link_error = link.last_error,
-                            .clock_offset = link.clock_offset});
+                            .clock_offset = link.clock_offset,
+                            .timeout = link.timeout});
   }
 }
 

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "consensus/contract/suspicion.h"
+
 namespace quorate::service {
 
 void Leadership::on_status(const consensus::CoreStatus& status, Instant now) {
@@ -15,6 +17,10 @@ void Leadership::on_role_changed(const consensus::RoleChanged& change, Instant n
   role_ = change.to;
   term_ = change.term;
   set_leader(change.leader, now);
+  if (change.why == consensus::kLeaderSuspected) {
+    // At least a quarter of the time-out has passed. Clients get their errors no sooner than without the suspicion.
+    lost_ = now + 3 * election_timeout_ / 4;
+  }
 }
 
 void Leadership::set_leader(NodeId leader, Instant now) {

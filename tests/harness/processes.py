@@ -14,6 +14,7 @@ import urllib.request
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("QUORATE_BINARY", ROOT / "build" / "release" / "quorate"))
+FIXED_TIMEOUT = "--election-timeout=1000"  # without it the time-out adapts
 
 
 def protocols():
@@ -135,6 +136,7 @@ class Node:
             f"--initial-cluster-token={self.cluster.token}",
             *([f"--consensus={self.cluster.consensus}"] if self.cluster.consensus else []),
             *([] if self.cluster.is_strict else ["--strict-reconfig-check=false"]),
+            *([FIXED_TIMEOUT] if self.cluster.has_fixed_timeout else []),
             *self.cluster.tls_flags,
             *self.cluster.extra_flags,
             *self.extra_flags,
@@ -235,6 +237,9 @@ class Cluster:
     `node_type`: the class of the nodes, for programs with another command line.
     `is_strict`: members change only when connections are 5 s old, which is the default for users. Else they change at once.
     """
+
+    #: True in modules of tests (conftest.py). Many of them run at once, and most need a leader that stays although the disk stalls.
+    has_fixed_timeout = False
 
     def __init__(self, directory, size=3, extra_flags=(), data_dirs=None, binary=BINARY, environment=None,
                  consensus=None, is_strict=False, tls_flags=(), node_type=Node):

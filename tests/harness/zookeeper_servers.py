@@ -8,7 +8,7 @@ import subprocess
 
 from kazoo.client import KazooClient
 
-from processes import BINARY, free_ports, wait_for
+from processes import BINARY, FIXED_TIMEOUT, Cluster, free_ports, wait_for
 
 #: Of the password "secret".
 SUPER_USER = "-Xmx1g -Dzookeeper.DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
@@ -39,8 +39,9 @@ class Server:
         self.flags = []
 
     def start(self, *flags):
+        timeout = [FIXED_TIMEOUT] if Cluster.has_fixed_timeout else []
         with open(self.folder / "log", "ab") as log:
-            self.process = subprocess.Popen([BINARY, "serve", f"--zookeeper-config={self.folder}/zoo.cfg", *self.flags, *flags],
+            self.process = subprocess.Popen([BINARY, "serve", f"--zookeeper-config={self.folder}/zoo.cfg", *timeout, *self.flags, *flags],
                                             stdout=log, stderr=log, env={**os.environ, "SERVER_JVMFLAGS": self.java_flags})
 
     def log(self):

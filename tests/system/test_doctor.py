@@ -39,7 +39,8 @@ def test_running_members(tmp_path):
         first, second, third = cluster.nodes
         assert doctor("--endpoints", first.endpoint) == (0, {}, [])
         said = subprocess.run([str(BINARY), "doctor", "--endpoints", first.endpoint], capture_output=True, text=True)
-        assert said.stdout == "nothing is wrong with etcd on n1, n2 and n3\n"
+        assert said.stdout.splitlines() == ["nothing is wrong with etcd on n1, n2 and n3",
+                                            "election timeout in force: n1 1000 ms, n2 1000 ms, n3 1000 ms"]
 
         limits = resource.prlimit(second.process.pid, resource.RLIMIT_NOFILE)
         resource.prlimit(second.process.pid, resource.RLIMIT_NOFILE, (80, limits[1]))

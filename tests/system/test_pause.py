@@ -1,11 +1,13 @@
 """F-P3, L-01: a leader that was stopped for longer than an election does not answer from its old state."""
 
 import concurrent.futures
+import re
+import time
 
 import grpc
 
 from etcd_client import Client
-from processes import wait_for
+from processes import Cluster, wait_for
 
 
 def test_a_leader_that_was_stopped_serves_no_stale_read(cluster):
@@ -30,3 +32,36 @@ def test_a_leader_that_was_stopped_serves_no_stale_read(cluster):
                 pass
         assert b"before" not in answers, answers
     wait_for(lambda: reader.range(b"x").kvs[0].value == b"after", 10, "it is one of the others now")
+
+
+def timeouts_of(node):
+    return [float(value) for value in re.findall(r"^quorate_peer_timeout_seconds{.*} (\S+)", node.get("/metrics")[1], re.M)]
+
+
+def has_passed(node, trace_point):
+    return trace_point in node.get("/metrics")[1]
+
+
+def test_a_time_out_that_is_given_does_not_adapt(cluster):
+    old = cluster.wait_linked().leader()
+    others = [node for node in cluster.nodes if node is not old]
+    time.sleep(1.5)  # the links have been measured
+    assert timeouts_of(old) == [1, 1]
+    old.pause()
+    wait_for(lambda: any(node.is_leader() for node in others), 10, "another leader")
+    assert not any(has_passed(node, "peer.suspected") for node in others)
+
+
+def test_a_stopped_leader_is_suspected_before_its_links_close(tmp_path):
+    """A stall of the machine rightly raises the time-out to its limit. So new clusters are started until one has had none."""
+    def is_suspected():
+        with Cluster(tmp_path / "cluster", extra_flags=["--log-segment-bytes=8388608"]) as cluster:
+            cluster.has_fixed_timeout = False
+            old = cluster.start().wait_linked().leader()
+            others = [node for node in cluster.nodes if node is not old]
+            time.sleep(1.5)
+            old.pause()
+            wait_for(lambda: any(node.is_leader() for node in others), 10, "another leader")
+            return any(has_passed(node, ".leader_suspected") for node in others)
+
+    wait_for(is_suspected, 180, "a follower suspects its leader")

@@ -47,6 +47,12 @@ Diagnosis examine_stopped(const DoctorOptions& options) {
 }
 
 void print_diagnosis(const Diagnosis& diagnosis, bool is_json) {
+  json::Object timeouts;
+  std::string timeouts_text;
+  for (const auto& [member, timeout_ms] : diagnosis.election_timeouts_ms) {
+    timeouts.number(member, timeout_ms);
+    timeouts_text += (timeouts_text.empty() ? "" : ", ") + member + " " + std::to_string(timeout_ms) + " ms";
+  }
   if (is_json) {
     std::puts(json::Object()
                   .flag("healthy", diagnosis.findings.empty() && diagnosis.not_seen.empty())
@@ -54,6 +60,7 @@ void print_diagnosis(const Diagnosis& diagnosis, bool is_json) {
                   .add("not_seen", json::texts(diagnosis.not_seen))
                   .text("looked_at", diagnosis.looked_at)
                   .add("not_looked_at", json::texts(diagnosis.not_looked_at))
+                  .add("election_timeouts_ms", timeouts.done())
                   .done()
                   .c_str());
     return;
@@ -65,6 +72,9 @@ void print_diagnosis(const Diagnosis& diagnosis, bool is_json) {
   std::fputs(describe_findings(diagnosis.findings).c_str(), stdout);
   if (diagnosis.findings.empty() && diagnosis.not_seen.empty()) {
     print_line("nothing is wrong with " + diagnosis.looked_at);
+  }
+  if (!timeouts_text.empty()) {
+    print_line("election timeout in force: " + timeouts_text);
   }
   for (const std::string& gap : diagnosis.not_looked_at) {
     print_line("not looked at: " + gap);

@@ -96,6 +96,11 @@ Diagnosis examine_answers(const ClusterClient& cluster, std::vector<NodeAnswer> 
   const ClusterHealth health = judge_health(facts.answers);
   diagnosis.looked_at = health.survey.scope();
   diagnosis.not_looked_at = health.survey.gaps();
+  for (const health::NodeReport& report : health.survey.reports()) {
+    if (const std::optional<Duration> timeout = report.election_timeout()) {
+      diagnosis.election_timeouts_ms[report.name] = *timeout / std::chrono::milliseconds(1);
+    }
+  }
   return diagnosis;
 }
 

@@ -2,6 +2,8 @@
 // Asks a running cluster for everything that `quorate doctor` looks at, and examines it.
 
 #include <chrono>
+#include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -16,7 +18,8 @@ struct Diagnosis {
   std::vector<Finding> findings;
   std::vector<std::string> not_seen;  ///< the requests that failed
   std::string looked_at;
-  std::vector<std::string> not_looked_at;  ///< the things that cannot be checked from here
+  std::vector<std::string> not_looked_at;                    ///< the things that cannot be checked from here
+  std::map<std::string, std::int64_t> election_timeouts_ms;  ///< the value in force, by the name of the member
 };
 
 /// Blocking. `link_timeout`: how long members that answer may need to connect to each other.

@@ -33,6 +33,9 @@ std::string member_as_json(const MembershipView& view, const MemberLine& member,
     return out.add("answers", "false").done();
   }
   const NodeView& node = answer->view->node;
+  if (const std::optional<Duration> timeout = node.health ? node.health->election_timeout() : std::nullopt) {
+    out.number("election_timeout_ms", *timeout / std::chrono::milliseconds(1));
+  }
   return out.add("answers", "true")
       .text("endpoint", answer->endpoint)
       .text("version", node.version)

@@ -47,6 +47,9 @@ struct CoreConfig {
   /// Longest delay before a commit index is sent in a message of its own, if no client of that follower waits. 0: no
   /// delay. Duration::max(): it is sent only with other messages.
   Duration commit_notice_delay{};
+  /// Under a steady load, followers that the last commit did not need get their entries in batches, at most
+  /// `commit_notice_delay` later. No effect with `may_rest`.
+  bool defers_appends = false;
   /// An idle group stops its timers and heartbeats, and relies on PeerDown. A request at any replica wakes it. All
   /// members must have the same value. Only protocols with ids_identify_prefix rest.
   bool may_rest = false;

@@ -122,8 +122,13 @@ struct PeerDown {
   Incarnation incarnation;
 };
 
+/// A node has been silent for longer than its link usually is, but the link is still up. This is a hint too.
+struct PeerSuspected {
+  NodeId node;
+};
+
 using Input =
     std::variant<TimerFired, Receive, Propose, Reconfigure, TransferLeadership, Read, Persisted, Applied, SnapshotTaken,
-                 SnapshotOffered, SnapshotReceived, SnapshotSent, SendDropped, PeerUp, PeerDown>;
+                 SnapshotOffered, SnapshotReceived, SnapshotSent, SendDropped, PeerUp, PeerDown, PeerSuspected>;
 
 }  // namespace quorate::consensus

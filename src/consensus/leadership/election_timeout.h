@@ -30,13 +30,20 @@ template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::hear_leader() {
   leader_sign_ = LeaderSign::fresh;
   heard_any_leader_ = true;
+  suspicion_ = {};
   output_.set_timer(TimerKind::election, config_.election_timeout, config_.election_timeout);
 }
 
 template <class Self, class Point, class Leadership>
 void LeaderBasedCore<Self, Point, Leadership>::expect_leader(LeaderSign sign) {
   leader_sign_ = sign;
-  if (self().may_campaign()) {
+  if (!self().may_campaign()) {
+    return;
+  }
+  if (suspicion_.retries > 0 && suspicion_.round == self().round()) {
+    --suspicion_.retries;
+    output_.set_timer(TimerKind::election, config_.heartbeat_interval / 2, 3 * config_.heartbeat_interval / 2);
+  } else {
     const Duration longest = 2 * self().election_back_off() * config_.election_timeout;
     output_.set_timer(TimerKind::election, config_.election_timeout, longest);
   }
@@ -55,6 +62,22 @@ void LeaderBasedCore<Self, Point, Leadership>::shorten_timeout_after_peer_down(N
   trace(Point::peer_down_hastens_election, node.value());
   leader_sign_ = LeaderSign::silent;
   output_.set_timer(TimerKind::election, config_.heartbeat_interval / 20, config_.heartbeat_interval / 2);
+}
+
+/// Each node measures its own link, so the others may still trust the leader and refuse the first pre-vote. This node
+/// may be the only one whose log can win. So it asks again soon, until even a fixed time-out has passed everywhere.
+/// Without pre-vote, one wrong suspicion would depose the leader.
+template <class Self, class Point, class Leadership>
+void LeaderBasedCore<Self, Point, Leadership>::handle(const PeerSuspected& input) {
+  if (input.node != leader_ || !config_.pre_vote || config_.may_rest) {
+    return;
+  }
+  trace(Point::leader_suspected, leader_.value());
+  suspicion_ = {.leader = leader_, .round = self().round(), .retries = 2 * heartbeats_per_election_timeout(config_)};
+  leader_sign_ = LeaderSign::silent;
+  if (role_ == Role::follower && self().may_campaign()) {
+    output_.set_timer(TimerKind::election, config_.heartbeat_interval / 20, config_.heartbeat_interval / 2);
+  }
 }
 
 /// A starting node has heard no leader. Once enough voters are connected a short wait is enough, because a live leader

@@ -8,7 +8,8 @@
 // calls the protocol's own functions as self().function(). The trace points have the same names in each protocol.
 // Invariants: 1. at most one read round runs; reads that arrive meanwhile share the next one.
 //             2. a follower that hears its leader helps no other candidate (thesis 4.2.3).
-// Part of a core. The definitions are in election_timeout.h, leader_timeouts.h, reads_of_core.h and here.
+// Part of a core. The definitions are in election_timeout.h, leader_timeouts.h, deferred_appends.h,
+// reads_of_core.h and here.
 
 #include <algorithm>
 #include <optional>
@@ -29,6 +30,13 @@ namespace quorate::consensus {
 
 /// Whether a follower has heard its leader lately.
 enum class LeaderSign : std::uint8_t { none, fresh, silent };
+
+/// A leader that this node has given up before the election time-out (PeerSuspected).
+struct Suspicion {
+  NodeId leader;
+  std::uint64_t round = 0;    ///< that leader's term
+  std::uint64_t retries = 0;  ///< how many more pre-votes follow after a short delay
+};
 
 template <class Self, class Point, class Leadership>
 class LeaderBasedCore : public Core {
@@ -55,8 +63,10 @@ class LeaderBasedCore : public Core {
   void handle(const PeerDown& input) {
     if (links_.on_down(input)) {
       shorten_timeout_after_peer_down(input.node);
+      stop_deferring();
     }
   }
+  void handle(const PeerSuspected& input);
 
   // ---- effects
   void emit(Effect effect) { output_.emit(std::move(effect)); }
@@ -93,6 +103,7 @@ class LeaderBasedCore : public Core {
   [[nodiscard]] static Duration::rep election_back_off() { return 1; }
   void shorten_timeout_after_peer_down(NodeId node);
   void shorten_timeout_when_connected();
+  [[nodiscard]] bool suspects_leader() const { return !leader_.is_none() && leader_ == suspicion_.leader; }
   /// True while this node must not help to replace a leader that it believes to be alive.
   [[nodiscard]] bool trusts_leader() const {
     return is_leader() || (!leader_.is_none() && leader_sign_ == LeaderSign::fresh);
@@ -106,6 +117,15 @@ class LeaderBasedCore : public Core {
   /// Returns the voter with the longest log among those that count for quorums and whose link is not known to be down.
   /// If there is no such voter, it chooses among the rest. It returns none if there is no other voter.
   [[nodiscard]] NodeId furthest_voter() const;
+
+  // ---- deferred_appends.h
+  /// Sends the new entries from `first` on, now or later. `commands` is empty if they are entries of another kind.
+  void replicate_new(LogIndex first, std::span<const Proposal> commands);
+  /// Called when a quorum has everything up to `index`.
+  void find_spare_followers(LogIndex index);
+  void send_deferred();
+  /// All followers get their entries at once, until the next commit.
+  void stop_deferring();
 
   // ---- the log
   /// Writes the commands as entries from `first` on, and reports them as appended. Returns the last index.
@@ -152,6 +172,7 @@ class LeaderBasedCore : public Core {
   NodeId leader_;
   LeaderSign leader_sign_ = LeaderSign::none;
   bool heard_any_leader_ = false;  ///< true if this incarnation has heard from any leader
+  Suspicion suspicion_;
   LogIndex commit_;
   LogIndex min_match_;
   /// The last frame of the log was damaged, and may have been acknowledged (PersistedState::uncertain_tail).
@@ -176,6 +197,7 @@ void LeaderBasedCore<Self, Point, Leadership>::handle(const TimerFired& input) {
     case TimerKind::heartbeat: self().on_heartbeat_timer(); break;
     case TimerKind::notice:
       if (lead_ && !lead_->notice_for.is_none()) {
+        send_deferred();
         // The next commits are delayed again, because under steady load another message always carries them.
         self().send_notices(std::exchange(lead_->notice_for, LogIndex()));
       }
@@ -243,12 +265,18 @@ void LeaderBasedCore<Self, Point, Leadership>::hash_shared(Hasher& hasher) const
   hasher.add((heard_any_leader_ ? 1U : 0U) | (uncertain_tail_ ? 2U : 0U));
   hasher.add(commit_);
   hasher.add(min_match_);
+  if (!suspicion_.leader.is_none()) {
+    for (const std::uint64_t number : {suspicion_.leader.value(), suspicion_.round, suspicion_.retries}) {
+      hasher.add(number);
+    }
+  }
   links_.hash_into(hasher);
   forwarded_.hash_into(hasher);
 }
 
 }  // namespace quorate::consensus
 
+#include "consensus/leadership/deferred_appends.h"
 #include "consensus/leadership/election_timeout.h"
 #include "consensus/leadership/leader_timeouts.h"
 #include "consensus/leadership/reads_of_core.h"

@@ -31,6 +31,7 @@ struct LeaderState {
   std::optional<Transfer> transfer;
   /// A commit index that has not been sent to some follower yet. If it is none, the notice timer is off.
   LogIndex notice_for;
+  std::size_t deferred_bytes = 0;  ///< the size of the commands since spare followers last got their entries
 
   void hash_into(Hasher& hasher, WriteSeq durable) const {
     hasher.add(oldest_write > durable ? oldest_write.value() - durable.value() : 0);
@@ -38,6 +39,7 @@ struct LeaderState {
          {hanging_ticks, round, confirmed_round, confirmed_at_tick, silent_ticks, notice_for.value()}) {
       hasher.add(number);
     }
+    hasher.add(std::uint64_t{deferred_bytes});
     reads.hash_into(hasher);
     if (transfer) {
       hasher.add(transfer->to);

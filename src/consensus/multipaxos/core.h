@@ -125,7 +125,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   void append(std::span<const consensus::Proposal> batch);
   void append_waiting();
   [[nodiscard]] std::size_t room_ahead() const;
-  void finish_own_write(LogIndex first, LogIndex last);
+  void finish_own_write(LogIndex first, LogIndex last, std::span<const consensus::Proposal> commands = {});
   void replicate_to(Follower& follower);
   [[nodiscard]] const Buffer& encoded_accept(Term term, LogIndex decided);
   void advance_chosen();

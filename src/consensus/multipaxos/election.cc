@@ -81,7 +81,7 @@ void MultiPaxosCore::campaign() {
   }
   const Term ballot = next_ballot(state_.promised, config_.self);
   trace(TracePoint::inquiry_started, Ballot::of(ballot).round);
-  change_role(Role::pre_candidate, NodeId(), RoleCause::silence);
+  change_role(Role::pre_candidate, NodeId(), suspects_leader() ? RoleCause::suspicion : RoleCause::silence);
   campaign_.emplace();
   campaign_->ballot = ballot;
   expect_leader(LeaderSign::none);

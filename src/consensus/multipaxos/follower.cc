@@ -122,11 +122,11 @@ void Follower::hash_into(Hasher& hasher) const {
     hasher.add(range.last);
   }
   hasher.add((has_told_ ? 1U : 0U) | (paused_ ? 2U : 0U) | (answered_ ? 4U : 0U) | (was_in_flight_ ? 8U : 0U) |
-             (stalled_ ? 16U : 0U));
+             (stalled_ ? 16U : 0U) | (is_spare ? 32U : 0U) | (has_deferred ? 64U : 0U));
   hasher.add(acknowledged_round);
   hasher.add(noted);
   hasher.add(decided_sent);
-  hasher.add(awaited > decided_sent ? awaited : LogIndex());
+  hasher.add(has_waiting_client() ? awaited : LogIndex());
 }
 
 }  // namespace quorate::multipaxos

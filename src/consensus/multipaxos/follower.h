@@ -32,6 +32,8 @@ class Follower {
   Follower(NodeId node, LogIndex next) : node_(node), next_(next) {}
 
   [[nodiscard]] NodeId node() const { return node_; }
+  /// The slot after the last one that was sent.
+  [[nodiscard]] LogIndex next() const { return next_; }
   /// Up to here every slot is durable at the follower, or the follower knows that it is decided.
   [[nodiscard]] LogIndex match() const { return accepted_.end_from(decided_.next()); }
   [[nodiscard]] bool has(LogIndex slot) const { return slot <= decided_ || accepted_.at(slot).has_value(); }
@@ -40,6 +42,7 @@ class Follower {
     return accepted_.end_from(slot <= decided_ ? decided_.next() : slot);
   }
   [[nodiscard]] bool has_in_flight() const { return !in_flight_.empty(); }
+  [[nodiscard]] bool has_waiting_client() const { return awaited > decided_sent; }
   [[nodiscard]] bool has_told() const { return has_told_; }
 
   /// Returns the next slot to send: not below `lowest`, and not one that the follower is known to have.
@@ -71,6 +74,8 @@ class Follower {
   LogIndex noted;                        ///< the decided index that the follower has recorded durably
   LogIndex decided_sent;                 ///< the last decided index that was sent to the follower
   LogIndex awaited;                      ///< the last index for which a client of the follower waits
+  bool is_spare = false;                 ///< the last commit was made without the follower
+  bool has_deferred = false;  ///< the entries from next() on wait for a batch (leadership/deferred_appends.h)
 
   void hash_into(Hasher& hasher) const;
 

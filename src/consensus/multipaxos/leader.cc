@@ -50,7 +50,7 @@ void MultiPaxosCore::append(std::span<const Proposal> batch) {
   const LogIndex first = lead_->last.next();
   lead_->last = write_commands(batch, first, state_.promised);
   log_.put(first, lead_->last, state_.promised);
-  finish_own_write(first, lead_->last);
+  finish_own_write(first, lead_->last, batch);
 }
 
 void MultiPaxosCore::append_waiting() {
@@ -65,16 +65,14 @@ void MultiPaxosCore::append_waiting() {
 }
 
 /// An Accept does not wait for the leader's own write, so all disks write at the same time.
-void MultiPaxosCore::finish_own_write(LogIndex first, LogIndex last) {
+void MultiPaxosCore::finish_own_write(LogIndex first, LogIndex last, std::span<const Proposal> commands) {
   log_write_seq_ = output_.issued();
   lead_->own_writes.push_back({output_.issued(), first, last});
   constexpr std::uint64_t kNoteEvery = 256;
   if (chosen_.value() >= noted_written_.value() + kNoteEvery) {
     write_note();
   }
-  for (Follower& follower : lead_->followers) {
-    replicate_to(follower);
-  }
+  replicate_new(first, commands);
   if (QUORATE_INJECTED_BUG(leader_counts_itself_early)) {
     lead_->own_accepted.set(first, last, Term(1));
     advance_chosen();
@@ -84,6 +82,7 @@ void MultiPaxosCore::finish_own_write(LogIndex first, LogIndex last) {
 // ---- Accepts --------------------------------------------------------------------------------------------
 
 void MultiPaxosCore::replicate_to(Follower& follower) {
+  follower.has_deferred = false;
   const Window window{.messages = config_.window_messages, .entries = config_.window_entries};
   const LogIndex lowest = std::max(lead_->first, log_.discarded().index.next());
   for (;;) {
@@ -132,7 +131,9 @@ void MultiPaxosCore::on(NodeId from, const Accepted& message) {
       trace_out_of_order(message.first);
     }
   }
-  replicate_to(*follower);
+  if (!follower->has_deferred) {
+    replicate_to(*follower);
+  }
   send_notices(LogIndex());
   try_transfer();
 }
@@ -180,6 +181,7 @@ void MultiPaxosCore::advance_chosen() {
   if (chosen_ > lead_->own_accepted.end_from(before.next())) {
     trace(TracePoint::chosen_before_own_write, chosen_.value());
   }
+  find_spare_followers(chosen_);
   advance_commit();
 }
 
@@ -204,7 +206,7 @@ void MultiPaxosCore::send_notices(LogIndex due) {
   const bool at_once = config_.commit_notice_delay == Duration::zero() || commit_ < chosen_;
   for (Follower& follower : lead_->followers) {
     const LogIndex decided = decided_for(follower);
-    if (follower.decided_sent >= decided) {
+    if (follower.decided_sent >= decided || follower.has_deferred) {
       continue;
     }
     if (!at_once && std::max(follower.awaited, due) <= follower.decided_sent) {
@@ -239,6 +241,7 @@ void MultiPaxosCore::on_heartbeat_timer() {
 }
 
 void MultiPaxosCore::send_heartbeats(bool regular) {
+  send_deferred();
   ++lead_->round;
   mark_reads_begun();
   for (Follower& follower : lead_->followers) {

@@ -4,10 +4,13 @@
 #include <cstdint>
 #include <string_view>
 
+#include "consensus/contract/suspicion.h"
+
 namespace quorate::multipaxos {
 
 enum class RoleCause : std::uint8_t {
   silence,
+  suspicion,
   would_be_heeded,
   would_not_be_heeded,
   transferred_leadership,
@@ -23,6 +26,7 @@ enum class RoleCause : std::uint8_t {
 [[nodiscard]] constexpr std::string_view words_of(RoleCause cause) {
   switch (cause) {
     case RoleCause::silence: return "no heartbeat from a leader";
+    case RoleCause::suspicion: return consensus::kLeaderSuspected;
     case RoleCause::would_be_heeded: return "enough acceptors would promise";
     case RoleCause::would_not_be_heeded: return "the others would not promise";
     case RoleCause::transferred_leadership: return "the leader transferred leadership";

@@ -35,6 +35,7 @@ QUORATE_TRACE_POINTS(TracePoint,
                      pre_empted,        ///< leader: a: own round, b: the higher round that it has seen
                      leader_silent,     ///< a: the leader
                      peer_down_hastens_election,  ///< a: the leader
+                     leader_suspected,            ///< a: the leader, whose link is unusually silent
                      connected_hastens_election,  ///< a: round
                      quorum_lost,                 ///< the leader steps down; a: round
                      // values
@@ -51,6 +52,7 @@ QUORATE_TRACE_POINTS(TracePoint,
                      follower_restarted,       ///< leader: a: the follower
                      decide_sent,              ///< leader: a: decided index
                      decide_delayed,           ///< leader: a: decided index; another message may carry it
+                     append_deferred,          ///< leader: a: the spare follower, b: the first new index
                      stale_message_ignored,    ///< a: the sender, b: round
                      proposals_refused,        ///< a: how many
                      // catching up

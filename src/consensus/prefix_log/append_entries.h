@@ -10,6 +10,7 @@ namespace quorate::consensus {
 
 template <class Types>
 void PrefixLogCore<Types>::replicate_to(Progress& follower, bool even_empty) {
+  follower.has_deferred = false;
   if (follower.mode() == Progress::Mode::snapshot) {
     return;
   }
@@ -89,7 +90,9 @@ void PrefixLogCore<Types>::on(NodeId from, const AppendAccepted& message) {
   if (follower->on_accepted(message.match) || counts_now) {
     advance_commit();
   }
-  replicate_to(*follower);
+  if (!follower->has_deferred) {
+    replicate_to(*follower);
+  }
   send_notices(LogIndex());
   try_transfer();
 }

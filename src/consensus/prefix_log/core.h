@@ -139,7 +139,8 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   // ---- replication.h
   void append_own(std::span<const Proposal> batch);
   void append_noop();
-  void finish_own_append();
+  /// `commands`: the new entries; empty for a single entry of another kind.
+  void finish_own_append(std::span<const Proposal> commands = {});
   void advance_commit();
   /// Sends the commit indexes up to `due` in a message of their own: their delay has passed.
   void send_notices(LogIndex due);
@@ -260,6 +261,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   using Base::emit;
   using Base::expect_leader;
   using Base::find_follower;
+  using Base::find_spare_followers;
   using Base::forwarded_;
   using Base::furthest_voter;
   using Base::hash_shared;
@@ -278,12 +280,16 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   using Base::min_match_;
   using Base::on_transfer_tick;
   using Base::output_;
+  using Base::replicate_new;
   using Base::resend_reads;
   using Base::role_;
   using Base::self;
+  using Base::send_deferred;
   using Base::serve_confirmed_reads;
   using Base::shorten_timeout_after_peer_down;
   using Base::shorten_timeout_when_connected;
+  using Base::suspects_leader;
+  using Base::suspicion_;
   using Base::take_read_answer;
   using Base::take_read_request;
   using Base::trace;

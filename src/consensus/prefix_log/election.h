@@ -71,7 +71,7 @@ void PrefixLogCore<Types>::campaign() {
 
 template <class Types>
 void PrefixLogCore<Types>::begin_pre_campaign() {
-  change_role(Role::pre_candidate, NodeId(), RoleCause::silence);
+  change_role(Role::pre_candidate, NodeId(), suspects_leader() ? RoleCause::suspicion : RoleCause::silence);
   campaign_.emplace();
   expect_leader(LeaderSign::none);
 }
@@ -97,6 +97,7 @@ void PrefixLogCore<Types>::become_leader() {
   change_role(Role::leader, config_.self, RoleCause::elected);
   leader_sign_ = LeaderSign::none;
   heard_any_leader_ = true;
+  suspicion_ = {};
   is_resting_ = false;
   uncertain_tail_ = false;
   lead_.emplace();
@@ -178,7 +179,8 @@ void PrefixLogCore<Types>::retry_split_vote() {
     return;
   }
   for (const NodeId node : links_.up()) {
-    if (membership().is_voter(node) && campaign_->votes.answer_of(node) == quorum::Answer::none) {
+    if (membership().is_voter(node) && node != suspicion_.leader &&
+        campaign_->votes.answer_of(node) == quorum::Answer::none) {
       return;
     }
   }

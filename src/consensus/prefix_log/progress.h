@@ -44,6 +44,7 @@ class Progress {
   [[nodiscard]] LogIndex next() const { return next_; }
   [[nodiscard]] bool is_in_repair() const { return has_loss || !counts; }
   [[nodiscard]] bool has_in_flight() const { return !in_flight_.empty(); }
+  [[nodiscard]] bool has_waiting_client() const { return awaited > commit_sent; }
 
   /// True if an append may be sent now.
   [[nodiscard]] bool may_send(const Window& window) const;
@@ -82,6 +83,8 @@ class Progress {
   std::uint64_t acknowledged_round = 0;  ///< the last heartbeat round that the follower answered
   LogIndex commit_sent;                  ///< the last commit index that was sent to the follower
   LogIndex awaited;                      ///< the last index for which a client of the follower waits
+  bool is_spare = false;                 ///< the last commit was made without the follower
+  bool has_deferred = false;  ///< the entries from next() on wait for a batch (leadership/deferred_appends.h)
 
   void hash_into(Hasher& hasher) const;
 

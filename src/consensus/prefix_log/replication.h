@@ -24,7 +24,7 @@ void PrefixLogCore<Types>::append_own(std::span<const Proposal> batch) {
   }
   (void)write_commands(batch, log_.last_index().next(), hard_.term);
   log_.append(hard_.term, batch.size());
-  finish_own_append();
+  finish_own_append(batch);
 }
 
 /// Appends an entry of the leader's own term. Until it is committed, the leader can neither commit earlier entries
@@ -39,13 +39,11 @@ void PrefixLogCore<Types>::append_noop() {
 
 /// Appends do not wait for the leader's own write, so all disks write at the same time (thesis 10.2.1).
 template <class Types>
-void PrefixLogCore<Types>::finish_own_append() {
+void PrefixLogCore<Types>::finish_own_append(std::span<const Proposal> commands) {
   log_write_seq_ = output_.issued();
   verified_ = log_.last_index();
   lead_->own_writes.push_back({output_.issued(), log_.last_index()});
-  for (Progress& follower : lead_->followers) {
-    replicate_to(follower);
-  }
+  replicate_new(LogIndex(log_.last_index().value() + 1 - std::max<std::size_t>(commands.size(), 1)), commands);
   if (QUORATE_INJECTED_BUG(leader_counts_itself_early)) {
     lead_->own_match = log_.last_index();
     advance_commit();
@@ -82,6 +80,7 @@ void PrefixLogCore<Types>::advance_commit() {
     trace(Point::commit_before_own_write, reached.value(), lead_->own_match.value());
   }
   set_commit(reached);
+  find_spare_followers(reached);
   begin_read_round();
 }
 
@@ -93,7 +92,7 @@ void PrefixLogCore<Types>::send_notices(LogIndex due) {
   const bool at_once = config_.commit_notice_delay == Duration::zero();
   Buffer bytes;
   for (Progress& follower : lead_->followers) {
-    if (follower.commit_sent >= commit_ || follower.mode() != Progress::Mode::replicate) {
+    if (follower.commit_sent >= commit_ || follower.mode() != Progress::Mode::replicate || follower.has_deferred) {
       continue;
     }
     if (!at_once && std::max(follower.awaited, due) <= follower.commit_sent) {
@@ -149,6 +148,7 @@ Heartbeat PrefixLogCore<Types>::heartbeat(bool regular) const {
 
 template <class Types>
 void PrefixLogCore<Types>::send_heartbeats(bool regular) {
+  send_deferred();
   ++lead_->round;
   mark_reads_begun();
   const Buffer bytes = encode(Message(heartbeat(regular)));

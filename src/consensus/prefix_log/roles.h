@@ -14,11 +14,13 @@
 #include <string_view>
 
 #include "consensus/contract/effect.h"
+#include "consensus/contract/suspicion.h"
 
 namespace quorate::consensus {
 
 enum class RoleCause : std::uint8_t {
   silence,
+  suspicion,
   would_be_elected,
   would_not_be_elected,
   transferred_leadership,
@@ -38,6 +40,7 @@ enum class RoleCause : std::uint8_t {
 [[nodiscard]] constexpr std::string_view words_of(RoleCause cause) {
   switch (cause) {
     case RoleCause::silence: return "no heartbeat from a leader";
+    case RoleCause::suspicion: return kLeaderSuspected;
     case RoleCause::would_be_elected: return "a majority would vote for it";
     case RoleCause::would_not_be_elected: return "the others would not vote for it";
     case RoleCause::transferred_leadership: return "the leader transferred leadership";
@@ -69,6 +72,7 @@ inline constexpr auto kRoleTransitions = [] {
   using enum RoleCause;
   return std::to_array<RoleTransition>({
       {follower, pre_candidate, silence},
+      {follower, pre_candidate, suspicion},
       {follower, candidate, would_be_elected},
       {follower, candidate, transferred_leadership},
       {follower, learner, vote_lost},

@@ -22,6 +22,7 @@ QUORATE_TRACE_POINTS(PrefixLogPoint,
                      higher_term_adopted,         ///< a: the old term, b: the new one
                      leader_silent,               ///< a: the leader
                      peer_down_hastens_election,  ///< a: the leader
+                     leader_suspected,            ///< a: the leader, whose link is unusually silent
                      connected_hastens_election,  ///< a: term
                      quorum_lost,                 ///< the leader steps down; a: term
                      deposed_leader_told,         ///< a: the deposed leader, b: its term
@@ -40,6 +41,7 @@ QUORATE_TRACE_POINTS(PrefixLogPoint,
                      follower_restarted,        ///< leader: a: the follower, b: its match index before the restart
                      commit_notice_sent,        ///< leader: a: commit index
                      commit_notice_delayed,     ///< leader: a: commit index; another message may carry it
+                     append_deferred,           ///< leader: a: the spare follower, b: the first new index
                      commit_before_own_write,   ///< leader: a: commit index, b: the leader's durable index
                      older_term_not_committed,  ///< leader: a: the index that a majority has, b: its term (figure 8)
                      stale_message_ignored,     ///< a: the sender, b: its term

@@ -43,7 +43,8 @@ TEST(RolesSeenTest, EqualTheTable) {
                          (change.from == candidate && change.why == words_of(RoleCause::higher_message));
     const bool needs_no_pre_vote =
         change.from == follower && change.to == candidate && change.why != words_of(RoleCause::transferred_leadership);
-    EXPECT_TRUE(is_rare || needs_no_pre_vote || seen.contains(change)) << "not seen: " << words(change);
+    const bool needs_extras = change.why == words_of(RoleCause::suspicion);
+    EXPECT_TRUE(is_rare || needs_no_pre_vote || needs_extras || seen.contains(change)) << "not seen: " << words(change);
   }
 }
 

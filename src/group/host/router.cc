@@ -151,6 +151,16 @@ void Router::on_peer_down(NodeId node, Incarnation incarnation, std::string_view
   link_events_.add(node, incarnation, /*is_up=*/false);
 }
 
+/// Ranges wait until the link is down: a wrong suspicion must not start thousands of elections.
+void Router::on_peer_suspected(NodeId node) {
+  for (const auto& [group, hosted] : groups_.all()) {
+    if (is_range(group)) {
+      break;
+    }
+    hosted.runtime->on_peer_suspected(node);
+  }
+}
+
 void Router::on_incarnation_noted(std::uint64_t, NodeId node) {
   if (mesh_ != nullptr && !groups_.is_stopped()) {
     mesh_->on_incarnation_noted(node);

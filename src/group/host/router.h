@@ -46,6 +46,7 @@ class Router final : private peer::MeshEvents {
   void on_message(NodeId from, peer::Channel channel, GroupId group, Buffer message) override;
   void on_peer_up(NodeId node, Incarnation incarnation) override;
   void on_peer_down(NodeId node, Incarnation incarnation, std::string_view why) override;
+  void on_peer_suspected(NodeId node) override;
   void on_peer_rejected(NodeId node, std::string_view why) override { events_.on_peer_rejected(node, why); }
   void on_link_news(NodeId node, peer::LinkNews news) override { events_.on_link_news(node, news); }
   void on_removed(std::string_view why) override { members_.on_removed(why); }

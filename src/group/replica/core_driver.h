@@ -65,6 +65,7 @@ class CoreDriver {
   virtual void on_durable(WriteSeq write_seq);
   void on_peer_up(NodeId node, Incarnation incarnation);
   virtual void on_peer_down(NodeId node, Incarnation incarnation);
+  void on_peer_suspected(NodeId node) { handle(consensus::PeerSuspected{node}); }
 
   [[nodiscard]] const consensus::Core& core() const { return *core_; }
   [[nodiscard]] GroupId group() const { return group_; }

@@ -46,7 +46,10 @@ void MeshContext::destroy_later(std::unique_ptr<Connection> connection) {
 
 void MeshContext::clear_ended(std::uint64_t /*token*/) { clear_in_order(ended); }
 
-Link::Link(MeshContext& context, Peer peer) : context_(context), peer_(std::move(peer)) {
+Link::Link(MeshContext& context, Peer peer)
+    : context_(context),
+      peer_(std::move(peer)),
+      timeout_(context.config.heartbeat_interval, context.config.silence_limit, context.wrong_suspicions) {
   status_.node = peer_.node;
   status_.last_error = "not connected yet";
   back_off_ = least_back_off();
@@ -57,6 +60,7 @@ Link::~Link() { context_.loop.cancel(timer_); }
 
 LinkStatus Link::status() const {
   LinkStatus status = status_;
+  status.timeout = context_.config.suspects_early ? timeout_.at(context_.clock.now()) : context_.config.silence_limit;
   if (!is_up()) {
     status.unreachable += context_.clock.now() - down_since_;
   }
@@ -262,6 +266,8 @@ void Link::come_up() {
   reported_rejection_.clear();
   status_.unreachable += now - down_since_;
   up_since_ = last_heard_ = now;
+  is_suspected_ = false;
+  timeout_.on_link_up(now);
   echo_ = 0;
   refused_crossing_ = false;
   if (!accepted_) {
@@ -270,7 +276,7 @@ void Link::come_up() {
   } else {
     next_heartbeat_ = Instant::max();
   }
-  arm(std::min(next_heartbeat_, last_heard_ + context_.config.silence_limit));
+  arm(std::min(next_heartbeat_, check_silence(now)));
   trace("peer.link_up", peer_instance_.incarnation.value());
   context_.events.on_link_news(peer_.node, LinkNews::established);
   context_.events.on_peer_up(peer_.node, peer_instance_.incarnation);
@@ -334,8 +340,19 @@ void Link::damaged(std::string_view what) {
 
 void Link::on_heard(Connection& /*connection*/, std::size_t bytes) {
   status_.received_bytes += bytes;
-  if (state_ == State::up) {
-    last_heard_ = context_.clock.now();
+  if (state_ != State::up) {
+    return;
+  }
+  const Instant now = context_.clock.now();
+  const Duration silence = now - std::exchange(last_heard_, now);
+  context_.last_heard = now;
+  if (silence > context_.config.heartbeat_interval) {
+    timeout_.on_delay(now, silence - context_.config.heartbeat_interval);
+  }
+  if (std::exchange(is_suspected_, false)) {
+    ++status_.wrong_suspicions;
+    trace("peer.suspicion_wrong");
+    timeout_.on_wrong_suspicion(now, silence);
   }
 }
 
@@ -393,6 +410,7 @@ void Link::handle_heartbeat(const Frame& frame) {
   if (heartbeat->echo != 0 && heartbeat->echo <= stamp(now) && heartbeat->held <= elapsed) {
     status_.round_trip = Duration(static_cast<Duration::rep>(elapsed - heartbeat->held));
     status_.round_trips.add(status_.round_trip);
+    timeout_.on_delay(now, status_.round_trip);
     if (heartbeat->wall_ms) {
       const auto ahead =
           static_cast<std::int64_t>(*heartbeat->wall_ms - static_cast<std::uint64_t>(context_.clock.wall().unix_ms));
@@ -464,6 +482,7 @@ void Link::flush(std::uint64_t /*token*/) {
 }
 
 void Link::arm(Instant deadline) {
+  timer_due_ = deadline;
   context_.loop.cancel(timer_);
   timer_ = context_.loop.arm(deadline, Callback<>::to<&Link::on_timer>(this));
 }
@@ -482,12 +501,34 @@ void Link::on_timer(std::uint64_t /*token*/) {
     go_down("silent for " + milliseconds_text(now - last_heard_), false);
     return;
   }
+  timeout_.on_delay(now, now - timer_due_);
   if (now >= next_heartbeat_) {
     status_.late_heartbeats += now - next_heartbeat_ > context_.config.heartbeat_interval ? 1 : 0;
     send_heartbeat(FrameType::heartbeat, now);
     next_heartbeat_ = now + context_.config.heartbeat_interval;
   }
-  arm(std::min(next_heartbeat_, last_heard_ + context_.config.silence_limit));
+  arm(std::min(next_heartbeat_, check_silence(now)));
+}
+
+/// A node that was paused itself accuses nobody. Its timer is due in each heartbeat interval, so it measures the pause
+/// as a delay, and the time-out grows by more than the pause. A node that hears no other peer is probably cut off
+/// itself, and could not be elected anyway.
+Instant Link::check_silence(Instant now) {
+  const MeshConfig& config = context_.config;
+  const Instant down_at = last_heard_ + config.silence_limit;
+  if (!config.suspects_early) {
+    return down_at;
+  }
+  const Instant next_check = std::min(down_at, now + config.heartbeat_interval);
+  if (const Instant suspect_at = last_heard_ + timeout_.at(now); now < suspect_at) {
+    return std::min(next_check, suspect_at);
+  }
+  const bool hears_others = context_.last_heard - last_heard_ > 5 * config.heartbeat_interval / 4;
+  if (hears_others && !std::exchange(is_suspected_, true)) {
+    trace("peer.suspected");
+    context_.events.on_peer_suspected(peer_.node);
+  }
+  return next_check;
 }
 
 void Link::trace(std::string_view name, std::uint64_t b) const {

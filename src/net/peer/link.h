@@ -23,6 +23,7 @@
 #include <string>
 #include <vector>
 
+#include "net/peer/adaptive_timeout.h"
 #include "net/peer/connection.h"
 #include "net/peer/frame.h"
 #include "net/peer/handshake.h"
@@ -52,6 +53,8 @@ struct MeshContext {
   TraceSink& traces;
   std::vector<std::unique_ptr<Connection>> ended;  ///< destroyed by the mesh at the end of the loop iteration
   Version cluster_version = 0;                     ///< peers that run as an older version are refused
+  Instant last_heard{};                            ///< when any link last received bytes
+  RecentMaximum wrong_suspicions{AdaptiveTimeout::kMistakeWindow * config.silence_limit};
 
   /// Keeps a closed connection, which may be inside its own event, until the end of the loop iteration.
   void destroy_later(std::unique_ptr<Connection> connection);
@@ -120,6 +123,8 @@ class Link final : public ConnectionOwner {
   void schedule_connect(bool backs_off);
   void arm(Instant deadline);
   void on_timer(std::uint64_t token);
+  /// Suspects the peer if it has been silent for too long. Returns the time of the next check.
+  [[nodiscard]] Instant check_silence(Instant now);
   void request_flush();
   void flush(std::uint64_t token);
   void trace(std::string_view name, std::uint64_t b = 0) const;
@@ -141,6 +146,9 @@ class Link final : public ConnectionOwner {
   std::string reported_rejection_;
 
   env::TimerId timer_ = 0;
+  Instant timer_due_;  ///< the deadline of the last arm()
+  AdaptiveTimeout timeout_;
+  bool is_suspected_ = false;
   Duration back_off_{};
   Instant up_since_;
   Instant down_since_;

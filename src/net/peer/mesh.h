@@ -60,6 +60,8 @@ struct MeshConfig {
   std::vector<NodeId> removed;                ///< former members, which can never be members again
   Duration heartbeat_interval = std::chrono::milliseconds(100);
   Duration silence_limit = std::chrono::milliseconds(1000);  ///< without a frame for this long, the link is down
+  /// A peer is suspected after a silence that is unusual for its link, before the link is down (adaptive_timeout.h).
+  bool suspects_early = false;
   Duration reconnect_min = std::chrono::milliseconds(10);
   Duration reconnect_max = std::chrono::milliseconds(1000);
   std::size_t max_frame_bytes = 16U << 20;
@@ -82,12 +84,14 @@ struct LinkStatus {
   std::optional<Duration> clock_offset;
   std::uint64_t sent_bytes = 0;
   std::uint64_t received_bytes = 0;
-  std::uint64_t dropped_frames = 0;   ///< not sent: link down, queue full or message too long
-  std::uint64_t damaged_frames = 0;   ///< received with a wrong checksum or format; each ended its connection
-  std::uint64_t stale_frames = 0;     ///< received from another instance of the peer, and ignored
-  std::uint64_t losses = 0;           ///< how often the link went down
-  std::uint64_t late_heartbeats = 0;  ///< sent more than an interval too late: this node lacks CPU time
-  Duration unreachable{};             ///< all time without a link, since this node started
+  std::uint64_t dropped_frames = 0;    ///< not sent: link down, queue full or message too long
+  std::uint64_t damaged_frames = 0;    ///< received with a wrong checksum or format; each ended its connection
+  std::uint64_t stale_frames = 0;      ///< received from another instance of the peer, and ignored
+  std::uint64_t losses = 0;            ///< how often the link went down
+  std::uint64_t late_heartbeats = 0;   ///< sent more than an interval too late: this node lacks CPU time
+  Duration unreachable{};              ///< all time without a link, since this node started
+  Duration timeout{};                  ///< the silence after which the peer is suspected; at most the silence limit
+  std::uint64_t wrong_suspicions = 0;  ///< how often a suspected peer was heard again before its link was down
 };
 
 /// The lowest version of this node, which runs as `own`, and of the peers that are linked.
@@ -107,6 +111,8 @@ class MeshEvents {
   virtual void on_message(NodeId from, Channel channel, GroupId group, Buffer message) = 0;
   virtual void on_peer_up(NodeId node, Incarnation incarnation) = 0;
   virtual void on_peer_down(NodeId node, Incarnation incarnation, std::string_view why) = 0;
+  /// See MeshConfig::suspects_early. Called once for each silence.
+  virtual void on_peer_suspected(NodeId /*node*/) {}
   /// One side refused the other for a reason that an operator must repair (wrong cluster, same id twice).
   virtual void on_peer_rejected(NodeId node, std::string_view why) = 0;
   /// For the log. Repeated with each handshake.

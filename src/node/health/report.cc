@@ -21,6 +21,7 @@ void each_field(PeerReport& peer, const auto& visit) {
   visit(5, peer.is_linked);
   visit(6, peer.link_error);
   visit(7, peer.clock_offset);
+  visit(8, peer.timeout);
 }
 
 void each_field(Progress& progress, const auto& visit) {
@@ -166,6 +167,17 @@ const PeerReport* NodeReport::find_peer(NodeId node) const {
 }
 
 /// Also matches by group, because a node whose program lacks the service does not know the service's name.
+std::optional<Duration> NodeReport::election_timeout() const {
+  if (const PeerReport* leader = services.empty() ? nullptr : find_peer(services.front().leader)) {
+    return leader->timeout;
+  }
+  std::optional<Duration> longest;
+  for (const PeerReport& peer : peers) {
+    longest = peer.is_linked ? std::max(longest, peer.timeout) : longest;
+  }
+  return longest;
+}
+
 const ServiceReport* NodeReport::find_service(const ServiceReport& other) const {
   const auto found = std::ranges::find_if(services, [&other](const ServiceReport& own) {
     return own.name == other.name || own.first_group == other.first_group;

@@ -27,6 +27,7 @@ struct PeerReport {
   bool is_linked = true;
   std::string link_error{};                ///< why it is not linked: "refused", "wrong cluster: ..."
   std::optional<Duration> clock_offset{};  ///< the peer's wall clock minus ours; Trends keeps only large ones that last
+  std::optional<Duration> timeout{};       ///< the silence after which the peer is suspected; older versions send none
 
   friend bool operator==(const PeerReport&, const PeerReport&) = default;
 };
@@ -103,6 +104,9 @@ struct NodeReport {
 
   /// Null if the node does not know that member.
   [[nodiscard]] const PeerReport* find_peer(NodeId node) const;
+  /// The election timeout in force: that of the link to the first service's leader, or else the longest of all links.
+  /// None if the node has no link, or runs an older version.
+  [[nodiscard]] std::optional<Duration> election_timeout() const;
   /// This node's entry for the service that `other` describes, or null.
   [[nodiscard]] const ServiceReport* find_service(const ServiceReport& other) const;
 

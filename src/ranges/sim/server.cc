@@ -54,8 +54,8 @@ Status Server::open() {
       completed({.identity = {},
                  .published = {},
                  .cores = settings_.factory,
-                 .host = host_config_of(settings_),
-                 .core = settings_.core,
+                 .host = host_config_of(settings_, number()),
+                 .core = core_config_of(settings_, number()),
                  .service = static_cast<const service::ServiceConfig&>(settings_.service)}),
       environment(process.records), *this);
   std::vector<std::unique_ptr<node::Service>> services;

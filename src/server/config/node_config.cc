@@ -38,6 +38,7 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   core.election_timeout = std::chrono::milliseconds(options.election_ms);
   core.pre_vote = options.pre_vote;
   core.commit_notice_delay = kCommitNoticeDelay;
+  core.defers_appends = true;
   core.window_messages = options.max_inflight_appends;
   core.max_entries_per_message = options.max_entries_per_append;
 
@@ -52,6 +53,7 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   host.mesh.version = core.version;
   host.mesh.heartbeat_interval = core.heartbeat_interval;
   host.mesh.silence_limit = core.election_timeout;
+  host.mesh.suspects_early = !options.is_election_timeout_given && options.pre_vote;
   for (const Url& url : server.peers.listen_urls) {
     host.mesh.listen_addresses.push_back(url.transport_address());
   }

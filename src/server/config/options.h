@@ -88,6 +88,7 @@ struct ClientOptions {
 struct ReplicationOptions {
   std::uint32_t heartbeat_ms = 100;
   std::uint32_t election_ms = 1000;
+  bool is_election_timeout_given = false;  ///< otherwise `election_ms` is only its upper limit
   bool pre_vote = true;
   bool strict_reconfiguration = true;
   std::uint32_t max_inflight_appends = 64;

@@ -132,10 +132,14 @@ Flags tls_flags(TlsOptions& clients, TlsOptions& peers) {
 
 Flags replication_flags(ReplicationOptions& options) {
   const auto is_segment_size = [&bytes = options.log_segment_bytes] { return bytes >= 8U << 20 && bytes <= 1U << 30; };
+  const auto set_election_timeout = [&options](std::string_view name, std::string_view value) {
+    options.is_election_timeout_given = true;
+    return read_value(name, value, options.election_ms);
+  };
   return {
       flag("heartbeat-interval", "100", "milliseconds between a leader's heartbeats", options.heartbeat_ms).common(),
-      flag("election-timeout", "1000", "milliseconds of silence before an election; at least 5 heartbeats",
-           options.election_ms)
+      Flag{"election-timeout", "1000", "milliseconds of silence before an election; if not given, 250 to 1000",
+           set_election_timeout}
           .common(),
       flag("pre-vote", "true", "ask for votes before starting an election", options.pre_vote),
       flag("strict-reconfig-check", "true", "refuse membership changes that could lose the quorum",

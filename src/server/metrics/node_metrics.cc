@@ -51,6 +51,11 @@ void add_network(Metrics& metrics, const NodeFigures& figures) {
                       link.round_trips, kNsPerSecond, to);
     metrics.gauge("quorate_peer_version", "Version of Quorate's formats that the peer uses; 0: older than version 1.",
                   link.version, to);
+    metrics.gauge("quorate_peer_timeout_seconds",
+                  "The election timeout in force: the silence after which this member suspects the peer.",
+                  std::chrono::duration<double>(link.timeout).count(), to);
+    metrics.counter("quorate_peer_wrong_suspicions_total", "How often a suspected peer was heard again.",
+                    static_cast<double>(link.wrong_suspicions), to);
     late_heartbeats += link.late_heartbeats;
   }
   metrics.counter("etcd_server_heartbeat_send_failures_total",

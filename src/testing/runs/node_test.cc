@@ -170,7 +170,7 @@ class NodeWithoutProduct : public testing::TestWithParam<const consensus::Protoc
     node::NodeOptions options{.identity = {.cluster = ClusterId(7), .self = NodeId(index), .founded = index <= 3},
                               .published = {"n" + std::to_string(index), {"http://clients"}},
                               .cores = GetParam()->cores,
-                              .host = host_config_of(settings_),
+                              .host = host_config_of(settings_, 1),
                               .core = settings_.core,
                               .service = static_cast<const service::ServiceConfig&>(settings_.service)};
     for (std::uint32_t member = 1; member <= std::max(index, 3U); ++member) {

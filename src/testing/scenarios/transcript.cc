@@ -117,6 +117,8 @@ void Transcript::make_nodes(const Words& words) {
     } else if (words[i] == "quorums") {
       options.core.quorum_sizes.phase_1 = static_cast<std::uint32_t>(to_number(words.at(i + 1)));
       options.core.quorum_sizes.phase_2 = static_cast<std::uint32_t>(to_number(words.at(i + 2)));
+    } else if (words[i] == "defer") {
+      options.core.defers_appends = true;
     } else if (words[i] == "rest") {
       options.core.may_rest = true;
     } else if (words[i] == "manual") {
@@ -221,6 +223,8 @@ bool Transcript::do_input(const std::string& verb, const Words& words) {
   } else if (verb == "down") {
     const NodeId other = to_node(words.at(2));
     cluster_->step(node, consensus::PeerDown{other, cluster_->incarnation_of(other)});
+  } else if (verb == "suspect") {
+    cluster_->step(node, consensus::PeerSuspected{to_node(words.at(2))});
   } else if (verb == "propose") {
     cluster_->propose(node, Words(words.begin() + 2, words.end()));
   } else if (verb == "propose-for") {

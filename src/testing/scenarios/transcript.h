@@ -5,7 +5,7 @@
 //
 // - nodes 3 [absent n3] [learner n3] [no-pre-vote] [no-check-quorum] [window M E] [per-message E] [manual]
 //   [notice-delay MS] [quorums N M] [weight n1 G W]..: creates a group of n1, n2, n3. "weight" gives n1 the weight W in
-//   voter group G. With [rest] the group may rest.
+//   voter group G. With [rest] the group may rest. With [defer] spare followers get their entries in batches.
 // - node n3 no-pre-vote|next-version|at-once: n3 alone has no pre-vote, runs as kNextVersion, or campaigns at once. Use
 //   it before "start".
 // - preload n1 term 2 [vote n2] log 1:x 2:y: fills n1's disk before "start". The protocol's small state comes first,
@@ -15,6 +15,7 @@
 // - blank n1 [keeps-members]: n1's replica is removed and added again, without its log, in the same incarnation
 // - link: all live nodes learn that their links to each other work
 // - fire n1 election|heartbeat|notice|retry, up n1 n2, down n1 n2 (n1 learns that the link to n2 works, or not)
+// - suspect n1 n2: n1 learns that n2 is unusually silent
 // - in protocols without a log: propose n1 k=x, read n1 k, damage n1 cell k, damage n1 all
 // - propose n1 x y, propose-for n2 n1 x (a client of n2 waits), read n1 r, transfer n1 n2
 // - manual n1, auto n1, persist n1 [K]: after "manual", n1's writes become durable only by "persist" (all, or K)

@@ -169,7 +169,7 @@ Status Node::begin_process(NodeDirectory& directory, ReplicaObserver& observer) 
       damage_saved_index(*directory.records, GroupId(random->between(1, settings_.group_count)), *random, traces_);
     }
   }
-  group::HostConfig config = host_config_of(settings_);
+  group::HostConfig config = host_config_of(settings_, index_);
   config.mesh.cluster = ClusterId(1);
   config.mesh.self = id();
   last_instance_ = {directory.incarnation, directory.birth, process_->env.next()};
@@ -207,7 +207,8 @@ Status Node::begin_process(NodeDirectory& directory, ReplicaObserver& observer) 
 }
 
 group::GroupConfig Node::group_config(GroupId group) {
-  group::GroupConfig config{group, watched(settings_.factory, {index_, group}, process_->observer), own_settings_.core};
+  group::GroupConfig config{group, watched(settings_.factory, {index_, group}, process_->observer),
+                            core_config_of(own_settings_, index_)};
   config.core.self = id();
   config.core.initial_membership = all_voters(settings_);
   return config;

@@ -61,12 +61,26 @@ struct NodeSettings {
   return Random(*settings.extras_seed ^ (node << 48)).split(name);
 }
 
-/// The part of a host's configuration that is the same on all nodes.
-[[nodiscard]] inline group::HostConfig host_config_of(const NodeSettings& settings) {
+/// True for three nodes of four, unless the run is basic.
+[[nodiscard]] inline bool has_extra(const NodeSettings& settings, std::string_view name, std::uint64_t node) {
+  std::optional<Random> random = random_of_extra(settings, name, node);
+  return random && random->chance(3, 4);
+}
+
+/// The configuration of the cores of the node with this number.
+[[nodiscard]] inline consensus::CoreConfig core_config_of(const NodeSettings& settings, std::uint64_t node) {
+  consensus::CoreConfig config = settings.core;
+  config.defers_appends |= has_extra(settings, "deferred appends", node);
+  return config;
+}
+
+/// The configuration of the host of the node with this number, without its identity and its peers.
+[[nodiscard]] inline group::HostConfig host_config_of(const NodeSettings& settings, std::uint64_t node) {
   group::HostConfig config;
   config.mesh.consensus = settings.factory.protocol;
   config.mesh.heartbeat_interval = settings.core.heartbeat_interval;
   config.mesh.silence_limit = settings.core.election_timeout;
+  config.mesh.suspects_early = has_extra(settings, "adaptive time-out", node);
   config.log = settings.log;
   config.engine_write_interval = settings.engine_write_interval;
   config.engine_flush_interval = settings.engine_flush_interval;

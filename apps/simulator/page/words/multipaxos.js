@@ -22,6 +22,8 @@ export const MULTIPAXOS = {
   ballot_adopted: "{n} moves from round {a} to round {b}, because another node has the higher ballot.",
   pre_empted: "{n} stops leading: another node has a ballot of round {b}.",
   leader_silent: "{n} no longer trusts its leader {na}: it has been silent for too long.",
+  leader_suspected: "{n} suspects its leader {na}: the connection has been silent for much longer than usual.",
+  append_deferred: "{n} keeps the new entry back from {na} for a moment: the last commit did not need {na}, and a batch costs less.",
   peer_down_hastens_election: "{n} notices that the connection to its leader {na} is closed, so it does not wait for its timeout.",
   connected_hastens_election: "{n} reaches enough acceptors now, so it asks for promises soon.",
   quorum_lost: "{n} steps down: it no longer hears enough acceptors.",

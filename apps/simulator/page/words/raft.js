@@ -18,6 +18,8 @@ export const RAFT = {
   leader_elected: "{n} leads term {a}, because a majority has voted for it.",
   higher_term_adopted: "{n} moves from term {a} to term {b}, because another node is already there.",
   leader_silent: "{n} no longer trusts its leader {na}: its election timeout is over without a heartbeat.",
+  leader_suspected: "{n} suspects its leader {na}: the connection has been silent for much longer than usual.",
+  append_deferred: "{n} keeps the new entry back from {na} for a moment: the last commit did not need {na}, and a batch costs less.",
   peer_down_hastens_election: "{n} notices that the connection to its leader {na} is closed, so it does not wait for its timeout.",
   connected_hastens_election: "{n} reaches a majority now, so it asks for votes soon.",
   quorum_lost: "{n} steps down: it hears no majority any more, so another node may lead by now.",

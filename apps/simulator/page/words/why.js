@@ -58,6 +58,7 @@ const SCRIPTED = {
   reconfigure: "{x} is asked to change the members.",
   up: "{x} is connected with {y}.",
   down: "{x} notices that it has no connection to {y}.",
+  suspect: "{x} notices that {y} has been silent for much longer than usual.",
   cut: "The link between {x} and {y} is cut: its messages are lost.",
   "cut-one": "The link from {x} is cut: its messages are lost. The other direction still works.",
   heal: "All links work again.",

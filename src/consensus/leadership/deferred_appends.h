@@ -1,0 +1,68 @@
+#pragma once
+// Part of leader_based_core.h: followers that a commit does not need get their entries in batches
+// (docs/internals/decisions/deferred-appends.md). A follower is *spare* if the last commit was made without it.
+//
+// Invariants: 1. entries are deferred only while the notice timer runs, and are sent when it fires at the latest.
+//             2. no heartbeat and no commit notification overtakes deferred entries.
+//             3. nothing is deferred for a follower whose client waits.
+
+#include "consensus/leadership/leader_based_core.h"
+
+namespace quorate::consensus {
+
+/// Beyond this size the bytes of an append cost more than its sync and its messages.
+inline constexpr std::size_t kMostDeferredBytes = 64U << 10;
+/// With more uncommitted entries the disks or the processors are busy, so batches form without a delay.
+inline constexpr std::uint64_t kMostUncommittedToDefer = 8;
+
+template <class Self, class Point, class Leadership>
+void LeaderBasedCore<Self, Point, Leadership>::replicate_new(LogIndex first, std::span<const Proposal> commands) {
+  bool may_defer = config_.defers_appends && !config_.may_rest && !commands.empty() && !lead_->notice_for.is_none() &&
+                   first.previous().value() + commands.size() <= commit_.value() + kMostUncommittedToDefer;
+  for (std::size_t i = 0; may_defer && i < commands.size(); ++i) {
+    lead_->deferred_bytes += commands[i].payload.size();
+    may_defer = lead_->deferred_bytes <= kMostDeferredBytes;
+  }
+  if (!may_defer) {
+    lead_->deferred_bytes = 0;
+  }
+  for (Follower& follower : lead_->followers) {
+    const bool keeps_up = follower.has_deferred || follower.next() == first;
+    if (may_defer && follower.is_spare && keeps_up && !follower.has_waiting_client()) {
+      trace(Point::append_deferred, follower.node().value(), first.value());
+      follower.has_deferred = true;
+    } else {
+      self().replicate_to(follower);
+    }
+  }
+}
+
+/// Each batch lets a spare follower compete again. If it answers first, the slower follower becomes the spare one.
+template <class Self, class Point, class Leadership>
+void LeaderBasedCore<Self, Point, Leadership>::find_spare_followers(LogIndex index) {
+  if (config_.defers_appends) {
+    for (Follower& follower : lead_->followers) {
+      follower.is_spare = follower.match() < index;
+    }
+  }
+}
+
+template <class Self, class Point, class Leadership>
+void LeaderBasedCore<Self, Point, Leadership>::send_deferred() {
+  lead_->deferred_bytes = 0;
+  for (Follower& follower : lead_->followers) {
+    if (follower.has_deferred) {
+      self().replicate_to(follower);
+    }
+  }
+}
+
+template <class Self, class Point, class Leadership>
+void LeaderBasedCore<Self, Point, Leadership>::stop_deferring() {
+  if (lead_) {
+    find_spare_followers(LogIndex());
+    send_deferred();
+  }
+}
+
+}  // namespace quorate::consensus
