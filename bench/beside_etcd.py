@@ -16,16 +16,18 @@ import signal
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 
-from pairs import ROOT, Row, common_arguments, compare, counted, parse, print_heading
+from pairs import MEASURING_SECONDS, ROOT, Row, common_arguments, compare, counted, parse, print_heading
 
 sys.path.insert(0, str(ROOT / "tests" / "harness"))
 
 from certificates import Authority  # noqa: E402
-from processes import BINARY, Cluster, Node, choose_consensus, consensus, free_ports, wait_for  # noqa: E402
+from processes import BINARY, FIXED_TIMEOUT, Cluster, Node, choose_consensus, consensus  # noqa: E402
 
 VALUE = b"v" * 256
+STEADY_RATE = 2000  # puts a second
 
 
 class EtcdNode(Node):
@@ -53,7 +55,7 @@ class EtcdNode(Node):
 more_flags = []
 
 
-def make_cluster(system, directory, has_tls):
+def make_cluster(system, directory, has_tls, program=BINARY, flags=()):
     """With TLS, members show each other certificates, and clients may connect with and without."""
     tls_flags = []
     if has_tls:
@@ -62,7 +64,7 @@ def make_cluster(system, directory, has_tls):
         tls_flags = [f"--cert-file={authority.path('server')}", f"--key-file={authority.path('server-key')}",
                      *authority.flags("server", "peer-")]
     if system == "quorate":
-        return Cluster(directory, extra_flags=["--quota-backend-bytes=-1", *more_flags], tls_flags=tls_flags)
+        return Cluster(directory, binary=program, extra_flags=["--quota-backend-bytes=-1", *more_flags, *flags], tls_flags=tls_flags)
     return Cluster(directory, binary=os.environ["QUORATE_PEER_ETCD"], consensus="", node_type=EtcdNode, tls_flags=tls_flags)
 
 
@@ -121,9 +123,10 @@ def load(nodes, kind, operations, connections, clients, *flags):
 
 
 GO_ROWS = ("put-1", "put-1000", "put-1000-tls", "range-1", "watch", "watch-raw", "put-long",
-           "put-512", "put-512-few", "watch-lag")
+           "put-512", "put-512-few", "watch-lag", "watch-tls", "steady", "steady-spread", "steady-kill", "steady-stop")
 PUT = "/etcdserverpb.KV/Put"
 RANGE = "/etcdserverpb.KV/Range"
+TXN = "/etcdserverpb.KV/Txn"
 
 
 def puts_go(operations, connections, clients):
@@ -151,6 +154,29 @@ def writers(operations, connections, clients):
         cluster, lambda: load([leader], "put", operations, connections, clients, "-value=512"))
 
 
+def steady_puts(nodes, operations):
+    return load(nodes, "put", operations, 6, 60, f"-rate={STEADY_RATE}")
+
+
+def steady(operations, is_spread=False):
+    return lambda cluster, leader, directory: counted(
+        cluster, lambda: steady_puts(cluster.nodes if is_spread else [leader], operations))
+
+
+def follower_lost(how):
+    """The slowest put of one second, in the middle of which the follower with more syncs gets a signal."""
+    def measure(cluster, leader, directory):
+        def lose():
+            followers = [node for node in cluster.nodes if node is not leader]
+            max(followers, key=lambda node: node.metric("etcd_disk_wal_fsync_duration_seconds_count")).process.send_signal(how)
+
+        threading.Timer(0.5, lose).start()
+        figures = steady_puts([leader], STEADY_RATE)
+        return {name: figures[name] for name in ("operations", "p99", "worst")}
+
+    return measure
+
+
 def watch_lag(operations):
     """The latencies are those of the events, the rate is that of the puts."""
     def measure(cluster, leader, directory):
@@ -167,6 +193,7 @@ def failover(how):
         clients = [Client(node.endpoint) for node in survivors]
         for client in clients:
             client.put(b"warm", b"x")
+        time.sleep(MEASURING_SECONDS)
         leader.process.send_signal(how)
         began = time.monotonic()
         while True:
@@ -188,6 +215,7 @@ def failover(how):
 def rows(scale):
     put_body = field(1, key_bytes(7)) + field(2, VALUE)
     range_body = field(1, key_bytes(7))
+    txn_body = field(1, field(3, key_bytes(8)) + b"\x20\x00") + field(2, field(2, put_body))  # if another key has version 0
     return [
         Row("put-1", "put, 1 client", puts_go(int(2000 * scale), 1, 1)),
         Row("put-1000", "put, 100 connections x 10, distinct random keys", puts_go(int(100_000 * scale), 100, 1000)),
@@ -200,25 +228,37 @@ def rows(scale):
         Row("range-h2load", "linearizable range, 100 x 10, h2load", h2(RANGE, range_body, int(150_000 * scale), 100, 10)),
         Row("serializable-h2load", "serializable range, 100 x 10, h2load",
             h2(RANGE, range_body + b"\x38\x01", int(150_000 * scale), 100, 10)),
+        Row("range-h2load-tls", "range-h2load over TLS", h2(RANGE, range_body, int(150_000 * scale), 100, 10), has_tls=True),
+        Row("serializable-h2load-tls", "serializable-h2load over TLS",
+            h2(RANGE, range_body + b"\x38\x01", int(150_000 * scale), 100, 10), has_tls=True),
+        Row("txn-h2load", "transaction with a comparison and a put, 100 x 10, h2load", h2(TXN, txn_body, int(100_000 * scale), 100, 10)),
+        Row("txn-h2load-tls", "txn-h2load over TLS", h2(TXN, txn_body, int(100_000 * scale), 100, 10), has_tls=True),
         Row("watch", "watch fan-out, 100 streams x 10 watchers of one key, Go client",
             watch("watch", int(600 * scale), 100, 1000)),
+        Row("watch-tls", "watch over TLS", watch("watch", int(600 * scale), 100, 1000), has_tls=True),
         Row("watch-raw", "watch fan-out, 100 streams x 10 watchers of one key, a reader that decodes nothing",
             watch("watch-raw", int(2000 * scale), 100, 1000)),
         Row("watch-lag", "200 watchers of one stream on 20 prefixes, with previous values of 2 KB, and 50 writers",
             watch_lag(int(20_000 * scale))),
         Row("put-512", "put of 512 bytes, 100 connections x 10, distinct random keys", writers(int(100_000 * scale), 100, 1000)),
         Row("put-512-few", "the same, 8 connections x 8", writers(int(50_000 * scale), 8, 64)),
+        Row("steady", "2,000 puts a second at the leader", steady(int(20_000 * scale))),
+        Row("steady-spread", "the same, over all members", steady(int(20_000 * scale), is_spread=True)),
+        Row("steady-kill", "steady, with kill -9 of a follower", follower_lost(signal.SIGKILL)),
+        Row("steady-stop", "steady, with SIGSTOP of a follower", follower_lost(signal.SIGSTOP)),
         Row("kill", "first write after kill -9 of the leader", failover(signal.SIGKILL)),
         Row("stop", "first write after SIGSTOP of the leader", failover(signal.SIGSTOP)),
+        Row("stop-fixed", f"the same with {FIXED_TIMEOUT}", failover(signal.SIGSTOP), flags=[FIXED_TIMEOUT]),
         Row("put-long", "put, 100 x 10, to 2 million revisions", puts_go(int(2_000_000 * min(scale, 1)), 100, 1000),
             most_pairs=1),
     ]
 
 
-def run_once(system, row):
+def run_once(program, row):
+    system = "quorate" if program else "etcd"
     with tempfile.TemporaryDirectory(prefix="quorate-bench-", dir=os.environ.get("QUORATE_BENCH_DIR")) as directory:
         directory = pathlib.Path(directory)
-        cluster = make_cluster(system, directory / system, row.has_tls)
+        cluster = make_cluster(system, directory / system, row.has_tls, program, row.flags)
         try:
             cluster.start()
             leader = cluster.leader()

@@ -7,6 +7,7 @@ docs/start/benchmarks.md explains the rows.
 """
 
 import argparse
+import functools
 import os
 import pathlib
 import re
@@ -18,11 +19,11 @@ import sys
 import tempfile
 import time
 
-from pairs import ROOT, Row, common_arguments, compare, counted, cpu_seconds, parse, print_heading
+from pairs import MEASURING_SECONDS, ROOT, Row, common_arguments, compare, counted, cpu_seconds, parse, print_heading
 
 sys.path.insert(1, str(ROOT / "tests" / "harness"))
 
-from processes import Cluster, Node, free_ports, wait_for  # noqa: E402
+from processes import FIXED_TIMEOUT, Cluster, Node, free_ports, wait_for  # noqa: E402
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text  # noqa: E402
 
 LOAD = ROOT / "build" / "release" / "bench" / "znode_load"
@@ -141,12 +142,13 @@ def write(link):
     link.ask(5, text("/failover") + data(b"x") + b"\xff\xff\xff\xff", "s")
 
 
-def failover(cluster, leader):
+def failover(how, cluster, leader):
     """A client at another server writes again and again, and connects again when its server closes the connection."""
     port = next(node for node in cluster.nodes if node is not leader).tree_port
     link = Link(port)
     link.ask(1, text("/failover") + data(b"") + acl(OPEN_ACL) + bytes(4), "b")
-    leader.process.send_signal(signal.SIGKILL)
+    time.sleep(MEASURING_SECONDS)
+    leader.process.send_signal(how)
     began = time.monotonic()
     while True:
         try:
@@ -231,19 +233,21 @@ def rows(scale):
         Row("set-1000", "set, 1,000 connections x 1 in flight: no batches",
             requests("set", int(300_000 * scale), connections=1000, in_flight=1)),
         Row("get-1500", "get, the same", requests("get", int(1_000_000 * scale))),
-        Row("kill", "first write after kill -9 of the leader", failover),
+        Row("kill", "first write after kill -9 of the leader", functools.partial(failover, signal.SIGKILL)),
+        Row("stop", "first write after SIGSTOP of the leader", functools.partial(failover, signal.SIGSTOP)),
+        Row("stop-fixed", f"the same with {FIXED_TIMEOUT}", functools.partial(failover, signal.SIGSTOP), flags=[FIXED_TIMEOUT]),
         Row("memory", "a million nodes of 100 bytes", memory(int(1_000_000 * scale)), most_pairs=1),
         Row("connect", "new sessions, 100 at once; those of ZooKeeper are local", connects(int(10_000 * scale))),
         Row("sessions", "45,000 sessions of 30 s that ping", sessions(int(SESSIONS * scale)), most_pairs=1),
     ]
 
 
-def run_once(system, row):
+def run_once(program, row):
     with tempfile.TemporaryDirectory(prefix="quorate-bench-", dir=os.environ.get("QUORATE_BENCH_DIR")) as directory:
-        node_type = Server if system == "quorate" else ZookeeperServer
+        node_type = Server if program else ZookeeperServer
         # The cheapest ones that ZooKeeper has: only their server knows them until they create an ephemeral node.
         ZookeeperServer.more_settings = "localSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true\n" * (row.name == "connect")
-        with Cluster(pathlib.Path(directory) / system, node_type=node_type) as cluster:
+        with Cluster(pathlib.Path(directory) / "cluster", binary=program, extra_flags=row.flags, node_type=node_type) as cluster:
             cluster.start()
             leader = wait_for(lambda: next((node for node in cluster.nodes if node.is_leader()), None), 60, "a leader")
             time.sleep(0.5)

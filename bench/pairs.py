@@ -8,10 +8,16 @@ import platform
 import resource
 import statistics
 import subprocess
+import sys
 import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[1]
+sys.path.insert(1, str(ROOT / "tests" / "harness"))
+
+from processes import BINARY  # noqa: E402
+
+MEASURING_SECONDS = 1.5  # after this time the links of a new cluster have been measured
 
 
 def cpu_seconds(cluster):
@@ -21,12 +27,13 @@ def cpu_seconds(cluster):
 class Row:
     """One line of the table: what is measured, how often, and which figures come out."""
 
-    def __init__(self, name, what, measure, has_tls=False, most_pairs=100):
+    def __init__(self, name, what, measure, has_tls=False, most_pairs=100, flags=()):
         self.name = name
         self.what = what
         self.measure = measure
         self.has_tls = has_tls
         self.most_pairs = most_pairs
+        self.flags = list(flags)  # for `quorate serve`
 
 
 def client_cpu_seconds():
@@ -35,10 +42,16 @@ def client_cpu_seconds():
     return used.ru_utime + used.ru_stime
 
 
+def loop_seconds(cluster):
+    """CPU time of each node's first thread, which in Quorate is the event loop."""
+    return [int(pathlib.Path(f"/proc/{node.process.pid}/schedstat").read_text().split()[0]) / 1e9 for node in cluster.nodes]
+
+
 def counted(cluster, work):
-    """Runs `work` and adds the CPU per operation in microseconds, of the servers and of the client."""
-    before, client_before = cpu_seconds(cluster), client_cpu_seconds()
+    """Runs `work` and adds the CPU per operation in microseconds: of the servers, of the client, and of the busiest event loop."""
+    before, client_before, loops_before = cpu_seconds(cluster), client_cpu_seconds(), loop_seconds(cluster)
     figures = work()
+    figures["loop_us"] = 1e6 * max(b - a for a, b in zip(loops_before, loop_seconds(cluster))) / figures["operations"]
     figures["cpu_us"] = 1e6 * (cpu_seconds(cluster) - before) / figures["operations"]
     figures["client_us"] = 1e6 * (client_cpu_seconds() - client_before) / figures["operations"]
     return figures
@@ -77,6 +90,7 @@ def common_arguments():
     parser.add_argument("--row", action="append", help="only these rows")
     parser.add_argument("--json", help="write every figure to this file")
     parser.add_argument("--alone", action="store_true", help="without the other system beside it")
+    parser.add_argument("--before", metavar="PROGRAM", help="an earlier build of quorate, as a third system")
     parser.add_argument("--quick", action="store_true", help="1 pair of a tenth of the operations")
     return parser
 
@@ -96,21 +110,21 @@ def print_heading(consensus, peer):
 
 
 def compare(rows, peer, arguments, run_once):
-    """Measures each row with run_once(system, row), for the systems "quorate" and `peer`, and prints its figures."""
+    """Measures each row with run_once(program, row), and prints its figures. `program` is a build of quorate, or None for `peer`."""
+    programs = {"quorate": BINARY, **({"before": arguments.before} if arguments.before else {}), **({} if arguments.alone else {peer: None})}
     results = {}
     for row in rows:
         if arguments.row and row.name not in arguments.row:
             continue
-        sides = {"quorate": [], peer: []}
+        sides = results[row.name] = {"quorate": [], "before": [], peer: []}
         for pair in range(min(arguments.pairs, row.most_pairs)):
-            order = ("quorate", peer) if pair % 2 == 0 else (peer, "quorate")
-            for system in ("quorate",) if arguments.alone else order:
-                sides[system].append(run_once(system, row))
-        results[row.name] = sides
+            for system in programs if pair % 2 == 0 else reversed(programs):
+                sides[system].append(run_once(programs[system], row))
         print(f"{row.name}: {row.what}", flush=True)
         for figure in sides["quorate"][0]:
             if figure != "operations":
-                print("   " + describe(figure, [figures[figure] for figures in sides["quorate"]],
-                                       [figures[figure] for figures in sides[peer]]), flush=True)
+                ours, earlier, theirs = ([figures[figure] for figures in side] for side in sides.values())
+                line = describe(figure, ours, [] if figure == "loop_us" else theirs)
+                print("   " + line + (describe("   beside before:", ours, earlier) if earlier else ""), flush=True)
     if arguments.json:
         pathlib.Path(arguments.json).write_text(json.dumps(results, indent=1))

@@ -2,8 +2,9 @@
 or HOST:PORT to listen at. Lines on its standard input control the faults.
 
     delay SECONDS   each piece waits so long, in order
+    jitter SECONDS  each piece waits up to so much longer, still in order
     corrupt CHANCE  flips one bit of a piece with this probability (after TCP's checksum, so it arrives)
-    clear           ends both
+    clear           ends all
 
 It ends when its standard input closes.
 """
@@ -17,15 +18,18 @@ import sys
 class Faults:
     def __init__(self):
         self.delay = 0.0
+        self.jitter = 0.0
         self.corrupt = 0.0
         self.random = random.Random(1)
 
     def order(self, line):
         word, *rest = line.split()
         if word == "clear":
-            self.delay = self.corrupt = 0.0
+            self.delay = self.jitter = self.corrupt = 0.0
         elif word == "delay":
             self.delay = float(rest[0])
+        elif word == "jitter":
+            self.jitter = float(rest[0])
         elif word == "corrupt":
             self.corrupt = float(rest[0])
 
@@ -44,7 +48,7 @@ async def carry(faults, reader, writer):
 
     async def receive():
         while piece := await reader.read(65536):
-            await pieces.put((loop.time() + faults.delay, piece))
+            await pieces.put((loop.time() + faults.delay + random.uniform(0, faults.jitter), piece))
         await pieces.put((0, b""))
 
     receiver = asyncio.create_task(receive())

@@ -16,10 +16,12 @@ import (
 	"fmt"
 	"math/rand"
 	"os"
+	"runtime"
 	"sort"
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
@@ -33,6 +35,7 @@ var (
 	total       = flag.Int64("total", 10000, "operations; for watch: puts of the watched key")
 	valueSize   = flag.Int("value", 256, "bytes of a value")
 	keySpace    = flag.Int64("keys", 0, "distinct keys; 0: every key is new and random")
+	rate        = flag.Int64("rate", 0, "operations a second of all clients, evenly spaced; 0: as many as possible")
 	seed        = flag.Int64("seed", 1, "of keys and values")
 )
 
@@ -97,12 +100,34 @@ func one(client *clientv3.Client, random *rand.Rand, value string) error {
 	return err
 }
 
+// pace returns a channel that yields -rate times a second, or nil without that flag.
+func pace() <-chan struct{} {
+	if *rate == 0 {
+		return nil
+	}
+	turns := make(chan struct{})
+	go func() {
+		began := time.Now()
+		for i := int64(0); i < *total; i++ {
+			// time.Sleep rounds up to a millisecond, which would send the operations in bursts.
+			if wait := time.Duration(i)*time.Second/time.Duration(*rate) - time.Since(began); wait > 0 {
+				span := syscall.NsecToTimespec(int64(wait))
+				_ = syscall.Nanosleep(&span, nil) // after a signal, one operation begins early
+			}
+			turns <- struct{}{}
+			runtime.Gosched()
+		}
+	}()
+	return turns
+}
+
 func operate(pool []*clientv3.Client) {
 	value := strings.Repeat("v", *valueSize)
 	var left, failed atomic.Int64
 	left.Store(*total)
 	took := make([][]time.Duration, *clients)
 	var group sync.WaitGroup
+	turns := pace()
 	began := time.Now()
 	for worker := 0; worker < *clients; worker++ {
 		group.Add(1)
@@ -110,6 +135,9 @@ func operate(pool []*clientv3.Client) {
 			defer group.Done()
 			random := rand.New(rand.NewSource(*seed + int64(worker)))
 			for left.Add(-1) >= 0 {
+				if turns != nil {
+					<-turns
+				}
 				start := time.Now()
 				if one(pool[worker%len(pool)], random, value) != nil {
 					failed.Add(1)
