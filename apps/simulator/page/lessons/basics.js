@@ -11,7 +11,7 @@ const majority = {
       text: "Five nodes must keep the same values. So each has a log of commands, and the leader n1 decides their order. It has begun with an empty entry, a no-op. Press *Write to the leader* below, then *Run*. When does the client get its answer?",
       hint: "Both buttons are at the lower edge. Watch the logs: an entry is filled when the node knows that it is committed.",
       done: ({ step, writes }) => writes.some((one) => one.isDone && up(step).every((node) => commits(node, one.command))),
-      learned: "When three of five disks, a majority, had the entry. Then it is committed: final. Every node applies it and gets the same value.",
+      learned: "The answer came when three of five disks, a majority, had the entry. Then the entry is committed: final. Every node applies it and gets the same value.",
     },
     {
       text: "Can two nodes fail? Click n4 and press *Crash process*. Do the same with n5. Then click n1, *Write*, and *Run*.",
@@ -45,6 +45,7 @@ const copies = {
       text: "No consensus here. The primary n1 confirms a write when its own disk has it, and copies it later, as MySQL does by default. Click n1, press *Cut off*, then *Write* and *Run*.",
       hint: "The order matters: cut n1 off first, so that no copy can travel.",
       done: ({ step, steps, writes }) => writes.some((one) => one.isDone && one.node === 1 && steps[one.step].cut.length >= 4 && !has(step.nodes[2].memory, one.command)),
+      missed: ({ step }) => leader(step) && leader(step).id !== 1 && "n1 is no longer the primary.",
       learned: "The client has its OK, although only one disk has the write.",
     },
     {
@@ -52,7 +53,7 @@ const copies = {
       hint: "n1 must stay cut off, or it sends its copy after all.",
       done: ({ step, first }) => leader(step) && !has(leader(step).memory, first.requests.findLast((one) => one.answer === "OK").command),
       missed: ({ step }) => isUp(step, 1) && step.cut.length === 0 && "n1 can send its copy now.",
-      learned: "Lost. The new primary has never heard of it, although the client was told that it is saved. Replication only copies data. Consensus agrees on it first.",
+      learned: "The write is lost. The new primary has never heard of it, although the client was told that it is saved. Replication only copies data. Consensus agrees on it first.",
     },
     {
       start: "raft/1-3/1:expire.n1@22",
@@ -60,7 +61,7 @@ const copies = {
       hint: "Watch the client. Does it ever get an OK?",
       done: ({ step, writes }) => !isUp(step, 1) && leader(step) && writes.some((one) => !one.isDone && has(step.nodes[1].disk, one.command) && !has(leader(step).memory, one.command)),
       missed: ({ step, writes }) => leader(step)?.id !== 1 && writes.every((one) => one.isDone) && "n1 no longer leads, and it has no unconfirmed write.",
-      learned: "No. n1 never confirmed the write, because no majority had it. The client knows that it must try again.",
+      learned: "No confirmed write is lost. n1 never confirmed this one, because no majority had it. The client knows that it must try again.",
     },
   ],
 };

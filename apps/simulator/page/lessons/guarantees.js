@@ -37,7 +37,7 @@ const partition = {
       offers: [["Heal the partition", ...acrossPartition("heal")]],
       hint: "Watch the logs of n1 and n2.",
       done: ({ step, first }) => up(step).every((node) => commits(node, first.requests.findLast((one) => one.answer === "OK").command)),
-      learned: "The confirmed one. This is safety: one leader in a term, no committed entry is lost, and all nodes apply the same commands in the same order. It holds whatever the network does.",
+      learned: "Only the confirmed write is left. This is safety: one leader in a term, no committed entry is lost, and all nodes apply the same commands in the same order. It holds whatever the network does.",
     },
   ],
 };

@@ -13,7 +13,7 @@ const phases = {
   tasks: [
     {
       start: `${TWO_CUT_OFF}@3`,
-      text: "Five acceptors must choose one value for k. Any node may propose, with a ballot such as 1.n1: round 1 of n1. It cannot reach n4 and n5. Press *Write k=a to n1*, then *Run*, and watch phase 1.",
+      text: "Five acceptors must choose one value for k. Any node may propose, with a ballot such as 1.n1: round 1 of n1. The links from n1 to n4 and n5 are cut. Press *Write k=a to n1*, then *Run*, and watch phase 1.",
       hint: "*Write k=a to n1* is there while no node is chosen. Three acceptors must be up.",
       done: ({ step }) => traced(step, "paxos.own_value_proposed"),
       learned: "The proposer sent Prepare. Three acceptors, a majority, answered with Promise: they will refuse lower ballots, and have accepted nothing yet.",
@@ -61,7 +61,7 @@ const duel = {
   tasks: [
     {
       start: "paxos/1-3@1",
-      text: "Two clients want different values at the same time. Press *Write k=a to n1* and *Write k=b to n3*. Only then *Run*.",
+      text: "Two clients want different values at the same time. Press *Write k=a to n1*. The other button becomes *Write k=b to n3*: press it too. Only then *Run*.",
       hint: "In the same round the higher node has the higher ballot: 1.n3 beats 1.n1.",
       done: ({ step }) => traced(step, "paxos.accept_refused") || traced(step, "paxos.prepare_refused"),
       missed: ({ step }) => chosenIn(step) && "A value was chosen without a duel.",
@@ -108,7 +108,7 @@ const multiPaxos = {
       text: "When is phase 1 needed again? Press *Crash the leader*, and *Run*.",
       hint: "The other two nodes must be up.",
       done: ({ step, first }) => isLedWithCommit(step) && leader(step).term !== leader(first)?.term,
-      learned: "Only for a new leader, which takes over the accepted values of all open slots. The papers on Paxos leave much else open: snapshots, changes of the members, cutting the log. Raft spells these out.",
+      learned: "Only a new leader needs phase 1. It takes over the accepted values of all open slots. The papers on Paxos leave much else open: snapshots, changes of the members, cutting the log. Raft spells these out.",
     },
   ],
 };

@@ -28,7 +28,7 @@ const election = {
       text: "Can a node unseat a healthy leader? Click a follower and press *Expire timer* twice: first it stops trusting its leader, then it sends PreVote. *Run*.",
       hint: "Press *Expire timer* twice without a step between, or the next heartbeat calms the node.",
       done: ({ step, acted }) => acted("expire") && traced(step, "raft.pre_vote_refused_leader_alive"),
-      learned: "No: the others still hear their leader, and refuse. So one node with a bad clock or network cannot disturb the rest.",
+      learned: "The leader stays: the others still hear it, and refuse. So one node with a bad clock or network cannot disturb the rest.",
     },
   ],
 };
@@ -42,7 +42,7 @@ const repair = {
       text: "n3 was cut off. At index 3 it has z←9 of term 1, which was never committed. The leader has x←3 of term 2 there. Click n3, press *Connect again*, and *Run*. Does n3 take new entries?",
       hint: "The leader notices n3 at its next heartbeat, and then sends AppendEntries.",
       done: ({ step }) => step.nodeEvents.some((one) => one.node === 3 && one.text.startsWith("raft.append_rejected")),
-      learned: "No. Each AppendEntries names the index and term of the entry before its own. n3 lacks that entry, so it rejects them.",
+      learned: "n3 takes no entries yet. Each AppendEntries names the index and term of the entry before its own. n3 lacks that entry, so it rejects the message.",
     },
     {
       text: "The leader goes back to where both logs agree. Which index is that, and what becomes of z←9? *Run* and see.",

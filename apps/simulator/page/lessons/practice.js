@@ -42,7 +42,7 @@ const members = {
       hint: "Crash both before you run.",
       done: ({ step, first }) => !isUp(step, 2) && !isUp(step, 3) && step.at - first.at > 150 && step.nodes[1].commit === first.nodes[1].commit,
       missed: ({ step }) => traced(step, "raft.joint_state_left") && "Both majorities have agreed already.",
-      learned: "No: only one of the three old members agrees. For all they know, n2 and n3 could be deciding something else.",
+      learned: "Nothing is committed: only one of the three old members agrees. For all they know, n2 and n3 could be deciding something else.",
     },
     {
       text: "Start n2 again, and *Run*.",
@@ -100,7 +100,7 @@ const size = {
       text: "Five nodes beside three. Your actions reach both clusters. Press *Write to the leader*, and *Run*. Compare the numbers of messages.",
       hint: "The number is above each cluster. Heartbeats do not count.",
       done: isDoneInBoth,
-      learned: "Twice as many with five, and the leader handles them all. One write hardly notices, but under load more nodes make writes slower.",
+      learned: "Five nodes need twice as many messages, and the leader handles them all. One write hardly notices, but under load more nodes make writes slower.",
     },
     {
       text: "So why five? Crash n2. Then click n1, *Write*, and *Run*.",
@@ -112,7 +112,7 @@ const size = {
       text: "While n2 is away, n3 fails too. Crash it, *Write* to n1, and *Run*.",
       hint: "n2 and n3 must be down, and the others up.",
       done: ({ step, other, writes }) => downCount(other) === 2 && writes.some((one) => one.isDone && step.at - one.at > 50),
-      learned: "Only five go on. Three nodes survive one failure, and five survive two. Four need three for a majority, so they survive only one. That is why clusters have three or five nodes.",
+      learned: "Only the cluster of five goes on. Three nodes survive one failure, and five survive two. Four need three for a majority, so they survive only one. That is why clusters have three or five nodes.",
     },
   ],
 };
@@ -140,7 +140,7 @@ const snapshots = {
       text: "Is n3 an ordinary follower again? *Write* to any node, and *Run*.",
       hint: "A follower passes a write to its leader.",
       done: ({ step, writes }) => writes.some(({ command }) => commits(step.nodes[3], command)),
-      learned: "Yes. A node's state is its snapshot plus the log after it.",
+      learned: "n3 is an ordinary follower again. A node's state is its snapshot plus the log after it.",
     },
   ],
 };

@@ -23,7 +23,7 @@ const lock = {
       text: "Does the lock depend on one server? Click the leading server, press *Crash process*, and *Run*.",
       hint: "The leader has a thick border. The other two servers must stay up.",
       done: ({ step, first }) => leader(step) && leader(step).id !== leader(first)?.id && clientThat("holds", step) && step.scene.clients.every((one) => one.server || one.state === "dead"),
-      learned: "No. A majority has the lock and the sessions. Clients just connect to another server.",
+      learned: "The lock stays. A majority has the lock and the sessions. Clients just connect to another server.",
     },
     {
       text: "Now *Kill* the client that has the lock. It can never release it. *Run*, and watch the time. Must the other one wait for ever?",
@@ -49,7 +49,7 @@ const ranges = {
       text: "Press *Put all keys*, and *Run*. Do the same three nodes keep all the work?",
       hint: "All five nodes must be up. The menu beside the slider makes the run faster.",
       done: ({ step }) => !step.scene.client.waiting && rangesOf(step).every((one) => isWhole(one) && one.keys.length < 7) && up(step).filter(ledBy).length === 5,
-      learned: "No. Replicas and leaders have moved, and every node leads a range. This is Multi-Raft: more nodes can take more writes.",
+      learned: "Replicas and leaders have moved, and every node leads a range. This is Multi-Raft: more nodes can take more writes.",
     },
     {
       text: "Click a node, press *Crash process*, and *Run*. Which ranges notice it?",
