@@ -14,7 +14,7 @@ export const RAFT = {
   vote_refused_log_behind: "{n} refuses {na} its vote: its own log is newer, and an entry could be lost.",
   vote_ignored_leader_alive: "{n} ignores the candidate {na}, because it still hears its leader.",
   stale_vote_ignored: "{n} no longer needs this answer of {na}: that election is over.",
-  split_vote_retried: "The votes of term {a} were split, so {n} begins another election.",
+  split_vote_retried: "The votes of term {a} were split, so {n} will soon begin another election.",
   leader_elected: "{n} leads term {a}, because a majority has voted for it.",
   higher_term_adopted: "{n} moves from term {a} to term {b}, because another node is already there.",
   leader_silent: "{n} no longer trusts its leader {na}: its election timeout is over without a heartbeat.",

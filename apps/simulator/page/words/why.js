@@ -17,7 +17,7 @@ export const SENTENCES = { raft: RAFT, multipaxos: MULTIPAXOS, paxos: PAXOS, zab
 /// The actions of a person.
 const ACTIONS = {
   crash: "You end the process of {x}. Its memory is lost. The system still writes what it was given, and closes the connections.",
-  power: "You cut the power of {x}. Its memory is lost, and every write that the disk had not confirmed. The others only hear silence.",
+  power: "You cut the power of {x}. Its memory is lost, and every write that the disk had not confirmed. Its connections fall silent.",
   restart: "You start {x} again. It knows only what is on its disk.",
   hang: "You let the disk of {x} hang, or work again. Meanwhile {x} may not promise or acknowledge anything new.",
   cut: "You cut the link between {x} and {y}. Messages on it are lost.",
