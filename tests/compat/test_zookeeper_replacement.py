@@ -188,7 +188,8 @@ def test_a_removed_server_does_not_come_back_by_itself(tmp_path, start):
     assert third.process.wait(timeout=60) == 0
     third.start()
     wait_for(lambda: "waits until it is added again" in third.log(), 60, "it says what it waits for")
-    assert "server.3" not in config_of(first)
+    # The leader compares that list with the members a few times a second.
+    wait_for(lambda: "server.3" not in config_of(first), 60, "the list of servers has lost the third one")
     third.end(signal.SIGTERM)
     shutil.rmtree(third.folder / "data" / "quorate")
     start(third)
