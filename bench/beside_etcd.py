@@ -55,14 +55,15 @@ class EtcdNode(Node):
 more_flags = []
 
 
+def make_tls_flags(directory):
+    """Members show each other certificates, and clients may connect with and without."""
+    authority = Authority(directory)
+    authority.issue("server", "server")
+    return [f"--cert-file={authority.path('server')}", f"--key-file={authority.path('server-key')}", *authority.flags("server", "peer-")]
+
+
 def make_cluster(system, directory, has_tls, program=BINARY, flags=()):
-    """With TLS, members show each other certificates, and clients may connect with and without."""
-    tls_flags = []
-    if has_tls:
-        authority = Authority(directory.with_name("certificates"))
-        authority.issue("server", "server")
-        tls_flags = [f"--cert-file={authority.path('server')}", f"--key-file={authority.path('server-key')}",
-                     *authority.flags("server", "peer-")]
+    tls_flags = make_tls_flags(directory.with_name("certificates")) if has_tls else []
     if system == "quorate":
         return Cluster(directory, binary=program, extra_flags=["--quota-backend-bytes=-1", *more_flags, *flags], tls_flags=tls_flags)
     return Cluster(directory, binary=os.environ["QUORATE_PEER_ETCD"], consensus="", node_type=EtcdNode, tls_flags=tls_flags)
@@ -123,7 +124,7 @@ def load(nodes, kind, operations, connections, clients, *flags):
 
 
 GO_ROWS = ("put-1", "put-1000", "put-1000-tls", "range-1", "watch", "watch-raw", "put-long",
-           "put-512", "put-512-few", "watch-lag", "watch-tls", "steady", "steady-spread", "steady-kill", "steady-stop")
+           "put-512", "put-512-tls", "put-512-few", "watch-lag", "watch-tls", "steady", "steady-spread", "steady-kill", "steady-stop")
 PUT = "/etcdserverpb.KV/Put"
 RANGE = "/etcdserverpb.KV/Range"
 TXN = "/etcdserverpb.KV/Txn"
@@ -242,6 +243,7 @@ def rows(scale):
             watch_lag(int(20_000 * scale))),
         Row("put-512", "put of 512 bytes, 100 connections x 10, distinct random keys", writers(int(100_000 * scale), 100, 1000)),
         Row("put-512-few", "the same, 8 connections x 8", writers(int(50_000 * scale), 8, 64)),
+        Row("put-512-tls", "put-512 over TLS", writers(int(100_000 * scale), 100, 1000), has_tls=True),
         Row("steady", "2,000 puts a second at the leader", steady(int(20_000 * scale))),
         Row("steady-spread", "the same, over all members", steady(int(20_000 * scale), is_spread=True)),
         Row("steady-kill", "steady, with kill -9 of a follower", follower_lost(signal.SIGKILL)),

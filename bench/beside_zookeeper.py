@@ -19,6 +19,7 @@ import sys
 import tempfile
 import time
 
+from beside_etcd import make_tls_flags
 from pairs import MEASURING_SECONDS, ROOT, Row, common_arguments, compare, counted, cpu_seconds, parse, print_heading
 
 sys.path.insert(1, str(ROOT / "tests" / "harness"))
@@ -40,6 +41,10 @@ class Server(Node):
         super().__init__(*arguments)
         self.tree_port = free_ports(1)[0]
         self.extra_flags = [f"--zookeeper-listen=127.0.0.1:{self.tree_port}", "--zookeeper-max-client-cnxns=0"]
+        self.load_port = self.tree_port
+        if self.cluster.tls_flags:
+            self.load_port = free_ports(1)[0]
+            self.extra_flags.append(f"--zookeeper-secure-listen=127.0.0.1:{self.load_port}")
 
     def mode(self):
         """The mode that `srvr` reports: leader, follower or None."""
@@ -107,8 +112,9 @@ class BareLogServer(EchoServer):
 
 def load(nodes, kind, operations, connections, in_flight, value_bytes=100):
     """The arguments of znode_load."""
+    tls = ["tls"] if nodes[0].cluster.tls_flags else []
     return [str(word) for word in (LOAD, kind, operations, connections, in_flight, value_bytes,
-                                   ",".join(str(node.tree_port) for node in nodes))]
+                                   ",".join(str(node.load_port) for node in nodes), *tls)]
 
 
 def figures(result):
@@ -226,13 +232,18 @@ def sessions(count):
     return measure
 
 
-def rows(scale):
-    return [
-        Row("set-1", "set, 1 client at the leader", single_writes(int(5000 * scale))),
+def rows(scale, is_alone):
+    """The rows with TLS say where one node ends. They run only without ZooKeeper."""
+    loads = [
         Row("set-1500", "set, 50 connections x 30 in flight, over all servers", requests("set", int(1_000_000 * scale))),
         Row("set-1000", "set, 1,000 connections x 1 in flight: no batches",
             requests("set", int(300_000 * scale), connections=1000, in_flight=1)),
         Row("get-1500", "get, the same", requests("get", int(1_000_000 * scale))),
+    ]
+    return [
+        Row("set-1", "set, 1 client at the leader", single_writes(int(5000 * scale))),
+        *loads,
+        *(Row(f"{row.name}-tls", f"{row.name} over TLS, also between the members", row.measure, has_tls=True) for row in loads if is_alone),
         Row("kill", "first write after kill -9 of the leader", functools.partial(failover, signal.SIGKILL)),
         Row("stop", "first write after SIGSTOP of the leader", functools.partial(failover, signal.SIGSTOP)),
         Row("stop-fixed", f"the same with {FIXED_TIMEOUT}", functools.partial(failover, signal.SIGSTOP), flags=[FIXED_TIMEOUT]),
@@ -247,7 +258,9 @@ def run_once(program, row):
         node_type = Server if program else ZookeeperServer
         # The cheapest ones that ZooKeeper has: only their server knows them until they create an ephemeral node.
         ZookeeperServer.more_settings = "localSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true\n" * (row.name == "connect")
-        with Cluster(pathlib.Path(directory) / "cluster", binary=program, extra_flags=row.flags, node_type=node_type) as cluster:
+        directory = pathlib.Path(directory)
+        tls_flags = make_tls_flags(directory / "certificates") if row.has_tls else []
+        with Cluster(directory / "cluster", binary=program, extra_flags=row.flags, node_type=node_type, tls_flags=tls_flags) as cluster:
             cluster.start()
             leader = wait_for(lambda: next((node for node in cluster.nodes if node.is_leader()), None), 60, "a leader")
             time.sleep(0.5)
@@ -258,7 +271,7 @@ def main():
     arguments = parse(argparse.ArgumentParser(parents=[common_arguments()]))
     jar = next(pathlib.Path(os.environ["QUORATE_PEER_ZOOKEEPER"]).glob("zookeeper-3*.jar"))
     print_heading("zab", jar.stem)
-    compare(rows(arguments.scale), "zookeeper", arguments, run_once)
+    compare(rows(arguments.scale, arguments.alone), "zookeeper", arguments, run_once)
 
 
 if __name__ == "__main__":

@@ -151,11 +151,12 @@ def backup(node, _keys):
 
 
 def compaction(node, keys):
-    """Removes an old version of every tenth key."""
+    """Removes an old version of every tenth key. The engine frees their space later."""
     write(node, range(0, keys, 10))
     with connect(node) as client:
         revision = client.status().header.revision
-        return beside_small_puts(node, "compaction", lambda: client.compact(revision, True, PATIENCE_SECONDS))
+        figures = beside_small_puts(node, "compaction", lambda: client.compact(revision, True, PATIENCE_SECONDS))
+    return figures | beside_small_puts(node, "after it", lambda: time.sleep(20))
 
 
 def new_member(node, _keys):
@@ -188,8 +189,9 @@ def measure(system, binary, keys, rows):
         write(node, range(keys))
         figures = {"fill, s": time.monotonic() - began, "fill: server's CPU, s": node.cpu_seconds()}
         for row in rows:
-            print(f"{system}: {row}", flush=True)
-            figures |= ROWS[row](node, keys)
+            measured = ROWS[row](node, keys)
+            print(f"{system}:", "; ".join(f"{name}: {figure:.1f}" for name, figure in measured.items()), flush=True)
+            figures |= measured
         return figures
 
 

@@ -1,7 +1,7 @@
 // Load for ZooKeeper and for --zookeeper-listen. It takes little CPU, so a benchmark measures the servers and not the
 // client.
 //
-//   znode_load KIND OPERATIONS CONNECTIONS IN_FLIGHT BYTES PORT[,PORT]...
+//   znode_load KIND OPERATIONS CONNECTIONS IN_FLIGHT BYTES PORT[,PORT]... [tls]
 //
 // KIND: `set` and `get` use one node for each connection, `create` makes OPERATIONS nodes below nodes of 10,000 each,
 // and `ping` opens sessions of 30 s and pings on each every 10 s, OPERATIONS times altogether. Each connection has
@@ -25,6 +25,7 @@
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
+#include <openssl/ssl.h>
 #include <poll.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
@@ -111,6 +112,7 @@ std::string create_frame(std::int32_t xid, std::string_view path, std::string_vi
 
 struct Connection {
   int socket = -1;
+  SSL* tls = nullptr;    ///< null: none
   std::string request;   ///< of `set` and `get`: they differ only in their xid
   std::string received;  ///< not a whole frame yet
   std::int32_t xid = 0;
@@ -125,6 +127,7 @@ struct Options {
   std::size_t in_flight = 0;
   std::string value;
   std::vector<std::uint16_t> ports;
+  SSL_CTX* tls = nullptr;  ///< null: none. The server's certificate is not checked
 };
 
 class Load {
@@ -191,7 +194,7 @@ class Load {
     }
   }
 
-  static void open(Connection& connection, std::uint16_t port) {
+  void open(Connection& connection, std::uint16_t port) const {
     connection.socket = ::socket(AF_INET, SOCK_STREAM, 0);
     sockaddr_in place{};
     place.sin_family = AF_INET;
@@ -203,6 +206,12 @@ class Load {
     }
     const int one = 1;
     ::setsockopt(connection.socket, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
+    if (options_.tls != nullptr) {
+      connection.tls = SSL_new(options_.tls);
+      if (SSL_set_fd(connection.tls, connection.socket) != 1 || SSL_connect(connection.tls) != 1) {
+        fail("no TLS on port " + std::to_string(port));
+      }
+    }
     send(connection, connect_frame());
   }
 
@@ -315,8 +324,10 @@ class Load {
 
   static void send(Connection& connection, std::string_view bytes) {
     while (!bytes.empty()) {
-      const ssize_t written = ::send(connection.socket, bytes.data(), bytes.size(), MSG_NOSIGNAL);
-      if (written < 0) {
+      const ssize_t written = connection.tls != nullptr
+                                  ? SSL_write(connection.tls, bytes.data(), static_cast<int>(bytes.size()))
+                                  : ::send(connection.socket, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+      if (written <= 0) {
         fail(std::string("cannot send: ") + std::strerror(errno));
       }
       bytes.remove_prefix(static_cast<std::size_t>(written));
@@ -325,7 +336,8 @@ class Load {
 
   static void receive(Connection& connection) {
     char buffer[65536];
-    const ssize_t size = ::recv(connection.socket, buffer, sizeof(buffer), 0);
+    const ssize_t size = connection.tls != nullptr ? SSL_read(connection.tls, buffer, sizeof(buffer))
+                                                   : ::recv(connection.socket, buffer, sizeof(buffer), 0);
     if (size <= 0) {
       fail(size == 0 ? "the server closed a connection" : std::string("cannot receive: ") + std::strerror(errno));
     }
@@ -386,15 +398,17 @@ class Load {
 }  // namespace
 
 int main(int argc, char** argv) {
-  if (argc != 7) {
-    fail("usage: znode_load set|get|create|ping OPERATIONS CONNECTIONS IN_FLIGHT BYTES PORT[,PORT]...");
+  const bool has_tls = argc == 8 && std::string_view(argv[7]) == "tls";
+  if (argc != 7 && !has_tls) {
+    fail("usage: znode_load set|get|create|ping OPERATIONS CONNECTIONS IN_FLIGHT BYTES PORT[,PORT]... [tls]");
   }
   Options options{.kind = argv[1],
                   .operations = std::strtoull(argv[2], nullptr, 10),
                   .connections = std::strtoull(argv[3], nullptr, 10),
                   .in_flight = std::strtoull(argv[4], nullptr, 10),
                   .value = std::string(std::strtoull(argv[5], nullptr, 10), 'v'),
-                  .ports = {}};
+                  .ports = {},
+                  .tls = has_tls ? SSL_CTX_new(TLS_client_method()) : nullptr};
   for (char* next = argv[6]; *next != '\0'; next += *next == ',') {
     options.ports.push_back(static_cast<std::uint16_t>(std::strtoul(next, &next, 10)));
   }
