@@ -48,7 +48,7 @@ def check_backup(node, reader):
 
 
 def check_new_member(node, program):
-    """It gets a snapshot, which contains the saved index."""
+    """It gets a snapshot, whose meta record names a file that it does not have."""
     cluster = node.cluster
     new = cluster.add_node()
     new.binary = program
@@ -59,8 +59,25 @@ def check_new_member(node, program):
     return new
 
 
-def check_saved_index(directory, old, new):
-    """Raises AssertionError. Both programs must run as the same version, or the only member could not go back."""
+def check_start_uses_index(node):
+    wait_for(lambda: node.metric(SAVED), 60, "the index is saved")
+    wait_flushed(node)
+    restart(node, node.binary)
+    assert node.metric("quorate_start_read_bytes") < 10 << 20, "the start has not used the saved index"
+
+
+def check_rebuilt(node, damage):
+    damage(node.data_dir / "engine" / "keys-1a.index")
+    restart(node, node.binary)
+    assert node.metric("quorate_start_read_bytes") > MEGABYTES << 20, "the start has used a damaged index"
+    check_start_uses_index(node)
+
+
+def check_saved_index(directory, old, new, damages=()):
+    """Raises AssertionError. Both programs must run as the same version, or the only member could not go back.
+
+    Each of `damages` is a function that gets the file of the index.
+    """
     cluster = Cluster(directory, size=1, extra_flags=["--snapshot-catchup-entries=1"])
     node = cluster.nodes[0]
     node.binary = new
@@ -69,10 +86,9 @@ def check_saved_index(directory, old, new):
         with connect(node) as client:
             for number in range(MEGABYTES):
                 client.put(b"large/%d" % number, bytes([number]) * (1 << 20), timeout=60)
-        wait_for(lambda: node.metric(SAVED), 60, "the index is saved")
-        wait_flushed(node)
-        restart(node, new)
-        assert node.metric("quorate_start_read_bytes") < 10 << 20, "the start has not used the saved index"
+        check_start_uses_index(node)
+        for damage in damages:
+            check_rebuilt(node, damage)
         check_backup(node, old)
 
         restart(node, old)

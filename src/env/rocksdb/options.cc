@@ -1,14 +1,12 @@
 #include "env/rocksdb/options.h"
 
 #include <algorithm>
-#include <memory>
 #include <string>
 #include <vector>
 
 #include <rocksdb/cache.h>
 #include <rocksdb/convenience.h>
 #include <rocksdb/filter_policy.h>
-#include <rocksdb/sst_partitioner.h>
 #include <rocksdb/table.h>
 
 #include "env/rocksdb/selection.h"
@@ -33,34 +31,6 @@ rocksdb::BlockBasedTableOptions table_options(const EngineOptions& options) {
   return table;
 }
 
-/// Ends a file between a store's newest revision and its saved index (docs/internals/formats/records.md). A file with
-/// both would overlap all later revisions, and these could not move down a level without being written again.
-class CutBeforeSavedIndex final : public rocksdb::SstPartitioner {
- public:
-  const char* Name() const override { return "CutBeforeSavedIndex"; }
-  rocksdb::PartitionerResult ShouldPartition(const rocksdb::PartitionerRequest& request) override {
-    const bool is_border = is_saved_index(*request.current_user_key) && !is_saved_index(*request.prev_user_key);
-    return is_border ? rocksdb::kRequired : rocksdb::kNotRequired;
-  }
-  bool CanDoTrivialMove(const rocksdb::Slice&, const rocksdb::Slice&) override { return true; }
-
- private:
-  /// The kind follows group and generation. Groups from 2^32 on are ranges, which have other keys.
-  static bool is_saved_index(const rocksdb::Slice& key) {
-    constexpr std::size_t kKindOffset = 16;
-    return key.size() > kKindOffset && static_cast<unsigned char>(key[kKindOffset]) >= 0x80 &&
-           key.starts_with({"\0\0\0\0", 4});
-  }
-};
-
-class FileCuts final : public rocksdb::SstPartitionerFactory {
- public:
-  const char* Name() const override { return "FileCuts"; }
-  std::unique_ptr<rocksdb::SstPartitioner> CreatePartitioner(const rocksdb::SstPartitioner::Context&) const override {
-    return std::make_unique<CutBeforeSavedIndex>();
-  }
-};
-
 }  // namespace
 
 rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
@@ -84,7 +54,6 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   // Rising keys make files that do not overlap. They move down a level without being written again.
   out.compaction_style = rocksdb::kCompactionStyleLevel;
   out.level_compaction_dynamic_level_bytes = true;
-  out.sst_partitioner_factory = std::make_shared<FileCuts>();
   out.target_file_size_base = options.memtable_bytes;
   out.max_bytes_for_level_base = 4 * options.memtable_bytes;
   out.bytes_per_sync = 1U << 20;  // write-back in small steps, because the log's syncs use the same disk

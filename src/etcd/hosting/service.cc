@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "env/posix/entropy.h"
+#include "env/posix/files.h"
 #include "etcd/api/version.h"
 #include "etcd/gateway/gateway.h"
 #include "etcd/hosting/health.h"
@@ -48,13 +49,15 @@ service::KvConfig kv_config_of(const EtcdOptions& options, const node::NodeOptio
 }
 
 /// The stores share the node's cache evenly.
-kv::StoreLimits store_limits_of(const EtcdOptions& options, const node::NodeOptions& node) {
+kv::StoreLimits store_limits_of(const EtcdOptions& options, const node::NodeOptions& node,
+                                env::FileSystem* index_files) {
   const std::size_t share = node.cache_bytes / options.groups;
   return {.version = node.core.version,
           .min_lease_ttl = min_lease_ttl(node.core),
           .recent_bytes = share / 3 * 2,
           .cache_bytes = share / 3,
-          .slow_command = options.warning_apply};
+          .slow_command = options.warning_apply,
+          .saved_index = {.files = index_files}};
 }
 
 }  // namespace
@@ -94,6 +97,9 @@ EtcdService::~EtcdService() = default;
 // ---- start ----------------------------------------------------------------------------------------------
 
 Status EtcdService::open() {
+  // An engine in memory has no directory.
+  index_files_ =
+      env_posix::PosixFiles::open(context_.member.data_dir + "/engine", *context_.home.loop).value_or(nullptr);
   for (std::uint32_t i = 1; i <= options_.groups; ++i) {
     QUORATE_TRY(open_group(GroupId(i)));
   }
@@ -114,8 +120,8 @@ Status EtcdService::open_group(GroupId id) {
   group.sent = std::make_unique<history::SentMessages>(loop, context_.protocol.describe_message);
   group.service = service::KvService::make(kv_config_of(options_, node_.options()), id, self,
                                            context_.home.instance.incarnation, loop, loop, node_.environment().traces);
-  group.store =
-      kv::Store::make(id, node_.environment().records, store_limits_of(options_, node_.options()), *group.service);
+  group.store = kv::Store::make(id, node_.environment().records,
+                                store_limits_of(options_, node_.options(), index_files_.get()), *group.service);
   node::GroupSpec spec{
       .id = id, .cores = history::watched(context_.protocol.cores, *group.sent), .is_quiet = options_.groups > 1};
   if (id == node::kFirstGroup) {

@@ -54,6 +54,8 @@ class EtcdService final : public HostedService {
   node::Node& node_;
   const EtcdOptions& options_;
   const PageMaker make_page_;
+  /// The directory of the saved indexes. It has threads of its own, so the log does not wait for it. Null: none.
+  std::unique_ptr<env::FileSystem> index_files_;
   std::vector<std::unique_ptr<Group>> groups_;  ///< group 1 first
   std::unique_ptr<service::StoreMembers> members_;
   std::unique_ptr<FrontEnd> front_end_;

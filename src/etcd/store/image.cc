@@ -43,8 +43,6 @@ Status Image::add(ByteView key, ByteView value) {
     case RecordKind::user: return add_auth(auth::ChangedRecord::Kind::user, key, value);
     case RecordKind::role: return add_auth(auth::ChangedRecord::Kind::role, key, value);
     case RecordKind::revision: return add_revision(key, value);
-    case RecordKind::index_head:
-    case RecordKind::index_page: has_unused_index = true; return {};
   }
   if (is_skipped_if_unknown(kind)) {
     return {};
@@ -54,13 +52,15 @@ Status Image::add(ByteView key, ByteView value) {
 }
 
 Status Image::add_meta(ByteView key, ByteView value) {
-  const Result<Meta> read = decode_meta(value);
+  ByteView index_head;
+  const Result<Meta> read = decode_meta(value, &index_head);
   QUORATE_TRY(read);
   if (!key.empty()) {
     return fail(ErrorCode::corrupt, "the key of the first record is not readable");
   }
   has_meta_ = true;
   meta = *read;
+  named_index_ = decode_index_head(index_head);
   complete_above_ = meta.compact_revision;
   expected_ = {std::max<std::int64_t>(meta.compact_revision + 1, 2), 0};
   return {};
@@ -172,13 +172,14 @@ KeyEntry& Image::add_row(const IndexRow& row) {
   return entry;
 }
 
-bool Image::begin_saved(const IndexHead& head) {
-  if (!has_meta_ || head.revision > meta.revision || head.removed > std::max<std::int64_t>(meta.compact_revision, 0)) {
+bool Image::begin_saved() {
+  if (!named_index_ || named_index_->revision > meta.revision ||
+      named_index_->removed > std::max<std::int64_t>(meta.compact_revision, 0)) {
     return false;
   }
-  saved_index = head;
-  complete_above_ = head.revision;
-  expected_ = {head.revision + 1, 0};
+  saved_index = named_index_;
+  complete_above_ = saved_index->revision;
+  expected_ = {saved_index->revision + 1, 0};
   return true;
 }
 

@@ -32,9 +32,9 @@ class Image {
 
   /// `key` is without group and generation.
   [[nodiscard]] Status add(ByteView key, ByteView value);
-  /// The rows of a saved index will stand for the records up to its revision. Call it after the records that precede
-  /// the revisions. False if the index does not fit them.
-  [[nodiscard]] bool begin_saved(const IndexHead& head);
+  /// The rows of the saved index that the meta record names will stand for the records up to its revision. Call it
+  /// after the records that precede the revisions. False if there is no such index.
+  [[nodiscard]] bool begin_saved();
   void add_saved(const IndexRow& row);
   /// Call after all records were added.
   [[nodiscard]] Status finish() const;
@@ -55,7 +55,6 @@ class Image {
   /// False for a cluster that was restored with a raised revision, until the next compaction.
   bool has_compacted_revision = false;
   std::optional<IndexHead> saved_index;  ///< the one that this state was built from
-  bool has_unused_index = false;         ///< the records have another one, or a part of one
   std::uint64_t read_bytes = 0;          ///< of the revisions that add() got
 
  private:
@@ -70,6 +69,7 @@ class Image {
 
   quorate::Version runs_as_;
   bool has_meta_ = false;
+  std::optional<IndexHead> named_index_;
   std::string last_key_;
   std::int64_t complete_above_ = -1;  ///< no later revision may be missing
   Revision expected_{2, 0};           ///< the next of these revisions

@@ -145,7 +145,7 @@ StoreImpl::StoreImpl(GroupId group, env::RecordStore& records, StoreLimits limit
              {.keys = limits.max_read_keys, .bytes = limits.max_read_bytes}, stats_),
       writes_(mvcc_, make_reader(), journal_, observer, stats_),
       compactor_(mvcc_),
-      saver_(mvcc_, journal_, records, limits.saved_index, stats_),
+      saver_(group, mvcc_, journal_, records, limits.saved_index, stats_),
       hash_job_(mvcc_, reads_.reader(), compactor_.last()),
       members_(journal_, observer, limits.version),
       users_(journal_, mvcc_.leases(), observer),
@@ -222,15 +222,14 @@ state::Execution StoreImpl::run(Task& task, state::Work& work) {
 bool StoreImpl::compact_step(std::size_t max_records) {
   hash_job_.step();
   const LogIndex index = task_ ? task_->id.index : applied_;
-  const bool pass_needs_save = !compactor_.is_in_pass() && mvcc_.compact_revision() > saver_.removable_revision();
-  if (!saver_.is_saving() && (saver_.is_due() || pass_needs_save)) {
-    saver_.begin(index);
-  }
-  if (saver_.is_saving()) {
-    saver_.step(index);
-  }
+  const bool has_saved = saver_.end_if_done(index);
   // A pass begins in the step that ends a save. Otherwise frequent Compact commands could cause nothing but saves.
-  if (compactor_.is_active() && !saver_.is_saving() && !reads_.holds_compaction()) {
+  const bool pass_needs_save =
+      !has_saved && !compactor_.is_in_pass() && mvcc_.compact_revision() > saver_.removable_revision();
+  if (saver_.is_due() || pass_needs_save) {
+    saver_.try_to_begin(index);
+  }
+  if (compactor_.is_active() && !pass_needs_save && !saver_.is_saving() && !reads_.holds_compaction()) {
     compactor_.step(max_records, saver_.removable_revision());
     if (!compactor_.is_in_pass()) {
       saver_.on_removed(compactor_.pass_revision(), index);
@@ -304,7 +303,7 @@ void StoreImpl::adopt_image() {
   writes_.end_command();
   task_.reset();
   applied_ = image.meta.applied;
-  journal_.restart({group_, restoring_generation_}, image.meta);
+  journal_.restart({group_, restoring_generation_}, image.meta, encode_index_head(image.saved_index));
   mvcc_.adopt(image);
   compactor_.restart();
   saver_.restart(image);

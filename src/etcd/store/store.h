@@ -19,6 +19,7 @@
 #include "base/callback.h"
 #include "base/ids.h"
 #include "base/version.h"
+#include "env/files.h"
 #include "env/record_store.h"
 #include "etcd/auth/auth_state.h"
 #include "etcd/store/command.h"
@@ -119,10 +120,11 @@ struct Alarm {
 /// Seconds, as in etcd. A greater TTL is refused.
 inline constexpr std::int64_t kMaxLeaseTtl = 9'000'000'000;
 
-/// When a store saves its key index (docs/internals/decisions/saved-index.md).
-struct SavedIndexLimits {
-  bool is_known = true;  ///< false: the store neither reads nor changes a saved index, like an older program
-  std::uint64_t least_bytes = 64U << 20;  ///< a smaller store has none; also the least bytes between two saves
+/// Where and when a store saves its key index (docs/internals/decisions/saved-index.md).
+struct SavedIndexOptions {
+  /// Null: no index is read or saved. It outlives the store, but must call nothing back after the store's end.
+  env::FileSystem* files = nullptr;
+  std::uint64_t least_bytes = 64U << 20;  ///< a smaller store has none; saves are at least four times as far apart
   std::uint64_t bytes_per_row = 256;  ///< the next save is due after so many bytes of records for each saved version
   std::size_t page_rows = 4096;       ///< most versions that one step looks at
 };
@@ -137,7 +139,7 @@ struct StoreLimits {
   std::size_t max_read_bytes = 1U << 20;      ///< most bytes of records that it reads in one step
   std::size_t max_events = 4096;              ///< most events in one call of the observer
   Duration slow_command = std::chrono::milliseconds(100);  ///< StoreStats counts slower commands
-  SavedIndexLimits saved_index{};
+  SavedIndexOptions saved_index{};
 };
 
 /// A page of history for a watcher that lags.

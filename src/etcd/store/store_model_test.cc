@@ -144,8 +144,7 @@ class Trial {
                .max_read_keys = static_cast<std::size_t>(1 + seed % 5),
                .max_read_bytes = 40 * (seed % 7),
                .max_events = static_cast<std::size_t>(1 + seed % 3),
-               .saved_index = {.is_known = seed % 4 != 0,
-                               .least_bytes = 200,
+               .saved_index = {.least_bytes = seed % 4 != 0 ? 200 : UINT64_MAX,
                                .bytes_per_row = 10 * (seed % 5),
                                .page_rows = static_cast<std::size_t>(2 + seed)}}) {
     poor_.records.pending_percent = 60;
@@ -193,7 +192,7 @@ class Trial {
       EXPECT_EQ(some_now.revision, some_before.revision);
       EXPECT_EQ(poor_.store->lease_keys(1), leased_before);
       poor_.collect(poor_.store->applied());
-      (void)poor_.store->compact_step(1);
+      poor_.step(1);
     };
     rich_.execute_at(id, bytes);
     ASSERT_TRUE(rich_.observer.reply.has_value());
@@ -280,7 +279,7 @@ class Trial {
   void tend() {
     poor_.collect(LogIndex(static_cast<std::uint64_t>(generate_.below(static_cast<std::int64_t>(log_.size()) + 2))));
     (void)rich_.store->compact_step(2);
-    (void)poor_.store->compact_step(1);
+    poor_.step(1);
   }
   void crash() {
     const std::size_t batches = poor_.records.batches.size();
@@ -293,7 +292,7 @@ class Trial {
       poor_.execute_at({LogIndex(i + 1), Term(4)}, log_[i]);
       if (generate_.chance(10)) {
         poor_.collect_all();
-        (void)poor_.store->compact_step(2);
+        poor_.step(2);
       }
     }
     poor_.observer.wants = true;
@@ -304,13 +303,10 @@ class Trial {
   /// After all compaction is done, memory and engine must contain the same as the model.
   void compare_all() {
     for (World* world : {&rich_, &poor_}) {
-      while (world->store->compact_step(3)) {
+      while (world->step(3)) {
+        world->collect_all();
       }
       world->collect_all();
-      const RecordKeys record_keys({GroupId(3), state::kFirstGeneration});
-      env::RecordBatch batch;
-      batch.erase_range(record_keys.index_head(), record_keys.index_end());
-      ASSERT_TRUE(world->records.write(std::move(batch)).has_value());
       EXPECT_EQ(world->records.record_count(), model_.records.size() + model_.leases.size() + 1);
       for (std::int64_t id = 1; id <= 3; ++id) {
         std::vector<std::string> keys;

@@ -18,6 +18,7 @@
 #include "etcd/store/range_walk.h"
 #include "etcd/store/store.h"
 #include "etcd/wire/request.h"
+#include "testing/fakes/files.h"
 
 namespace quorate::kv::test {
 
@@ -253,6 +254,8 @@ class World {
   explicit World(StoreLimits limits = {}) : limits_(limits) { start(); }
 
   FakeRecords records;
+  storage::TestDisk disk;  ///< for the saved index
+  std::optional<storage::TestFiles> files;
   Observer observer;
   std::unique_ptr<Store> store;
   std::uint64_t readies = 0;
@@ -261,10 +264,16 @@ class World {
 
   /// Starts a new store over the engine's current records.
   LogIndex start() {
+    limits_.saved_index.files = &files.emplace(disk);
     store = Store::make(GroupId(3), records, limits_, observer);
     const Result<LogIndex> applied = store->recover(state::kFirstGeneration);
     EXPECT_TRUE(applied.has_value()) << (applied ? "" : applied.error().text);
     return applied.value_or(LogIndex());
+  }
+  /// A slice of background work. True while more is left.
+  bool step(std::size_t max_records) {
+    files->complete_one();
+    return store->compact_step(max_records);
   }
   static Buffer command(CommandKind kind, ByteView request, std::uint64_t decided = 0) {
     return state::encode_command(

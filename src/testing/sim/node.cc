@@ -149,7 +149,8 @@ Node::Node(std::uint32_t index, const NodeSettings& settings, NodeMix& mix, Even
       random_(random.split("node")),
       traces_(traces),
       observer_(observer),
-      directory_(queue, random) {}
+      directory_(queue, random),
+      index_disk_(queue, random.split("index disk")) {}
 
 Node::~Node() { end_process(); }
 
@@ -161,12 +162,13 @@ Status Node::begin_process(NodeDirectory& directory, ReplicaObserver& observer) 
   own_settings_ = mix_.begin(index_);
   directory.incarnation = directory.incarnation.next();
   directory.disk->set_owner(owner());
+  index_disk_.set_owner(owner());
   process_ = std::make_unique<Process>(*this, owner(), directory, observer);
   if (std::optional<Random> random = random_of_extra(settings_, "saved index", incarnations_ << 4 | index_);
       random && has_stores()) {
-    own_settings_.store.saved_index = draw_saved_index_limits(*random);
+    own_settings_.store.saved_index = draw_saved_index_options(index_disk_, *random);
     if (random->chance(1, 3)) {
-      damage_saved_index(*directory.records, GroupId(random->between(1, settings_.group_count)), *random, traces_);
+      damage_saved_index(index_disk_, *random, traces_);
     }
   }
   group::HostConfig config = host_config_of(settings_, index_);
@@ -219,7 +221,7 @@ Status Node::add_group(GroupId group) {
   parts.service = service::KvService::make(own_settings_.service, group, id(), process_->incarnation, process_->env,
                                            process_->env, traces_);
   parts.watched_store = std::make_unique<WatchedStore>(index_, group, process_->observer, *parts.service);
-  check_saved_index(process_->records, group, *parts.watched_store, traces_);
+  check_saved_index(process_->records, index_disk_, group, *parts.watched_store, traces_);
   parts.store = kv::Store::make(group, process_->records, own_settings_.store, *parts.watched_store);
   parts.watched_group = std::make_unique<WatchedGroup>(index_, group, process_->observer, parts.service->events());
   QUORATE_TRY(process_->host->add_group(group_config(group), *parts.store, *parts.watched_group));
@@ -264,6 +266,7 @@ void Node::end_process() {
   ended->backups.clear();
   ended->host.reset();
   ended->groups.clear();
+  index_disk_.on_process_crash();
 }
 
 void Node::crash() {
@@ -276,6 +279,7 @@ void Node::crash() {
 void Node::lose_power() {
   end_process();
   directory_.disk->on_power_loss();
+  index_disk_.on_power_loss();
   network_.on_power_loss(index_);
   directory_.records->crash(random_.between(0, directory_.records->unflushed()));
 }

@@ -131,6 +131,8 @@ class Node {
   TraceSink& traces_;
   ReplicaObserver& observer_;
   NodeDirectory directory_;
+  /// For saved indexes. It stays when the directory or the records are replaced, so stores meet files of others.
+  Disk index_disk_;
   std::unique_ptr<NodeDirectory> impostor_;  ///< null: the current incarnation, if any, uses the node's own directory
   std::uint32_t incarnations_ = 0;           ///< incremented at every start and every end, also of impostors
   peer::ProcessInstance last_instance_;

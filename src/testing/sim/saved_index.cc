@@ -1,7 +1,6 @@
 #include "testing/sim/saved_index.h"
 
 #include <string>
-#include <utility>
 #include <vector>
 
 #include "base/assert.h"
@@ -10,17 +9,17 @@
 namespace quorate::sim {
 namespace {
 
-/// The keys of heads and pages, of all generations.
-template <class Records>
-std::vector<Buffer> saved_index_keys(Records& records, GroupId group) {
-  std::vector<Buffer> keys;
+/// The generations whose meta record names a saved index.
+std::vector<Generation> generations_with_index(env::RecordStore& records, GroupId group) {
+  std::vector<Generation> found;
   const auto at = records.scan(state::RecordSpace::first_of(group).view(), state::RecordSpace::after_all(group).view());
   for (; at->valid(); at->next()) {
-    if (static_cast<kv::RecordKind>(at->key()[state::kSpaceBytes]) >= kv::RecordKind::index_head) {
-      keys.push_back(Buffer::copy_of(at->key()));
+    if (ByteView head; static_cast<kv::RecordKind>(at->key()[state::kSpaceBytes]) == kv::RecordKind::meta &&
+                       kv::decode_meta(at->value(), &head) && !head.empty()) {
+      found.push_back(*state::RecordSpace::generation_of(at->key()));
     }
   }
-  return keys;
+  return found;
 }
 
 std::uint64_t hash_of_store(const kv::Store& store) {
@@ -32,43 +31,44 @@ std::uint64_t hash_of_store(const kv::Store& store) {
 
 }  // namespace
 
-kv::SavedIndexLimits draw_saved_index_limits(Random& random) {
-  return {.is_known = random.chance(5, 6),
-          .least_bytes = std::uint64_t{1} << random.between(6, 12),
+kv::SavedIndexOptions draw_saved_index_options(Disk& disk, Random& random) {
+  disk.behaviour = {.latency_max = std::chrono::milliseconds(1 << random.between(0, 6)),
+                    .fail_writes_per_million = random.chance(1, 6) ? 100'000U : 0U,
+                    .capacity_bytes = random.chance(1, 8) ? random.between(0, 2000) : UINT64_MAX};
+  return {.files = random.chance(5, 6) ? &disk : nullptr,
+          .least_bytes = std::uint64_t{1} << random.between(5, 11),
           .bytes_per_row = random.between(0, 100),
           .page_rows = std::size_t{1} << random.between(3, 7)};
 }
 
-void damage_saved_index(storage::MemoryRecords& records, GroupId group, Random& random, TraceSink& traces) {
-  const std::vector<Buffer> keys = saved_index_keys(records, group);
-  if (keys.empty()) {
+void damage_saved_index(Disk& disk, Random& random, TraceSink& traces) {
+  const std::vector<std::string> names = *disk.list("");
+  if (names.empty()) {
     return;
   }
-  const auto below = [&random](std::size_t end) { return static_cast<std::size_t>(random.between(0, end - 1)); };
-  const Buffer& key = keys[below(keys.size())];
-  env::RecordBatch batch;
-  if (random.chance(1, 3)) {
-    batch.erase(key);
+  const auto below = [&random](std::uint64_t end) { return static_cast<std::size_t>(random.between(0, end - 1)); };
+  const std::string& name = names[below(names.size())];
+  const std::unique_ptr<env::File> file = *disk.open(name, env::OpenMode::existing);
+  Status done;
+  if (*file->size() == 0 || random.chance(1, 4)) {
+    done = disk.remove(name);
   } else if (random.chance(1, 3)) {
-    batch.put(key, *records.find(keys[below(keys.size())].view()));
+    done = disk.rename(names[below(names.size())], name);
   } else {
-    std::string value(records.find(key.view())->view());
-    char& byte = value[below(value.size())];
-    byte = static_cast<char>(byte ^ (1 << below(8)));
-    batch.put(key, Buffer::adopt(std::move(value)));
+    const std::size_t offset = below(*file->size());
+    const auto byte = static_cast<char>(file->read(offset, 1)->front() ^ (1 << below(8)));
+    done = file->write(offset, {&byte, 1});
   }
-  records.apply(batch);
-  traces.trace({"sim.saved_index_damaged", group.value()});
+  if (done) {
+    traces.trace({"sim.saved_index_damaged"});
+  }
 }
 
-void check_saved_index(env::RecordStore& records, GroupId group, kv::StoreObserver& observer, TraceSink& traces) {
-  for (const Buffer& key : saved_index_keys(records, group)) {
-    const Generation generation = *state::RecordSpace::generation_of(key.view());
-    if (key != kv::RecordKeys({group, generation}).index_head()) {
-      continue;
-    }
-    const auto with = kv::Store::make(group, records, {}, observer);
-    const auto without = kv::Store::make(group, records, {.saved_index = {.is_known = false}}, observer);
+void check_saved_index(env::RecordStore& records, Disk& disk, GroupId group, kv::StoreObserver& observer,
+                       TraceSink& traces) {
+  for (const Generation generation : generations_with_index(records, group)) {
+    const auto with = kv::Store::make(group, records, {.saved_index = {.files = &disk}}, observer);
+    const auto without = kv::Store::make(group, records, {}, observer);
     if (!without->recover(generation)) {
       continue;  // the node judges that, if it needs this generation
     }

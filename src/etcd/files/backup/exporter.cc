@@ -58,8 +58,6 @@ Status Exporter::add(ByteView key, ByteView value) {
     }
     case kv::RecordKind::lease: return add_lease(rest, value);
     case kv::RecordKind::alarm: return add_alarm(rest);
-    case kv::RecordKind::index_head:
-    case kv::RecordKind::index_page:
     case kv::RecordKind::member:
     case kv::RecordKind::member_urls:
     case kv::RecordKind::version: return {};

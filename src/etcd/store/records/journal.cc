@@ -4,13 +4,14 @@
 
 namespace quorate::kv {
 
-void Journal::restart(state::RecordSpace space, const Meta& state) {
+void Journal::restart(state::RecordSpace space, const Meta& state, Buffer index_head) {
   keys_ = RecordKeys(space);
   recent_.restart(state.revision + 1);
   states_.clear();
   ops_.clear();
   collected_ = state.applied;
   collected_state_ = state;
+  index_head_ = std::move(index_head);
 }
 
 /// The records of a large revision are written in several batches. The last batch has the applied index that covers all
@@ -36,26 +37,35 @@ LogIndex Journal::collect(LogIndex applied, env::RecordBatch& batch) {
     states_.pop_front();
   }
   collected_ = std::max(collected_, reached);
-  while (!ops_.empty() && ops_.front().index <= collected_) {
-    batch.ops.push_back(std::move(ops_.front().op));
-    ops_.pop_front();
-  }
-  batch.put(keys_.meta(), encode_meta({collected_, collected_state_.revision, collected_state_.compact_revision}));
+  forget_changes(add_changes(batch));
   return collected_;
 }
 
-bool Journal::write_late_changes(env::RecordStore& records) {
-  env::RecordBatch batch;
+std::size_t Journal::add_changes(env::RecordBatch& batch) {
   std::size_t count = 0;
   for (; count < ops_.size() && ops_[count].index <= collected_; ++count) {
-    batch.ops.push_back(ops_[count].op);
-  }
-  if (count > 0 && records.write(std::move(batch))) {
-    for (; count > 0; --count) {
-      ops_.pop_front();
+    if (const Op& op = ops_[count].op; op.key.empty()) {
+      index_head_ = op.value;
+    } else {
+      batch.ops.push_back(op);
     }
   }
-  return ops_.empty();
+  const Meta meta{collected_, collected_state_.revision, collected_state_.compact_revision};
+  batch.put(keys_.meta(), encode_meta(meta, index_head_.view()));
+  return count;
+}
+
+void Journal::forget_changes(std::size_t count) {
+  for (; count > 0; --count) {
+    ops_.pop_front();
+  }
+}
+
+void Journal::write_late_changes(env::RecordStore& records) {
+  env::RecordBatch batch;
+  if (const std::size_t count = add_changes(batch); count > 0 && records.write(std::move(batch))) {
+    forget_changes(count);
+  }
 }
 
 }  // namespace quorate::kv

@@ -20,8 +20,8 @@ class Journal {
  public:
   Journal(GroupId group, std::size_t recent_bytes)
       : keys_({group, state::kFirstGeneration}), recent_(2, recent_bytes) {}
-  /// Becomes empty. The engine has this state in `space`.
-  void restart(state::RecordSpace space, const Meta& state);
+  /// Becomes empty. The engine has this state in `space`. `index_head`: see encode_meta().
+  void restart(state::RecordSpace space, const Meta& state, Buffer index_head);
 
   [[nodiscard]] const RecordKeys& keys() const { return keys_; }
   [[nodiscard]] const RecentRecords& recent() const { return recent_; }
@@ -35,22 +35,27 @@ class Journal {
     ops_.push_back({index, {Op::Kind::put, std::move(key), std::move(value)}});
   }
   void erase(LogIndex index, Buffer key) { ops_.push_back({index, {Op::Kind::erase, std::move(key), {}}}); }
-  void erase_range(LogIndex index, Buffer from, Buffer to) {
-    ops_.push_back({index, {Op::Kind::erase_range, std::move(from), std::move(to)}});
-  }
+  /// The meta record gets this head when the engine has the entry at `index`, and all earlier changes.
+  void set_index_head(LogIndex index, Buffer head) { put(index, {}, std::move(head)); }
+  /// The head in the last batch for the engine.
+  [[nodiscard]] const Buffer& written_index_head() const { return index_head_; }
 
   /// See StateMachine::collect(). Entries up to `applied` are executed and durable.
   [[nodiscard]] LogIndex collect(LogIndex applied, env::RecordBatch& batch);
-  /// Writes the changes that background work has made for entries that are collected already. True if no change is
-  /// left. After a failure they stay here, and the runtime meets the error with its next batch.
-  [[nodiscard]] bool write_late_changes(env::RecordStore& records);
+  /// Writes the changes that background work has made for entries that are collected already.
+  /// After a failure they stay here, and the runtime meets the error with its next batch.
+  void write_late_changes(env::RecordStore& records);
 
  private:
   using Op = env::RecordBatch::Op;
   struct IndexedOp {
     LogIndex index;
-    Op op;
+    Op op;  ///< without a key, its value is the head of a saved index
   };
+
+  /// Adds the changes of collected entries, and the meta record. Returns their number.
+  std::size_t add_changes(env::RecordBatch& batch);
+  void forget_changes(std::size_t count);
 
   RecordKeys keys_;
   RecentRecords recent_;
@@ -58,6 +63,7 @@ class Journal {
   Ring<IndexedOp> ops_;
   LogIndex collected_;
   Meta collected_state_;
+  Buffer index_head_;
 };
 
 }  // namespace quorate::kv

@@ -15,13 +15,14 @@ namespace quorate::kv {
 namespace {
 
 constexpr std::uint8_t kFormatVersion = 1;
+constexpr std::uint64_t kIndexHeadField = 1;
 
 /// The end of a record's value.
-Status finish_value(codec::Reader& in, const char* what) {
-  codec::UnknownField unknown;
-  if (codec::skip_added_fields(in, &unknown)) {
+Status finish_value(codec::Reader& in, const char* what, codec::AddedFields fields = {}) {
+  if (fields.finish(in)) {
     return {};
   }
+  const codec::UnknownField& unknown = fields.unknown();
   return unknown.is_there() ? fail(ErrorCode::newer_format, std::string(what) + " has " + unknown.text())
                             : fail(ErrorCode::corrupt, std::string(what) + " is not readable");
 }
@@ -74,13 +75,6 @@ RevisionKey RecordKeys::revision(Revision at) const {
   codec::store<std::endian::big>(key.data() + kSpaceBytes + 1, static_cast<std::uint64_t>(at.main));
   codec::store<std::endian::big>(key.data() + kSpaceBytes + 9, static_cast<std::uint32_t>(at.sub));
   return key;
-}
-
-Buffer RecordKeys::index_page(std::int64_t saved_at, std::uint32_t number) const {
-  char raw[12];
-  codec::store<std::endian::big>(raw, static_cast<std::uint64_t>(saved_at));
-  codec::store<std::endian::big>(raw + 8, number);
-  return make(RecordKind::index_page, {raw, sizeof raw});
 }
 
 RecordView view_of(const Buffer& record) {
@@ -146,16 +140,19 @@ std::optional<EtcdRevisionKey::Parts> EtcdRevisionKey::parse(ByteView key) {
   return Parts{{main, sub}, tombstone};
 }
 
-Buffer encode_meta(const Meta& meta) {
+Buffer encode_meta(const Meta& meta, ByteView index_head) {
   codec::Writer out;
   out.u8(kFormatVersion);
   out.u64(meta.applied.value());
   out.u64(static_cast<std::uint64_t>(meta.revision));
   out.u64(static_cast<std::uint64_t>(meta.compact_revision));
+  if (!index_head.empty()) {
+    codec::write_added_field(out, kIndexHeadField, index_head);
+  }
   return out.take_buffer();
 }
 
-Result<Meta> decode_meta(ByteView value) {
+Result<Meta> decode_meta(ByteView value, ByteView* index_head) {
   codec::Reader in(value);
   const std::uint8_t version = in.u8();
   if (in.ok() && version != kFormatVersion) {
@@ -167,7 +164,11 @@ Result<Meta> decode_meta(ByteView value) {
   meta.applied = LogIndex(in.u64());
   meta.revision = static_cast<std::int64_t>(in.u64());
   meta.compact_revision = static_cast<std::int64_t>(in.u64());
-  QUORATE_TRY(finish_value(in, "the store's meta record"));
+  codec::AddedFields fields;
+  if (const std::optional<ByteView> head = fields.find(in, kIndexHeadField); index_head != nullptr) {
+    *index_head = head.value_or(ByteView());
+  }
+  QUORATE_TRY(finish_value(in, "the store's meta record", fields));
   if (meta.revision < 1 || meta.compact_revision < -1 || meta.compact_revision > meta.revision) {
     return fail(ErrorCode::corrupt, "the store's meta record is not readable");
   }

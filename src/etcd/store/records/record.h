@@ -32,9 +32,7 @@ enum class RecordKind : std::uint8_t {
   auth = 0x07,
   user = 0x08,
   role = 0x09,
-  revision = 0x10,
-  index_head = 0x80,
-  index_page = 0x81
+  revision = 0x10
 };
 
 /// Later versions may add kinds that older versions skip. Any other unknown kind stops the node from starting.
@@ -70,12 +68,6 @@ class RecordKeys {
   [[nodiscard]] RevisionKey revision(Revision at) const;
   /// The prefix of all revisions.
   [[nodiscard]] Buffer revisions() const { return make(RecordKind::revision, {}); }
-  /// The first key of a saved index. All records of the state are before it.
-  [[nodiscard]] Buffer index_head() const { return make(RecordKind::index_head, {}); }
-  /// A page of the index that was saved at the revision `saved_at`.
-  [[nodiscard]] Buffer index_page(std::int64_t saved_at, std::uint32_t number) const;
-  /// A key after all pages.
-  [[nodiscard]] Buffer index_end() const { return make(RecordKind::index_page, "\xFF"); }
 
  private:
   [[nodiscard]] Buffer make(RecordKind kind, ByteView rest) const;
@@ -141,8 +133,9 @@ class EtcdRevisionKey {
   std::size_t size_;
 };
 
-[[nodiscard]] Buffer encode_meta(const Meta& meta);
-[[nodiscard]] Result<Meta> decode_meta(ByteView value);
+/// `index_head` names the saved index that fits the records (saved_index/format.h). Empty: none.
+[[nodiscard]] Buffer encode_meta(const Meta& meta, ByteView index_head = {});
+[[nodiscard]] Result<Meta> decode_meta(ByteView value, ByteView* index_head = nullptr);
 [[nodiscard]] Buffer encode_lease(std::int64_t granted_ttl);
 /// Returns the granted TTL.
 [[nodiscard]] Result<std::int64_t> decode_lease(ByteView value);

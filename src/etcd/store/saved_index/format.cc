@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/injected_bug.h"
 #include "codec/crc32c.h"
 
 namespace quorate::kv {
@@ -15,7 +16,11 @@ codec::Reader open_checked(ByteView value, std::uint32_t& checksum) {
   const ByteView content = whole.bytes(value.size() - std::min(value.size(), sizeof checksum));
   checksum = codec::crc32c(content, checksum);
   codec::Reader in(content);
-  if (whole.u32() != checksum || !whole.finished()) {
+  const std::uint32_t written = whole.u32();
+  if (QUORATE_INJECTED_BUG(saved_index_not_checked)) {
+    checksum = written;
+  }
+  if (written != checksum || !whole.finished()) {
     in.set_failed();
   }
   return in;
@@ -23,27 +28,34 @@ codec::Reader open_checked(ByteView value, std::uint32_t& checksum) {
 
 }  // namespace
 
-Buffer encode_index_head(const IndexHead& head) {
+std::string index_file_name(GroupId group, std::uint8_t file) {
+  return "keys-" + std::to_string(group.value()) + (file == 0 ? "a" : "b") + ".index";
+}
+
+Buffer encode_index_head(const std::optional<IndexHead>& head) {
+  if (!head) {
+    return {};
+  }
   codec::Writer out;
   out.u8(kIndexFormat);
-  out.u64(static_cast<std::uint64_t>(head.revision));
-  out.u64(static_cast<std::uint64_t>(head.removed));
-  out.u64(head.rows);
-  out.u32(head.pages);
-  out.u32(head.checksum);
-  out.u32(codec::crc32c(out.view()));
+  out.u64(static_cast<std::uint64_t>(head->revision));
+  out.u64(static_cast<std::uint64_t>(head->removed));
+  out.u64(head->rows);
+  out.u64(head->size_bytes);
+  out.u32(head->checksum);
+  out.u8(head->file);
   return out.take_buffer();
 }
 
 std::optional<IndexHead> decode_index_head(ByteView value) {
-  std::uint32_t checksum = 0;
-  codec::Reader in = open_checked(value, checksum);
+  codec::Reader in(value);
   const std::uint8_t format = in.u8();
   const IndexHead head{.revision = static_cast<std::int64_t>(in.u64()),
                        .removed = static_cast<std::int64_t>(in.u64()),
                        .rows = in.u64(),
-                       .pages = in.u32(),
-                       .checksum = in.u32()};
+                       .size_bytes = in.u64(),
+                       .checksum = in.u32(),
+                       .file = in.u8()};
   return format == kIndexFormat && in.finished() ? std::optional(head) : std::nullopt;
 }
 
@@ -67,10 +79,13 @@ void IndexPageWriter::add(const IndexRow& row) {
 
 Buffer IndexPageWriter::finish(IndexHead& head) {
   head.rows += rows_;
-  ++head.pages;
   head.checksum = codec::crc32c(out_.view(), head.checksum);
   out_.u32(head.checksum);
-  return out_.take_buffer();
+  codec::Writer page;
+  page.u32(static_cast<IndexPageSize>(out_.size()));
+  page.bytes(out_.view());
+  head.size_bytes += page.size();
+  return page.take_buffer();
 }
 
 IndexPageReader::IndexPageReader(ByteView page, std::uint32_t& checksum) : in_(open_checked(page, checksum)) {}

@@ -1,5 +1,6 @@
 #pragma once
-// The bytes of a saved index: a head, and pages of rows. docs/internals/formats/records.md describes them.
+// The bytes of a saved index: a head in the meta record, and a file with pages of rows.
+// docs/internals/formats/records.md describes them.
 //
 // Invariants:
 //   1. Rows are in the order of keys, and those of one key in the order of revisions.
@@ -12,6 +13,7 @@
 #include <string>
 
 #include "base/bytes.h"
+#include "base/ids.h"
 #include "codec/reader.h"
 #include "codec/writer.h"
 #include "etcd/store/index/key_entry.h"
@@ -22,12 +24,24 @@ struct IndexHead {
   std::int64_t revision = 0;  ///< the pages have the versions up to this one
   std::int64_t removed = 0;   ///< the engine has no record that a compaction at this revision removes
   std::uint64_t rows = 0;
-  std::uint32_t pages = 0;
-  std::uint32_t checksum = 0;  ///< of the last page
+  std::uint64_t size_bytes = 0;  ///< of the file
+  std::uint32_t checksum = 0;    ///< of the last page
+  std::uint8_t file = 0;         ///< 0 or 1: saves use two files in turn
 };
 
-[[nodiscard]] Buffer encode_index_head(const IndexHead& head);
-/// Nothing if the head is damaged, or has another format.
+/// Each page begins with the size of its rest.
+using IndexPageSize = std::uint32_t;
+
+/// The first page continues this checksum. So the file of another revision is refused at once.
+[[nodiscard]] constexpr std::uint32_t first_checksum(std::int64_t revision) {
+  return static_cast<std::uint32_t>(revision);
+}
+
+[[nodiscard]] std::string index_file_name(GroupId group, std::uint8_t file);
+
+/// Empty if there is no head.
+[[nodiscard]] Buffer encode_index_head(const std::optional<IndexHead>& head);
+/// Nothing if `value` is empty, or has another format.
 [[nodiscard]] std::optional<IndexHead> decode_index_head(ByteView value);
 
 /// The fields of a revision's record that the index needs.
@@ -53,7 +67,8 @@ class IndexPageWriter {
 
 class IndexPageReader {
  public:
-  /// `checksum`: that of the page before, or 0. It becomes that of this page.
+  /// `page` is without its size. `checksum`: that of the page before, or first_checksum(). It becomes that of this
+  /// page.
   IndexPageReader(ByteView page, std::uint32_t& checksum);
   /// False at the end, or if the page is damaged. The row's key is valid until the next call.
   [[nodiscard]] bool next(IndexRow& row);

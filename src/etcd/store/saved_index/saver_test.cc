@@ -2,26 +2,29 @@
 
 #include <gtest/gtest.h>
 
-#include "etcd/store/records/record.h"
 #include "etcd/store/store_world_for_test.h"
 
 namespace quorate::kv {
 namespace {
 
+void write_keys(test::World& world, char letter) {
+  world.grant(7, 60);
+  for (int i = 0; i < 60; ++i) {
+    world.put("k" + std::to_string(i % 20), std::string(100, letter), i % 3 == 0 ? 7 : 0);
+  }
+  world.erase("k3");
+}
+
 class SavedIndex : public testing::Test {
  protected:
   SavedIndex() {
-    world.grant(7, 60);
-    for (int i = 0; i < 60; ++i) {
-      world.put("k" + std::to_string(i % 20), std::string(100, 'v'), i % 3 == 0 ? 7 : 0);
-    }
-    world.erase("k3");
+    write_keys(world, 'v');
     settle();
   }
   /// Nothing is collected after the background work, as in an idle store.
   void settle() {
     world.collect_all();
-    while (world.store->compact_step(3)) {
+    while (world.step(3)) {
     }
   }
   /// Returns the bytes of revisions that the start has read.
@@ -39,16 +42,9 @@ class SavedIndex : public testing::Test {
     settle();
     EXPECT_EQ(restart(), 0U);
   }
-  std::vector<std::pair<Buffer, std::string>> saved_records() {
-    const RecordKeys keys({GroupId(3), state::kFirstGeneration});
-    std::vector<std::pair<Buffer, std::string>> found;
-    for (auto at = world.records.scan(keys.index_head().view(), keys.index_end().view()); at->valid(); at->next()) {
-      found.emplace_back(Buffer::copy_of(at->key()), at->value());
-    }
-    return found;
-  }
+  std::string& first_file() { return world.disk.files.at("keys-3a.index").durable; }
   void run_older_program() {
-    world.store = Store::make(GroupId(3), world.records, {.saved_index = {.is_known = false}}, world.observer);
+    world.store = Store::make(GroupId(3), world.records, {}, world.observer);
     ASSERT_TRUE(world.store->recover(state::kFirstGeneration).has_value());
   }
 
@@ -66,14 +62,22 @@ TEST_F(SavedIndex, a_start_reads_only_later_records) {
 }
 
 TEST_F(SavedIndex, the_next_save_replaces_it) {
-  const std::size_t records = saved_records().size();
   world.put("k1", std::string(2000, 'v'));
   EXPECT_FALSE(world.store->is_index_due());
   world.put("k1", std::string(2000, 'v'));
   EXPECT_TRUE(world.store->is_index_due());
   settle();
   EXPECT_EQ(restart(), 0U);
-  EXPECT_EQ(saved_records().size(), records);
+  EXPECT_EQ(world.disk.files.size(), 2U);
+}
+
+TEST_F(SavedIndex, keeps_its_file_while_the_engine_lags) {
+  for (int i = 0; i < 100; ++i) {
+    world.put("k1", std::string(2000, 'v'));
+    world.step(3);
+  }
+  world.start();
+  EXPECT_EQ(world.store->stats().start_read_bytes, 0U);
 }
 
 TEST_F(SavedIndex, is_of_use_after_a_crash_at_any_point_of_a_compaction) {
@@ -85,28 +89,50 @@ TEST_F(SavedIndex, is_of_use_after_a_crash_at_any_point_of_a_compaction) {
   settle();
   EXPECT_EQ(restart(), 0U);
   const std::uint64_t hash = world.state_hash();
+  const std::uint64_t size = world.store->size_bytes();
   for (std::size_t batches = world.records.batches.size(); batches >= first; --batches) {
     world.records.crash(batches);
     world.start();
     EXPECT_LT(world.store->stats().start_read_bytes, 100U);
     EXPECT_EQ(world.state_hash(), hash);
+    EXPECT_EQ(world.store->size_bytes(), size) << "erased versions do not count for the quota";
     settle();
-    EXPECT_EQ(world.records.record_count() - saved_records().size(), 18U + 2) << "the keys, the lease and meta";
+    EXPECT_EQ(world.records.record_count(), 18U + 2) << "the keys, the lease and meta";
   }
 }
 
-TEST_F(SavedIndex, is_rebuilt_if_a_record_is_missing_or_damaged) {
-  for (auto [key, value] : saved_records()) {
-    env::RecordBatch loss;
-    loss.erase(key);
-    ASSERT_TRUE(world.records.write(std::move(loss)).has_value());
+TEST_F(SavedIndex, is_rebuilt_if_its_file_is_missing_or_damaged_or_short) {
+  world.disk.files.clear();
+  expect_rebuilt();
+  for (std::size_t offset = 0; offset < first_file().size(); ++offset) {
+    first_file()[offset] ^= 1;
     expect_rebuilt();
-    value[value.size() / 2] ^= 1;
-    env::RecordBatch damage;
-    damage.put(key, Buffer::copy_of(value));
-    ASSERT_TRUE(world.records.write(std::move(damage)).has_value());
+    first_file().resize(offset);
     expect_rebuilt();
   }
+}
+
+TEST_F(SavedIndex, is_rebuilt_if_the_file_is_of_another_store) {
+  test::World other{{.saved_index = {.least_bytes = 1000, .page_rows = 7}}};
+  write_keys(other, 'w');
+  while (other.step(3)) {
+  }
+  world.disk = other.disk;
+  expect_rebuilt();
+}
+
+TEST_F(SavedIndex, a_failed_save_stops_no_compaction_and_is_tried_again_later) {
+  world.files->disk_full = true;
+  world.put("k6", "new");
+  world.compact(world.store->revision());
+  settle();
+  EXPECT_EQ(world.records.record_count(), 19U + 2);
+  EXPECT_TRUE(world.disk.files.empty());
+  world.files->disk_full = false;
+  world.put("k6", "newer");
+  world.compact(world.store->revision());
+  settle();
+  EXPECT_EQ(restart(), 0U);
 }
 
 // The deletion leaves no record. The saved index would bring the key back.
@@ -120,17 +146,6 @@ TEST_F(SavedIndex, is_stale_after_an_older_program_has_compacted) {
   expect_rebuilt();
 }
 
-TEST_F(SavedIndex, does_not_count_erased_versions_for_the_quota) {
-  run_older_program();
-  world.compact(world.store->revision());
-  settle();
-  world.collect_all();
-  EXPECT_EQ(restart(), 0U);
-  const std::uint64_t size = world.store->size_bytes();
-  settle();
-  EXPECT_EQ(world.store->size_bytes(), size);
-}
-
 TEST_F(SavedIndex, is_erased_when_the_store_has_become_small) {
   world.erase("k", "l");
   for (int i = 0; i < 2; ++i) {
@@ -138,7 +153,8 @@ TEST_F(SavedIndex, is_erased_when_the_store_has_become_small) {
     world.compact(world.store->revision());
     settle();
   }
-  EXPECT_TRUE(saved_records().empty());
+  EXPECT_TRUE(world.disk.files.empty());
+  world.collect_all();  // a small store does not write by itself
   EXPECT_GT(restart(), 0U);
 }
 
