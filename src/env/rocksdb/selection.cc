@@ -36,6 +36,16 @@ class MissCounter final : public rocksdb::Statistics {
   bool HistEnabledForType(std::uint32_t) const override { return false; }
 };
 
+rocksdb::Status unreadable_block() { return rocksdb::Status::Corruption("a block is not readable"); }
+
+rocksdb::ReadOptions cursor_options() {
+  rocksdb::ReadOptions out;
+  // Also for long scans, because MissCounter needs it. Blocks that are read once replace only half of the cache.
+  out.fill_cache = true;
+  out.background_purge_on_iterator_cleanup = true;  // otherwise the loop could delete files
+  return out;
+}
+
 /// The position in a selection. It reads nothing before settle().
 class SelectionWalk {
  public:
@@ -99,13 +109,10 @@ class SelectionWalk {
 
  private:
   [[nodiscard]] rocksdb::ReadOptions options(bool may_wait) const {
-    rocksdb::ReadOptions out;
+    rocksdb::ReadOptions out = cursor_options();
     out.snapshot = snapshot_;
-    // Also for long scans, because MissCounter needs it. Blocks that are read once replace only half of the cache.
-    out.fill_cache = true;
     out.read_tier = may_wait ? rocksdb::kReadAllTier : rocksdb::kBlockCacheTier;
     out.max_skippable_internal_keys = may_wait ? 0 : kMostSkippedOnTheLoop;
-    out.background_purge_on_iterator_cleanup = true;  // otherwise the loop could delete files
     return out;
   }
 
@@ -123,7 +130,7 @@ class SelectionWalk {
       return rocksdb::Status::NotFound();
     }
     if (blocks_not_loaded != not_loaded && iterator_->status().ok()) {
-      return may_wait ? rocksdb::Status::Corruption("a block is not readable") : rocksdb::Status::Incomplete();
+      return may_wait ? unreadable_block() : rocksdb::Status::Incomplete();
     }
     return iterator_->Valid() || !iterator_->status().ok() ? iterator_->status() : rocksdb::Status::NotFound();
   }
@@ -180,12 +187,51 @@ class SelectionCursor final : public env::RecordCursor {
   mutable SelectionWalk walk_;
 };
 
+/// Its iterator pins the view. It takes no snapshot: when one is released, RocksDB writes all files again that have
+/// moved to the last level unchanged. In a store of revisions, these are nearly all files.
+class ScanCursor final : public env::RecordCursor {
+ public:
+  ScanCursor(rocksdb::DB& db, ByteView from, ByteView to) : from_(from), to_(to) {
+    rocksdb::ReadOptions options = cursor_options();
+    options.iterate_upper_bound = &upper_;
+    options.adaptive_readahead = true;
+    iterator_.reset(db.NewIterator(options));
+  }
+
+  [[nodiscard]] bool valid() const override {
+    if (!std::exchange(is_settled_, true)) {
+      const std::uint64_t not_loaded = blocks_not_loaded;
+      iterator_->Valid() ? iterator_->Next() : iterator_->Seek(from_);
+      status_ = blocks_not_loaded != not_loaded && iterator_->status().ok() ? unreadable_block() : iterator_->status();
+    }
+    return status_.ok() && iterator_->Valid();
+  }
+  [[nodiscard]] ByteView key() const override { return iterator_->key().ToStringView(); }
+  [[nodiscard]] ByteView value() const override { return iterator_->value().ToStringView(); }
+  void next() override { is_settled_ = !valid(); }
+  [[nodiscard]] Status status() const override {
+    return status_.ok() ? Status() : std::unexpected(engine_error("read", status_));
+  }
+
+ private:
+  const std::string from_;
+  const std::string to_;
+  const rocksdb::Slice upper_ = to_;
+  std::unique_ptr<rocksdb::Iterator> iterator_;
+  mutable bool is_settled_ = false;
+  mutable rocksdb::Status status_;
+};
+
 }  // namespace
 
 std::shared_ptr<rocksdb::Statistics> make_miss_counter() { return std::make_shared<MissCounter>(); }
 
 std::unique_ptr<env::RecordCursor> open_selection(rocksdb::DB& db, env::Selection selection) {
   return std::make_unique<SelectionCursor>(db, std::move(selection));
+}
+
+std::unique_ptr<env::RecordCursor> open_scan(rocksdb::DB& db, ByteView from, ByteView to) {
+  return from < to ? std::make_unique<ScanCursor>(db, from, to) : open_selection(db, {});
 }
 
 }  // namespace quorate::engine_rocksdb

@@ -1,6 +1,6 @@
 #pragma once
-// The cursor of RecordStore::select() and scan() on RocksDB. The loop reads with it as far as the block cache reaches.
-// Then another thread goes on from there, on the same snapshot.
+// The cursors of RecordStore::select() and scan() on RocksDB. The loop reads a selection as far as the block cache
+// reaches. Then another thread goes on from there, on the same snapshot.
 //
 // Used by store.cc only. One thread at a time uses a cursor; it must not outlive the database.
 
@@ -17,5 +17,7 @@ namespace quorate::engine_rocksdb {
 [[nodiscard]] std::shared_ptr<rocksdb::Statistics> make_miss_counter();
 
 [[nodiscard]] std::unique_ptr<env::RecordCursor> open_selection(rocksdb::DB& db, env::Selection selection);
+/// See RecordStore::scan(). It reads nothing before the first valid(), and is never at hand.
+[[nodiscard]] std::unique_ptr<env::RecordCursor> open_scan(rocksdb::DB& db, ByteView from, ByteView to);
 
 }  // namespace quorate::engine_rocksdb

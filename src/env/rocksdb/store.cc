@@ -24,6 +24,7 @@
 
 #include "base/assert.h"
 #include "env/posix/worker_thread.h"
+#include "env/rocksdb/background_limits.h"
 #include "env/rocksdb/options.h"
 #include "env/rocksdb/selection.h"
 
@@ -74,6 +75,7 @@ class Watcher final : public rocksdb::EventListener {
     }
   }
   [[nodiscard]] bool stalled() const { return sealed_ >= kPushBackMemtables || level0_files_ >= kPushBackFiles; }
+  [[nodiscard]] int level0_files() const { return level0_files_; }
   [[nodiscard]] std::uint64_t file_bytes() const { return file_bytes_; }
 
  private:
@@ -112,6 +114,13 @@ class NoLog final : public rocksdb::Logger {
  public:
   using rocksdb::Logger::Logv;
   void Logv(const char*, va_list) override {}
+};
+
+/// Without it, RocksDB deletes old files even if it opens a store only to read.
+class NoDeletions final : public rocksdb::EnvWrapper {
+ public:
+  NoDeletions() : EnvWrapper(rocksdb::Env::Default()) {}
+  rocksdb::Status DeleteFile(const std::string&) override { return {}; }
 };
 
 /// A read of many records. Each of the clients' threads reads a part, so that their waits for the disk overlap.
@@ -169,6 +178,7 @@ class RocksDbStore final : public env::RecordStore {
       });
     });
     settings.listeners.push_back(watcher_);
+    limit_background_work(settings, [watcher = watcher_] { return watcher->level0_files(); });
     rocksdb::DB* db = nullptr;
     if (const rocksdb::Status status = rocksdb::DB::Open(settings, directory, &db); !status.ok()) {
       return std::unexpected(engine_error("open", status));
@@ -186,11 +196,7 @@ class RocksDbStore final : public env::RecordStore {
   void prefetch(std::vector<std::string> keys) override;
   [[nodiscard]] Result<std::optional<Buffer>> get_blocking(ByteView key) override;
   [[nodiscard]] std::unique_ptr<env::RecordCursor> scan(ByteView from, ByteView to) override {
-    env::Selection selection;
-    if (from < to) {
-      selection.intervals.push_back({std::string(from), std::string(to)});
-    }
-    return open_selection(*db_, std::move(selection));
+    return open_scan(*db_, from, to);
   }
   void read_page_async(std::shared_ptr<env::RecordCursor> cursor, std::size_t max_bytes,
                        Callback<Result<env::RecordPage>> done) override;
@@ -525,13 +531,14 @@ void RocksDbStore::verify(Callback<Status> done) {
   });
 }
 
-/// Reads one file after the other, with pauses, because the disk has other work. A file that cannot be opened was
-/// merged into another one in the meantime.
+/// Reads one file after the other, with pauses, because the disk has other work. A file that has lost its name was
+/// merged into another one in the meantime. It shrinks after that, which looks like damage.
 Status RocksDbStore::verify_files() const {
   std::vector<rocksdb::LiveFileMetaData> files;
   db_->GetLiveFilesMetaData(&files);
   for (const rocksdb::LiveFileMetaData& file : files) {
-    if (const rocksdb::Status status = verify_file(*db_, file); status.IsCorruption()) {
+    const rocksdb::Status status = verify_file(*db_, file);
+    if (status.IsCorruption() && !db_->GetEnv()->FileExists(file.db_path + file.name).IsNotFound()) {
       return std::unexpected(engine_error(("verify its file " + file.name).c_str(), status));
     }
     for (auto waited = kPauseSlice; waited <= kPauseBetweenFiles && !is_closing_; waited += kPauseSlice) {
@@ -554,7 +561,9 @@ Result<std::unique_ptr<env::RecordStore>> open_rocksdb_store(const std::string& 
 }
 
 Status check_rocksdb_files(const std::string& directory) {
+  NoDeletions env;
   rocksdb::Options settings = make_rocksdb_options({});
+  settings.env = &env;
   settings.create_if_missing = false;
   settings.info_log = std::make_shared<NoLog>();
   rocksdb::DB* opened = nullptr;

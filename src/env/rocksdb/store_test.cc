@@ -292,6 +292,16 @@ TEST(RocksDbStore, VerifyFindsADamagedFile) {
   EXPECT_EQ(found.error().code, ErrorCode::corrupt) << found.error().text;
 }
 
+TEST(RocksDbStore, ACheckDeletesNoFile) {
+  const TemporaryDirectory directory;
+  Posted posted;
+  ASSERT_TRUE(open_rocksdb_store(directory.path, {}, posted.hooks()).has_value());
+  const std::string trash = directory.path + "/000099.sst.trash";
+  std::ofstream(trash) << "old";
+  EXPECT_TRUE(check_rocksdb_files(directory.path).has_value());
+  EXPECT_TRUE(std::filesystem::exists(trash));
+}
+
 TEST(RocksDbStore, AnOrderlyCloseKeepsEverything) {
   TemporaryDirectory directory;
   Posted posted;
