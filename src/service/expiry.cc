@@ -211,6 +211,9 @@ void Expiry::check(std::uint64_t) {
     parts_.trace(TracePoint::expiry_check_late, static_cast<std::uint64_t>(late.count()));
     times_.forgive(now, late);
   }
+  if (!ending_.empty()) {
+    writes_.retry_waiting();  // the replica may have been busy, and without clients no other timer runs
+  }
   const std::size_t limit = parts_.config.expiries_per_check;
   std::vector<std::int64_t> expired;
   times_.take_expired(now, limit - std::min(limit, ending_.size()), expired);

@@ -57,6 +57,19 @@ TEST(Leases, ExpireAfterTheirTimeAndTakeTheirKeys) {
   EXPECT_EQ(cluster[3].store->key_count(), 0U);
 }
 
+TEST(Leases, ExpireWithoutAnyClientAfterTheLeaderWasBusy) {
+  Cluster cluster;
+  cluster.elect(1);
+  cluster.settle();
+  settled(cluster, cluster.grant(1, 20, 7));
+  cluster[1].pushes_back = true;
+  cluster.pass(21s);
+  EXPECT_EQ(cluster[3].store->leases().size(), 1U);
+  cluster[1].pushes_back = false;
+  cluster.pass(1s);
+  EXPECT_TRUE(cluster[3].store->leases().empty());
+}
+
 TEST(Leases, KeepAlivesThroughAnyNodeKeepThem) {
   Cluster cluster;
   cluster.elect(1);
