@@ -2,7 +2,7 @@
 // Keeps RocksDB's background work from taking the whole disk, which the log's syncs need too
 // (docs/internals/decisions/background-writes.md).
 //
-// Invariant: flushes are never delayed, and compactions only while they keep up. So the highest rate of writes stays.
+// Invariant: flushes are never delayed, and compactions only while they keep up.
 // Used by store.cc only.
 
 #include <functional>

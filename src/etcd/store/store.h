@@ -124,7 +124,7 @@ inline constexpr std::int64_t kMaxLeaseTtl = 9'000'000'000;
 struct SavedIndexOptions {
   /// Null: no index is read or saved. It outlives the store, but must call nothing back after the store's end.
   env::FileSystem* files = nullptr;
-  std::uint64_t least_bytes = 64U << 20;  ///< a smaller store has none; saves are at least four times as far apart
+  std::uint64_t least_bytes = 64U << 20;  ///< a smaller store has none; see also IndexSaver::is_due()
   std::uint64_t bytes_per_row = 256;  ///< the next save is due after so many bytes of records for each saved version
   std::size_t page_rows = 4096;       ///< most versions that one step looks at
 };

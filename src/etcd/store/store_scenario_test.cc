@@ -545,7 +545,7 @@ TEST(StoreRecords, have_added_fields_behind_their_values) {
   const auto with_fields = [](const Buffer& value, bool is_critical) {
     codec::Writer writer;
     writer.bytes(value.view());
-    codec::write_added_field(writer, 1, "skipped");
+    codec::write_added_field(writer, 2, "skipped");
     if (is_critical) {
       codec::write_critical_field(writer, 4, 9, "");
     }

@@ -57,7 +57,7 @@ class IndexSaver {
 
   std::optional<IndexHead> saved_;
   std::optional<IndexFileWriter> writer_;  ///< the save in progress
-  /// Mvcc::added_bytes() when the last save began. Nothing if these keys were never saved.
+  /// Mvcc::added_bytes() when the last save began. Nothing: a large store saves at once.
   std::optional<std::uint64_t> added_bytes_at_save_;
   bool is_head_new_ = false;  ///< no flush has begun for it
   int running_flushes_ = 0;
