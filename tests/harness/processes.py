@@ -81,6 +81,12 @@ def file_sizes(directory, pattern="*"):
     return sizes
 
 
+def whole_lines(path):
+    """A log without the line that is being written. Even a single write becomes visible page by page."""
+    text = path.read_text(errors="replace") if path.exists() else ""
+    return text[:text.rfind("\n") + 1]
+
+
 class Node:
     def __init__(self, cluster, name, client_port, peer_port, data_dir):
         self.cluster = cluster
@@ -180,7 +186,7 @@ class Node:
         self.process.send_signal(signal.SIGCONT)
 
     def log(self):
-        return self.log_path.read_text(errors="replace") if self.log_path.exists() else ""
+        return whole_lines(self.log_path)
 
     def get(self, path, timeout=2.0):
         """(status, body) of an HTTP GET on the client port; (0, "") if it does not answer."""

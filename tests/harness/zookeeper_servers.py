@@ -8,7 +8,7 @@ import subprocess
 
 from kazoo.client import KazooClient
 
-from processes import BINARY, FIXED_TIMEOUT, Cluster, free_ports, wait_for
+from processes import BINARY, FIXED_TIMEOUT, Cluster, free_ports, wait_for, whole_lines
 
 #: Of the password "secret".
 SUPER_USER = "-Xmx1g -Dzookeeper.DigestAuthenticationProvider.superDigest=super:lK75jTNcA+U9vtVEw5vB51mj/w4="
@@ -45,7 +45,7 @@ class Server:
                                             stdout=log, stderr=log, env={**os.environ, "SERVER_JVMFLAGS": self.java_flags})
 
     def log(self):
-        return (self.folder / "log").read_text()
+        return whole_lines(self.folder / "log")
 
     def wait(self):
         wait_for(lambda: "Mode: " in ask(self.port, "srvr") or self.process.poll() is not None, 60,

@@ -16,7 +16,7 @@ from google.protobuf import json_format
 
 from backups import etcdctl
 from etcd_client import Client, pb
-from processes import wait_for
+from processes import wait_for, whole_lines
 from recording import Operation, Watch
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[2] / "compat" / "full_speed"))
@@ -134,10 +134,9 @@ class Etcdctl(KvClient):
         return json_format.Parse(done.stdout, answer, ignore_unknown_fields=True)
 
     def _answers(self):
-        for line in self.events.read_text().splitlines(keepends=True):
-            if line.endswith("\n"):  # else it is still being written
-                events = json.loads(line)["Events"] or []
-                yield json_format.ParseDict({"events": events}, pb.WatchResponse(), ignore_unknown_fields=True)
+        for line in whole_lines(self.events).splitlines():
+            events = json.loads(line)["Events"] or []
+            yield json_format.ParseDict({"events": events}, pb.WatchResponse(), ignore_unknown_fields=True)
 
     def _told(self):
         """The last revision that the watch has printed."""
