@@ -70,6 +70,7 @@ Ticket RequestEngine::write(std::uint8_t kind, Buffer request, Instant deadline,
 
 void RequestEngine::write_own(std::uint8_t kind, Buffer request, AnswerTo to) {
   writes_.submit_internal(kind, std::move(request), parts_.clock.now() + parts_.config.request_timeout, Term(), to);
+  keep_timers();
 }
 
 Ticket RequestEngine::add_read(RequestKind kind, std::uint8_t operation, Buffer request, ReadFrom from,

@@ -80,6 +80,23 @@ TEST_F(VersionKeeperTest, ARaiseWithUnknownOutcomeIsTriedAgain) {
   expect_version(1);
 }
 
+TEST_F(VersionKeeperTest, RisesWithoutAnyClientAfterTheLeaderWasBusy) {
+  cluster_.elect(1);
+  start_as(1, 1);
+  start_as(2, 1);
+  cluster_.commits = false;
+  start_as(3, 1);
+  cluster_.pass(10s);  // no timer of an earlier request is left
+  cluster_[1].pushes_back = true;
+  cluster_.commits = true;
+  cluster_.commit();
+  cluster_.settle();
+  expect_version(0);
+  cluster_[1].pushes_back = false;
+  cluster_.pass(1s);
+  expect_version(1);
+}
+
 TEST_F(VersionKeeperTest, RisesWhenTheLastOldMemberIsRemoved) {
   cluster_.elect(1);
   start_as(1, 1);
