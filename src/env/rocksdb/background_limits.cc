@@ -1,11 +1,11 @@
 #include "env/rocksdb/background_limits.h"
 
-#include <chrono>
+#include <algorithm>
 #include <cstdint>
 #include <memory>
-#include <thread>
 #include <utility>
 
+#include <rocksdb/listener.h>
 #include <rocksdb/rate_limiter.h>
 #include <rocksdb/sst_file_manager.h>
 
@@ -16,20 +16,26 @@ namespace {
 
 constexpr int kBacklogFiles = kPushBackFiles / 3;  ///< with more files in level 0, compactions do not pause
 constexpr std::int64_t kCompactedBytesPerSecond = 128 << 20;
+constexpr std::int64_t kFlushedBytesPerSecond = 256 << 20;
 constexpr std::int64_t kBytesBetweenPauses = 1 << 20;
 constexpr std::int64_t kDeletedBytesPerSecond = 256 << 20;
 constexpr std::uint64_t kDeletedBytesAtOnce = 4 << 20;
-constexpr double kMostTrashRatio = 0.25;  ///< of the store's size; further files are deleted at once
+/// Old files are deleted at once if those that wait exceed both this share of all files, and this size.
+constexpr double kMostTrashRatio = 0.25;
+constexpr double kMostTrashBytes = 1 << 30;
 
-/// RocksDB's own limiter would also delay flushes, and does not know of a backlog.
-class CompactionLimiter final : public rocksdb::RateLimiter {
+/// RocksDB's own limiter does not know of a backlog.
+class WriteLimiter final : public rocksdb::RateLimiter {
  public:
-  explicit CompactionLimiter(std::function<int()> level0_files) : level0_files_(std::move(level0_files)) {}
+  WriteLimiter(rocksdb::Env& env, std::function<Backlog()> backlog) : env_(env), backlog_(std::move(backlog)) {}
 
   using rocksdb::RateLimiter::Request;
   void Request(std::int64_t bytes, rocksdb::Env::IOPriority priority, rocksdb::Statistics*) override {
-    if (priority == rocksdb::Env::IO_LOW && level0_files_() <= kBacklogFiles) {
-      std::this_thread::sleep_for(std::chrono::microseconds(bytes * 1'000'000 / kCompactedBytesPerSecond));
+    const Backlog backlog = backlog_();
+    if (priority == rocksdb::Env::IO_LOW && backlog.level0_files <= kBacklogFiles) {
+      pause(bytes, kCompactedBytesPerSecond);
+    } else if (priority == rocksdb::Env::IO_HIGH && backlog.sealed_memtables <= 1) {
+      pause(bytes, kFlushedBytesPerSecond);
     }
   }
   std::int64_t GetSingleBurstBytes() const override { return kBytesBetweenPauses; }
@@ -39,16 +45,36 @@ class CompactionLimiter final : public rocksdb::RateLimiter {
   std::int64_t GetTotalRequests(rocksdb::Env::IOPriority) const override { return 0; }
 
  private:
-  const std::function<int()> level0_files_;
+  void pause(std::int64_t bytes, std::int64_t bytes_per_second) {
+    env_.SleepForMicroseconds(static_cast<int>(bytes * 1'000'000 / bytes_per_second));
+  }
+
+  rocksdb::Env& env_;
+  const std::function<Backlog()> backlog_;
+};
+
+/// RocksDB knows only the share. But in a small store one compaction may replace all files.
+class TrashLimit final : public rocksdb::EventListener {
+ public:
+  explicit TrashLimit(std::shared_ptr<rocksdb::SstFileManager> files) : files_(std::move(files)) {}
+
+  void OnCompactionCompleted(rocksdb::DB*, const rocksdb::CompactionJobInfo&) override {
+    const auto all_bytes = static_cast<double>(files_->GetTotalSize() + 1);
+    files_->SetMaxTrashDBRatio(std::max(kMostTrashRatio, kMostTrashBytes / all_bytes));
+  }
+
+ private:
+  const std::shared_ptr<rocksdb::SstFileManager> files_;
 };
 
 }  // namespace
 
-void limit_background_work(rocksdb::Options& options, std::function<int()> level0_files) {
-  options.rate_limiter = std::make_shared<CompactionLimiter>(std::move(level0_files));
+void limit_background_work(rocksdb::Options& options, std::function<Backlog()> backlog) {
+  options.rate_limiter = std::make_shared<WriteLimiter>(*options.env, std::move(backlog));
   options.sst_file_manager.reset(rocksdb::NewSstFileManager(options.env, nullptr, "", kDeletedBytesPerSecond,
                                                             /*delete_existing_trash=*/true, nullptr, kMostTrashRatio,
                                                             kDeletedBytesAtOnce));
+  options.listeners.push_back(std::make_shared<TrashLimit>(options.sst_file_manager));
 }
 
 }  // namespace quorate::engine_rocksdb

@@ -2,7 +2,7 @@
 // Keeps RocksDB's background work from taking the whole disk, which the log's syncs need too
 // (docs/internals/decisions/background-writes.md).
 //
-// Invariant: flushes are never delayed, and compactions only while they keep up.
+// Invariant: flushes and compactions are delayed only while they keep up.
 // Used by store.cc only.
 
 #include <functional>
@@ -11,8 +11,13 @@
 
 namespace quorate::engine_rocksdb {
 
-/// Compactions pause between their writes, and old files shrink step by step, under another name.
-/// `level0_files` returns the number of files in level 0. RocksDB's threads call it.
-void limit_background_work(rocksdb::Options& options, std::function<int()> level0_files);
+struct Backlog {
+  int sealed_memtables = 0;  ///< with the one that is being flushed
+  int level0_files = 0;
+};
+
+/// Flushes and compactions pause between their writes, and old files shrink step by step, under another name.
+/// RocksDB's threads call `backlog`.
+void limit_background_work(rocksdb::Options& options, std::function<Backlog()> backlog);
 
 }  // namespace quorate::engine_rocksdb

@@ -75,7 +75,7 @@ class Watcher final : public rocksdb::EventListener {
     }
   }
   [[nodiscard]] bool stalled() const { return sealed_ >= kPushBackMemtables || level0_files_ >= kPushBackFiles; }
-  [[nodiscard]] int level0_files() const { return level0_files_; }
+  [[nodiscard]] Backlog backlog() const { return {.sealed_memtables = sealed_, .level0_files = level0_files_}; }
   [[nodiscard]] std::uint64_t file_bytes() const { return file_bytes_; }
 
  private:
@@ -178,7 +178,7 @@ class RocksDbStore final : public env::RecordStore {
       });
     });
     settings.listeners.push_back(watcher_);
-    limit_background_work(settings, [watcher = watcher_] { return watcher->level0_files(); });
+    limit_background_work(settings, [watcher = watcher_] { return watcher->backlog(); });
     rocksdb::DB* db = nullptr;
     if (const rocksdb::Status status = rocksdb::DB::Open(settings, directory, &db); !status.ok()) {
       return std::unexpected(engine_error("open", status));
