@@ -6,7 +6,6 @@ import re
 import signal
 import socket
 import subprocess
-import time
 import urllib.error
 import urllib.request
 
@@ -346,7 +345,6 @@ def test_foreground_announces_and_ends_all(directory, tmp_path):
                  "three nodes run")
         assert process.poll() is None, output.read_text()
         name = leader_of(directory)
-        time.sleep(0.5)  # it announces what changes after its first look
         os.kill(status(directory)[name][0], signal.SIGKILL)
         wait_for(lambda: f"{name} is down and stays down; start it with: " in output.read_text(), 10,
                  "the loss is told")

@@ -20,7 +20,7 @@
 namespace quorate::dev {
 namespace {
 
-constexpr int kHttpTimeoutMs = 300;
+constexpr int kHttpTimeoutMs = 1000;  // a node on a busy machine must not be called frozen
 constexpr int kZookeeperPort = 2181;  // this and the next: of the first node
 constexpr int kTikvPort = 20'160;
 constexpr int kTxnPort = 21'160;

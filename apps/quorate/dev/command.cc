@@ -252,10 +252,11 @@ void announce_changes(const Cluster& cluster, std::map<std::string, std::string>
 }
 
 int run_foreground(Cluster& cluster, const std::string& program) {
+  std::map<std::string, std::string> last;
+  announce_changes(cluster, last, program);  // the first look, so that no change after the next line is missed
   std::printf("\nCtrl-C ends all %s.\n", cluster.nodes().size() == 3 ? "three" : "nodes");
   std::fflush(stdout);
   cluster.folder().unlock();
-  std::map<std::string, std::string> last;
   while (!g_interrupted) {
     if (!DevFolder::find(cluster.folder().path())) {
       std::printf("the cluster was deleted by another command\n");
