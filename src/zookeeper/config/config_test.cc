@@ -73,6 +73,13 @@ TEST_F(ZookeeperConfigTest, AServerAloneNeedsNoOtherPort) {
   EXPECT_EQ(options.peers.listen_urls.front().port, 0);
 }
 
+TEST_F(ZookeeperConfigTest, TheElectionTimeoutAdaptsWhateverTheTicksAre) {
+  write("myid", "2\n");
+  const Configured options = read(std::string(kEnsemble) + "tickTime=3000\ninitLimit=10\nsyncLimit=5\n");
+  EXPECT_FALSE(options.replication.is_election_timeout_given);
+  EXPECT_EQ(options.replication.election_ms, 1000U);
+}
+
 TEST_F(ZookeeperConfigTest, TheServerLinesAreTheMembers) {
   write("myid", "2\n");
   const Configured options = read(std::string(kEnsemble) + "initLimit=10\nsyncLimit=5\n");
