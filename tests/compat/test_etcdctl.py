@@ -202,6 +202,7 @@ def test_cluster_commands(cluster):
     assert everywhere.returncode == 0, everywhere.stderr
     assert (everywhere.stdout + everywhere.stderr).count("is healthy") == 3
     assert etcdctl(cluster.nodes[0].endpoint, "put hash me").returncode == 0
+    cluster.wait_healthy()  # each member has executed the put
     hashes = set()
     for node in cluster.nodes:
         result = etcdctl(node.endpoint, "endpoint hashkv --rev=2 -w fields")

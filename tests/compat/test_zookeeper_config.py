@@ -26,7 +26,7 @@ from kazoo.security import ACL, Id, make_digest_acl
 
 import kerberos_realm
 from certificates import Authority
-from processes import BINARY, Cluster, free_ports, wait_for
+from processes import BINARY, Cluster, free_ports, output_when_well, wait_for
 from zookeeper_servers import Ensemble, Server, ask, client
 from zookeeper_tree import Tree
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text
@@ -292,7 +292,9 @@ def test_our_commands_reach_the_socket_of_a_server(tmp_path, start):
         start(server)
         socket_path = server.folder / "data" / "etcd.sock"
         for endpoint in (f"unix:{socket_path}", f"unix://{socket_path}"):
-            for command in ("status {}", "member {} list", "doctor {}", f"snapshot save {{}} {tmp_path}/backup"):
+            for command in ("status", "doctor"):
+                output_when_well(command, f"--endpoints={endpoint}")
+            for command in ("member {} list", f"snapshot save {{}} {tmp_path}/backup"):
                 words = command.format(f"--endpoints={endpoint}").split()
                 done = subprocess.run([BINARY, *words], capture_output=True, text=True, timeout=60)
                 assert done.returncode == 0, (words, done.stdout, done.stderr)

@@ -15,6 +15,7 @@ import urllib.request
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = pathlib.Path(os.environ.get("QUORATE_BINARY", ROOT / "build" / "release" / "quorate"))
 FIXED_TIMEOUT = "--election-timeout=1000"  # without it the time-out adapts
+SLOW_DISK_SECONDS = 180  # a wait that outlasts the warning about a slow disk, which one slow sync raises for a minute
 
 
 def protocols():
@@ -70,6 +71,15 @@ def wait_for(condition, seconds, what):
         time.sleep(0.02)
 
 
+def output_when_well(*words):
+    """Runs `quorate status` or `quorate doctor` until it finds no problem, and returns what it then printed."""
+    def output():
+        done = subprocess.run([BINARY, *words], capture_output=True, text=True, timeout=120)
+        return done.returncode == 0 and done.stdout
+
+    return wait_for(output, SLOW_DISK_SECONDS, f"`quorate {' '.join(words)}` finds no problem")
+
+
 def file_sizes(directory, pattern="*"):
     """Path and size of each file in a directory. A running node may remove some of them meanwhile."""
     sizes = {}
@@ -102,7 +112,7 @@ class Node:
         self.extra_flags = []
         self.environment = {}  # of this node only
         self.process = None
-        self.log_start = 0  # size of the log at the last start
+        self.log_start = 0  # characters of the log at the last start
 
     @property
     def number(self):
@@ -150,8 +160,8 @@ class Node:
 
     def start(self):
         assert self.process is None or self.process.poll() is not None, f"{self.name} runs already"
+        self.log_start = len(self.log())
         with open(self.log_path, "ab") as log:
-            self.log_start = log.tell()
             self.process = subprocess.Popen(
                 self.arguments(), stdin=subprocess.DEVNULL, stdout=log, stderr=log,
                 env={**os.environ, **self.cluster.environment, **self.environment})

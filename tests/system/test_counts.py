@@ -76,8 +76,10 @@ def deltas(nodes, metric, work):
 
 def test_one_sync_a_node_for_each_put(cluster):
     leader, followers, client = ready(cluster)
-    for syncs in deltas([leader, *followers], "etcd_disk_wal_fsync_duration_seconds_count", lambda: puts(client)):
-        assert 0.5 <= syncs / PUTS <= 1 + TIMERS  # a member that is behind takes several puts in one batch
+    own, *others = deltas([leader, *followers], "etcd_disk_wal_fsync_duration_seconds_count", lambda: puts(client))
+    assert max(own, *others) / PUTS <= 1 + TIMERS
+    # A member that a commit does not need takes several puts in one batch. But each put needs new syncs on a majority.
+    assert (own + sum(others)) / PUTS >= 2 - TIMERS
 
 
 def test_a_put_writes_few_bytes_beside_its_record(cluster):

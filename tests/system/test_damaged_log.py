@@ -85,9 +85,16 @@ def put(cluster, name, count=200):
     client.close()
 
 
+def fill_all_logs(cluster):
+    """A put is confirmed when a majority has it. This also waits for the other member."""
+    put(cluster, "before")
+    for node in cluster.nodes:
+        wait_for(lambda: b"before/0199" in segment(node).read_bytes(), 20, f"the log of {node.name} has the last put")
+
+
 @pytest.mark.parametrize("part", ["payload", "head"])
 def test_a_damaged_node_repairs_itself_from_the_others(cluster, part):
-    put(cluster, "before")
+    fill_all_logs(cluster)
     victim = next(node for node in cluster.nodes if node is not cluster.leader())
     victim.kill()
     damage(victim, part)
@@ -175,7 +182,7 @@ def test_the_scrub_finds_damage_under_a_running_node(tmp_path, what):
 
 def test_each_log_may_have_lost_another_payload(cluster):
     """C-15: no log is whole, so no node could lead. But each entry is whole on two of them."""
-    put(cluster, "before")
+    fill_all_logs(cluster)
     cluster.kill_all()
     for node, key in zip(cluster.nodes, (b"before/0185", b"before/0175", b"before/0180")):
         damage_value(node, key)
@@ -196,7 +203,7 @@ def test_each_log_may_have_lost_another_payload(cluster):
 
 
 def test_a_damaged_majority_waits_and_says_so(cluster):
-    put(cluster, "before")
+    fill_all_logs(cluster)
     cluster.kill_all()
     kept = {node.name: damage(node, "head") for node in cluster.nodes[:2]}
     for node in cluster.nodes:

@@ -10,7 +10,7 @@ import grpc
 import pytest
 
 from etcd_client import Client
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, SLOW_DISK_SECONDS, Cluster, output_when_well, wait_for
 from test_clock import clocks  # noqa: F401, a fixture
 from test_damaged_log import damage
 
@@ -30,17 +30,16 @@ def finds(cluster, kinds):
         answer = doctor("--endpoints", cluster.endpoints)[1]
         return answer if set(answer) == set(kinds) else None
 
-    return wait_for(found, 30, f"the doctor finds {kinds}")
+    return wait_for(found, SLOW_DISK_SECONDS, f"the doctor finds {kinds}")
 
 
 def test_running_members(tmp_path):
     with Cluster(tmp_path / "c", extra_flags=["--quota-backend-bytes=100000"]) as cluster:
         cluster.start().wait_linked()
         first, second, third = cluster.nodes
-        assert doctor("--endpoints", first.endpoint) == (0, {}, [])
-        said = subprocess.run([str(BINARY), "doctor", "--endpoints", first.endpoint], capture_output=True, text=True)
-        assert said.stdout.splitlines() == ["nothing is wrong with etcd on n1, n2 and n3",
-                                            "election timeout in force: n1 1000 ms, n2 1000 ms, n3 1000 ms"]
+        wait_for(lambda: doctor("--endpoints", first.endpoint) == (0, {}, []), SLOW_DISK_SECONDS, "the doctor finds nothing")
+        assert output_when_well("doctor", "--endpoints", first.endpoint).splitlines() == [
+            "nothing is wrong with etcd on n1, n2 and n3", "election timeout in force: n1 1000 ms, n2 1000 ms, n3 1000 ms"]
 
         limits = resource.prlimit(second.process.pid, resource.RLIMIT_NOFILE)
         resource.prlimit(second.process.pid, resource.RLIMIT_NOFILE, (80, limits[1]))

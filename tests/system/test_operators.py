@@ -7,7 +7,7 @@ import grpc
 import pytest
 
 from etcd_client import Client
-from processes import BINARY, Cluster, wait_for
+from processes import BINARY, Cluster, output_when_well, wait_for
 
 
 def quorate(*words, code=0):
@@ -29,10 +29,10 @@ def test_each_problem_is_logged_once_and_when_it_ends(tmp_path):
     with Cluster(tmp_path / "c", extra_flags=["--quota-backend-bytes=100000"]) as cluster:
         cluster.start().wait_linked()
         first, second, third = cluster.nodes
-        assert "all is well" in quorate("status", "--endpoints", second.endpoint)
+        assert "all is well" in output_when_well("status", "--endpoints", second.endpoint)
         for node in cluster.nodes:  # it rises when all members have published themselves
             wait_for(lambda node=node: node.metric("quorate_cluster_version") == 2, 10, f"version 2 on {node.name}")
-        assert "cluster version 2\n" in quorate("status", "--endpoints", second.endpoint)
+        assert "cluster version 2\n" in output_when_well("status", "--endpoints", second.endpoint)
         assert json.loads(first.get("/version")[1])["quorate"] == "2"
 
         third.kill()
@@ -44,7 +44,8 @@ def test_each_problem_is_logged_once_and_when_it_ends(tmp_path):
         status = json.loads(quorate("status", "--endpoints", third.endpoint + "," + first.endpoint, "-w", "json", code=1))
         assert {member["name"]: member["state"] == "down" for member in status["members"]} == {
             "n1": False, "n2": False, "n3": True}
-        assert len(status["problems"]) == 1 and "n3 does not answer" in status["problems"][0]
+        problems = [problem for problem in status["problems"] if not problem.endswith("the disk is slow")]  # on a busy machine
+        assert len(problems) == 1 and "n3 does not answer" in problems[0]
         listed = json.loads(quorate("member", "--endpoints", first.endpoint, "list", "-w", "json"))
         assert [member["state"] for member in listed["members"] if member["name"] == "n3"] == ["does not answer"]
         cluster.start()

@@ -325,6 +325,7 @@ def changeable(tmp_path_factory):
 def test_an_operator_changes_keys_and_moves_the_leader(changeable, page):
     client = Client(changeable.nodes[0].endpoint)
     page.open(f"http://{changeable.nodes[0].endpoint}/ui")
+    page.waits_for("key-count", "^0 keys")
     page.type("new-name", "colour")
     page.type("new-value", "red").press("Enter")
     page.waits_for("key-history", "version 1")

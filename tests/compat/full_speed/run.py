@@ -24,7 +24,7 @@ from etcd_client import Client, pb  # noqa: E402
 from processes import Cluster, choose_consensus  # noqa: E402
 
 STALL_EVERY = 20.0
-STALL = 0.7  # less than an election takes, or the loss of a link: the others go on
+STALL = 0.7  # less than the loss of a link takes: the others go on
 COMPACT_EVERY = 10.0
 KEEP_HISTORY = 60.0  # a client that was held up for longer loses its watch, as with etcd; less in a short run
 # The whole answer left before the client ended its request (grpc-js does so a frame later): RFC 9113, 8.1, as etcd's do.
