@@ -124,7 +124,8 @@ def load(nodes, kind, operations, connections, clients, *flags):
 
 
 GO_ROWS = ("put-1", "put-1000", "put-1000-tls", "range-1", "watch", "watch-raw", "put-long",
-           "put-512", "put-512-tls", "put-512-few", "watch-lag", "watch-tls", "steady", "steady-spread", "steady-kill", "steady-stop")
+           "put-512", "put-512-tls", "put-512-few", "watch-lag", "watch-steady", "watch-tls",
+           "steady", "steady-spread", "steady-kill", "steady-stop")
 PUT = "/etcdserverpb.KV/Put"
 RANGE = "/etcdserverpb.KV/Range"
 TXN = "/etcdserverpb.KV/Txn"
@@ -178,10 +179,10 @@ def follower_lost(how):
     return measure
 
 
-def watch_lag(operations):
+def watch_lag(operations, rate=0):
     """The latencies are those of the events, the rate is that of the puts."""
     def measure(cluster, leader, directory):
-        figures = counted(cluster, lambda: load([leader], "watch-lag", operations, 1, 200, "-value=2048"))
+        figures = counted(cluster, lambda: load([leader], "watch-lag", operations, 1, 200, "-value=2048", f"-rate={rate}"))
         return {**figures, "p99_by_p50": figures["p99"] / figures["p50"]}
 
     return measure
@@ -241,6 +242,7 @@ def rows(scale):
             watch("watch-raw", int(2000 * scale), 100, 1000)),
         Row("watch-lag", "200 watchers of one stream on 20 prefixes, with previous values of 2 KB, and 50 writers",
             watch_lag(int(20_000 * scale))),
+        Row("watch-steady", "the same at 2,000 puts a second", watch_lag(int(10_000 * scale), STEADY_RATE)),
         Row("put-512", "put of 512 bytes, 100 connections x 10, distinct random keys", writers(int(100_000 * scale), 100, 1000)),
         Row("put-512-few", "the same, 8 connections x 8", writers(int(50_000 * scale), 8, 64)),
         Row("put-512-tls", "put-512 over TLS", writers(int(100_000 * scale), 100, 1000), has_tls=True),

@@ -3,16 +3,18 @@
 The keys look like those of Kubernetes and are written in no order. Their values have 4 KB and cannot be compressed. It needs
 2.5 times the store's size on the disk, and twice that for etcd. Nothing is asserted about times.
 
-    bench/run large [--gigabytes N] [--alone] [--before PROGRAM] [--row NAME]
+    bench/run large [--gigabytes N] [--pairs N] [--alone] [--before PROGRAM] [--row NAME]
 """
 
 import argparse
 import concurrent.futures
 import contextlib
+import math
 import os
 import pathlib
 import random
 import select
+import statistics
 import subprocess
 import sys
 import tempfile
@@ -28,6 +30,8 @@ KEYS_PER_GIGABYTE = 250_000
 PUTS_PER_TRANSACTION = 100
 KEYS_PER_PAGE = 500  # as kubectl asks
 PATIENCE_SECONDS = 3600
+STEADY_TRANSACTIONS = 40  # a second: 16 MB
+STEADY_SECONDS = 45  # enough for several of RocksDB's compactions
 
 
 class LargeEtcdNode(EtcdNode):
@@ -44,15 +48,17 @@ def connect(node):
     return contextlib.closing(Client(node.endpoint))
 
 
-def write(node, numbers):
+def write(node, numbers, transactions_per_second=math.inf):
     """Puts the keys with these numbers. The requests are encoded here, because protobuf's library would be the bottleneck."""
     noise = os.urandom(16 << 20)
+    began = time.monotonic()
 
     def put_of(number):
         at = random.randrange(len(noise) - VALUE_BYTES)
         return field(2, field(2, field(1, key_of(number)) + field(2, noise[at:at + VALUE_BYTES])))
 
     def send(first):
+        time.sleep(max(0, began + first / PUTS_PER_TRANSACTION / transactions_per_second - time.monotonic()))
         request = b"".join(map(put_of, numbers[first:first + PUTS_PER_TRANSACTION]))
         wait_for(lambda: succeeds(lambda: txn(request, timeout=60)), 300, "a transaction succeeds")
 
@@ -126,7 +132,9 @@ def start(node, keys):
 
 
 def calm(node, _keys):
-    return beside_small_puts(node, "nothing else", lambda: time.sleep(3))
+    """At first the engine still has work from the fill. That must not count for the next rows."""
+    first = beside_small_puts(node, "first seconds", lambda: time.sleep(10))
+    return first | beside_small_puts(node, "nothing else", lambda: time.sleep(3))
 
 
 def list_all(node, keys):
@@ -159,6 +167,11 @@ def compaction(node, keys):
     return figures | beside_small_puts(node, "after it", lambda: time.sleep(20))
 
 
+def steady_writes(node, keys):
+    numbers = range(keys, keys + STEADY_SECONDS * STEADY_TRANSACTIONS * PUTS_PER_TRANSACTION)
+    return beside_small_puts(node, "steady writes", lambda: write(node, numbers, STEADY_TRANSACTIONS))
+
+
 def new_member(node, _keys):
     cluster = node.cluster
     new = type(node)(cluster, "n2", *free_ports(2), cluster.directory / "n2")
@@ -167,23 +180,28 @@ def new_member(node, _keys):
     cluster.known.append(new)
     with connect(node) as client:
         request = pb.MemberAddRequest(peerURLs=[new.peer_url], isLearner=True)
-        client.call("Cluster", "MemberAdd", request, pb.MemberAddResponse)
+        added = client.call("Cluster", "MemberAdd", request, pb.MemberAddResponse)
         revision = client.status().header.revision
 
     def catch_up():
         new.start()
         wait_until(new, lambda client: client.status().header.revision > revision, "it has everything")
 
-    return beside_small_puts(node, "new member", catch_up)
+    figures = beside_small_puts(node, "new member", catch_up)
+    new.kill()
+    with connect(node) as client:
+        client.call("Cluster", "MemberRemove", pb.MemberRemoveRequest(ID=added.member.ID), pb.MemberRemoveResponse)
+    return figures
 
 
-ROWS = {"start": start, "calm": calm, "list": list_all, "backup": backup, "compaction": compaction, "member": new_member}
+ROWS = {"start": start, "calm": calm, "list": list_all, "backup": backup, "compaction": compaction, "member": new_member,
+        "writes": steady_writes}
 
 
 def measure(system, binary, keys, rows):
     with tempfile.TemporaryDirectory(dir=".") as directory, Cluster(
             pathlib.Path(directory) / system, size=1, binary=binary, node_type=LargeEtcdNode if system == "etcd" else Node,
-            extra_flags=[f"--quota-backend-bytes={4 * keys * VALUE_BYTES}"]) as cluster:
+            extra_flags=[f"--quota-backend-bytes={4 * (keys + KEYS_PER_GIGABYTE) * VALUE_BYTES}"]) as cluster:
         node = cluster.start().nodes[0]
         began = time.monotonic()
         write(node, range(keys))
@@ -198,6 +216,7 @@ def measure(system, binary, keys, rows):
 def main():
     parser = argparse.ArgumentParser(prog="./dev bench large", description=__doc__.splitlines()[0])
     parser.add_argument("--gigabytes", type=float, default=1.6, help="the size of the store (1.6)")
+    parser.add_argument("--pairs", type=int, default=1, help="runs of each system, in alternating order; medians are printed (1)")
     parser.add_argument("--alone", action="store_true", help="without etcd")
     parser.add_argument("--before", metavar="PROGRAM", help="also measure this other build of quorate")
     parser.add_argument("--row", action="append", choices=ROWS, help="only this row; may be repeated")
@@ -205,7 +224,11 @@ def main():
     keys = int(options.gigabytes * KEYS_PER_GIGABYTE)
     rows = [row for row in ROWS if row in (options.row or ROWS)]
     programs = {"quorate": BINARY, "before": options.before, "etcd": None if options.alone else os.environ["QUORATE_PEER_ETCD"]}
-    others = {system: measure(system, binary, keys, rows) for system, binary in programs.items() if binary}
+    runs = {system: [] for system, binary in programs.items() if binary}
+    for pair in range(options.pairs):
+        for system in reversed(runs) if pair % 2 else runs:
+            runs[system].append(measure(system, programs[system], keys, rows))
+    others = {system: {name: statistics.median(run[name] for run in own) for name in own[0]} for system, own in runs.items()}
     ours = others.pop("quorate")
     print(f"\n{f'{keys} keys':40}{'quorate':>10}" + "".join(f"{system:>10}{'ratio':>7}" for system in others))
     for name, figure in ours.items():

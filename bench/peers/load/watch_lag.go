@@ -19,7 +19,7 @@ const (
 	lagWriters  = 50
 )
 
-// watchLag lets writers put at full speed, while -clients watchers of one stream get the events with previous values.
+// watchLag lets writers put at full speed or at -rate, while -clients watchers of one stream get the events with previous values.
 // A value begins with the time of its put. The latencies are those of the events, and the rate is that of the puts.
 func watchLag(client *clientv3.Client) {
 	began := time.Now()
@@ -44,11 +44,15 @@ func watchLag(client *clientv3.Client) {
 	left.Store(*total)
 	var writers sync.WaitGroup
 	firstPut := time.Now()
+	turns := pace()
 	for writer := 0; writer < lagWriters; writer++ {
 		writers.Go(func() {
 			random := rand.New(rand.NewSource(*seed + int64(writer)))
 			value := make([]byte, *valueSize)
 			for left.Add(-1) >= 0 {
+				if turns != nil {
+					<-turns
+				}
 				prefix := random.Intn(lagPrefixes)
 				key := fmt.Sprintf("/%d/%d", prefix, random.Intn(lagKeys))
 				binary.BigEndian.PutUint64(value, uint64(time.Since(began)))
