@@ -581,6 +581,16 @@ TEST_F(SuspicionTest, AWrongSuspicionLengthensTheTimeOutOfAllLinks) {
   EXPECT_EQ(one->link(NodeId(3)).timeout, seconds(1));
 }
 
+TEST_F(SuspicionTest, OneMissingHeartbeatLengthensTheTimeOutOfItsLink) {
+  silence(22);
+  network.run(milliseconds(100));
+  network.bend = nullptr;
+  network.run(seconds(1));
+  EXPECT_TRUE(one->log.empty());
+  EXPECT_EQ(one->link(NodeId(2)).timeout, milliseconds(400));
+  EXPECT_EQ(one->link(NodeId(3)).timeout, milliseconds(250));
+}
+
 TEST_F(SuspicionTest, ANodeThatHearsNobodySuspectsNobody) {
   network.black_hole = true;
   network.run(milliseconds(850));
