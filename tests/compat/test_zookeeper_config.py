@@ -290,6 +290,7 @@ def test_our_commands_reach_the_socket_of_a_server(tmp_path, start):
     try:
         server = Server(folder / "short", free_ports(1)[0], "")
         start(server)
+        wait_for(lambda: "ready to serve client requests" in server.log(), 60, "all its services are ready")
         socket_path = server.folder / "data" / "etcd.sock"
         for endpoint in (f"unix:{socket_path}", f"unix://{socket_path}"):
             for command in ("status", "doctor"):

@@ -72,9 +72,10 @@ def wait_for(condition, seconds, what):
 
 
 def output_when_well(*words):
-    """Runs `quorate status` or `quorate doctor` until it finds no problem, and returns what it then printed."""
+    """What `quorate status` or `quorate doctor` prints, which must find no problem. It waits while a disk is called slow."""
     def output():
         done = subprocess.run([BINARY, *words], capture_output=True, text=True, timeout=120)
+        assert done.returncode == 0 or (done.returncode == 1 and "the disk is slow" in done.stdout), done
         return done.returncode == 0 and done.stdout
 
     return wait_for(output, SLOW_DISK_SECONDS, f"`quorate {' '.join(words)}` finds no problem")

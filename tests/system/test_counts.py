@@ -76,10 +76,10 @@ def deltas(nodes, metric, work):
 
 def test_one_sync_a_node_for_each_put(cluster):
     leader, followers, client = ready(cluster)
-    own, *others = deltas([leader, *followers], "etcd_disk_wal_fsync_duration_seconds_count", lambda: puts(client))
-    assert max(own, *others) / PUTS <= 1 + TIMERS
+    syncs = deltas([leader, *followers], "etcd_disk_wal_fsync_duration_seconds_count", lambda: puts(client))
+    assert all(0 < count / PUTS <= 1 + TIMERS for count in syncs), syncs
     # A member that a commit does not need takes several puts in one batch. But each put needs new syncs on a majority.
-    assert (own + sum(others)) / PUTS >= 2 - TIMERS
+    assert sum(syncs) / PUTS >= 2 - TIMERS
 
 
 def test_a_put_writes_few_bytes_beside_its_record(cluster):

@@ -37,9 +37,9 @@ def test_running_members(tmp_path):
     with Cluster(tmp_path / "c", extra_flags=["--quota-backend-bytes=100000"]) as cluster:
         cluster.start().wait_linked()
         first, second, third = cluster.nodes
-        wait_for(lambda: doctor("--endpoints", first.endpoint) == (0, {}, []), SLOW_DISK_SECONDS, "the doctor finds nothing")
         assert output_when_well("doctor", "--endpoints", first.endpoint).splitlines() == [
             "nothing is wrong with etcd on n1, n2 and n3", "election timeout in force: n1 1000 ms, n2 1000 ms, n3 1000 ms"]
+        assert doctor("--endpoints", first.endpoint) == (0, {}, [])
 
         limits = resource.prlimit(second.process.pid, resource.RLIMIT_NOFILE)
         resource.prlimit(second.process.pid, resource.RLIMIT_NOFILE, (80, limits[1]))
