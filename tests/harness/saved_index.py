@@ -20,6 +20,12 @@ def content(node):
         return [(pair.key, pair.mod_revision) for pair in keys], client.hash_kv().hash
 
 
+def fill(node):
+    with connect(node) as client:
+        for number in range(MEGABYTES):
+            client.put(b"large/%d" % number, bytes([number]) * (1 << 20), timeout=60)
+
+
 def wait_flushed(node):
     """Waits until the engine's disk has all that the node has done. The first flush may have begun earlier."""
     def flushes():
@@ -83,9 +89,7 @@ def check_saved_index(directory, old, new, damages=()):
     node.binary = new
     try:
         cluster.start()
-        with connect(node) as client:
-            for number in range(MEGABYTES):
-                client.put(b"large/%d" % number, bytes([number]) * (1 << 20), timeout=60)
+        fill(node)
         check_start_uses_index(node)
         for damage in damages:
             check_rebuilt(node, damage)

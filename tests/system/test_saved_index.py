@@ -2,8 +2,8 @@
 
 import os
 
-from processes import BINARY
-from saved_index import check_saved_index
+from processes import BINARY, Cluster, wait_for
+from saved_index import SAVED, check_saved_index, fill
 
 FOR_EVERY_PROTOCOL = False
 
@@ -16,3 +16,13 @@ def flip_a_bit(file):
 
 def test_a_large_store_keeps_its_data_over_restarts_damage_a_compaction_and_a_snapshot(tmp_path):
     check_saved_index(tmp_path / "cluster", old=BINARY, new=BINARY, damages=[flip_a_bit, os.remove])
+
+
+def test_a_failed_save_is_logged_with_its_reason(tmp_path):
+    with Cluster(tmp_path / "cluster", size=1) as cluster:
+        node = cluster.start().nodes[0]
+        (node.data_dir / "engine" / "keys-1a.index").mkdir()
+        fill(node)
+        wait_for(lambda: "cannot save the key index" in node.log(), 60, "the warning")
+        assert "keys-1a.index" in node.log()
+        assert node.metric(SAVED) == 0

@@ -50,14 +50,14 @@ service::KvConfig kv_config_of(const EtcdOptions& options, const node::NodeOptio
 
 /// The stores share the node's cache evenly.
 kv::StoreLimits store_limits_of(const EtcdOptions& options, const node::NodeOptions& node,
-                                env::FileSystem* index_files) {
+                                const kv::SavedIndexOptions& saved_index) {
   const std::size_t share = node.cache_bytes / options.groups;
   return {.version = node.core.version,
           .min_lease_ttl = min_lease_ttl(node.core),
           .recent_bytes = share / 3 * 2,
           .cache_bytes = share / 3,
           .slow_command = options.warning_apply,
-          .saved_index = {.files = index_files}};
+          .saved_index = saved_index};
 }
 
 }  // namespace
@@ -120,8 +120,11 @@ Status EtcdService::open_group(GroupId id) {
   group.sent = std::make_unique<history::SentMessages>(loop, context_.protocol.describe_message);
   group.service = service::KvService::make(kv_config_of(options_, node_.options()), id, self,
                                            context_.home.instance.incarnation, loop, loop, node_.environment().traces);
+  const kv::SavedIndexOptions saved_index{
+      .files = index_files_.get(),
+      .on_failed_save = Callback<const Error&>::to<&EtcdService::on_failed_save>(this, id.value())};
   group.store = kv::Store::make(id, node_.environment().records,
-                                store_limits_of(options_, node_.options(), index_files_.get()), *group.service);
+                                store_limits_of(options_, node_.options(), saved_index), *group.service);
   node::GroupSpec spec{
       .id = id, .cores = history::watched(context_.protocol.cores, *group.sent), .is_quiet = options_.groups > 1};
   if (id == node::kFirstGroup) {
@@ -142,6 +145,11 @@ Status EtcdService::open_group(GroupId id) {
       check, *group.service, self, loop, loop,
       Callback<const service::CorruptionCheck::Report&>::to<&EtcdService::on_data_compared>(this, id.value()));
   return {};
+}
+
+void EtcdService::on_failed_save(std::uint64_t group, const Error& error) {
+  context_.log.write(Level::warn, "cannot save the key index; until a later save succeeds, a start reads all values",
+                     {{"group", std::to_string(group)}, {"error", error.text}});
 }
 
 void EtcdService::on_compacted(std::uint64_t group, const service::AutoCompaction::Report& report) {

@@ -47,6 +47,7 @@ class EtcdService final : public HostedService {
   [[nodiscard]] Result<etcd::ApiConfig> api_config();
   [[nodiscard]] etcd::NodeReport report_node() const;
   [[nodiscard]] std::vector<http::ServiceCheck> check_other_services() const;
+  void on_failed_save(std::uint64_t group, const Error& error);
   void on_compacted(std::uint64_t group, const service::AutoCompaction::Report& report);
   void on_data_compared(std::uint64_t group, const service::CorruptionCheck::Report& report);
 

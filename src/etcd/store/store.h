@@ -127,6 +127,7 @@ struct SavedIndexOptions {
   std::uint64_t least_bytes = 64U << 20;  ///< a smaller store has none; see also IndexSaver::is_due()
   std::uint64_t bytes_per_row = 256;  ///< the next save is due after so many bytes of records for each saved version
   std::size_t page_rows = 4096;       ///< most versions that one step looks at
+  Callback<const Error&> on_failed_save{};  ///< optional; it must not call the store
 };
 
 /// Settings of one replica. Only min_lease_ttl can change the state, and only for entries from before version 1.

@@ -24,12 +24,19 @@ IndexFileWriter::IndexFileWriter(const KeyIndex& index, env::FileSystem& files, 
 }
 
 void IndexFileWriter::on_created(std::uint64_t, Status status) {
-  file_ = files_.open(name_, env::OpenMode::existing).value_or(nullptr);
-  on_written(0, std::move(status));
+  on_written(0, status ? open() : status);
+}
+
+Status IndexFileWriter::open() {
+  auto file = files_.open(name_, env::OpenMode::existing);
+  QUORATE_TRY(file);
+  file_ = std::move(*file);
+  return {};
 }
 
 void IndexFileWriter::on_written(std::uint64_t, Status status) {
-  if (!status || file_ == nullptr) {
+  status_ = std::move(status);
+  if (!status_) {
     abandon();
   }
   is_done_ = !head_ || is_last_page_;

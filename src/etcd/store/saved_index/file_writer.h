@@ -30,9 +30,12 @@ class IndexFileWriter {
   [[nodiscard]] bool is_done() const { return is_done_; }
   /// When it is done: the head of the durable file. Nothing after a failure.
   [[nodiscard]] const std::optional<IndexHead>& head() const { return head_; }
+  /// The error of the file system, if the save has failed.
+  [[nodiscard]] const Status& status() const { return status_; }
 
  private:
   void on_created(std::uint64_t, Status status);
+  [[nodiscard]] Status open();
   void on_written(std::uint64_t, Status status);
   /// True if the index has ended.
   [[nodiscard]] bool fill(IndexPageWriter& page);
@@ -42,6 +45,7 @@ class IndexFileWriter {
   const std::string name_;
   const std::size_t page_rows_;
   std::optional<IndexHead> head_;
+  Status status_;
   std::string next_key_;
   std::size_t next_version_ = 0;  ///< of that key
   bool is_last_page_ = false;

@@ -42,6 +42,9 @@ bool IndexSaver::end_if_done(LogIndex index) {
   if (!writer_ || !writer_->is_done()) {
     return false;
   }
+  if (!writer_->status() && options_.on_failed_save) {
+    options_.on_failed_save(writer_->status().error());
+  }
   set_head(writer_->head(), index);
   writer_.reset();
   return true;
