@@ -37,7 +37,8 @@ Questions::~Questions() { loop_.cancel(forgetting_); }
 void Questions::ask(Question question, Done done) {
   // Logins are not remembered: their id would have the password. A change is carried out each time.
   const bool is_shared = question.name != "login" && !question.is_change;
-  const std::string id = is_shared ? id_of(question) : std::string(kOnce) + std::to_string(++asked_once_);
+  const std::string id = is_shared ? std::to_string(answered_once_) + ' ' + id_of(question)
+                                   : std::string(kOnce) + std::to_string(++asked_once_);
   if (const auto known = asked_.find(id); known != asked_.end()) {
     if (known->second.answer) {
       done(*known->second.answer);
@@ -76,6 +77,7 @@ void Questions::take(const std::string& id, std::size_t worker, Answer answer) {
     done(*asked.answer);
   }
   if (id.starts_with(kOnce)) {  // a change makes earlier answers old
+    ++answered_once_;
     std::erase_if(asked_, [](const auto& entry) { return entry.second.answer.has_value(); });
   } else if (forgetting_ == 0) {
     forgetting_ = loop_.arm(loop_.now() + kFresh, Callback<>::to<&Questions::forget_old>(this));

@@ -5,6 +5,7 @@
 // 1. The threads start only with the first question.
 // 2. At most kMostQuestions wait or are remembered; further ones get 503.
 // 3. An answer is forgotten after kFresh, even if nobody asks again, and after each change.
+// 4. A question after a change shares no answer with one from before it, even if that one still waits.
 // Owned by a Page, on the loop. The destructor waits for the questions that are being answered.
 
 #include <array>
@@ -60,6 +61,7 @@ class Questions {
   env::TimerId forgetting_ = 0;  ///< 0: there is no answer to forget
   std::map<std::string, Asked> asked_;
   std::uint64_t asked_once_ = 0;
+  std::uint64_t answered_once_ = 0;  ///< part of the ids of shared questions, for invariant 4
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::array<Worker, kThreads> workers_;
 };

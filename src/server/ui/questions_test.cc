@@ -1,5 +1,6 @@
 #include "server/ui/questions.h"
 
+#include <latch>
 #include <memory>
 
 #include <gtest/gtest.h>
@@ -40,6 +41,25 @@ TEST(Questions, equal_ones_share_an_answer_which_is_then_forgotten) {
   loop->run();
   EXPECT_EQ(asked, 1);
   EXPECT_EQ(answered, 2);
+}
+
+TEST(Questions, one_after_a_change_does_not_wait_for_an_earlier_answer) {
+  const std::unique_ptr<env_posix::EventLoop> loop = std::move(*env_posix::EventLoop::make());
+  std::latch may_list(1);
+  Questions questions(
+      [&may_list](const Question& question) {
+        if (!question.is_change) {
+          may_list.wait();
+        }
+        return Answer();
+      },
+      *loop);
+  questions.ask({.name = "keys"}, [](const Answer&) {});
+  questions.ask({.name = "put", .is_change = true}, [&loop](const Answer&) { loop->stop(); });
+  loop->run();
+  questions.ask({.name = "keys"}, [](const Answer&) {});
+  EXPECT_EQ(questions.size(), 2U);
+  may_list.count_down();
 }
 
 }  // namespace
