@@ -13,103 +13,13 @@
 #include "net/peer/frame.h"
 #include "net/peer/handshake.h"
 #include "net/peer/inquiry.h"
+#include "net/peer/meshes_for_test.h"
 
-namespace quorate::peer {
+namespace quorate::peer::test {
 namespace {
 
 using std::chrono::milliseconds;
 using std::chrono::seconds;
-
-constexpr ClusterId kCluster(0xabc);
-
-std::string address_of(NodeId node) { return "n" + std::to_string(node.value()) + ":2380"; }
-
-/// One node: its mesh and the events that it got.
-struct Node : MeshEvents, TraceSink {
-  Node(FakeLoop& loop_, FakeNetwork& network_) : loop(loop_), network(network_) {}
-  ~Node() override {
-    std::erase_if(network.listeners, [this](const auto& listener) {
-      return dynamic_cast<void*>(listener.second) == dynamic_cast<void*>(mesh.get());
-    });
-  }
-
-  void on_message(NodeId from, Channel channel, GroupId group, Buffer message) override {
-    EXPECT_TRUE(mesh->is_up(from));
-    messages.push_back(std::to_string(from.value()) + (channel == Channel::consensus ? " consensus " : " service ") +
-                       std::to_string(group.value()) + ": " + std::string(message.view()));
-  }
-  void on_peer_up(NodeId node, Incarnation incarnation) override {
-    log.push_back("up " + std::to_string(node.value()) + " instance " + std::to_string(incarnation.value()));
-  }
-  void on_peer_down(NodeId node, Incarnation incarnation, std::string_view why) override {
-    EXPECT_FALSE(mesh->is_up(node));
-    log.push_back("down " + std::to_string(node.value()) + " instance " + std::to_string(incarnation.value()) + ": " +
-                  std::string(why));
-  }
-  void on_peer_suspected(NodeId node) override { log.push_back("suspected " + std::to_string(node.value())); }
-  void on_peer_rejected(NodeId node, std::string_view why) override {
-    log.push_back("rejected " + std::to_string(node.value()) + ": " + std::string(why));
-  }
-  void on_removed(std::string_view why) override { log.push_back("removed: " + std::string(why)); }
-  Buffer describe_members(std::string_view joining) override {
-    return Buffer::copy_of("the members" + (joining.empty() ? "" : " for " + std::string(joining)));
-  }
-  void trace(const TraceEvent& event) override { ++traces[std::string(event.name)]; }
-
-  bool send(NodeId to, std::string_view text, Channel channel = Channel::consensus) {
-    const Buffer part = Buffer::copy_of(text);
-    return mesh->send(to, channel, GroupId(1), {&part, 1});
-  }
-  [[nodiscard]] LinkStatus link(NodeId to) const {
-    for (const LinkStatus& status : mesh->links()) {
-      if (status.node == to) {
-        return status;
-      }
-    }
-    return {};
-  }
-
-  FakeLoop& loop;
-  FakeNetwork& network;
-  CountingEntropy entropy;
-  KnownIncarnations met;
-  std::vector<std::string> messages;
-  std::vector<std::string> log;
-  std::map<std::string, int> traces;
-  std::unique_ptr<Mesh> mesh;
-};
-
-class MeshTest : public testing::Test {
- protected:
-  MeshConfig config(NodeId self, std::uint64_t instance, std::vector<NodeId> peers) {
-    MeshConfig result;
-    result.cluster = kCluster;
-    result.self = self;
-    result.instance.incarnation = Incarnation(instance);
-    result.listen_addresses = {address_of(self)};
-    for (const NodeId peer : peers) {
-      result.peers.push_back({peer, address_of(peer)});
-    }
-    return result;
-  }
-  std::unique_ptr<Node> start(MeshConfig with) {
-    auto node = std::make_unique<Node>(loop, network);
-    node->mesh = Mesh::start(std::move(with), loop, loop, node->entropy, network, node->met, *node, *node).value();
-    return node;
-  }
-  void start_pair() {
-    one = start(config(NodeId(1), 11, {NodeId(2)}));
-    two = start(config(NodeId(2), 22, {NodeId(1)}));
-    network.run(seconds(2));
-    ASSERT_TRUE(one->mesh->is_up(NodeId(2)));
-    ASSERT_TRUE(two->mesh->is_up(NodeId(1)));
-    one->log.clear();
-    two->log.clear();
-  }
-  FakeLoop loop;
-  FakeNetwork network{loop};
-  std::unique_ptr<Node> one, two;
-};
 
 /// A client that sends whatever a test wants.
 struct Stranger : env::StreamEvents {
@@ -527,84 +437,6 @@ TEST_F(MeshTest, SilenceIsPeerDownAfterTheLimit) {
   EXPECT_EQ(two->log.back(), "up 1 instance 11");
 }
 
-/// Nodes 1 and 3 suspect early. Node 2 is the one that falls silent: it connects to node 3, and node 1 connects to it.
-class SuspicionTest : public MeshTest {
- protected:
-  SuspicionTest() {
-    MeshConfig first = config(NodeId(1), 11, {NodeId(2), NodeId(3)});
-    MeshConfig third = config(NodeId(3), 33, {NodeId(1), NodeId(2)});
-    first.suspects_early = third.suspects_early = true;
-    one = start(first);
-    two = start(config(NodeId(2), 22, {NodeId(1), NodeId(3)}));
-    three = start(third);
-    network.run(seconds(3));
-    one->log = two->log = three->log = {};
-  }
-  /// Loses all frames of the process with this incarnation.
-  void silence(std::uint64_t incarnation) {
-    network.bend = [incarnation](const std::string& chunk) {
-      FrameReader reader(kMaxHandshakeBytes);
-      reader.add(Buffer::copy_of(chunk));
-      Frame frame;
-      EXPECT_EQ(reader.next(frame), FrameReader::Found::frame);
-      return frame.sender == Incarnation(incarnation) ? std::vector<std::string>() : std::vector{chunk};
-    };
-  }
-  std::unique_ptr<Node> three;
-};
-
-TEST_F(SuspicionTest, ASilentPeerIsSuspectedOnceAndItsLinkStaysUp) {
-  silence(22);
-  network.run(milliseconds(149));
-  EXPECT_TRUE(one->log.empty());
-  network.run(milliseconds(101));
-  EXPECT_EQ(one->log, std::vector<std::string>{"suspected 2"});
-  network.run(milliseconds(600));
-  EXPECT_EQ(one->log, std::vector<std::string>{"suspected 2"});
-  EXPECT_EQ(three->log, one->log);
-}
-
-TEST_F(SuspicionTest, ANodeWithAFixedTimeOutSuspectsNobody) {
-  silence(11);
-  network.run(milliseconds(850));
-  EXPECT_TRUE(two->log.empty());
-  EXPECT_EQ(two->link(NodeId(1)).timeout, seconds(1));
-}
-
-TEST_F(SuspicionTest, AWrongSuspicionLengthensTheTimeOutOfAllLinks) {
-  EXPECT_EQ(one->link(NodeId(3)).timeout, milliseconds(250));
-  silence(22);
-  network.run(milliseconds(300));
-  network.bend = nullptr;
-  network.run(seconds(100));
-  EXPECT_EQ(one->link(NodeId(2)).wrong_suspicions, 1U);
-  EXPECT_EQ(one->link(NodeId(3)).timeout, seconds(1));
-}
-
-TEST_F(SuspicionTest, OneMissingHeartbeatLengthensTheTimeOutOfItsLink) {
-  silence(22);
-  network.run(milliseconds(100));
-  network.bend = nullptr;
-  network.run(seconds(1));
-  EXPECT_TRUE(one->log.empty());
-  EXPECT_EQ(one->link(NodeId(2)).timeout, milliseconds(400));
-  EXPECT_EQ(one->link(NodeId(3)).timeout, milliseconds(250));
-}
-
-TEST_F(SuspicionTest, ANodeThatHearsNobodySuspectsNobody) {
-  network.black_hole = true;
-  network.run(milliseconds(850));
-  EXPECT_TRUE(one->log.empty());
-}
-
-TEST_F(SuspicionTest, ANodeThatWasPausedSuspectsNobody) {
-  silence(22);
-  loop.advance_to(loop.now() + milliseconds(500));
-  network.run(milliseconds(300));
-  EXPECT_TRUE(one->log.empty());
-  EXPECT_TRUE(three->log.empty());
-}
-
 TEST_F(MeshTest, AConnectionThatHangsIsATimeOut) {
   network.black_hole = true;
   one = start(config(NodeId(1), 11, {NodeId(2)}));
@@ -892,4 +724,4 @@ TEST_F(MeshTest, AnImpossibleConfigurationIsRefused) {
 }
 
 }  // namespace
-}  // namespace quorate::peer
+}  // namespace quorate::peer::test
