@@ -65,5 +65,18 @@ TEST_P(Transcripts, EqualTheRunsAndReachEveryTracePoint) {
 
 INSTANTIATE_TEST_SUITE_P(All, Transcripts, each(), name_of_case);
 
+// This scenario is too large for a file.
+TEST(DeferredAppends, HoldBackAtMost64KiB) {
+  const auto is_deferred = [](std::size_t bytes) {
+    const std::string steady_load =
+        "> nodes 3 notice-delay 2 defer\n> start\n> link\n> fire n1 election\n> settle\n"
+        "> quietly propose n1 x\n> settle\n";
+    const std::string proposal = "> propose n1 " + std::string(bytes, 'y') + "\n";
+    return scenarios::replay(*find("raft"), steady_load + proposal).text.contains("append_deferred 3 3");
+  };
+  EXPECT_TRUE(is_deferred(63U << 10));
+  EXPECT_FALSE(is_deferred(65U << 10));
+}
+
 }  // namespace
 }  // namespace quorate::protocols
