@@ -77,6 +77,7 @@ def succeeds(call):
 def wait_until(node, condition, what):
     """Each attempt has a new connection, because gRPC would wait for seconds before it connects again."""
     def attempt():
+        assert node.process.poll() is None, node.log()
         time.sleep(0.05)
         with connect(node) as client:
             return succeeds(lambda: condition(client))
