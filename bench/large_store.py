@@ -168,6 +168,12 @@ def compaction(node, keys):
     return figures | beside_small_puts(node, "after it", lambda: time.sleep(20))
 
 
+def hash_all(node, _keys):
+    with connect(node) as client:
+        hash_kv = client.channel.unary_unary("/etcdserverpb.Maintenance/HashKV")
+        return beside_small_puts(node, "HashKV", lambda: hash_kv(b""))
+
+
 def steady_writes(node, keys):
     numbers = range(keys, keys + STEADY_SECONDS * STEADY_TRANSACTIONS * PUTS_PER_TRANSACTION)
     return beside_small_puts(node, "steady writes", lambda: write(node, numbers, STEADY_TRANSACTIONS))
@@ -195,8 +201,8 @@ def new_member(node, _keys):
     return figures
 
 
-ROWS = {"start": start, "calm": calm, "list": list_all, "backup": backup, "compaction": compaction, "member": new_member,
-        "writes": steady_writes}
+ROWS = {"start": start, "calm": calm, "list": list_all, "backup": backup, "compaction": compaction, "hash": hash_all,
+        "member": new_member, "writes": steady_writes}
 
 
 def measure(system, binary, keys, rows):

@@ -122,5 +122,43 @@ TEST(Store, hashes_at_the_compacted_revision_as_before_the_compaction) {
   EXPECT_EQ(world.hash_kv(8).failure, Failure::compacted);
 }
 
+/// No record is in memory afterwards.
+void restart_with_slow_engine(World& world) {
+  world.collect_all();
+  world.start();
+  world.records.pending_percent = 100;
+}
+
+TEST(Store, hashes_many_compacted_records_with_few_reads_of_the_engine) {
+  World world;
+  for (int i = 0; i < 20'000; ++i) {
+    world.put(std::to_string(i), "v");
+  }
+  const auto before = hash_of(world, 0);
+  world.compact(world.store->revision());
+  while (world.step(1000)) {
+  }
+  restart_with_slow_engine(world);
+  world.begin_hash_kv();
+  int steps = 0;
+  for (; world.step(SIZE_MAX); ++steps) {
+    world.records.arrive();
+  }
+  EXPECT_LE(steps, 5) << "the service pauses after each step";
+  EXPECT_EQ(hash_of(world, 0), before);
+}
+
+TEST(Store, hashes_again_if_a_compaction_comes_during_a_read_of_the_engine) {
+  World world;
+  world.put("a", "1");
+  world.put("b", "2");
+  const auto before = hash_of(world, 0);
+  restart_with_slow_engine(world);
+  world.begin_hash_kv();
+  world.compact(1);
+  world.step(1000);
+  EXPECT_EQ(hash_of(world, 0), before);
+}
+
 }  // namespace
 }  // namespace quorate::kv

@@ -382,6 +382,11 @@ class World {
     return Buffer::adopt(std::move(body));
   }
   std::uint64_t walks = 0;  ///< responses that took more than one step
+  /// Begins a HashKV that must wait. step() continues it.
+  void begin_hash_kv() {
+    Reply reply;
+    EXPECT_EQ(store->hash_kv(0, reply, Callback<>::to<&World::on_ready>(this)), state::Execution::pending);
+  }
   Reply hash_kv(std::int64_t revision) {
     Reply reply;
     until_done([&](Callback<> ready) {

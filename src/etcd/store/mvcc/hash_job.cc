@@ -1,6 +1,7 @@
 #include "etcd/store/mvcc/hash_job.h"
 
 #include <algorithm>
+#include <functional>
 
 #include "base/assert.h"
 #include "codec/crc32c.h"
@@ -11,8 +12,8 @@ namespace {
 constexpr std::size_t kRecordsASlice = 16'384;
 constexpr std::size_t kKeysASlice = 65'536;
 constexpr std::size_t kFoldsASlice = 4096;     ///< combining two checksums takes about 0.3 us
-constexpr std::size_t kRecordsAhead = 512;     ///< old records that are requested together when one is not in memory
-constexpr std::size_t kAheadBytes = 4U << 20;  ///< size of a page of later records that is read ahead
+constexpr std::size_t kRecordsAhead = 8192;    ///< old records that are read together
+constexpr std::size_t kAheadBytes = 4U << 20;  ///< size of a page of records that is read ahead
 
 /// Hashes a record as etcd does: its revision's key, then the encoded KeyValue.
 std::uint32_t hash_record(std::uint32_t hash, Revision at, const RecordView& view) {
@@ -38,6 +39,7 @@ state::Execution HashJob::hash(std::int64_t revision, Reply& reply, Callback<> r
                     .store_compacted = mvcc_.compact_revision(),
                     .is_active = true,
                     .hash = codec::crc32c("key")};
+    job_.found.reserve(mvcc_.index().size() + (is_at_compaction ? last_compaction_.removed.size() : 0));
     run_slice();
   }
   if (job_.is_active || !is_this()) {
@@ -75,7 +77,7 @@ void HashJob::run_slice() {
   if (!job_.has_old && !find_old()) {
     return;
   }
-  if (!job_.is_fetching) {
+  if (!is_fetching_) {
     read_records();
   }
 }
@@ -94,7 +96,7 @@ bool HashJob::find_old() {
         break;
       }
       if (!version.tombstone) {
-        job_.old.push_back({version.revision(), is_live && version.revision() == info.at.revision()});
+        add_found(version, is_live && version.revision() == info.at.revision());
       }
     }
   }
@@ -102,10 +104,6 @@ bool HashJob::find_old() {
     job_.next_key.assign(at.entry().key());
     return false;
   }
-  if (job_.keeps_any) {
-    std::erase_if(job_.old, [](const auto& one) { return !one.second; });
-  }
-  std::ranges::sort(job_.old);
   job_.has_old = true;
   job_.next = {std::max<std::int64_t>(job_.compacted + 1, 2), 0};
   return true;
@@ -127,7 +125,7 @@ bool HashJob::find_known() {
       const bool is_kept =
           version.tombstone ? version.main == job_.upto : is_live && version.revision() == info.at.revision();
       job_.keeps_any = job_.keeps_any || is_kept;
-      job_.known.push_back({version, is_kept});
+      add_found(version, is_kept);
     }
   }
   if (at.valid()) {
@@ -135,48 +133,76 @@ bool HashJob::find_known() {
     return false;
   }
   for (const Version& version : last_compaction_.removed) {
-    job_.known.push_back({version, false});
+    add_found(version, false);
   }
-  std::erase_if(job_.known, [&](const auto& one) {
-    return one.first.main <= job_.compacted && (one.first.tombstone || (job_.keeps_any && !one.second));
-  });
-  const auto revision_of_known = [](const auto& one) { return one.first.revision(); };
-  std::ranges::sort(job_.known, {}, revision_of_known);
-  const auto twice = std::ranges::unique(job_.known, {}, revision_of_known);
-  job_.known.erase(twice.begin(), twice.end());
   job_.has_old = true;
   return true;
 }
 
+void HashJob::add_found(const Version& version, bool is_kept) {
+  job_.found.push_back({version, is_kept});
+  std::ranges::push_heap(job_.found, std::greater());
+}
+
+std::optional<Version> HashJob::take_oldest() {
+  std::ranges::pop_heap(job_.found, std::greater());
+  const auto [version, is_kept] = job_.found.back();
+  job_.found.pop_back();
+  const bool is_left_out = version.main <= job_.compacted && (version.tombstone || (job_.keeps_any && !is_kept));
+  if (is_left_out || version.revision() == job_.last_taken) {
+    return std::nullopt;
+  }
+  job_.last_taken = version.revision();
+  return version;
+}
+
 /// Combines the found checksums until the slice is full.
 void HashJob::fold_checksums() {
-  const std::size_t end = std::min(job_.next_old + kFoldsASlice, job_.known.size());
-  for (; job_.next_old < end; ++job_.next_old) {
-    const Version& version = job_.known[job_.next_old].first;
-    job_.hash = codec::crc32c(EtcdRevisionKey(version.revision(), version.tombstone).view(), job_.hash);
-    job_.hash = codec::crc32c_joined(job_.hash, version.checksum, version.size_bytes - kRevisionKeyBytes - 1);
+  for (std::size_t taken = 0; taken < kFoldsASlice && !job_.found.empty(); ++taken) {
+    if (const std::optional<Version> version = take_oldest()) {
+      job_.hash = codec::crc32c(EtcdRevisionKey(version->revision(), version->tombstone).view(), job_.hash);
+      job_.hash = codec::crc32c_joined(job_.hash, version->checksum, version->size_bytes - kRevisionKeyBytes - 1);
+    }
   }
-  if (end == job_.known.size()) {
-    job_.is_active = false;
-    job_.known = {};
+  if (job_.found.empty()) {
+    end();
   }
+}
+
+/// A scan would also bring the records between them. Nobody would read those, so their pages would stay in memory.
+void HashJob::take_batch() {
+  job_.batch.clear();
+  job_.next_in_batch = 0;
+  std::size_t bytes = 0;
+  for (std::size_t taken = 0; taken < kRecordsAhead && bytes < kAheadBytes && !job_.found.empty(); ++taken) {
+    if (const std::optional<Version> version = take_oldest()) {
+      job_.batch.push_back(version->revision());
+      bytes += version->size_bytes;
+    }
+  }
+  is_fetching_ = true;
+  reader_.read_ahead(job_.batch, Callback<>::to<&HashJob::on_fetched>(this));
 }
 
 /// Hashes records until the slice is full or one of them must be fetched.
 void HashJob::read_records() {
   reader_.begin();
-  std::size_t records = 0;
-  for (; records < kRecordsASlice; ++records) {
-    const bool is_old = job_.next_old < job_.old.size();
-    const Revision at = is_old ? job_.old[job_.next_old].first : job_.next;
+  for (std::size_t records = 0; records < kRecordsASlice; ++records) {
+    if (job_.next_in_batch == job_.batch.size() && !job_.found.empty()) {
+      take_batch();
+      if (is_fetching_ || !job_.found.empty()) {
+        break;
+      }
+    }
+    const bool is_old = job_.next_in_batch < job_.batch.size();
+    const Revision at = is_old ? job_.batch[job_.next_in_batch] : job_.next;
     if (!is_old && at.main > job_.upto) {
-      job_.is_active = false;
-      job_.old = {};
+      end();
       break;
     }
     if (!is_old && job_.asked_ahead != at && !reader_.is_at_hand(at)) {
       job_.asked_ahead = at;
-      job_.is_fetching = true;
+      is_fetching_ = true;
       reader_.read_ahead(at, job_.upto, kAheadBytes, Callback<>::to<&HashJob::on_fetched>(this));
       break;
     }
@@ -189,23 +215,18 @@ void HashJob::read_records() {
     const RecordView view = view_of(value);
     job_.hash = hash_record(job_.hash, at, view);
     if (is_old) {
-      ++job_.next_old;
+      ++job_.next_in_batch;
     } else {
       job_.next = view.last ? Revision{at.main + 1, 0} : Revision{at.main, at.sub + 1};
     }
   }
   if (!reader_.complete()) {
-    prefetch();
-    job_.is_fetching = true;
+    is_fetching_ = true;
   }
   (void)reader_.finish(Callback<>::to<&HashJob::on_fetched>(this));
 }
 
-void HashJob::prefetch() {
-  for (std::size_t i = job_.next_old + 1; i < std::min(job_.next_old + kRecordsAhead, job_.old.size()); ++i) {
-    Buffer ignored;
-    (void)reader_.read(job_.old[i].first, ignored);
-  }
-}
+/// Only the result keeps its memory.
+void HashJob::end() { job_ = Progress{.upto = job_.upto, .compacted = job_.compacted, .hash = job_.hash}; }
 
 }  // namespace quorate::kv

@@ -9,6 +9,7 @@
 // Owned by the store, on the loop.
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,6 +33,13 @@ class HashJob {
   [[nodiscard]] std::vector<Callback<>> take_waiting() { return std::exchange(waiting_, {}); }
 
  private:
+  struct Found {
+    Version version;
+    bool is_kept = false;  ///< by a compaction at the hashed revision
+
+    [[nodiscard]] bool operator>(const Found& other) const { return version.revision() > other.version.revision(); }
+  };
+
   /// A HashKV in progress, or the last finished one, whose result never changes. It first searches the index for the
   /// versions up to `compacted`, then hashes them, and then all later revisions.
   struct Progress {
@@ -41,29 +49,35 @@ class HashJob {
     bool is_active = false;
     std::uint32_t hash = 0;
     std::string next_key;  ///< where the search continues
-    /// The versions that the search found. The flag is true if a compaction at `upto` would keep the version.
-    std::vector<std::pair<Revision, bool>> old;
-    std::vector<std::pair<Version, bool>> known;  ///< replaces `old` for a hash at exactly the compacted revision
+    /// What the search found. It is a heap, because sorting millions at once would stop the loop for an election
+    /// timeout.
+    std::vector<Found> found;
     bool keeps_any = false;
-    bool has_old = false;      ///< the search has ended
-    std::size_t next_old = 0;  ///< index in `old` or `known`
-    Revision next;             ///< the next of the later revisions
-    Revision asked_ahead;      ///< the last revision from which a page was read ahead
-    bool is_fetching = false;
+    bool has_old = false;         ///< the search has ended
+    Revision last_taken;          ///< from the heap
+    std::vector<Revision> batch;  ///< taken from the heap, and read together
+    std::size_t next_in_batch = 0;
+    Revision next;         ///< the next of the later revisions
+    Revision asked_ahead;  ///< the last revision from which a page was read ahead
   };
 
   void run_slice();
   [[nodiscard]] bool find_old();
   [[nodiscard]] bool find_known();
+  void add_found(const Version& version, bool is_kept);
+  /// Nothing if that version does not belong to the hash.
+  [[nodiscard]] std::optional<Version> take_oldest();
   void fold_checksums();
+  void take_batch();
   void read_records();
-  void prefetch();
-  void on_fetched(std::uint64_t) { job_.is_fetching = false; }
+  void end();
+  void on_fetched(std::uint64_t) { is_fetching_ = false; }
 
   const Mvcc& mvcc_;
   RecordReader& reader_;
   const LastCompaction& last_compaction_;
   Progress job_;
+  bool is_fetching_ = false;  ///< the read may be that of an abandoned job
   std::vector<Callback<>> waiting_;
 };
 

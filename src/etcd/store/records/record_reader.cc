@@ -87,6 +87,23 @@ void RecordReader::read_ahead(Revision from, std::int64_t last, std::size_t max_
                            Callback<Result<env::RecordPage>>::to<&RecordReader::on_page>(this));
 }
 
+void RecordReader::read_ahead(std::span<const Revision> revisions, Callback<> ready) {
+  QUORATE_ASSERT(!ahead_, "one page is read ahead at a time", revisions.size());
+  std::vector<Buffer> missing;
+  for (const Revision at : revisions) {
+    if (!is_at_hand(at)) {
+      const RevisionKey key = keys_.revision(at);
+      missing.push_back(Buffer::copy_of({key.data(), key.size()}));
+    }
+  }
+  if (missing.empty()) {
+    ready();
+    return;
+  }
+  ahead_ = ready;
+  records_.read_async(std::move(missing), Callback<Result<env::RecordPage>>::to<&RecordReader::on_page>(this));
+}
+
 /// A page that cannot be read gives no records. The reader then requests the record alone and gets the error.
 void RecordReader::on_page(std::uint64_t, Result<env::RecordPage> page) {
   if (page.has_value()) {

@@ -14,6 +14,7 @@
 
 #include <cstdint>
 #include <map>
+#include <span>
 #include <vector>
 
 #include "base/callback.h"
@@ -49,6 +50,8 @@ class RecordReader {
   /// For readers that go through the revisions in order. Loads the records from `from` to the end of `last` with one
   /// read of the engine, about `max_bytes` of them; then calls `ready`. Only one such read at a time.
   void read_ahead(Revision from, std::int64_t last, std::size_t max_bytes, Callback<> ready);
+  /// The same for exactly these revisions, which are in ascending order. It may call `ready` at once.
+  void read_ahead(std::span<const Revision> revisions, Callback<> ready);
 
  private:
   struct Round {
