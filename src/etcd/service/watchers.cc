@@ -177,11 +177,11 @@ void Watchers::on_sink_ready(WatchSink& sink) {
   for (const WatcherId id : stream->second.watchers) {
     if (const Watcher& watcher = *find(id); !watcher.is_synced && !watcher.is_fetching) {
       const bool is_replay = watcher.next <= watcher.created_at;
-      order.emplace_back(is_replay != are_replays_first, watcher.next, id);
+      order.emplace_back(is_replay != are_replays_first, is_replay ? watcher.served_at : watcher.next, id);
     }
   }
   std::ranges::sort(order);
-  for (const auto& [is_second, next, id] : order) {
+  for (const auto& [is_second, rank, id] : order) {
     Watcher& watcher = *find(id);
     watcher.sharers = static_cast<std::uint8_t>(std::min(order.size(), kMostSharers));
     queue(watcher);
@@ -442,6 +442,7 @@ void Watchers::serve_slice(Watcher& watcher) {
     return;
   }
   const std::shared_ptr<Slice> slice = watcher.slice;
+  watcher.served_at = ++slices_served_;
   const std::int64_t next = deliver(watcher, *slice);
   if (find(id) == nullptr) {
     return;  // the sink cancelled the watcher

@@ -12,7 +12,7 @@
 //      which nothing is executed.
 //   3. Sinks may create and cancel watchers while they receive events.
 //   4. When a full sink has room again, the watcher that is furthest behind gets it. So the watchers of a stream lag
-//      alike. Watchers that replay the time before their creation get only every second turn, and the others the rest.
+//      alike. Watchers that replay the time before their creation share every second turn, round robin.
 // Owned by the group's service, on the loop.
 
 #include <cstdint>
@@ -92,6 +92,7 @@ class Watchers final : public WatchHub {
     std::uint32_t last_hit = kNone;
     std::int64_t next = 0;
     std::int64_t created_at = 0;  ///< the store's revision when the watcher was created
+    std::int64_t served_at = 0;   ///< slices_served_ after its last slice
     WatchSink* sink = nullptr;
     Buffer key;
     Buffer end;
@@ -171,6 +172,7 @@ class Watchers final : public WatchHub {
   std::int64_t growing_ = 0;     ///< the large revision that is being executed; 0: none
   std::vector<WatcherId> late_;  ///< watchers that wait for the end of that revision
   env::TimerId pump_timer_ = 0;
+  std::int64_t slices_served_ = 0;
   std::shared_ptr<Slice> last_slice_;  ///< the last slice of this pump, for the next watcher at the same revision
 
   /// Only for look-ups: its order is not deterministic, so it is never iterated

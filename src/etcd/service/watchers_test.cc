@@ -305,6 +305,22 @@ TEST(Watchers, ALongReplayAndLiveWatchersAlternate) {
   EXPECT_EQ(node.sink.ends[live].size(), 3U);
 }
 
+TEST(Watchers, AShortReplayDoesNotWaitForALongOne) {
+  OneNode node;
+  for (int i = 0; i < 640; ++i) {
+    node.put("old", std::string(4096, 'v'));
+  }
+  node.put("new", "1");
+  node.sink.is_full = true;
+  const WatcherId from_first = node.hub().create(spec_of("old", 1), node.sink);
+  const WatcherId from_last = node.hub().create(spec_of("new", 642), node.sink);
+  node.cluster.pass(1ms);
+  read_one_response(node);
+  read_one_response(node);
+  EXPECT_EQ(node.sink.ends[from_first].size(), 1U);
+  EXPECT_EQ(node.sink.ends[from_last].size(), 1U);
+}
+
 TEST(Watchers, ACompactedStartIsReported) {
   OneNode node;
   for (int i = 0; i < 8; ++i) {
