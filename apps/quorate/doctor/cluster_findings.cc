@@ -290,7 +290,9 @@ void Examination::look_at_network(const MemberLine& member) {
     const std::string trips = "etcd_network_peer_round_trip_time_seconds";
     const double count = metric(member, trips + "_count{To=\"" + id + "\"}").value_or(0);
     const double average = metric(member, trips + "_sum{To=\"" + id + "\"}").value_or(0) / std::max(count, 1.0);
-    if (member.id == view_.leader && count >= kFewestRoundTrips && timeout > 0 &&
+    // A few pauses of a member raise the average too.
+    const bool is_typical = count_up_to(probe(member).metrics, trips, "To=\"" + id + "\"", average / 2) < count / 2;
+    if (member.id == view_.leader && count >= kFewestRoundTrips && is_typical && timeout > 0 &&
         average * kTripsPerElection > timeout) {
       findings_.push_back(
           {.urgency = Urgency::soon,
