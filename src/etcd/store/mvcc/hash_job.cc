@@ -169,7 +169,6 @@ void HashJob::fold_checksums() {
   }
 }
 
-/// A scan would also bring the records between them. Nobody would read those, so their pages would stay in memory.
 void HashJob::take_batch() {
   job_.batch.clear();
   job_.next_in_batch = 0;
@@ -180,19 +179,31 @@ void HashJob::take_batch() {
       bytes += version->size_bytes;
     }
   }
+}
+
+/// Old records are not scanned: nobody would read those between them, so their pages would stay in memory.
+void HashJob::read_ahead(Revision from) {
+  job_.asked_ahead = from;
   is_fetching_ = true;
-  reader_.read_ahead(job_.batch, Callback<>::to<&HashJob::on_fetched>(this));
+  const Callback<> ready = Callback<>::to<&HashJob::on_fetched>(this);
+  if (job_.next_in_batch < job_.batch.size()) {
+    reader_.read_ahead(std::span(job_.batch).subspan(job_.next_in_batch), ready);
+  } else {
+    reader_.read_ahead(from, job_.upto, kAheadBytes, ready);
+  }
 }
 
 /// Hashes records until the slice is full or one of them must be fetched.
 void HashJob::read_records() {
   reader_.begin();
+  bool has_new_batch = false;
   for (std::size_t records = 0; records < kRecordsASlice; ++records) {
     if (job_.next_in_batch == job_.batch.size() && !job_.found.empty()) {
-      take_batch();
-      if (is_fetching_ || !job_.found.empty()) {
+      if (std::exchange(has_new_batch, true)) {
         break;
       }
+      take_batch();
+      continue;
     }
     const bool is_old = job_.next_in_batch < job_.batch.size();
     const Revision at = is_old ? job_.batch[job_.next_in_batch] : job_.next;
@@ -200,10 +211,10 @@ void HashJob::read_records() {
       end();
       break;
     }
-    if (!is_old && job_.asked_ahead != at && !reader_.is_at_hand(at)) {
-      job_.asked_ahead = at;
-      is_fetching_ = true;
-      reader_.read_ahead(at, job_.upto, kAheadBytes, Callback<>::to<&HashJob::on_fetched>(this));
+    if (job_.asked_ahead != at && !reader_.is_at_hand(at)) {
+      read_ahead(at);
+    }
+    if (is_fetching_) {
       break;
     }
     Buffer value;

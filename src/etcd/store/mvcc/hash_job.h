@@ -69,6 +69,7 @@ class HashJob {
   [[nodiscard]] std::optional<Version> take_oldest();
   void fold_checksums();
   void take_batch();
+  void read_ahead(Revision from);
   void read_records();
   void end();
   void on_fetched(std::uint64_t) { is_fetching_ = false; }

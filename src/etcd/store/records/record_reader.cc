@@ -96,10 +96,6 @@ void RecordReader::read_ahead(std::span<const Revision> revisions, Callback<> re
       missing.push_back(Buffer::copy_of({key.data(), key.size()}));
     }
   }
-  if (missing.empty()) {
-    ready();
-    return;
-  }
   ahead_ = ready;
   records_.read_async(std::move(missing), Callback<Result<env::RecordPage>>::to<&RecordReader::on_page>(this));
 }
