@@ -319,6 +319,12 @@ TEST(Watchers, AShortReplayDoesNotWaitForALongOne) {
   read_one_response(node);
   EXPECT_EQ(node.sink.ends[from_first].size(), 1U);
   EXPECT_EQ(node.sink.ends[from_last].size(), 1U);
+  for (int i = 0; i < 4; ++i) {
+    node.hub().create(spec_of("new", 642), node.sink);
+    node.cluster.pass(1ms);
+    read_one_response(node);
+  }
+  EXPECT_GT(node.sink.ends[from_first].size(), 1U) << "nor does the long one wait for ever new ones";
 }
 
 TEST(Watchers, ACompactedStartIsReported) {
