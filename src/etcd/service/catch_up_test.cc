@@ -112,6 +112,21 @@ TEST(CatchUp, WaitingRequestsAreAnsweredAfterTheCatchUp) {
   expect_outcome(early, Outcome::ok);
 }
 
+TEST(CatchUp, AHashThatHasWaitedGetsAllItsSlices) {
+  Cluster cluster;
+  cluster.elect(1);
+  cluster.put(1, "a", "1");
+  cluster.pass(1s);
+  cluster.elect(0);
+  cluster[3].records->behaviour = {.pending_per_million = 1'000'000, .lookup_delay = 1ms};
+  cluster[3].reopen();  // the hash must wait for the engine, so it needs a second slice
+  const std::vector<Asked*> early = ask_all(cluster, 3);
+  cluster.pass(1s);
+  cluster.elect(1);
+  cluster.pass(1s);
+  expect_outcome(early, Outcome::ok);
+}
+
 TEST(CatchUp, AWriteOfThisIncarnationEndsTheCatchUp) {
   Cluster cluster;
   cluster.has_quorum = false;  // so no read round succeeds

@@ -209,7 +209,6 @@ Ticket KvServiceImpl::auth(auth::Operation operation, const auth::Request& reque
 }
 
 Ticket KvServiceImpl::hash_kv(Buffer request, const Client& client, AnswerTo to) {
-  compaction_.begin();  // hashing a large store uses the same slices
   return read(ReadKind::hash_kv, std::move(request), ReadFrom::here, client, to);
 }
 
@@ -224,6 +223,9 @@ Ticket KvServiceImpl::publish_member(Buffer member, Instant deadline, AnswerTo t
 
 void KvServiceImpl::serve(Request& request) {
   const ReadRequest read = read_of(request);
+  if (read.kind == ReadKind::hash_kv) {
+    compaction_.begin();  // hashing a large store uses the same slices
+  }
   if (read.kind != ReadKind::lease_list && read.kind != ReadKind::alarm_list && read.kind != ReadKind::auth) {
     reads_.serve(request);
     return;
@@ -243,8 +245,7 @@ void KvServiceImpl::serve(Request& request) {
 /// Members send each other only one kind of query: HashKV, to compare their data.
 bool KvServiceImpl::answer_member(Request& question) {
   question.operation = operation_of_node(ReadKind::hash_kv);
-  compaction_.begin();  // hashing a large store uses the same slices
-  reads_.serve(question);
+  serve(question);
   return true;
 }
 
