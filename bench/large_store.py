@@ -30,6 +30,7 @@ KEYS_PER_GIGABYTE = 250_000
 PUTS_PER_TRANSACTION = 100
 KEYS_PER_PAGE = 500  # as kubectl asks
 PATIENCE_SECONDS = 3600
+CALM_SECONDS = 20  # four flushes, after which RocksDB compacts
 STEADY_TRANSACTIONS = 40  # a second: 16 MB
 STEADY_SECONDS = 45  # enough for several of RocksDB's compactions
 
@@ -123,6 +124,10 @@ def own_memory_bytes(node):
     return 1024 * int(status.split("RssAnon:")[1].split()[0])
 
 
+def written_bytes(node):
+    return int(pathlib.Path(f"/proc/{node.process.pid}/io").read_text().split("write_bytes:")[1].split()[0])
+
+
 def start(node, keys):
     node.kill()
     forget_cached_files(node.data_dir)
@@ -135,7 +140,9 @@ def start(node, keys):
 def calm(node, _keys):
     """At first the engine still has work from the fill. That must not count for the next rows."""
     first = beside_small_puts(node, "first seconds", lambda: time.sleep(10))
-    return first | beside_small_puts(node, "nothing else", lambda: time.sleep(3))
+    before = written_bytes(node)
+    later = beside_small_puts(node, "nothing else", lambda: time.sleep(CALM_SECONDS))
+    return first | later | {"nothing else: written, MB": (written_bytes(node) - before) / 1e6}
 
 
 def list_all(node, keys):
