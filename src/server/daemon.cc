@@ -128,6 +128,7 @@ Status Daemon::open_records() {
     records_ = std::make_unique<storage::MemoryRecordStore>(memory_records_, loop_, loop_, entropy_);
     return {};
   }
+  const engine_rocksdb::EngineOptions engine{.has_scattered_writes = options_.replication.has_scattered_writes};
   engine_rocksdb::EngineHooks hooks;
   hooks.post = [poster = loop_.shared_poster()](std::function<void()> work) { poster->post(std::move(work)); };
   hooks.failed = [this](const Error& why) {
@@ -135,7 +136,7 @@ Status Daemon::open_records() {
     on_failed(why);
   };
   Result<std::unique_ptr<env::RecordStore>> records =
-      engine_rocksdb::open_rocksdb_store(options_.member.data_dir + "/" + kEngineDirectory, {}, std::move(hooks));
+      engine_rocksdb::open_rocksdb_store(options_.member.data_dir + "/" + kEngineDirectory, engine, std::move(hooks));
   if (!records) {
     read_damaged_records_ = records.error().code == ErrorCode::corrupt;
     return std::unexpected(records.error());

@@ -55,8 +55,8 @@ rocksdb::Options make_rocksdb_options(const EngineOptions& options) {
   out.compaction_style = rocksdb::kCompactionStyleLevel;
   out.level_compaction_dynamic_level_bytes = true;
   out.target_file_size_base = options.memtable_bytes;
-  // But each flushed file also has the meta record, so it overlaps the whole base level. That level must be small.
-  out.max_bytes_for_level_base = options.memtable_bytes;
+  // But each flushed file also has the meta record, so it overlaps the whole base level. So that level is small.
+  out.max_bytes_for_level_base = (options.has_scattered_writes ? 4 : 1) * options.memtable_bytes;
   out.bytes_per_sync = 1U << 20;  // write-back in small steps, because the log's syncs use the same disk
   out.compression = light_compression();
   out.optimize_filters_for_hits = true;  // nearly every key that is asked for exists

@@ -23,6 +23,8 @@ struct EngineOptions {
   std::size_t memtable_bytes = 64U << 20;
   std::size_t block_cache_bytes = 256U << 20;
   int background_jobs = 2;
+  /// Much data comes in no order of its keys. RocksDB then merges more at once, which costs a light load more writes.
+  bool has_scattered_writes = false;
   /// For tests: closing the store loses everything that was not flushed, like a crash.
   bool lose_unflushed_on_close = false;
 };

@@ -164,6 +164,7 @@ Status complete_ranges_settings(KeySpacesSettings& settings, ServerOptions& serv
   transactional.key_space = raw.key_space;
   transactional.key_space.kind = ranges::KeySpaceKind::transactional;
   transactional.key_space.chooses_voters = !raw.listen;
+  server.replication.has_scattered_writes = raw.listen || transactional.listen;
   QUORATE_TRY(complete_key_space(raw, server));
   return complete_key_space(transactional, server);
 }

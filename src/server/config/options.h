@@ -99,6 +99,7 @@ struct ReplicationOptions {
   std::uint64_t snapshot_bytes_per_second = 0;  ///< limit for all snapshots that the node sends; 0: no limit
   std::uint64_t log_segment_bytes = 64U << 20;
   std::string engine = "rocksdb";           ///< or "memory", where only the log is durable; for tests
+  bool has_scattered_writes = false;        ///< see EngineOptions; a product sets it
   Version run_as_version = kNewestVersion;  ///< an older one only in tests of upgrades
 };
 
