@@ -125,7 +125,8 @@ def own_memory_bytes(node):
 
 
 def written_bytes(node):
-    return int(pathlib.Path(f"/proc/{node.process.pid}/io").read_text().split("write_bytes:")[1].split()[0])
+    """As the program passes them. The kernel's `write_bytes` may count 2 MB for one changed block."""
+    return int(pathlib.Path(f"/proc/{node.process.pid}/io").read_text().split("wchar:")[1].split()[0])
 
 
 def start(node, keys):
