@@ -116,7 +116,7 @@ WatcherId Watchers::create(const WatchSpec& spec, WatchSink& sink) {
   const std::int64_t now = parts_.store->revision();
   watcher.next = spec.start_revision == 0 ? now + 1 : spec.start_revision;
   watcher.created_at = now;
-  watcher.last_turn = ++turns_;
+  watcher.served_at = ++serving_order_;
   ++behind_count_;
   if (watcher.next > now && growing_ == 0) {
     become_synced(watcher);
@@ -178,7 +178,7 @@ void Watchers::on_sink_ready(WatchSink& sink) {
   for (const WatcherId id : stream->second.watchers) {
     if (const Watcher& watcher = *find(id); !watcher.is_synced && !watcher.is_fetching) {
       const bool is_replay = watcher.next <= watcher.created_at;
-      order.emplace_back(is_replay != are_replays_first, is_replay ? watcher.last_turn : watcher.next, id);
+      order.emplace_back(is_replay != are_replays_first, is_replay ? watcher.served_at : watcher.next, id);
     }
   }
   std::ranges::sort(order);
@@ -443,7 +443,7 @@ void Watchers::serve_slice(Watcher& watcher) {
     return;
   }
   const std::shared_ptr<Slice> slice = watcher.slice;
-  watcher.last_turn = ++turns_;
+  watcher.served_at = ++serving_order_;
   const std::int64_t next = deliver(watcher, *slice);
   if (find(id) == nullptr) {
     return;  // the sink cancelled the watcher

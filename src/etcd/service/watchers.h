@@ -92,7 +92,7 @@ class Watchers final : public WatchHub {
     std::uint32_t last_hit = kNone;
     std::int64_t next = 0;
     std::int64_t created_at = 0;  ///< the store's revision when the watcher was created
-    std::int64_t last_turn = 0;   ///< turns_ at its last slice, or at its creation
+    std::int64_t served_at = 0;   ///< serving_order_ at its last slice, or at its creation
     WatchSink* sink = nullptr;
     Buffer key;
     Buffer end;
@@ -172,7 +172,7 @@ class Watchers final : public WatchHub {
   std::int64_t growing_ = 0;     ///< the large revision that is being executed; 0: none
   std::vector<WatcherId> late_;  ///< watchers that wait for the end of that revision
   env::TimerId pump_timer_ = 0;
-  std::int64_t turns_ = 0;
+  std::int64_t serving_order_ = 0;
   std::shared_ptr<Slice> last_slice_;  ///< the last slice of this pump, for the next watcher at the same revision
 
   /// Only for look-ups: its order is not deterministic, so it is never iterated

@@ -49,8 +49,7 @@ class HashJob {
     bool is_active = false;
     std::uint32_t hash = 0;
     std::string next_key;  ///< where the search continues
-    /// What the search found. It is a heap, because sorting millions at once would stop the loop for an election
-    /// timeout.
+    /// A heap, because sorting millions of versions at once would stop the loop for an election timeout.
     std::vector<Found> found;
     bool keeps_any = false;
     bool has_old = false;         ///< the search has ended

@@ -23,9 +23,7 @@ IndexFileWriter::IndexFileWriter(const KeyIndex& index, env::FileSystem& files, 
   files_.prepare_async(name_, 0, Callback<Status>::to<&IndexFileWriter::on_created>(this));
 }
 
-void IndexFileWriter::on_created(std::uint64_t, Status status) {
-  on_written(0, status ? open() : status);
-}
+void IndexFileWriter::on_created(std::uint64_t, Status status) { on_written(0, status ? open() : status); }
 
 Status IndexFileWriter::open() {
   auto file = files_.open(name_, env::OpenMode::existing);
