@@ -21,6 +21,7 @@ import tempfile
 import time
 
 from beside_etcd import EtcdNode, field
+from pairs import field_of
 
 from etcd_client import Client, grpc, pb
 from processes import BINARY, Cluster, Node, free_ports, wait_for
@@ -120,13 +121,12 @@ def forget_cached_files(directory):
 
 def own_memory_bytes(node):
     """With the program's caches, but without mapped files, such as etcd's database."""
-    status = pathlib.Path(f"/proc/{node.process.pid}/status").read_text()
-    return 1024 * int(status.split("RssAnon:")[1].split()[0])
+    return 1024 * field_of(node, "status", "RssAnon")
 
 
 def written_bytes(node):
     """As the program passes them. The kernel's `write_bytes` may count 2 MB for one changed block."""
-    return int(pathlib.Path(f"/proc/{node.process.pid}/io").read_text().split("wchar:")[1].split()[0])
+    return field_of(node, "io", "wchar")
 
 
 def start(node, keys):

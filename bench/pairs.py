@@ -24,6 +24,10 @@ def cpu_seconds(cluster):
     return sum(node.cpu_seconds() for node in cluster.nodes)
 
 
+def field_of(node, file, name):
+    return next(int(line.split()[1]) for line in open(f"/proc/{node.process.pid}/{file}") if line.startswith(name))
+
+
 class Row:
     """One line of the table: what is measured, how often, and which figures come out."""
 

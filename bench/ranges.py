@@ -13,7 +13,7 @@ import sys
 import tempfile
 import time
 
-from pairs import ROOT, cpu_seconds, print_heading
+from pairs import ROOT, cpu_seconds, field_of, print_heading
 
 sys.path.insert(0, str(ROOT / "tests" / "harness"))  # first, because its module has the name of this file
 
@@ -177,10 +177,6 @@ def row_move(directory, options):
     show("the range that moves", p99_ms(own))
     show("other ranges", p99_ms(others), f"{len(ranges)} moves in {time.monotonic() - began - 5:.1f} s")
     show("other ranges / without moves", p99_ms(others) / p99_ms(calm), "goal: at most 1.5")
-
-
-def field_of(node, file, name):
-    return next(int(line.split()[1]) for line in open(f"/proc/{node.process.pid}/{file}") if line.startswith(name))
 
 
 def row_large(directory, options):
