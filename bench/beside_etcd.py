@@ -8,6 +8,9 @@ Nothing is asserted. docs/start/benchmarks.md explains the rows.
 """
 
 import argparse
+import base64
+import functools
+import http.client
 import os
 import pathlib
 import re
@@ -19,6 +22,7 @@ import tempfile
 import threading
 import time
 
+import old_reads
 from pairs import MEASURING_SECONDS, ROOT, Row, common_arguments, compare, counted, parse, print_heading
 
 sys.path.insert(0, str(ROOT / "tests" / "harness"))
@@ -214,6 +218,37 @@ def failover(how):
     return measure
 
 
+def writer_at(endpoint, key):
+    from etcd_client import Client
+    return functools.partial(Client(endpoint).put, key)
+
+
+def load_writer_at(endpoint):
+    """Puts through the gateway, because a spawned process cannot import the harness's gRPC client."""
+    link = http.client.HTTPConnection(endpoint)
+
+    def put(value):
+        link.request("POST", "/v3/kv/put", b'{"key": "bG9hZA==", "value": "%s"}' % base64.b64encode(value))
+        answer = link.getresponse()
+        if answer.read() and answer.status != 200:
+            raise RuntimeError(f"put: status {answer.status}")
+
+    return put
+
+
+def reader_at(endpoint, key):
+    from etcd_client import Client
+    client = Client(endpoint)
+    client.status()  # connects
+    return lambda: b"".join(pair.value for pair in client.range(key, serializable=True).kvs)
+
+
+def count_old_reads(scale, has_load):
+    return lambda cluster, leader, directory: old_reads.count(
+        [writer_at(node.endpoint, b"key") for node in cluster.nodes], [reader_at(node.endpoint, b"key") for node in cluster.nodes],
+        scale, functools.partial(load_writer_at, leader.endpoint) if has_load else None)
+
+
 def rows(scale):
     put_body = field(1, key_bytes(7)) + field(2, VALUE)
     range_body = field(1, key_bytes(7))
@@ -250,6 +285,8 @@ def rows(scale):
         Row("steady-spread", "the same, over all members", steady(int(20_000 * scale), is_spread=True)),
         Row("steady-kill", "steady, with kill -9 of a follower", follower_lost(signal.SIGKILL)),
         Row("steady-stop", "steady, with SIGSTOP of a follower", follower_lost(signal.SIGSTOP)),
+        Row("old-reads", "a serializable read at another member right after a put", count_old_reads(scale, False)),
+        Row("old-reads-steady", "the same beside 1,000 puts a second at the leader", count_old_reads(scale, True)),
         Row("kill", "first write after kill -9 of the leader", failover(signal.SIGKILL)),
         Row("stop", "first write after SIGSTOP of the leader", failover(signal.SIGSTOP)),
         Row("stop-fixed", f"the same with {FIXED_TIMEOUT}", failover(signal.SIGSTOP), flags=[FIXED_TIMEOUT]),

@@ -19,6 +19,7 @@ import sys
 import tempfile
 import time
 
+import old_reads
 from beside_etcd import make_tls_flags
 from pairs import MEASURING_SECONDS, ROOT, Row, common_arguments, compare, counted, cpu_seconds, parse, print_heading
 
@@ -232,6 +233,29 @@ def sessions(count):
     return measure
 
 
+def writer_at(port, path):
+    link = Link(port)
+    link.ask(1, text(path) + data(b"") + acl(OPEN_ACL) + bytes(4), "b")
+    return lambda value: link.ask(5, text(path) + data(value) + b"\xff\xff\xff\xff", "")
+
+
+def reader_at(port, path):
+    link = Link(port)
+    return lambda: b"".join(link.ask(4, text(path) + b"\0", "b")[3])
+
+
+def count_old_reads(scale, has_load):
+    def measure(cluster, leader):
+        ports = [node.tree_port for node in cluster.nodes]
+        for port in ports:  # Java compiles its code
+            warm = writer_at(port, "/warm")
+            for _ in range(int(3000 * scale)):
+                warm(b"x")
+        return old_reads.count([writer_at(port, "/key") for port in ports], [reader_at(port, "/key") for port in ports], scale,
+                               functools.partial(writer_at, leader.tree_port, "/load") if has_load else None)
+    return measure
+
+
 def rows(scale, is_alone):
     """The rows with TLS say where one node ends. They run only without ZooKeeper."""
     loads = [
@@ -244,6 +268,8 @@ def rows(scale, is_alone):
         Row("set-1", "set, 1 client at the leader", single_writes(int(5000 * scale))),
         *loads,
         *(Row(f"{row.name}-tls", f"{row.name} over TLS, also between the members", row.measure, has_tls=True) for row in loads if is_alone),
+        Row("old-reads", "a get at another server right after a set", count_old_reads(scale, False)),
+        Row("old-reads-steady", "the same beside 1,000 sets a second at the leader", count_old_reads(scale, True)),
         Row("kill", "first write after kill -9 of the leader", functools.partial(failover, signal.SIGKILL)),
         Row("stop", "first write after SIGSTOP of the leader", functools.partial(failover, signal.SIGSTOP)),
         Row("stop-fixed", f"the same with {FIXED_TIMEOUT}", functools.partial(failover, signal.SIGSTOP), flags=[FIXED_TIMEOUT]),

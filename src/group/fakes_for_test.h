@@ -91,6 +91,7 @@ inline void FakeCore::step(Instant, const consensus::Input& input) {
     std::string operator()(const SendDropped& in) { return "dropped " + text(in.first) + "-" + text(in.last); }
     std::string operator()(const PeerUp& in) { return "up " + std::to_string(in.node.value()); }
     std::string operator()(const PeerSuspected& in) { return "suspected " + std::to_string(in.node.value()); }
+    std::string operator()(const LocalReaders& in) { return in.any ? "readers" : "no readers"; }
     std::string operator()(const PeerDown& in) { return "down " + std::to_string(in.node.value()); }
   };
   script_.told.push_back(std::visit(Namer{}, input));

@@ -62,6 +62,12 @@ struct Parts {
     const std::optional<Version> first = state.first_version_of(kind, request);
     return first && *first <= version;
   }
+  /// Sets the number of watchers and connections that see this member's state whenever it changes.
+  void set_local_readers(std::size_t count) {
+    if (count > std::exchange(local_readers, count)) {
+      replica->note_local_read();
+    }
+  }
   /// `ok`, or the reason why this member does not show its own state yet.
   [[nodiscard]] Outcome catch_up_state() const;
   /// True if this member has been catching up for so long that a request for its newest state would time out: after a
@@ -85,6 +91,7 @@ struct Parts {
   AnswerQueue answers;
   Leadership leadership;
   CatchUp catch_up;
+  std::size_t local_readers = 0;
   bool is_stopped = false;
 };
 

@@ -109,6 +109,9 @@ Ticket RequestEngine::read(std::uint8_t kind, Buffer request, ReadFrom from, Ins
   if (from == ReadFrom::newest && parts_.config.node_groups != nullptr && parts_.config.node_groups->is_joining()) {
     return refuse(Outcome::catching_up, {}, to);
   }
+  if (from == ReadFrom::here && !parts_.is_stopped) {
+    parts_.replica->note_local_read();
+  }
   return add_read(RequestKind::read, kind, std::move(request), from, deadline, to);
 }
 

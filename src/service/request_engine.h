@@ -92,6 +92,7 @@ class RequestEngine final : public group::GroupEvents, private ForwarderEvents {
   void on_peer_down(NodeId node) override;
   void on_configuration_changed(const consensus::ConfigurationChanged& change) override;
   void on_reconfiguration_refused(RequestId request_id, consensus::ReconfigureRefusal why) override;
+  [[nodiscard]] bool has_local_readers() const override { return parts_.local_readers > 0; }
   void on_snapshot_news(const group::SnapshotNews& news) override {
     parts_.stats.sent_snapshots += news.what == group::SnapshotNews::What::sent ? 1 : 0;
   }

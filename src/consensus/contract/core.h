@@ -50,6 +50,9 @@ struct CoreConfig {
   /// Under a steady load, followers that the last commit did not need get their entries in batches, at most
   /// `commit_notice_delay` later. No effect with `may_rest`.
   bool defers_appends = false;
+  /// Neither delay applies to a follower with LocalReaders, or while the group is nearly idle. No effect with
+  /// `may_rest`.
+  bool notifies_readers = false;
   /// An idle group stops its timers and heartbeats, and relies on PeerDown. A request at any replica wakes it. All
   /// members must have the same value. Only protocols with ids_identify_prefix rest.
   bool may_rest = false;

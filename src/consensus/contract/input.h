@@ -127,8 +127,14 @@ struct PeerSuspected {
   NodeId node;
 };
 
-using Input =
-    std::variant<TimerFired, Receive, Propose, Reconfigure, TransferLeadership, Read, Persisted, Applied, SnapshotTaken,
-                 SnapshotOffered, SnapshotReceived, SnapshotSent, SendDropped, PeerUp, PeerDown, PeerSuspected>;
+/// Whether clients of this replica read or watch its state without asking the leader. A hint: it changes only when the
+/// replica learns of commits (CoreConfig::notifies_readers).
+struct LocalReaders {
+  bool any = false;
+};
+
+using Input = std::variant<TimerFired, Receive, Propose, Reconfigure, TransferLeadership, Read, Persisted, Applied,
+                           SnapshotTaken, SnapshotOffered, SnapshotReceived, SnapshotSent, SendDropped, PeerUp,
+                           PeerDown, PeerSuspected, LocalReaders>;
 
 }  // namespace quorate::consensus

@@ -30,6 +30,8 @@ namespace quorate::consensus {
 /// Terms, indexes, rounds and numbers above this are refused, so sums cannot overflow. No run reaches them.
 inline constexpr std::uint64_t kLargestNumber = 1ULL << 62;
 
+/// The number of the added field `has_readers`, in a follower's answer to a heartbeat.
+inline constexpr std::uint64_t kHasReadersField = 3;
 /// The number of a made-up field of the next version, for tests of upgrades. No released version uses this number.
 inline constexpr std::uint64_t kNextVersionField = 63;
 /// The value that a core of `version` sends in this field; 0: it does not send the field.

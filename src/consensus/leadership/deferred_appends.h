@@ -4,7 +4,7 @@
 //
 // Invariants: 1. entries are deferred only while the notice timer runs, and are sent when it fires at the latest.
 //             2. no heartbeat and no commit notification overtakes deferred entries.
-//             3. nothing is deferred for a follower whose client waits.
+//             3. nothing is deferred for a follower whose client waits, or that has readers (local_readers.h).
 
 #include "consensus/leadership/leader_based_core.h"
 
@@ -28,7 +28,7 @@ void LeaderBasedCore<Self, Point, Leadership>::replicate_new(LogIndex first, std
   }
   for (Follower& follower : lead_->followers) {
     const bool keeps_up = follower.has_deferred || follower.next() == first;
-    if (may_defer && follower.is_spare && keeps_up && !follower.has_waiting_client()) {
+    if (may_defer && follower.is_spare && keeps_up && !follower.has_waiting_client() && !is_delay_visible(follower)) {
       trace(Point::append_deferred, follower.node().value(), first.value());
       follower.has_deferred = true;
     } else {

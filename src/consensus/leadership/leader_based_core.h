@@ -9,7 +9,7 @@
 // Invariants: 1. at most one read round runs; reads that arrive meanwhile share the next one.
 //             2. a follower that hears its leader helps no other candidate (thesis 4.2.3).
 // Part of a core. The definitions are in election_timeout.h, leader_timeouts.h, deferred_appends.h,
-// reads_of_core.h and here.
+// local_readers.h, reads_of_core.h and here.
 
 #include <algorithm>
 #include <optional>
@@ -67,6 +67,7 @@ class LeaderBasedCore : public Core {
     }
   }
   void handle(const PeerSuspected& input);
+  void handle(const LocalReaders& input);
 
   // ---- effects
   void emit(Effect effect) { output_.emit(std::move(effect)); }
@@ -127,6 +128,15 @@ class LeaderBasedCore : public Core {
   /// All followers get their entries at once, until the next commit.
   void stop_deferring();
 
+  // ---- local_readers.h
+  /// Called with each answer to a heartbeat.
+  void note_readers(Follower& follower, bool has_readers);
+  void count_commit();
+  /// Called with each regular heartbeat.
+  void age_commit_count() { lead_->recent_commits /= 2; }
+  /// True if a client may notice that this follower learns of a commit late.
+  [[nodiscard]] bool is_delay_visible(const Follower& follower) const;
+
   // ---- the log
   /// Writes the commands as entries from `first` on, and reports them as appended. Returns the last index.
   LogIndex write_commands(std::span<const Proposal> batch, LogIndex first, Term term);
@@ -172,6 +182,7 @@ class LeaderBasedCore : public Core {
   NodeId leader_;
   LeaderSign leader_sign_ = LeaderSign::none;
   bool heard_any_leader_ = false;  ///< true if this incarnation has heard from any leader
+  bool has_readers_ = false;       ///< see LocalReaders
   Suspicion suspicion_;
   LogIndex commit_;
   LogIndex min_match_;
@@ -262,7 +273,7 @@ void LeaderBasedCore<Self, Point, Leadership>::hash_shared(Hasher& hasher) const
   hasher.add(static_cast<std::uint64_t>(role_));
   hasher.add(leader_);
   hasher.add(static_cast<std::uint64_t>(leader_sign_));
-  hasher.add((heard_any_leader_ ? 1U : 0U) | (uncertain_tail_ ? 2U : 0U));
+  hasher.add((heard_any_leader_ ? 1U : 0U) | (uncertain_tail_ ? 2U : 0U) | (has_readers_ ? 4U : 0U));
   hasher.add(commit_);
   hasher.add(min_match_);
   if (!suspicion_.leader.is_none()) {
@@ -279,4 +290,5 @@ void LeaderBasedCore<Self, Point, Leadership>::hash_shared(Hasher& hasher) const
 #include "consensus/leadership/deferred_appends.h"
 #include "consensus/leadership/election_timeout.h"
 #include "consensus/leadership/leader_timeouts.h"
+#include "consensus/leadership/local_readers.h"
 #include "consensus/leadership/reads_of_core.h"

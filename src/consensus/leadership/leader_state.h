@@ -31,7 +31,8 @@ struct LeaderState {
   std::optional<Transfer> transfer;
   /// A commit index that has not been sent to some follower yet. If it is none, the notice timer is off.
   LogIndex notice_for;
-  std::size_t deferred_bytes = 0;  ///< the size of the commands since spare followers last got their entries
+  std::size_t deferred_bytes = 0;    ///< the size of the commands since spare followers last got their entries
+  std::uint64_t recent_commits = 0;  ///< rises with each commit, and is halved with each regular heartbeat
 
   void hash_into(Hasher& hasher, WriteSeq durable) const {
     hasher.add(oldest_write > durable ? oldest_write.value() - durable.value() : 0);
@@ -39,7 +40,7 @@ struct LeaderState {
          {hanging_ticks, round, confirmed_round, confirmed_at_tick, silent_ticks, notice_for.value()}) {
       hasher.add(number);
     }
-    hasher.add(std::uint64_t{deferred_bytes});
+    hasher.add(std::uint64_t{deferred_bytes} | recent_commits << 56);
     reads.hash_into(hasher);
     if (transfer) {
       hasher.add(transfer->to);

@@ -144,6 +144,7 @@ class MultiPaxosCore final : public consensus::LeaderBasedCore<MultiPaxosCore, T
   // ---- learner.cc
   void on(NodeId from, const Decide& message);
   void on(NodeId from, const Heartbeat& message);
+  void answer_heartbeat(NodeId from, std::uint64_t round, bool regular);
   void learn_watermark(LogIndex decided);
   void advance_commit();
   void set_commit(LogIndex index);

@@ -122,7 +122,7 @@ void Follower::hash_into(Hasher& hasher) const {
     hasher.add(range.last);
   }
   hasher.add((has_told_ ? 1U : 0U) | (paused_ ? 2U : 0U) | (answered_ ? 4U : 0U) | (was_in_flight_ ? 8U : 0U) |
-             (stalled_ ? 16U : 0U) | (is_spare ? 32U : 0U) | (has_deferred ? 64U : 0U));
+             (stalled_ ? 16U : 0U) | (is_spare ? 32U : 0U) | (has_deferred ? 64U : 0U) | (has_readers ? 128U : 0U));
   hasher.add(acknowledged_round);
   hasher.add(noted);
   hasher.add(decided_sent);

@@ -74,6 +74,7 @@ class Follower {
   LogIndex noted;                        ///< the decided index that the follower has recorded durably
   LogIndex decided_sent;                 ///< the last decided index that was sent to the follower
   LogIndex awaited;                      ///< the last index for which a client of the follower waits
+  bool has_readers = false;              ///< its clients read or watch (leadership/local_readers.h)
   bool is_spare = false;                 ///< the last commit was made without the follower
   bool has_deferred = false;  ///< the entries from next() on wait for a batch (leadership/deferred_appends.h)
 

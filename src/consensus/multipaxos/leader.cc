@@ -181,6 +181,7 @@ void MultiPaxosCore::advance_chosen() {
   if (chosen_ > lead_->own_accepted.end_from(before.next())) {
     trace(TracePoint::chosen_before_own_write, chosen_.value());
   }
+  count_commit();
   find_spare_followers(chosen_);
   advance_commit();
 }
@@ -197,8 +198,8 @@ LogIndex MultiPaxosCore::decided_for(const Follower& follower) const {
 }
 
 /// A follower answers its own clients only after it has applied the entry. So if such a client waits and no Accept
-/// carries the decided index, the leader sends the index at once. Otherwise the leader waits for `commit_notice_delay`,
-/// because another message may carry it. Indexes up to `due` have waited long enough.
+/// carries the decided index, the leader sends the index at once. It does the same for readers. Otherwise the leader
+/// waits for `commit_notice_delay`, because another message may carry it. Indexes up to `due` have waited long enough.
 void MultiPaxosCore::send_notices(LogIndex due) {
   if (!lead_) {
     return;
@@ -209,7 +210,7 @@ void MultiPaxosCore::send_notices(LogIndex due) {
     if (follower.decided_sent >= decided || follower.has_deferred) {
       continue;
     }
-    if (!at_once && std::max(follower.awaited, due) <= follower.decided_sent) {
+    if (!at_once && !is_delay_visible(follower) && std::max(follower.awaited, due) <= follower.decided_sent) {
       delay_notice(TracePoint::decide_delayed, chosen_);
       continue;
     }
@@ -234,6 +235,7 @@ void MultiPaxosCore::on_heartbeat_timer() {
   for (Follower& follower : lead_->followers) {
     follower.on_heartbeat_tick();
   }
+  age_commit_count();
   send_heartbeats(true);
   start_heartbeats();
   watch_own_disk();
@@ -265,6 +267,7 @@ void MultiPaxosCore::on(NodeId from, const HeartbeatAnswer& message) {
     return;
   }
   follower->acknowledged_round = std::max(follower->acknowledged_round, message.round);
+  note_readers(*follower, message.has_readers != 0);
   follower->on_decided(std::min(message.decided, chosen_));
   on(from, Noted{.ballot = message.ballot, .noted = message.noted});
   if (!lead_) {

@@ -34,11 +34,16 @@ void MultiPaxosCore::on(NodeId from, const Heartbeat& message) {
     keep_learning();
     resend_reads();
   }
+  answer_heartbeat(from, message.round, message.regular);
+}
+
+void MultiPaxosCore::answer_heartbeat(NodeId from, std::uint64_t round, bool regular) {
   send(from, HeartbeatAnswer{.ballot = state_.promised,
-                             .round = message.round,
+                             .round = round,
                              .decided = commit_,
                              .noted = noted_,
-                             .regular = message.regular});
+                             .regular = regular,
+                             .has_readers = has_readers_ ? 1U : 0U});
 }
 
 /// Up to `decided`, a value accepted in the leader's ballot is the decided value, because a leader proposes only one

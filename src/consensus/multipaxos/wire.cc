@@ -57,6 +57,7 @@ constexpr auto kFields = [](auto& io, auto& m) {
     io.number(m.decided);
     io.number(m.noted);
     io.flag(m.regular);
+    io.added(consensus::kHasReadersField, 0, m.has_readers);
   } else if constexpr (std::is_same_v<M, Noted>) {
     io.number(m.noted);
   } else if constexpr (std::is_same_v<M, ReadRequest>) {

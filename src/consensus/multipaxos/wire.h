@@ -128,6 +128,7 @@ struct HeartbeatAnswer {
   LogIndex decided;
   LogIndex noted;  ///< the decided index that the sender has recorded durably; it will not ask for these slots
   bool regular = false;
+  std::uint64_t has_readers = 0;  ///< 1: the sender has LocalReaders
 };
 /// Tells the leader that the sender has durably recorded a membership change as decided.
 struct Noted {

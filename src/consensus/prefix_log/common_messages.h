@@ -42,10 +42,11 @@ struct Heartbeat {
 struct HeartbeatResponse {
   Term term;
   std::uint64_t round = 0;
-  LogIndex verified;       ///< up to here the sender's log equals the leader's
-  bool regular = false;    ///< copied from the heartbeat
-  bool uncounted = false;  ///< the sender has lost promises, and counts for no majority
-  std::uint64_t loss = 0;  ///< as in AppendAccepted
+  LogIndex verified;              ///< up to here the sender's log equals the leader's
+  bool regular = false;           ///< copied from the heartbeat
+  bool uncounted = false;         ///< the sender has lost promises, and counts for no majority
+  std::uint64_t loss = 0;         ///< as in AppendAccepted
+  std::uint64_t has_readers = 0;  ///< 1: the sender has LocalReaders
 };
 /// A commit index in a message of its own, so that a follower with waiting clients need not wait for a heartbeat.
 struct CommitNotice {
@@ -112,6 +113,7 @@ void common_fields(Fields& io, M& m) {
     io.flag(m.regular);
     io.rare_flag(m.uncounted);
     io.added(kLossField, 0, m.loss);
+    io.added(kHasReadersField, 0, m.has_readers);
   } else if constexpr (std::is_same_v<One, CommitNotice>) {
     io.number(m.commit);
   } else if constexpr (std::is_same_v<One, ReadRequest>) {

@@ -251,10 +251,12 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   [[nodiscard]] bool is_sole_voter() const;
 
   // ---- members of the base class
+  using Base::age_commit_count;
   using Base::begin_read_round;
   using Base::check_quorum;
   using Base::commit_;
   using Base::config_;
+  using Base::count_commit;
   using Base::delay_notice;
   using Base::drop;
   using Base::drop_reads;
@@ -264,9 +266,11 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   using Base::find_spare_followers;
   using Base::forwarded_;
   using Base::furthest_voter;
+  using Base::has_readers_;
   using Base::hash_shared;
   using Base::hear_leader;
   using Base::heard_any_leader_;
+  using Base::is_delay_visible;
   using Base::is_leader;
   using Base::is_voter;
   using Base::lead_;
@@ -278,6 +282,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   using Base::membership;
   using Base::memberships_;
   using Base::min_match_;
+  using Base::note_readers;
   using Base::on_transfer_tick;
   using Base::output_;
   using Base::replicate_new;

@@ -45,7 +45,8 @@ void PrefixLogCore<Types>::answer_heartbeat(NodeId from, std::uint64_t round, bo
                                .verified = verified_,
                                .regular = regular,
                                .uncounted = !may_vote(),
-                               .loss = loss_to_report()});
+                               .loss = loss_to_report(),
+                               .has_readers = has_readers_ ? 1U : 0U});
 }
 
 template <class Types>

@@ -121,7 +121,8 @@ void Progress::hash_into(Hasher& hasher) const {
   hasher.add(static_cast<std::uint64_t>(paused_) | static_cast<std::uint64_t>(stalled_) << 1 |
              static_cast<std::uint64_t>(in_flight_at_tick_) << 2 | static_cast<std::uint64_t>(counts) << 3 |
              static_cast<std::uint64_t>(has_loss) << 4 | static_cast<std::uint64_t>(is_spare) << 5 |
-             static_cast<std::uint64_t>(has_deferred) << 6 | rests_at.value() << 7);
+             static_cast<std::uint64_t>(has_deferred) << 6 | static_cast<std::uint64_t>(has_readers) << 7 |
+             rests_at.value() << 8);
   hasher.add(match_at_tick_);
   hasher.add(acknowledged_round);
   hasher.add(commit_sent);

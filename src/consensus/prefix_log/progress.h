@@ -83,6 +83,7 @@ class Progress {
   std::uint64_t acknowledged_round = 0;  ///< the last heartbeat round that the follower answered
   LogIndex commit_sent;                  ///< the last commit index that was sent to the follower
   LogIndex awaited;                      ///< the last index for which a client of the follower waits
+  bool has_readers = false;              ///< its clients read or watch (leadership/local_readers.h)
   bool is_spare = false;                 ///< the last commit was made without the follower
   bool has_deferred = false;  ///< the entries from next() on wait for a batch (leadership/deferred_appends.h)
 

@@ -80,13 +80,14 @@ void PrefixLogCore<Types>::advance_commit() {
     trace(Point::commit_before_own_write, reached.value(), lead_->own_match.value());
   }
   set_commit(reached);
+  count_commit();
   find_spare_followers(reached);
   begin_read_round();
 }
 
 /// A follower answers its own clients only after it has applied the entry. So if such a client waits and no append
-/// carries the commit index, the leader sends the index at once. Otherwise the leader waits for `commit_notice_delay`,
-/// because another message may carry it. Indexes up to `due` have waited long enough.
+/// carries the commit index, the leader sends the index at once. It does the same for readers. Otherwise the leader
+/// waits for `commit_notice_delay`, because another message may carry it. Indexes up to `due` have waited long enough.
 template <class Types>
 void PrefixLogCore<Types>::send_notices(LogIndex due) {
   const bool at_once = config_.commit_notice_delay == Duration::zero();
@@ -95,7 +96,7 @@ void PrefixLogCore<Types>::send_notices(LogIndex due) {
     if (follower.commit_sent >= commit_ || follower.mode() != Progress::Mode::replicate || follower.has_deferred) {
       continue;
     }
-    if (!at_once && std::max(follower.awaited, due) <= follower.commit_sent) {
+    if (!at_once && !is_delay_visible(follower) && std::max(follower.awaited, due) <= follower.commit_sent) {
       delay_notice(Point::commit_notice_delayed, commit_);
       continue;
     }
@@ -130,6 +131,7 @@ void PrefixLogCore<Types>::on_heartbeat_timer() {
   for (Progress& follower : lead_->followers) {
     follower.on_heartbeat_tick();
   }
+  age_commit_count();
   send_heartbeats(true);
   start_heartbeats();
   watch_own_disk();
@@ -172,6 +174,7 @@ void PrefixLogCore<Types>::on(NodeId from, const HeartbeatResponse& message) {
     return;
   }
   follower->has_loss = message.loss != 0;
+  note_readers(*follower, message.has_readers != 0);
   if (update_counts_for_quorum(*follower, message.uncounted)) {
     advance_commit();
   }

@@ -112,7 +112,7 @@ WatcherId Watchers::create(const WatchSpec& spec, WatchSink& sink) {
   watcher.end = spec.range_end;
   watcher.caller = spec.client.kind;
   watcher.user = spec.client.user;
-  ++count_;
+  parts_.set_local_readers(++count_);
   const std::int64_t now = parts_.store->revision();
   watcher.next = spec.start_revision == 0 ? now + 1 : spec.start_revision;
   watcher.created_at = now;
@@ -154,7 +154,7 @@ void Watchers::remove(Watcher& watcher) {
     sinks_.erase(stream->second.number);
     streams_.erase(stream);
   }
-  --count_;
+  parts_.set_local_readers(--count_);
   free_.push_back(static_cast<std::uint32_t>(watcher.id & ((1U << kSlotBits) - 1)));
   watcher = Watcher{};
 }

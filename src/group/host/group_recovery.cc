@@ -256,6 +256,7 @@ Result<ReplicaStart> GroupRecovery::make_start(GroupConfig config, storage::Reco
       .last_generation = records.highest,
       .repair_log = std::move(rest.ops),
       .terms_rise = config.factory.ids_identify_prefix,
+      .notifies_readers = config.core.notifies_readers,
       .secured = secured};
   for (const consensus::PersistedState::Slot& slot : state->log) {
     if (slot.kind != consensus::EntryKind::configuration) {

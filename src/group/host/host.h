@@ -136,6 +136,8 @@ class GroupEvents {
   virtual void on_snapshot_news(const SnapshotNews& /*news*/) {}
   /// Other members have sent back everything that damage had destroyed (consensus::Loss).
   virtual void on_loss_repaired() {}
+  /// See Replica::note_local_read().
+  [[nodiscard]] virtual bool has_local_readers() const { return false; }
 };
 
 /// Called when the node must stop. The error says what failed, what it means and what to do. The host is still running

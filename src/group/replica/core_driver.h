@@ -43,7 +43,8 @@ struct ReplicaStart {
   std::vector<storage::LogOp> repair_log;
   /// Terms never fall along the log: see consensus::CoreFactory::ids_identify_prefix.
   bool terms_rise = false;
-  LogIndex secured{};  ///< the log is committed up to here: see Replica::secure_commit()
+  bool notifies_readers = false;  ///< as in consensus::CoreConfig
+  LogIndex secured{};             ///< the log is committed up to here: see Replica::secure_commit()
   /// The frame with which a born or blank replica begins, or 0. The core's first write goes into a later batch.
   std::uint64_t first_frame = 0;
 };

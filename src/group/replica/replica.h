@@ -33,6 +33,10 @@ class Replica {
   /// round.
   virtual void read(RequestId request_id) = 0;
 
+  /// A client reads this replica's state without a read round. For a minute or two, and for as long as
+  /// GroupEvents::has_local_readers() is true, the leader then delays nothing for this replica.
+  virtual void note_local_read() {}
+
   /// If `to` is none, the target is the reachable member with the longest log.
   virtual void transfer_leadership(NodeId to) = 0;
 

@@ -17,6 +17,8 @@ namespace {
 
 /// How often proposals that wait for a follower are checked again.
 constexpr Duration kThrottleInterval = std::chrono::milliseconds(2);
+/// A replica has readers until a whole period of this length has passed without one.
+constexpr Duration kReadersPeriod = std::chrono::minutes(1);
 
 /// The injected bug `apply_twice_after_restart` applies the last entry again.
 LogIndex first_applied(LogIndex recovered) {
@@ -29,6 +31,7 @@ ReplicaImpl::ReplicaImpl(ReplicaStart start, NodeParts& node, const ReplicaLimit
                          GroupEvents& events)
     : CoreDriver(start, node),
       terms_rise_(start.terms_rise),
+      notifies_readers_(start.notifies_readers),
       limits_(limits),
       machine_(machine),
       files_(dynamic_cast<state::FileMachine*>(&machine)),
@@ -112,7 +115,7 @@ void ReplicaImpl::start() {
     trace("group.secured_commit_replayed", secured_.value());
     resume_apply(0);
   }
-  if (reads_.size() > 0 || proposals_.has_batch() || !reconfigurations_.empty()) {
+  if (reads_.size() > 0 || proposals_.has_batch() || !reconfigurations_.empty() || readers_timer_ != 0) {
     schedule_iteration_end();
   }
 }
@@ -138,6 +141,7 @@ void ReplicaImpl::drop_requests() {
 void ReplicaImpl::stop() {
   CoreDriver::stop();
   node_.loop.cancel(std::exchange(throttle_timer_, 0));
+  node_.loop.cancel(std::exchange(readers_timer_, 0));
   outbox_.stop();
   applier_.stop();
   sender_.stop();
@@ -238,6 +242,22 @@ void ReplicaImpl::read(RequestId request_id) {
   schedule_iteration_end();
 }
 
+void ReplicaImpl::note_local_read() {
+  was_read_ = true;
+  if (readers_timer_ == 0 && notifies_readers_ && !stopped_) {
+    on_readers_timer(0);
+  }
+}
+
+void ReplicaImpl::on_readers_timer(std::uint64_t) {
+  readers_timer_ = 0;
+  if (std::exchange(was_read_, false) || events_.has_local_readers()) {
+    readers_timer_ =
+        node_.loop.arm(node_.clock.now() + kReadersPeriod, Callback<>::to<&ReplicaImpl::on_readers_timer>(this));
+  }
+  schedule_iteration_end();
+}
+
 void ReplicaImpl::transfer_leadership(NodeId to) {
   transfer_to_ = to;
   schedule_iteration_end();
@@ -280,6 +300,9 @@ void ReplicaImpl::set_cluster_version(Version version) {
 }
 
 void ReplicaImpl::end_iteration() {
+  if (const bool has_readers = readers_timer_ != 0; has_readers != std::exchange(told_readers_, has_readers)) {
+    handle(LocalReaders{has_readers});
+  }
   propose_batches();
   stages_.on_iteration_end();
   if (const std::optional<RequestId> round = reads_.begin_round()) {

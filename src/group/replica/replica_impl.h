@@ -75,6 +75,7 @@ class ReplicaImpl final : public CoreDriver,
   // Replica
   [[nodiscard]] bool propose(RequestId request_id, Buffer command, NodeId origin) override;
   void read(RequestId request_id) override;
+  void note_local_read() override;
   void transfer_leadership(NodeId to) override;
   void reconfigure(RequestId request_id, consensus::Membership target,
                    std::vector<consensus::MemberUrls> member_urls) override;
@@ -122,6 +123,7 @@ class ReplicaImpl final : public CoreDriver,
   /// True if proposals must wait, so that a slow follower can catch up.
   [[nodiscard]] bool must_throttle();
   void on_throttle_timer(std::uint64_t);
+  void on_readers_timer(std::uint64_t);
   void resume_apply(std::uint64_t);
   void report_unsent(std::uint64_t);
 
@@ -175,6 +177,7 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] const consensus::Membership& membership_at(LogIndex index) const;
 
   const bool terms_rise_;
+  const bool notifies_readers_;
   const ReplicaLimits& limits_;
   state::StateMachine& machine_;
   state::FileMachine* files_;  ///< the same machine, if it has files; null after stop()
@@ -182,6 +185,9 @@ class ReplicaImpl final : public CoreDriver,
   Proposals proposals_;
   WriteThrottle throttle_;
   env::TimerId throttle_timer_ = 0;  ///< armed while proposals wait for a follower
+  env::TimerId readers_timer_ = 0;   ///< armed while the replica has local readers
+  bool was_read_ = false;            ///< there was a local read since that timer was armed
+  bool told_readers_ = false;        ///< the last LocalReaders that the core got
   WaitingReads reads_;
   DurableMark durable_;
   PutStages stages_;

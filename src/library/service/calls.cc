@@ -111,6 +111,7 @@ void Calls::send(std::uint64_t id, Waiting& batch) {
   const auto to = service::AnswerTo::to<&Calls::on_answer>(this, id);
   batch.sent = parts_.clock.now();
   if (batch.kind == Kind::local) {
+    parts_.replica->note_local_read();
     note_queued(id, batch);
   } else if (batch.kind == Kind::linearizable) {
     batch.ticket = engine_.barrier_read(service::RequestEngine::ReadFrom::newest, batch.deadline, to);

@@ -39,6 +39,7 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   core.pre_vote = options.pre_vote;
   core.commit_notice_delay = kCommitNoticeDelay;
   core.defers_appends = true;
+  core.notifies_readers = true;
   core.window_messages = options.max_inflight_appends;
   core.max_entries_per_message = options.max_entries_per_append;
 

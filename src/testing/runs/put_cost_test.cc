@@ -24,7 +24,8 @@ class PutCostTest : public ::testing::TestWithParam<const consensus::Protocol*>,
                     public TraceSink,
                     public ReplicaObserver {
  public:
-  PutCostTest() : settings_(settings_of(*GetParam())), cluster_(settings_, Random(7).split("cluster"), *this, *this) {
+  explicit PutCostTest(bool as_server = false)
+      : settings_(settings_of(*GetParam(), as_server)), cluster_(settings_, Random(7).split("cluster"), *this, *this) {
     cluster_.network().behaviour.delay_min = cluster_.network().behaviour.delay_max = kHop;
     for (std::uint32_t node = 1; node <= cluster_.node_count(); ++node) {
       DiskBehaviour& disk = cluster_.node(node).disk().behaviour;
@@ -95,11 +96,12 @@ class PutCostTest : public ::testing::TestWithParam<const consensus::Protocol*>,
   [[nodiscard]] LogIndex commit() { return cluster_.node(leader_).host().replica(kMeasuredGroup).status().commit; }
 
  protected:
-  static NodeSettings settings_of(const consensus::Protocol& protocol) {
+  static NodeSettings settings_of(const consensus::Protocol& protocol, bool as_server) {
     NodeSettings settings;
     settings.group_count = 1;
     settings.factory = protocol.cores;
     settings.core.commit_notice_delay = milliseconds(2);
+    settings.core.defers_appends = settings.core.notifies_readers = as_server;
     settings.log.segment_bytes = 1U << 20;
     return settings;
   }
@@ -150,6 +152,76 @@ TEST_P(PutCostTest, AThousandInFlightShareSyncsAndMessages) {
     EXPECT_LE((syncs()[node] - before[node]) * 50, kPuts) << "at least 50 records a sync, n" << node + 1;
   }
   EXPECT_LE((chunks() - sent) * 10, kPuts) << "at most a tenth of a message a put";
+}
+
+/// The second follower's disk is slow, so no commit needs it.
+class FreshFollowerTest : public PutCostTest, public service::WatchSink {
+ protected:
+  static constexpr int kPutsOfLoad = 30;
+
+  FreshFollowerTest() : PutCostTest(/*as_server=*/true) {
+    DiskBehaviour& disk = cluster_.node(follower(2)).disk().behaviour;
+    disk.latency_min = disk.latency_max = kSync + microseconds(100);
+    pass(std::chrono::seconds(1));
+  }
+  [[nodiscard]] bool can_take() const override { return true; }
+  void on_events(service::WatcherId, std::int64_t, std::span<const service::WatchEvent>) override {}
+  using PutCostTest::on_events;
+  void on_compacted(service::WatcherId, std::int64_t) override {}
+  void on_progress(service::WatcherId, std::int64_t) override {}
+  void on_read(std::uint64_t, const service::Answer&) {}
+
+  [[nodiscard]] std::uint32_t follower(std::uint32_t number) const { return (leader_ - 1 + number) % 3 + 1; }
+  void pass(Duration time) {
+    for (const Instant until = cluster_.now() + time; cluster_.step(until);) {
+    }
+  }
+  void read_at(std::uint32_t node) {
+    (void)cluster_.node(node)
+        .service(kMeasuredGroup)
+        .range(range_request("k1", "", 0, /*serializable=*/true), Instant::max(),
+               service::AnswerTo::to<&FreshFollowerTest::on_read>(this));
+  }
+  /// How many of `puts` puts in a row the node does not know as committed, one hop after their answers.
+  int late_commits(std::uint32_t node, int puts = kPutsOfLoad) {
+    int late = 0;
+    for (int i = 0; i < puts; ++i) {
+      put();
+      pass(kHop + microseconds(1));
+      late += cluster_.node(node).host().replica(kMeasuredGroup).committed() < commit() ? 1 : 0;
+    }
+    return late;
+  }
+};
+INSTANTIATE_TEST_SUITE_P(All, FreshFollowerTest, protocols::each_ordered(), protocols::name_of_case);
+
+TEST_P(FreshFollowerTest, AQuietGroupDelaysNothingAndABusyOneDelaysWhatNobodySees) {
+  EXPECT_EQ(late_commits(follower(2), 5), 0);
+  EXPECT_GT(late_commits(follower(2)), 0);
+  pass(milliseconds(500));
+  EXPECT_EQ(late_commits(follower(1), 5), 0);
+}
+
+TEST_P(FreshFollowerTest, ASerializableReadEndsTheDelaysOfItsFollowerForAWhile) {
+  for (const std::uint32_t number : {1U, 2U}) {
+    EXPECT_GT(late_commits(follower(number)), 0);
+    read_at(follower(number));
+    EXPECT_EQ(late_commits(follower(number)), 0) << "without waiting for a heartbeat";
+    EXPECT_GT(late_commits(follower(3 - number)), 0);
+    pass(std::chrono::seconds(55));
+    EXPECT_EQ(late_commits(follower(number)), 0);
+    pass(std::chrono::seconds(70));
+  }
+}
+
+TEST_P(FreshFollowerTest, AWatcherEndsThemForAsLongAsItExists) {
+  service::WatchHub& watches = cluster_.node(follower(2)).service(kMeasuredGroup).watches();
+  const service::WatcherId watcher = watches.create({.key = Buffer::copy_of("other"), .range_end = {}}, *this);
+  pass(std::chrono::seconds(125));
+  EXPECT_EQ(late_commits(follower(2)), 0);
+  watches.cancel(watcher);
+  pass(std::chrono::seconds(65));
+  EXPECT_GT(late_commits(follower(2)), 0);
 }
 
 }  // namespace

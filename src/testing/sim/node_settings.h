@@ -71,6 +71,7 @@ struct NodeSettings {
 [[nodiscard]] inline consensus::CoreConfig core_config_of(const NodeSettings& settings, std::uint64_t node) {
   consensus::CoreConfig config = settings.core;
   config.defers_appends |= has_extra(settings, "deferred appends", node);
+  config.notifies_readers |= has_extra(settings, "local readers", node);
   return config;
 }
 

@@ -4,9 +4,16 @@
 
 namespace quorate::service {
 
+/// All reads of ZooKeeper's API are local, so each client counts as a reader from the start.
+ZnodeConnection& ConnectionTable::add(std::uint64_t number, std::unique_ptr<ClientConnection> connection) {
+  ClientConnection& added = *(connections_[number] = std::move(connection));
+  parts_.set_local_readers(connections_.size());
+  return added;
+}
+
 void ConnectionTable::release(std::uint64_t number) {
   if (released_.empty()) {
-    loop_.defer(Callback<>::to<&ConnectionTable::destroy_released>(this));
+    parts_.loop.defer(Callback<>::to<&ConnectionTable::destroy_released>(this));
   }
   auto found = connections_.extract(number);
   if (found.empty()) {
@@ -18,6 +25,7 @@ void ConnectionTable::release(std::uint64_t number) {
     sessions_.erase(session);
   }
   released_.push_back(std::move(found.mapped()));
+  parts_.set_local_readers(connections_.size());
 }
 
 void ConnectionTable::end_read_only() {

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "base/callback.h"
-#include "env/loop.h"
+#include "service/parts.h"
 #include "zookeeper/service/client_connection.h"
 #include "zookeeper/service/read_only_connection.h"
 
@@ -22,12 +22,10 @@ namespace quorate::service {
 
 class ConnectionTable {
  public:
-  explicit ConnectionTable(env::Loop& loop) : loop_(loop) {}
+  explicit ConnectionTable(Parts& parts) : parts_(parts) {}
 
   [[nodiscard]] std::uint64_t new_number() { return ++last_number_; }
-  ZnodeConnection& add(std::uint64_t number, std::unique_ptr<ClientConnection> connection) {
-    return *(connections_[number] = std::move(connection));
-  }
+  ZnodeConnection& add(std::uint64_t number, std::unique_ptr<ClientConnection> connection);
   ZnodeConnection& add(std::uint64_t number, std::unique_ptr<ReadOnlyConnection> connection) {
     return *(read_only_[number] = std::move(connection));
   }
@@ -71,7 +69,7 @@ class ConnectionTable {
   }
   void destroy_released(std::uint64_t) { released_.clear(); }
 
-  env::Loop& loop_;
+  Parts& parts_;
   std::uint64_t last_number_ = 0;
   std::unordered_map<std::uint64_t, std::unique_ptr<ClientConnection>> connections_;
   std::map<std::uint64_t, std::unique_ptr<ReadOnlyConnection>> read_only_;

@@ -90,7 +90,7 @@ class ZnodeServiceImpl final : public ZnodeService, private znode::StoreObserver
   ReplicatedTree tree_;
   const ZnodeConfig& config_ = tree_.config();
   znode::Store& store_ = tree_.store();
-  ConnectionTable table_{tree_.parts().loop};
+  ConnectionTable table_{tree_.parts()};
   ClientWrites writes_{tree_, table_};
   ReadGate reads_{tree_, table_};
   RenewalTimer renewals_{tree_.parts(), table_};

@@ -1,0 +1,47 @@
+#pragma once
+// Part of leader_based_core.h: the leader delays entries and commit notifications only where no client can notice it
+// (docs/internals/decisions/local-readers.md). A follower says in each answer to a heartbeat whether it has readers.
+//
+// Invariant: a follower with readers gets each entry when it is appended, and each commit index when it is reached.
+
+#include "consensus/leadership/leader_based_core.h"
+
+namespace quorate::consensus {
+
+/// Up to this value of LeaderState::recent_commits a group is nearly idle, so delays would save little.
+inline constexpr std::uint64_t kMaxCommitsWhenQuiet = 8;
+
+/// The first reader does not wait for a heartbeat. Round 0 confirms nothing.
+template <class Self, class Point, class Leadership>
+void LeaderBasedCore<Self, Point, Leadership>::handle(const LocalReaders& input) {
+  has_readers_ = input.any;
+  if (has_readers_ && !is_leader() && !leader_.is_none()) {
+    self().answer_heartbeat(leader_, /*round=*/0, /*regular=*/false);
+  }
+}
+
+template <class Self, class Point, class Leadership>
+void LeaderBasedCore<Self, Point, Leadership>::note_readers(Follower& follower, bool has_readers) {
+  const bool had_readers = std::exchange(follower.has_readers, has_readers);
+  if (has_readers && !had_readers) {
+    send_deferred();
+    self().send_notices(LogIndex());
+  }
+}
+
+/// The count has a limit, so that the group is quiet again three heartbeats after any load.
+template <class Self, class Point, class Leadership>
+void LeaderBasedCore<Self, Point, Leadership>::count_commit() {
+  if (config_.notifies_readers) {
+    lead_->recent_commits = std::min(lead_->recent_commits + 1, 4 * kMaxCommitsWhenQuiet);
+  }
+}
+
+/// In a quiet group any follower may get its first reader before the next message.
+template <class Self, class Point, class Leadership>
+bool LeaderBasedCore<Self, Point, Leadership>::is_delay_visible(const Follower& follower) const {
+  return config_.notifies_readers && !config_.may_rest &&
+         (follower.has_readers || lead_->recent_commits <= kMaxCommitsWhenQuiet);
+}
+
+}  // namespace quorate::consensus
