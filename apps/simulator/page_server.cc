@@ -83,7 +83,7 @@ int serve_page(const std::string& address) {
   }
   PageServer page(env_posix::host_of(address));
   server::NoCalls no_calls;
-  server::ClientListener clients({}, no_calls, page, **loop, **loop, kMaxConnections);
+  server::ClientListener clients({}, no_calls, page, **loop, **loop, kMaxConnections, nullptr);
   env_posix::TcpTransport transport(**loop);
   if (const Status listening = transport.listen(address, clients); !listening) {
     return complain("quorate sim", "--serve " + address + ": " + listening.error().text);

@@ -170,6 +170,7 @@ Status Daemon::open_services() {
                                .clients = options_.clients,
                                .home = home_,
                                .log = log_,
+                               .client_memory = client_memory_,
                                .metrics = [this] { return metrics_text(); },
                                .page_parts = page_parts,
                                .operator_calls = operator_calls};
@@ -300,6 +301,20 @@ std::string Daemon::load_report() const {
   return load_as_json(ProcessUse::read(), services);
 }
 
+/// At most one line a second; the metric counts all.
+void Daemon::log_cut_off(std::string_view remote, std::size_t bytes) {
+  if (loop_.now() < next_cut_off_line_) {
+    return;
+  }
+  next_cut_off_line_ = loop_.now() + std::chrono::seconds(1);
+  log_.warn(
+      "closed the connection that held the most memory, because all clients together exceeded the limit",
+      {{"remote", std::string(remote)},
+       {"held bytes", std::to_string(bytes)},
+       {"limit bytes", std::to_string(client_memory_.limit_bytes())},
+       {"next", "find out why this client sends so much or reads so slowly, or raise --max-client-memory-bytes"}});
+}
+
 std::string Daemon::metrics_text() const {
   Metrics metrics;
   for (const ServiceFront* front : fronts_) {
@@ -313,6 +328,7 @@ std::string Daemon::metrics_text() const {
   }
   const group::Host& host = node_->host();
   const consensus::CoreConfig& core = node_->options().core;
+  add_client_memory_metrics(metrics, client_memory_);
   add_node_metrics(metrics, {.self = identity_.self,
                              .version = core.version,
                              .links = host.links(),

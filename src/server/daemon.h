@@ -78,6 +78,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   void begin_to_stop();
   void end_when_answered(std::uint64_t);
   void leave_loop(std::uint64_t) { loop_.stop(); }
+  void log_cut_off(std::string_view remote, std::size_t bytes);
   [[nodiscard]] std::string metrics_text() const;
   [[nodiscard]] std::string load_report() const;
 
@@ -91,6 +92,8 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   env_posix::EventLoop& loop_;
   env_posix::SystemEntropy entropy_;
   TraceCounts traces_;
+  ClientMemory client_memory_{options_.clients.max_memory_bytes,
+                              [this](std::string_view remote, std::size_t bytes) { log_cut_off(remote, bytes); }};
   storage::MemoryRecords memory_records_;
   std::unique_ptr<env::RecordStore> records_;
   std::unique_ptr<env_posix::TcpTransport> transport_;
@@ -103,6 +106,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   Status ended_;
   std::atomic<bool> stop_asked_{false};
   Instant stop_began_{};
+  Instant next_cut_off_line_{};
   Sequel sequel_ = Sequel::exit;
   bool was_ready_ = false;
   bool is_removed_ = false;

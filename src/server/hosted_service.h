@@ -13,6 +13,7 @@
 #include "node/node.h"
 #include "server/config/options.h"
 #include "server/data/node_home.h"
+#include "server/listen/client_memory.h"
 #include "server/logging/event_log.h"
 #include "server/metrics/load.h"
 #include "server/metrics/metrics.h"
@@ -30,6 +31,7 @@ struct ServiceContext {
   const ClientOptions& clients;
   NodeHome& home;
   EventLog& log;
+  ClientMemory& client_memory;
   std::function<std::string()> metrics;                    ///< the text of /metrics
   std::function<ui::Parts()> page_parts;                   ///< what all services add to the page
   std::function<service::OperatorCalls()> operator_calls;  ///< those of all services

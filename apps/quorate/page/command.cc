@@ -65,7 +65,7 @@ int serve_ui(const std::string& endpoints, const client::Security& security, con
                  .answer = [&answers](const ui::Question& question) { return answers.answer(question); }},
                 **loop, elsewhere);
   server::NoCalls no_calls;
-  server::ClientListener clients({}, no_calls, page, **loop, **loop, kMostConnections);
+  server::ClientListener clients({}, no_calls, page, **loop, **loop, kMostConnections, nullptr);
   env_posix::TcpTransport transport(**loop);
   if (const Status listening = transport.listen(address, clients); !listening) {
     return complain(kUi, "--listen " + address + ": " + listening.error().text);

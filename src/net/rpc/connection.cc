@@ -76,6 +76,10 @@ class SniffingConnection final : public Connection {
     return (http2_ != nullptr && http2_->wants_flush()) || (http1_ != nullptr && http1_->wants_flush());
   }
 
+  std::size_t held_bytes() const override {
+    return (http2_ != nullptr ? http2_->held_bytes() : 0) + (http1_ != nullptr ? http1_->held_bytes() : 0);
+  }
+
  private:
   /// Counts the reason for the end of the connection. Returns false, for check_timeouts() to return.
   [[nodiscard]] bool ended(std::string_view reason) {

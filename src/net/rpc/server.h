@@ -266,6 +266,8 @@ class Connection {
   virtual void shut_down() = 0;
   /// True if there is something to flush.
   [[nodiscard]] virtual bool wants_flush() const = 0;
+  /// The memory of its requests, and of the answers that the Output has not got yet. Takes constant time.
+  [[nodiscard]] virtual std::size_t held_bytes() const = 0;
 };
 
 }  // namespace quorate::rpc

@@ -62,7 +62,7 @@ void ServerCall::clear() {
   is_post_ = is_grpc_ = has_bad_timeout_ = has_message_ = is_dispatched_ = is_half_closed_ = false;
   is_paused_ = must_read_first_ = waits_for_place_ = waits_to_unpack_ = is_resumed_ = is_counted_ = false;
   held_ = {};
-  lent_bytes_ = kept_bytes_ = unpacked_bytes_ = 0;
+  lent_bytes_ = kept_bytes_ = passed_bytes_ = unpacked_bytes_ = 0;
   queue_.clear();
   queue_head_ = head_offset_ = queued_bytes_ = missing_bytes_ = 0;
   has_place_ = goes_first_ = false;

@@ -107,6 +107,8 @@ class ServerCall final : public Call {
   std::size_t lent_bytes_ = 0;    ///< the part of held_ that reduces only the stream's window
   /// The size of a long-lived call's request, or of a stream's large compressed messages.
   std::size_t kept_bytes_ = 0;
+  std::size_t passed_bytes_ =
+      0;  ///< the size of the only request, once the handler has it; unless it is in kept_bytes_
   std::size_t unpacked_bytes_ = 0;  ///< the unpacked size of a compressed request, if the call ends by itself
 
   // ---- response

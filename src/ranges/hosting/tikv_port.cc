@@ -28,7 +28,8 @@ TikvPort::TikvPort(const ServiceContext& context, const RangesSettings& settings
            {.name = context.member.name,
             .address = settings.key_space.address,
             .has_tls = settings.listen->is_secure()}),
-      clients_(tikv::port_limits(client_limits_of(context.clients)), api_, api_, loop_, loop_, kMaxTikvConnections),
+      clients_(tikv::port_limits(client_limits_of(context.clients)), api_, api_, loop_, loop_, kMaxTikvConnections,
+               &context.client_memory),
       transport_(std::make_unique<env_posix::TcpTransport>(loop_)) {}
 
 Status TikvPort::listen() {

@@ -76,6 +76,7 @@ struct ClientOptions {
   bool skips_long_sockets = false;  ///< a unix socket whose path is too long is left out, with a warning
   TlsOptions tls;
   std::uint32_t max_request_bytes = 1'572'864;
+  std::uint64_t max_memory_bytes = 1U << 30;
   std::uint32_t max_concurrent_streams = 65'536;
   std::chrono::nanoseconds keepalive_min_time = std::chrono::seconds(5);
   std::chrono::nanoseconds keepalive_interval = std::chrono::hours(2);  ///< 0: never

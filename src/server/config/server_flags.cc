@@ -52,6 +52,9 @@ Flags port_flags(ClientOptions& clients, PeerOptions& peers) {
       flag("listen-metrics-urls", "", "additional URLs for /metrics, /health, /livez, /readyz and nothing else",
            clients.metrics_urls),
       flag("max-request-bytes", "1572864", "largest write request", clients.max_request_bytes).at_least_one(),
+      flag("max-client-memory-bytes", "1073741824",
+           "limit for the requests and unread answers of all clients of this node", clients.max_memory_bytes)
+          .at_least_one(),
       flag("max-concurrent-streams", "65536", "most HTTP/2 streams of a client connection",
            clients.max_concurrent_streams),
       flag("grpc-keepalive-min-time", "5s", "shortest interval between a client's pings", clients.keepalive_min_time),

@@ -14,7 +14,7 @@ constexpr Duration kTimeoutCheckInterval = std::chrono::seconds(1);
 }  // namespace
 
 /// One client: receives the stream's events, and sends the output of the HTTP/2 session.
-class ClientConnection : public env::StreamEvents, public rpc::Output {
+class ClientConnection : public env::StreamEvents, public rpc::Output, private ClientMemory::Holder {
  public:
   ClientConnection(ClientListener& listener, std::unique_ptr<env::Stream> stream, std::string_view remote)
       : listener_(listener), remote_(remote), stream_(std::move(stream)) {
@@ -23,20 +23,25 @@ class ClientConnection : public env::StreamEvents, public rpc::Output {
     }
   }
 
-  ~ClientConnection() override { listener_.loop_.cancel(next_iteration_); }
+  ~ClientConnection() override {
+    listener_.loop_.cancel(next_iteration_);
+    gone_ = true;
+    count_memory();
+  }
   ClientConnection(const ClientConnection&) = delete;
   ClientConnection& operator=(const ClientConnection&) = delete;
 
   void on_opened() override {}
 
   void on_bytes(Buffer bytes) override {
-    if (session_ == nullptr || closing_) {
+    if (session_ == nullptr || closing_ || gone_) {
       return;
     }
     listener_.received_bytes_ += bytes.size();
     if (!session_->receive(std::move(bytes), listener_.clock_.now())) {
       closing_ = true;
     }
+    count_memory();
     listener_.needs_flush(*this);
   }
 
@@ -48,6 +53,7 @@ class ClientConnection : public env::StreamEvents, public rpc::Output {
 
   void on_closed(env::CloseReason /*reason*/, std::string_view /*detail*/) override {
     gone_ = true;
+    count_memory();
     listener_.needs_flush(*this);
   }
 
@@ -90,10 +96,14 @@ class ClientConnection : public env::StreamEvents, public rpc::Output {
       return false;
     }
     const bool healthy = session_->flush();
+    count_memory();
     return healthy && (!closing_ || stream_->unsent_bytes() > 0);
   }
 
-  bool check_timeouts(Instant now) { return session_ != nullptr && session_->check_timeouts(now); }
+  bool check_timeouts(Instant now) {
+    count_memory();
+    return session_ != nullptr && session_->check_timeouts(now);
+  }
   void shut_down() {
     if (session_ != nullptr) {
       session_->shut_down();
@@ -104,6 +114,20 @@ class ClientConnection : public env::StreamEvents, public rpc::Output {
   bool queued = false;  ///< true if it is in the listener's flush list
 
  private:
+  void count_memory() {
+    if (listener_.memory_ != nullptr) {
+      listener_.memory_->count(*this);
+    }
+  }
+  [[nodiscard]] std::size_t held_bytes() const override {
+    return gone_ || session_ == nullptr ? 0 : session_->held_bytes() + unsent_bytes();
+  }
+  void cut_off() override {
+    on_connection_ended("client_memory_limit");
+    gone_ = true;
+    listener_.needs_flush(*this);
+  }
+
   void on_next_iteration(std::uint64_t) {
     next_iteration_ = 0;
     listener_.needs_flush(*this);
@@ -120,14 +144,15 @@ class ClientConnection : public env::StreamEvents, public rpc::Output {
 };
 
 ClientListener::ClientListener(const rpc::ServerLimits& limits, rpc::Handler& handler, rpc::HttpHandler& http,
-                               env::Loop& loop, const env::Clock& clock, std::size_t max_connections)
+                               env::Loop& loop, const env::Clock& clock, std::size_t max_connections,
+                               ClientMemory* memory)
     : ClientListener([limits, &handler,
                       &http](rpc::Output& output) { return rpc::Connection::make(limits, handler, http, output); },
-                     loop, clock, max_connections) {}
+                     loop, clock, max_connections, memory) {}
 
 ClientListener::ClientListener(ConnectionMaker make, env::Loop& loop, const env::Clock& clock,
-                               std::size_t max_connections)
-    : make_(std::move(make)), loop_(loop), clock_(clock), max_connections_(max_connections) {
+                               std::size_t max_connections, ClientMemory* memory)
+    : make_(std::move(make)), loop_(loop), clock_(clock), max_connections_(max_connections), memory_(memory) {
   timer_ = loop_.arm(clock_.now() + kTimeoutCheckInterval, Callback<>::to<&ClientListener::check_timeouts>(this));
 }
 

@@ -6,6 +6,7 @@
 //   2. At most `max_connections` at a time. Further ones are closed at once, so that file descriptors remain for peers
 //      and files.
 //   3. A connection is destroyed only at the end of a loop iteration, never inside its own calls.
+//   4. The memory of a connection is counted after each read, after each flush, and once a second.
 // Owned by the node, on the loop.
 
 #include <cstdint>
@@ -20,6 +21,7 @@
 #include "env/transport.h"
 #include "net/rpc/server.h"
 #include "node/health/report.h"
+#include "server/listen/client_memory.h"
 
 namespace quorate::server {
 
@@ -30,10 +32,12 @@ using ConnectionMaker = std::function<std::unique_ptr<rpc::Connection>(rpc::Outp
 
 class ClientListener : public env::AcceptEvents {
  public:
-  ClientListener(ConnectionMaker make, env::Loop& loop, const env::Clock& clock, std::size_t max_connections);
+  /// `memory` is null only in programs that are not a node.
+  ClientListener(ConnectionMaker make, env::Loop& loop, const env::Clock& clock, std::size_t max_connections,
+                 ClientMemory* memory);
   /// A listener for gRPC and HTTP.
   ClientListener(const rpc::ServerLimits& limits, rpc::Handler& handler, rpc::HttpHandler& http, env::Loop& loop,
-                 const env::Clock& clock, std::size_t max_connections);
+                 const env::Clock& clock, std::size_t max_connections, ClientMemory* memory);
   ~ClientListener() override;
   ClientListener(const ClientListener&) = delete;
   ClientListener& operator=(const ClientListener&) = delete;
@@ -69,6 +73,7 @@ class ClientListener : public env::AcceptEvents {
   env::Loop& loop_;
   const env::Clock& clock_;
   std::size_t max_connections_;
+  ClientMemory* const memory_;
   std::vector<std::unique_ptr<ClientConnection>> connections_;
   std::vector<ClientConnection*> flush_;  ///< connections that have output in this loop iteration
   bool flush_deferred_ = false;

@@ -51,6 +51,7 @@ class StepConnection final : public rpc::Connection {
   bool check_timeouts(Instant) override { return true; }
   void shut_down() override {}
   bool wants_flush() const override { return false; }
+  std::size_t held_bytes() const override { return 0; }
 
  private:
   rpc::Output& output_;
@@ -90,7 +91,7 @@ class ClientListenerTest : public ::testing::Test {
   rpc::testing::TestHttp http;
   StepLoop loop;
   rpc::testing::TestClient client;
-  ClientListener listener{{}, handler, http, loop, loop, 1};
+  ClientListener listener{{}, handler, http, loop, loop, 1, nullptr};
 };
 
 TEST_F(ClientListenerTest, CountsAnOrderlyStopOnce) {
@@ -106,7 +107,7 @@ TEST_F(ClientListenerTest, CountsAnOrderlyStopOnce) {
 TEST_F(ClientListenerTest, FlushesAConnectionAgainInTheNextIteration) {
   int flushes = 0;
   ClientListener steps([&](rpc::Output& output) { return std::make_unique<StepConnection>(output, flushes); }, loop,
-                       loop, 1);
+                       loop, 1, nullptr);
   steps.on_accepted(std::make_unique<ClientStream>(client), "client");
   loop.end_iteration();
   EXPECT_EQ(flushes, 1);

@@ -21,13 +21,14 @@ ClientPort::ClientPort(const ServiceContext& context, rpc::Handler& handler, rpc
       data_dir_(context.member.data_dir),
       loop_(*context.home.loop),
       log_(context.log),
+      memory_(context.client_memory),
       browsers_(options_, http, log_),
       clients_(
           [this, &handler, limits = client_limits_of(options_), own = std::move(own_protocol)](rpc::Output& output) {
             std::unique_ptr<rpc::Connection> connection = own ? own(output) : nullptr;
             return connection ? std::move(connection) : rpc::Connection::make(limits, handler, browsers_, output);
           },
-          loop_, loop_, kMaxClientConnections),
+          loop_, loop_, kMaxClientConnections, &memory_),
       transport_(std::make_unique<env_posix::TcpTransport>(loop_)) {}
 
 ClientPort::~ClientPort() = default;
@@ -43,8 +44,8 @@ Status ClientPort::listen_at_client_urls(rpc::HttpHandler& pages) {
 }
 
 Status ClientPort::listen_for_pages(const std::vector<Url>& urls, rpc::HttpHandler& pages) {
-  readers_ =
-      std::make_unique<ClientListener>(client_limits_of(options_), no_calls_, pages, loop_, loop_, kMaxPageReaders);
+  readers_ = std::make_unique<ClientListener>(client_limits_of(options_), no_calls_, pages, loop_, loop_,
+                                              kMaxPageReaders, &memory_);
   return listen(urls, *readers_);
 }
 

@@ -80,6 +80,16 @@ void add_node_metrics(Metrics& metrics, const NodeFigures& figures) {
   metrics.add_process();
 }
 
+void add_client_memory_metrics(Metrics& metrics, const ClientMemory& memory) {
+  metrics.gauge("quorate_client_memory_bytes", "Requests and unread answers of all client connections.",
+                static_cast<double>(memory.bytes()));
+  metrics.gauge("quorate_client_memory_limit_bytes", "The limit for quorate_client_memory_bytes.",
+                static_cast<double>(memory.limit_bytes()));
+  metrics.counter("quorate_client_memory_cut_offs_total",
+                  "Client connections that were closed because of --max-client-memory-bytes.",
+                  static_cast<double>(memory.cut_off_count()));
+}
+
 void add_client_metrics(Metrics& metrics, const ClientListener& clients) {
   metrics.counter("etcd_network_client_grpc_received_bytes_total",
                   "The total number of bytes received from grpc clients.",

@@ -49,6 +49,10 @@ class Connection final : public rpc::Connection, private service::ZnodeClient {
   /// The protocol has no shutdown message. The connection closes after the submitted requests are answered.
   void shut_down() override;
   [[nodiscard]] bool wants_flush() const override { return unwritten_bytes_ > 0; }
+  [[nodiscard]] std::size_t held_bytes() const override {
+    return input_.held_bytes() + in_flight_bytes_ + (throttled_ != nullptr ? throttled_->body.size() : 0) +
+           unwritten_bytes_ + long_answers_.waiting_bytes();
+  }
   /// Like shut_down(), but the server keeps running.
   void leave();
 

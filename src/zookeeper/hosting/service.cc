@@ -101,7 +101,8 @@ struct ZookeeperService::FrontEnd {
       : facts(context, settings, group, tree, recovery),
         loop(*context.home.loop),
         protocol(tree, facts, loop, std::move(config)),
-        clients([this](rpc::Output& output) { return protocol.accept(output); }, loop, loop, settings.max_connections),
+        clients([this](rpc::Output& output) { return protocol.accept(output); }, loop, loop, settings.max_connections,
+                &context.client_memory),
         transport(std::make_unique<env_posix::TcpTransport>(loop)) {}
 
   const ZookeeperFacts facts;

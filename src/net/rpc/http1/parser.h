@@ -42,6 +42,7 @@ class Http1Parser {
   [[nodiscard]] bool take_expects_continue();
   /// True if no part of a request has arrived.
   [[nodiscard]] bool is_idle() const { return head_.empty() && !has_head_; }
+  [[nodiscard]] std::size_t held_bytes() const { return head_.size() + request_.body.size(); }
   void reset();
 
  private:

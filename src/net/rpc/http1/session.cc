@@ -130,6 +130,7 @@ void Http1Session::read_requests(std::string_view input) {
     keeps_alive_ = parser_.keeps_alive();
     has_chunks_ = !parser_.is_http_1_0();
     is_head_request_ = request.method == "HEAD";
+    passed_bytes_ = request.body.size();
     parser_.reset();
     responder_ = std::make_shared<Responder>(*this);
     const std::shared_ptr<Responder> responder = responder_;
@@ -154,6 +155,7 @@ void Http1Session::keep_for_later(std::string_view bytes) {
 
 void Http1Session::end_response() {
   responder_ = nullptr;
+  passed_bytes_ = 0;
   is_congested_ = false;
   is_closing_ = is_closing_ || !keeps_alive_ || is_draining_;
   if (!is_calling_) {
@@ -223,6 +225,11 @@ std::size_t Http1Session::unsent_bytes() {
   const std::size_t unsent = out_.size() + output_.unsent_bytes();
   is_congested_ = is_congested_ || unsent > kResumeBelowBytes;
   return unsent;
+}
+
+std::size_t Http1Session::held_bytes() const {
+  return parser_.held_bytes() + passed_bytes_ + waiting_.size() + out_.size() +
+         (socket_ != nullptr ? socket_->held_bytes() : 0);
 }
 
 void Http1Session::resume_producer() {

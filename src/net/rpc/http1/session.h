@@ -33,6 +33,7 @@ class Http1Session {
   [[nodiscard]] bool check_timeouts(Instant now);
   void shut_down();
   [[nodiscard]] bool wants_flush() const { return !out_.empty(); }
+  [[nodiscard]] std::size_t held_bytes() const;
 
  private:
   class Responder;
@@ -55,6 +56,7 @@ class Http1Session {
   Output& output_;
   Http1Parser parser_;
   std::shared_ptr<Responder> responder_;  ///< answers the request that the handler has
+  std::size_t passed_bytes_ = 0;          ///< the size of that request's body
   std::string waiting_;                   ///< bytes after that request
   std::shared_ptr<WebSocket> socket_;     ///< set after an upgrade
   std::string out_;

@@ -137,6 +137,7 @@ void Http2Session::deliver_held() {
       continue;  // the call was paused again
     }
     call.waits_since_ = now_;
+    request_bytes_ -= call.held_.size();
     take_data(call, std::exchange(call.held_, {}));
     if (call.is_half_closed_ && !call.holds_messages()) {
       request_ended(call);

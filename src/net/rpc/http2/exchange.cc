@@ -71,6 +71,8 @@ void Http2Session::exchange_ended(ServerCall& call) {
 void Http2Session::pass_request(ServerCall& call) {
   const std::shared_ptr<Http2Exchange> exchange = call.http_;
   held_bytes_ -= exchange->request.body.size();
+  call.passed_bytes_ = exchange->request.body.size();
+  request_bytes_ += call.passed_bytes_;
   http_.on_request(std::exchange(exchange->request, {}), exchange);
 }
 

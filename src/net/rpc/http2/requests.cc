@@ -101,6 +101,7 @@ void Http2Session::take_data(ServerCall& call, ByteView bytes) {
   }
   const ByteView left = take_messages(call, bytes);
   call.held_.append(left);
+  request_bytes_ += left.size();
   consume(call, size - left.size());
   if (call.waits_for_place_) {
     lend_window(call);
@@ -123,6 +124,9 @@ ByteView Http2Session::take_messages(ServerCall& call, ByteView bytes) {
     if (is_complete && call.method_->may_last) {
       call.kept_bytes_ += message.size();
       held_bytes_ += message.size();
+    } else if (is_complete && !call.method_->client_streams) {
+      call.passed_bytes_ = message.size();
+      request_bytes_ += message.size();
     }
     if (!is_complete && event != MessageReader::Event::needs_more) {
       refuse_message(call, event);

@@ -146,6 +146,11 @@ bool Http2Session::wants_flush() const {
   return !is_broken_ && (nghttp2_session_want_write(session_) != 0 || can_continue());
 }
 
+std::size_t Http2Session::held_bytes() const {
+  constexpr std::size_t kCallBytes = 1024;  // a ServerCall and nghttp2's stream
+  return queued_total_ + held_bytes_ + request_bytes_ + header_bytes_ + calls_.size() * kCallBytes;
+}
+
 void Http2Session::request_flush() {
   if (!is_calling_ && !is_broken_) {
     output_.request_flush();
@@ -213,6 +218,7 @@ void Http2Session::remove_call(ServerCall& call) {
     nghttp2_session_consume_connection(session_, call.held_.size() - call.lent_bytes_);
   }
   lent_bytes_ -= call.lent_bytes_;
+  request_bytes_ -= call.held_.size() + call.passed_bytes_;
   queued_total_ -= call.queued_bytes_;
   held_bytes_ -= call.reader_.held_bytes() + call.kept_bytes_;
   header_bytes_ -= call.header_bytes_;

@@ -44,6 +44,7 @@ class Http2Session {
   [[nodiscard]] bool check_timeouts(Instant now);
   void shut_down();
   [[nodiscard]] bool wants_flush() const;
+  [[nodiscard]] std::size_t held_bytes() const;
   [[nodiscard]] std::string_view peer_common_name() const { return output_.peer_common_name(); }
 
  private:
@@ -161,6 +162,7 @@ class Http2Session {
   std::size_t queued_total_ = 0;    ///< bytes of answers that wait in the calls
   std::size_t held_bytes_ = 0;      ///< bytes of incomplete messages and of ServerCall::kept_bytes_, of all calls
   std::size_t lent_bytes_ = 0;      ///< ServerCall::lent_bytes_ of all calls
+  std::size_t request_bytes_ = 0;   ///< ServerCall::held_ and ServerCall::passed_bytes_ of all calls
   std::size_t header_bytes_ = 0;    ///< ServerCall::header_bytes_ of all calls
   std::size_t served_calls_ = 0;    ///< running calls, without the long-lived ones
   std::size_t unpacked_bytes_ = 0;  ///< ServerCall::unpacked_bytes_ of all calls

@@ -29,6 +29,7 @@ class FrameReader {
 
   /// True if no part of an incomplete message or frame has arrived.
   [[nodiscard]] bool at_boundary() const { return head_.empty() && !is_in_message_; }
+  [[nodiscard]] std::size_t held_bytes() const { return message_.size(); }
 
  private:
   [[nodiscard]] bool has_head() const;

@@ -68,6 +68,9 @@ class WebSocket final : public HttpResponder, private HttpProducer {
   [[nodiscard]] bool check_timeouts(Instant now);
   /// The server stops. If the handler has got a message, it ends the answer itself.
   void shut_down();
+  [[nodiscard]] std::size_t held_bytes() const {
+    return input_.size() + reader_.held_bytes() + (message_ ? message_->size() : 0);
+  }
 
  private:
   enum class Closure : std::uint16_t {

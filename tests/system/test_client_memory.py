@@ -1,0 +1,132 @@
+"""One limit for the requests and unread answers of all clients of a node. The largest holder is cut off."""
+
+import base64
+import contextlib
+import socket
+import struct
+
+import pytest
+
+from etcd_client import Client, pb
+from processes import free_ports, wait_for
+from ranges import RangeCluster, RangeNode
+from zookeeper_wire import OPEN_ACL, Link, acl, data, text
+
+FOR_EVERY_PROTOCOL = False
+
+LIMIT = 4 << 20
+PART = 900_000
+HOLDERS = 6  # each is within the limits of a connection; together they are above LIMIT
+
+
+class NodeWithTree(RangeNode):
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.tree_port = free_ports(1)[0]
+
+    def arguments(self):
+        return [*super().arguments(), f"--zookeeper-listen=127.0.0.1:{self.tree_port}"]
+
+
+@pytest.fixture(scope="module")
+def node(tmp_path_factory):
+    with RangeCluster(tmp_path_factory.mktemp("memory") / "cluster", 1, [f"--max-client-memory-bytes={LIMIT}"],
+                      node_type=NodeWithTree) as cluster:
+        yield cluster.start().nodes[0]
+
+
+def sent(port, content):
+    link = socket.create_connection(("127.0.0.1", port))
+    with contextlib.suppress(ConnectionError):
+        link.sendall(content)
+    return link
+
+
+def frame(kind, flags, stream, content=b""):
+    return len(content).to_bytes(3, "big") + struct.pack(">BBI", kind, flags, stream) + content
+
+
+def grpc_call(path, content, ends):
+    """A call from a client whose window is 0, so that it takes no answer."""
+    fields = [(":method", "POST"), (":scheme", "http"), (":path", path), (":authority", "a"), ("content-type", "application/grpc")]
+    head = b"".join(b"\0%c%s%c%s" % (len(name), name.encode(), len(value), value.encode()) for name, value in fields)
+    body = b"".join(frame(0, 0, 1, content[at:at + 16384]) for at in range(0, len(content), 16384))
+    return (b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, struct.pack(">HI", 4, 0)) + frame(1, 4, 1, head) + body +
+            frame(0, 1, 1) * ends)
+
+
+def incomplete_grpc(node):
+    return sent(node.client_port, grpc_call("/etcdserverpb.KV/Put", struct.pack(">BI", 0, PART + 1) + bytes(PART), False))
+
+
+def incomplete_tikv(node):
+    return sent(node.tikv_port, grpc_call("/tikvpb.Tikv/RawPut", struct.pack(">BI", 0, PART + 1) + bytes(PART), False))
+
+
+def unread_grpc(node):
+    request = pb.RangeRequest(key=b"large").SerializeToString()
+    return sent(node.client_port, grpc_call("/etcdserverpb.KV/Range", struct.pack(">BI", 0, len(request)) + request, True))
+
+
+def incomplete_http(node):
+    return sent(node.client_port, b"POST /v3/kv/put HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: %d\r\n\r\n" % (PART + 1) + bytes(PART))
+
+
+def incomplete_websocket(node):
+    return sent(node.client_port, b"GET /v3/watch HTTP/1.1\r\nHost: 127.0.0.1\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+                b"Sec-WebSocket-Version: 13\r\nSec-WebSocket-Key: " + base64.b64encode(bytes(16)) + b"\r\n\r\n" +
+                b"\x81\xff" + struct.pack(">QI", PART + 1, 0) + bytes(PART))
+
+
+def incomplete_zookeeper(node):
+    link = Link(node.tree_port).socket
+    with contextlib.suppress(ConnectionError):
+        link.sendall(struct.pack(">i", PART + 1) + bytes(PART))
+    return link
+
+
+KINDS = [incomplete_grpc, incomplete_tikv, unread_grpc, incomplete_http, incomplete_websocket, incomplete_zookeeper]
+
+
+def cut_offs(node):
+    return node.metric("quorate_client_memory_cut_offs_total")
+
+
+def await_release(node, links):
+    for link in links:
+        link.close()
+    wait_for(lambda: node.metric("quorate_client_memory_bytes") < PART / 10, 30, "the release of the memory")
+
+
+def test_all_ports_share_the_limit_and_a_small_client_stays(node):
+    small = Link(node.tree_port, 40_000)
+    Client(node.endpoint).put(b"large", bytes(PART))
+    for kinds in [KINDS, *([kind] * HOLDERS for kind in KINDS)]:
+        before = cut_offs(node)
+        links = [kind(node) for kind in kinds]
+        wait_for(lambda: cut_offs(node) > before, 30, f"a cut-off with {kinds}")
+        assert node.metric("quorate_client_memory_bytes") <= LIMIT
+        assert small.ask(3, text("/") + b"\0", "")[2] == 0
+        await_release(node, links)
+    assert "--max-client-memory-bytes" in node.log()
+    assert node.metric('quorate_client_connections_ended_total{reason="client_memory_limit"}') > 0
+
+
+def test_a_client_of_zookeeper_that_reads_nothing_is_cut_off(node):
+    Link(node.tree_port).ask(1, text("/large") + data(bytes(PART)) + acl(OPEN_ACL) + bytes(4), "b")
+    before = cut_offs(node)
+    links = [Link(node.tree_port, 40_000).socket for _ in range(2 * HOLDERS)]
+    for link in links:
+        link.sendall(data(struct.pack(">ii", 1, 4) + text("/large") + b"\0") * 30)
+    wait_for(lambda: cut_offs(node) > before, 30, "a cut-off")
+    await_release(node, links)
+
+
+def test_answered_requests_hold_nothing(node):
+    before = cut_offs(node)
+    client = Client(node.endpoint)
+    for _ in range(2 * HOLDERS):
+        client.put(b"large", bytes(PART))
+        assert len(client.range(b"large").kvs[0].value) == PART
+    await_release(node, [])
+    assert cut_offs(node) == before
