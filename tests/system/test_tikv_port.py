@@ -1,6 +1,8 @@
 """The flags of the ports for TiKV's clients, and clients that do not behave. tests/compat has the real clients."""
 
+import pathlib
 import random
+import re
 import subprocess
 import time
 
@@ -88,6 +90,23 @@ def test_a_client_that_reads_nothing_takes_limited_memory(tmp_path, is_on_disk):
             assert len(call(node, "RawGet", get)) > 2 << 20
             unread.cancel()
         assert node.stop() == 0
+
+
+def test_overlapping_range_deletions_take_little_memory(tmp_path):
+    """RocksDB needs quadratic memory and time for overlapping tombstones."""
+    count = 4000
+    with RangeCluster(tmp_path / "cluster", 1) as cluster:
+        node = cluster.start().nodes[0]
+        context = context_of(cluster.ranges()[0])
+        commands = [field(15, context + field(2, b"z") + field(3, b"x"))]  # after a put, each deletion becomes a tombstone
+        commands += [field(20, context + field(2, b"%05d" % number) + field(3, b"%05d" % (count + number))) for number in range(count)]
+        before = node.resident_bytes()
+        with grpc.insecure_channel(node.tikv_address) as channel:
+            list(channel.stream_stream("/tikvpb.Tikv/BatchCommands")(
+                iter([b"".join(field(1, command) + field(2, number) for number, command in enumerate(commands))]), timeout=120))
+        wait_for(lambda: call(node, "RawGet", context + field(2, b"z")) and any(node.data_dir.glob("engine/*.sst")), 120, "a flush")
+        peak = re.search(r"VmHWM:\s*(\d+)", pathlib.Path(f"/proc/{node.process.pid}/status").read_text())
+        assert int(peak[1]) * 1024 - before < 60 << 20
 
 
 def test_a_range_without_a_majority_says_so_and_comes_back(tmp_path):

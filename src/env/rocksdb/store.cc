@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "env/merge_erasures.h"
 #include "env/posix/worker_thread.h"
 #include "env/rocksdb/background_limits.h"
 #include "env/rocksdb/options.h"
@@ -451,6 +452,7 @@ Result<env::RecordPage> RocksDbStore::read_records(std::span<const Buffer> keys)
 
 Status RocksDbStore::write(env::RecordBatch batch) {
   using Kind = env::RecordBatch::Op::Kind;
+  batch = env::merge_erasures(std::move(batch));
   rocksdb::WriteBatch& out = write_batch_;
   out.Clear();
   for (const env::RecordBatch::Op& op : batch.ops) {

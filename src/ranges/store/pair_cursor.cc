@@ -69,8 +69,8 @@ void PairCursor::jump_to(const env::Selection::Interval& interval) {
   at_.is_settled = false;
   at_.change = place_of(interval.from);
   changes_end_ = place_of(interval.to.empty() ? interval.from + '\0' : interval.to);
-  has_stored_ = std::ranges::any_of(
-      selected_, [&](const auto& one) { return one.from <= interval.from && interval.from < one.to; });
+  const auto around = std::ranges::upper_bound(selected_, interval.from, {}, &env::Selection::Interval::to);
+  has_stored_ = around != selected_.end() && around->from <= interval.from;
   if (has_stored_) {
     stored_->jump_to(interval);
   }

@@ -17,6 +17,7 @@ void RangeRecords::reset(const state::RecordSpace& space) {
   space_ = space.first();
   key_space_ = kind_of(range_of(space.group));
   last_changes_.clear();
+  erased_.clear();
   erased_ranges_ = {};
   unwritten_ = {};
   collected_ = indexed_ = 0;
@@ -61,6 +62,7 @@ void RangeRecords::put_descriptor(const RangeState& state) {
 
 std::size_t RangeRecords::collect(std::uint64_t mark, env::RecordBatch& batch) {
   std::size_t bytes = 0;
+  const std::size_t erased_before = erased_ranges_.size();
   for (; collected_ < mark; ++collected_, unwritten_.pop_front()) {
     Op& op = unwritten_.front();
     if (collected_ < indexed_ && op.kind == Op::Kind::erase_range) {
@@ -73,6 +75,12 @@ std::size_t RangeRecords::collect(std::uint64_t mark, env::RecordBatch& batch) {
     }
     bytes += op.key.size() + op.value.size();
     batch.ops.push_back(std::move(op));
+  }
+  if (erased_ranges_.size() != erased_before) {
+    erased_.clear();
+    for (const std::uint64_t number : erased_ranges_) {
+      erased_.add(change(number).key.view(), change(number).value.view());
+    }
   }
   if (unwritten_.empty()) {  // an idle range keeps no memory
     unwritten_ = {};
@@ -90,6 +98,7 @@ void RangeRecords::update_index() const {
     if (op.kind == Op::Kind::erase_range) {
       last_changes_.erase(at, last_changes_.lower_bound(op.value.view()));
       erased_ranges_.push_back(indexed_);
+      erased_.add(op.key.view(), op.value.view());
       continue;
     }
     if (at != last_changes_.end() && at->first == op.key.view()) {
@@ -104,12 +113,7 @@ const RangeRecords::Op* RangeRecords::last_change(ByteView record_key) const {
   if (const auto last = last_changes_.find(record_key); last != last_changes_.end()) {
     return &change(last->second);
   }
-  for (const std::uint64_t number : erased_ranges_) {
-    if (const Op& op = change(number); op.key.view() <= record_key && record_key < op.value.view()) {
-      return &op;
-    }
-  }
-  return nullptr;
+  return erased_.contains(record_key) ? &change(erased_ranges_.front()) : nullptr;
 }
 
 env::Lookup RangeRecords::get(ByteView key, Callback<> ready) const {
@@ -144,21 +148,14 @@ std::unique_ptr<env::RecordCursor> RangeRecords::select(std::span<const Buffer> 
 }
 
 std::vector<env::Selection::Interval> RangeRecords::without_erased(env::Selection::Interval whole) const {
-  std::vector<std::pair<ByteView, ByteView>> erased;
-  for (const std::uint64_t number : erased_ranges_) {
-    if (change(number).key.view() < whole.to && !QUORATE_INJECTED_BUG(scan_ignores_erased_range)) {
-      erased.emplace_back(change(number).key.view(), change(number).value.view());
-    }
-  }
-  std::ranges::sort(erased);
   std::vector<env::Selection::Interval> parts;
-  for (const auto& [from, to] : erased) {
+  auto at = QUORATE_INJECTED_BUG(scan_ignores_erased_range) ? erased_.end() : erased_.first_ending_after(whole.from);
+  for (; at != erased_.end() && at->first < whole.to; ++at) {
+    const auto& [from, to] = *at;
     if (whole.from < from) {
       parts.push_back({whole.from, std::string(from)});
     }
-    if (whole.from < to) {
-      whole.from = to;
-    }
+    whole.from = to;
   }
   if (whole.from < whole.to) {
     parts.push_back(std::move(whole));

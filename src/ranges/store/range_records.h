@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/fifo.h"
+#include "env/interval_set.h"
 #include "env/record_store.h"
 #include "ranges/store/pair_cursor.h"
 #include "ranges/store/record_format.h"
@@ -62,7 +63,7 @@ class RangeRecords {
   }
   [[nodiscard]] records::Kind kind_for(ByteView key) const;
   void update_index() const;
-  /// The last change that covers the record; null if the store has the record's state.
+  /// The last change of the record, or any erasure if it is erased; null if the store has the record's state.
   [[nodiscard]] const Op* last_change(ByteView record_key) const;
   /// The parts of `whole` that no unwritten erase_range() covers, ascending.
   [[nodiscard]] std::vector<env::Selection::Interval> without_erased(env::Selection::Interval whole) const;
@@ -77,6 +78,7 @@ class RangeRecords {
   /// For each record its last put or erasure, unless a later erase_range() covers it. The key is that change's.
   mutable std::map<ByteView, std::uint64_t> last_changes_;
   mutable Fifo<std::uint64_t> erased_ranges_;
+  mutable env::IntervalSet erased_;  ///< their union; it points into these changes
 };
 
 }  // namespace quorate::ranges
