@@ -419,7 +419,7 @@ void ClientConnection::close() {
 
 void ClientConnection::leave() {
   client_ = nullptr;
-  node_.watches.remove_all(number_);
+  node_.watch_removal.begin(number_);
   for (const Ticket ticket : {connecting_, renewal_}) {
     if (ticket != 0) {
       node_.tree.engine().abandon(ticket);

@@ -8,6 +8,7 @@
 #include "zookeeper/service/reconfiguration.h"
 #include "zookeeper/service/renewal_timer.h"
 #include "zookeeper/service/replicated_tree.h"
+#include "zookeeper/service/watch_removal.h"
 #include "zookeeper/service/watch_table.h"
 
 namespace quorate::service {
@@ -19,6 +20,7 @@ struct ConnectionParts {
   ReadGate& reads;
   RenewalTimer& renewals;
   WatchTable& watches;
+  WatchRemoval& watch_removal;
   ConfigNode& config_node;
   Reconfiguration& reconfiguration;
 };

@@ -56,8 +56,9 @@ ZnodeListSlice list_watches(const WatchTable& watches, const ConnectionTable& ta
   }
   return next_slice(place, place.table_size, [&](std::size_t bucket, std::vector<ZnodePathReport>& entries) {
     watches.for_each_in(bucket, [&](WatchTable::Watcher watcher, const std::string& path, WatchKinds kinds) {
-      if (kinds != std::to_underlying(WatchKind::children)) {
-        entries.push_back({table.find(watcher)->session(), path});
+      const ClientConnection* const connection = table.find(watcher);  // null: see WatchRemoval
+      if (connection != nullptr && kinds != std::to_underlying(WatchKind::children)) {
+        entries.push_back({connection->session(), path});
       }
     });
   });

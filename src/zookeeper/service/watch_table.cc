@@ -88,16 +88,15 @@ void WatchTable::forget(Watcher watcher, const std::string& path) {
   }
 }
 
-void WatchTable::remove_all(Watcher watcher) {
+bool WatchTable::remove_some(Watcher watcher, std::size_t most) {
   constexpr WatchKinds kAll = 0xFF;
-  const auto own = by_watcher_.find(watcher);
-  if (own == by_watcher_.end()) {
-    return;
+  for (auto own = by_watcher_.find(watcher); own != by_watcher_.end(); own = by_watcher_.find(watcher), --most) {
+    if (most == 0) {
+      return false;
+    }
+    remove(watcher, **own->second.paths.begin(), kAll);
   }
-  const std::vector<const std::string*> paths(own->second.paths.begin(), own->second.paths.end());
-  for (const std::string* path : paths) {
-    remove(watcher, *path, kAll);
-  }
+  return true;
 }
 
 void WatchTable::take(ByteView path, WatchKinds kinds, std::vector<Watcher>& watchers) {

@@ -51,7 +51,8 @@ class WatchTable {
   void add(Watcher watcher, ByteView path, WatchKind kind);
   /// Returns the `kinds` that the watcher had at this path.
   WatchKinds remove(Watcher watcher, ByteView path, WatchKinds kinds);
-  void remove_all(Watcher watcher);
+  /// Removes the watches of one connection at up to `most` paths. True if it has none left.
+  [[nodiscard]] bool remove_some(Watcher watcher, std::size_t most);
   [[nodiscard]] WatchKinds find(Watcher watcher, ByteView path) const;
   /// The memory that the watches of one connection need.
   [[nodiscard]] std::size_t bytes_of(Watcher watcher) const;

@@ -100,7 +100,9 @@ class ZnodeServiceImpl final : public ZnodeService, private znode::StoreObserver
                           Callback<>::to<&ConnectionTable::welcome_waiting>(&table_)};
   Reconfiguration reconfiguration_;
   NextVersionMark mark_{tree_.parts(), tree_.engine(), std::to_underlying(znode::CommandKind::next_version_mark)};
-  const ConnectionParts shared_{tree_, table_, writes_, reads_, renewals_, watches_, config_node_, reconfiguration_};
+  WatchRemoval watch_removal_{watches_, tree_.parts().clock, tree_.parts().loop};
+  const ConnectionParts shared_{tree_,    table_,         writes_,      reads_,          renewals_,
+                                watches_, watch_removal_, config_node_, reconfiguration_};
   std::vector<WatchTable::Event> fired_;  ///< a member so that its memory is reused
   WatcherCounts watchers_;
 };

@@ -1,0 +1,55 @@
+#pragma once
+// Removes the watches of connections that have ended. One connection may have millions, so this takes slices.
+//
+// Invariant: a watch that waits for its removal has no connection, so its events go nowhere.
+// Owned by the service, on the loop.
+
+#include <cstdint>
+#include <vector>
+
+#include "env/clock.h"
+#include "env/loop.h"
+#include "zookeeper/service/watch_table.h"
+
+namespace quorate::service {
+
+class WatchRemoval {
+ public:
+  static constexpr std::size_t kSliceWatches = 4096;
+
+  WatchRemoval(WatchTable& watches, const env::Clock& clock, env::Loop& loop)
+      : watches_(watches), clock_(clock), loop_(loop) {}
+  ~WatchRemoval() { loop_.cancel(timer_); }
+  WatchRemoval(const WatchRemoval&) = delete;
+  WatchRemoval& operator=(const WatchRemoval&) = delete;
+
+  /// Removes the first slice at once.
+  void begin(WatchTable::Watcher watcher) {
+    if (!watches_.remove_some(watcher, kSliceWatches)) {
+      ended_.push_back(watcher);
+      arm();
+    }
+  }
+
+ private:
+  void arm() {
+    if (timer_ == 0 && !ended_.empty()) {
+      timer_ = loop_.arm(clock_.now(), Callback<>::to<&WatchRemoval::step>(this));
+    }
+  }
+  void step(std::uint64_t) {
+    timer_ = 0;
+    if (watches_.remove_some(ended_.back(), kSliceWatches)) {
+      ended_.pop_back();
+    }
+    arm();
+  }
+
+  WatchTable& watches_;
+  const env::Clock& clock_;
+  env::Loop& loop_;
+  std::vector<WatchTable::Watcher> ended_;
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace quorate::service
