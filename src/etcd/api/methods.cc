@@ -52,7 +52,7 @@ void watch(Request& request) { WatchStream::open(request.api.services->watches, 
 void lease_keep_alive(Request& request) { KeepAliveStream::open(request.api.services->keep_alives, request); }
 
 void lease_time_to_live(Request& request) {
-  request.ask(reply_with_body, [](Request& kept, service::AnswerTo answer_to) {
+  request.ask(reply_large, [](Request& kept, service::AnswerTo answer_to) {
     return kept.group.authorizer->lease_time_to_live(kept.message, kept.client, answer_to);
   });
 }
@@ -64,7 +64,7 @@ constexpr Method kMethods[] = {
      {.on_learner = if_serializable, .timing = Timing::range}},
     {"/etcdserverpb.KV/RangeStream", Rights::service, range_stream, {.kind = server_stream}},
     {"/etcdserverpb.KV/Put", Rights::service, forward<&KvService::put>},
-    {"/etcdserverpb.KV/DeleteRange", Rights::service, forward<&KvService::delete_range>},
+    {"/etcdserverpb.KV/DeleteRange", Rights::service, forward<&KvService::delete_range, reply_large>},
     {"/etcdserverpb.KV/Txn", Rights::service, forward<&KvService::txn, reply_large>, {.timing = Timing::txn}},
     {"/etcdserverpb.KV/Compact", Rights::newest, forward<&KvService::compact>},
     {"/etcdserverpb.Watch/Watch", Rights::watch, watch, {.kind = bidi_stream}},

@@ -134,9 +134,25 @@ void Authorizer::on_newest(Ticket number, const Answer& round) {
 
 Ticket Authorizer::lease_time_to_live(Buffer request, const Client& client, AnswerTo to) {
   const Ticket number = add({.client = client, .to = to});
-  calls_.at(number).ticket =
-      service_.lease_time_to_live(std::move(request), client, AnswerTo::to<&Authorizer::on_lease>(this, number));
+  AnswerTo then = AnswerTo::to<&Authorizer::on_lease>(this, number);
+  // Very many keys would hold the leader's loop, and would not fit into a message between members.
+  if (const std::optional<LeaseQuestion> question = read_lease_question(request.view());
+      question && question->keys && service_.store().is_large_lease(question->id)) {
+    request = encode_lease_question({.id = question->id});
+    then = AnswerTo::to<&Authorizer::on_large_lease>(this, number);
+  }
+  calls_.at(number).ticket = service_.lease_time_to_live(std::move(request), client, then);
   return number;
+}
+
+/// This member adds the keys, and checks the rights on the state that it reads them from.
+void Authorizer::on_large_lease(Ticket number, const Answer& times) {
+  if (times.outcome != Outcome::ok) {
+    finish(number, times);
+    return;
+  }
+  Call& call = calls_.at(number);
+  call.ticket = service_.lease_keys(times.body, call.client, AnswerTo::to<&Authorizer::finish>(this, number));
 }
 
 /// After a read round, this member's state is at least as new as the state that gave the answer.

@@ -73,6 +73,7 @@ class Authorizer {
   void on_pinned(Ticket number, group::PinnedRecords records);
   void on_newest(Ticket number, const Answer& round);
   void on_lease(Ticket number, const Answer& answer);
+  void on_large_lease(Ticket number, const Answer& times);
   void on_lease_confirmed(Ticket number, const Answer& round);
   void finish(Ticket number, const Answer& answer);
 

@@ -50,6 +50,8 @@ class FakeStore final : public kv::Store {
   std::vector<kv::LeaseInfo> leases() const override { return {}; }
   bool find_lease(std::int64_t, kv::LeaseInfo&) const override { return false; }
   std::vector<Buffer> lease_keys(std::int64_t) const override { return {}; }
+  bool is_large_lease(std::int64_t) const override { return false; }
+  std::shared_ptr<kv::RangeWalk> walk_lease(std::int64_t, Buffer, Callback<>) override { return nullptr; }
   std::vector<kv::Alarm> alarms() const override { return alarms_now; }
   [[nodiscard]] const std::map<NodeId, Buffer>& members() const override { return members_now; }
   [[nodiscard]] const std::map<NodeId, Buffer>& member_urls() const override { return member_urls_now; }
@@ -145,6 +147,7 @@ class FakeService final : public KvService {
   Ticket lease_time_to_live(Buffer r, const Client& c, AnswerTo to) override {
     return ask("lease_time_to_live", r, c.deadline, to);
   }
+  Ticket lease_keys(Buffer r, const Client& c, AnswerTo to) override { return ask("lease_keys", r, c.deadline, to); }
   Ticket lease_leases(Buffer r, const Client& c, AnswerTo to) override {
     return ask("lease_leases", r, c.deadline, to);
   }

@@ -22,7 +22,8 @@ struct KvParts : Parts {
     return {.outcome = reply.failure == kv::Failure::none ? Outcome::ok : Outcome::failed,
             .failure = reply.failure,
             .revision = reply.revision,
-            .body = std::move(reply.body)};
+            .body = std::move(reply.body),
+            .long_reply = std::move(reply.long_reply)};
   }
 
   const KvConfig settings;

@@ -47,6 +47,7 @@ void KvReads::serve(Request& request) {
     case ReadKind::hash_kv:
       execution = parts_.store->hash_kv(revision_to_hash(*parts_.store, bytes, request), reply, ready);
       break;
+    case ReadKind::lease_keys: execution = state::Execution::paused; break;
     case ReadKind::lease_list:
     case ReadKind::alarm_list:
     case ReadKind::auth: QUORATE_UNREACHABLE("lists are always in memory", request.number);

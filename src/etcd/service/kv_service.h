@@ -53,6 +53,8 @@ class KvService : public kv::StoreObserver {
   virtual Ticket lease_keep_alive(Buffer request, const Client& client, AnswerTo to) = 0;
   /// The keys in the answer are not checked here: see Authorizer.
   virtual Ticket lease_time_to_live(Buffer request, const Client& client, AnswerTo to) = 0;
+  /// A linearizable read in slices. It adds the lease's keys to `times`, a LeaseTimeToLiveResponse without keys.
+  virtual Ticket lease_keys(Buffer times, const Client& client, AnswerTo to) = 0;
   virtual Ticket lease_leases(Buffer request, const Client& client, AnswerTo to) = 0;
   /// AlarmRequest: GET is a local read; the other actions are replicated.
   virtual Ticket alarm(Buffer request, const Client& client, AnswerTo to) = 0;

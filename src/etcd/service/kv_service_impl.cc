@@ -177,6 +177,10 @@ Ticket KvServiceImpl::lease_time_to_live(Buffer request, const Client& client, A
   return ask_lease(RequestKind::look, std::move(request), client, to);
 }
 
+Ticket KvServiceImpl::lease_keys(Buffer times, const Client& client, AnswerTo to) {
+  return read(ReadKind::lease_keys, std::move(times), ReadFrom::newest, client, to);
+}
+
 Ticket KvServiceImpl::lease_leases(Buffer request, const Client& client, AnswerTo to) {
   return read(ReadKind::lease_list, std::move(request), ReadFrom::here, client, to);
 }

@@ -38,6 +38,7 @@ class KvServiceImpl final : public KvService, private ServiceState {
   Ticket lease_revoke(Buffer request, const Client& client, AnswerTo to) override;
   Ticket lease_keep_alive(Buffer request, const Client& client, AnswerTo to) override;
   Ticket lease_time_to_live(Buffer request, const Client& client, AnswerTo to) override;
+  Ticket lease_keys(Buffer times, const Client& client, AnswerTo to) override;
   Ticket lease_leases(Buffer request, const Client& client, AnswerTo to) override;
   Ticket alarm(Buffer request, const Client& client, AnswerTo to) override;
   Ticket hash_kv(Buffer request, const Client& client, AnswerTo to) override;

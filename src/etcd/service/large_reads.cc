@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "etcd/service/lease_messages.h"
 #include "etcd/service/read_request.h"
 
 namespace quorate::service {
@@ -66,8 +67,10 @@ bool LargeReads::serve(Read& read, Request& request) {
     request.revision = parts_.store->revision();
     kv::Reply reply{.failure = check_read(*parts_.store, asked), .revision = request.revision};
     const bool is_txn = asked.kind == ReadKind::txn;
+    const bool is_lease = asked.kind == ReadKind::lease_keys;
     const Callback<> ready = Callback<>::to<&LargeReads::on_fetched>(this, read.number);
     const state::Execution execution = reply.failure != kv::Failure::none ? state::Execution::done
+                                       : is_lease                         ? state::Execution::paused
                                        : is_txn ? parts_.store->read_txn(asked.bytes, reply, ready)
                                                 : parts_.store->range(asked.bytes, reply, {});
     if (execution == state::Execution::done) {
@@ -79,7 +82,13 @@ bool LargeReads::serve(Read& read, Request& request) {
       return false;
     }
     const Buffer bytes = request.bytes.slice_of(asked.bytes);
-    read.walk = is_txn ? parts_.store->walk_txn(bytes) : parts_.store->walk(bytes);
+    read.walk = is_lease ? parts_.store->walk_lease(id_in_time_to_live_reply(asked.bytes), bytes, ready)
+                : is_txn ? parts_.store->walk_txn(bytes)
+                         : parts_.store->walk(bytes);
+    if (read.walk == nullptr) {
+      read.is_fetching = true;
+      return false;
+    }
     all_.push_back(read.walk);
   }
   state::Work work{kSliceKeys};
@@ -91,6 +100,10 @@ bool LargeReads::serve(Read& read, Request& request) {
   }
   if (read.walk->is_lost()) {
     read.walk.reset();  // starts again in the new state, which replaced the old one
+    return true;
+  }
+  if (const kv::Failure failure = read.walk->failure(); failure != kv::Failure::none) {
+    parts_.finish(request, KvParts::answer_of({.failure = failure, .revision = request.revision}));
     return true;
   }
   parts_.finish(request, Answer{.revision = request.revision, .long_reply = std::move(read.walk)});

@@ -1,7 +1,7 @@
 #pragma once
-// Range requests and read-only transactions whose answers take more than one loop iteration. Their keys are found and
-// measured in slices, between other work. The requester then gets a walk, which makes the response's bytes as fast as
-// the client reads.
+// Range requests, read-only transactions and lists of a lease's keys whose answers take more than one loop iteration.
+// Their keys are found and measured in slices, between other work. The requester then gets a walk, which makes the
+// response's bytes as fast as the client reads.
 //
 // Invariants:
 //   1. A slice is bounded, and a loop iteration passes between two slices.

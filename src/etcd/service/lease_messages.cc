@@ -67,6 +67,12 @@ std::vector<ByteView> keys_in_time_to_live_reply(ByteView reply) {
   return keys;
 }
 
+std::int64_t id_in_time_to_live_reply(ByteView reply) {
+  std::int64_t id = 0;
+  (void)codec::read_fields<2>(reply, id);
+  return id;
+}
+
 Buffer lease_list_reply(std::span<const std::int64_t> ids) {
   codec::FieldWriter out;
   for (const std::int64_t id : ids) {

@@ -30,5 +30,6 @@ struct LeaseQuestion {
 [[nodiscard]] Buffer time_to_live_reply(std::int64_t id, const ExpiryTimes::View& times, std::span<const Buffer> keys);
 [[nodiscard]] Buffer lease_list_reply(std::span<const std::int64_t> ids);
 [[nodiscard]] std::vector<ByteView> keys_in_time_to_live_reply(ByteView reply);
+[[nodiscard]] std::int64_t id_in_time_to_live_reply(ByteView reply);
 
 }  // namespace quorate::service

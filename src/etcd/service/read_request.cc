@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "etcd/service/lease_messages.h"
 #include "etcd/wire/request.h"
 
 namespace quorate::service {
@@ -69,6 +70,8 @@ Failure check_read(const kv::Store& store, const ReadRequest& read) {
     case ReadKind::txn: return store.may_execute(read.caller, kv::CommandKind::txn, read.bytes);
     case ReadKind::hash_kv: return kv::failure_of(state.check_root(read.caller));
     case ReadKind::lease_list: return check_lease_list(store, read.caller);
+    case ReadKind::lease_keys:
+      return store.may_use_lease(read.caller, id_in_time_to_live_reply(read.bytes), auth::Access::read);
     case ReadKind::alarm_list: return kv::failure_of(state.check_user(read.caller));
     case ReadKind::auth: return store.may_execute(read.caller, kv::CommandKind::auth, read.bytes);
   }

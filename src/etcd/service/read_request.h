@@ -20,7 +20,8 @@ enum class ReadKind : std::uint8_t {
   hash_kv,
   lease_list,
   alarm_list,
-  auth,  ///< one byte auth::Operation, then an auth::Request
+  auth,        ///< one byte auth::Operation, then an auth::Request
+  lease_keys,  ///< a LeaseTimeToLiveResponse without keys
 };
 
 struct ReadRequest {

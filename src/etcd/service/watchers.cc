@@ -155,6 +155,7 @@ void Watchers::remove(Watcher& watcher) {
     streams_.erase(stream);
   }
   parts_.set_local_readers(--count_);
+  release_slice(watcher);
   free_.push_back(static_cast<std::uint32_t>(watcher.id & ((1U << kSlotBits) - 1)));
   watcher = Watcher{};
 }
@@ -395,14 +396,61 @@ void Watchers::pump(std::uint64_t) {
     }
     const bool is_shared = last_slice_ != nullptr && last_slice_->from == watcher->next &&
                            last_slice_->key == watcher->key && last_slice_->end == watcher->end;
-    slices += is_shared ? 0 : 1;
+    const bool is_large = watcher->slice != nullptr && watcher->slice->events.size() > kManyEvents;
+    slices += is_large ? kSlicesPerIteration : is_shared ? 0 : 1;
     serve_slice(*watcher);
   }
   last_slice_.reset();
   unqueue_blocked(left);
-  if (!queue_.empty()) {
+  free_events();
+  if (!queue_.empty() || !released_.empty()) {
     schedule_pump();
   }
+}
+
+void Watchers::release_slice(Watcher& watcher) {
+  if (std::shared_ptr<Slice> slice = std::move(watcher.slice); slice != nullptr && slice->events.size() > kManyEvents) {
+    released_.push_back(std::move(slice));
+    schedule_pump();
+  }
+}
+
+/// Freeing must be faster than reading, or released slices would pile up.
+void Watchers::free_events() {
+  if (released_.empty()) {
+    return;
+  }
+  std::deque<SharedEvent>& events = released_.back()->events;
+  const bool is_shared = released_.back().use_count() > 1;
+  for (std::size_t left = 2 * kManyEvents; left > 0 && !events.empty() && !is_shared; --left) {
+    events.pop_back();
+  }
+  if (events.empty() || is_shared) {
+    released_.pop_back();
+  }
+}
+
+bool Watchers::prepare_previous(Watcher& watcher) {
+  Slice& slice = *watcher.slice;
+  if (!watcher.prev_kv || slice.events.size() <= kManyEvents || slice.with_previous == slice.events.size()) {
+    return true;
+  }
+  const std::size_t end = std::min(slice.events.size(), slice.with_previous + kLargestSlice);
+  std::size_t bytes = 0;
+  for (std::size_t i = slice.with_previous; i < end && bytes < kLargeSliceBytes; ++i) {
+    // After the first record that is missing, the others are only requested.
+    const auto ready = watcher.is_fetching ? Callback<>() : Callback<>::to<&Watchers::on_fetched>(this, watcher.id);
+    if (slice.events[i].fetch_previous(*parts_.store, ready)) {
+      bytes += slice.events[i].with_previous().size();
+      slice.with_previous += watcher.is_fetching ? 0 : 1;
+    } else {
+      watcher.is_fetching = true;
+    }
+  }
+  if (!watcher.is_fetching) {
+    queue(watcher);
+  }
+  return false;
 }
 
 /// A watcher that was just served would otherwise be ahead of those that on_sink_ready() queues, again and again.
@@ -442,6 +490,9 @@ void Watchers::serve_slice(Watcher& watcher) {
     queue(watcher);
     return;
   }
+  if (!prepare_previous(watcher)) {
+    return;
+  }
   const std::shared_ptr<Slice> slice = watcher.slice;
   watcher.served_at = ++serving_order_;
   const std::int64_t next = deliver(watcher, *slice);
@@ -452,7 +503,7 @@ void Watchers::serve_slice(Watcher& watcher) {
   if (watcher.is_fetching) {
     return;
   }
-  watcher.slice.reset();
+  release_slice(watcher);
   size_next_slice(watcher, *slice);
   if (watcher.next > parts_.store->revision() && growing_ == 0) {
     parts_.trace(TracePoint::watcher_caught_up, id);
@@ -550,6 +601,7 @@ std::int64_t Watchers::deliver(Watcher& watcher, Slice& slice) {
   if (!out_.empty()) {
     send(watcher, parts_.store->revision());
   }
+  out_.clear();  // so that the slice is the last owner of its events, and frees them in steps
   return next;
 }
 

@@ -59,6 +59,7 @@ class Watchers final : public WatchHub {
   static constexpr std::size_t kSlicesPerIteration = 16;
   static constexpr std::size_t kFirstSlice = 64;  ///< events; doubled while the events are small
   static constexpr std::size_t kLargestSlice = 1024;
+  static constexpr std::size_t kManyEvents = 8192;  ///< a slice with more is prepared and freed in steps
   static constexpr std::size_t kSmallSliceBytes = 256U << 10;
   static constexpr std::size_t kLargeSliceBytes = 1U << 20;
   static constexpr std::size_t kMostSharers = 16;
@@ -71,7 +72,8 @@ class Watchers final : public WatchHub {
     std::int64_t next = 0;
     std::int64_t next_sub = 0;  ///< > 0: the last revision is not complete yet, and no watcher gets it
     std::size_t bytes = 0;
-    std::vector<SharedEvent> events;
+    std::deque<SharedEvent> events;
+    std::size_t with_previous = 0;  ///< in a large slice: the first events, whose prev_kv is fetched and encoded
   };
 
   struct Watcher {
@@ -138,6 +140,11 @@ class Watchers final : public WatchHub {
   [[nodiscard]] std::shared_ptr<Slice> read_slice(Watcher& watcher);
   /// Reads more of a large revision. False if records are being fetched.
   [[nodiscard]] bool extend_slice(Watcher& watcher);
+  /// Prepares some more events of a large slice for a watcher with prev_kv. True if none were left.
+  [[nodiscard]] bool prepare_previous(Watcher& watcher);
+  /// Takes the watcher's slice away.
+  void release_slice(Watcher& watcher);
+  void free_events();
   void add_page(Slice& slice, kv::HistoryPage page);
   /// Serves the watchers that waited for the end of a large revision.
   void serve_late();
@@ -173,6 +180,7 @@ class Watchers final : public WatchHub {
   std::vector<WatcherId> late_;  ///< watchers that wait for the end of that revision
   env::TimerId pump_timer_ = 0;
   std::int64_t serving_order_ = 0;
+  std::vector<std::shared_ptr<Slice>> released_;  ///< large slices that no watcher needs
   std::shared_ptr<Slice> last_slice_;  ///< the last slice of this pump, for the next watcher at the same revision
 
   /// Only for look-ups: its order is not deterministic, so it is never iterated

@@ -9,7 +9,9 @@
 
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "etcd/store/index/key_entry.h"
@@ -17,10 +19,18 @@
 
 namespace quorate::kv {
 
+/// A place in the keys that a lease had when the cursor was made. See LeaseTable::next_keys().
+struct LeaseCursor {
+  std::int64_t lease = 0;
+  std::string next_key{};  ///< all smaller keys were passed
+  /// The keys from next_key on that were attached or detached since. True if the lease had the key.
+  std::map<std::string, bool, std::less<>> changed{};
+};
+
 class LeaseTable {
  public:
   /// False if the id is in use.
-  bool grant(std::int64_t id, std::int64_t ttl) { return leases_.try_emplace(id, Lease{ttl, {}}).second; }
+  bool grant(std::int64_t id, std::int64_t ttl) { return leases_.try_emplace(id, Lease{.ttl = ttl}).second; }
   [[nodiscard]] bool contains(std::int64_t id) const { return leases_.contains(id); }
   /// Removes the lease; its keys must have been detached.
   void revoke(std::int64_t id) { leases_.erase(id); }
@@ -31,6 +41,14 @@ class LeaseTable {
   [[nodiscard]] std::vector<KeyEntry*> keys(std::int64_t id) const;
   /// The first of these keys; null if there is none.
   [[nodiscard]] KeyEntry* first_key(std::int64_t id) const;
+  [[nodiscard]] KeyEntry* last_key(std::int64_t id) const;
+  /// True if the lease has more keys than `keys`, or if they have more than `bytes` together.
+  [[nodiscard]] bool exceeds(std::int64_t id, std::size_t keys, std::size_t bytes) const;
+
+  /// A cursor for listing the present keys of a lease while they change. It is valid only for this table.
+  [[nodiscard]] std::shared_ptr<LeaseCursor> open_cursor(std::int64_t id);
+  /// Appends the cursor's next keys to `out`, each as the protobuf field `field`. True after the last key.
+  [[nodiscard]] bool next_keys(LeaseCursor& cursor, std::uint32_t field, state::Work& work, std::string& out) const;
 
   [[nodiscard]] bool find(std::int64_t id, LeaseInfo& out) const;
   [[nodiscard]] std::vector<LeaseInfo> all() const;
@@ -38,13 +56,18 @@ class LeaseTable {
 
  private:
   struct ByKey {
+    using is_transparent = void;
+    bool operator()(const KeyEntry* a, ByteView b) const { return a->key() < b; }
+    bool operator()(ByteView a, const KeyEntry* b) const { return a < b->key(); }
     bool operator()(const KeyEntry* a, const KeyEntry* b) const { return a->key() < b->key(); }
   };
   struct Lease {
     std::int64_t ttl = 0;
-    std::set<KeyEntry*, ByKey> keys;
+    std::set<KeyEntry*, ByKey> keys{};
+    std::size_t key_bytes = 0;
   };
   std::map<std::int64_t, Lease> leases_;
+  std::vector<std::weak_ptr<LeaseCursor>> cursors_;
 };
 
 }  // namespace quorate::kv

@@ -21,6 +21,7 @@
 #include "etcd/store/page_counts.h"
 #include "etcd/store/records/recent_records.h"
 #include "etcd/store/records/record.h"
+#include "etcd/store/store.h"
 #include "etcd/wire/request.h"
 #include "group/machine/long_reply.h"
 #include "group/machine/state_machine.h"
@@ -33,6 +34,8 @@ class RangeWalk : public state::LongReply {
   /// when it is done.
   [[nodiscard]] virtual state::Execution prepare(state::Work& work, Callback<> ready) = 0;
   [[nodiscard]] virtual std::int64_t revision() const = 0;
+  /// Valid when prepare() is done. After a failure there is no response to read.
+  [[nodiscard]] virtual Failure failure() const { return Failure::none; }
 };
 
 [[nodiscard]] bool has_filters(const codec::RangeRequest& request);
@@ -71,6 +74,8 @@ class RangeWalker final : public RangeWalk, public std::enable_shared_from_this<
 
   /// The store's keys were replaced, or the store is destroyed.
   void lose();
+  /// The owner ends. A read in progress will not call it back.
+  void abandon() { waiting_ = {}; }
 
  private:
   enum class Stage : std::uint8_t { choose, sort_runs, merge_runs, measure, prepared };

@@ -81,6 +81,12 @@ class StoreImpl final : public Store {
   std::vector<LeaseInfo> leases() const override { return mvcc_.leases().all(); }
   bool find_lease(std::int64_t id, LeaseInfo& out) const override { return mvcc_.leases().find(id, out); }
   std::vector<Buffer> lease_keys(std::int64_t id) const override { return mvcc_.lease_keys(id); }
+  bool is_large_lease(std::int64_t id) const override {
+    return mvcc_.leases().exceeds(id, limits_.max_read_keys, limits_.max_read_bytes);
+  }
+  std::shared_ptr<RangeWalk> walk_lease(std::int64_t id, Buffer head, Callback<> ready) override {
+    return reads_.walk_lease(id, std::move(head), ready);
+  }
   const std::map<NodeId, Buffer>& members() const override { return members_.published(); }
   const std::map<NodeId, Buffer>& member_urls() const override { return members_.urls(); }
   quorate::Version cluster_version() const override { return members_.cluster_version(); }
@@ -100,6 +106,10 @@ class StoreImpl final : public Store {
 
  private:
   [[nodiscard]] RecordReader make_reader() { return {journal_.keys(), records_, journal_.recent(), cache_}; }
+  [[nodiscard]] RangeWalker::Source walk_source() {
+    return {.index = mvcc_.index(), .recent = journal_.recent(), .records = records_, .keys = journal_.keys()};
+  }
+  [[nodiscard]] Bound read_bound() const { return {.keys = limits_.max_read_keys, .bytes = limits_.max_read_bytes}; }
   [[nodiscard]] state::Execution run(Task& task, state::Work& work);
   void adopt_image();
   void retire_image();
@@ -140,10 +150,8 @@ StoreImpl::StoreImpl(GroupId group, env::RecordStore& records, StoreLimits limit
       cache_(limits.cache_bytes),
       journal_(group, limits.recent_bytes),
       mvcc_(journal_, observer, stats_, limits.max_events),
-      reads_(mvcc_, make_reader(),
-             {.index = mvcc_.index(), .recent = journal_.recent(), .records = records, .keys = journal_.keys()},
-             {.keys = limits.max_read_keys, .bytes = limits.max_read_bytes}, stats_),
-      writes_(mvcc_, make_reader(), journal_, observer, stats_),
+      reads_(mvcc_, make_reader(), walk_source(), read_bound(), stats_),
+      writes_(mvcc_, make_reader(), walk_source(), read_bound(), journal_, observer, stats_),
       compactor_(mvcc_),
       saver_(group, mvcc_, journal_, records, limits.saved_index, stats_),
       hash_job_(mvcc_, reads_.reader(), compactor_.last()),
@@ -174,10 +182,11 @@ state::Execution StoreImpl::apply(const EntryId& id, const Buffer& command, stat
   }
   Task& task = *task_;
   QUORATE_ASSERT(task.id == id, "an entry is finished before the next one begins", id.index, task.id.index);
+  task.ready = ready;
   writes_.reader().begin(/*keep_all=*/task.kind() != CommandKind::put);
   const state::Execution execution = task.reply.failure == Failure::none ? run(task, work) : state::Execution::done;
   work.spend(1);
-  const bool waits = writes_.reader().finish(ready) == state::Execution::pending;
+  const bool waits = writes_.reader().finish(ready) == state::Execution::pending || writes_.walk_waits();
   QUORATE_ASSERT(waits == (execution == state::Execution::pending), "a command waits for what it has asked for",
                  id.index, static_cast<int>(execution));
   if (execution != state::Execution::done) {

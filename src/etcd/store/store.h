@@ -25,6 +25,7 @@
 #include "etcd/store/command.h"
 #include "etcd/store/index/key_entry.h"
 #include "etcd/store/store_stats.h"
+#include "group/machine/long_reply.h"
 #include "group/machine/state_machine.h"
 
 namespace quorate::kv {
@@ -62,6 +63,8 @@ struct Reply {
   Failure failure = Failure::none;
   std::int64_t revision = 0;  ///< for the response header
   Buffer body;                ///< encoded fields of the response other than `header`
+  /// Only for a large response to a command. `body` is empty then.
+  std::shared_ptr<state::LongReply> long_reply{};
 };
 
 /// One change, as watchers receive it. The fields are those of mvccpb.KeyValue.
@@ -186,6 +189,10 @@ class Store : public state::StateMachine {
   [[nodiscard]] virtual std::vector<LeaseInfo> leases() const = 0;  ///< sorted by id
   [[nodiscard]] virtual bool find_lease(std::int64_t id, LeaseInfo& out) const = 0;
   [[nodiscard]] virtual std::vector<Buffer> lease_keys(std::int64_t id) const = 0;
+  /// True if listing the keys of this lease takes more than one step. Then use walk_lease().
+  [[nodiscard]] virtual bool is_large_lease(std::int64_t id) const = 0;
+  /// A LeaseTimeToLiveResponse: the encoded fields `head`, then the lease's keys. Null: call again after `ready`.
+  [[nodiscard]] virtual std::shared_ptr<RangeWalk> walk_lease(std::int64_t id, Buffer head, Callback<> ready) = 0;
   [[nodiscard]] virtual std::vector<Alarm> alarms() const = 0;
   /// The encoded etcdserverpb.Member that each member published, by member id.
   [[nodiscard]] virtual const std::map<NodeId, Buffer>& members() const = 0;

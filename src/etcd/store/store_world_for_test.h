@@ -166,12 +166,24 @@ inline SeenEvent seen(const Event& event) {
           event.previous_sub};
 }
 
+/// Moves a response that is in pieces to the reply's body.
+inline void join_pieces(Reply& reply) {
+  if (const std::shared_ptr<state::LongReply> pieces = std::move(reply.long_reply)) {
+    std::string body;
+    for (Buffer piece; body.size() < pieces->size_bytes(); body += piece.view()) {
+      EXPECT_EQ(pieces->read(piece, {}), state::Execution::done);
+    }
+    reply.body = Buffer::adopt(std::move(body));
+  }
+}
+
 class Observer final : public StoreObserver {
  public:
   bool wants = true;
   std::vector<SeenEvent> events;
   std::size_t most_events = 0;  ///< in one call
   std::optional<Reply> reply;
+  int long_replies = 0;
   std::vector<std::int64_t> compactions;
   std::vector<std::int64_t> replaced;
   std::vector<std::int64_t> granted;
@@ -181,6 +193,8 @@ class Observer final : public StoreObserver {
   bool wants_reply(const RequestOrigin&) const override { return wants; }
   void on_reply(const RequestOrigin& request, Reply answer) override {
     EXPECT_EQ(request.number, 17U);
+    long_replies += answer.long_reply != nullptr ? 1 : 0;
+    join_pieces(answer);
     reply = std::move(answer);
   }
   void on_events(std::int64_t revision, std::span<const Event> list) override {
@@ -330,7 +344,7 @@ class World {
   }
   template <class Ask>
   void until_done(Ask ask) {
-    for (int i = 0; i < 1000; ++i) {
+    for (int i = 0; i < 100'000; ++i) {
       if (ask(Callback<>::to<&World::on_ready>(this))) {
         return;
       }
@@ -361,8 +375,11 @@ class World {
       return execution != state::Execution::pending;
     });
     if (is_large) {
-      reply.body = read_all(*store->walk_txn(Buffer::copy_of(request)));
+      const std::shared_ptr<RangeWalk> walk = store->walk_txn(Buffer::copy_of(request));
+      reply.body = read_all(*walk);
+      reply.failure = walk->failure();
     }
+    join_pieces(reply);
     return reply;
   }
   Buffer read_all(RangeWalk& walk) {

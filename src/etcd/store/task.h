@@ -12,6 +12,7 @@ struct Task {
   Command command;
   bool wants_reply = false;
   Reply reply;
+  Callback<> ready{};  ///< see StateMachine::apply()
 
   [[nodiscard]] CommandKind kind() const { return static_cast<CommandKind>(command.header.kind); }
   /// Ends the command, which must not have changed anything.

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "codec/varint.h"
+#include "etcd/store/mvcc/txn.h"
 
 namespace quorate::kv {
 namespace {
@@ -41,29 +42,71 @@ std::string head_of(char response, std::int64_t revision, std::uint64_t size) {
   return head + header;
 }
 
-}  // namespace
-
-TxnWalk::TxnWalk(Buffer request, std::vector<bool> branches, std::int64_t revision, const BeginWalk& begin_walk)
-    : bytes_(std::move(request)), branches_(std::move(branches)), revision_(revision) {
-  const bool is_read = codec::read_request(bytes_.view(), request_);
-  QUORATE_ASSERT(is_read, "only a valid request begins a walk", bytes_.size());
-  std::size_t transaction = 0;
-  begin_ranges(request_, transaction, begin_walk);
+codec::TxnRequest valid_txn(const Buffer& bytes) {
+  codec::TxnRequest request;
+  const bool is_read = codec::read_request(bytes.view(), request);
+  QUORATE_ASSERT(is_read, "only a valid request begins a walk", bytes.size());
+  return request;
 }
 
-void TxnWalk::begin_ranges(const codec::TxnRequest& txn, std::size_t& transaction, const BeginWalk& begin_walk) {
+}  // namespace
+
+TxnWalk::TxnWalk(Buffer request, const KeyIndex& index, View& view, std::shared_ptr<RangeWalk> pin,
+                 BeginWalk begin_walk)
+    : bytes_(std::move(request)),
+      request_(valid_txn(bytes_)),
+      index_(index),
+      view_(view),
+      revision_(view.revision()),
+      pin_(std::move(pin)),
+      begin_walk_(std::move(begin_walk)),
+      comparisons_(request_, revision_) {}
+
+/// The work of a walk is counted in keys, that of comparisons in larger units.
+state::Execution TxnWalk::compare(state::Work& work, Callback<> ready) {
+  const std::uint64_t allowed = std::max<std::uint64_t>(work.left / kKeysPerUnit, 1);
+  state::Work units{allowed};
+  view_.reader().begin();
+  const state::Execution execution = comparisons_.run(index_, view_, units);
+  (void)view_.reader().finish(ready);
+  work.spend((allowed - units.left) * kKeysPerUnit);
+  if (execution == state::Execution::done) {
+    is_compared_ = true;
+    std::size_t transaction = 0;
+    find_ranges(request_, transaction);
+  }
+  return execution;
+}
+
+void TxnWalk::find_ranges(const codec::TxnRequest& txn, std::size_t& transaction) {
   RequestOp op;
-  for (codec::TxnFields ops = txn.branch(branches_[transaction++]); ops.next(op);) {
+  for (codec::TxnFields ops = txn.branch(comparisons_.branches()[transaction++]);
+       failure_ == Failure::none && ops.next(op);) {
     if (op.kind == RequestOp::Kind::range) {
-      ranges_.push_back(begin_walk(codec::encode_request(op.range)));
+      failure_ = check_revision(op.range, revision_, pin_->revision());
+      op.range.revision = op.range.revision <= 0 ? revision_ : op.range.revision;
+      requests_.push_back(op.range);
     } else if (op.kind == RequestOp::Kind::txn) {
-      begin_ranges(op.txn, transaction, begin_walk);
+      find_ranges(op.txn, transaction);
     }
   }
 }
 
 state::Execution TxnWalk::prepare(state::Work& work, Callback<> ready) {
-  while (prepared_ < ranges_.size() && !is_lost()) {
+  constexpr std::uint64_t kKeysOfCount = 4096;  // the start of a walk with a limit may count this many keys
+  if (!is_compared_ && !is_lost()) {
+    if (const state::Execution execution = compare(work, ready); execution != state::Execution::done) {
+      return execution;
+    }
+  }
+  if (failure_ != Failure::none) {
+    return state::Execution::done;
+  }
+  while (prepared_ < requests_.size() && !is_lost()) {
+    if (prepared_ == ranges_.size()) {
+      ranges_.push_back(begin_walk_(codec::encode_request(requests_[prepared_])));
+      work.spend(requests_[prepared_].limit > 0 ? kKeysOfCount : 0);
+    }
     if (const state::Execution execution = ranges_[prepared_]->prepare(work, ready);
         execution != state::Execution::done) {
       return execution;
@@ -78,6 +121,7 @@ state::Execution TxnWalk::prepare(state::Work& work, Callback<> ready) {
     std::size_t transaction = 0;
     std::size_t range = 0;
     response_ = encode(request_, transaction, range);
+    pin_.reset();
   }
   return state::Execution::done;
 }
@@ -85,12 +129,12 @@ state::Execution TxnWalk::prepare(state::Work& work, Callback<> ready) {
 /// The store invalidates all range walks together. A single walk can become lost only while it is prepared or read.
 bool TxnWalk::is_lost() const {
   const auto loses = [this](std::size_t range) { return range < ranges_.size() && ranges_[range]->is_lost(); };
-  return loses(0) || loses(prepared_) || loses(range_);
+  return (pin_ != nullptr && pin_->is_lost()) || loses(0) || loses(prepared_) || loses(range_);
 }
 
 TxnWalk::Message TxnWalk::encode(const codec::TxnRequest& txn, std::size_t& transaction, std::size_t& range) const {
   Message message;
-  const bool succeeded = branches_[transaction++];
+  const bool succeeded = comparisons_.branches()[transaction++];
   if (succeeded) {
     message.bytes = {kSucceeded, 1};
   }

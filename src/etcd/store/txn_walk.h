@@ -1,6 +1,6 @@
 #pragma once
-// The response to a transaction that only reads, if its ranges are too large for one step. Each range is a walk of its
-// own. The pieces together are the same bytes as a small response would have.
+// The response to a transaction that only reads, if its comparisons or ranges are too large for one step. Each range is
+// a walk of its own. The pieces together are the same bytes as a small response would have.
 //
 // Invariants: those of range_walk.h.
 // Created by the store, owned by the sender of the response, on the loop.
@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "etcd/store/mvcc/comparisons.h"
 #include "etcd/store/range_walk.h"
 #include "etcd/wire/request.h"
 
@@ -20,15 +21,16 @@ class TxnWalk final : public RangeWalk {
  public:
   using BeginWalk = std::function<std::shared_ptr<RangeWalk>(Buffer request)>;
 
-  /// `branches`: for each transaction of the request, whether its comparisons are true; nested ones follow their
-  /// parent.
-  TxnWalk(Buffer request, std::vector<bool> branches, std::int64_t revision, const BeginWalk& begin_walk);
+  /// Reads the view's present revision. `pin` is a walk at the compacted revision: it keeps all that the request may
+  /// read. It is lost when `index`, `view` and `begin_walk` must not be used any more.
+  TxnWalk(Buffer request, const KeyIndex& index, View& view, std::shared_ptr<RangeWalk> pin, BeginWalk begin_walk);
 
   [[nodiscard]] state::Execution prepare(state::Work& work, Callback<> ready) override;
   [[nodiscard]] std::uint64_t size_bytes() const override { return response_.size; }
   [[nodiscard]] state::Execution read(Buffer& piece, Callback<> ready) override;
   [[nodiscard]] bool is_lost() const override;
   [[nodiscard]] std::int64_t revision() const override { return revision_; }
+  [[nodiscard]] Failure failure() const override { return failure_; }
 
  private:
   /// An encoded message without the fields of its ranges.
@@ -38,15 +40,23 @@ class TxnWalk final : public RangeWalk {
     std::uint64_t size = 0;           ///< total size, including the ranges
   };
 
-  void begin_ranges(const codec::TxnRequest& txn, std::size_t& transaction, const BeginWalk& begin_walk);
+  [[nodiscard]] state::Execution compare(state::Work& work, Callback<> ready);
+  void find_ranges(const codec::TxnRequest& txn, std::size_t& transaction);
   [[nodiscard]] Message encode(const codec::TxnRequest& txn, std::size_t& transaction, std::size_t& range) const;
 
   const Buffer bytes_;  ///< the encoded request; request_ points into it
-  codec::TxnRequest request_;
-  const std::vector<bool> branches_;
+  const codec::TxnRequest request_;
+  const KeyIndex& index_;
+  View& view_;
   const std::int64_t revision_;
-  std::vector<std::shared_ptr<RangeWalk>> ranges_;
-  std::size_t prepared_ = 0;  ///< ranges that are prepared
+  std::shared_ptr<RangeWalk> pin_;  ///< null when all ranges have begun
+  const BeginWalk begin_walk_;
+  Comparisons comparisons_;
+  bool is_compared_ = false;
+  Failure failure_ = Failure::none;
+  std::vector<codec::RangeRequest> requests_;       ///< the ranges of the chosen branches
+  std::vector<std::shared_ptr<RangeWalk>> ranges_;  ///< those that have begun
+  std::size_t prepared_ = 0;                        ///< ranges that are prepared
   Message response_;
 
   std::size_t sent_ = 0;          ///< how many of response_.bytes were sent

@@ -98,6 +98,12 @@ Failure Users::may_use_lease(const Caller& caller, std::int64_t lease, Access ac
   if (auth_.check_root(caller) == auth::Refusal::none) {
     return Failure::none;
   }
+  // Usually one permission covers all keys. Then each put and each renewal need not look at them one by one.
+  const KeyEntry* first = leases_.first_key(lease);
+  if (first == nullptr || auth_.check_range(caller, first->key(), std::string(leases_.last_key(lease)->key()) + '\0',
+                                            access) == auth::Refusal::none) {
+    return Failure::none;
+  }
   for (const KeyEntry* entry : leases_.keys(lease)) {
     if (const auth::Refusal refusal = auth_.check_range(caller, entry->key(), {}, access);
         refusal != auth::Refusal::none) {

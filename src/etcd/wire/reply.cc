@@ -1,5 +1,8 @@
 #include "etcd/wire/reply.h"
 
+#include <utility>
+
+#include "base/assert.h"
 #include "codec/proto_fields.h"
 #include "codec/varint.h"
 
@@ -144,18 +147,37 @@ Buffer encode_alarm_reply(std::span<const AlarmMember> alarms) {
   });
 }
 
-template <class Write>
-void TxnReplyWriter::add_response(std::uint32_t member, std::int64_t revision, std::size_t size, Write write) {
+/// `size`: the size of the fields that follow the response's header.
+void TxnReplyWriter::add_head(std::uint32_t member, std::int64_t revision, std::size_t size) {
   const std::size_t header = number_size(revision);
   const std::size_t response = message_size(header) + size;
   const std::size_t op = message_size(response);
   const std::size_t start = responses_.size();
-  responses_.resize(start + message_size(op));
+  responses_.resize(start + message_size(op) - size);
   char* to = put_head(responses_.data() + start, 3, op);
   to = put_head(to, member, response);
   to = put_head(to, 1, header);
-  to = put_number(to, 3, revision);
-  write(to);
+  put_number(to, 3, revision);
+}
+
+template <class Write>
+void TxnReplyWriter::add_response(std::uint32_t member, std::int64_t revision, std::size_t size, Write write) {
+  if (responses_.size() > kReplyPieceBytes) {
+    pieces_.push_back(Buffer::adopt(std::exchange(responses_, {})));
+  }
+  add_head(member, revision, size);
+  responses_.resize(responses_.size() + size);
+  write(responses_.data() + responses_.size() - size);
+}
+
+void TxnReplyWriter::add_pieces(std::uint32_t member, std::int64_t revision, std::span<const Buffer> pieces) {
+  std::size_t size = 0;
+  for (const Buffer& piece : pieces) {
+    size += piece.size();
+  }
+  add_head(member, revision, size);
+  pieces_.push_back(Buffer::adopt(std::exchange(responses_, {})));
+  pieces_.insert(pieces_.end(), pieces.begin(), pieces.end());
 }
 
 void TxnReplyWriter::add(const RangeFields& fields, std::int64_t revision) {
@@ -171,6 +193,10 @@ void TxnReplyWriter::add_put(ByteView prev_kv, std::int64_t revision) {
 }
 
 void TxnReplyWriter::add_txn(const TxnReplyWriter& nested, bool succeeded) {
+  if (nested.is_large()) {
+    add_pieces(4, 0, nested.finish_in_pieces(succeeded));
+    return;
+  }
   add_response(4, 0, (succeeded ? 2 : 0) + nested.responses_.size(), [&nested, succeeded](char* to) {
     to = put_number(to, 2, succeeded ? 1 : 0);
     if (!nested.responses_.empty()) {
@@ -181,7 +207,15 @@ void TxnReplyWriter::add_txn(const TxnReplyWriter& nested, bool succeeded) {
 
 void TxnReplyWriter::add_none() { responses_.append("\x1A\0", 2); }
 
+std::vector<Buffer> TxnReplyWriter::finish_in_pieces(bool succeeded) const {
+  std::vector<Buffer> all{TxnReplyWriter().finish(succeeded)};
+  all.insert(all.end(), pieces_.begin(), pieces_.end());
+  all.push_back(Buffer::copy_of(responses_));
+  return all;
+}
+
 Buffer TxnReplyWriter::finish(bool succeeded) const {
+  QUORATE_ASSERT(!is_large(), "a large response is finished in pieces", pieces_.size());
   return make_block((succeeded ? 2 : 0) + responses_.size(), [this, succeeded](char* to) {
     to = put_number(to, 2, succeeded ? 1 : 0);
     if (!responses_.empty()) {

@@ -18,6 +18,9 @@
 
 namespace quorate::codec {
 
+/// A large response is kept in pieces of about this size.
+inline constexpr std::size_t kReplyPieceBytes = 1U << 20;
+
 /// mvccpb.KeyValue, borrowed.
 struct KeyValue {
   ByteView key;
@@ -67,14 +70,23 @@ class TxnReplyWriter {
   void add_txn(const TxnReplyWriter& nested, bool succeeded);
   /// An operation without a request: its ResponseOp has no response.
   void add_none();
+  /// A large response. Its fields are encoded already, and are not copied.
+  void add_range(std::span<const Buffer> pieces, std::int64_t revision) { add_pieces(1, revision, pieces); }
+  void add_deletion(std::span<const Buffer> pieces, std::int64_t revision) { add_pieces(3, revision, pieces); }
 
+  /// True if the response is too large to be copied in one step. Then use finish_in_pieces().
+  [[nodiscard]] bool is_large() const { return !pieces_.empty(); }
   [[nodiscard]] Buffer finish(bool succeeded) const;
+  [[nodiscard]] std::vector<Buffer> finish_in_pieces(bool succeeded) const;
 
  private:
   template <class Write>
   void add_response(std::uint32_t member, std::int64_t revision, std::size_t size, Write write);
+  void add_head(std::uint32_t member, std::int64_t revision, std::size_t size);
+  void add_pieces(std::uint32_t member, std::int64_t revision, std::span<const Buffer> pieces);
 
-  std::string responses_;  ///< encoded field 3, once per operation
+  std::vector<Buffer> pieces_;  ///< the bytes before responses_
+  std::string responses_;       ///< encoded field 3, once per operation
 };
 
 }  // namespace quorate::codec

@@ -32,7 +32,7 @@ class LargeAnswers final : public rpc::CallOwner {
   LargeAnswers(const LargeAnswers&) = delete;
   LargeAnswers& operator=(const LargeAnswers&) = delete;
 
-  /// Replies to Range, RangeStream or Txn. A small answer is sent at once.
+  /// Replies to a call whose answer may be large. A small answer is sent at once.
   void reply(Request& request, const service::Answer& answer);
   void on_call_gone(rpc::Call& call) override;
   void on_writable(rpc::Call& call) override;

@@ -32,6 +32,7 @@ class Reads {
   [[nodiscard]] std::shared_ptr<RangeWalk> walk(Buffer request);
   [[nodiscard]] state::Execution read_txn(ByteView request, Reply& reply, Callback<> ready);
   [[nodiscard]] std::shared_ptr<RangeWalk> walk_txn(Buffer request);
+  [[nodiscard]] std::shared_ptr<RangeWalk> walk_lease(std::int64_t id, Buffer head, Callback<> ready);
   [[nodiscard]] HistoryPage history(Revision from, ByteView key, ByteView end, std::size_t max_events,
                                     Callback<> ready);
   [[nodiscard]] env::Lookup record_at(std::int64_t main, std::int64_t sub, Event& out, Callback<> ready);
@@ -44,6 +45,8 @@ class Reads {
   void lose_walks();
 
  private:
+  /// A walk that reads nothing. It keeps `revision` and all later ones readable, and is lost with the others.
+  [[nodiscard]] std::shared_ptr<RangeWalk> pin(std::int64_t revision);
   void fetch_history(std::int64_t main, std::int64_t sub, std::int64_t last);
   [[nodiscard]] Event make_event(const RecordView& view, Revision at, const Buffer& value) const;
 
@@ -53,7 +56,6 @@ class Reads {
   const Bound bound_;  ///< a larger read becomes a walk
   StoreStats& stats_;
   std::vector<Callback<>> waiting_;
-  std::vector<bool> large_txn_;  ///< Txn::branches() of the last transaction that was too large for one step
   std::vector<std::weak_ptr<RangeWalker>> walks_;
 };
 

@@ -1,48 +1,16 @@
 #include "etcd/store/mvcc/txn.h"
 
 #include <algorithm>
-#include <compare>
 #include <optional>
 #include <utility>
 
 #include "base/assert.h"
 #include "base/injected_bug.h"
-#include "etcd/store/range_walk.h"
+#include "etcd/store/reply_pieces.h"
 
 namespace quorate::kv {
-namespace {
 
-using codec::CompareRequest;
 using codec::RequestOp;
-
-/// An unknown target compares equal, and an unknown result is always true. etcd's `default` branches do the same.
-bool holds(std::int32_t result, std::strong_ordering order) {
-  switch (result) {
-    case CompareRequest::equal: return order == 0;
-    case CompareRequest::not_equal: return order != 0;
-    case CompareRequest::greater: return order > 0;
-    case CompareRequest::less: return order < 0;
-    default: return true;
-  }
-}
-
-/// Requests the records of the next live keys too, when one of them must be fetched anyway.
-void fetch_live_records(View& view, KeyIndex::Cursor at, const KeyRange& range) {
-  constexpr int kRecords = 1024;
-  constexpr std::size_t kBytes = 8U << 20;
-  std::size_t bytes = 0;
-  for (int i = 0; i < kRecords && bytes < kBytes; ++i, at.next()) {
-    at.skip_dead();
-    if (!at.valid() || !range.contains(at.entry().key())) {
-      return;
-    }
-    Buffer ignored;
-    (void)view.read_value(at.entry().latest(), ignored);
-    bytes += at.entry().latest().size_bytes;
-  }
-}
-
-}  // namespace
 
 bool apply_put(Mvcc& mvcc, View& view, const codec::PutRequest& request, bool wants_reply, Buffer& previous) {
   const KeyEntry* entry = nullptr;
@@ -68,10 +36,15 @@ state::Execution Deletion::run(Mvcc& mvcc, View& view, const codec::DeleteRangeR
     if (Buffer previous; reads) {
       if (!view.read_value(entry.latest(), previous)) {
         next_key_.assign(entry.key());
-        fetch_live_records(view, at, range);
+        view.fetch_records(at, range, mvcc.newest_revision());
         return state::Execution::pending;
       }
+      work.spend(previous.size() / kBytesPerUnit);
+      previous_bytes_ += previous.size();
       previous_.push_back(std::move(previous));
+      if (previous_bytes_ > codec::kReplyPieceBytes) {
+        encode_piece();
+      }
     }
     mvcc.erase(entry);
     ++deleted_;
@@ -92,84 +65,60 @@ codec::DeleteRangeFields Deletion::reply_fields() {
   return {.deleted = deleted_, .prev_kvs = pairs_};
 }
 
-// ---- compare
-
-bool Txn::compare_entry(const CompareRequest& request, const KeyEntry* entry) {
-  const std::int64_t operand = request.operand_of == request.target ? request.operand : 0;
-  switch (request.target) {
-    case CompareRequest::version: return holds(request.result, (entry ? entry->version() : 0) <=> operand);
-    case CompareRequest::create: return holds(request.result, (entry ? entry->create_revision() : 0) <=> operand);
-    case CompareRequest::mod: return holds(request.result, (entry ? entry->latest().main : 0) <=> operand);
-    case CompareRequest::lease: return holds(request.result, (entry ? entry->lease() : 0) <=> operand);
-    case CompareRequest::value: break;
-    default: return holds(request.result, std::strong_ordering::equal);
-  }
-  Buffer record;
-  if (entry == nullptr || !view_.read_value(entry->latest(), record)) {
-    return false;  // a missing key has no value to compare
-  }
-  const ByteView wanted = request.operand_of == CompareRequest::value ? request.operand_value : ByteView();
-  return holds(request.result, view_of(record).kv.value <=> wanted);
+void Deletion::encode_piece() {
+  pieces_.push_back(codec::encode_reply(codec::DeleteRangeFields{.prev_kvs = reply_fields().prev_kvs}));
+  pairs_.clear();
+  previous_.clear();
+  previous_bytes_ = 0;
 }
 
-bool Txn::compare(const CompareRequest& request) {
-  const KeyRange range = key_range(request.key, request.range_end);
-  if (range.single) {
-    return compare_entry(request, mvcc_.find_live(request.key));
-  }
-  KeyIndex::Cursor at = mvcc_.index().lower_bound(range.from);
-  at.skip_dead();
-  const auto is_in_range = [&] { return at.valid() && range.contains(at.entry().key()); };
-  if (!is_in_range()) {
-    return compare_entry(request, nullptr);
-  }
-  bool result = true;
-  for (; is_in_range(); at.next(), at.skip_dead()) {  // visits all keys, so that all missing values are fetched at once
-    result = compare_entry(request, &at.entry()) && result;
-    if (!result && view_.reader().complete()) {
-      return false;
-    }
-  }
-  return result;
+std::vector<Buffer> Deletion::reply_pieces() {
+  encode_piece();
+  pieces_.insert(pieces_.begin(), codec::encode_reply(codec::DeleteRangeFields{.deleted = deleted_}));
+  return std::move(pieces_);
 }
 
-bool Txn::all_true(codec::TxnFields compares) {
-  bool result = true;
-  CompareRequest request;
-  while (compares.next(request)) {
-    result = compare(request) && result;
-    if (!result && view_.reader().complete()) {
-      return false;
-    }
-  }
-  return result;
-}
+RangeInCommand::RangeInCommand(RangeWalker::Source source, const codec::RangeRequest& request, std::int64_t revision,
+                               std::optional<std::int64_t> count)
+    : walk_(std::make_shared<RangeWalker>(source, page_counts_, codec::encode_request(request), revision, count)) {}
 
-/// All compares, also those of nested transactions, see the state before the whole transaction.
-void Txn::choose_path(const codec::TxnRequest& txn) {
-  const bool succeeded = all_true(txn.compares());
-  branches_.push_back(succeeded);
-  RequestOp op;
-  for (codec::TxnFields ops = txn.branch(succeeded); ops.next(op);) {
-    if (op.kind == RequestOp::Kind::txn) {
-      choose_path(op.txn);
+state::Execution RangeInCommand::run(state::Work& work, Callback<> ready) {
+  constexpr std::uint64_t kMaxUnits = UINT64_MAX / kKeysPerUnit;
+  constexpr std::size_t kPieceBytesPerUnit = 256;  // a piece may have many small pairs
+  const std::uint64_t allowed = std::clamp<std::uint64_t>(work.left, 1, kMaxUnits) * kKeysPerUnit;
+  state::Work keys{allowed};
+  state::Execution execution = walk_->prepare(keys, ready);
+  work.spend((allowed - keys.left) / kKeysPerUnit);
+  while (execution == state::Execution::done && read_bytes_ < walk_->size_bytes() && !walk_->is_lost()) {
+    Buffer piece;
+    execution = walk_->read(piece, ready);
+    if (execution == state::Execution::done) {
+      read_bytes_ += piece.size();
+      work.spend(1 + piece.size() / kPieceBytesPerUnit);
+      pieces_.push_back(std::move(piece));
+      execution = work.is_used_up() ? state::Execution::paused : execution;
     }
   }
+  waits_ = execution == state::Execution::pending;
+  QUORATE_ASSERT(!walk_->is_lost(), "the engine can read every revision of the index", walk_->revision());
+  return execution;
 }
 
 // ---- check
 
+Failure check_revision(const codec::RangeRequest& request, std::int64_t revision, std::int64_t compact_revision) {
+  return request.revision > revision                                    ? Failure::future_revision
+         : request.revision != 0 && request.revision < compact_revision ? Failure::compacted
+                                                                        : Failure::none;
+}
+
 Failure Txn::check_path(const codec::TxnRequest& txn) {
   RequestOp op;
-  for (codec::TxnFields ops = txn.branch(branches_[next_branch_++]); ops.next(op);) {
+  for (codec::TxnFields ops = txn.branch(comparisons_->branches()[next_branch_++]); ops.next(op);) {
     Failure failure = Failure::none;
     switch (op.kind) {
       case RequestOp::Kind::range:
-        if (op.range.revision > mvcc_.revision()) {
-          failure = Failure::future_revision;
-        } else if (op.range.revision != 0 && op.range.revision < mvcc_.compact_revision()) {
-          failure = Failure::compacted;
-        }
+        failure = check_revision(op.range, mvcc_.revision(), mvcc_.compact_revision());
         break;
       case RequestOp::Kind::put:
         if (op.put.key.empty()) {
@@ -193,20 +142,28 @@ Failure Txn::check_path(const codec::TxnRequest& txn) {
 
 // ---- run
 
-state::Execution Txn::run_range(const codec::RangeRequest& request, codec::TxnReplyWriter& reply) {
+state::Execution Txn::run_range(const codec::RangeRequest& request, codec::TxnReplyWriter& reply, state::Work& work) {
   if (!task_.wants_reply) {
     return state::Execution::done;
   }
   Selection selection;
-  view_.select(request, bound_, selection);
-  if (selection.is_large || (!request.keys_only && !is_within(bound_, selection.found))) {
-    return state::Execution::paused;
+  if (!large_range_) {
+    view_.select(request, bound_, selection);
   }
-  const bool reads_all = has_filters(request) || !is_in_key_order(request);
+  if (large_range_ || selection.is_large || (!request.keys_only && !is_within(bound_, selection.found))) {
+    return source_ == nullptr ? state::Execution::paused : walk_range(request, reply, work);
+  }
+  // At an older revision the keys are counted one by one.
+  const bool reads_all = has_filters(request) || !is_in_key_order(request) || request.revision > 0;
   const std::size_t keys = reads_all ? static_cast<std::size_t>(selection.count) : selection.found.size();
-  bound_.keys -= std::min(bound_.keys, keys);
+  std::size_t bytes = 0;
   for (const Found& one : selection.found) {
-    bound_.bytes -= std::min<std::size_t>(bound_.bytes, one.info.at.size_bytes);
+    bytes += one.info.at.size_bytes;
+  }
+  if (source_ == nullptr) {
+    bound_ = {bound_.keys - std::min(bound_.keys, keys), bound_.bytes - std::min(bound_.bytes, bytes)};
+  } else {
+    work.spend(keys / kKeysPerUnit + (request.keys_only ? 0 : selection.found.size()) + bytes / kBytesPerUnit);
   }
   const std::optional<codec::RangeFields> fields = view_.read_pairs(request, selection);
   if (!fields) {
@@ -214,6 +171,22 @@ state::Execution Txn::run_range(const codec::RangeRequest& request, codec::TxnRe
   }
   reply.add(*fields, view_.revision());
   return state::Execution::done;
+}
+
+state::Execution Txn::walk_range(const codec::RangeRequest& request, codec::TxnReplyWriter& reply, state::Work& work) {
+  if (!view_.reader().complete()) {
+    return state::Execution::pending;  // select() has asked for values to sort
+  }
+  if (!large_range_) {
+    const std::int64_t revision = request.revision <= 0 ? view_.revision() : request.revision;
+    large_range_.emplace(*source_, request, revision, view_.count_for_walk(request, revision, bound_.keys));
+  }
+  const state::Execution execution = large_range_->run(work, task_.ready);
+  if (execution == state::Execution::done) {
+    reply.add_range(large_range_->pieces(), view_.revision());
+    large_range_.reset();
+  }
+  return execution;
 }
 
 /// While the previous value of one put is being fetched, those of the following puts are requested too.
@@ -234,7 +207,7 @@ state::Execution Txn::run_op(state::Work& work) {
   const RequestOp& op = op_;
   codec::TxnReplyWriter& reply = frames_.back().reply;
   switch (op.kind) {
-    case RequestOp::Kind::range: return run_range(op.range, reply);
+    case RequestOp::Kind::range: return run_range(op.range, reply, work);
     case RequestOp::Kind::put: {
       Buffer previous;
       if (!apply_put(mvcc_, view_, op.put, task_.wants_reply, previous)) {
@@ -249,7 +222,9 @@ state::Execution Txn::run_op(state::Work& work) {
     case RequestOp::Kind::delete_range: {
       const state::Execution execution = deletion_.run(mvcc_, view_, op.delete_range, task_.wants_reply, work);
       if (execution == state::Execution::done) {
-        if (task_.wants_reply) {
+        if (deletion_.is_large()) {
+          reply.add_deletion(deletion_.reply_pieces(), view_.revision());
+        } else if (task_.wants_reply) {
           reply.add(deletion_.reply_fields(), view_.revision());
         }
         deletion_ = {};
@@ -296,26 +271,28 @@ state::Execution Txn::run_ops(state::Work& work) {
 }
 
 void Txn::enter(const codec::TxnRequest& txn) {
-  const bool succeeded = branches_[next_branch_++];
+  const bool succeeded = comparisons_->branches()[next_branch_++];
   frames_.push_back({txn.branch(succeeded), succeeded, {}});
 }
 
 state::Execution Txn::run(state::Work& work) {
-  codec::TxnRequest txn;
-  if (frames_.empty()) {
-    if (!codec::read_request(task_.command.request, txn)) {
+  if (!comparisons_) {
+    if (!codec::read_request(task_.command.request, request_)) {
       return task_.fail(Failure::malformed);
     }
-    branches_.clear();
-    choose_path(txn);
-    if (!view_.reader().complete()) {
-      return state::Execution::pending;  // a compare needs a value that is being fetched
+    comparisons_.emplace(request_, mvcc_.revision());
+  }
+  if (frames_.empty()) {
+    state::Work one_step{1 + bound_.keys / kKeysPerUnit};
+    const state::Execution execution = comparisons_->run(mvcc_.index(), view_, source_ == nullptr ? one_step : work);
+    if (execution != state::Execution::done) {
+      return execution;
     }
-    if (const Failure failure = check_path(txn); failure != Failure::none) {
+    if (const Failure failure = check_path(request_); failure != Failure::none) {
       return task_.fail(failure);
     }
     next_branch_ = 0;
-    enter(txn);
+    enter(request_);
   }
   if (const state::Execution execution = run_ops(work); execution != state::Execution::done) {
     return execution;
@@ -323,11 +300,15 @@ state::Execution Txn::run(state::Work& work) {
   stats_.ranges += ranges_;
   stats_.deletes += deletes_;
   stats_.txns += ops_ > 1 ? 1 : 0;
-  bool succeeded = branches_[0];
-  if (QUORATE_INJECTED_BUG(txn_compare_after_change) && codec::read_request(task_.command.request, txn)) {
-    succeeded = all_true(txn.compares());
+  bool succeeded = comparisons_->branches()[0];
+  if (QUORATE_INJECTED_BUG(txn_compare_after_change)) {
+    Comparisons again(request_, view_.revision());
+    state::Work all;
+    succeeded = again.run(mvcc_.index(), view_, all) == state::Execution::done && again.branches()[0];
   }
-  if (task_.wants_reply) {
+  if (frames_[0].reply.is_large()) {
+    task_.reply.long_reply = std::make_shared<ReplyPieces>(frames_[0].reply.finish_in_pieces(succeeded));
+  } else if (task_.wants_reply) {
     task_.reply.body = frames_[0].reply.finish(succeeded);
   }
   return state::Execution::done;

@@ -41,6 +41,18 @@ bool View::read_value(const Version& at, Buffer& value) {
   return state == env::Lookup::State::value;
 }
 
+void View::fetch_records(KeyIndex::Cursor at, const KeyRange& range, std::int64_t revision) {
+  constexpr int kKeys = 1024;
+  std::size_t bytes = 0;
+  for (int i = 0; i < kKeys && bytes < kFetchBytes && at.valid() && range.contains(at.entry().key()); ++i, at.next()) {
+    if (VersionInfo info; at.entry().find_at(revision, info)) {
+      Buffer ignored;
+      (void)read_value(info.at, ignored);
+      bytes += info.at.size_bytes;
+    }
+  }
+}
+
 std::optional<std::int64_t> View::count_at(const KeyRange& range, std::int64_t revision, std::size_t most) const {
   if (!range.open && range.to <= range.from) {
     return 0;

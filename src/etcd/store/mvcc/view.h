@@ -18,6 +18,11 @@
 
 namespace quorate::kv {
 
+/// Looking at this many keys of the index takes about as long as changing one, which is a unit of state::Work.
+inline constexpr std::uint64_t kKeysPerUnit = 16;
+/// The same for copying or comparing this many bytes.
+inline constexpr std::uint64_t kBytesPerUnit = 4096;
+
 /// Limits of one step; by default none.
 struct Bound {
   std::size_t keys = SIZE_MAX;
@@ -44,6 +49,8 @@ struct Selection {
 
 class View {
  public:
+  static constexpr std::size_t kFetchBytes = 8U << 20;  ///< about the most that is requested before it is needed
+
   enum class Sees : std::uint8_t { committed, changes_in_progress };
   View(const Mvcc& mvcc, RecordReader reader, Sees sees) : mvcc_(mvcc), reader_(std::move(reader)), sees_(sees) {}
 
@@ -54,6 +61,8 @@ class View {
   [[nodiscard]] RecordReader& reader() { return reader_; }
   /// Reads a record that must exist. False if it is being fetched.
   bool read_value(const Version& at, Buffer& value);
+  /// Requests the records of the keys from `at` on too, when one of them must be fetched anyway.
+  void fetch_records(KeyIndex::Cursor at, const KeyRange& range, std::int64_t revision);
 
   void select(const codec::RangeRequest& request, const Bound& bound, Selection& out);
   /// Reads the records of the selection and encodes its pairs. Nothing if a record is being fetched. The result is
@@ -63,6 +72,12 @@ class View {
   /// checked.
   [[nodiscard]] std::optional<std::int64_t> count_at(const KeyRange& range, std::int64_t revision,
                                                      std::size_t most) const;
+  /// The count that a RangeWalker begins with, if it is of use and known in one step.
+  [[nodiscard]] std::optional<std::int64_t> count_for_walk(const codec::RangeRequest& request, std::int64_t revision,
+                                                           std::size_t most) const {
+    const KeyRange range = key_range(request.key, request.range_end);
+    return range.single || request.limit <= 0 ? std::nullopt : count_at(range, revision, most);
+  }
   [[nodiscard]] PageCounts& page_counts() { return page_counts_; }
 
  private:

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/injected_bug.h"
+#include "etcd/store/reply_pieces.h"
 
 namespace quorate::kv {
 
@@ -47,14 +48,16 @@ state::Execution Writes::delete_range(Task& task, state::Work& work) {
   }
   const state::Execution execution = deletion_->run(mvcc_, view_, request, task.wants_reply, work);
   stats_.deletes += execution == state::Execution::done ? 1 : 0;
-  if (execution == state::Execution::done && task.wants_reply) {
+  if (execution == state::Execution::done && deletion_->is_large()) {
+    task.reply.long_reply = std::make_shared<ReplyPieces>(deletion_->reply_pieces());
+  } else if (execution == state::Execution::done && task.wants_reply) {
     task.reply.body = codec::encode_reply(deletion_->reply_fields());
   }
   return execution;
 }
 
 state::Execution Writes::txn(Task& task, state::Work& work) {
-  return (txn_ ? *txn_ : txn_.emplace(task, mvcc_, view_, stats_)).run(work);
+  return (txn_ ? *txn_ : txn_.emplace(task, mvcc_, view_, stats_, bound_, &source_)).run(work);
 }
 
 state::Execution Writes::grant_lease(Task& task, std::int64_t min_ttl) {

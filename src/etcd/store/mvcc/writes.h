@@ -13,9 +13,12 @@ namespace quorate::kv {
 
 class Writes {
  public:
-  Writes(Mvcc& mvcc, RecordReader reader, Journal& journal, StoreObserver& observer, StoreStats& stats)
+  Writes(Mvcc& mvcc, RecordReader reader, RangeWalker::Source source, Bound bound, Journal& journal,
+         StoreObserver& observer, StoreStats& stats)
       : mvcc_(mvcc),
         view_(mvcc, std::move(reader), View::Sees::changes_in_progress),
+        source_(source),
+        bound_(bound),
         journal_(journal),
         observer_(observer),
         stats_(stats) {}
@@ -28,6 +31,8 @@ class Writes {
   /// `min_ttl`: see StoreLimits::min_lease_ttl.
   [[nodiscard]] state::Execution grant_lease(Task& task, std::int64_t min_ttl);
   [[nodiscard]] state::Execution revoke_lease(Task& task, state::Work& work);
+  /// True if the command is pending although the reader misses nothing.
+  [[nodiscard]] bool walk_waits() const { return txn_ && txn_->walk_waits(); }
   /// Call it before the Task is destroyed.
   void end_command() {
     deletion_.reset();
@@ -37,6 +42,8 @@ class Writes {
  private:
   Mvcc& mvcc_;
   View view_;
+  const RangeWalker::Source source_;
+  const Bound bound_;  ///< a larger Range of a transaction becomes a walk
   Journal& journal_;
   StoreObserver& observer_;
   StoreStats& stats_;

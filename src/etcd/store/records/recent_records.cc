@@ -41,15 +41,21 @@ void RecentRecords::mark_collected(std::int64_t last) {
   next_ = first_of(last + 1);
 }
 
+/// A revision is removed at once, but its records are freed over several calls. Until then they count in bytes_.
 void RecentRecords::trim() {
-  while (bytes_ > bound_bytes_ && first_main_ <= collected_) {
-    const std::uint64_t end = first_of(first_main_ + 1);
-    for (; begin_ < end; ++begin_) {
+  constexpr std::size_t kMaxFreed = 16'384;  // more than one batch for the engine has
+  for (std::size_t freed = 0; freed < kMaxFreed;) {
+    if (begin_ < first_of(first_main_)) {
       bytes_ -= blocks_.front().size();
       blocks_.pop_front();
+      ++begin_;
+      ++freed;
+    } else if (bytes_ > bound_bytes_ && first_main_ <= collected_) {
+      firsts_.pop_front();
+      ++first_main_;
+    } else {
+      return;
     }
-    firsts_.pop_front();
-    ++first_main_;
   }
 }
 

@@ -6,7 +6,7 @@
 //   1. Records are in the order of revisions, and only whole main revisions are removed. Finding a record is O(1),
 //      because main revisions are consecutive and subs count from 0.
 //   2. A record is removed only after it was collected.
-//   3. After trim(), the collected records are within the limit.
+//   3. After trim(), the collected records are within the limit. Only those of a very large revision take more calls.
 // Owned by the store.
 
 #include <algorithm>

@@ -1,0 +1,164 @@
+#include "etcd/store/mvcc/comparisons.h"
+
+#include <compare>
+
+namespace quorate::kv {
+namespace {
+
+using codec::CompareRequest;
+
+/// An unknown result is always true. etcd's `default` branch does the same.
+bool holds(std::int32_t result, std::strong_ordering order) {
+  switch (result) {
+    case CompareRequest::equal: return order == 0;
+    case CompareRequest::not_equal: return order != 0;
+    case CompareRequest::greater: return order > 0;
+    case CompareRequest::less: return order < 0;
+    default: return true;
+  }
+}
+
+/// A missing key has zeros, and no value to compare. An unknown target compares equal, as in etcd.
+bool holds_for(const CompareRequest& request, const VersionInfo& info, std::int64_t lease) {
+  const std::int64_t operand = request.operand_of == request.target ? request.operand : 0;
+  switch (request.target) {
+    case CompareRequest::version: return holds(request.result, info.version <=> operand);
+    case CompareRequest::create: return holds(request.result, info.create_revision <=> operand);
+    case CompareRequest::mod: return holds(request.result, info.at.main <=> operand);
+    case CompareRequest::lease: return holds(request.result, lease <=> operand);
+    case CompareRequest::value: return false;
+    default: return holds(request.result, std::strong_ordering::equal);
+  }
+}
+
+/// The first entry from `at` on that is not in the range; null if there is none. It saves comparing each key.
+const KeyEntry* end_of_range(const KeyIndex& index, const KeyRange& range, KeyIndex::Cursor at) {
+  if (range.open) {
+    return nullptr;
+  }
+  if (at.valid() && range.contains(at.entry().key())) {
+    if (range.single) {
+      at.next();
+    } else {
+      at = index.lower_bound(range.to);
+    }
+  }
+  return at.valid() ? &at.entry() : nullptr;
+}
+
+}  // namespace
+
+state::Execution Comparisons::run(const KeyIndex& index, View& view, state::Work& work) {
+  while (!is_done_) {
+    while (holds_ && (has_compare_ || compares_.next(compare_))) {
+      has_compare_ = true;
+      if (const state::Execution execution = compare(index, view, work); execution != state::Execution::done) {
+        return execution;
+      }
+      has_compare_ = has_found_key_ = false;
+      next_key_.clear();
+      unspent_keys_ += kKeysPerUnit / 4;  // the search in the index
+      if (spend(work)) {
+        return state::Execution::paused;
+      }
+    }
+    branches_.push_back(holds_);
+    ops_ = txn_.branch(holds_);
+    is_done_ = !find_nested();
+  }
+  return state::Execution::done;
+}
+
+bool Comparisons::find_nested() {
+  codec::RequestOp op;
+  while (true) {
+    while (ops_.next(op)) {
+      if (op.kind == codec::RequestOp::Kind::txn) {
+        outer_ops_.push_back(ops_);
+        txn_ = op.txn;
+        compares_ = txn_.compares();
+        holds_ = true;
+        return true;
+      }
+    }
+    if (outer_ops_.empty()) {
+      return false;
+    }
+    ops_ = outer_ops_.back();
+    outer_ops_.pop_back();
+  }
+}
+
+bool Comparisons::spend(state::Work& work) {
+  if (unspent_keys_ < kKeysPerUnit) {
+    return false;
+  }
+  work.spend(unspent_keys_ / kKeysPerUnit);
+  unspent_keys_ %= kKeysPerUnit;
+  return work.is_used_up();
+}
+
+state::Execution Comparisons::compare(const KeyIndex& index, View& view, state::Work& work) {
+  const KeyRange range = key_range(compare_.key, compare_.range_end);
+  KeyIndex::Cursor at = index.lower_bound(next_key_.empty() ? range.from : ByteView(next_key_));
+  const KeyEntry* const end = end_of_range(index, range, at);
+  for (bool is_first = true; holds_ && at.valid() && &at.entry() != end; at.next(), is_first = false) {
+    const KeyEntry& entry = at.entry();
+    if (!is_first && spend(work)) {
+      next_key_.assign(entry.key());
+      return state::Execution::paused;
+    }
+    ++unspent_keys_;
+    VersionInfo info;
+    if (!entry.find_at(revision_, info)) {
+      continue;
+    }
+    has_found_key_ = true;
+    if (!compare_key(entry, info, view)) {
+      next_key_.assign(entry.key());
+      if (compare_.target == CompareRequest::value) {
+        range.single ? fetch_following_values(index, view) : view.fetch_records(at, range, revision_);
+      }
+      (void)spend(work);
+      return state::Execution::pending;
+    }
+  }
+  if (!has_found_key_) {
+    holds_ = holds_for(compare_, {}, 0);
+  }
+  return state::Execution::done;
+}
+
+bool Comparisons::compare_key(const KeyEntry& entry, const VersionInfo& info, View& view) {
+  // The index has only the lease of a key's latest version.
+  const bool is_old_lease = compare_.target == CompareRequest::lease && entry.latest().main > revision_;
+  if (compare_.target != CompareRequest::value && !is_old_lease) {
+    holds_ = holds_for(compare_, info, entry.lease());
+    return true;
+  }
+  Buffer record;
+  if (!view.read_value(info.at, record)) {
+    return false;
+  }
+  unspent_keys_ += kKeysPerUnit * (1 + record.size() / kBytesPerUnit);
+  const codec::KeyValue pair = view_of(record).kv;
+  const ByteView wanted = compare_.operand_of == CompareRequest::value ? compare_.operand_value : ByteView();
+  holds_ = is_old_lease ? holds_for(compare_, info, pair.lease) : holds(compare_.result, pair.value <=> wanted);
+  return true;
+}
+
+/// Without this, comparisons of single values would wait for the disk one after the other.
+void Comparisons::fetch_following_values(const KeyIndex& index, View& view) const {
+  CompareRequest request;
+  std::size_t bytes = 0;
+  for (codec::TxnFields following = compares_; bytes < View::kFetchBytes && following.next(request);) {
+    const KeyEntry* entry = request.target == CompareRequest::value ? index.find(request.key) : nullptr;
+    if (VersionInfo info; entry != nullptr && entry->find_at(revision_, info)) {
+      Buffer ignored;
+      (void)view.read_value(info.at, ignored);
+      bytes += info.at.size_bytes;
+    }
+  }
+}
+
+}  // namespace quorate::kv
