@@ -3,6 +3,7 @@
 from etcd_client import Client
 from large_work import STEPS, Scene, SmallPuts
 from processes import Cluster
+from wide_requests import STEPS as WIDE_STEPS, wide_requests
 
 FOR_EVERY_PROTOCOL = False
 
@@ -19,3 +20,12 @@ def test_large_requests_beside_small_puts(tmp_path):
                 getattr(scene, step)()
         assert puts.latencies and not puts.failures
         client.close()
+
+
+def test_wide_requests_are_answered_in_pieces(tmp_path):
+    """`./dev check large-requests` with just enough keys that each answer takes several steps."""
+    with Cluster(tmp_path / "cluster") as cluster:
+        cluster.start()
+        with wide_requests(cluster, 25_000) as requests:
+            for step in WIDE_STEPS:
+                getattr(requests, step)()
