@@ -34,6 +34,8 @@ class StreamEvents {
   virtual void on_closed(CloseReason reason, std::string_view detail) = 0;
 };
 
+class MemberCertificate;
+
 class Stream {
  public:
   /// Destroying a stream closes it; no event follows.
@@ -47,6 +49,8 @@ class Stream {
   virtual void set_reading(bool /*reads*/) {}
   /// The common name in the other side's verified certificate. Empty if it showed none, or none was asked for.
   [[nodiscard]] virtual std::string_view peer_common_name() const { return {}; }
+  /// Null unless the stream was accepted on a port that checks which member a certificate is for.
+  [[nodiscard]] virtual const MemberCertificate* member_certificate() const { return nullptr; }
   [[nodiscard]] virtual bool is_encrypted() const { return false; }
   /// True if the stream itself limits the time of each step of opening (lookup, connection, TLS). The caller then needs
   /// no time-out of its own.

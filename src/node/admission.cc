@@ -129,6 +129,20 @@ const ListedServer* Admission::entry_of(const MemberUrls& member, const ServerLi
   return named != nullptr ? named : find_by_url(list, member.urls);
 }
 
+std::vector<peer::MemberNames> Admission::listed_names() const {
+  const ServerList list = config_.read_list();
+  std::vector<peer::MemberNames> names;
+  for (const MemberUrls& member : members_.urls()) {
+    if (const ListedServer* const server = entry_of(member, list)) {
+      names.push_back({member.node, server->name, server->urls});
+    }
+  }
+  for (const ListedServer& server : list) {
+    names.push_back({NodeId(), server.name, server.urls});
+  }
+  return names;
+}
+
 /// Anybody can send a question with these URLs. Only the answer at the listed address shows that the data are lost.
 void Admission::consider_replacing(NodeId member, const ListedServer& server, int timeout) {
   if (members_.is_linked(member)) {

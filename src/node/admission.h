@@ -58,6 +58,8 @@ class Admission {
   [[nodiscard]] group::JoinAnswer consider(std::string_view question);
   /// Another server has refused the link of this one, or the reverse.
   void on_peer_rejected();
+  /// The servers of the list, each with its member if it has one.
+  [[nodiscard]] std::vector<peer::MemberNames> listed_names() const;
 
  private:
   [[nodiscard]] group::Standing standing_of(std::string_view urls);

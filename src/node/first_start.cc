@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "net/peer/certificate_check.h"
 #include "net/peer/handshake.h"
 
 namespace quorate::node {
@@ -231,6 +232,11 @@ env::StreamEvents& FirstStart::on_accepted(std::unique_ptr<env::Stream> stream, 
 void FirstStart::on_frame(peer::Connection& connection, peer::Frame& frame) {
   const std::string_view question = peer::joining_urls(frame.body.view());
   if (frame.type != peer::FrameType::question || question.empty()) {
+    return;
+  }
+  const env::MemberCertificate* const certificate = connection.certificate();
+  if (const auto refusal = certificate == nullptr ? std::nullopt : peer::judge_certificate(*certificate)) {
+    connection.send(peer::FrameType::refusal, Incarnation(1), peer::encode_refusal(*refusal));
     return;
   }
   const group::MembersAnswer answer{.cluster = ClusterId(1),  // there is none yet, but the format needs one

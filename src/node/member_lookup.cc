@@ -35,6 +35,11 @@ void MemberLookup::look(std::uint64_t) {
   }
 }
 
+std::string MemberLookup::told_urls(NodeId member) const {
+  const auto told = told_urls_.find(member);
+  return told == told_urls_.end() || !members_.status().leader.is_none() ? "" : told->second;
+}
+
 void MemberLookup::ask() {
   std::set<std::string> addresses;
   for (const consensus::MemberUrls& member : host_.member_urls()) {
@@ -52,12 +57,16 @@ void MemberLookup::ask() {
 }
 
 void MemberLookup::on_told() {
+  told_urls_.clear();
   for (const peer::Inquiry::Outcome& outcome : inquiry_->outcomes()) {
     auto answer = outcome.answer ? group::decode_members_answer(outcome.answer->view()) : std::nullopt;
     if (!answer || answer->cluster != cluster_) {
       continue;
     }
     consensus::Configuration& told = answer->configuration;
+    for (const consensus::MemberUrls& member : told.member_urls) {
+      told_urls_[member.node] += member.urls + ",";
+    }
     std::erase_if(told.member_urls, [&, known = host_.member_urls()](const consensus::MemberUrls& member) {
       return !told.membership.contains(member.node) ||
              std::ranges::count(known, member.node, &consensus::MemberUrls::node) != 0;

@@ -8,7 +8,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <string>
 
 #include "env/transport.h"
 #include "group/host/host.h"
@@ -28,6 +30,9 @@ class MemberLookup {
   MemberLookup(const MemberLookup&) = delete;
   MemberLookup& operator=(const MemberLookup&) = delete;
 
+  /// The URLs that other members have for `member`, while this node has no leader. Empty if there are none.
+  [[nodiscard]] std::string told_urls(NodeId member) const;
+
  private:
   void look(std::uint64_t);
   void ask();
@@ -41,6 +46,7 @@ class MemberLookup {
   const std::function<ServerList()> read_list_;
   bool had_leader_ = true;  ///< at the last check
   std::unique_ptr<peer::Inquiry> inquiry_;
+  std::map<NodeId, std::string> told_urls_;
   env::TimerId timer_ = 0;
 };
 

@@ -294,6 +294,23 @@ group::JoinAnswer Node::on_join_asked(std::string_view question) {
   return admission_ == nullptr ? events_.on_join_asked(question) : admission_->consider(question);
 }
 
+/// A member may have moved while this node was away, or hosts may be renamed in a zoo.cfg. The stored URLs are old
+/// then.
+std::vector<peer::MemberNames> Node::member_names() {
+  std::vector<peer::MemberNames> names;
+  if (admission_ != nullptr) {
+    names = admission_->listed_names();
+  }
+  for (const consensus::MemberUrls& member : host_->member_urls()) {
+    names.push_back({member.node, name_of(member.node), member.urls});
+    if (lookup_ != nullptr) {
+      names.push_back({member.node, "", lookup_->told_urls(member.node)});
+    }
+  }
+  std::erase_if(names, [](const peer::MemberNames& one) { return is_wildcard(one.urls); });
+  return names;
+}
+
 std::string Node::name_of(NodeId member) const {
   if (!deciding_group_.is_none()) {
     if (std::string name = roster_.members().published_name(member).value_or(""); !name.empty()) {

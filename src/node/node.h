@@ -175,6 +175,7 @@ class Node final : private group::HostEvents {
   void on_link_news(NodeId peer, peer::LinkNews news) override { events_.on_link_news(peer, news); }
   void on_removed(std::string_view why) override;
   group::JoinAnswer on_join_asked(std::string_view question) override;
+  [[nodiscard]] std::vector<peer::MemberNames> member_names() override;
 
   [[nodiscard]] group::GroupConfig config_of(const GroupSpec& group) const;
   [[nodiscard]] Status check_keeper_of_members(bool is_own_group) const;

@@ -43,8 +43,8 @@ class Authority:
     def text(self):
         return self.path(self.name).read_text()
 
-    def issue(self, name, common_name, hosts="IP:127.0.0.1,IP:127.0.0.2,DNS:localhost"):
-        more = f"subjectAltName = {hosts}" if hosts else ""
+    def issue(self, name, common_name, hosts="IP:127.0.0.1,IP:127.0.0.2,DNS:localhost", usage=""):
+        more = (f"subjectAltName = {hosts}\n" if hosts else "") + (f"extendedKeyUsage = {usage}" if usage else "")
         _make(self.directory, name, f"/O=test/CN={common_name}", False, more,
               ["-CA", self.path(self.name), "-CAkey", self.path(f"{self.name}-key")])
 

@@ -152,6 +152,8 @@ class HostEvents {
   virtual void on_removed(std::string_view why) = 0;
   /// A node without data asks to be added with these peer URLs, or asks for the URLs that belong to this name.
   virtual JoinAnswer on_join_asked(std::string_view /*urls_or_name*/) { return {}; }
+  /// See peer::MeshEvents::member_names().
+  [[nodiscard]] virtual std::vector<peer::MemberNames> member_names() { return {}; }
 };
 
 class Host {

@@ -51,6 +51,7 @@ class Router final : private peer::MeshEvents {
   void on_link_news(NodeId node, peer::LinkNews news) override { events_.on_link_news(node, news); }
   void on_removed(std::string_view why) override { members_.on_removed(why); }
   [[nodiscard]] Buffer describe_members(std::string_view joining) override { return members_.describe(joining); }
+  [[nodiscard]] std::vector<peer::MemberNames> member_names() override { return events_.member_names(); }
 
   void on_incarnation_noted(std::uint64_t, NodeId node);
   void on_incarnations_failed(std::uint64_t, const Error& why);

@@ -23,7 +23,8 @@ Result<std::unique_ptr<Links>> Links::make(const v1::Options& options, env_posix
   auto credentials = tls::Credentials::load({.cert_file = options.tls->certificate,
                                              .key_file = options.tls->key,
                                              .trusted_ca_file = options.tls->authority,
-                                             .client_cert_auth = true});
+                                             .client_cert_auth = true,
+                                             .identifies_members = true});
   if (!credentials) {
     return fail(ErrorCode::invalid, "Options::tls: " + credentials.error().text);
   }

@@ -381,6 +381,24 @@ TEST_F(NodeThreads, OnlyMembersWithACertificateAreLinked) {
   EXPECT_EQ(std::ranges::count(plain.status().members, true, &MemberStatus::is_linked), 1);
 }
 
+TEST_F(NodeThreads, ACertificateForAnotherHostIsRefused) {
+  const tls::CertificateFolder files;
+  const std::string address = member("a").address;
+  files.issue("member", {.hosts = {address.substr(0, address.find(':'))}});
+  files.issue("other", {.hosts = {"127.0.0.1", "other.example"}});
+  common_.tls = Tls{files.path("member.pem"), files.path("member-key.pem"), files.path("ca.pem")};
+  open(options_of("a"));
+  EXPECT_EQ(add_once(open(options_of("b")).group<Counter>(1).value(), "3"), "3");
+  common_.tls = Tls{files.path("other.pem"), files.path("other-key.pem"), files.path("ca.pem")};
+  const Node& stranger = open(options_of("c"));
+  const std::string refusal = "c: peer rejected";
+  EXPECT_TRUE(eventually([&] {
+    const std::lock_guard lock(mutex_);
+    return log_.contains(refusal) && log_.contains("is not valid for the member at " + member("c").address);
+  }));
+  EXPECT_EQ(std::ranges::count(stranger.status().members, true, &MemberStatus::is_linked), 1);
+}
+
 TEST_F(NodeThreads, AWrongOptionIsNamed) {
   const auto refusal = [&](const std::function<void(Options&)>& change) {
     Options options = options_of("a");

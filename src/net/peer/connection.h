@@ -60,6 +60,9 @@ class Connection final : public env::StreamEvents {
   void send(FrameType type, Incarnation sender, std::string body);
   [[nodiscard]] std::size_t unsent_bytes() const { return stream_ == nullptr ? 0 : stream_->unsent_bytes(); }
 
+  /// Null if this connection has no certificate to check.
+  [[nodiscard]] const env::MemberCertificate* certificate() const { return stream_->member_certificate(); }
+
   /// True while a stream opens that has time limits of its own: the owner must wait for its outcome.
   [[nodiscard]] bool is_opening_within_limits() const { return !is_open_ && stream_->limits_opening(); }
   /// How long the other side may take to answer the first frame. `usual`: the limit without TLS.

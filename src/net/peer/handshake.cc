@@ -228,6 +228,7 @@ std::string_view trace_name(RefusalCode code) {
     case RefusalCode::another_birth: return "peer.refused_another_birth";
     case RefusalCode::older_incarnation: return "peer.refused_older_incarnation";
     case RefusalCode::old_program: return "peer.refused_old_program";
+    case RefusalCode::wrong_certificate: return "peer.refused_wrong_certificate";
     default: return "peer.refused";
   }
 }

@@ -64,6 +64,8 @@ enum class RefusalCode : std::uint8_t {
   wrong_quorums = 11,    ///< the other side's groups have other quorum sizes
   another_birth = 12,    ///< the same node was accepted before with another data directory
   old_program = 13,      ///< the other side runs as an older version than the cluster has
+  /// The other side's certificate is not that of the member which it claims to be.
+  wrong_certificate = 20,
 };
 
 struct Refusal {

@@ -38,6 +38,8 @@ void Inquiry::on_connected(Connection& connection) {
 void Inquiry::on_frame(Connection& connection, Frame& frame) {
   if (frame.type == FrameType::members) {
     end(connection, std::move(frame.body));
+  } else if (const Result<Refusal> refusal = decode_refusal(frame.body.view())) {
+    end(connection, fail(ErrorCode::invalid, "refuses this node: " + refusal->text));
   } else {
     end(connection, fail(ErrorCode::invalid, "does not tell who the members are"));
   }

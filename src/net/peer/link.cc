@@ -420,7 +420,9 @@ void Link::handle_heartbeat(const Frame& frame) {
   }
   echo_ = heartbeat->sent_at;
   echo_since_ = now;
-  if (frame.type == FrameType::heartbeat) {
+  // A peer that sends heartbeats and reads nothing must not make the queue grow without limit.
+  const bool is_full = batch_.bytes() + connection_->unsent_bytes() > context_.config.max_queue_bytes;
+  if (frame.type == FrameType::heartbeat && !is_full) {
     send_heartbeat(FrameType::heartbeat_answer, now);
   }
 }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "net/peer/certificate_check.h"
 #include "net/peer/link.h"
 
 namespace quorate::peer {
@@ -112,6 +113,8 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
 
   [[nodiscard]] std::optional<Refusal> judge(const Hello& hello);
   void answer_question(Arrival& arrival, std::string_view joining);
+  /// True if the sender of this first frame was refused for its certificate.
+  [[nodiscard]] bool refuses_certificate(Arrival& arrival, const Frame& frame);
   void close_links(Instant now);
   void clear_closed(std::uint64_t) { clear_in_order(closed_links_); }
   [[nodiscard]] bool is_removed(NodeId node) const { return std::ranges::find(removed_, node) != removed_.end(); }
@@ -165,7 +168,7 @@ env::StreamEvents& NodeMesh::on_accepted(std::unique_ptr<env::Stream> stream, st
 
 void NodeMesh::on_frame(Connection& connection, Frame& frame) {
   const auto arrival = arrival_of(connection);
-  if (arrival == arrivals_.end() || arrival->refused) {
+  if (arrival == arrivals_.end() || arrival->refused || refuses_certificate(*arrival, frame)) {
     return;
   }
   if (frame.type == FrameType::question && is_question(frame.body.view())) {
@@ -244,6 +247,29 @@ void NodeMesh::answer_question(Arrival& arrival, std::string_view joining) {
   arrival.connection->send(FrameType::members, context_.config.instance.incarnation,
                            std::string(context_.events.describe_members(joining).view()));
   arm_timer();
+}
+
+/// This comes before all other checks, because their refusals tell about the cluster and may affect the link.
+bool NodeMesh::refuses_certificate(Arrival& arrival, const Frame& frame) {
+  const env::MemberCertificate* const certificate = arrival.connection->certificate();
+  if (certificate == nullptr) {
+    return false;
+  }
+  const Hello hello = frame.type == FrameType::hello ? decode_hello(frame.body.view()).value_or(Hello()) : Hello();
+  const Link* const link = hello.cluster == context_.config.cluster ? find(hello.from) : nullptr;
+  std::optional<Refusal> refusal = judge_certificate(*certificate);
+  if (!refusal && link != nullptr) {
+    std::vector<MemberNames> members = context_.events.member_names();
+    members.push_back({hello.from, "", link->peer().address});
+    refusal = judge_claim(*certificate, hello.from, members);
+  } else if (!refusal && frame.type == FrameType::question) {
+    refusal = judge_joining(*certificate, joining_urls(frame.body.view()), context_.events.member_names());
+  }
+  if (refusal) {
+    // A stranger must not change the status of a link that works.
+    refuse(arrival, link != nullptr && !link->is_up() ? hello : Hello(), *refusal);
+  }
+  return refusal.has_value();
 }
 
 void NodeMesh::set_peer(Peer peer) {

@@ -47,6 +47,13 @@ struct Peer {
   std::string address;  ///< "host:port"
 };
 
+/// The names by which a certificate can identify a server. A member may have several such entries.
+struct MemberNames {
+  NodeId node;  ///< none: the operator has listed the server, and it is no member yet
+  std::string name;
+  std::string urls;  ///< URLs or addresses, separated by commas
+};
+
 struct MeshConfig {
   ClusterId cluster;
   NodeId self;
@@ -121,6 +128,8 @@ class MeshEvents {
   virtual void on_removed(std::string_view why) = 0;
   /// The answer to a node that wants to join: the members, in the host's own format. `joining`: see encode_question().
   [[nodiscard]] virtual Buffer describe_members(std::string_view joining) = 0;
+  /// All members, with this node. Called for each hello and question that comes with a certificate.
+  [[nodiscard]] virtual std::vector<MemberNames> member_names() { return {}; }
 };
 
 class Mesh {

@@ -723,5 +723,15 @@ TEST_F(MeshTest, AnImpossibleConfigurationIsRefused) {
   EXPECT_FALSE(try_start(config(NodeId(1), 0, {NodeId(2)})));
 }
 
+TEST_F(MeshTest, HeartbeatsOfAPeerThatReadsNothingAreNotAnswered) {
+  start_pair();
+  const std::uint64_t sent = two->link(NodeId(1)).sent_bytes;
+  for (FakeStream* stream : network.streams) {
+    stream->unsent = MeshConfig().max_queue_bytes + 1;
+  }
+  network.run(std::chrono::milliseconds(500));
+  EXPECT_EQ(two->link(NodeId(1)).sent_bytes, sent);
+}
+
 }  // namespace
 }  // namespace quorate::peer::test

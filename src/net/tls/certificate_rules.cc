@@ -1,17 +1,16 @@
 #include "net/tls/certificate_rules.h"
 
 #include <algorithm>
-#include <array>
 #include <memory>
 
 #include <arpa/inet.h>
-#include <netdb.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
 #include "base/text.h"
 #include "env/posix/address.h"
+#include "net/tls/reverse_names.h"
 
 namespace quorate::tls {
 namespace {
@@ -63,13 +62,6 @@ bool matches_host(std::string_view name, const std::string& host) {
          (name.starts_with("*.") && dot != 0 && dot != std::string::npos && equal(name.substr(1), plain.substr(dot)));
 }
 
-/// The name that DNS has for an address; empty if it has none.
-std::string name_of_address(const env_posix::SocketAddress& address) {
-  std::array<char, NI_MAXHOST> name{};
-  const int failed = ::getnameinfo(address.get(), address.size, name.data(), name.size(), nullptr, 0, NI_NAMEREQD);
-  return failed != 0 ? std::string() : without_last_dot(name.data());
-}
-
 /// First a reverse DNS look-up of the address, which wildcard names need. Then a look-up of each name.
 bool is_host_named(const std::string& remote_host, const std::vector<std::string>& names) {
   using env_posix::Lookup;
@@ -77,9 +69,10 @@ bool is_host_named(const std::string& remote_host, const std::vector<std::string
   if (!remote) {
     return false;
   }
-  const std::string found = name_of_address(remote->front());
-  const auto fits = [&found](const std::string& name) {
-    return !found.empty() && (name.starts_with("*.") ? found.ends_with(name.substr(1)) : found == name);
+  const auto fits = [found = names_of_address(remote->front())](const std::string& name) {
+    return std::ranges::any_of(found, [&name](const std::string& one) {
+      return name.starts_with("*.") ? one.ends_with(name.substr(1)) : one == name;
+    });
   };
   return std::ranges::any_of(names, fits) || std::ranges::any_of(names, [&](const std::string& name) {
            const auto addresses = name.starts_with("*.") ? Result<std::vector<env_posix::SocketAddress>>()
@@ -88,6 +81,20 @@ bool is_host_named(const std::string& remote_host, const std::vector<std::string
                                    addresses->end();
          });
 }
+
+class ShownCertificate final : public env::MemberCertificate {
+ public:
+  ShownCertificate(X509& certificate, bool common_name_is_host)
+      : certificate_(certificate), common_name_is_host_(common_name_is_host) {}
+
+  [[nodiscard]] bool is_valid_for(std::string_view address) const override {
+    return tls::is_valid_for(certificate_, env_posix::host_of(address), common_name_is_host_);
+  }
+
+ private:
+  X509& certificate_;
+  const bool common_name_is_host_;
+};
 
 }  // namespace
 
@@ -154,6 +161,18 @@ Status check_address(X509& certificate, const std::string& remote_host, const Se
   }
   return fail(ErrorCode::invalid, "the client's address " + remote_host + " is not in its certificate" +
                                       (names.hosts.empty() ? "" : ", which names " + join(names.hosts, ", ")));
+}
+
+std::unique_ptr<env::MemberCertificate> member_certificate_of(X509& certificate, const Settings& settings) {
+  auto shown = std::make_unique<ShownCertificate>(certificate, settings.common_name_is_host);
+  const SubjectNames names = subject_names_of(certificate, settings.common_name_is_host);
+  const bool can_serve = (X509_get_extended_key_usage(&certificate) & (XKU_ANYEKU | XKU_SSL_SERVER)) != 0;
+  shown->common_name = common_name_of(certificate);
+  shown->has_hosts = names.has_addresses || !names.hosts.empty();
+  shown->is_only_for_clients = !can_serve && settings.client_cert_file.empty();
+  shown->allowed_names = settings.allowed_cns.size() + settings.allowed_hostnames.size();
+  shown->exceptions = settings.member_exceptions;
+  return shown;
 }
 
 Result<std::vector<RevocationList>> read_revocation_lists(const std::string& path) {

@@ -1,11 +1,13 @@
 #pragma once
 // etcd's rules for the certificate of the other side, beyond its signature, time and purpose.
 
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/result.h"
+#include "env/member_certificate.h"
 #include "net/tls/openssl.h"
 #include "net/tls/settings.h"
 
@@ -24,6 +26,10 @@ namespace quorate::tls {
 
 /// Checks that a client connects from an address or name in its certificate, if that has any. May wait for DNS.
 [[nodiscard]] Status check_address(X509& certificate, const std::string& remote_host, const Settings& settings);
+
+/// For a certificate that has passed check_allowed(). Both arguments must outlive the result.
+[[nodiscard]] std::unique_ptr<env::MemberCertificate> member_certificate_of(X509& certificate,
+                                                                            const Settings& settings);
 
 /// Reads the lists of `path`, in PEM or DER.
 [[nodiscard]] Result<std::vector<RevocationList>> read_revocation_lists(const std::string& path);

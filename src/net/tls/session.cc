@@ -162,7 +162,10 @@ Session::Progress Session::handshake(ByteView bytes) {
     output_.clear();  // the end of the handshake, which would tell the client that it was accepted
     return Progress::failed;
   }
-  const X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
+  X509* const certificate = SSL_get0_peer_certificate(ssl_.get());
+  if (is_server_ && files_->settings.identifies_members && certificate != nullptr) {
+    member_certificate_ = member_certificate_of(*certificate, files_->settings);
+  }
   if (is_server_ && files_->settings.client_cert_auth && certificate != nullptr) {
     peer_common_name_ = files_->settings.names_whole_subject ? subject_of(*certificate) : common_name_of(*certificate);
   }

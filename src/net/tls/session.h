@@ -15,6 +15,7 @@
 #include <string_view>
 
 #include "base/bytes.h"
+#include "env/member_certificate.h"
 #include "net/tls/credentials.h"
 #include "net/tls/openssl.h"
 
@@ -42,6 +43,8 @@ class Session {
   [[nodiscard]] const std::string& failure() const { return failure_; }
   /// See env::Stream::peer_common_name().
   [[nodiscard]] std::string_view peer_common_name() const { return peer_common_name_; }
+  /// See env::Stream::member_certificate().
+  [[nodiscard]] const env::MemberCertificate* member_certificate() const { return member_certificate_.get(); }
   [[nodiscard]] bool is_resumed() const { return SSL_session_reused(ssl_.get()) == 1; }
 
   // ---- content
@@ -79,6 +82,7 @@ class Session {
   std::string output_;
   std::string failure_;
   std::string peer_common_name_;
+  std::unique_ptr<env::MemberCertificate> member_certificate_;
   bool has_ended_ = false;
 };
 

@@ -27,6 +27,9 @@ struct Settings {
   std::vector<std::string> allowed_hostnames;
   /// The addresses or names in a client's certificate must include the address that it connects from.
   bool check_client_address = false;
+  /// Accepted streams have a Stream::member_certificate().
+  bool identifies_members = false;
+  std::string member_exceptions;  ///< see env::MemberCertificate::exceptions
   /// ZooKeeper's rule: a certificate without host names and addresses is for the host in its common name.
   bool common_name_is_host = false;
   /// Stream::peer_common_name() is the whole subject of the certificate, as RFC 2253 writes it: "CN=name,O=company".

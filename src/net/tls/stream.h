@@ -66,6 +66,9 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   [[nodiscard]] std::size_t unsent_bytes() const override;
   void set_reading(bool reads) override;
   [[nodiscard]] std::string_view peer_common_name() const override;
+  [[nodiscard]] const env::MemberCertificate* member_certificate() const override {
+    return session_ == nullptr ? nullptr : session_->member_certificate();
+  }
   [[nodiscard]] bool limits_opening() const override { return below_ != nullptr && below_->limits_opening(); }
   [[nodiscard]] bool is_encrypted() const override { return session_ != nullptr; }
 

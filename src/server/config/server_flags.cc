@@ -121,7 +121,7 @@ Flags tls_flags(TlsOptions& clients, TlsOptions& peers) {
       flag("peer-cert-allowed-cn", "", "common names that members may have, separated by commas", peer.allowed_cns),
       flag("peer-cert-allowed-hostname", "", "names or addresses of which a member's certificate must have one",
            peer.allowed_hostnames),
-      Flag{"peer-skip-client-san-verification", "false", "accept a member whose certificate does not name its address",
+      Flag{"peer-skip-client-san-verification", "false", "accept any certificate of the authority for any member",
            skip_address, FlagForm::boolean},
       flag("peer-auto-tls", "false", "encrypt the links between members without checking who the others are",
            peers.is_automatic),

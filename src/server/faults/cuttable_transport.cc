@@ -19,6 +19,9 @@ class CuttableTransport::Stream final : public env::Stream, public env::StreamEv
   [[nodiscard]] std::size_t unsent_bytes() const override { return below->unsent_bytes(); }
   void set_reading(bool reads) override { below->set_reading(reads); }
   [[nodiscard]] std::string_view peer_common_name() const override { return below->peer_common_name(); }
+  [[nodiscard]] const env::MemberCertificate* member_certificate() const override {
+    return below->member_certificate();
+  }
   [[nodiscard]] bool is_encrypted() const override { return below->is_encrypted(); }
   [[nodiscard]] bool limits_opening() const override { return below->limits_opening(); }
 

@@ -36,6 +36,15 @@ Result<tls::Settings> with_own_certificate(const TlsOptions& options, const std:
   return settings;
 }
 
+/// The settings that skip the check of a peer's address also skip the check of which member it is.
+tls::Settings for_peers(tls::Settings settings) {
+  settings.identifies_members = settings.check_client_address;
+  if (settings.member_exceptions.empty()) {
+    settings.member_exceptions = "--peer-cert-allowed-cn to its name, or --peer-skip-client-san-verification";
+  }
+  return settings;
+}
+
 /// The warnings use etcd's texts. One port may serve both http and https. `field` names the kind of URLs in the log.
 void warn_of_unused_settings(const tls::Settings& settings, const std::vector<Url>& urls, std::string_view field,
                              const std::string& auth_flag, EventLog& log) {
@@ -84,7 +93,8 @@ TlsTransportOrError add_peer_tls(const PeerOptions& options, const std::string& 
   }
   const auto settings = with_own_certificate(options.tls, data_dir + "/fixtures/peer", options.listen_urls);
   QUORATE_TRY(settings);
-  TlsTransportOrError made = add_tls(*settings, loop, below, log, "rejected connection on peer endpoint", [] {});
+  TlsTransportOrError made =
+      add_tls(for_peers(*settings), loop, below, log, "rejected connection on peer endpoint", [] {});
   if (made) {
     (*made)->treat_plain_addresses(options.plain_addresses);
   }
@@ -92,7 +102,7 @@ TlsTransportOrError add_peer_tls(const PeerOptions& options, const std::string& 
 }
 
 TlsTransportOrError add_tls_to_join(const PeerOptions& options, env_posix::EventLoop& loop, env::Transport& below) {
-  tls::Settings settings = options.tls.settings;
+  tls::Settings settings = for_peers(options.tls.settings);
   settings.verify_server = !options.tls.is_automatic || settings.has_certificate();
   TlsTransportOrError made =
       make_transport(std::move(settings), loop, below,

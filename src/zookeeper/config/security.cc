@@ -105,6 +105,7 @@ Status set_tls_for_servers(Properties& settings, const ZookeeperOptions& options
   take_property(settings, "ssl.quorum.hostnameVerification", tls.verify_server_name);
   take_property(settings, "ssl.quorum.clientHostnameVerification", tls.check_client_address);
   tls.check_client_address &= tls.verify_server_name;
+  tls.member_exceptions = "ssl.quorum.clientHostnameVerification=false";
   take_property(settings, "ssl.quorum.crl", zookeeper.needs_member_crl);
   QUORATE_TRY(refuse_property(settings, "ssl.quorum.ocsp",
                               "OCSP is not supported; revoked certificates may be in a file: --peer-crl-file"));
