@@ -1,8 +1,9 @@
-"""etcd's runbook for a restore, with etcd's own tool: a start takes over what that tool has made."""
+"""Runbooks and tools that know etcd's data directory: a start takes over what they have made, and follows what they have removed."""
 
 import itertools
 import os
 import pathlib
+import re
 import shutil
 import signal
 import subprocess
@@ -20,7 +21,7 @@ TAKEN = "took over a restored snapshot"
 
 
 def run(*words):
-    subprocess.run(list(map(str, words)), env={**os.environ, "ETCDCTL_API": "3"}, check=True, capture_output=True, timeout=60)
+    return subprocess.run(list(map(str, words)), env={**os.environ, "ETCDCTL_API": "3"}, check=True, capture_output=True, timeout=60).stdout
 
 
 def restore(snapshot, directory, *flags, node=None):
@@ -155,18 +156,120 @@ def test_a_start_that_is_killed_at_any_step_is_finished_by_the_next(node, snapsh
     assert step > 10 and value(node) == b"good"
 
 
-def test_a_directory_on_which_etcd_has_run_is_refused(node, snapshots, start_etcd):
+def etcdctl(endpoint, *words):
+    return run("etcdctl", f"--endpoints={endpoint}", *words)
+
+
+def run_advice(pattern, text):
+    """Runs the command that a refusal names."""
+    subprocess.run(re.search(pattern, text)[1].replace("quorate ", f"{BINARY} ", 1), shell=True, check=True, timeout=60)
+
+
+FAST_ETCD = ["--heartbeat-interval=10", "--election-timeout=50", "--backend-batch-interval=10m"]
+
+
+def test_a_restore_on_which_a_single_etcd_has_run_is_taken_over(node, snapshots, start_etcd, tmp_path):
+    """As with Gardener's sidecar. The last write is only in etcd's log."""
+    make_bad(node)
     peer = free_ports(1)[0]
-    restore(snapshots / "good", node.data_dir, "--name=e1", f"--initial-cluster=e1=http://127.0.0.1:{peer}",
+    restore(snapshots / "good", tmp_path / "r", "--name=e1", f"--initial-cluster=e1=http://127.0.0.1:{peer}",
             f"--initial-advertise-peer-urls=http://127.0.0.1:{peer}")
-    start_etcd(node.data_dir, peer)
+    (tmp_path / "r/member").rename(node.data_dir / "member")
+    etcdctl(start_etcd(node.data_dir, peer, *FAST_ETCD), "put", "a", "delta")
+    assert node.start().process.wait(timeout=60) == 1 and "etcd still runs" in node.log()
     start_etcd.kill()
-    assert f"quorate import etcd '{node.data_dir}'" in refusal(node)
+    node.cluster.start()
+    assert value(node) == b"delta"
+
+
+@pytest.mark.parametrize("snapshot_count", [2, 1000])
+def test_a_directory_of_etcd_is_taken_over_only_without_other_members(node, start_etcd, tmp_path, snapshot_count):
+    """etcd keeps its members in a snapshot, and in the log after it."""
+    peer, flags = free_ports(1)[0], [*FAST_ETCD, f"--snapshot-count={snapshot_count}"]
+    endpoint = start_etcd(node.data_dir, peer, *flags)
+    other = etcdctl(endpoint, "member", "add", "e2", "--learner", "--peer-urls=http://127.0.0.1:1").split()[1].decode()
+    for text in "1234":
+        etcdctl(endpoint, "put", "a", text)
+    start_etcd.kill()
+    run_advice("with other members.*`(quorate import etcd [^`]*)`", refusal(node))
+    etcd_dir, node.data_dir = node.data_dir, node.data_dir / "imported"
+    node.cluster.start()
+    assert value(node) == b"4"
+    node.stop()
+
+    node.data_dir = etcd_dir
+    endpoint = start_etcd(node.data_dir, peer, *flags)
+    etcdctl(endpoint, "member", "remove", other)
+    etcdctl(endpoint, "put", "a", "alone")
+    start_etcd.kill()
+    node.cluster.start()
+    assert value(node) == b"alone"
+
+
+def test_an_etcd_that_was_started_by_mistake_does_not_replace_the_data(node, start_etcd):
+    make_bad(node)
+    start_etcd(node.data_dir, free_ports(1)[0], *FAST_ETCD)
+    start_etcd.kill()
+    run_advice(r"To keep Quorate's data, run: (.*)\. To take", refusal(node))
+    node.cluster.start()
+    assert value(node) == b"bad"
+
+
+def test_a_member_joins_anew_when_its_folder_is_removed(tmp_path):
+    """RKE2 keeps files of its own in the data directory."""
+    with Cluster(tmp_path / "cluster", size=2, extra_flags=QUICK) as cluster:
+        first, second = cluster.nodes
+        second.data_dir.mkdir()
+        foreign = [second.data_dir / name for name in ("config", "name", "identity.pem")]
+        for path in foreign:
+            path.write_text("foreign")
+        cluster.start()
+        put(first, b"good")
+        run(BINARY, "member", "remove", second.name, f"--endpoints={first.endpoint}")
+        second.kill()
+        shutil.rmtree(second.data_dir / "member")
+        etcdctl(first.endpoint, "member", "add", second.name, f"--peer-urls={second.peer_url}")
+        second.extra_flags = ["--initial-cluster-state=existing"]
+        cluster.start()
+        assert value(second) == b"good" and all(path.read_text() == "foreign" for path in foreign)
+
+
+def test_the_data_beside_a_removed_folder_is_set_aside_whenever_the_start_is_killed(node, tmp_path):
+    library = tmp_path / "kill.so"
+    run("cc", "-shared", "-fPIC", "-o", library, pathlib.Path(__file__).with_name("kill_after_rename.c"))
+    wal = tmp_path / "wal"
+    node.extra_flags = [f"--wal-dir={wal}"]
+    make_bad(node)
+    (node.data_dir / "member").rmdir()
+    node.environment = {"LD_PRELOAD": str(library), "KILL_AFTER_RENAME": "1"}
+    while not (asides := list(node.data_dir.glob("removed-member-*"))):
+        assert node.start().process.wait(timeout=60) == -signal.SIGKILL, node.log()
+    node.environment = {}
+    node.cluster.start()
+    assert not Client(node.endpoint).range(b"a", timeout=60).kvs
+    node.stop()
+    [node.data_dir] = asides
+    node.extra_flags = [f"--wal-dir={wal / node.data_dir.name}"]
+    node.cluster.start()
+    assert value(node) == b"bad"
+
+
+def test_a_removed_folder_stops_the_start_if_another_service_has_data(node):
+    node.extra_flags = [f"--zookeeper-listen=127.0.0.1:{free_ports(1)[0]}"]
+    make_bad(node)
+    (node.data_dir / "member").rmdir()
+    run_advice("data of the service zookeeper.*with all data, run `([^`]*)`", refusal(node))
+    node.cluster.start()
+    assert value(node) == b"bad"
+    node.stop()
+    (node.data_dir / "member").rmdir()
+    run_advice("without any, run `([^`]*)`", refusal(node))
+    node.cluster.start()
+    assert not Client(node.endpoint).range(b"a", timeout=60).kvs
 
 
 def test_old_data_is_not_served_beside_a_part_of_a_restore(node, snapshots):
     make_bad(node)
-    (node.data_dir / "member").mkdir()
     shutil.copy(snapshots / "good", node.data_dir / "member/db")
     assert "unclear which data to serve" in refusal(node)
     (node.data_dir / "member/snap").mkdir()

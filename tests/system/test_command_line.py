@@ -220,7 +220,7 @@ def test_data_directory_open_to_others(tmp_path):
 def test_data_directory_of_something_else(tmp_path):
     directory = tmp_path / "other"
     directory.mkdir(mode=0o700)
-    (directory / "member").mkdir()
+    (directory / "log").mkdir()
     result = serve(*local_flags(directory, *free_ports(2)))
     assert result.returncode == 1
     assert str(directory) in last_line(result) and "it is not Quorate's" in last_line(result)

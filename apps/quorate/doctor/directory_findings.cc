@@ -44,7 +44,7 @@ void judge_identity(const StoppedDirectory& directory, std::vector<Finding>& fin
     findings.push_back({.urgency = Urgency::now,
                         .kind = "not_a_data_directory",
                         .headline = quoted(directory) + " is no data directory of Quorate: " + text,
-                        .means = "a node does not start with it",
+                        .means = "a node does not find its own data there",
                         .advice = "check --data-dir; `quorate import etcd` takes over the data of an etcd"});
   } else {
     findings.push_back({.urgency = Urgency::now,

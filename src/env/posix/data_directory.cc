@@ -46,6 +46,7 @@ struct Identity {
   DataOrigin origin;
   std::uint64_t birth = 0;  ///< 0: the file is from a version that did not store it
   std::uint64_t incarnation = 0;
+  std::uint64_t marked_at = 0;  ///< the incarnation that has recorded kMarkerFolder; 0: none
   std::string later_lines{};    ///< lines that a later version added; this version keeps them
   std::string critical_line{};  ///< the first of those lines that is critical and unknown here
 };
@@ -93,6 +94,7 @@ std::string encode(const Identity& identity) {
   for (const quorum::VoterWeight& one : identity.origin.weights) {
     text += line_of_weight(one);
   }
+  text += identity.marked_at == 0 ? "" : "+marker " + std::to_string(identity.marked_at) + "\n";
   text += identity.later_lines;
   return text + "checksum " + hex(checksum_of(text)) + "\n";
 }
@@ -161,6 +163,10 @@ void take_added_lines(std::string_view& text, Identity& identity) {
     }
     if (const std::optional<quorum::VoterWeight> weight = read_weight(line)) {
       identity.origin.weights.push_back(*weight);
+      continue;
+    }
+    if (std::string_view rest = line; const auto marked_at = take_number(rest, "+marker", 10)) {
+      identity.marked_at = *marked_at;
       continue;
     }
     if (line.front() == '!' && identity.critical_line.empty()) {
@@ -236,7 +242,7 @@ std::string holder_of(int directory, const std::string& path) {
 }
 
 /// True if the directory contains more than the lock and the remains of an interrupted start.
-bool holds_data(const std::string& path) {
+bool holds_data(const std::string& path, bool ignores_foreign) {
   DIR* stream = ::opendir(path.c_str());
   bool found = false;
   while (stream != nullptr && !found) {
@@ -245,7 +251,8 @@ bool holds_data(const std::string& path) {
       break;
     }
     const std::string_view name = entry->d_name;
-    found = name != "." && name != ".." && name != "lock" && name != "identity.new" && name != "lost+found";
+    found = name != "." && name != ".." && name != "lock" && name != "identity.new" && name != "lost+found" &&
+            (!ignores_foreign || is_node_data_name(name));
   }
   if (stream != nullptr) {
     ::closedir(stream);
@@ -281,6 +288,11 @@ std::string describe(const DataIdentity& who) {
 
 }  // namespace
 
+bool is_node_data_name(std::string_view name) {
+  constexpr std::array<std::string_view, 6> kNames{"identity", "identity.new", "log", "log.new", "met_lives", "engine"};
+  return std::ranges::find(kNames, name) != kNames.end() || name.starts_with("engine.damaged-");
+}
+
 ClusterId DataIdentity::seen_cluster() const {
   const ClusterId mixed(cluster.value() ^ restored);
   return mixed.is_none() ? cluster : mixed;
@@ -304,6 +316,18 @@ Result<std::optional<StoredIdentity>> DataDirectory::look(const std::string& pat
   return StoredIdentity{found->who, found->origin, found->birth};
 }
 
+/// An older program keeps the line, but not the folder: it goes on with its data if that is removed. It raises the
+/// incarnation, and so ends the record.
+bool DataDirectory::has_lost_marker(const std::string& path) {
+  const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const Result<std::optional<std::string>> text = read_small(directory.get(), "identity", path);
+  const std::optional<Identity> found = text && *text ? decode(**text) : std::nullopt;
+  struct stat about{};
+  return found && found->marked_at != 0 && found->marked_at == found->incarnation && found->critical_line.empty() &&
+         ::fstatat(directory.get(), std::string(kMarkerFolder).c_str(), &about, AT_SYMLINK_NOFOLLOW) != 0 &&
+         errno == ENOENT;
+}
+
 Result<std::string> DataDirectory::process_using(const std::string& path) {
   const Descriptor directory(::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!directory.is_open()) {
@@ -317,8 +341,10 @@ Result<std::string> DataDirectory::process_using(const std::string& path) {
 }
 
 Result<DataDirectory> DataDirectory::open(const std::string& path, const DataIdentity& identity,
-                                          const DataOrigin& origin, const std::function<bool()>& is_unused) {
+                                          const DataOrigin& origin, const std::function<bool()>& is_unused,
+                                          DataSharing sharing) {
   DataDirectory directory;
+  directory.sharing_ = sharing;
   directory.path_ = path;
   QUORATE_TRY(directory.make_or_check());
   QUORATE_TRY(directory.lock());
@@ -327,6 +353,7 @@ Result<DataDirectory> DataDirectory::open(const std::string& path, const DataIde
   while (directory.birth_ == 0) {
     directory.birth_ = SystemEntropy().next();
   }
+  QUORATE_TRY(sharing.has_marker ? directory.make_marker() : Status());
   QUORATE_TRY(directory.write_identity());
   return directory;
 }
@@ -357,7 +384,7 @@ Status DataDirectory::make_or_check() {
   }
   // This is checked before taking the lock, so that a refusal leaves no lock file. A concurrent start cannot cause a
   // false error, because it writes the identity before any data.
-  if (holds_data(path_) && ::faccessat(directory_.get(), "identity", F_OK, 0) != 0) {
+  if (holds_data(path_, sharing_.allows_foreign_files) && ::faccessat(directory_.get(), "identity", F_OK, 0) != 0) {
     return fail(ErrorCode::corrupt, "data directory '" + path_ +
                                         "' holds files but no identity: it is not Quorate's, or its identity file "
                                         "was removed; choose another directory");
@@ -419,6 +446,15 @@ Status DataDirectory::check_identity(const DataIdentity& wanted, const DataOrigi
   return {};
 }
 
+/// The folder must be durable before its record. Otherwise a power loss could look like its removal.
+Status DataDirectory::make_marker() {
+  const std::string name(kMarkerFolder);
+  if ((::mkdirat(directory_.get(), name.c_str(), 0700) != 0 && errno != EEXIST) || ::fsync(directory_.get()) != 0) {
+    return refused("make directory '" + path_ + "/" + name + "'", errno);
+  }
+  return {};
+}
+
 /// Atomic: a new file replaces the old one.
 Status DataDirectory::write_identity() {
   const std::string text = encode({.version = kDataDirectoryVersion,
@@ -426,6 +462,7 @@ Status DataDirectory::write_identity() {
                                    .origin = origin_,
                                    .birth = birth_,
                                    .incarnation = incarnation_.value(),
+                                   .marked_at = sharing_.has_marker ? incarnation_.value() : 0,
                                    .later_lines = later_lines_});
   const std::string what = "write '" + path_ + "/identity'";
   const Descriptor file(

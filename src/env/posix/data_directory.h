@@ -15,6 +15,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.h"
@@ -67,10 +68,25 @@ struct StoredIdentity {
   std::uint64_t birth = 0;  ///< see DataDirectory::birth()
 };
 
+/// etcd's tools remove this folder to make a member start anew. Here it is only a marker, and usually empty.
+inline constexpr std::string_view kMarkerFolder = "member";
+
+/// True if a server keeps its data under this name in the data directory.
+[[nodiscard]] bool is_node_data_name(std::string_view name);
+
+/// How the directory is shared with other programs.
+struct DataSharing {
+  bool allows_foreign_files = false;  ///< a new directory may have any files but those of is_node_data_name()
+  bool has_marker = false;            ///< open() creates kMarkerFolder, and records that
+};
+
 class DataDirectory {
  public:
   /// Reads the identity; nothing if the directory is new. Takes no lock and changes nothing. Errors as for open().
   [[nodiscard]] static Result<std::optional<StoredIdentity>> look(const std::string& path);
+
+  /// True if the last start has recorded kMarkerFolder, and it is gone. False after a start of an older program.
+  [[nodiscard]] static bool has_lost_marker(const std::string& path);
 
   /// Returns the id of the process that uses the directory, as text; empty if there is none. It locks the directory for
   /// a moment, so a concurrent open() may report that the directory is in use.
@@ -89,7 +105,7 @@ class DataDirectory {
   /// incarnation.
   [[nodiscard]] static Result<DataDirectory> open(
       const std::string& path, const DataIdentity& identity, const DataOrigin& origin,
-      const std::function<bool()>& is_unused = [] { return false; });
+      const std::function<bool()>& is_unused = [] { return false; }, DataSharing sharing = {});
 
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] const DataIdentity& identity() const { return identity_; }
@@ -112,9 +128,11 @@ class DataDirectory {
   [[nodiscard]] Status lock();
   [[nodiscard]] Status check_identity(const DataIdentity& wanted, const DataOrigin& origin,
                                       const std::function<bool()>& is_unused);
+  [[nodiscard]] Status make_marker();
   [[nodiscard]] Status write_identity();
 
   std::string path_;
+  DataSharing sharing_;
   Descriptor directory_;
   Descriptor lock_;
   DataIdentity identity_;

@@ -123,6 +123,32 @@ TEST_F(DataDirectoryTest, ARefusedStartLeavesNoLockAmongForeignFiles) {
   EXPECT_FALSE(std::filesystem::exists(path_ + "/lock"));
 }
 
+TEST_F(DataDirectoryTest, OnlyAMarkerThatTheLastStartHasRecordedCanBeLost) {
+  const auto start = [this](bool has_marker) {
+    return DataDirectory::open(path_, me_, origin_, [] { return false; }, {true, has_marker}).has_value();
+  };
+  std::filesystem::create_directories(path_ + "/notes");
+  ASSERT_TRUE(start(false));
+  EXPECT_FALSE(DataDirectory::has_lost_marker(path_));
+  ASSERT_TRUE(start(true));
+  EXPECT_FALSE(DataDirectory::has_lost_marker(path_));
+  ASSERT_TRUE(std::filesystem::remove(path_ + "/member"));
+  EXPECT_TRUE(DataDirectory::has_lost_marker(path_));
+
+  // An older program keeps the line, and raises the incarnation.
+  std::string text;
+  std::getline(std::ifstream(path_ + "/identity"), text, '\0');
+  text.erase(text.find("checksum "));
+  text.replace(text.find("incarnation 2"), 13, "incarnation 3");
+  std::uint64_t sum = 0xCBF29CE484222325ULL;
+  for (const char byte : text) {
+    sum = (sum ^ static_cast<unsigned char>(byte)) * 0x100000001B3ULL;
+  }
+  std::ofstream(path_ + "/identity") << text << "checksum " << std::hex << sum << "\n";
+  EXPECT_FALSE(DataDirectory::has_lost_marker(path_));
+  EXPECT_TRUE(start(true));
+}
+
 TEST_F(DataDirectoryTest, KeepsTheMembersOfItsCreation) {
   EXPECT_FALSE(DataDirectory::look(path_)->has_value()) << "not there yet";
   const DataOrigin joined{.kind = DataOrigin::Kind::joined,

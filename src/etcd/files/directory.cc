@@ -4,7 +4,9 @@
 #include <charconv>
 #include <filesystem>
 #include <fstream>
+#include <limits>
 #include <optional>
+#include <set>
 #include <sstream>
 #include <tuple>
 
@@ -54,8 +56,8 @@ std::optional<std::uint64_t> first_index(const fs::path& file) {
   return index;
 }
 
-/// The files that may have entries after `applied`, in order.
-Result<std::vector<fs::path>> log_files(const fs::path& directory, std::uint64_t applied) {
+/// The files that may have entries after `applied`, in order. `with_older`: also the files before them.
+Result<std::vector<fs::path>> log_files(const fs::path& directory, std::uint64_t applied, bool with_older = false) {
   std::vector<fs::path> files;
   std::error_code error;
   for (fs::directory_iterator at(directory, error); !error && at != fs::directory_iterator(); at.increment(error)) {
@@ -77,12 +79,12 @@ Result<std::vector<fs::path>> log_files(const fs::path& directory, std::uint64_t
     return fail(ErrorCode::corrupt, "etcd's log in '" + directory.string() + "' begins after entry " +
                                         std::to_string(applied) + ", where its database ends");
   }
-  files.erase(files.begin(), later - 1);
+  files.erase(files.begin(), with_older ? files.begin() : later - 1);
   return files;
 }
 
-Result<backup::EtcdLog> read_log(const fs::path& directory, std::uint64_t applied) {
-  const Result<std::vector<fs::path>> files = log_files(directory, applied);
+Result<backup::EtcdLog> read_log(const fs::path& directory, std::uint64_t applied, bool with_older = false) {
+  const Result<std::vector<fs::path>> files = log_files(directory, applied, with_older);
   QUORATE_TRY(files);
   backup::EtcdLog log(applied);
   for (const fs::path& path : *files) {
@@ -187,7 +189,7 @@ Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::st
   const Result<backup::EtcdLog> log =
       read_log(wal_dir.empty() ? member / "wal" : fs::path(wal_dir), status->figures.applied);
   QUORATE_TRY(log);
-  backup::EtcdCommands commands(status->figures.alarms != 0, [](const std::string& password, ByteView salt) {
+  backup::EtcdCommands commands(status->figures.alarms, [](const std::string& password, ByteView salt) {
     return bcrypt_hash(password, kEtcdBcryptCost, salt);
   });
   for (const backup::EtcdEntry& entry : log->entries()) {
@@ -201,7 +203,25 @@ Result<EtcdDirectory> read_etcd_directory(const std::string& path, const std::st
   }
   directory.last_index = log->last_index();
   directory.last_term = log->last_term();
+  directory.is_corrupt = commands.is_corrupt();
   return directory;
+}
+
+/// The bucket `members` cannot be used: after a restore, etcd 3.4 leaves the members of the old cluster in it.
+Result<EtcdMembership> read_etcd_membership(const std::string& member, const std::string& wal_dir) {
+  constexpr std::uint64_t kAllApplied = std::numeric_limits<std::int64_t>::max();  // so no entry is kept
+  const Result<backup::EtcdLog> log = read_log(wal_dir, kAllApplied, /*with_older=*/true);
+  QUORATE_TRY(log);
+  const auto padded = [](std::uint64_t number) { return std::string(16 - hex(number).size(), '0') + hex(number); };
+  std::ostringstream snapshot;
+  snapshot << std::ifstream(
+                  member + "/snap/" + padded(log->snapshot_term()) + "-" + padded(log->snapshot_index()) + ".snap",
+                  std::ios::binary)
+                  .rdbuf();
+  return EtcdMembership{.cluster = ClusterId(log->cluster_id()),
+                        .self = NodeId(log->member_id()),
+                        .is_alone = log->members(snapshot.view()) == std::set{log->member_id()},
+                        .began_with_restore = log->began_with_restore()};
 }
 
 const EtcdDirectory& newest(const std::vector<EtcdDirectory>& directories) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/ids.h"
 #include "base/result.h"
 #include "server/members/identity.h"
 
@@ -20,6 +21,7 @@ struct EtcdDirectory {
   std::vector<Buffer> later;     ///< commands to execute after the database's state, in order
   std::uint64_t last_index = 0;  ///< the index of etcd's newest log entry
   std::uint64_t last_term = 0;   ///< the term of that entry
+  bool is_corrupt = false;       ///< the alarm CORRUPT is active
 };
 
 /// If `wal_dir` is empty, the log is in the directory itself. Fails with `invalid` if etcd still runs on the directory,
@@ -29,6 +31,17 @@ struct EtcdDirectory {
 /// The directory with the newest log. Only that one is sure to have every acknowledged write: etcd acknowledges a write
 /// when it is in the logs of a majority.
 [[nodiscard]] const EtcdDirectory& newest(const std::vector<EtcdDirectory>& directories);
+
+/// The place of a stopped etcd member in its cluster.
+struct EtcdMembership {
+  ClusterId cluster;
+  NodeId self;
+  bool is_alone = false;  ///< the cluster is known to have no other voter or learner
+  bool began_with_restore = false;
+};
+
+/// `member`: the folder with snap/db. Reads the whole log in `wal_dir`.
+[[nodiscard]] Result<EtcdMembership> read_etcd_membership(const std::string& member, const std::string& wal_dir);
 
 /// The result of `etcdutl snapshot restore`.
 struct EtcdRestore {

@@ -1,25 +1,18 @@
 #include "etcd/files/restored_folder.h"
 
 #include <algorithm>
-#include <cerrno>
 #include <filesystem>
 #include <optional>
 #include <string_view>
 #include <system_error>
 #include <vector>
 
-#include <fcntl.h>
-#include <sys/file.h>
-#include <sys/stat.h>
-
 #include "base/text.h"
-#include "consensus/protocols/protocols.h"
 #include "env/posix/data_directory.h"
-#include "env/posix/system_error.h"
 #include "etcd/files/directory.h"
 #include "etcd/files/restore.h"
 #include "server/data/log_location.h"
-#include "server/data/stopped_directory.h"
+#include "server/data/unused_directory.h"
 #include "server/members/kept_identity.h"
 
 namespace quorate::server {
@@ -31,62 +24,8 @@ namespace fs = std::filesystem;
 constexpr const char* kUnfinishedFolder = "restore.built.restoring";  // see create_member()
 constexpr const char* kBuiltFolder = "restore.built";                 // the old data is being set aside
 constexpr const char* kMovingFolder = "restore.moving";               // the new data is being moved to its place
-constexpr const char* kNewLogFolder = "restore.log";                  // in --wal-dir
-constexpr std::string_view kAsidePrefix = "before-restore-";
-
-bool is_there(const fs::path& path) {
-  std::error_code error;
-  return fs::exists(fs::symlink_status(path, error));
-}
 
 bool is_etcd_log_name(std::string_view name) { return name.ends_with(".wal") || name.ends_with(".tmp"); }
-
-/// The data directory may also hold certificates, snapshots and other files of the operator.
-bool is_node_data_name(std::string_view name) {
-  return name == "log" || name == "log.new" || name.starts_with("identity") || name.starts_with("met_lives") ||
-         name.starts_with("engine");
-}
-
-/// The sorted names in a folder, without those that a restore leaves in place. None if there is no such folder.
-Result<std::vector<std::string>> movable_names(const fs::path& folder) {
-  std::vector<std::string> names;
-  std::error_code error;
-  for (fs::directory_iterator at(folder, error); !error && at != fs::directory_iterator(); at.increment(error)) {
-    std::string name = at->path().filename();
-    if (name != "lost+found" && name != kNewLogFolder && !name.starts_with(kAsidePrefix)) {
-      names.push_back(std::move(name));
-    }
-  }
-  if (error && is_there(folder)) {
-    return std::unexpected(env_posix::system_error("list '" + folder.string() + "'", error.value()));
-  }
-  std::ranges::sort(names);
-  return names;
-}
-
-Status make_folder_durably(const fs::path& folder) {
-  if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST) {
-    return std::unexpected(env_posix::system_error("make directory '" + folder.string() + "'", errno));
-  }
-  return sync_directory(folder / "..");
-}
-
-Status rename_durably(const fs::path& from, const fs::path& to) {
-  if (::rename(from.c_str(), to.c_str()) != 0) {
-    return std::unexpected(env_posix::system_error("rename '" + from.string() + "' to '" + to.string() + "'", errno));
-  }
-  QUORATE_TRY(sync_directory(to.parent_path()));
-  return sync_directory(from.parent_path());
-}
-
-/// Moves the entries with `names` from one folder to another, in this order.
-Status move_entries(const fs::path& from, const std::vector<std::string>& names, const fs::path& to) {
-  for (const std::string& name : names) {
-    QUORATE_TRY(make_folder_durably(to));
-    QUORATE_TRY(rename_durably(from / name, to / name));
-  }
-  return {};
-}
 
 /// If an old `member` folder still exists, `mv` and `cp` put the restored folder inside it.
 fs::path restored_member_of(const fs::path& data) {
@@ -111,7 +50,8 @@ class RestoredFolder {
       discard(kUnfinishedFolder);
       return check_nothing_waits();
     }
-    QUORATE_TRY(lock());
+    const Result<env_posix::Descriptor> lock = lock_for_moves(data_);
+    QUORATE_TRY(lock);
     // While etcd's database is still in place, the member is built again. The operator may have replaced the database
     // since an interrupted start.
     if (is_there(restored_member_of(data_) / "snap")) {
@@ -146,19 +86,8 @@ class RestoredFolder {
   [[nodiscard]] std::unexpected<Error> unclear(const std::string& finding) const {
     return fail(ErrorCode::invalid, "'" + (data_ / "member").string() + "' " + finding +
                                         ", so it is unclear which data to serve; put there what `etcdutl snapshot "
-                                        "restore` has made, or move that folder away");
-  }
-
-  /// Locks the directory itself: a refused start must not leave a file `lock`.
-  Status lock() {
-    lock_ = env_posix::Descriptor(::open(data_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    const Result<std::string> user = env_posix::DataDirectory::process_using(data_);
-    QUORATE_TRY(user);
-    if (!user->empty() || (::flock(lock_.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)) {
-      return fail(ErrorCode::busy, "data directory '" + data_.string() + "' is in use by another process" +
-                                       (user->empty() ? "" : " (pid " + *user + ")") + "; stop it before a restore");
-    }
-    return {};
+                                        "restore` has made. To keep the present data, run: " +
+                                        keep_command());
   }
 
   /// Removes a new member that no start has used, with its log.
@@ -172,7 +101,7 @@ class RestoredFolder {
 
   // ---- checks, which change nothing
 
-  [[nodiscard]] Result<EtcdRestore> read_source() const {
+  [[nodiscard]] Result<RestoreOptions> read_source() const {
     const fs::path member = restored_member_of(data_);
     if (is_there(member / "member")) {
       return unclear("has both `snap` and another `member`");
@@ -180,14 +109,11 @@ class RestoredFolder {
     const Result<std::vector<std::string>> in_wal = movable_names(wal_);
     QUORATE_TRY(in_wal);
     const bool uses_wal = std::ranges::any_of(*in_wal, [](const std::string& name) { return name.ends_with(".wal"); });
-    Result<EtcdRestore> source = read_etcd_restore(member, uses_wal ? wal_ : member / "wal");
+    const fs::path wal = uses_wal ? wal_ : member / "wal";
+    Result<RestoreOptions> source = read_unused_source(member, wal);
     if (!source && source.error().code == ErrorCode::foreign) {
-      return fail(ErrorCode::invalid, "data directory '" + data_.string() +
-                                          "' is etcd's, and etcd has run on it; to take its data over, import it into "
-                                          "another directory, with this node's --name and --initial-cluster: quorate "
-                                          "import etcd '" +
-                                          data_.string() + "' --data-dir=DIRECTORY" +
-                                          (uses_wal ? " --etcd-wal-dir='" + wal_.string() + "'" : ""));
+      source = read_used_source(member, wal);
+      QUORATE_TRY(source);
     }
     if (!source && source.error().code == ErrorCode::not_found) {
       return fail(ErrorCode::invalid, "'" + member.string() +
@@ -205,10 +131,65 @@ class RestoredFolder {
     return source;
   }
 
+  [[nodiscard]] static Result<RestoreOptions> read_unused_source(const fs::path& member, const fs::path& wal) {
+    const Result<EtcdRestore> restore = read_etcd_restore(member, wal);
+    QUORATE_TRY(restore);
+    return RestoreOptions{
+        .file = restore->database, .identity = restore->identity, .content_hash = restore->content_hash};
+  }
+
+  /// etcd has run on `member`. Only a single member is sure to have every acknowledged write. And members that took
+  /// over different ends of the log would not form a cluster.
+  [[nodiscard]] Result<RestoreOptions> read_used_source(const fs::path& member, const fs::path& wal) const {
+    const Result<EtcdMembership> place = read_etcd_membership(member, wal);
+    QUORATE_TRY(place);
+    const auto refuse = [&](const std::string& why) {
+      return fail(ErrorCode::invalid, "data directory '" + data_.string() + "' is etcd's, and etcd has run on it" +
+                                          why +
+                                          import_command(wal == wal_ ? " --etcd-wal-dir='" + wal_.string() + "'" : ""));
+    };
+    if (!place->is_alone && !options_.force_new_cluster) {
+      return refuse(
+          " with other members, whose logs may have newer writes. Stop them all. All must import the same data: copy "
+          "their directories here, and name them after this one (docs/etcd/moving-from-etcd.md). Run ");
+    }
+    // etcd does not see our data. If it is started here by mistake, it begins an empty cluster.
+    if (has_begun(data_) && !place->began_with_restore) {
+      return refuse(", beside data of Quorate. To keep Quorate's data, run: " + keep_command() +
+                    ". To take etcd's, run ");
+    }
+    Result<EtcdDirectory> directory = read_etcd_directory(member.parent_path(), wal);
+    QUORATE_TRY(directory);
+    if (directory->is_corrupt) {
+      return refuse(" and raised the alarm CORRUPT. Restore a backup; or, to take the data as it is, run ");
+    }
+    const MemberIdentity self{place->self, options_.name, url_texts(options_.advertise_peer_urls)};
+    return RestoreOptions{.file = directory->database,
+                          .later = std::move(directory->later),
+                          .identity = ClusterIdentity{.cluster = place->cluster, .self = self.id, .members = {self}}};
+  }
+
   [[nodiscard]] bool is_own_log_in_wal() const {
     std::error_code error;
     const auto old = env_posix::DataDirectory::look(data_);
     return fs::equivalent(data_ / "log", wal_, error) && (!old || !*old || has_own_log(data_, (*old)->birth));
+  }
+
+  /// The folder itself must stay: see removed_folder.h.
+  [[nodiscard]] std::string keep_command() const {
+    const std::string member = (data_ / "member").string();
+    return "mv '" + member + "' '" + member + ".etcd' && mkdir -m 700 '" + member + "'";
+  }
+
+  /// `flags`: more flags of that command.
+  [[nodiscard]] std::string import_command(const std::string& flags) const {
+    const std::string members = join(options_.initial_cluster, ",", [](const InitialMember& one) {
+      return join(one.peer_urls, ",", [&one](const Url& url) { return one.name + "=" + url.text(); });
+    });
+    return "`quorate import etcd '" + restored_member_of(data_).parent_path().string() + "' --data-dir='" +
+           (data_ / "imported").string() + "' --name='" + options_.name + "' --initial-cluster='" + members +
+           "' --initial-cluster-token='" + options_.initial_cluster_token + "'" + flags +
+           "`, and start with that --data-dir" + (wal_.empty() ? "" : " and an empty --wal-dir");
   }
 
   [[nodiscard]] std::string restore_command() const {
@@ -216,43 +197,19 @@ class RestoredFolder {
            "' --skip-hash-check --data-dir=DIRECTORY, with this node's --name and --initial-cluster";
   }
 
-  /// Describes any old data that does not belong to etcd's first store. Empty if there is none.
-  [[nodiscard]] std::string other_data() const {
-    if (!is_there(data_ / "identity")) {
-      return {};
-    }
-    if (const auto old = env_posix::DataDirectory::look(data_); old && *old) {
-      const consensus::Protocol* const protocol = protocols::find((*old)->who.protocol);
-      if (protocol != nullptr && !protocol->keeps_log()) {
-        return "the keys of a register";
-      }
-    }
-    const std::optional<std::vector<GroupId>> groups = groups_in_log(data_);
-    if (!groups) {  // a lost or damaged log is a common reason for a restore
-      return others_.are_wanted ? "data of the other services that this node is configured for" : "";
-    }
-    if (groups->empty() || groups->back() == kRestoredGroup) {
-      return {};
-    }
-    const std::string service = others_.name_of(groups->back());
-    return service.empty() ? "data of group " + std::to_string(groups->back().value())
-                           : "data of the service " + service;
-  }
-
   // ---- the three steps
 
   Status build() {
-    Result<EtcdRestore> source = read_source();
+    Result<RestoreOptions> source = read_source();
     QUORATE_TRY(source);
-    if (const std::string other = other_data(); !other.empty()) {
-      return fail(ErrorCode::foreign, "data directory '" + data_.string() +
-                                          "' has a restored folder `member`, and also " + other +
-                                          ", which a snapshot of etcd lacks. To keep the present data, move "
-                                          "`member` away. To begin a cluster with only the restored keys, run: " +
-                                          restore_command());
+    if (const std::string other = other_data_in(data_, others_); !other.empty()) {
+      return fail(ErrorCode::foreign,
+                  "data directory '" + data_.string() + "' has a restored folder `member`, and also " + other +
+                      ", which a snapshot of etcd lacks. To keep the present data, run: " + keep_command() +
+                      ". To begin a cluster with only the restored keys, run: " + restore_command());
     }
     if (options_.initial_cluster_state == "new") {  // every later start makes this check too
-      ClusterIdentity kept = source->identity;
+      ClusterIdentity kept = *source->identity;
       for (MemberIdentity& member : kept.members) {
         member.name = name_of(member.peer_urls, options_);
       }
@@ -273,15 +230,12 @@ class RestoredFolder {
       fs::remove_all(member.wal_dir, error);
       QUORATE_TRY(make_folder_durably(wal_));
     }
-    const Result<RestoredMember> built = restore_snapshot({.file = source->database,
-                                                           .needs_sum = false,
-                                                           .bump_revision = 0,
-                                                           .later = {},
-                                                           .member = std::move(member),
-                                                           .identity = std::move(source->identity),
-                                                           .content_hash = source->content_hash});
+    source->needs_sum = false;
+    source->member = std::move(member);
+    const Result<RestoredMember> built = restore_snapshot(*source);
     QUORATE_TRY(built);
     revision_ = built->revision;
+    later_requests_ = source->later.size();
     return {};
   }
 
@@ -309,9 +263,12 @@ class RestoredFolder {
     QUORATE_TRY(of_log);
     // The database is moved first. Once it has moved, any later start finishes this restore.
     std::ranges::stable_partition(*of_etcd, [](const std::string& name) { return name == "snap" || name == "member"; });
-    std::erase_if(*of_node, [](const std::string& name) { return !is_node_data_name(name); });
+    std::erase_if(*of_node, [](const std::string& name) { return !env_posix::is_node_data_name(name); });
     QUORATE_TRY(move_entries(data_ / "member", *of_etcd, data_ / "member" / aside_));
     QUORATE_TRY(move_entries(data_, *of_node, data_ / aside_));
+    if (is_there(data_ / aside_)) {  // so that a member can start on the old data
+      QUORATE_TRY(make_folder_durably(data_ / aside_ / env_posix::kMarkerFolder));
+    }
     QUORATE_TRY(move_entries(wal_, *of_log, wal_ / aside_));
     return rename_durably(data_ / kBuiltFolder, data_ / kMovingFolder);
   }
@@ -336,6 +293,7 @@ class RestoredFolder {
     std::vector<Field> fields = {{"from", (data_ / "member").string()}};
     if (revision_) {
       fields.emplace_back("revision", std::to_string(*revision_));
+      fields.emplace_back("later requests", std::to_string(later_requests_));
     }
     fields.emplace_back("old data", is_there(data_ / aside_) ? (data_ / aside_).string() : "none");
     log_.write_line(Level::warn, "took over a restored snapshot", fields);
@@ -347,10 +305,10 @@ class RestoredFolder {
   const OtherServices& others_;
   EventLog& log_;
   const fs::path data_;
-  fs::path wal_;  ///< empty: the log is in the data directory
-  env_posix::Descriptor lock_;
+  fs::path wal_;                          ///< empty: the log is in the data directory
   std::string aside_;                     ///< the name of the folders to which replaced data is moved
   std::optional<std::int64_t> revision_;  ///< not known if an earlier start has built the member
+  std::size_t later_requests_ = 0;        ///< from the log of an etcd that has run
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 #pragma once
 // Takes over the folder `member` that `etcdutl snapshot restore` has put into a data directory, when a node starts.
+// Also that of an etcd which has run, if it was the only member.
 //
 // Invariants:
 //   1. A node never starts while etcd's data waits in its directory. It takes the data over, or says why it cannot.
@@ -8,11 +9,10 @@
 //   4. No file of the operator is deleted. Old data and etcd's files are set aside, each on its own disk.
 // Blocking. docs/internals/formats/data_directory.md has the steps.
 
-#include <functional>
 #include <string>
 
-#include "base/ids.h"
 #include "base/result.h"
+#include "etcd/files/moves.h"
 #include "server/config/options.h"
 #include "server/logging/event_log.h"
 
@@ -20,12 +20,6 @@ namespace quorate::server {
 
 /// True if the directory has data of etcd, or if a start was interrupted while it took such data over.
 [[nodiscard]] bool has_restored_folder(const std::string& data_dir);
-
-/// The node's other services. A snapshot of etcd contains only one store, and none of their data.
-struct OtherServices {
-  bool are_wanted = false;                      ///< the flags enable at least one of them
-  std::function<std::string(GroupId)> name_of;  ///< the service of a group; empty if it is not known
-};
 
 /// Call it before the data directory is opened. Does nothing if it has no etcd data. `options` must have their defaults
 /// filled in.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "etcd/files/removed_folder.h"
 #include "etcd/files/restored_folder.h"
 #include "etcd/hosting/service.h"
 
@@ -38,6 +39,7 @@ class EtcdProduct final : public Product {
                                .name_of = [all](GroupId group) {
                                  return server::describe(group, all).value_or(health::ServiceReport()).name;
                                }};
+    QUORATE_TRY(set_aside_if_removed(server.member, others, log));
     return take_over_restored_folder(server.member, others, log);
   }
 

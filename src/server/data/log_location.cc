@@ -148,7 +148,7 @@ class LogLocation {
     std::error_code error;
     for (fs::directory_iterator at(wanted, error); !error && at != fs::directory_iterator(); at.increment(error)) {
       const std::string name = at->path().filename().string();
-      if (name != "lost+found" && name != "owner.new") {
+      if (name != "lost+found" && name != "owner.new" && !name.starts_with(kRemovedPrefix)) {
         return fail(ErrorCode::foreign, "--wal-dir=" + wanted.string() +
                                             " is not empty, and does not contain the log of data directory '" +
                                             data_.string() + "'; name a new or an empty directory");

@@ -12,11 +12,15 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "base/result.h"
 #include "env/posix/files.h"
 
 namespace quorate::server {
+
+/// Folders with this prefix keep the data and the log of a member whose folder `member` was removed.
+inline constexpr std::string_view kRemovedPrefix = "removed-member-";
 
 /// Finds or creates the log's directory. Call it with the data directory locked, before other files are made there.
 /// `wal_dir`: the value of --wal-dir, or empty. `birth`: DataDirectory::birth(). Returns the lock; it is not open if

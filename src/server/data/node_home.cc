@@ -45,7 +45,8 @@ Result<NodeHome> open_home(const MemberOptions& options, ClusterIdentity& identi
                                     .protocol = std::string(protocol.name()),
                                     .quorum_sizes = identity.quorum_sizes};
   Result<env_posix::DataDirectory> directory = env_posix::DataDirectory::open(
-      options.data_dir, who, origin_of(identity), [&options] { return is_unused(options.data_dir); });
+      options.data_dir, who, origin_of(identity), [&options] { return is_unused(options.data_dir); },
+      {.allows_foreign_files = true, .has_marker = !options.server_file});
   QUORATE_TRY(directory);
   home.directory = std::move(*directory);
   Result<env_posix::Descriptor> log_lock =

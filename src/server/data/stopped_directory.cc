@@ -65,7 +65,8 @@ void look_at_names(StoppedDirectory& found) {
     if (name.starts_with("engine.damaged-")) {
       found.old_records.push_back(name);
     }
-    if (::stat(at->path().c_str(), &file) == 0 && file.st_uid != directory.st_uid && name != "lost+found") {
+    if (::stat(at->path().c_str(), &file) == 0 && file.st_uid != directory.st_uid &&
+        (name == "lock" || env_posix::is_node_data_name(name))) {
       found.foreign_files.push_back(name);
     }
   }

@@ -6,6 +6,7 @@
 #include <fstream>
 #include <system_error>
 
+#include "env/posix/data_directory.h"
 #include "wal/log_format.h"
 
 namespace quorate::server {
@@ -24,7 +25,8 @@ bool holds_frame(const std::filesystem::path& segment) {
 
 bool has_begun(const std::string& data_dir) {
   std::error_code error;
-  return std::filesystem::exists(data_dir + "/identity", error) && !is_unused(data_dir);
+  return std::filesystem::exists(data_dir + "/identity", error) && !is_unused(data_dir) &&
+         !env_posix::DataDirectory::has_lost_marker(data_dir);
 }
 
 bool has_run(const std::string& data_dir) {

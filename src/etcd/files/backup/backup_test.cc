@@ -209,7 +209,7 @@ TEST(Backup, LeavesOutAlarmsAndMembers) {
   Sink sink;
   const Result<Figures> figures = import(ByteView(file).substr(0, file.size() - codec::kSha256Bytes), sink);
   ASSERT_TRUE(figures) << figures.error().text;
-  EXPECT_EQ(figures->alarms, 2U);
+  EXPECT_EQ(figures->alarms, (Alarms{{1, 0xFEDC'BA98'7654'3210}, {2, 5}}));
   EXPECT_EQ(sink.records, plain);
 }
 

@@ -1,5 +1,6 @@
 #include "etcd/files/backup/command.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -15,6 +16,7 @@ namespace {
 
 // The fields of etcdserverpb.InternalRaftRequest.
 constexpr std::uint32_t kId = 1;
+constexpr std::uint32_t kVersion2 = 2;  // also the method of a bare request of the v2 API
 constexpr std::uint32_t kRange = 3;
 constexpr std::uint32_t kPut = 4;
 constexpr std::uint32_t kDeleteRange = 5;
@@ -85,6 +87,12 @@ std::unexpected<Error> cannot_convert(const EtcdEntry& entry, const std::string&
 
 }  // namespace
 
+bool EtcdCommands::is_corrupt() const { return has_alarm(codec::AlarmRequest::corrupt); }
+
+bool EtcdCommands::has_alarm(std::int32_t type) const {
+  return std::ranges::count(alarms_, type, &Alarms::value_type::first) != 0;
+}
+
 Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
   if (entry.changes_members || entry.data.empty()) {
     return std::nullopt;
@@ -94,6 +102,9 @@ Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
   ByteView request;
   Header header;
   while (fields.next()) {
+    if (fields.is_bytes(kVersion2)) {
+      return std::nullopt;  // etcd 3.4 and 3.5 publish a member's name in this way at each start
+    }
     if (fields.is_bytes(kHeader)) {
       header = read_header(fields.bytes());
     } else if (fields.number() != kId) {
@@ -104,11 +115,15 @@ Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
   if (!fields.ok()) {
     return fail(ErrorCode::corrupt, "entry " + std::to_string(entry.index) + " of etcd's log is not readable");
   }
+  if (number >= kPut && number <= kLeaseRevoke && is_corrupt()) {
+    return std::nullopt;
+  }
+  const bool no_space = has_alarm(codec::AlarmRequest::no_space);
   switch (number) {
-    case kPut: return no_space_ ? std::nullopt : std::optional(command(header.caller, kv::CommandKind::put, request));
+    case kPut: return no_space ? std::nullopt : std::optional(command(header.caller, kv::CommandKind::put, request));
     case kDeleteRange: return command(header.caller, kv::CommandKind::delete_range, request);
     case kTxn:
-      if (no_space_) {
+      if (no_space) {
         return cannot_convert(entry, "is a transaction during the alarm NOSPACE");
       }
       return command(header.caller, kv::CommandKind::txn, request);
@@ -118,7 +133,7 @@ Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
       if (!codec::read_request(request, lease)) {
         return cannot_convert(entry, "is not readable");
       }
-      return no_space_
+      return no_space
                  ? std::nullopt
                  : std::optional(allowed(kv::CommandKind::lease_grant, request, static_cast<std::uint64_t>(lease.ttl)));
     }
@@ -128,8 +143,10 @@ Result<std::optional<Buffer>> EtcdCommands::convert(const EtcdEntry& entry) {
       if (!codec::read_request(request, alarm)) {
         return cannot_convert(entry, "is not readable");
       }
-      if (alarm.alarm == codec::AlarmRequest::no_space && alarm.action != codec::AlarmRequest::get) {
-        no_space_ = alarm.action == codec::AlarmRequest::activate;
+      if (alarm.action == codec::AlarmRequest::activate) {
+        alarms_.emplace(alarm.alarm, alarm.member);
+      } else if (alarm.action == codec::AlarmRequest::deactivate) {
+        alarms_.erase({alarm.alarm, alarm.member});
       }
       return std::nullopt;
     }

@@ -6,25 +6,33 @@
 // the one exception. A value type, owned by one function.
 
 #include <optional>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/result.h"
 #include "etcd/files/backup/auth.h"
+#include "etcd/files/backup/importer.h"
 #include "etcd/files/backup/log.h"
 
 namespace quorate::backup {
 
 class EtcdCommands {
  public:
-  /// `no_space`: the alarm NOSPACE is in the database. While it is active, etcd refuses writes that take space.
-  EtcdCommands(bool no_space, HashPassword hash) : no_space_(no_space), hash_(hash) {}
+  /// `alarms`: those in the database. Under NOSPACE etcd refuses writes that take space, and under CORRUPT all changes
+  /// of keys and leases. The refused requests are in its log.
+  EtcdCommands(Alarms alarms, HashPassword hash) : alarms_(std::move(alarms)), hash_(hash) {}
 
   /// Returns nothing if the entry changes no key, lease, user or role. Fails with `invalid` if etcd's answer depended
   /// on data that is not imported, or if a later etcd version wrote the entry. The error text says what to do.
   [[nodiscard]] Result<std::optional<Buffer>> convert(const EtcdEntry& entry);
 
+  /// True if the alarm CORRUPT is active after the entries so far.
+  [[nodiscard]] bool is_corrupt() const;
+
  private:
-  bool no_space_;
+  [[nodiscard]] bool has_alarm(std::int32_t type) const;
+
+  Alarms alarms_;
   HashPassword hash_;
 };
 

@@ -38,7 +38,7 @@ std::string fake_hash(const std::string& password, ByteView salt) {
 
 std::optional<Buffer> convert(const std::string& data, std::uint64_t index = 7) {
   Result<std::optional<Buffer>> command =
-      EtcdCommands(false, &fake_hash).convert({.index = index, .term = 2, .changes_members = false, .data = data});
+      EtcdCommands({}, &fake_hash).convert({.index = index, .term = 2, .changes_members = false, .data = data});
   EXPECT_TRUE(command.has_value()) << command.error().text;
   return command.value_or(std::nullopt);
 }
@@ -132,7 +132,7 @@ TEST(EtcdCommands, ReadsAndTokensChangeNothing) {
 /// Members import the same log separately, and must get the same hashes.
 TEST(EtcdCommands, TheSaltOfAPasswordBelongsToItsEntry) {
   static std::vector<std::string> salts;
-  EtcdCommands commands(false, [](const std::string&, ByteView salt) {
+  EtcdCommands commands({}, [](const std::string&, ByteView salt) {
     salts.emplace_back(salt);
     return std::string("hash");
   });
@@ -145,9 +145,37 @@ TEST(EtcdCommands, TheSaltOfAPasswordBelongsToItsEntry) {
   EXPECT_NE(salts[0], salts[2]);
 }
 
+TEST(EtcdCommands, ARequestOfTheV2ApiChangesNothing) {
+  EXPECT_FALSE(convert(number(1, 5) + bytes(2, "PUT") + bytes(3, "/0/version") + bytes(4, "3.4.0") + number(16, 0)));
+}
+
+TEST(EtcdCommands, RequestsThatAnAlarmHasRefusedAreLeftOut) {
+  constexpr std::int32_t kNoSpace = 1;
+  constexpr std::int32_t kCorrupt = 2;
+  EtcdCommands commands({{kCorrupt, 7}}, &fake_hash);
+  const auto is_kept = [&](std::uint32_t field, const std::string& message) {
+    return commands.convert({.index = 7, .term = 2, .data = request(field, message)}).value().has_value();
+  };
+  const auto alarm = [&](bool is_on, std::int32_t type, std::uint64_t member) {
+    is_kept(10, number(1, is_on ? 1 : 2) + number(2, member) + number(3, static_cast<std::uint64_t>(type)));
+  };
+  for (std::uint32_t field = 4; field <= 9; ++field) {
+    EXPECT_FALSE(is_kept(field, "")) << field;
+  }
+  EXPECT_TRUE(is_kept(1200, bytes(1, "role"))) << "no alarm stops changes of users";
+  alarm(true, kNoSpace, 7);
+  alarm(true, kNoSpace, 8);
+  alarm(false, kCorrupt, 7);
+  alarm(false, kNoSpace, 7);
+  EXPECT_TRUE(is_kept(5, bytes(1, "key")));
+  EXPECT_FALSE(is_kept(4, bytes(1, "key"))) << "the other member's alarm is still active";
+  alarm(false, kNoSpace, 8);
+  EXPECT_TRUE(is_kept(4, bytes(1, "key")));
+}
+
 TEST(EtcdCommands, ARequestOfALaterEtcdIsRefused) {
   const Result<std::optional<Buffer>> command =
-      EtcdCommands(false, &fake_hash)
+      EtcdCommands({}, &fake_hash)
           .convert({.index = 7, .term = 2, .changes_members = false, .data = request(1299, "")});
   ASSERT_FALSE(command.has_value());
   EXPECT_NE(command.error().text.find("unknown request 1299"), std::string::npos) << command.error().text;

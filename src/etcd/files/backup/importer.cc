@@ -42,7 +42,12 @@ Status Importer::on_item(ByteView key, ByteView value) {
     return on_user_or_role(key, value);
   }
   if (bucket_ == kAlarmBucket) {
-    ++figures_.alarms;
+    Alarms::value_type alarm;
+    for (codec::FieldReader fields(key); fields.next();) {  // an etcdserverpb.AlarmMember
+      alarm.second = fields.is_varint(1) ? fields.value() : alarm.second;
+      alarm.first = fields.is_varint(2) ? static_cast<std::int32_t>(fields.value()) : alarm.first;
+    }
+    figures_.alarms.insert(alarm);
   }
   return {};
 }

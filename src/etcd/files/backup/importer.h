@@ -10,7 +10,9 @@
 
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
+#include <utility>
 
 #include "base/bytes.h"
 #include "base/result.h"
@@ -20,6 +22,9 @@
 
 namespace quorate::backup {
 
+/// The active alarms: a codec::AlarmRequest::Type, and the member that has raised it.
+using Alarms = std::set<std::pair<std::int32_t, std::uint64_t>>;
+
 struct Figures {
   std::uint32_t hash = 0;  ///< CRC-32C over the buckets' names, keys and values
   std::int64_t revision = 1;
@@ -27,7 +32,7 @@ struct Figures {
   std::uint64_t items = 0;  ///< items in all buckets; `etcdctl` shows this as the total of keys
   std::uint64_t revisions = 0;
   std::uint64_t leases = 0;
-  std::uint64_t alarms = 0;
+  Alarms alarms{};
   bool auth_enabled = false;
   std::uint64_t applied = 0;  ///< the last entry of etcd's log that the database has
 };

@@ -29,6 +29,15 @@ std::uint64_t number_in(ByteView message, std::uint32_t field) {
   return number;
 }
 
+/// Empty if the message has no such field.
+ByteView bytes_in(ByteView message, std::uint32_t field) {
+  ByteView bytes;
+  for (codec::FieldReader fields(message); fields.next();) {
+    bytes = fields.is_bytes(field) ? fields.bytes() : bytes;
+  }
+  return bytes;
+}
+
 std::uint64_t read_length(ByteView bytes) {
   std::uint64_t length = 0;
   for (std::size_t i = kLengthBytes; i > 0; --i) {
@@ -108,8 +117,16 @@ Status EtcdLog::add_record(ByteView record) {
   checksum_ = expected;
   switch (type) {
     case kEntryRecord: return add_entry(data);
-    case kStateRecord: current_term_ = number_in(data, 1); break;
-    case kSnapshotRecord: snapshot_index_ = number_in(data, 1); break;
+    case kStateRecord:
+      current_term_ = number_in(data, 1);
+      commit_ = number_in(data, 3);
+      break;
+    case kSnapshotRecord:
+      snapshot_index_ = number_in(data, 1);
+      snapshot_term_ = number_in(data, 2);
+      snapshot_members_ = bytes_in(data, 3);
+      began_with_restore_ = began_with_restore_ || snapshot_term_ == 1;
+      break;
     case kIdsRecord:
       member_id_ = number_in(data, 1);
       cluster_id_ = number_in(data, 2);
@@ -122,6 +139,30 @@ Status EtcdLog::add_record(ByteView record) {
 bool EtcdLog::is_only_restored() const {
   return current_term_ == 1 && !entries_.empty() && snapshot_index_ == last_index_ &&
          std::ranges::all_of(entries_, &EtcdEntry::changes_members);
+}
+
+std::optional<std::set<std::uint64_t>> EtcdLog::members(ByteView snapshot_file) const {
+  constexpr std::uint64_t kRemoveNode = 1;
+  constexpr std::uint32_t kLastListOfIds = 4;
+  const ByteView state =
+      snapshot_members_.empty() ? bytes_in(bytes_in(bytes_in(snapshot_file, 2), 2), 1) : ByteView(snapshot_members_);
+  std::set<std::uint64_t> members;
+  for (codec::FieldReader fields(state); fields.next();) {
+    if (fields.number() <= kLastListOfIds && fields.is_varint(fields.number())) {
+      members.insert(fields.value());
+    }
+  }
+  if (members.empty() && snapshot_index_ != 0) {
+    return std::nullopt;
+  }
+  for (const auto& [index, change] : member_changes_) {
+    if (index > snapshot_index_ && number_in(change, 2) != kRemoveNode) {
+      members.insert(number_in(change, 3));
+    } else if (index > snapshot_index_ && index <= commit_) {
+      members.erase(number_in(change, 3));
+    }
+  }
+  return members;
 }
 
 Status EtcdLog::add_entry(ByteView message) {
@@ -137,6 +178,10 @@ Status EtcdLog::add_entry(ByteView message) {
   }
   if (!fields.ok()) {
     return fail(ErrorCode::corrupt, "an entry is not readable");
+  }
+  member_changes_.erase(member_changes_.lower_bound(entry.index), member_changes_.end());
+  if (entry.changes_members) {
+    member_changes_[entry.index] = entry.data;
   }
   if (entry.index <= applied_) {
     entries_.clear();

@@ -7,6 +7,9 @@
 // A value type, owned by one function. docs/internals/formats/etcd_log.md has the format.
 
 #include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -40,6 +43,15 @@ class EtcdLog {
   /// A new cluster has no such snapshot, and an election raises the term. Requires that `applied` is 0.
   [[nodiscard]] bool is_only_restored() const;
 
+  /// True if the log begins with the snapshot of a restore. Only that one has term 1.
+  [[nodiscard]] bool began_with_restore() const { return began_with_restore_; }
+  [[nodiscard]] std::uint64_t snapshot_index() const { return snapshot_index_; }
+  [[nodiscard]] std::uint64_t snapshot_term() const { return snapshot_term_; }
+  /// The voters and learners at the end of the log, if all its files were added. An uncommitted addition counts, and an
+  /// uncommitted removal does not. `snapshot_file`: the content of the newest snapshot's file, where etcd 3.4 has its
+  /// members. Nothing if they are not known.
+  [[nodiscard]] std::optional<std::set<std::uint64_t>> members(ByteView snapshot_file) const;
+
  private:
   [[nodiscard]] Status add_record(ByteView record);
   [[nodiscard]] Status add_entry(ByteView message);
@@ -51,6 +63,11 @@ class EtcdLog {
   std::uint64_t cluster_id_ = 0;
   std::uint64_t current_term_ = 0;
   std::uint64_t snapshot_index_ = 0;
+  std::uint64_t snapshot_term_ = 0;
+  std::uint64_t commit_ = 0;
+  bool began_with_restore_ = false;
+  std::string snapshot_members_;                         ///< a raftpb.ConfState; empty before etcd 3.5
+  std::map<std::uint64_t, std::string> member_changes_;  ///< each raftpb.ConfChange, by index
   std::uint32_t checksum_ = 0;  ///< covers the last checksum record's value and all data since that record
   std::vector<EtcdEntry> entries_;
 };
