@@ -3,11 +3,12 @@ last byte, also its zxid, and both must end the same connections. Only times are
 of children and of a client's identities."""
 
 import concurrent.futures
+import struct
 import time
 
 from processes import Cluster, free_ports, wait_for
 from real_zookeeper import ZookeeperServer, running
-from zookeeper_wire import Link, conversation
+from zookeeper_wire import Link, conversation, text, transaction
 
 FOR_EVERY_PROTOCOL = False
 CONVERSATIONS = 20  # each has operations of its own
@@ -23,6 +24,19 @@ def accepts_sessions(port):
     return True
 
 
+def unusual_answers(port):
+    """To a ping with an xid of its own, and to reads of the empty path."""
+    link = Link(port)
+    link.send(struct.pack(">ii", 77, 11))
+    answers = [link.receive()[:4]]
+    empty = text("") + b"\0"
+    for request in (transaction(22, [(8, empty, "")]), (8, empty, "n"), (3, empty, ""), (4, empty, "b"), (6, text(""), "a")):
+        _, _, error, values, _ = link.ask(*request)
+        answers.append((error, values))
+    link.close()
+    return answers
+
+
 def test_answers_are_those_of_zookeeper(tmp_path):
     server = ZookeeperServer(tmp_path / "zookeeper")
     [port] = free_ports(1)
@@ -30,6 +44,7 @@ def test_answers_are_those_of_zookeeper(tmp_path):
           concurrent.futures.ThreadPoolExecutor() as pool):
         cluster.start()
         wait_for(lambda: accepts_sessions(port) and accepts_sessions(server.port), 60, "both serve")
+        assert unusual_answers(port) == unusual_answers(server.port)
         end = time.monotonic() + SECONDS
         for number in range(CONVERSATIONS):
             ours, theirs = pool.map(lambda one: list(conversation(one, f"/t{number}", 200)), (port, server.port))

@@ -93,7 +93,7 @@ def test_an_observer_serves_clients_and_has_no_vote(tmp_path, start):
     assert "\nzk_server_state\tobserver\n" in ask(observer.port, "mntr") and "\npeerType=1\n" in ask(observer.port, "conf")
     seen = []
     with client(observer, timeout=30) as one, client(*servers, timeout=30) as other:
-        wait_for(lambda: f":{ports[10]}:{ports[10] + 1}:observer\n".encode() in one.get("/zookeeper/config")[0], 60, "the list has the observer")
+        wait_for(lambda: f":{ports[10]}:{ports[11]}:observer\n".encode() in one.get("/zookeeper/config")[0], 60, "the list has the observer")
         session = one.client_id
         one.create("/here", b"", ephemeral=True)
         other.create("/there", b"1")

@@ -42,6 +42,18 @@ def test_a_watch_streams_events_of_the_whole_cluster(cluster):
     connection.close()
 
 
+def test_requests_in_unusual_forms(cluster):
+    endpoint = cluster.nodes[0].endpoint
+    value = bytes(range(200))
+    body = json.dumps({"success": [{"requestPut": {"key": encoded(b"odd"), "value": base64.encodebytes(value).decode()}}]})
+    assert text_of(endpoint, "/v3/kv/txn", body)[0] == 200
+    for target in ("http://etcd.example/v3/kv/range", "//v3/kv/range", "/v3beta//kv/range?a=//"):
+        status, text = text_of(endpoint, target, json.dumps({"key": encoded(b"odd") + "\r\n"}))
+        assert status == 200 and json.loads(text)["kvs"][0]["value"] == encoded(value), target
+    assert text_of(endpoint, "/v3/auth/role/add", json.dumps({"name": "two\nlines"}))[0] == 200
+    assert json.loads(text_of(endpoint, "/v3/auth/role/list", "{}")[1])["roles"] == ["two\nlines"], "a text keeps its breaks"
+
+
 def test_a_large_range_is_streamed(cluster):
     client = Client(cluster.nodes[0].endpoint)
     for number in range(30):

@@ -1,5 +1,6 @@
 #include "etcd/gateway/gateway.h"
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -40,6 +41,16 @@ std::shared_ptr<rpc::WebSocket> accept_with_token(rpc::HttpRequest& request,
   return rpc::WebSocket::accept(request, responder, has_bearer ? kBearer : "");
 }
 
+/// Clients that append a path to an endpoint with a last slash send "//v3/...". etcd redirects them.
+void merge_slashes(std::string& target) {
+  const std::size_t query = std::min(target.find('?'), target.size());
+  std::string path = target.substr(0, query);
+  path.erase(std::ranges::unique(path, [](char a, char b) { return a == '/' && b == '/'; }).begin(), path.end());
+  if (path.starts_with(kPrefix) || path.starts_with(kOldPrefix)) {
+    target.replace(0, query, path);
+  }
+}
+
 }  // namespace
 
 Gateway::Gateway(rpc::Handler& calls, rpc::HttpHandler& pages, env::Loop& loop, const env::Clock& clock)
@@ -48,6 +59,7 @@ Gateway::Gateway(rpc::Handler& calls, rpc::HttpHandler& pages, env::Loop& loop, 
 Gateway::~Gateway() = default;
 
 void Gateway::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
+  merge_slashes(request.target);
   if (request.target.starts_with(kOldPrefix)) {
     request.target.replace(0, kOldPrefix.size(), kPrefix);
   }

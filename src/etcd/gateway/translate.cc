@@ -1,6 +1,7 @@
 #include "etcd/gateway/translate.h"
 
 #include <memory>
+#include <set>
 #include <utility>
 
 #include <google/protobuf/descriptor.h>
@@ -25,6 +26,52 @@ std::string url_of(const google::protobuf::Descriptor& type) {
   return std::string(kUrlPrefix) + "/" + type.full_name();
 }
 
+/// Both names of each field of bytes, in `type` and the messages in it. No request uses one of them for a text too.
+void collect_bytes_fields(const google::protobuf::Descriptor& type, std::set<const void*>& seen,
+                          std::set<std::string_view>& names) {
+  if (!seen.insert(&type).second) {
+    return;
+  }
+  for (int i = 0; i < type.field_count(); ++i) {
+    const google::protobuf::FieldDescriptor& field = *type.field(i);
+    if (field.type() == google::protobuf::FieldDescriptor::TYPE_BYTES) {
+      names.insert({field.name(), field.json_name()});
+    } else if (field.message_type() != nullptr) {
+      collect_bytes_fields(*field.message_type(), seen, names);
+    }
+  }
+}
+
+/// Tools such as `base64` break their lines. Go's decoder skips the breaks, and protobuf's does not.
+std::string without_breaks_in_base64(const google::protobuf::Descriptor& type, std::string_view json) {
+  if (!json.contains("\\n") && !json.contains("\\r")) {
+    return std::string(json);
+  }
+  std::set<const void*> seen;
+  std::set<std::string_view> names;
+  collect_bytes_fields(type, seen, names);
+  std::string result;
+  std::string_view last_string;
+  char last_mark = 0;
+  for (std::size_t at = 0; at < json.size(); ++at) {
+    result += json[at];
+    if (json[at] != '"') {
+      last_mark = json[at] > ' ' ? json[at] : last_mark;
+      continue;
+    }
+    const bool is_base64 = std::exchange(last_mark, '"') == ':' && names.contains(last_string);
+    const std::size_t begin = ++at;
+    while (at < json.size() && json[at] != '"') {
+      const std::string_view one = json.substr(at, json[at] == '\\' ? 2 : 1);
+      result += is_base64 && (one == "\\n" || one == "\\r") ? std::string_view() : one;
+      at += one.size();
+    }
+    result += json.substr(at, 1);
+    last_string = json.substr(begin, at - begin);
+  }
+  return result;
+}
+
 }  // namespace
 
 std::optional<Buffer> message_from_json(const google::protobuf::Descriptor& type, std::string_view json,
@@ -32,7 +79,8 @@ std::optional<Buffer> message_from_json(const google::protobuf::Descriptor& type
   util::JsonParseOptions options;
   options.ignore_unknown_fields = true;
   std::string message;
-  const auto status = util::JsonToBinaryString(&types(), url_of(type), std::string(json), &message, options);
+  const auto status =
+      util::JsonToBinaryString(&types(), url_of(type), without_breaks_in_base64(type, json), &message, options);
   if (!status.ok()) {
     error = "proto: " + std::string(status.message());
     return std::nullopt;

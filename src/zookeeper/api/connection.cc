@@ -298,7 +298,8 @@ void Connection::handle_request(const Buffer& frame) {
     write_answer(xid, 0, znode::ErrorCode::authentication_required, {});
     close_after_output("authentication_required", true);
   } else {
-    throttle({xid, operation, frame.slice(kHeaderBytes, frame.size() - kHeaderBytes), last_heard_});
+    throttle({operation == kPing ? kPingXid : xid, operation, frame.slice(kHeaderBytes, frame.size() - kHeaderBytes),
+              last_heard_});
   }
 }
 

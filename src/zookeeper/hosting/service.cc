@@ -138,6 +138,7 @@ Status ZookeeperService::open() {
   for (const std::string& line : settings_.server_lines) {
     const std::size_t equals = line.find('=');
     if (const auto server = parse_zookeeper_server(line.substr(0, equals), line.substr(equals + 1))) {
+      config.election_ports[server->peer_urls.front().address()] = std::to_string(server->election_port);
       if (server->clients) {
         config.client_addresses[server->peer_urls.front().address()] = server->clients->address();
       }

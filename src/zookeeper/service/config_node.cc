@@ -116,6 +116,12 @@ std::optional<Ensemble> ConfigNode::correct(const Ensemble& present) const {
       if (server.clients.empty() && known != config_.client_addresses.end()) {
         server.clients = known->second;
       }
+      // A line that is written stays, because `reconfig` may have changed it after the file was read.
+      const auto port = config_.election_ports.find(server.address);
+      if (port != config_.election_ports.end() &&
+          std::ranges::count(present.servers, server.address, &EnsembleServer::address) == 0) {
+        server.second_port = port->second;
+      }
     }
   }
   const auto line = std::ranges::find(next.servers, own, &EnsembleServer::address);

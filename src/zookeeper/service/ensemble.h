@@ -6,7 +6,7 @@
 //   version=<hexadecimal>
 //
 // Clients such as Curator find the servers there. ZooKeeper's members need two ports, which must differ, or its clients
-// cannot read the line. Ours have one; the second number is the next one, or what a client gave to `reconfig`.
+// cannot read the line. Ours have one; the second number is that of zoo.cfg or `reconfig`, or else the next port.
 // Pure.
 
 #include <cstdint>

@@ -40,6 +40,8 @@ struct ZnodeConfig : ServiceConfig {
   /// The client addresses from the server lines, by peer address. So /zookeeper/config has them before those servers
   /// run.
   std::map<std::string, std::string, std::less<>> client_addresses{};
+  /// The election ports from the server lines, by peer address. They only appear in /zookeeper/config.
+  std::map<std::string, std::string, std::less<>> election_ports{};
   /// ZooKeeper's standaloneEnabled=false: /zookeeper/config also lists a single server. So `reconfig` can grow a
   /// cluster of one, or shrink a cluster to one.
   bool lists_single_server = false;

@@ -128,7 +128,7 @@ ReadResult read_one(const Tree& tree, Operation operation, ByteView body, const 
   if (operation == Operation::exists && result.path.contains('\0')) {
     return {.error = ErrorCode::bad_arguments};
   }
-  const NodeIndex node = result.path.empty() ? kNoNode : tree.nodes().find(result.path);
+  const NodeIndex node = tree.nodes().find(result.path);  // as in ZooKeeper, "" is the root
   if (node == kNoNode) {
     const std::optional<ByteView> data = operation == Operation::get_data ? keeper_node(result.path) : std::nullopt;
     if (!data) {

@@ -41,6 +41,21 @@ bool parse_size(std::string_view text, std::size_t& value) {
   return true;
 }
 
+/// Proxies send a whole URL as the target. Its host replaces the header (RFC 9112, section 3.2.2).
+void use_origin_form(HttpRequest& request) {
+  const std::size_t scheme = request.target.find("://");
+  const std::string name = lower_case(std::string_view(request.target).substr(0, scheme));
+  if (scheme == std::string::npos || (name != "http" && name != "https")) {
+    return;
+  }
+  const std::size_t path = std::min(request.target.find_first_of("/?", scheme + 3), request.target.size());
+  std::string host = request.target.substr(scheme + 3, path - scheme - 3);
+  host.erase(0, host.rfind('@') + 1);
+  std::erase_if(request.headers, [](const auto& header) { return header.first == "host"; });
+  request.headers.emplace_back("host", std::move(host));
+  request.target.replace(0, path, request.target[path] == '/' ? "" : "/");
+}
+
 }  // namespace
 
 void Http1Parser::reset() {
@@ -204,6 +219,7 @@ bool Http1Parser::apply_headers() {
   if ((!has_host && !is_http_1_0_) || (has_length && chunks_.has_value())) {
     return false;
   }
+  use_origin_form(request_);
   if (body_left_ > max_body_bytes_) {
     status_ = 413;
     return false;
