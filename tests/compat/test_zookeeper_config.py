@@ -398,6 +398,30 @@ def test_empty_servers_found_a_cluster_with_tls(tmp_path, start):
     assert "--peer-crl-file" in new.log() and "this server has no data" not in new.log(), "it connects to nobody without the list"
 
 
+def test_all_hosts_get_new_addresses_and_certificates(tmp_path, start):
+    """No certificate fits an address that the servers have stored. All connections come from 127.0.0.1."""
+    authority = Authority(tmp_path / "tls")
+    ports = free_ports(6)
+
+    def settings(host):
+        authority.issue("server", "server", hosts=f"IP:127.0.0.1,IP:{host}")
+        lines = "".join(f"server.{i + 1}={host}:{ports[3 * i + 1]}:{ports[3 * i + 2]}\n" for i in range(2))
+        return key_stores(tmp_path, authority, "PEM").replace("ssl.", "ssl.quorum.") + "sslQuorum=true\n" + lines
+    old = settings("127.0.0.2")
+    servers = [Server(tmp_path / str(i), ports[3 * i], old, i + 1) for i in range(2)]
+    start(*servers)
+    with client(servers[0]) as link:
+        link.create("/kept", b"x")
+    for server in servers:
+        server.end(signal.SIGTERM)
+    new = settings("127.0.0.3")
+    for server in servers:
+        (server.folder / "zoo.cfg").write_text((server.folder / "zoo.cfg").read_text().replace(old, new))
+    start(*servers)
+    with client(servers[1]) as link:
+        assert link.get("/kept")[0] == b"x"
+
+
 def test_an_import_reads_the_flags_of_the_jvm_too(tmp_path, start):
     """The stores for TLS may be named only in SERVER_JVMFLAGS. The import works with the same variables as the server."""
     authority = Authority(tmp_path / "tls")
