@@ -1,6 +1,7 @@
 #include "node/admission.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "base/injected_bug.h"
@@ -201,25 +202,8 @@ void Admission::on_changed(std::uint64_t, const service::Answer& answer) {
 
 void Admission::on_tick(std::uint64_t) {
   tick_timer_ = around_.loop.arm(after(kTimeBetweenTicks), Callback<>::to<&Admission::on_tick>(this));
-  try_listed_addresses();
   if (!has_compared_ && !members_.status().leader.is_none() && changing_ == 0) {
     has_compared_ = compare();
-  }
-}
-
-/// Either the cluster or the list may have a member's newer address. So a link that is down tries both in turn.
-void Admission::try_listed_addresses() {
-  std::vector<MemberUrls> absent = members_.urls();
-  std::erase_if(absent, [this](const MemberUrls& member) { return members_.is_linked(member.node); });
-  const ServerList list = absent.empty() ? ServerList() : config_.read_list();
-  for (const MemberUrls& member : absent) {
-    const ListedServer* const server = entry_of(member, list);
-    if (at_listed_address_.erase(member.node) > 0) {
-      host_.try_address(member);
-    } else if (server != nullptr && !has_common_url(server->urls, member.urls)) {
-      at_listed_address_.insert(member.node);
-      host_.try_address({member.node, server->urls});
-    }
   }
 }
 

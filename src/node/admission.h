@@ -19,7 +19,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -78,7 +77,6 @@ class Admission {
   void change(service::MemberChange wanted, std::string what);
   void on_changed(std::uint64_t, const service::Answer& answer);
   void on_tick(std::uint64_t);
-  void try_listed_addresses();
   /// Compares the list with the members, once after the start. False if it is too early.
   bool compare();
   void on_rejected_for_long(std::uint64_t);
@@ -92,7 +90,6 @@ class Admission {
   env::Transport& transport_;
   /// When each member without a link may be replaced by an empty server. The key is the member and the timeout.
   std::map<std::pair<NodeId, int>, Instant> replaceable_at_;
-  std::set<NodeId> at_listed_address_;  ///< members whose links use the address in the list, not their own
   Instant compare_at_;
   bool has_compared_ = false;
   service::Ticket changing_ = 0;

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "env/moved_records.h"
 #include "node/damage_report.h"
+#include "node/listed_transport.h"
 #include "node/member_group.h"
 
 namespace quorate::node {
@@ -34,11 +35,18 @@ health::ServiceReport NodeEvents::describe_absent(GroupId group) const {
 Node::Node(NodeOptions options, const group::Environment& environment, NodeEvents& events)
     : options_(completed(std::move(options))),
       records_(std::make_unique<env::MovedRecords>(environment.records)),
-      environment_{environment.clock,     environment.loop, environment.entropy, environment.files,
-                   environment.transport, *records_,        environment.traces},
+      listed_transport_(options_.admission ? std::make_unique<ListedTransport>(*this, environment.transport) : nullptr),
+      environment_{environment.clock,
+                   environment.loop,
+                   environment.entropy,
+                   environment.files,
+                   listed_transport_ != nullptr ? *listed_transport_ : environment.transport,
+                   *records_,
+                   environment.traces},
       events_(events),
       around_{options_.identity.self, options_.core.election_timeout, environment.clock, environment.loop,
               [&events](const Notice& notice) { events.on_notice(notice); }},
+      duplicate_guard_(around_, options_.host.mesh, environment.files, options_.advice_for_copy),
       history_(environment.clock),
       roster_(around_) {
   options_.service.node_groups = &roster_;
@@ -96,10 +104,14 @@ Status Node::open(std::vector<std::unique_ptr<Service>> services) {
   const std::optional<AdmissionConfig>& listed = options_.admission;
   lookup_ = std::make_unique<MemberLookup>(around_, identity().cluster, roster_.members(), *host_,
                                            environment_.transport, listed ? listed->read_list : nullptr);
+  const bool is_member = learn_members();
   if (listed) {
-    admission_ = std::make_unique<Admission>(around_, *listed, roster_, *host_, environment_.transport);
+    AdmissionConfig config = *listed;
+    // Otherwise copies with a list of their own would tell clients the addresses of the originals.
+    config.list_decides_addresses = config.list_decides_addresses || listed_transport_->has_only_new_addresses();
+    admission_ = std::make_unique<Admission>(around_, std::move(config), roster_, *host_, listed_transport_->inner());
   }
-  if (learn_members()) {
+  if (is_member) {
     return {};
   }
   if (!listed) {
@@ -129,7 +141,13 @@ void Node::report_recovery() const {
   }
 }
 
+bool Node::must_separate() const {
+  return admission_ != nullptr && !is_removed_ && options_.cores.uses_members_before_commit &&
+         listed_transport_->is_listed_alone();
+}
+
 Status Node::start() {
+  QUORATE_TRY(duplicate_guard_.check_start());
   QUORATE_TRY(host_->start());
   health_ = std::make_unique<HealthMonitor>(*this, events_);
   waits_for_ = services_.size() + 1;
@@ -285,6 +303,16 @@ void Node::on_peer_rejected(NodeId peer, std::string_view why) {
   if (admission_ != nullptr) {
     admission_->on_peer_rejected();
   }
+  if (const Status goes_on = duplicate_guard_.on_peer_rejected(peer, why); !goes_on) {
+    events_.on_failed(goes_on.error());
+  }
+}
+
+void Node::on_link_news(NodeId peer, peer::LinkNews news) {
+  if (news == peer::LinkNews::established) {
+    duplicate_guard_.on_link_up();
+  }
+  events_.on_link_news(peer, news);
 }
 
 group::JoinAnswer Node::on_join_asked(std::string_view question) {

@@ -24,6 +24,7 @@
 
 #include "group/host/host.h"
 #include "node/admission.h"
+#include "node/duplicate_guard.h"
 #include "node/group_observer.h"
 #include "node/health_monitor.h"
 #include "node/history/node_history.h"
@@ -41,6 +42,7 @@ class MovedRecords;
 
 namespace quorate::node {
 
+class ListedTransport;
 class MemberGroup;
 
 struct NodeOptions {
@@ -55,6 +57,8 @@ struct NodeOptions {
   /// Set if the servers of an operator's list add each other. Otherwise only operators add members.
   std::optional<AdmissionConfig> admission{};
   std::string advice_after_removal{};  ///< ends the error of a removed member that is started again
+  /// Ends the error of a node that runs on a copy of a running member's directory.
+  std::string advice_for_copy = "delete it, or begin a separate cluster from a backup";
 };
 
 /// The owner of a node. Called on the loop.
@@ -100,7 +104,10 @@ class Node final : private group::HostEvents {
 
   /// Blocking. ErrorCode::foreign: the data are those of a removed member, or of other services.
   [[nodiscard]] Status open(std::vector<std::unique_ptr<Service>> services);
-  /// Listens for peers, and starts the groups and the services.
+  /// After open(): true if the operator's list has only this server, and the data have other members. The owner then
+  /// opens another node instead, with HostConfig::forgets_other_members and a new cluster id.
+  [[nodiscard]] bool must_separate() const;
+  /// Listens for peers, and starts the groups and the services. ErrorCode::foreign: see duplicate_guard.h.
   [[nodiscard]] Status start();
   /// The first step of an orderly stop: other members get the leadership of this one's groups.
   void begin_to_stop();
@@ -172,7 +179,7 @@ class Node final : private group::HostEvents {
   // group::HostEvents
   void on_stopped(const Error& why) override { events_.on_failed(why); }
   void on_peer_rejected(NodeId peer, std::string_view why) override;
-  void on_link_news(NodeId peer, peer::LinkNews news) override { events_.on_link_news(peer, news); }
+  void on_link_news(NodeId peer, peer::LinkNews news) override;
   void on_removed(std::string_view why) override;
   group::JoinAnswer on_join_asked(std::string_view question) override;
   [[nodiscard]] std::vector<peer::MemberNames> member_names() override;
@@ -192,9 +199,11 @@ class Node final : private group::HostEvents {
 
   NodeOptions options_;
   const std::unique_ptr<env::MovedRecords> records_;
+  const std::unique_ptr<ListedTransport> listed_transport_;  ///< null without NodeOptions::admission
   const group::Environment environment_;
   NodeEvents& events_;
   const Surroundings around_;
+  DuplicateGuard duplicate_guard_;
   history::NodeHistory history_;
   Roster roster_;
   service::RequestBudget request_budget_;

@@ -46,6 +46,11 @@ Daemon::Daemon(const ServerOptions& options, std::span<Product* const> products,
 
 Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::span<Product* const> products,
                                              EventLog& log) {
+  return open(options, products, log, options.member.force_new_cluster);
+}
+
+Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::span<Product* const> products,
+                                             EventLog& log, bool separates) {
   const Result<const consensus::Protocol*> protocol = choose_protocol(options.member);
   QUORATE_TRY(protocol);
   Result<ClusterIdentity> identity = find_identity(options, **protocol, log);
@@ -57,15 +62,34 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   }
   Result<NodeHome> home = open_home(options.member, *identity, **protocol, log);
   QUORATE_TRY(home);
+  if (separates) {
+    identity->cluster = ClusterId(env_posix::SystemEntropy().between(1, UINT64_MAX - 1));
+  }
   std::unique_ptr<Daemon> daemon(new Daemon(options, products, **protocol, *identity, std::move(*home), log));
+  daemon->separates_ = separates;
   Status opened = daemon->open_node();
   if (!opened && daemon->can_replace_records()) {
     QUORATE_TRY(daemon->quarantine_records(opened.error()));
     opened = daemon->open_node();
   }
   QUORATE_TRY(opened);
+  if (!separates && daemon->node_->must_separate()) {
+    daemon.reset();
+    return open(options, products, log, true);
+  }
   for (ServiceFront* front : daemon->fronts_) {
     QUORATE_TRY(front->listen());
+  }
+  if (separates) {  // as late as possible: after a failed start the member can still return to the others
+    QUORATE_TRY(daemon->home_.directory->change_cluster(identity->cluster));
+    const bool is_forced = options.member.force_new_cluster;
+    log.warn(is_forced ? "--force-new-cluster: this is the only member now"
+                       : "zoo.cfg names no other server: this is the only member now",
+             {{"cluster", hex(identity->cluster.value())},
+              {"means", "the cluster has a new id, so the former members refuse this one"},
+              {"next", is_forced ? "remove the flag; a former member can join only without its old data"
+                                 : "nothing; to return to the others, restore their lines and delete '" +
+                                       options.member.data_dir + "'"}});
   }
   QUORATE_TRY(daemon->node_->start());
   log.info("listening",
@@ -90,12 +114,7 @@ Status Daemon::open_node() {
   const group::Environment environment{loop_, loop_, entropy_, *home_.files, links, *records_, *this};
   node_ = std::make_unique<node::Node>(std::move(*options), environment, static_cast<node::NodeEvents&>(*this));
   node_->history().add(history::EventKind::start, "started, version " QUORATE_VERSION);
-  QUORATE_TRY(open_services());
-  if (options_.member.force_new_cluster) {
-    log_.warn("--force-new-cluster: this is the only member now",
-              {{"next", "never start the former members with their old data, and remove the flag"}});
-  }
-  return {};
+  return open_services();
 }
 
 Result<node::NodeOptions> Daemon::node_options() {
@@ -105,6 +124,7 @@ Result<node::NodeOptions> Daemon::node_options() {
   options.identity = identity_;
   options.cores = protocol_.cores;
   options.host.mesh.instance = home_.instance;
+  options.host.forgets_other_members = separates_;
   options.host.records_quarantined =
       std::ranges::any_of(*names, [](const std::string& name) { return name.starts_with(kQuarantined); });
   if (const MemberOptions& member = options_.member; member.server_file) {

@@ -49,6 +49,11 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   Daemon(const ServerOptions& options, std::span<Product* const> products, const consensus::Protocol& protocol,
          ClusterIdentity identity, NodeHome home, EventLog& log);
 
+  /// `separates`: this member leaves the others for good, and begins a cluster with a new id.
+  [[nodiscard]] static Result<std::unique_ptr<Daemon>> open(const ServerOptions& options,
+                                                            std::span<Product* const> products, EventLog& log,
+                                                            bool separates);
+
   // node::NodeEvents
   void on_notice(const node::Notice& notice) override { log_.tell(notice); }
   void on_ready() override;
@@ -108,6 +113,7 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   Instant stop_began_{};
   Instant next_cut_off_line_{};
   Sequel sequel_ = Sequel::exit;
+  bool separates_ = false;
   bool was_ready_ = false;
   bool is_removed_ = false;
   bool read_damaged_records_ = false;  ///< records could not be read, which ended the node

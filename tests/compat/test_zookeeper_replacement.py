@@ -109,6 +109,47 @@ def test_all_hosts_get_other_names(tmp_path, start):
     wait_for(lambda: config_of(ensemble.servers[0]).count("=127.0.0.2:") == 3, 60, "the list of servers has the new hosts")
 
 
+def test_all_hosts_get_other_names_after_a_crash_of_a_young_ensemble(tmp_path, start):
+    """The members' names are only in the logs, and these are not executed without a leader."""
+    ensemble = three_servers(tmp_path, start)
+    for server in ensemble.servers:
+        server.end()
+        edit(server, "=127.0.0.1:", "=127.0.0.2:")
+    start(*ensemble.servers)
+    ensemble.assert_one_cluster(3)
+
+
+@pytest.mark.parametrize("copies, settings", [(1, ""), (3, ""), (3, "reconfigEnabled=true\n")], ids=["one", "all", "all with reconfig"])
+def test_copies_with_a_file_of_their_own_are_a_separate_system(tmp_path, start, copies, settings):
+    """The first original is down meanwhile, so the others would accept its copy."""
+    ensemble = three_servers(tmp_path / "production", start)
+    ensemble.assert_one_cluster(3)
+    test = Ensemble(tmp_path / "test", copies, settings)
+    test.list(copies if copies > 1 else 0)
+    for original, copy in zip(ensemble.servers, test.servers):
+        original.process.send_signal(signal.SIGSTOP)
+        subprocess.run(["cp", "-a", original.folder / "data" / "quorate", copy.folder / "data"], check=True)
+        original.process.send_signal(signal.SIGCONT)
+        copy.flags = QUICK
+    first = ensemble.servers[0]
+    first.end()
+    start(*test.servers)
+    with client(*test.servers, timeout=30) as link:
+        assert link.retry(link.get, "/kept")[0] == b"x"
+        link.retry(link.ensure_path, "/test")
+    if copies == 1:
+        assert "Mode: standalone" in ask(test.servers[0].port, "srvr")
+    else:
+        wanted = [line.rpartition(":")[0] for line in test.lines]
+        wait_for(lambda: all(line in config_of(test.servers[0]) for line in wanted), 60, "clients of the copies learn their addresses")
+    start(first)
+    for server in ensemble.servers:
+        with client(server, timeout=30) as link:
+            link.retry(link.sync, "/")
+            assert not link.retry(link.exists, "/test")
+        assert "peer rejected" not in server.log()
+
+
 def test_two_servers_exchange_their_addresses(tmp_path, start):
     ensemble = three_servers(tmp_path, start)
     second, third = (line.strip().partition("=")[2] for line in ensemble.lines[1:])

@@ -1,12 +1,13 @@
 """A member forgets its promises if its data directory is lost, or if an older copy is put back. Members that have met it
-before refuse its messages, and both sides log why."""
+before refuse its messages, and both sides log why. A copy that runs beside the original never takes its place."""
 
 import shutil
+import subprocess
 
 import pytest
 
 from etcd_client import Client
-from processes import wait_for
+from processes import BINARY, Cluster, consensus, wait_for
 from test_members import etcdctl, grow, id_of
 from test_snapshot import wait_equal
 
@@ -89,3 +90,67 @@ def test_members_that_met_a_later_incarnation_refuse_an_old_copy_of_a_directory(
     cluster.wait_healthy()
     wait_equal(cluster)
     assert Client(old.endpoint).range(b"x").kvs[0].value == b"acknowledged without it"
+
+
+def copy_disk(node, target):
+    """Like a snapshot of the volume. The pause is much shorter than the time-out of a link."""
+    node.pause()
+    try:
+        subprocess.run(["cp", "-a", "--sparse=always", node.data_dir, target], check=True)
+    finally:
+        node.resume()
+
+
+def cluster_id(node):
+    return Client(node.endpoint).status().header.cluster_id
+
+
+def test_a_cloned_machine_stops_and_can_become_a_separate_cluster(tmp_path):
+    """The clone has the flags of the original, and listens elsewhere. A supervisor starts it again while the original is down."""
+    with Cluster(tmp_path / "c", extra_flags=["--election-timeout=2000"]) as cluster, Cluster(tmp_path / "test", 1) as test:
+        cluster.start().wait_linked()
+        original, clone = cluster.nodes[0], test.nodes[0]
+        Client(original.endpoint).put(b"x", b"before")
+        copy_disk(original, clone.data_dir)
+        cluster.wait_linked()
+        test.token, test.initial_cluster = cluster.token, cluster.initial_cluster
+        clone.extra_flags = [f"--initial-advertise-peer-urls={original.peer_url}"]
+        assert clone.start().process.wait(timeout=30) == 1
+        assert "runs in another process, which still answers" in clone.log() and "--force-new-cluster" in clone.log()
+        original.kill()
+        assert clone.start().process.wait(timeout=30) == 1
+        assert "an earlier start was refused" in clone.log()
+        if consensus() != "multipaxos":
+            clone.extra_flags.append("--force-new-cluster")
+            wait_for(clone.start().ready, 30, "the clone serves alone")
+            Client(clone.endpoint).put(b"x", b"test")
+            separate = cluster_id(clone)
+            # Now the others connect to it, and it has removed them.
+            clone.stop()
+            clone.extra_flags[-1] = f"--listen-peer-urls={original.peer_url}"
+            wait_for(clone.start().ready, 30, "the clone serves at the address of the original")
+            for other in cluster.nodes[1:]:
+                wait_for(lambda: "wrong cluster" in other.log(), 30, f"{other.name} refuses the clone")
+            assert cluster_id(clone) == separate != cluster_id(cluster.nodes[1])
+            assert Client(clone.endpoint).range(b"x").kvs[0].value == b"test"
+            clone.kill()
+        cluster.start().wait_linked()
+        assert Client(original.endpoint).range(b"x").kvs[0].value == b"before"
+
+
+def test_a_restored_backup_does_not_mix_with_the_original(cluster):
+    """It has the names, addresses and token of the original, and so its member ids."""
+    node, *others = cluster.wait_linked().nodes
+    backup = cluster.directory / "backup.db"
+    subprocess.run([BINARY, "snapshot", "save", f"--endpoints={node.endpoint}", backup], check=True, capture_output=True)
+    node.stop()
+    right, node.data_dir = node.data_dir, cluster.directory / "restored"
+    subprocess.run([BINARY, "snapshot", "restore", backup, f"--name={node.name}", f"--data-dir={node.data_dir}",
+                    f"--initial-cluster={cluster.initial_cluster()}", f"--initial-cluster-token={cluster.token}",
+                    f"--initial-advertise-peer-urls={node.peer_url}", f"--consensus={consensus()}"], check=True, capture_output=True)
+    node.start()
+    for other in others:
+        wait_for(lambda: "wrong cluster" in other.log(), 30, f"{other.name} refuses the restored member")
+    node.kill()
+    node.data_dir = right
+    cluster.start().wait_linked()

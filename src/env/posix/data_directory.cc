@@ -358,6 +358,11 @@ Result<DataDirectory> DataDirectory::open(const std::string& path, const DataIde
   return directory;
 }
 
+Status DataDirectory::change_cluster(ClusterId cluster) {
+  identity_.restored = identity_.cluster.value() ^ cluster.value();
+  return write_identity();
+}
+
 Status DataDirectory::make_or_check() {
   const bool made = ::mkdir(path_.c_str(), 0700) == 0;
   if (!made && errno != EEXIST) {

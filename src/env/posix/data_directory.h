@@ -4,8 +4,8 @@
 // Invariants:
 // 1. One process at a time uses it: an exclusive lock is held as long as the object exists. The kernel releases it when
 //    the process dies.
-// 2. A directory belongs to one member of one cluster, with one protocol and its quorum sizes. This never changes once
-//    the member has taken part in anything.
+// 2. A directory belongs to one member of one cluster, with one protocol and its quorum sizes. Once the member has
+//    taken part in anything, only change_cluster() changes this.
 // 3. Every start gets an incarnation greater than all earlier ones, durable before it is used.
 // 4. Only the owner can read the content: files have mode 0600 and directories below it 0700, even if the directory
 //    itself is a volume that is open to others.
@@ -106,6 +106,9 @@ class DataDirectory {
   [[nodiscard]] static Result<DataDirectory> open(
       const std::string& path, const DataIdentity& identity, const DataOrigin& origin,
       const std::function<bool()>& is_unused = [] { return false; }, DataSharing sharing = {});
+
+  /// Gives the directory another cluster(), durably. The former peers refuse this member from then on.
+  [[nodiscard]] Status change_cluster(ClusterId cluster);
 
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] const DataIdentity& identity() const { return identity_; }

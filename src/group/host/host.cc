@@ -70,9 +70,6 @@ class HostImpl final : public Host, private ReplicaOwner, private storage::LogEv
   Replica& replica(GroupId group) override;
   CellReplica& cells(GroupId group) override;
   void learn_member_urls(std::span<const consensus::MemberUrls> member_urls) override { members_.learn(member_urls); }
-  void try_address(const consensus::MemberUrls& member) override {
-    node_.mesh->set_peer({member.node, address_of(member)});
-  }
 
   [[nodiscard]] std::vector<GroupId> absent_groups() const override {
     return {logged().absent().begin(), logged().absent().end()};

@@ -193,8 +193,6 @@ class Host {
   virtual void learn_member_urls(std::span<const consensus::MemberUrls> member_urls) = 0;
   /// The URLs of the members and of other nodes that were linked, ordered by node.
   [[nodiscard]] virtual std::vector<consensus::MemberUrls> member_urls() const = 0;
-  /// Makes the link to this member use the given URLs, until the cluster's URLs for it change. Call it after start().
-  virtual void try_address(const consensus::MemberUrls& member) = 0;
   /// True if this node has ever accepted a link of `member`. It then refuses every other directory with that id.
   [[nodiscard]] virtual bool has_met(NodeId member) const = 0;
   /// Joins the cluster: listens, connects, starts the cores.

@@ -169,6 +169,31 @@ class NodeThreads : public testing::Test {
   std::map<std::string, Node> nodes_;
 };
 
+TEST_F(NodeThreads, ACopyOfARunningMemberStopsAndStaysStopped) {
+  common_.election_timeout = 1000ms;  // a member that is silent for this long is taken to be gone
+  EXPECT_EQ(add_once(open_all().front(), "1"), "1");
+  nodes_.erase("c");
+  Options copy = options_of("c");
+  copy.directory = root_ + "/copy";
+  copy.listen = member("z").address;
+  std::filesystem::copy(root_ + "/c", copy.directory, std::filesystem::copy_options::recursive);
+  const Group<Counter> original = open(options_of("c")).group<Counter>(1).value();
+  for (const auto& [name, node] : nodes_) {
+    ASSERT_TRUE(eventually([&node] { return std::ranges::all_of(node.status().members, &MemberStatus::is_linked); }));
+  }
+  {
+    const Node clone = Node::open(copy).value();
+    EXPECT_TRUE(eventually([this] {
+      const std::lock_guard lock(mutex_);
+      return log_.contains("c: this node stops why=\"same node id twice, or a copy of its data");
+    }));
+  }
+  const Result<Node> again = Node::open(copy);
+  ASSERT_FALSE(again);
+  EXPECT_TRUE(again.error().text.contains("this directory is a copy")) << again.error().text;
+  EXPECT_EQ(add_once(original, "1"), "2");
+}
+
 class NodeThreadsOfEachProtocol : public NodeThreads, public testing::WithParamInterface<Protocol> {};
 INSTANTIATE_TEST_SUITE_P(All, NodeThreadsOfEachProtocol,
                          testing::Values(Protocol::raft, Protocol::multi_paxos, Protocol::zab));

@@ -212,6 +212,15 @@ std::optional<Refusal> judge_incarnation(const Hello& hello, const ProcessInstan
   return std::nullopt;
 }
 
+Refusal duplicate_refusal(NodeId node, NodeId self) {
+  return {RefusalCode::duplicate, "same node id twice, or a copy of its data: node " + hex(node.value()) +
+                                      " runs in another process, which still answers node " + hex(self.value())};
+}
+
+bool is_duplicate_refusal(std::string_view text, NodeId node, NodeId by) {
+  return text == duplicate_refusal(node, by).text;
+}
+
 std::optional<Refusal> judge_version(const Hello& hello, Version cluster_version) {
   if (hello.runs_as >= cluster_version) {
     return std::nullopt;
@@ -226,6 +235,7 @@ std::optional<Refusal> judge_version(const Hello& hello, Version cluster_version
 std::string_view trace_name(RefusalCode code) {
   switch (code) {
     case RefusalCode::another_birth: return "peer.refused_another_birth";
+    case RefusalCode::duplicate: return "peer.refused_duplicate";
     case RefusalCode::older_incarnation: return "peer.refused_older_incarnation";
     case RefusalCode::old_program: return "peer.refused_old_program";
     case RefusalCode::wrong_certificate: return "peer.refused_wrong_certificate";

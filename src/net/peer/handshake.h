@@ -64,6 +64,7 @@ enum class RefusalCode : std::uint8_t {
   wrong_quorums = 11,    ///< the other side's groups have other quorum sizes
   another_birth = 12,    ///< the same node was accepted before with another data directory
   old_program = 13,      ///< the other side runs as an older version than the cluster has
+  duplicate = 14,        ///< another process of the same node has answered after this hello arrived
   /// The other side's certificate is not that of the member which it claims to be.
   wrong_certificate = 20,
 };
@@ -91,6 +92,11 @@ struct Refusal {
 /// Checks the hello of a node that this node (`self`) has accepted before, as the instance `met`. The sender must not
 /// be older than `met`.
 [[nodiscard]] std::optional<Refusal> judge_incarnation(const Hello& hello, const ProcessInstance& met, NodeId self);
+
+/// The refusal of a process of `node` by `self`, whose link to another process of `node` works.
+[[nodiscard]] Refusal duplicate_refusal(NodeId node, NodeId self);
+/// True if `text` is that of duplicate_refusal(node, by).
+[[nodiscard]] bool is_duplicate_refusal(std::string_view text, NodeId node, NodeId by);
 
 /// Checks the hello of a known node: it must not run as an older version than the cluster has.
 [[nodiscard]] std::optional<Refusal> judge_version(const Hello& hello, Version cluster_version);

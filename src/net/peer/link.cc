@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/injected_bug.h"
 #include "base/text.h"
 #include "net/peer/heartbeat.h"
 
@@ -201,6 +202,29 @@ std::optional<Refusal> Link::judge_side(const Hello& hello) {
                                               hex(context_.config.self.value()) + " to connect"};
 }
 
+/// A process with another directory is refused in any case (judge_incarnation()).
+bool Link::is_contested_by(const Hello& hello) const {
+  const bool has_process = state_ == State::noting || state_ == State::answered || state_ == State::up;
+  return has_process && hello.instance != peer_instance_ && hello.instance.birth == peer_instance_.birth &&
+         !QUORATE_INJECTED_BUG(newcomer_expels_member);
+}
+
+/// Arriving bytes prove nothing: a process may have sent them before it ended and was restarted. Only the echo of a
+/// later time stamp shows that two processes run at once.
+void Link::challenge() {
+  challenged_at_ = context_.clock.now();
+  trace("peer.challenged");
+  if (is_up()) {
+    send_heartbeat(FrameType::heartbeat, *challenged_at_);
+  }
+}
+
+void Link::end_challenge() {
+  if (std::exchange(challenged_at_, std::nullopt)) {
+    context_.loop.defer(context_.judge_held);
+  }
+}
+
 void Link::adopt(std::unique_ptr<Connection> connection, const Hello& hello) {
   if (state_ != State::waiting) {
     go_down(hello.instance == peer_instance_ ? "connected again" : "restarted", false);
@@ -269,6 +293,7 @@ void Link::come_up() {
   is_suspected_ = false;
   timeout_.on_link_up(now);
   echo_ = 0;
+  last_answered_ = Instant::min();
   refused_crossing_ = false;
   if (!accepted_) {
     send_heartbeat(FrameType::heartbeat, now);
@@ -295,6 +320,7 @@ void Link::go_down(std::string why, bool backs_off) {
     back_off_ = least_back_off();  // the link was stable, so the next attempt may come soon
   }
   schedule_connect(backs_off);
+  end_challenge();
   if (was_up) {
     ++status_.losses;
     down_since_ = context_.clock.now();
@@ -408,6 +434,10 @@ void Link::handle_heartbeat(const Frame& frame) {
   }
   const std::uint64_t elapsed = stamp(now) - heartbeat->echo;
   if (heartbeat->echo != 0 && heartbeat->echo <= stamp(now) && heartbeat->held <= elapsed) {
+    last_answered_ = std::max(last_answered_, now - Duration(static_cast<Duration::rep>(elapsed)));
+    if (challenged_at_ && has_answered_since(*challenged_at_)) {
+      end_challenge();
+    }
     status_.round_trip = Duration(static_cast<Duration::rep>(elapsed - heartbeat->held));
     status_.round_trips.add(status_.round_trip);
     timeout_.on_delay(now, status_.round_trip);

@@ -14,6 +14,7 @@
 // 1. Messages are delivered only while the link is up, and only from the instance that did the handshake.
 // 2. At most max_queue_bytes wait to be sent.
 // 3. on_peer_up and on_peer_down alternate.
+// 4. Another process of the peer gets the link only after the connection of the present one has ended.
 // Owned by the mesh, on the loop.
 
 #include <cstdint>
@@ -55,6 +56,7 @@ struct MeshContext {
   Version cluster_version = 0;                     ///< peers that run as an older version are refused
   Instant last_heard{};                            ///< when any link last received bytes
   RecentMaximum wrong_suspicions{AdaptiveTimeout::kMistakeWindow * config.silence_limit};
+  Callback<> judge_held{};  ///< the mesh looks again at the hellos that wait for Link::challenge()
 
   /// Keeps a closed connection, which may be inside its own event, until the end of the loop iteration.
   void destroy_later(std::unique_ptr<Connection> connection);
@@ -81,6 +83,12 @@ class Link final : public ConnectionOwner {
   [[nodiscard]] std::optional<Refusal> judge_again(const Hello& hello) const;
   /// Call it for a hello that judge_again() accepted. Refuses it if this node's own connection is to be the link.
   [[nodiscard]] std::optional<Refusal> judge_side(const Hello& hello);
+  /// True if the hello is of another process than the one that has the connection, on the same directory or a copy.
+  [[nodiscard]] bool is_contested_by(const Hello& hello) const;
+  /// Asks the connected process for an answer. MeshContext::judge_held is called when it answers or is gone.
+  void challenge();
+  /// True if the connected process has answered a heartbeat that was sent at `time` or later.
+  [[nodiscard]] bool has_answered_since(Instant time) const { return is_up() && last_answered_ >= time; }
   /// Takes over an accepted connection whose hello was accepted.
   void adopt(std::unique_ptr<Connection> connection, const Hello& hello);
   /// The peer's instance is durable here: the handshake continues.
@@ -117,6 +125,7 @@ class Link final : public ConnectionOwner {
   void handle_heartbeat(const Frame& frame);
   void send_heartbeat(FrameType type, Instant now);
   void come_up();
+  void end_challenge();
   /// Closes the connection. `backs_off`: wait long before the next attempt, because an early one cannot succeed.
   void go_down(std::string why, bool backs_off);
   void damaged(std::string_view what);
@@ -144,6 +153,8 @@ class Link final : public ConnectionOwner {
   std::uint64_t attempt_ = 0;       ///< counts the connections of both sides
   bool refused_crossing_ = false;   ///< the peer's last connection was refused because both sides connected at once
   std::string reported_rejection_;
+  std::optional<Instant> challenged_at_;
+  Instant last_answered_ = Instant::min();  ///< when the newest heartbeat was sent that the peer has answered
 
   env::TimerId timer_ = 0;
   Instant timer_due_;  ///< the deadline of the last arm()

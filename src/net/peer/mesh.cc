@@ -36,6 +36,7 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
       : context_{std::move(config), loop, clock, entropy, transport, met, events, traces, {}, {}},
         removed_(context_.config.removed) {
     context_.cluster_version = context_.config.cluster_version;
+    context_.judge_held = Callback<>::to<&NodeMesh::judge_held>(this);
     for (const NodeId node : removed_) {
       met.forget(node);
     }
@@ -99,6 +100,8 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
     std::unique_ptr<Connection> connection;
     Instant deadline;
     bool refused = false;
+    std::optional<Hello> held{};  ///< its hello, while another process of that node has the link
+    Instant held_since{};
   };
   struct Rejection {
     NodeId node;
@@ -111,6 +114,9 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
   void on_frame(Connection& connection, Frame& frame) override;
   void on_lost(Connection& connection, const Loss& loss) override;
 
+  /// Accepts the hello, refuses it, or holds it. This may remove `arrival`.
+  void handle_hello(Arrival& arrival, const Hello& hello);
+  void judge_held(std::uint64_t token);
   [[nodiscard]] std::optional<Refusal> judge(const Hello& hello);
   void answer_question(Arrival& arrival, std::string_view joining);
   /// True if the sender of this first frame was refused for its certificate.
@@ -185,11 +191,37 @@ void NodeMesh::on_frame(Connection& connection, Frame& frame) {
     on_lost(connection, Loss{.by_damage = true, .detail = hello.error().text});
     return;
   }
-  if (const std::optional<Refusal> refusal = judge(*hello)) {
-    refuse(*arrival, *hello, *refusal);
-    return;
+  if (!arrival->held) {
+    handle_hello(*arrival, *hello);
   }
-  find(hello->from)->adopt(remove(connection), *hello);
+}
+
+/// A restarted member and a copy of its disk send the same hello. They differ only in whether the old process is gone.
+void NodeMesh::handle_hello(Arrival& arrival, const Hello& hello) {
+  Link* const link = find(hello.from);
+  const bool was_held = std::exchange(arrival.held, std::nullopt).has_value();
+  if (link != nullptr && hello.cluster == context_.config.cluster && link->is_contested_by(hello)) {
+    if (was_held && link->has_answered_since(arrival.held_since)) {
+      refuse(arrival, hello, duplicate_refusal(hello.from, context_.config.self));
+      return;
+    }
+    arrival.held = hello;
+    arrival.held_since = was_held ? arrival.held_since : context_.clock.now();
+    link->challenge();
+  } else if (const std::optional<Refusal> refusal = judge(hello)) {
+    refuse(arrival, hello, *refusal);
+  } else {
+    find(hello.from)->adopt(remove(*arrival.connection), hello);
+  }
+}
+
+/// Newest first: if a member has restarted twice, only its last process is left.
+void NodeMesh::judge_held(std::uint64_t /*token*/) {
+  for (std::size_t i = arrivals_.size(); i-- > 0;) {
+    if (const std::optional<Hello> hello = arrivals_[i].held) {
+      handle_hello(arrivals_[i], *hello);
+    }
+  }
 }
 
 std::optional<Refusal> NodeMesh::judge(const Hello& hello) {
@@ -229,8 +261,9 @@ void NodeMesh::refuse(Arrival& arrival, const Hello& hello, const Refusal& refus
   if (link != nullptr && refusal.code == RefusalCode::wrong_node) {
     context_.events.on_link_news(hello.from, LinkNews::taken_for_another);
   }
-  if (link != nullptr && link->is_up() && refusal.code == RefusalCode::wrong_cluster) {
-    link = nullptr;  // a node of another cluster has the id of a member
+  if (link != nullptr && link->is_up() &&
+      (refusal.code == RefusalCode::wrong_cluster || refusal.code == RefusalCode::duplicate)) {
+    link = nullptr;  // another process has the id of a member, whose link works
   }
   if (link != nullptr) {
     link->report_rejection(refusal.text);

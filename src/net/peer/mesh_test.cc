@@ -144,19 +144,52 @@ TEST_F(MeshTest, AnUnknownNodeIsRefused) {
   EXPECT_EQ(one->log, std::vector<std::string>{"rejected 2: unknown node: 1 is not a member that node 2 knows"});
 }
 
-TEST_F(MeshTest, OfTwoNodesWithOneIdTheOlderIncarnationIsRefused) {
+TEST_F(MeshTest, ANewcomerIsRefusedAndNotRecordedWhileTheMemberAnswers) {
   start_pair();
-  auto copy = start(config(NodeId(1), 10, {NodeId(2)}));
+  for (const std::uint64_t incarnation : {10U, 12U}) {
+    MeshConfig with = config(NodeId(1), incarnation, {NodeId(2)});
+    with.listen_addresses = {"clone:2380"};
+    const auto copy = start(with);
+    network.run(seconds(3));
+    EXPECT_TRUE(one->log.empty());
+    EXPECT_EQ(two->met.find(NodeId(1))->incarnation, Incarnation(11));
+    const std::string why = duplicate_refusal(NodeId(1), NodeId(2)).text;
+    EXPECT_EQ(copy->log, std::vector<std::string>{"rejected 2: " + why});
+    EXPECT_EQ(two->log, std::vector<std::string>{"rejected 1: " + why});
+  }
+}
+
+// The old process has ended without a reset, and one of its frames arrives late.
+TEST_F(MeshTest, ARestartedMemberWaitsUntilItsOldLinkHasTimedOut) {
+  two = start(config(NodeId(2), 22, {NodeId(1)}));
+  Stranger old;
+  old.stream = network.connect(address_of(NodeId(2)), old);
+  network.deliver();
+  const std::string heartbeat = frame_bytes(FrameType::heartbeat, Incarnation(11), std::string(24, '\0'));
+  old.say(hello_bytes({.cluster = kCluster, .from = NodeId(1), .to = NodeId(2), .instance = {Incarnation(11)}}));
+  old.say(heartbeat);
+  network.deliver();
+  one = start(config(NodeId(1), 12, {NodeId(2)}));
+  network.run(milliseconds(100));
+  old.say(heartbeat);
+  network.run(milliseconds(800));
+  EXPECT_EQ(two->log, std::vector<std::string>{"up 1 instance 11"});
+  network.run(seconds(2));
+  EXPECT_EQ(two->log.back(), "up 1 instance 12");
+  EXPECT_EQ(one->log, std::vector<std::string>{"up 2 instance 22"});
+}
+
+TEST_F(MeshTest, AnOlderIncarnationIsRefused) {
+  start_pair();
+  one.reset();
+  network.run(seconds(2));
+  one = start(config(NodeId(1), 10, {NodeId(2)}));
   network.run(seconds(1));
-  EXPECT_TRUE(one->mesh->is_up(NodeId(2)));
-  EXPECT_FALSE(copy->mesh->is_up(NodeId(2)));
-  ASSERT_EQ(copy->log.size(), 1U);
-  EXPECT_EQ(copy->log[0],
-            "rejected 2: same node id twice, or an old copy of its data: node 1 runs with incarnation 10, node 2 "
-            "already knows incarnation 11");
-  EXPECT_EQ(two->log,
-            std::vector<std::string>{"rejected 1: same node id twice, or an old copy of its data: node 1 runs with "
-                                     "incarnation 10, node 2 already knows incarnation 11"});
+  const std::string why =
+      "same node id twice, or an old copy of its data: node 1 runs with incarnation 10, node 2 already knows "
+      "incarnation 11";
+  EXPECT_EQ(one->log, std::vector<std::string>{"rejected 2: " + why});
+  EXPECT_EQ(two->log.back(), "rejected 1: " + why);
 }
 
 // C-12: the refused node learns why, whichever id it has.
@@ -396,9 +429,11 @@ TEST_F(MeshTest, MessagesBeforeTheHandshakeAreIgnored) {
 
 TEST_F(MeshTest, ANewIncarnationReplacesTheOldAndItsMessagesAreIgnored) {
   start_pair();
+  one.reset();
+  network.deliver();
   auto again = start(config(NodeId(1), 12, {NodeId(2)}));
   network.deliver();
-  EXPECT_EQ(two->log, (std::vector<std::string>{"down 1 instance 11: restarted", "up 1 instance 12"}));
+  EXPECT_EQ(two->log, (std::vector<std::string>{"down 1 instance 11: closed by the other side", "up 1 instance 12"}));
   // A late message of the old instance arrives.
   FrameBatch batch;
   Frame frame;

@@ -31,6 +31,9 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   node.published = {server.member.name, url_texts(server.clients.advertise_urls)};
   node.advice_after_removal = "remove '" + server.member.data_dir +
                               "' and add the node as a new member (etcdctl member add, or quorate member add)";
+  node.advice_for_copy = server.member.server_file
+                             ? "to make a separate system of it, give it a zoo.cfg without the original servers"
+                             : "to make a separate cluster of it, start it once with --force-new-cluster";
 
   consensus::CoreConfig& core = node.core;
   core.version = options.run_as_version;
@@ -61,7 +64,6 @@ node::NodeOptions node_options_of(const ServerOptions& server) {
   host.log.segment_bytes = options.log_segment_bytes;
   host.log_tail_entries = options.snapshot_catchup_entries;
   host.log_catch_up_bytes = options.log_catch_up_bytes;
-  host.forgets_other_members = server.member.force_new_cluster;
   host.scrub_interval = options.scrub_interval;
   host.snapshot_bytes_per_second = options.snapshot_bytes_per_second;
   return node;

@@ -89,7 +89,8 @@ Status set_aside(const std::string& directory, const std::string& suffix) {
 }  // namespace
 
 node::ServerList read_server_list(const MemberOptions& options) {
-  return server_list_of(options.server_file->read().value_or(options.initial_cluster));
+  const std::optional<std::vector<InitialMember>> lines = options.server_file->read();
+  return server_list_of(lines && !lines->empty() ? *lines : options.initial_cluster);  // flags may name the servers
 }
 
 bool asks_before_founding(const MemberOptions& options) {

@@ -48,8 +48,19 @@ std::string with_servers(std::string_view file, const service::Ensemble& before,
       after.erase(key_of(server));
     }
   }
+  const auto has_line = [&](const service::EnsembleServer& server) {
+    const auto line = lines.find(key_of(server));
+    return line != lines.end() && line->second.starts_with(server.address + ":");
+  };
+  // The data may be a copy, which has the servers of another ensemble. The file must not lead to those.
+  const bool is_same_ensemble = std::ranges::any_of(now.servers, has_line);
   for (const service::EnsembleServer& server : now.servers) {
     const std::string key = key_of(server);
+    const bool has_joined =
+        !before.servers.empty() && std::ranges::count(before.servers, server.id, &service::EnsembleServer::id) == 0;
+    if (!lines.contains(key) && !is_same_ensemble && !has_joined) {
+      continue;
+    }
     std::string value = server.address + service::election_address(server).substr(server.address.rfind(':')) +
                         (server.clients.empty() ? "" : ";" + server.clients);
     if (const auto line = lines.find(key); line != lines.end()) {

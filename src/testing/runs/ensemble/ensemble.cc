@@ -9,7 +9,7 @@
 namespace quorate::sim {
 
 Ensemble::Ensemble(const RunSettings& settings, Random random, RunResult& result)
-    : DataCenter(settings.nodes.core.election_timeout, settings.print(), random, result, kMachines),
+    : DataCenter(settings.nodes.core.election_timeout, settings.print(), random, result, kMachines + kTestMachines),
       shared_{.settings = settings.nodes,
               .queue = queue_,
               .network = network_,
@@ -19,6 +19,15 @@ Ensemble::Ensemble(const RunSettings& settings, Random random, RunResult& result
               .tell = [this](const std::string& what) { tell(what); },
               .fail = [this](const std::string& violation) { fail(violation); },
               .on_process_ended = [this](std::uint32_t index) { intruders_.on_process_ended(index); }},
+      shared_by_copies_{.settings = settings.nodes,
+                        .queue = queue_,
+                        .network = network_,
+                        .traces = *this,
+                        .servers = test_servers,
+                        .own_entry_is_wildcard = shared_.own_entry_is_wildcard,
+                        .tell = [this](const std::string& what) { tell("copy of " + what); },
+                        .fail = [this](const std::string& error) { test_error = error; },
+                        .on_process_ended = [](std::uint32_t) {}},
       intruders_({.queue = queue_,
                   .node_count = kMachines,
                   .service_of =
@@ -43,7 +52,7 @@ void Ensemble::sum_up() {
 std::vector<Machine*> Ensemble::machines(const std::function<bool(const Machine&)>& is) const {
   std::vector<Machine*> found;
   for (const auto& machine : machines_) {
-    if (!machine->name().empty() && is(*machine)) {
+    if (machine->index() <= kMachines && !machine->name().empty() && is(*machine)) {
       found.push_back(machine.get());
     }
   }
@@ -62,6 +71,14 @@ Machine& Ensemble::unused_machine() {
       return one;
     }
   }
+}
+
+Machine& Ensemble::copy_of(const Machine& original) {
+  const auto index = static_cast<std::uint32_t>(machines_.size() + 1);
+  QUORATE_ASSERT(index <= kMachines + kTestMachines, "there is a free test machine", index);
+  machines_.push_back(std::make_unique<Machine>(index, shared_by_copies_, random_.split("copy")));
+  machines_.back()->copy_disk_of(original);
+  return *machines_.back();
 }
 
 std::string Ensemble::describe() const {
@@ -102,6 +119,7 @@ void Ensemble::inject_fault(std::uint64_t) {
   const std::uint32_t other = any(&Machine::is_started)->index();
   const Fault fault = kFaults[random_.between(0, kFaults.size() - 1)];
   const Duration lasts = draw_time((random_.chance(1, 10) ? 15 : 2) * election_timeout());
+  healed_at_ = std::max(healed_at_, now() + lasts + election_timeout());  // links time out after the fault
   ++result_.faults[std::to_underlying(fault)];
   tell(std::string(fault_name(fault)) + " of " + victim->name() + " for " +
        std::to_string(lasts / std::chrono::milliseconds(1)) + " ms");

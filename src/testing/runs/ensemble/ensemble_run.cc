@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "testing/runs/ensemble/copied_disks.h"
 #include "testing/runs/ensemble/operator.h"
 #include "testing/sim/requests.h"
 #include "zookeeper/sim/requests.h"
@@ -37,6 +38,9 @@ class EnsembleRun {
     while (!ensemble_.has_failed() && ensemble_.now() < end_) {
       operator_.work();
       ++result_.trace_points["sim.operator_step"];
+    }
+    if (random_.chance(1, 4)) {
+      copy_disks();
     }
     for (Machine* machine : ensemble_.machines([](const Machine&) { return true; })) {
       check_store(*machine);
@@ -80,6 +84,22 @@ class EnsembleRun {
   }
 
   // ---- the end
+  void copy_disks() {
+    ensemble_.run_for(ensemble_.time_until_healed());
+    std::vector<Machine*> originals = ensemble_.machines([](const Machine&) { return true; });
+    if (ensemble_.has_failed() || originals.size() < 2 || !wait_until_linked(ensemble_)) {
+      return;
+    }
+    std::swap(originals.front(), originals[random_.between(0, originals.size() - 1)]);
+    if (random_.chance(1, 2)) {
+      start_clone(ensemble_, *originals.front());
+      return;
+    }
+    const bool copies_one = settings_.nodes.factory.uses_members_before_commit && random_.chance(1, 2);
+    originals.resize(copies_one ? 1 : originals.size());
+    start_test_system(ensemble_, originals);
+  }
+
   /// The body of the first successful answer.
   Buffer read(Machine& machine, const std::string& what, const std::function<void(service::AnswerTo)>& send) {
     std::optional<service::Answer> answer;

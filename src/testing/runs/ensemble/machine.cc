@@ -145,10 +145,14 @@ void Machine::install(std::string name) {
 }
 
 void Machine::take_disk_of(Machine& other) {
+  copy_disk_of(other);
+  other.install("");
+}
+
+void Machine::copy_disk_of(const Machine& other) {
   name_ = other.name_;
   directory_ = std::make_unique<NodeDirectory>(other.directory_->copy(shared_.queue, random_.split("disk")));
   identity_ = other.identity_;
-  other.install("");
 }
 
 void Machine::start() {
@@ -198,7 +202,7 @@ void Machine::on_begin_again(std::uint64_t opens_node) {
   begin_process();
   if (must_ask) {
     ask_others();
-  } else if (const Status opened = open_node(); !opened) {
+  } else if (const Status opened = open_node(false); !opened) {
     shared_.fail(name_ + " does not start: " + opened.error().text);
     crash();
   }
@@ -264,7 +268,7 @@ node::ClusterIdentity Machine::identity_after(const node::Beginning& beginning) 
   return node::choose_identity(node::founded_identity(founders, name_, "", id_of), told, identity_);
 }
 
-Status Machine::open_node() {
+Status Machine::open_node(bool separates) {
   Process& process = *process_;
   const NodeSettings& settings = shared_.settings;
   node::NodeOptions options{.identity = *identity_,
@@ -278,6 +282,7 @@ Status Machine::open_node() {
                                                                .begin_again = [this] { begin_again(); }}};
   directory_->incarnation = directory_->incarnation.next();
   options.host.mesh.instance = {directory_->incarnation, directory_->birth, process.env.next()};
+  options.host.forgets_other_members = separates;
   options.host.mesh.listen_addresses = {Network::address_of(index_)};
   options.host.mesh.reconnect_max = settings.core.election_timeout;
   const group::Environment environment{process.env,        process.env,     process.env,   *directory_->disk,
@@ -291,6 +296,13 @@ Status Machine::open_node() {
   services.push_back(std::move(store));
   services.push_back(std::move(tree));
   QUORATE_TRY(process.node->open(std::move(services)));
+  if (!separates && process.node->must_separate()) {
+    end_process();
+    begin_process();
+    identity_->cluster = ClusterId(random_.next());
+    shared_.tell(name_ + " is alone in its list, and leaves the others");
+    return open_node(true);
+  }
   return process.node->start();
 }
 
@@ -301,6 +313,13 @@ bool Machine::is_member() const { return is_started() && process_->node != nullp
 service::KvService& Machine::store() const { return *process_->store; }
 
 service::ZnodeService& Machine::tree() const { return *process_->tree; }
+
+bool Machine::is_linked_to(const Machine& other) const {
+  return is_member() && other.is_member() &&
+         std::ranges::any_of(process_->node->host().links(), [&other](const peer::LinkStatus& link) {
+           return link.up && link.instance == other.process_->node->options().host.mesh.instance;
+         });
+}
 
 std::string Machine::describe() const {
   std::string text = name_ + " on n" + std::to_string(index_);

@@ -50,6 +50,8 @@ class Machine {
   void install(std::string name);
   /// Like install(), but moves the disk of the stopped machine `other` here. `other` becomes unused.
   void take_disk_of(Machine& other);
+  /// Like install(), with a snapshot of the disk of `other`, which may be running.
+  void copy_disk_of(const Machine& other);
   void start();
   void crash();
   void lose_power();
@@ -70,6 +72,8 @@ class Machine {
   [[nodiscard]] std::uint32_t incarnation() const { return incarnations_; }
   [[nodiscard]] service::KvService& store() const;
   [[nodiscard]] service::ZnodeService& tree() const;
+  /// True if this member has a link to the present process of the member `other`.
+  [[nodiscard]] bool is_linked_to(const Machine& other) const;
   /// The state of both groups in one line, for a violation.
   [[nodiscard]] std::string describe() const;
 
@@ -83,7 +87,7 @@ class Machine {
   void ask_others();
   void on_begun(const node::Beginning& beginning);
   [[nodiscard]] node::ClusterIdentity identity_after(const node::Beginning& beginning) const;
-  [[nodiscard]] Status open_node();
+  [[nodiscard]] Status open_node(bool separates);
   /// Restarts the process in a later event.
   void begin_again();
   /// If `opens_node` is 0, the disk and `removed_` decide whether the new process first asks the others for its

@@ -1,0 +1,63 @@
+#include "node/duplicate_guard.h"
+
+#include <memory>
+
+#include "base/injected_bug.h"
+#include "base/text.h"
+#include "net/peer/handshake.h"
+
+namespace quorate::node {
+namespace {
+
+constexpr std::string_view kRefusedCopyFile = "refused_copy";
+constexpr int kElectionTimeoutsAsNewcomer = 5;
+
+}  // namespace
+
+/// It names cluster and directory, so it does not apply after --force-new-cluster or a restore.
+std::string DuplicateGuard::record() const {
+  return "cluster " + hex(mesh_.cluster.value()) + "\nbirth " + hex(mesh_.instance.birth) + "\n";
+}
+
+Status DuplicateGuard::check_start() const {
+  const Result<std::unique_ptr<env::File>> file = files_.open(kRefusedCopyFile, env::OpenMode::existing);
+  if (!file && file.error().code == ErrorCode::not_found) {
+    return {};
+  }
+  QUORATE_TRY(file);
+  const Result<std::string> stored = (*file)->read(0, record().size());
+  QUORATE_TRY(stored);
+  if (*stored != record() || QUORATE_INJECTED_BUG(refused_copy_starts_again)) {
+    return {};
+  }
+  return fail(ErrorCode::foreign, "this directory is a copy: an earlier start was refused, because member " +
+                                      hex(around_.self.value()) + " ran in another process; " + advice_);
+}
+
+void DuplicateGuard::on_link_up() { first_link_at_ = first_link_at_.value_or(around_.clock.now()); }
+
+/// The original can get the same refusal, from a peer that it could not reach when the copy came. It must not stop.
+Status DuplicateGuard::on_peer_rejected(NodeId peer, std::string_view why) const {
+  const bool is_established =
+      first_link_at_ && around_.clock.now() - *first_link_at_ >= kElectionTimeoutsAsNewcomer * around_.election_timeout;
+  if (is_established || !peer::is_duplicate_refusal(why, around_.self, peer)) {
+    return {};
+  }
+  const Status written = write_record();
+  return fail(ErrorCode::foreign,
+              std::string(why) + ". This directory is a copy; " + advice_ +
+                  (written ? "" : ". Do not start it again; the refusal was not stored: " + written.error().text));
+}
+
+Status DuplicateGuard::write_record() const {
+  Result<std::unique_ptr<env::File>> file = files_.open(kRefusedCopyFile, env::OpenMode::existing);
+  if (!file) {
+    file = files_.open(kRefusedCopyFile, env::OpenMode::create_new);
+  }
+  QUORATE_TRY(file);
+  QUORATE_TRY((*file)->write(0, record()));
+  QUORATE_TRY((*file)->sync());
+  return files_.sync_directory("");
+}
+
+}  // namespace quorate::node

@@ -1,0 +1,131 @@
+#include "node/listed_transport.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "base/injected_bug.h"
+#include "node/node.h"
+
+namespace quorate::node {
+namespace {
+
+/// A connection that fails without having used the network.
+class UnlistedStream final : public env::Stream {
+ public:
+  UnlistedStream(const Surroundings& around, env::StreamEvents& events)
+      : loop_(around.loop),
+        events_(events),
+        timer_(loop_.arm(around.clock.now(), Callback<>::to<&UnlistedStream::report>(this))) {}
+  ~UnlistedStream() override { loop_.cancel(timer_); }
+  UnlistedStream(const UnlistedStream&) = delete;
+  UnlistedStream& operator=(const UnlistedStream&) = delete;
+
+  void send(std::span<const Buffer> /*chunks*/) override {}
+  [[nodiscard]] std::size_t unsent_bytes() const override { return 0; }
+
+ private:
+  void report(std::uint64_t) {
+    timer_ = 0;
+    events_.on_closed(env::CloseReason::unreachable, "has no line in zoo.cfg, and has not connected");
+  }
+
+  env::Loop& loop_;
+  env::StreamEvents& events_;
+  env::TimerId timer_;
+};
+
+std::string listed_address(const ListedServer& server) { return group::address_of({NodeId(), server.urls}); }
+
+}  // namespace
+
+std::unique_ptr<env::Stream> ListedTransport::connect(std::string_view address, env::StreamEvents& events) {
+  const std::vector<std::string> candidates = candidates_for(address);
+  if (candidates.empty()) {
+    return std::make_unique<UnlistedStream>(node_.surroundings(), events);
+  }
+  const std::size_t attempt = candidates.size() == 1 ? 0 : attempts_[std::string(address)]++;
+  return inner_.connect(candidates[attempt % candidates.size()], events);
+}
+
+std::vector<std::string> ListedTransport::candidates_for(std::string_view address) {
+  const ServerList& list = others();
+  const std::vector<consensus::MemberUrls> members = node_.host().member_urls();
+  const service::PublishedMembers published = node_.roster().published();
+  const auto line_of = [&](const consensus::MemberUrls& member) {
+    const auto known = published.find(member.node);
+    const ListedServer* const named = known == published.end() ? nullptr : find_by_name(list, known->second.name);
+    return named != nullptr || member.node == node_.identity().self ? named : find_by_url(list, member.urls);
+  };
+  std::vector<std::string> candidates;
+  const auto add = [&candidates](std::string_view one) {
+    if (std::ranges::find(candidates, one) == candidates.end()) {
+      candidates.emplace_back(one);
+    }
+  };
+  bool is_stored = false;
+  for (const consensus::MemberUrls& member : members) {
+    if (member.node == node_.identity().self || group::address_of(member) != address) {
+      continue;
+    }
+    is_stored = true;
+    if (const ListedServer* const line = line_of(member)) {
+      // The stored URL also says whether the member wants TLS.
+      const bool is_same = has_common_url(line->urls, std::string_view(member.urls).substr(0, member.urls.find(',')));
+      add(is_same ? std::string(address) : listed_address(*line));
+    } else if (!published.contains(member.node)) {
+      // After a crash its name may be only in entries that wait for a leader. The handshake tells which line is right.
+      for (const ListedServer& server : list) {
+        if (std::ranges::find(members, &server, line_of) == members.end()) {
+          add(listed_address(server));
+        }
+      }
+    }
+  }
+  // If clients change the members, the list may be older than the data. But it must lead to the same cluster.
+  if ((!is_stored && std::ranges::find(list, address, listed_address) != list.end()) ||
+      (!node_.options().admission->list_decides_addresses && has_first_address()) ||
+      QUORATE_INJECTED_BUG(copy_dials_stored_addresses)) {
+    add(address);
+  }
+  return candidates;
+}
+
+/// Links that are down connect many times a second, so the file is not read each time.
+const ServerList& ListedTransport::others() {
+  const Surroundings& around = node_.surroundings();
+  if (around.clock.now() >= read_again_at_) {
+    read_again_at_ = around.clock.now() + around.election_timeout;
+    others_ = node_.options().admission->read_list();
+    std::erase_if(others_, [this](const ListedServer& one) { return one.name == node_.options().published.name; });
+  }
+  return others_;
+}
+
+bool ListedTransport::has_first_address() {
+  return std::ranges::any_of(node_.identity().member_urls(), [this](const consensus::MemberUrls& member) {
+    return find_by_url(others(), member.urls) != nullptr;
+  });
+}
+
+bool ListedTransport::has_only_new_addresses() {
+  const std::vector<consensus::MemberUrls> members = node_.roster().members().urls();
+  return members.size() > 1 && members.size() <= others().size() + 1 && !has_first_address() &&
+         std::ranges::none_of(members, [this](const auto& one) { return find_by_url(others(), one.urls) != nullptr; });
+}
+
+bool ListedTransport::is_listed_alone() {
+  const ClusterIdentity& identity = node_.identity();
+  const AdmissionConfig& config = *node_.options().admission;
+  const std::vector<NodeId> members = node_.roster().members().status().membership.all_nodes();
+  if (!others().empty() || std::ranges::all_of(members, [&](NodeId member) { return member == identity.self; })) {
+    return false;
+  }
+  // A cluster may have grown without a change of the file. Its only line is then still that of the first start.
+  const bool has_first_line =
+      !config.own_urls.ends_with(":0") && std::ranges::any_of(identity.member_urls(), [&](const auto& one) {
+        return one.node == identity.self && has_common_url(one.urls, config.own_urls);
+      });
+  return !has_first_line || (config.list_decides_addresses && identity.members.size() > 1);
+}
+
+}  // namespace quorate::node

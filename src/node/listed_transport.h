@@ -1,0 +1,54 @@
+#pragma once
+// The connections of a server from an operator's list (server_list.h). They go only where the list leads.
+//
+// A copy of a disk has stored the addresses of the original cluster, and must never use them. So a connection to a
+// member's stored address goes to the address of its line. A member without a line must connect from its side.
+// Reasons and limits: docs/internals/decisions/copied-disks.md.
+// Owned by the node, on the loop.
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "env/transport.h"
+#include "node/server_list.h"
+
+namespace quorate::node {
+
+class Node;
+
+class ListedTransport final : public env::Transport {
+ public:
+  /// `node` has NodeOptions::admission. It may still be under construction.
+  ListedTransport(const Node& node, env::Transport& inner) : node_(node), inner_(inner) {}
+
+  [[nodiscard]] Status listen(std::string_view address, env::AcceptEvents& events) override {
+    return inner_.listen(address, events);
+  }
+  [[nodiscard]] std::unique_ptr<env::Stream> connect(std::string_view address, env::StreamEvents& events) override;
+  [[nodiscard]] env::Transport& inner() const { return inner_; }
+
+  /// True if the list has an address for each member, and these data know none of them: all servers have moved.
+  [[nodiscard]] bool has_only_new_addresses();
+  /// True if the list says that this server runs alone, although its data have other members.
+  [[nodiscard]] bool is_listed_alone();
+
+ private:
+  /// The servers of the list except this one.
+  [[nodiscard]] const ServerList& others();
+  /// True if another server has a line with an address that a member had when this directory was created.
+  [[nodiscard]] bool has_first_address();
+  /// The addresses that are tried in turn in place of `address`.
+  [[nodiscard]] std::vector<std::string> candidates_for(std::string_view address);
+
+  const Node& node_;
+  env::Transport& inner_;
+  ServerList others_;
+  Instant read_again_at_ = Instant::min();
+  std::map<std::string, std::size_t> attempts_;  ///< only for addresses with several candidates
+};
+
+}  // namespace quorate::node

@@ -1,0 +1,88 @@
+#include "testing/runs/ensemble/copied_disks.h"
+
+#include <algorithm>
+
+namespace quorate::sim {
+namespace {
+
+constexpr int kElectionTimeoutsToSettle = 60;
+
+void check_originals(Ensemble& ensemble) {
+  if (!wait_until_linked(ensemble)) {
+    ensemble.fail("I-24: a copy of a disk has expelled a member" + ensemble.describe());
+  }
+}
+
+bool is_accepted_by_an_original(const Ensemble& ensemble, const Machine& copy) {
+  return !ensemble.machines([&copy](const Machine& original) { return original.is_linked_to(copy); }).empty();
+}
+
+}  // namespace
+
+bool wait_until_linked(Ensemble& ensemble) {
+  const std::vector<Machine*> all = ensemble.machines([](const Machine&) { return true; });
+  const auto has_all_links = [&](const Machine* one) {
+    return one->is_member() && !ensemble.is_paused(one->index()) &&
+           std::ranges::all_of(all, [one](const Machine* other) { return other == one || one->is_linked_to(*other); });
+  };
+  for (int i = 0; i < kElectionTimeoutsToSettle && !std::ranges::all_of(all, has_all_links); ++i) {
+    ensemble.run_for(ensemble.election_timeout());
+  }
+  return std::ranges::all_of(all, has_all_links);
+}
+
+void start_clone(Ensemble& ensemble, Machine& original) {
+  ensemble.tell("the operator starts a clone of " + original.name());
+  ++ensemble.result().trace_points["sim.clone_started"];
+  ensemble.test_servers = ensemble.servers;
+  ensemble.test_error.clear();
+  Machine& clone = ensemble.copy_of(original);
+  clone.start();
+  if (!ensemble.run_until(5 * ensemble.election_timeout(), [&] { return !ensemble.test_error.empty(); })) {
+    ensemble.fail(is_accepted_by_an_original(ensemble, clone)
+                      ? "I-24: a copy of a disk has expelled the running " + original.name()
+                      : "I-24: a refused copy of " + original.name() + " does not stop");
+    return;
+  }
+  clone.crash();
+  ensemble.run_for(ensemble.election_timeout());  // other servers may still hold its hello, and ask the original
+  original.crash();
+  clone.start();
+  ensemble.run_for(2 * ensemble.election_timeout());
+  clone.crash();
+  original.start();
+  check_originals(ensemble);
+}
+
+void start_test_system(Ensemble& ensemble, const std::vector<Machine*>& originals) {
+  ensemble.tell("the operator makes a test system of " + std::to_string(originals.size()) + " disks");
+  ++ensemble.result().trace_points["sim.test_system_started"];
+  ensemble.test_servers.clear();
+  ensemble.test_error.clear();
+  std::vector<Machine*> copies;
+  for (const Machine* original : originals) {
+    copies.push_back(&ensemble.copy_of(*original));
+    ensemble.test_servers.push_back({original->name(), copies.back()->urls()});
+  }
+  originals.front()->crash();
+  std::ranges::for_each(copies, &Machine::start);
+  const auto serves = [](const Machine* copy) { return copy->is_member() && copy->tree().stats().is_serving; };
+  for (int i = 0; i < kElectionTimeoutsToSettle && (i < 2 || !std::ranges::all_of(copies, serves)); ++i) {
+    ensemble.run_for(ensemble.election_timeout());
+    for (const Machine* copy : copies) {
+      if (is_accepted_by_an_original(ensemble, *copy)) {
+        ensemble.fail("I-24: the copy of " + copy->name() + " has a file of its own, and has joined the originals");
+        return;
+      }
+    }
+  }
+  if (!std::ranges::all_of(copies, serves)) {
+    ensemble.fail("V-11: copies with a file of their own do not serve: " + copies.front()->describe() + " " +
+                  ensemble.test_error);
+  }
+  std::ranges::for_each(copies, &Machine::crash);
+  originals.front()->start();
+  check_originals(ensemble);
+}
+
+}  // namespace quorate::sim
