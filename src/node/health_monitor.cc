@@ -153,7 +153,8 @@ void HealthMonitor::add_peers(health::NodeReport& report) const {
                             .is_linked = link.up,
                             .link_error = link.last_error,
                             .clock_offset = link.clock_offset,
-                            .timeout = link.timeout});
+                            .timeout = link.timeout,
+                            .incarnation = link.instance.incarnation});
   }
 }
 

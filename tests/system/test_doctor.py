@@ -33,6 +33,20 @@ def finds(cluster, kinds):
     return wait_for(found, SLOW_DISK_SECONDS, f"the doctor finds {kinds}")
 
 
+def test_a_member_that_restarts_again_and_again_and_has_other_limits(tmp_path):
+    with Cluster(tmp_path / "c") as cluster:
+        cluster.start().wait_linked()
+        third = cluster.nodes[2]
+        doctor("--endpoints", cluster.endpoints)  # so the others have seen its first process
+        third.extra_flags = ["--max-request-bytes=100000"]
+        for _ in range(5):
+            third.kill()
+            wait_for(third.start().ready, 30, "it is ready again")
+        found = finds(cluster, ["member_restarts", "settings_differ"])
+        assert found["member_restarts"]["headline"] == "member n3 has restarted 5 times in the last 10 min"
+        assert found["settings_differ"]["headline"].endswith(": --max-request-bytes 100000 (n3); --max-request-bytes 1572864 (n1 and n2)")
+
+
 def test_running_members(tmp_path):
     with Cluster(tmp_path / "c", extra_flags=["--quota-backend-bytes=100000"]) as cluster:
         cluster.start().wait_linked()

@@ -84,7 +84,9 @@ ClusterStatus judge_cluster(const std::vector<NodeAnswer>& answers) {
     status.members.push_back({&member, answer, state_of_member(view, health.survey, member, answer)});
   }
   for (Finding& problem : health.findings) {
-    status.problems.push_back(std::move(problem.headline));
+    if (problem.kind != "member_restarts") {  // it is about the past, and scripts wait for this command
+      status.problems.push_back(std::move(problem.headline));
+    }
   }
   status.survey.emplace(std::move(health.survey));
   return status;

@@ -318,6 +318,12 @@ health::ServiceReport EtcdService::health() const {
   const kv::Store& store = *groups_.front()->store;
   health::ServiceReport report = etcd_health(static_cast<std::uint64_t>(store.revision()));
   report.setup = "--groups " + std::to_string(groups_.size());
+  report.policy = "--max-request-bytes " + std::to_string(context_.clients.max_request_bytes) + ", --max-txn-ops " +
+                  std::to_string(options_.max_txn_ops) + ", --max-learners " + std::to_string(options_.max_learners) +
+                  ", --auto-compaction-retention " + options_.auto_compaction_retention + " " +
+                  options_.auto_compaction_mode + ", --auth-token " +
+                  options_.auth_token.substr(0, options_.auth_token.find(',')) + ", --auth-token-ttl " +
+                  std::to_string(options_.auth_token_ttl_s);
   report.quorum_sizes = node_.identity().quorum_sizes;
   report.limits = front_end_->port->clients().reached_limits();
   for (const auto& group : groups_) {

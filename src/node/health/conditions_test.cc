@@ -48,6 +48,19 @@ class ConditionsTest : public ::testing::Test {
 
 TEST_F(ConditionsTest, a_healthy_node_says_nothing) { EXPECT_EQ(run_until(100), ""); }
 
+TEST_F(ConditionsTest, restarts_count_for_ten_minutes) {
+  const auto restarts_at = [this](int second, std::uint64_t incarnation) {
+    report_.peers[1].incarnation = Incarnation(incarnation);
+    trends_.complete(Instant{seconds(second)}, report_);
+    return report_.peers[1].restarts;
+  };
+  EXPECT_EQ(restarts_at(0, 40), 0U);
+  EXPECT_EQ(restarts_at(1000, 41), 1U);
+  EXPECT_EQ(restarts_at(1100, 46), 6U);
+  EXPECT_EQ(restarts_at(1600, 46), 5U);
+  EXPECT_EQ(restarts_at(1700, 46), 0U);
+}
+
 TEST_F(ConditionsTest, a_silent_member_is_reported_once_and_when_it_is_back) {
   EXPECT_EQ(run_until(9), "");
   report_.peers[1].is_linked = false;

@@ -7,6 +7,7 @@
 
 #include "node/health/rules.h"
 #include "node/health/service_rules.h"
+#include "node/health/trends.h"
 
 namespace quorate::health {
 namespace {
@@ -149,6 +150,26 @@ void judge_clocks(const Survey& survey, std::vector<Finding>& findings) {
   }
 }
 
+/// The finding has no `over`: it is only for `doctor`, and must not keep a rollout waiting.
+void judge_restarts(const Survey& survey, NodeId member, std::vector<Finding>& findings) {
+  constexpr std::uint64_t kManyRestarts = 5;  // a rolling change of certificates needs three
+  std::uint64_t restarts = 0;
+  for (const NodeReport& node : survey.reports()) {
+    const PeerReport* peer = node.find_peer(member);
+    restarts = std::max(restarts, peer == nullptr ? 0 : peer->restarts);
+  }
+  if (restarts >= kManyRestarts) {
+    findings.push_back({.kind = "member_restarts",
+                        .headline = "member " + survey.name_of(member) + " has restarted " + std::to_string(restarts) +
+                                    " times in the last " +
+                                    std::to_string(Trends::kRestartMemory / std::chrono::minutes(1)) + " min",
+                        .means = "each time its clients lose their connections, and it is missing for the majority",
+                        .advice = "nothing if that was intended. Else read its log before each line \"starting\", and "
+                                  "check its memory limit and its liveness probe",
+                        .member = member});
+  }
+}
+
 void judge_node(const Survey& survey, const NodeReport& node, std::vector<Finding>& findings) {
   const std::string member = "member " + node.name;
   const bool is_explained = std::ranges::any_of(findings, [&node](const Finding& finding) {
@@ -191,6 +212,7 @@ void judge_members(const Survey& survey, std::vector<Finding>& findings) {
     if (!survey.is_up(member)) {
       findings.push_back(explain_absence(survey, member));
     }
+    judge_restarts(survey, member, findings);
   }
   judge_links(survey, findings);
   for (const NodeReport& node : survey.reports()) {

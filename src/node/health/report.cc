@@ -22,6 +22,8 @@ void each_field(PeerReport& peer, const auto& visit) {
   visit(6, peer.link_error);
   visit(7, peer.clock_offset);
   visit(8, peer.timeout);
+  visit(9, peer.restarts);
+  visit(10, peer.incarnation);
 }
 
 void each_field(Progress& progress, const auto& visit) {

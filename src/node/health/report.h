@@ -28,6 +28,8 @@ struct PeerReport {
   std::string link_error{};                ///< why it is not linked: "refused", "wrong cluster: ..."
   std::optional<Duration> clock_offset{};  ///< the peer's wall clock minus ours; Trends keeps only large ones that last
   std::optional<Duration> timeout{};       ///< the silence after which the peer is suspected; older versions send none
+  std::uint64_t restarts = 0;              ///< within Trends::kRestartMemory; set by Trends
+  Incarnation incarnation{};               ///< of its last process that had a link
 
   friend bool operator==(const PeerReport&, const PeerReport&) = default;
 };

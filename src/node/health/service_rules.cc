@@ -4,6 +4,8 @@
 #include <map>
 #include <utility>
 
+#include "base/text.h"
+
 namespace quorate::health {
 namespace {
 
@@ -115,7 +117,7 @@ void judge_idle_members(const Survey& survey, const ServiceState& service, std::
                       .advice = "start " + names + " with " + service.report->start_with});
 }
 
-/// Each value of `settings` with the members that have it. Empty if the members agree.
+/// Each value of `settings` with the members that have it, without the items that all have. Empty if the members agree.
 std::string describe_differences(const Survey& survey, const ServiceState& service,
                                  std::string ServiceReport::* settings) {
   std::map<std::string, std::vector<NodeId>> members;
@@ -127,18 +129,24 @@ std::string describe_differences(const Survey& survey, const ServiceState& servi
   }
   std::string all;
   for (const auto& [setup, nodes] : members) {
-    all += (all.empty() ? "" : "; ") + setup + " (" + survey.names_of(nodes) + ")";
+    std::vector<std::string> items = copies_of(split_items(setup));
+    std::erase_if(items, [&members](const std::string& item) {
+      return std::ranges::all_of(members, [&](const auto& one) { return (one.first + ",").contains(item + ","); });
+    });
+    all +=
+        (all.empty() ? "" : "; ") + (items.empty() ? setup : join(items, ", ")) + " (" + survey.names_of(nodes) + ")";
   }
   return members.size() < 2 ? "" : all;
 }
 
 void judge_policies(const Survey& survey, const ServiceState& service, std::vector<Finding>& findings) {
   if (const std::string all = describe_differences(survey, service, &ServiceReport::policy); !all.empty()) {
-    findings.push_back({.urgency = Urgency::later,
-                        .kind = "settings_differ",
-                        .headline = "the members have different settings for " + service.report->name + ": " + all,
-                        .means = "the data are safe, but what the service does depends on which member leads",
-                        .advice = "nothing during a rolling change; else start all members with the same values"});
+    findings.push_back(
+        {.urgency = Urgency::later,
+         .kind = "settings_differ",
+         .headline = "the members have different settings for " + service.report->name + ": " + all,
+         .means = "the data are safe, but what the service does depends on which member leads or is asked",
+         .advice = "nothing during a rolling change; else start all members with the same values"});
   }
 }
 

@@ -23,6 +23,7 @@ void Trends::note_sync(Instant now, Duration took) {
 void Trends::complete(Instant now, NodeReport& report) {
   complete_progress(now, report);
   complete_clocks(now, report);
+  complete_restarts(now, report);
   // The state "nearly full" ends only 25% above the limit. Otherwise it could change with each new log segment.
   const std::uint64_t limit = disk_limit(report.disk.total_bytes);
   is_nearly_full_ = report.disk.free_bytes < (is_nearly_full_ ? limit + limit / 4 : limit);
@@ -60,6 +61,22 @@ void Trends::complete_clocks(Instant now, NodeReport& report) {
     if (now - since < kClockGracePeriod) {
       peer.clock_offset.reset();
     }
+  }
+}
+
+/// Each start raises the incarnation by one. So processes count that ended before they had a link.
+void Trends::complete_restarts(Instant now, NodeReport& report) {
+  std::erase_if(incarnations_, [&report](const auto& one) { return report.find_peer(one.first) == nullptr; });
+  for (PeerReport& peer : report.peers) {
+    if (peer.incarnation.is_none()) {
+      continue;
+    }
+    std::map<Incarnation, Instant>& seen = incarnations_[peer.node];
+    seen.try_emplace(peer.incarnation, now);
+    while (seen.size() > 1 && now - std::next(seen.begin())->second >= kRestartMemory) {
+      seen.erase(seen.begin());
+    }
+    peer.restarts = peer.incarnation.value() - seen.begin()->first.value();
   }
 }
 

@@ -1,6 +1,6 @@
 #pragma once
 // Adds to a node's report the facts that take time to see: members that stay behind, clocks that stay apart, a disk
-// that was slow a moment ago.
+// that was slow a moment ago, members that restart.
 //
 // Pure: the caller has the clock, and its time must not decrease. Owned by the node.
 
@@ -23,6 +23,7 @@ class Trends {
   static constexpr Duration kClockOffset = std::chrono::seconds(1);  ///< the same limit as in etcd
   static constexpr Duration kClockGracePeriod = std::chrono::seconds(3);  ///< one late heartbeat looks like an offset
   static constexpr Duration kSlowDiskMemory = std::chrono::minutes(1);
+  static constexpr Duration kRestartMemory = std::chrono::minutes(10);
 
   explicit Trends(Duration election_timeout) : election_timeout_(election_timeout) {}
 
@@ -40,11 +41,14 @@ class Trends {
 
   void complete_progress(Instant now, NodeReport& report);
   void complete_clocks(Instant now, NodeReport& report);
+  void complete_restarts(Instant now, NodeReport& report);
 
   const Duration election_timeout_;
   std::map<std::pair<GroupId, NodeId>, Target> targets_;
   std::map<NodeId, Instant> clocks_apart_;  ///< since when each node's clock has differed from ours
   std::optional<Instant> slow_sync_;        ///< when the last slow sync happened
+  /// When each incarnation of a peer was first seen. The first entry is the one from which the restarts count.
+  std::map<NodeId, std::map<Incarnation, Instant>> incarnations_;
   bool is_nearly_full_ = false;
 };
 

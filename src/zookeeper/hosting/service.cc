@@ -328,6 +328,13 @@ void ZookeeperService::add_page_parts(ui::Parts& parts) const {
 health::ServiceReport ZookeeperService::health() const {
   constexpr std::size_t kMostAddresses = 3;
   health::ServiceReport report = zookeeper_health(group_);
+  const auto word = [](bool is_on) { return is_on ? "on" : "off"; };
+  report.policy = "jute.maxbuffer " + std::to_string(settings_.max_request_bytes) + ", minSessionTimeout " +
+                  std::to_string(settings_.min_session_timeout.count()) + ", maxSessionTimeout " +
+                  std::to_string(settings_.max_session_timeout.count()) + ", skipACL " + word(settings_.skips_acl) +
+                  ", enforceQuota " + word(settings_.enforces_quota) + ", extendedTypesEnabled " +
+                  word(settings_.allows_ttl) + ", reconfigEnabled " + word(settings_.allows_reconfig) +
+                  ", linearizable reads " + word(settings_.linearizable_reads);
   report.quorum_sizes = quorum_sizes_;
   report.limits = front_end_->clients.reached_limits("maxCnxns in zoo.cfg");
   if (const std::vector<std::string> refused = front_end_->protocol.refused_addresses(kMostAddresses);
