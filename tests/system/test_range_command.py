@@ -160,6 +160,52 @@ def test_a_range_without_majority_is_reported_and_recovered_only_on_demand(tmp_p
         wait_for(lambda: sorted(cluster.shares()) == ["n1", "n2", "n3"], 60, "the lost nodes are gone")
 
 
+def test_recovery_keeps_the_keys_of_a_missed_merge_and_the_writes_in_the_log(tmp_path):
+    with RangeCluster(tmp_path / "c", 5, [*STILL, "--election-timeout=500"], node_type=RawAndTxnNode) as cluster:
+        clients = RawClient(cluster.start()), TxnClient(cluster)
+        pairs = {b"%c%02d" % (letter, number): b"old" for letter in b"az" for number in range(10)}
+        right = {}
+        for client in clients:
+            space = ["--key-space", client.key_space]
+            cluster.range("move", cluster.ask("list", *space)[0]["id"], "--voters", "n3,n4,n5", "--leader", "n3")
+            cluster.range("split", "m", *space)
+            left, right[client] = (one["id"] for one in cluster.ask("list", *space))
+            for one in (left, right[client]):
+                cluster.range("move", one, "--leader", "n3")
+        for client in clients:
+            for key, value in pairs.items():
+                client.put(key, value)
+        cluster.node("n3").kill()  # its record store lacks the last writes
+        for client in clients:
+            cluster.range("merge", right[client])
+        for name in ("n4", "n5"):
+            cluster.node(name).kill()
+        cluster.node("n3").start()
+
+        plan = json.loads(wait_for(lambda: cluster.run_range("recover", "--lost", "n4,n5", "-w", "json").stdout, 60, "the plan"))
+        assert [(one["key_space"], one["start_hex"], one["survivor"]) for one in plan] == [
+            (space, start.hex(), "n3") for space in ("raw", "txn") for start in (b"", b"m")]
+        assert [one["copy_range"] for one in plan[1::2]] == list(right.values())
+        assert all("merge that this copy has missed" in one["may_be_lost"] for one in plan)
+        cluster.range("recover", "--lost", "n4,n5", "--accept-data-loss")
+        assert [client.everything() for client in clients] == [pairs, pairs]
+
+
+def test_keys_without_any_copy_get_an_empty_range(tmp_path):
+    with RangeCluster(tmp_path / "c", 3, [*STILL, "--range-replicas=1"]) as cluster:
+        client = RawClient(cluster.start())
+        cluster.range("move", range_of(cluster, "a")["id"], "--voters", "n1")
+        cluster.range("split", "m")
+        cluster.range("move", range_of(cluster, "z")["id"], "--voters", "n3")
+        client.put(b"a", b"kept")
+        wait_for(lambda: cluster.node("n1").metric('quorate_ranges_replicas{key_space="raw"}') == 1, 60, "the old copy is gone")
+        cluster.node("n3").kill()
+        wait_for(lambda: "these keys begin empty" in cluster.run_range("recover", "--lost", "n3").stdout, 60, "the plan")
+        cluster.range("recover", "--lost", "n3", "--accept-data-loss")
+        client.put(b"z", b"new")
+        assert client.everything() == {b"a": b"kept", b"z": b"new"}
+
+
 def test_the_last_of_three_nodes_recovers_all_ranges_of_both_key_spaces(tmp_path):
     with RangeCluster(tmp_path / "c", 3, STILL, node_type=RawAndTxnNode) as cluster:
         clients = RawClient(cluster.start()), TxnClient(cluster)

@@ -1,4 +1,4 @@
-// `quorate range recover`: replaces the ranges that have lost their majority for good.
+// `quorate range recover`: replaces the ranges that cannot serve any more, from the newest copies of their keys.
 
 #include <algorithm>
 #include <cstdio>
@@ -14,113 +14,122 @@ namespace quorate::range_cli {
 namespace {
 
 struct Recovery {
-  ranges::RangeReport range;
-  NodeId survivor;
-  ranges::RangeId parent{};  ///< set if the lost range was never reported; then `range` has only its keys
+  ranges::Descriptor named;  ///< the lost range, or the one whose child was never reported
+  ranges::RecoveryPlan plan;
 
-  [[nodiscard]] ranges::RangeId named_range() const { return parent.is_none() ? range.descriptor.id : parent; }
-  [[nodiscard]] std::string_view loss() const {
-    const ranges::Descriptor& descriptor = range.descriptor;
-    return descriptor.has_voter(survivor)    ? "the last writes; more if that node has crashed or was behind"
-           : descriptor.has_member(survivor) ? "any keys: this replica was still being copied"
-                                             : "ALL KEYS: no replica is left";
+  [[nodiscard]] std::string_view loss_of(const ranges::Copy& copy) const {
+    return copy.range.is_none()           ? "ALL KEYS: no copy is left, so these keys begin empty"
+           : copy.version < named.version ? "ALL WRITES since a split or merge that this copy has missed"
+           : copy.is_damaged              ? "the last writes, and the damaged end of this log"
+           : !plan.range.is_none() && copy.range == plan.range && named.has_voter(copy.node)
+               ? "the last writes, if only the lost nodes had them; more if this node was down"
+               : "ALL WRITES since this copy was last updated";
   }
 };
 
-/// The last leader has the most writes. After it come the voters, the learners, and last a node without a replica.
-NodeId choose_survivor(const ranges::NodeList& nodes, const ranges::RangeReport& range) {
-  std::pair<int, NodeId> best;
-  for (const ranges::NodeTotals& one : nodes.nodes) {
-    const NodeId id = one.node.id;
-    const int rank = range.descriptor.has_voter(id)    ? (id == range.leader ? 5 : 4)
-                     : range.descriptor.has_member(id) ? 3
-                     : one.is_usable()                 ? 2
-                                                       : 1;
-    if (one.node.health == ranges::NodeView::Health::up && rank > best.first) {
-      best = {rank, id};
-    }
-  }
-  return best.second;
+std::string copy_text(const ranges::Copy& copy) {
+  return copy.range.is_none() ? "none"
+                              : "range " + std::to_string(copy.range.value()) + ", version " +
+                                    std::to_string(copy.version) + ", index " + std::to_string(copy.until.value());
 }
 
-/// Fails if a node of the range is silent, but not declared lost. It may come back, and may have the only copy.
-Status check_silent_nodes(const RangeClient& client, const ranges::Descriptor& range, const std::vector<NodeId>& lost) {
-  for (const ranges::NodeTotals& one : client.nodes().nodes) {
-    if (range.has_voter(one.node.id) && one.node.health != ranges::NodeView::Health::up &&
-        !std::ranges::binary_search(lost, one.node.id)) {
-      return fail(ErrorCode::invalid, "range " + std::to_string(range.id.value()) + " also has a voter on " +
-                                          one.node.name +
-                                          ", which is silent. Start it, or add it to --lost. Nothing was changed");
+/// The ranges that have no leader, or no range right after them.
+Result<std::vector<ranges::Descriptor>> find_suspects(RangeClient& client, const Options& options) {
+  std::vector<ranges::Descriptor> suspects;
+  ranges::Descriptor left;
+  const auto add = [&](const ranges::Descriptor& range) {
+    if ((suspects.empty() || suspects.back().id != range.id) &&
+        (options.ranges.empty() || std::ranges::count(options.ranges, range.id.value()) > 0)) {
+      suspects.push_back(range);
     }
+  };
+  QUORATE_TRY(client.for_each_range({.limit = options.limit}, [&](const ranges::RangeReport& range) {
+    if (!left.end.empty() && left.end < range.descriptor.start) {
+      add(left);
+    }
+    if (range.condition == ranges::Condition::no_majority || range.condition == ranges::Condition::no_leader) {
+      add(range.descriptor);
+    }
+    left = range.descriptor;
+  }));
+  if (!left.end.empty()) {
+    add(left);
   }
-  return {};
+  return suspects;
 }
 
 Result<std::vector<Recovery>> plan_recoveries(RangeClient& client, const Options& options,
                                               const std::vector<NodeId>& lost) {
   std::vector<Recovery> recoveries;
-  ranges::Descriptor left;
-  const auto add_gap_before = [&](const std::string& start) {
-    if (options.ranges.empty() && !left.end.empty() && (start.empty() || left.end < start)) {
-      const ranges::RangeReport child{.descriptor = {.start = left.end, .end = start}};
-      recoveries.push_back({child, choose_survivor(client.nodes(), child), left.id});
+  Progress progress;
+  for (const ranges::KeySpaceKind kind : client.key_spaces()) {
+    client.use(kind);
+    const Result<std::vector<ranges::Descriptor>> suspects = find_suspects(client, options);
+    QUORATE_TRY(suspects);
+    ranges::Copy last{.end = std::string(1, '\0')};
+    for (const ranges::Descriptor& range : *suspects) {
+      if (!range.start.empty() && last.contains(range.start)) {
+        continue;  // the log of its left neighbour has absorbed it
+      }
+      std::optional<ranges::RecoveryPlan> plan;
+      const auto ask = [&]() -> Status {
+        const ranges::Order order = ranges::RecoverOrder{range.id, lost};
+        const Result<std::string> answer = client.call(Access::root, ranges::kPlanCall, ranges::encode_call(order));
+        QUORATE_TRY(answer);
+        plan = ranges::decode_recovery_plan(*answer);
+        return plan ? Status() : fail(ErrorCode::invalid, "the member's answer is malformed");
+      };
+      QUORATE_TRY(client.repeat(ask));
+      if (!plan->copies.empty()) {
+        last = plan->copies.back();
+        recoveries.push_back({range, std::move(*plan)});
+        progress.tell("planned the recovery of " + std::to_string(recoveries.size()) + " ranges");
+      }
     }
-  };
-  QUORATE_TRY(client.for_each_range({.limit = options.limit}, [&](const ranges::RangeReport& range) {
-    add_gap_before(range.descriptor.start);
-    left = range.descriptor;
-    const bool is_named = std::ranges::find(options.ranges, range.descriptor.id.value()) != options.ranges.end();
-    if (range.condition == ranges::Condition::no_majority && (is_named || options.ranges.empty())) {
-      recoveries.push_back({range, choose_survivor(client.nodes(), range)});
-      left = {};  // its heir also gets the keys of children that were never reported
-    }
-  }));
-  add_gap_before("");
-  for (const Recovery& recovery : recoveries) {
-    QUORATE_TRY(check_silent_nodes(client, recovery.range.descriptor, lost));
   }
   return recoveries;
 }
 
-Result<std::vector<Recovery>> plan_all_recoveries(RangeClient& client, const Options& options,
-                                                  const std::vector<NodeId>& lost) {
-  std::vector<Recovery> all;
-  for (const ranges::KeySpaceKind kind : client.key_spaces()) {
-    client.use(kind);
-    const Result<std::vector<Recovery>> recoveries = plan_recoveries(client, options, lost);
-    QUORATE_TRY(recoveries);
-    all.insert(all.end(), recoveries->begin(), recoveries->end());
-  }
-  return all;
-}
-
 void print_recoveries(const RangeClient& client, const std::vector<Recovery>& recoveries, std::FILE* out) {
-  std::vector<std::vector<std::string>> rows = {{"RANGE", "VOTERS", "CONTINUES ON", "MAY BE LOST", "KEYS"}};
+  std::vector<std::vector<std::string>> rows = {
+      {"RANGE", "VERSION", "VOTERS", "KEYS", "CONTINUES ON", "NEWEST COPY", "MAY BE LOST"}};
   for (const Recovery& one : recoveries) {
-    const ranges::Descriptor& range = one.range.descriptor;
-    rows.push_back({one.parent.is_none() ? std::to_string(range.id.value()) : "unknown", client.names_of(range.voters),
-                    client.name_of(one.survivor), std::string(one.loss()), interval_text(range)});
+    const bool is_known = !one.plan.range.is_none();
+    for (const ranges::Copy& copy : one.plan.copies) {
+      rows.push_back({is_known ? std::to_string(one.named.id.value()) : "unknown",
+                      is_known ? std::to_string(one.named.version) : "",
+                      is_known ? client.names_of(one.named.voters) : "",
+                      interval_text({.start = copy.start, .end = copy.end}), client.name_of(copy.node), copy_text(copy),
+                      std::string(one.loss_of(copy))});
+    }
   }
   std::fputs(table_of(std::move(rows)).c_str(), out);
-  if (ranges::kind_of(recoveries.back().named_range()) == ranges::KeySpaceKind::transactional) {
+  if (ranges::kind_of(recoveries.back().named.id) == ranges::KeySpaceKind::transactional) {
     std::fputs("A transaction that loses a write here keeps its other writes. A restored backup has no such parts.\n",
                out);
   }
   std::fflush(out);
 }
 
+/// One object for each interval.
 std::string recoveries_json(const RangeClient& client, const std::vector<Recovery>& recoveries) {
-  return json::list(recoveries, [&client](const Recovery& one) {
-    const ranges::Descriptor& range = one.range.descriptor;
-    return json::Object()
-        .number("id", range.id.value())
-        .text("key_space", ranges::label_of(ranges::kind_of(one.named_range())))
-        .text("start_hex", bytes_to_hex(range.start))
-        .text("end_hex", bytes_to_hex(range.end))
-        .text("survivor", client.name_of(one.survivor))
-        .text("may_be_lost", one.loss())
-        .done();
-  });
+  std::vector<std::string> objects;
+  for (const Recovery& one : recoveries) {
+    for (const ranges::Copy& copy : one.plan.copies) {
+      objects.push_back(json::Object()
+                            .number("id", one.plan.range.value())
+                            .text("key_space", ranges::label_of(ranges::kind_of(one.named.id)))
+                            .text("start_hex", bytes_to_hex(copy.start))
+                            .text("end_hex", bytes_to_hex(copy.end))
+                            .text("survivor", client.name_of(copy.node))
+                            .number("copy_range", copy.range.value())
+                            .number("copy_version", copy.version)
+                            .number("copy_index", copy.until.value())
+                            .text("may_be_lost", one.loss_of(copy))
+                            .done());
+    }
+  }
+  return json::list(objects, [](const std::string& object) { return object; });
 }
 
 }  // namespace
@@ -133,14 +142,16 @@ Status recover_ranges(RangeClient& client, const Options& options) {
       return fail(ErrorCode::invalid, one.node.name + " is up, so it is not lost; leave it out of --lost");
     }
   }
-  const Result<std::vector<Recovery>> recoveries = plan_all_recoveries(client, options, *lost);
-  QUORATE_TRY(recoveries);
+  const Result<std::vector<Recovery>> recoveries = plan_recoveries(client, options, *lost);
+  if (!recoveries) {
+    return fail(recoveries.error().code, recoveries.error().text + ". Nothing was changed");
+  }
   if (options.is_json()) {
     print_line(recoveries_json(client, *recoveries));
   }
   std::FILE* const out = options.is_json() ? stderr : stdout;
   if (recoveries->empty()) {
-    std::fprintf(out, "nothing to do: %s ranges have a majority\n", options.ranges.empty() ? "all" : "these");
+    std::fprintf(out, "nothing to do: %s ranges have a leader\n", options.ranges.empty() ? "all" : "these");
     return {};
   }
   print_recoveries(client, *recoveries, out);
@@ -152,11 +163,8 @@ Status recover_ranges(RangeClient& client, const Options& options) {
   }
   Progress progress;
   for (std::size_t done = 0; const Recovery& one : *recoveries) {
-    client.use(ranges::kind_of(one.named_range()));
-    QUORATE_TRY(client.order(ranges::RecoverOrder{.range = one.named_range(),
-                                                  .survivor = one.survivor,
-                                                  .lost = *lost,
-                                                  .is_unreported_child = !one.parent.is_none()}));
+    client.use(ranges::kind_of(one.named.id));
+    QUORATE_TRY(client.order(ranges::RecoverOrder{one.named.id, *lost}));
     progress.tell("recovered " + std::to_string(++done) + " of " + std::to_string(recoveries->size()) + " ranges");
   }
   std::fprintf(out, "recovered %zu %s, with new ids; the other replicas are being added\n", recoveries->size(),

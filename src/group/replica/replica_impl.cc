@@ -278,6 +278,24 @@ void ReplicaImpl::secure_commit(LogIndex index) {
   }
 }
 
+EntryId ReplicaImpl::last_entry() const {
+  const LogIndex last = core_->status().last;
+  return {last, term_at(last)};
+}
+
+bool ReplicaImpl::read_entries(LogIndex first, LogIndex last, std::vector<Entry>& out, Callback<Status> ready) {
+  std::vector<storage::LogEntry> slice;
+  last = std::min(last, LogIndex(first.value() + limits_.slice_entries));
+  if (!node_.log.cached(group_, first, last, limits_.slice_bytes, slice)) {
+    node_.log.fetch(group_, first, last, limits_.slice_bytes, ready);
+    return false;
+  }
+  for (storage::LogEntry& entry : slice) {
+    out.push_back({entry.id, static_cast<EntryKind>(entry.kind), std::move(entry.payload)});
+  }
+  return true;
+}
+
 /// An uncertain tail cannot be settled without a replica, and may have held a vote.
 Loss ReplicaImpl::loss_without_entries() const {
   const CoreStatus status = core_->status();

@@ -24,6 +24,7 @@
 #include "group/replica/applier.h"
 #include "group/replica/core_driver.h"
 #include "group/replica/durable_mark.h"
+#include "group/replica/log_reader.h"
 #include "group/replica/outbox.h"
 #include "group/replica/proposals.h"
 #include "group/replica/put_stages.h"
@@ -38,6 +39,7 @@ namespace quorate::group {
 
 class ReplicaImpl final : public CoreDriver,
                           public Replica,
+                          public LogReader,
                           public EngineClient,
                           private SnapshotTaker,
                           private state::FileMachineOwner {
@@ -97,6 +99,11 @@ class ReplicaImpl final : public CoreDriver,
   [[nodiscard]] LogIndex committed() const override { return applier_.committed(); }
   [[nodiscard]] LogIndex applied() const override { return applier_.applied(); }
   [[nodiscard]] NodeId self() const override { return self_; }
+
+  // LogReader
+  [[nodiscard]] EntryId last_entry() const override;
+  [[nodiscard]] bool read_entries(LogIndex first, LogIndex last, std::vector<consensus::Entry>& out,
+                                  Callback<Status> ready) override;
 
   // EngineClient
   [[nodiscard]] std::uint64_t additional_writes() const override { return machine_.additional_writes(); }

@@ -46,6 +46,7 @@ void AdminCalls::add_to(service::OperatorCalls& calls) {
   add(kListCall, false, &AdminCalls::serve_list);
   add(kMapCall, false, &AdminCalls::serve_map);
   add(kOrderCall, true, &AdminCalls::serve_order);
+  add(kPlanCall, true, &AdminCalls::serve_plan);
   add(kLoadCall, true, &AdminCalls::serve_load);
   if (transactions_ == nullptr) {
     add(kDumpCall, true, &AdminCalls::serve_dump);
@@ -155,6 +156,31 @@ void AdminCalls::serve_order(const Buffer& request, Done done) {
 
 void AdminCalls::on_ordered(std::uint64_t number, const Status& status) {
   finish(number, status ? Result<std::string>() : std::unexpected(status.error()));
+}
+
+void AdminCalls::serve_plan(const Buffer& request, Done done) {
+  std::optional<Order> order = decode_order_call(request.view());
+  auto* recover = order ? std::get_if<RecoverOrder>(&*order) : nullptr;
+  if (recover == nullptr) {
+    done(malformed());
+    return;
+  }
+  Waiting& call = wait(std::move(done));
+  const auto to = Callback<const Result<RecoveryPlan>&>::to<&AdminCalls::on_planned>(this, last_number_);
+  call.tickets.push_back(space_.plan_recovery(std::move(*recover), call.deadline, to));
+}
+
+void AdminCalls::on_planned(std::uint64_t number, const Result<RecoveryPlan>& plan) {
+  if (!plan) {
+    finish(number, std::unexpected(plan.error()));
+    return;
+  }
+  RecoveryPlan shown = *plan;
+  for (Copy& copy : shown.copies) {
+    copy.start = user_key_of(kind(), copy.start);
+    copy.end = user_key_of(kind(), copy.end);
+  }
+  finish(number, encode_call(shown));
 }
 
 /// The request for a first page names no range: this node finds it.

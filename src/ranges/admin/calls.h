@@ -59,12 +59,14 @@ class AdminCalls {
   void serve_list(const Buffer& request, Done done);
   void serve_map(const Buffer& request, Done done);
   void serve_order(const Buffer& request, Done done);
+  void serve_plan(const Buffer& request, Done done);
   void serve_dump(const Buffer& request, Done done);
   void serve_load(const Buffer& request, Done done);
   void load(std::vector<Pair> pairs, mvcc::Timestamp start_ts, Done done);
 
   [[nodiscard]] Waiting& wait(Done done);
   void on_ordered(std::uint64_t number, const Status& status);
+  void on_planned(std::uint64_t number, const Result<RecoveryPlan>& plan);
   void on_dumped(std::uint64_t number, const Reply& reply);
   void on_loaded(std::uint64_t number, const Reply& reply);
   void finish(std::uint64_t number, const Result<std::string>& answer);

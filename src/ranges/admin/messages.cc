@@ -178,9 +178,7 @@ std::string encode_call(const Order& order) {
                      message.bytes(3, own.number(1, drain.node.value()).flag(2, drain.is_draining).take());
                    },
                    [&](const RecoverOrder& recover) {
-                     write_node_ids(own.number(1, recover.range.value()).number(2, recover.survivor.value()), 3,
-                                    recover.lost);
-                     own.number_if_set(4, recover.is_unreported_child);
+                     write_node_ids(own.number(1, recover.range.value()), 3, recover.lost);
                      message.bytes(4, own.take());
                    }},
              order);
@@ -191,9 +189,8 @@ std::optional<Order> decode_order_call(ByteView bytes) {
   codec::FieldReader field(bytes);
   std::uint64_t first = 0;
   std::uint64_t second = 0;
-  std::uint64_t fourth = 0;
   if (!field.next() || field.type() != codec::WireType::bytes ||
-      !codec::read_fields<1, 2, 4>(field.bytes(), first, second, fourth)) {
+      !codec::read_fields<1, 2>(field.bytes(), first, second)) {
     return std::nullopt;
   }
   switch (field.number()) {
@@ -203,13 +200,21 @@ std::optional<Order> decode_order_call(ByteView bytes) {
       return step ? std::optional<Order>(StepOrder{std::move(*step)}) : std::nullopt;
     }
     case 3: return DrainOrder{.node = NodeId(first), .is_draining = second != 0};
-    case 4:
-      return RecoverOrder{.range = RangeId(first),
-                          .survivor = NodeId(second),
-                          .lost = read_node_ids(field.bytes(), 3),
-                          .is_unreported_child = fourth != 0};
+    case 4: return RecoverOrder{.range = RangeId(first), .lost = read_node_ids(field.bytes(), 3)};
     default: return std::nullopt;
   }
+}
+
+std::string encode_call(const RecoveryPlan& plan) {
+  return codec::FieldWriter().number(1, plan.range.value()).bytes(2, encode_copies(plan.copies)).take();
+}
+
+std::optional<RecoveryPlan> decode_recovery_plan(ByteView bytes) {
+  std::uint64_t range = 0;
+  ByteView encoded;
+  std::optional<std::vector<Copy>> copies =
+      codec::read_fields<1, 2>(bytes, range, encoded) ? decode_copies(encoded) : std::nullopt;
+  return copies ? std::optional(RecoveryPlan{RangeId(range), std::move(*copies)}) : std::nullopt;
 }
 
 std::string encode_call(const LoadPiece& piece) {

@@ -50,6 +50,25 @@ std::optional<DirectoryCommand> decode_range_report(ByteView bytes) {
   return report;
 }
 
+void write_heirs(const Descriptor& range, NodeId first, const std::vector<Heir>& further, codec::FieldWriter& out) {
+  out.bytes(1, encode_descriptor(range)).number(2, first.value());
+  for (const Heir& heir : further) {
+    out.bytes(3, codec::FieldWriter().bytes(1, heir.start).number(2, heir.node.value()).take());
+  }
+}
+
+std::vector<Heir> read_further_heirs(ByteView bytes) {
+  std::vector<Heir> heirs;
+  for (codec::FieldReader field(bytes); field.next();) {
+    std::string start;
+    std::uint64_t node = 0;
+    if (field.is_bytes(3) && codec::read_fields<1, 2>(field.bytes(), start, node) && node != 0) {
+      heirs.push_back({std::move(start), NodeId(node)});
+    }
+  }
+  return heirs;
+}
+
 }  // namespace
 
 std::string encode_node(const NodeEntry& node) {
@@ -72,24 +91,23 @@ std::optional<NodeEntry> decode_node(ByteView bytes) {
 
 Buffer encode_directory_command(const DirectoryCommand& command) {
   codec::FieldWriter out;
-  std::visit(
-      Match{[&](const Register& one) { out.bytes(1, encode_node(one.node)); },
-            [&](const SetDraining& one) { out.number(1, one.node.value()).flag(2, one.is_draining); },
-            [&](const FoundFirst& one) {
-              for (const NodeId voter : one.voters) {
-                out.number(1, voter.value());
-              }
-            },
-            [&](const Report& one) {
-              for (const Descriptor& range : one.ranges) {
-                out.bytes(1, encode_descriptor(range));
-              }
-            },
-            [&](const TakeIds& one) { out.number(1, one.count); },
-            [&](const Replace& one) { out.bytes(1, encode_descriptor(one.lost)).number(2, one.survivor.value()); },
-            [&](const FillGap& one) { out.bytes(1, encode_descriptor(one.left)).number(2, one.node.value()); },
-            [&](const TransactionCommand& one) { out.bytes(1, encode_transaction_command(one)); }},
-      command);
+  std::visit(Match{[&](const Register& one) { out.bytes(1, encode_node(one.node)); },
+                   [&](const SetDraining& one) { out.number(1, one.node.value()).flag(2, one.is_draining); },
+                   [&](const FoundFirst& one) {
+                     for (const NodeId voter : one.voters) {
+                       out.number(1, voter.value());
+                     }
+                   },
+                   [&](const Report& one) {
+                     for (const Descriptor& range : one.ranges) {
+                       out.bytes(1, encode_descriptor(range));
+                     }
+                   },
+                   [&](const TakeIds& one) { out.number(1, one.count); },
+                   [&](const Replace& one) { write_heirs(one.lost, one.survivor, one.further, out); },
+                   [&](const FillGap& one) { write_heirs(one.left, one.node, one.further, out); },
+                   [&](const TransactionCommand& one) { out.bytes(1, encode_transaction_command(one)); }},
+             command);
   return codec::FieldWriter().bytes(static_cast<std::uint32_t>(command.index() + 1), out.take()).take_buffer();
 }
 
@@ -114,12 +132,12 @@ std::optional<DirectoryCommand> decode_directory_command(ByteView bytes) {
     case kTakeIds: return TakeIds{first};
     case kReplace:
       if (std::optional<Descriptor> lost = decode_descriptor(nested); lost && second != 0) {
-        return Replace{std::move(*lost), NodeId(second)};
+        return Replace{std::move(*lost), NodeId(second), read_further_heirs(command.bytes())};
       }
       return std::nullopt;
     case kFillGap:
       if (std::optional<Descriptor> left = decode_descriptor(nested); left && second != 0) {
-        return FillGap{std::move(*left), NodeId(second)};
+        return FillGap{std::move(*left), NodeId(second), read_further_heirs(command.bytes())};
       }
       return std::nullopt;
     case kOfTransactions:

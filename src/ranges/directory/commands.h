@@ -30,17 +30,24 @@ struct Report {
 struct TakeIds {
   std::uint64_t count = 0;
 };
+/// The keys from `start` on go to a further new range, on another node.
+struct Heir {
+  std::string start{};
+  NodeId node{};
+};
 /// Gives the keys of `lost` to a new range on one node, unless the directory has a later descriptor. The result is the
 /// id of the new range.
 struct Replace {
   Descriptor lost{};
   NodeId survivor{};
+  std::vector<Heir> further{};  ///< ascending
 };
-/// Gives the keys between `left` and the next entry to a new, empty range on one node, unless the directory has a later
+/// Gives the keys between `left` and the next entry to a new range on one node, unless the directory has a later
 /// descriptor than `left`. For a child that was lost before it was reported. The result is the id of the new range.
 struct FillGap {
   Descriptor left{};
   NodeId node{};
+  std::vector<Heir> further{};  ///< ascending
 };
 using DirectoryCommand =
     std::variant<Register, SetDraining, FoundFirst, Report, TakeIds, Replace, FillGap, TransactionCommand>;

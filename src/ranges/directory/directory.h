@@ -36,7 +36,7 @@ struct RangeEntry {
   /// True for a range that the directory itself has founded, until its descriptor changes: the first range, or one that
   /// replaces a range without a majority. Its voters give birth to it themselves.
   bool is_founded = false;
-  RangeId heir_of{};  ///< if founded: the replaced range, whose records its only voter takes
+  RangeId heir_of{};  ///< if founded: the replaced range. The only voter takes its newest copies of the keys
 };
 
 struct Directory {

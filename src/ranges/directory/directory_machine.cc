@@ -158,7 +158,7 @@ RangeId DirectoryMachine::replace(const Replace& command) {
                      .version = command.lost.version,
                      .voters = {command.survivor},
                      .is_split_by_hand = entry->descriptor.is_split_by_hand},
-                    command.lost.id);
+                    command.lost.id, command.further);
 }
 
 /// Nobody knows the id of the lost child, so an unused one stands for it.
@@ -168,11 +168,12 @@ RangeId DirectoryMachine::fill_gap(const FillGap& command) {
   if (entry == nullptr || entry->descriptor != left || !live_.directory.has_gap_after(left)) {
     return {};
   }
-  return found_heir({.start = left.end, .version = left.version, .voters = {command.node}}, take_ids(1));
+  return found_heir({.start = left.end, .version = left.version, .voters = {command.node}}, take_ids(1),
+                    command.further);
 }
 
-/// The new range ends where the next entry begins. So it also gets the keys of children that were never reported.
-RangeId DirectoryMachine::found_heir(Descriptor heir, RangeId lost) {
+/// The new ranges end where the next entry begins. So they also get the keys of children that were never reported.
+RangeId DirectoryMachine::found_heir(Descriptor heir, RangeId lost, const std::vector<Heir>& further) {
   const auto& entries = live_.directory.ranges;
   const auto next = entries.upper_bound(heir.start);
   const RangeId id = take_ids(1);
@@ -181,6 +182,17 @@ RangeId DirectoryMachine::found_heir(Descriptor heir, RangeId lost) {
   heir.version += kVersionsOfLostRange;
   heir.members_index = LogIndex(1);
   set_gone(lost, /*is_replaced=*/true);
+  for (const Heir& other : further) {
+    if (other.start > heir.start && heir.contains(other.start)) {
+      const Descriptor rest{.id = take_ids(1),
+                            .start = other.start,
+                            .end = std::exchange(heir.end, other.start),
+                            .version = heir.version,
+                            .voters = {other.node},
+                            .members_index = LogIndex(1)};
+      set_entry({.descriptor = std::exchange(heir, rest), .is_founded = true, .heir_of = lost});
+    }
+  }
   set_entry({.descriptor = std::move(heir), .is_founded = true, .heir_of = lost});
   return id;
 }

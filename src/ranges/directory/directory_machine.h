@@ -73,7 +73,7 @@ class DirectoryMachine final : public state::StateMachine {
   void report(Descriptor range);
   [[nodiscard]] RangeId replace(const Replace& command);
   [[nodiscard]] RangeId fill_gap(const FillGap& command);
-  [[nodiscard]] RangeId found_heir(Descriptor heir, RangeId lost);
+  [[nodiscard]] RangeId found_heir(Descriptor heir, RangeId lost, const std::vector<Heir>& further);
   [[nodiscard]] RangeId take_ids(std::uint64_t count);
   void set_entry(RangeEntry entry);
   void set_gone(RangeId range, bool is_replaced);

@@ -78,6 +78,14 @@ TEST(Directory, AReplacementTakesTheKeysOfUnreportedChildren) {
   EXPECT_EQ(directory.text(), "12:-t 2:t-");
 }
 
+TEST(Directory, ARangeMayHaveSeveralHeirs) {
+  TestDirectory directory;
+  directory.execute(Report{{range(1, "", "t", 2), range(2, "t", "", 2)}});
+  directory.execute(Replace{range(1, "", "t", 2), NodeId(2), {{"g", NodeId(3)}, {"m", NodeId(2)}, {"x", NodeId(3)}}});
+  EXPECT_EQ(directory.text(), "12:-g 13:g-m 14:m-t 2:t-");
+  EXPECT_EQ(directory.machine.directory().find("h")->descriptor.voters, std::vector{NodeId(3)});
+}
+
 TEST(Directory, FillsOnlyAGapThatTheOperatorHasSeen) {
   TestDirectory directory;
   directory.execute(Report{{range(1, "", "g", 3), range(2, "t", "x", 2), range(4, "x", "", 2)}});

@@ -7,6 +7,7 @@
 #include "ranges/service/extension.h"
 #include "ranges/service/leaderships.h"
 #include "ranges/service/orders.h"
+#include "ranges/service/recovery/recoveries.h"
 #include "ranges/service/reporter.h"
 #include "ranges/service/voters.h"
 
@@ -84,11 +85,12 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
               [&](const DoStep& one) { leaderships.carry_out(one.step); },
               [&](AdoptStep& one) { coordinator.adopt(std::move(one.step)); },
               [&](const Call& one) { calls.on_call(from, one); }, [&](const CallReply& one) { calls.on_reply(one); },
-              [&](const AskAppliedIndex& one) {
-                const LocalRange* range = ranges.find(one.range);
-                directory.send(from, AppliedIndex{one.range, range == nullptr ? LogIndex() : range->machine.applied()});
+              [&](const AskCopies& one) {
+                if (std::optional<std::vector<Copy>> copies = ranges.copies().list(one.start, one.end)) {
+                  directory.send(from, TellCopies{one.incarnation, one.number, std::move(*copies)});
+                }
               },
-              [&](const AppliedIndex& one) { orders.on_applied_index(from, one); },
+              [&](TellCopies& one) { recoveries.on_copies(from, std::move(one)); },
               [&](const ExtensionMessage& one) { tell_extension(&Extension::on_message, from, one.bytes); }},
         message);
   }
@@ -143,6 +145,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
   Leaderships leaderships{context, {directory, cluster, requests, calls, splitter, reader}};
   Coordinator coordinator{context, directory, cluster};
   Orders orders{context, directory, cluster, splitter};
+  Recoveries recoveries{context, directory, cluster};
   std::optional<Voters> voters{context.node};
   std::function<void()> ready;  ///< set from start() until it is called
   Instant waits_for_ranges_until;
@@ -206,6 +209,7 @@ bool KeySpace::is_answering() const {
 void KeySpace::shut_down() {
   parts_->tell_extension(&Extension::shut_down);
   parts_->orders.shut_down();
+  parts_->recoveries.shut_down();
   parts_->calls.shut_down();
   parts_->requests.shut_down();
   parts_->directory.shut_down();
@@ -226,13 +230,20 @@ Ticket KeySpace::route(Request request, Instant deadline, ReplyTo to) {
 }
 
 Ticket KeySpace::order(Order order, Instant deadline, Callback<const Status&> to) {
-  return parts_->orders.add(std::move(order), deadline, to);
+  auto* recover = std::get_if<RecoverOrder>(&order);
+  return recover != nullptr ? parts_->recoveries.add(std::move(*recover), deadline, to)
+                            : parts_->orders.add(std::move(order), deadline, to);
+}
+
+Ticket KeySpace::plan_recovery(RecoverOrder order, Instant deadline, Callback<const Result<RecoveryPlan>&> to) {
+  return parts_->recoveries.add(std::move(order), deadline, to);
 }
 
 void KeySpace::abandon(Ticket ticket) {
   parts_->requests.abandon(ticket);
   parts_->calls.abandon(ticket);
   parts_->orders.abandon(ticket);
+  parts_->recoveries.abandon(ticket);
   parts_->tell_extension(&Extension::abandon, ticket);
 }
 

@@ -19,6 +19,7 @@
 #include "node/node.h"
 #include "ranges/directory/directory.h"
 #include "ranges/service/options.h"
+#include "ranges/service/recovery/copy.h"
 #include "ranges/store/range_machine.h"
 
 namespace quorate::ranges {
@@ -43,17 +44,16 @@ struct DrainOrder {
   NodeId node{};
   bool is_draining = true;
 };
-/// Replaces a range that has lost its majority for good. The new range has what `survivor` has executed, and that node
-/// as its only voter. If another member has executed more, it takes that place. If none has data, the new range is
-/// empty. Refused unless too many voters were removed from the cluster, or are among `lost`. It waits until the range
-/// on its left has a leader.
+/// Replaces a range that cannot elect a leader any more: too many voters are among `lost`, were removed from the
+/// cluster, or lack its data. If it has a leader, the order concerns its child that was never reported, if any. The new
+/// ranges have the newest copy of each key that any node has. It waits until the range on the left has a leader.
 struct RecoverOrder {
   RangeId range{};
-  NodeId survivor{};
   std::vector<NodeId> lost{};  ///< the operator promises that they never start again; none may be up
-  /// The lost range is a child of `range` that was never reported. Its keys get an empty range on `survivor`, if no
-  /// node reports it for some time while all but the lost ones are up.
-  bool is_unreported_child = false;
+};
+struct RecoveryPlan {
+  RangeId range{};             ///< none: a child that was never reported
+  std::vector<Copy> copies{};  ///< they cover its keys, ascending; empty: there is nothing to recover
 };
 using Order = std::variant<SplitOrder, StepOrder, DrainOrder, RecoverOrder>;
 
@@ -104,6 +104,8 @@ class KeySpace {
   Ticket route(Request request, Instant deadline, ReplyTo to);
   /// On any node. It ends only at `deadline`. After ErrorCode::busy the order may still take effect.
   Ticket order(Order order, Instant deadline, Callback<const Status&> to);
+  /// Gives the plan that the order would carry out now. It changes nothing.
+  Ticket plan_recovery(RecoverOrder order, Instant deadline, Callback<const Result<RecoveryPlan>&> to);
   /// The client went away: no answer will be given.
   void abandon(Ticket ticket);
 

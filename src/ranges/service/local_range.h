@@ -50,6 +50,7 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   bool may_be_parent = false;  ///< it has given birth, or may have in an earlier incarnation
   /// A split up to this index may have been executed here before the log was damaged. Nothing: the repair goes on.
   std::optional<LogIndex> repaired_at = LogIndex();
+  bool is_kept_for_recovery = false;       ///< it would have been removed, but its keys have no leader
   bool is_counted_without_leader = false;  ///< see KeySpaceCounts
   std::vector<Ticket> held;                ///< requests that wait for a leader; some may have ended
 

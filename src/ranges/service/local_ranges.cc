@@ -30,6 +30,7 @@ LocalRanges::LocalRanges(Context& context, const DirectoryMachine& directory, Ra
       later_timer_(context, Callback<>::to<&LocalRanges::compare_again>(this)) {}
 
 Status LocalRanges::open() {
+  QUORATE_TRY(copies_.open());
   const auto own_range = [this](GroupId group) {
     return kind_of(range_of(group)) == context_.options.kind ? range_of(group) : RangeId();
   };
@@ -171,17 +172,12 @@ void LocalRanges::add_born(std::uint64_t) {
 
 /// No parent could give birth again, so the records are durable before the log begins.
 bool LocalRanges::found(const RangeEntry& entry) {
-  const LocalRange* lost = find(entry.heir_of);
-  if (!entry.heir_of.is_none() && (lost == nullptr || lost->state().is_blank())) {
-    lost = find(entry.descriptor.start);  // an ancestor that has not executed the split
-    const bool has_keys = lost != nullptr && lost->descriptor().contains(entry.descriptor.start);
-    lost = has_keys && directory_.replaced.contains(lost->id) ? lost : nullptr;
-  }
-  if (lost != nullptr && !lost->machine.is_collected()) {
+  env::RecordBatch batch;
+  if (entry.heir_of.is_none()) {
+    RangeMachine::found(entry.descriptor, nullptr, batch);
+  } else if (!copies_.inherit(entry.descriptor, batch)) {
     return false;
   }
-  env::RecordBatch batch;
-  RangeMachine::found(entry.descriptor, lost == nullptr ? nullptr : &lost->machine, batch);
   env::RecordStore& records = context_.node.environment().records;
   if (const Status written = records.write(std::move(batch)); !written) {
     context_.node.stop_with(written.error());
@@ -266,7 +262,7 @@ bool LocalRanges::compare(RangeId range) {
   if (entry == nullptr) {
     const bool is_stray = directory_.gone.contains(range) && (local != nullptr || remains != remains_.end());
     const bool is_durable = directory_machine_.is_durably_gone(range) || QUORATE_INJECTED_BUG(gone_range_removed_early);
-    if (is_stray && (!is_durable || has_heir_here(range) || (has_log && is_any_replaying()))) {
+    if (is_stray && (!is_durable || keeps_for_recovery(range) || (has_log && is_any_replaying()))) {
       return false;
     }
     if (is_stray) {
@@ -277,7 +273,9 @@ bool LocalRanges::compare(RangeId range) {
   const Descriptor& listed = entry->descriptor;
   if (!listed.has_member(context_.self)) {
     if (local == nullptr ? has_log : has_left(*local, listed)) {
-      if (local == nullptr ? is_any_replaying() : may_have_returned(*local, listed) || has_unsaved_split(*local)) {
+      if (local == nullptr
+              ? is_any_replaying()
+              : may_have_returned(*local, listed) || has_unsaved_split(*local) || keeps_for_recovery(range)) {
         return false;
       }
       remove(range, /*leaves_tombstone=*/!QUORATE_INJECTED_BUG(no_tombstone));
@@ -285,6 +283,7 @@ bool LocalRanges::compare(RangeId range) {
     return true;
   }
   if (local != nullptr) {
+    find(range)->is_kept_for_recovery = false;
     return true;
   }
   if (entry->is_founded && (entry->heir_of.is_none() || !has_log)) {
@@ -323,9 +322,11 @@ bool LocalRanges::may_have_returned(const LocalRange& range, const Descriptor& l
 bool LocalRanges::may_be_born_here(const Descriptor& range) const {
   const auto is_ancestor = [&](const LocalRange& other) {
     const Descriptor& older = other.descriptor();
+    const bool has_ended =
+        other.is_kept_for_recovery && other.replica != nullptr && other.machine.applied() >= other.replica->committed();
     return other.machine.gives_birth_to(range.start) ||
            (!other.state().is_blank() && older.contains(range.start) && older.version < range.version &&
-            !directory_.replaced.contains(other.id));
+            !directory_.replaced.contains(other.id) && !has_ended);
   };
   if (const auto remains = remains_.find(range.id); remains != remains_.end() && remains->second == Remains::log) {
     return std::ranges::any_of(replicas_, [&](const auto& other) { return is_ancestor(*other.second); });
@@ -345,22 +346,9 @@ bool LocalRanges::is_any_replaying() {
   return !replaying_.empty() && !QUORATE_INJECTED_BUG(unborn_parent_removed);
 }
 
-/// True if `range` is replaced, and may have the only records of a range that this node lacks. That is its heir, or a
-/// child that it has not given birth to and that may be replaced too.
-bool LocalRanges::has_heir_here(RangeId range) const {
-  const LocalRange* lost = find(range);
-  if (lost == nullptr || lost->state().is_blank() || !directory_.replaced.contains(range)) {
-    return false;
-  }
-  for (auto inside = directory_.ranges.lower_bound(lost->descriptor().start);
-       inside != directory_.ranges.end() && lost->descriptor().contains(inside->first); ++inside) {
-    const Descriptor& listed = inside->second.descriptor;
-    const LocalRange* local = find(listed.id);
-    if (listed.has_voter(context_.self) && (local == nullptr || local->state().is_blank())) {
-      return true;
-    }
-  }
-  return false;
+bool LocalRanges::keeps_for_recovery(RangeId range) {
+  LocalRange* local = find(range);
+  return local != nullptr && (local->is_kept_for_recovery = copies_.is_needed(*local));
 }
 
 // ---- removing -----------------------------------------------------------------------------------------------

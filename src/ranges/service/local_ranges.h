@@ -24,6 +24,7 @@
 
 #include "ranges/directory/directory_machine.h"
 #include "ranges/service/local_range.h"
+#include "ranges/service/recovery/local_copies.h"
 
 namespace quorate::ranges {
 
@@ -48,6 +49,9 @@ class LocalRanges {
   [[nodiscard]] const LocalRange* find(ByteView key) const;
   /// Ascending.
   [[nodiscard]] std::vector<RangeId> ids() const;
+  /// True if a child has got its records, but find() does not know it yet.
+  [[nodiscard]] bool is_bearing() const { return !births_.empty(); }
+  [[nodiscard]] LocalCopies& copies() { return copies_; }
 
  private:
   /// The log's data of a range without a replica.
@@ -69,7 +73,7 @@ class LocalRanges {
   [[nodiscard]] bool may_have_returned(const LocalRange& range, const Descriptor& listed) const;
   [[nodiscard]] bool may_be_born_here(const Descriptor& range) const;
   [[nodiscard]] bool is_any_replaying();
-  [[nodiscard]] bool has_heir_here(RangeId range) const;
+  [[nodiscard]] bool keeps_for_recovery(RangeId range);
   [[nodiscard]] bool found(const RangeEntry& entry);
   void on_founded(std::uint64_t range, Status flushed);
   void remove(RangeId range, bool leaves_tombstone);
@@ -90,6 +94,7 @@ class LocalRanges {
   std::set<RangeId> to_compare_;
   std::set<RangeId> to_compare_later_;
   bool follows_directory_ = false;
+  LocalCopies copies_{context_, directory_, *this, events_};
   Timer timer_;
   Timer later_timer_;
 };

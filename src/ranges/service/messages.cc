@@ -20,8 +20,8 @@ enum MessageKind : unsigned char {
   kAdoptStep,
   kCall,
   kCallReply,
-  kAskAppliedIndex,
-  kAppliedIndex,
+  kAskCopies,
+  kTellCopies,
   kExtensionMessage
 };
 
@@ -111,8 +111,12 @@ bool is_key_space_message(ByteView bytes) {
 Buffer encode_key_space_message(const Message& message) {
   codec::FieldWriter out;
   std::visit(Match{[&](const Bulletin& one) { write_bulletin(one, out); }, [](const WantAll&) {},
-                   [&](const AskAppliedIndex& one) { out.number(1, one.range.value()); },
-                   [&](const AppliedIndex& one) { out.number(1, one.range.value()).number(2, one.applied.value()); },
+                   [&](const AskCopies& one) {
+                     out.number(1, one.incarnation.value()).number(4, one.number).bytes(3, one.start).bytes(5, one.end);
+                   },
+                   [&](const TellCopies& one) {
+                     out.number(1, one.incarnation.value()).number(4, one.number).bytes(3, encode_copies(one.copies));
+                   },
                    [&](const ExtensionMessage& one) { out.bytes(3, one.bytes.view()); },
                    [&](const DoStep& one) { out.bytes(3, encode_step(one.step)); },
                    [&](const AdoptStep& one) { out.bytes(3, encode_step(one.step)); },
@@ -135,13 +139,22 @@ std::optional<Message> decode_key_space_message(const Buffer& bytes) {
   std::uint64_t first = 0;
   std::uint64_t second = 0;
   ByteView nested = fields.substr(0, 0);
-  if (!codec::read_fields<1, 2, 3>(fields, first, second, nested)) {
+  std::uint64_t survey = 0;  // earlier programs had other messages of the two kinds, without it
+  ByteView end;
+  if (!codec::read_fields<1, 2, 3, 4, 5>(fields, first, second, nested, survey, end)) {
     return std::nullopt;
   }
   switch (kind) {
     case kWantAll: return WantAll{};
-    case kAskAppliedIndex: return AskAppliedIndex{RangeId(first)};
-    case kAppliedIndex: return AppliedIndex{RangeId(first), LogIndex(second)};
+    case kAskCopies:
+      return survey == 0
+                 ? std::nullopt
+                 : std::optional<Message>(AskCopies{Incarnation(first), survey, std::string(nested), std::string(end)});
+    case kTellCopies:
+      if (std::optional<std::vector<Copy>> copies = decode_copies(nested); copies && survey != 0) {
+        return TellCopies{Incarnation(first), survey, std::move(*copies)};
+      }
+      return std::nullopt;
     case kCall: return Call{Incarnation(first), second, bytes.slice_of(nested)};
     case kCallReply: return CallReply{Incarnation(first), second, bytes.slice_of(nested)};
     case kExtensionMessage: return ExtensionMessage{bytes.slice_of(nested)};

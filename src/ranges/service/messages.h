@@ -4,10 +4,12 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <variant>
 #include <vector>
 
 #include "ranges/placement/placement.h"
+#include "ranges/service/recovery/copy.h"
 #include "ranges/store/request.h"
 
 namespace quorate::ranges {
@@ -54,20 +56,24 @@ struct CallReply {
   std::uint64_t number = 0;
   Buffer reply{};
 };
-/// To a member of a range that has lost its majority.
-struct AskAppliedIndex {
-  RangeId range{};
+/// To all nodes, about keys that have lost their majority. A node answers only when it knows all its copies.
+struct AskCopies {
+  Incarnation incarnation{};  ///< the sender's
+  std::uint64_t number = 0;
+  std::string start{};
+  std::string end{};
 };
-struct AppliedIndex {
-  RangeId range{};
-  LogIndex applied{};  ///< none: the replica is blank, or missing
+struct TellCopies {
+  Incarnation incarnation{};  ///< as in the question
+  std::uint64_t number = 0;
+  std::vector<Copy> copies{};
 };
 /// Between the extensions of two key spaces (extension.h).
 struct ExtensionMessage {
   Buffer bytes{};
 };
-using Message = std::variant<Bulletin, WantAll, DoStep, AdoptStep, Call, CallReply, AskAppliedIndex, AppliedIndex,
-                             ExtensionMessage>;
+using Message =
+    std::variant<Bulletin, WantAll, DoStep, AdoptStep, Call, CallReply, AskCopies, TellCopies, ExtensionMessage>;
 
 /// False for the messages of the request engine, which use the same channel.
 [[nodiscard]] bool is_key_space_message(ByteView bytes);

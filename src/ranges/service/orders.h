@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "base/assert.h"
 #include "ranges/service/splitter.h"
 
 namespace quorate::ranges {
@@ -18,11 +19,10 @@ class Orders {
  public:
   Orders(Context& context, DirectoryService& directory, const ClusterView& cluster, Splitter& splitter);
 
-  /// See KeySpace::order().
+  /// See KeySpace::order(). A RecoverOrder is for recovery/recoveries.h.
   Ticket add(Order order, Instant deadline, Callback<const Status&> to);
   void abandon(Ticket ticket) { orders_.erase(ticket); }
   void shut_down();
-  void on_applied_index(NodeId from, const AppliedIndex& answer);
 
  private:
   struct Running {
@@ -32,15 +32,8 @@ class Orders {
     Instant repeat_at{};
     bool is_writing = false;  ///< a command to the directory has no answer yet
     bool has_written = false;
-    std::vector<NodeId> first_voters{};    ///< of a range that moves
-    std::map<NodeId, LogIndex> applied{};  ///< of the replicas of a range that is recovered
-    std::optional<Instant> left_leads_since{};
+    std::vector<NodeId> first_voters{};  ///< of a range that moves
     std::string waits_for = "the order is not done yet";
-  };
-  /// A gap in the directory that orders have watched without a pause. One order may end too early for that.
-  struct Gap {
-    Instant since{};
-    Instant seen_at{};
   };
   /// Nothing: the order goes on.
   using End = std::optional<Status>;
@@ -49,13 +42,8 @@ class Orders {
   [[nodiscard]] End advance(Ticket ticket, Running& running, SplitOrder& order);
   [[nodiscard]] End advance(Ticket ticket, Running& running, StepOrder& order);
   [[nodiscard]] End advance(Ticket ticket, Running& running, DrainOrder& order);
-  [[nodiscard]] End advance(Ticket ticket, Running& running, RecoverOrder& order);
-  [[nodiscard]] End fill_gap(Ticket ticket, Running& running, const RecoverOrder& order);
-  [[nodiscard]] Status check_nodes(const RecoverOrder& order) const;
+  [[nodiscard]] static End advance(Ticket, Running&, RecoverOrder&) { QUORATE_UNREACHABLE("see add()"); }
   [[nodiscard]] Status check(const Step& step) const;
-  [[nodiscard]] Status check(const RecoverOrder& order, const Descriptor& range) const;
-  [[nodiscard]] bool is_left_settled(Running& running, const Descriptor& range) const;
-  [[nodiscard]] std::optional<NodeId> choose_survivor(Running& running, const Descriptor& range, NodeId wanted);
   [[nodiscard]] Status check_is_up(NodeId node) const;
   void write(Ticket ticket, Running& running, const DirectoryCommand& command);
   void on_written(std::uint64_t ticket, const service::Answer& answer);
@@ -65,7 +53,6 @@ class Orders {
   const ClusterView& cluster_;
   Splitter& splitter_;
   std::map<Ticket, Running> orders_;
-  std::map<std::string, Gap> gaps_;  ///< by their first keys
   bool is_stopped_ = false;
   Timer timer_;
 };

@@ -68,7 +68,8 @@ Requests::Waiting* Requests::find(Ticket ticket, Stage stage) {
 
 void Requests::place(Ticket ticket, Waiting& waiting) {
   const Request& request = waiting.request;
-  LocalRange* range = ranges_.find(request.range);
+  // The replicas of a replaced range stay for a while. No heir would get what they accept.
+  LocalRange* range = directory_.replaced.contains(request.range) ? nullptr : ranges_.find(request.range);
   if (range == nullptr || !range->is_leader) {
     place_without_leading(ticket, waiting, range);
   } else if (request.version < range->descriptor().version && !QUORATE_INJECTED_BUG(version_checked_only_at_proposal)) {

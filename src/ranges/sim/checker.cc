@@ -204,6 +204,7 @@ std::string Checker::on_executed(const Executed& executed) {
   range.state = executed.after;
   const Moment keys = has_served ? keys_.now() : range.points.rbegin()->second.keys;
   range.points[executed.index] = {hash_of(executed.after), executed.reply.verdict, keys, hash_of(executed.reply)};
+  range.points[executed.index].time_ms = executed.time.unix_ms;
   return wrong.empty() && !is_of_client ? check_cover() : wrong;
 }
 
@@ -369,9 +370,14 @@ std::string Checker::on_seen(LogIndex index, const RangeState& state, std::optio
 
 std::string Checker::on_founded(const RangeState& state, std::span<const Pair> keys) {
   const Descriptor& descriptor = state.descriptor;
+  if (std::string lost = survivors_.check(descriptor, keys, keys_, {WallTime{}, clocks.latest}); !lost.empty()) {
+    return lost;
+  }
   keys_.advance();
+  survivors_.put_uncertain(descriptor, keys_);
   for (auto& [id, range] : ranges_) {
-    if (!range.is_merged && descriptor.contains(range.state.descriptor.start)) {
+    const Descriptor& other = range.state.descriptor;
+    if (!range.is_merged && (descriptor.contains(other.start) || other.contains(descriptor.start))) {
       range.is_replaced = true;
       end_service(range);
     }
@@ -384,6 +390,26 @@ std::string Checker::on_founded(const RangeState& state, std::span<const Pair> k
   }
   add_range(descriptor, false);
   return check_cover();
+}
+
+void Checker::on_survivor(LogIndex applied, const RangeState& state, std::span<const Logged> unapplied) {
+  const Range& range = ranges_.at(state.descriptor.id);
+  Moment newest = std::prev(range.points.upper_bound(applied))->second.keys;
+  bool is_committed = true;
+  for (const Logged& command : unapplied) {
+    const auto point = range.points.find(command.index);
+    is_committed = is_committed && point != range.points.end() && point->second.time_ms == command.time.unix_ms;
+    if (is_committed) {
+      newest = point->second.keys;
+    } else {
+      survivors_.add(command);
+    }
+  }
+  for (const auto& [version, service] : range.versions) {
+    if (version >= state.descriptor.version && service.from <= newest) {
+      survivors_.add(service.descriptor, std::min(newest, service.until - 1));
+    }
+  }
 }
 
 std::vector<const RangeState*> Checker::present() const {
@@ -404,7 +430,7 @@ std::string Checker::check_cover() const {
   const Descriptor* left = nullptr;
   for (const RangeState* state : present()) {
     const Descriptor& range = state->descriptor;
-    if (left == nullptr ? !range.start.empty()
+    if (left == nullptr ? !range.start.empty() && !may_have_gaps
                         : left->end.empty() || (may_have_gaps ? left->end > range.start : left->end != range.start)) {
       return "RG-3: " + text_of(range) + " follows " + (left == nullptr ? "no range" : text_of(*left));
     }

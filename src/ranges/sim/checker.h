@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "ranges/sim/key_history.h"
+#include "ranges/sim/survivors.h"
 #include "ranges/store/range_machine.h"
 #include "ranges/store/request.h"
 
@@ -58,6 +59,8 @@ class Checker {
   /// A range begins without a split, with these keys. It is the first one, or it replaces ranges that have lost their
   /// majority. Then later writes of these keys may be lost.
   [[nodiscard]] std::string on_founded(const RangeState& state, std::span<const Pair> keys);
+  /// A replica has survived the loss of a majority. `unapplied`: the commands of its log after `applied`.
+  void on_survivor(LogIndex applied, const RangeState& state, std::span<const Logged> unapplied);
 
   [[nodiscard]] bool knows(RangeId range) const { return ranges_.contains(range); }
   /// The latest states of the ranges that are neither merged away nor replaced, by their first keys.
@@ -82,6 +85,7 @@ class Checker {
     /// In a transactional range: the hashes of the reply, and of the records that the first replica has shown.
     std::uint64_t reply = 0;
     std::optional<std::uint64_t> records{};
+    std::int64_t time_ms = 0;  ///< of the command
   };
   /// The time in which one version of a range has served.
   struct Service {
@@ -110,6 +114,7 @@ class Checker {
   [[nodiscard]] bool read_fits(Moment at, const Asked& asked, const Descriptor& range, const Reply& reply) const;
 
   KeyHistory keys_;
+  Survivors survivors_;
   std::vector<Asked> calls_;
   std::unordered_map<std::string, Call> writes_;  ///< by their bytes
   std::map<RangeId, Range> ranges_;

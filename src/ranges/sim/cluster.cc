@@ -123,11 +123,21 @@ void Cluster::check(const std::string& wrong) {
   }
 }
 
-/// The heir of a replaced range takes its records before the checker learns of it.
+void Cluster::note_survivors() {
+  for (const Server* server : servers(&Server::is_running)) {
+    for (const RangeMachine* machine : server->machines()) {
+      if (!machine->state().is_blank()) {
+        const sim::ReplicaName replica{server->number(), group_of(machine->range())};
+        checker().on_survivor(machine->applied(), machine->state(),
+                              core_checks_.commands_after(replica, machine->applied()));
+      }
+    }
+  }
+}
+
 void Cluster::audit(Server& server) {
   for (const RangeMachine* machine : server.machines()) {
-    const Directory& directory = server.key_space(kind_of(machine->range())).directory();
-    if (!machine->state().is_blank() && !directory.replaced.contains(machine->range())) {
+    if (!machine->state().is_blank()) {
       const std::string wrong =
           checker(kind_of(machine->range())).on_seen(machine->applied(), machine->state(), stored_pairs(*machine));
       check(wrong.empty() ? "" : wrong + " (" + text_of(server.id()) + ")");

@@ -48,6 +48,8 @@ class Cluster final : public sim::FleetOf<Server> {
   void check(const std::string& wrong);
   /// Compares the server's replicas with the history, including their keys.
   void audit(Server& server);
+  /// Tells the checker what the running servers have. A recovery must keep it.
+  void note_survivors();
   /// All replicas, a line each.
   [[nodiscard]] std::string describe() const;
 

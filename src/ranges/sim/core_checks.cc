@@ -4,6 +4,7 @@
 #include <utility>
 #include <variant>
 
+#include "group/machine/command.h"
 #include "ranges/sim/words.h"
 #include "testing/world/invariants/election_safety.h"
 #include "testing/world/invariants/leader_completeness.h"
@@ -31,6 +32,18 @@ void CoreChecks::on_process_ended(std::uint32_t node) {
   for (const auto& invariant : invariants_) {
     invariant->on_process_ended(node);
   }
+}
+
+std::vector<Logged> CoreChecks::commands_after(const sim::ReplicaName& replica, LogIndex applied) const {
+  std::vector<Logged> logged;
+  for (LogIndex index = applied.next(); index <= ledger_.last_of(replica).index; index = index.next()) {
+    if (const auto found = commands_.find({replica.group, index, ledger_.term_at(replica, index)});
+        found != commands_.end()) {
+      const state::Command command = *state::decode_command(found->second.view());
+      logged.push_back({index, command.header.time, *decode_request(found->second.slice_of(command.request))});
+    }
+  }
+  return logged;
 }
 
 void CoreChecks::on_core_start(const sim::ReplicaName& replica, const consensus::PersistedState& state) {
@@ -88,6 +101,11 @@ void CoreChecks::on_core_effect(const sim::ReplicaName& name, const consensus::E
   }
   if (const auto* persist = std::get_if<consensus::Persist>(&effect)) {
     ledger_.write(name, *persist);
+    for (const consensus::PersistOp& op : persist->ops) {
+      if (const auto* put = std::get_if<consensus::Put>(&op); put && put->entry.kind == consensus::EntryKind::command) {
+        commands_.try_emplace({name.group, put->entry.id.index, put->entry.id.term}, put->entry.payload);
+      }
+    }
     const consensus::CoreStatus now = core.status();
     const bool has_term = std::ranges::any_of(
         persist->ops, [](const consensus::PersistOp& op) { return std::holds_alternative<consensus::SetState>(op); });

@@ -9,8 +9,10 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <tuple>
 #include <vector>
 
+#include "ranges/sim/survivors.h"
 #include "testing/runs/run.h"
 #include "testing/world/data_center.h"
 #include "testing/world/invariants/invariant.h"
@@ -25,6 +27,8 @@ class CoreChecks final : public sim::CoreObserver {
 
   /// True if the node has ever run this replica.
   [[nodiscard]] bool has_run(const sim::ReplicaName& replica) const { return replicas_.contains(replica); }
+  /// The commands in the replica's log after `applied`.
+  [[nodiscard]] std::vector<Logged> commands_after(const sim::ReplicaName& replica, LogIndex applied) const;
   void on_process_ended(std::uint32_t node);
 
   void on_core_start(const sim::ReplicaName& replica, const consensus::PersistedState& state) override;
@@ -54,6 +58,7 @@ class CoreChecks final : public sim::CoreObserver {
   sim::Ledger ledger_;
   std::vector<std::unique_ptr<sim::Invariant>> invariants_;
   std::map<sim::ReplicaName, Replica> replicas_;
+  std::map<std::tuple<GroupId, LogIndex, Term>, Buffer> commands_;
 };
 
 }  // namespace quorate::ranges::simulated

@@ -28,13 +28,29 @@ std::string order_text(const Order& order) {
     return (drain->is_draining ? "drain " : "undrain ") + text_of(drain->node);
   }
   if (const auto* recover = std::get_if<RecoverOrder>(&order)) {
-    return (recover->is_unreported_child ? "recover the child of " : "recover ") + text_of(recover->range) + " from " +
-           text_of(recover->survivor);
+    return "recover " + text_of(recover->range);
   }
   const Step& step = std::get<StepOrder>(order).step;
   return step.kind == Step::Kind::merge  ? "merge " + text_of(step.source) + " into " + text_of(step.range)
          : step.kind == Step::Kind::lead ? text_of(step.leader) + " leads " + text_of(step.range)
                                          : "move " + text_of(step.range) + " to " + text_of(step.voters);
+}
+
+/// Of the two neighbours on this server whose right one is the smallest. `voters` are those of the left one.
+std::optional<Step> merge_on(const Server& server) {
+  std::optional<Step> merge;
+  std::uint64_t least = UINT64_MAX;
+  for (const RangeMachine* left : server.machines()) {
+    for (const RangeMachine* right : server.machines()) {
+      const Descriptor& target = left->state().descriptor;
+      const std::uint64_t size = right->state().size_bytes;
+      if (!target.end.empty() && target.end == right->state().descriptor.start && size > 0 && size < least) {
+        least = size;
+        merge = {.kind = Step::Kind::merge, .range = target.id, .voters = target.voters, .source = right->range()};
+      }
+    }
+  }
+  return merge;
 }
 
 }  // namespace
@@ -228,15 +244,37 @@ void Operator::lose(Server& server) {
 }
 
 void Operator::lose_two_servers() {
+  // A survivor that was away has missed splits and merges. One that has crashed has its last writes only in its log.
+  Server* const away = random_.chance(2, 3) ? cluster_.any_server(random_) : nullptr;
+  std::vector<NodeId> victims;
+  if (away != nullptr) {
+    const std::optional<Step> merge = merge_on(*away);
+    cluster_.tell("the operator stops " + text_of(away->id()));
+    cluster_.end(*away, false);
+    if (const Server* other = cluster_.any_server(random_); other != nullptr && merge) {
+      send(*other, StepOrder{{.kind = Step::Kind::merge, .range = merge->range, .source = merge->source}});
+      victims = merge->voters;
+      std::erase(victims, away->id());
+    }
+    cluster_.run_for(cluster_.election_timeout() * static_cast<int>(random_.between(1, 4)));
+  }
   std::vector<NodeId> lost;
   while (lost.size() < 2) {
     const std::vector<Server*> servers = cluster_.servers();
-    Server& server = *servers[random_.between(0, servers.size() - 1)];
+    Server& server =
+        victims.size() >= 2 ? cluster_.server(victims[lost.size()]) : *servers[random_.between(0, servers.size() - 1)];
     lost.push_back(server.id());
     lose(server);
   }
   std::ranges::sort(lost);
-  const auto is_lost = [&](NodeId node) { return std::ranges::binary_search(lost, node); };
+  const bool all_crash = random_.chance(1, 2);
+  for (Server* server : cluster_.servers([&](const Server& one) { return all_crash || &one == away; })) {
+    if (server->is_running()) {
+      cluster_.end(*server, false);
+    }
+    server->directory().disk->behaviour = {.writes_in_order = true};  // a disk that fails would prevent the start
+    cluster_.start(*server);
+  }
   const auto has_leader = [this](RangeId range) {
     return !cluster_
                 .servers([&](const Server& server) {
@@ -247,16 +285,13 @@ void Operator::lose_two_servers() {
   };
   // The operator lets the faults end first, and takes the time that the others need to repair what they can.
   cluster_.run_for(end_ - cluster_.now() + 10 * cluster_.election_timeout());
+  cluster_.note_survivors();
   retry("recover the ranges", [&](Server& server) {
     bool is_done = true;
     for (const auto& [start, entry] : server.key_space().directory().ranges) {
       const Descriptor& range = entry.descriptor;
-      if (!has_leader(range.id)) {
-        const auto survivor = std::ranges::find_if_not(range.voters, is_lost);
-        send(server, RecoverOrder{range.id, survivor == range.voters.end() ? server.id() : *survivor, lost});
-        is_done = false;
-      } else if (server.key_space().directory().has_gap_after(range)) {
-        send(server, RecoverOrder{range.id, server.id(), lost, /*is_unreported_child=*/true});
+      if (!has_leader(range.id) || server.key_space().directory().has_gap_after(range)) {
+        send(server, RecoverOrder{range.id, lost});
         is_done = false;
       }
     }

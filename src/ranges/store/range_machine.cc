@@ -73,14 +73,11 @@ RangeMachine::RangeMachine(RangeId range, env::RecordStore& records, RangeObserv
 
 RangeMachine::~RangeMachine() = default;
 
-void RangeMachine::found(const Descriptor& range, const RangeMachine* heir_of, env::RecordBatch& batch) {
+void RangeMachine::found(const Descriptor& range, const Inheritance* pairs, env::RecordBatch& batch) {
   RangeState first;
-  if (heir_of != nullptr && !heir_of->state_.is_blank()) {
-    QUORATE_ASSERT(heir_of->is_collected(), "the store has all records of the old range", heir_of->range_);
-    const Descriptor& old = heir_of->state_.descriptor;
-    const ByteView end = range.end.empty() || (!old.end.empty() && old.end < range.end) ? old.end : range.end;
-    move_pairs(heir_of->records_.space(), std::max(range.start, old.start), end, range.id, batch);
-    static_cast<RangeEstimates&>(first) = heir_of->state_;
+  if (pairs != nullptr) {
+    move_pairs(pairs->space, range.start, range.end, range.id, batch);
+    static_cast<RangeEstimates&>(first) = pairs->estimates;
     first.changed_bytes += first.size_bytes;
     if (first.history.locks != 0) {
       first.history.newest_lock = mvcc::kLatest;  // a stale replica may have locks that the safe point has passed

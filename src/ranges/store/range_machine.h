@@ -72,9 +72,14 @@ class RangeMachine final : public state::StateMachine {
   /// True if an executed split that collect() has not reached yet has a child with this key.
   [[nodiscard]] bool gives_birth_to(ByteView key) const;
 
-  /// Adds the birth of `range` to `batch`, without a split. `heir_of`: null for an empty range; else the new range
-  /// takes those of its records that are in `range`. That machine must be collected, and be removed afterwards.
-  static void found(const Descriptor& range, const RangeMachine* heir_of, env::RecordBatch& batch);
+  /// The pairs with which a recovered range begins.
+  struct Inheritance {
+    Buffer space;  ///< the prefix of their records
+    RangeEstimates estimates;
+  };
+  /// Adds the birth of `range` to `batch`, without a split. It takes those of `pairs` that are in its interval; null
+  /// for the first range.
+  static void found(const Descriptor& range, const Inheritance* pairs, env::RecordBatch& batch);
 
   // state::StateMachine
   [[nodiscard]] Result<LogIndex> recover(Generation generation) override;

@@ -116,7 +116,8 @@ TEST(RangeMachine, AnHeirGetsThePairsOfItsIntervalButNoSeal) {
   world.execute(kRight, Seal{split_in_two(world), 100});
   world.collect(kRight);
   env::RecordBatch batch;
-  RangeMachine::found({.id = RangeId(3), .start = "y", .version = 9}, &world.machine(kRight), batch);
+  const RangeMachine::Inheritance pairs{world.machine(kRight).records().space(), world.machine(kRight).state()};
+  RangeMachine::found({.id = RangeId(3), .start = "y", .version = 9}, &pairs, batch);
   world.write(std::move(batch));
   world.open(RangeId(3));
   EXPECT_EQ(stored_pairs(world, RangeId(3)), 1U);

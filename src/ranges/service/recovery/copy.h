@@ -1,0 +1,47 @@
+#pragma once
+// The copies of keys that survive a lost majority, and the choice of the newest one for each key.
+//
+// Any replica may have a copy: one of the lost range, or an older one that has missed a split, a merge or a move.
+// Values, and pure functions.
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "ranges/store/descriptor.h"
+
+namespace quorate::ranges {
+
+/// An interval of keys that a replica has, or has had at some point of its log.
+struct Copy {
+  std::string start{};
+  std::string end{};  ///< empty: there is none
+  NodeId node{};
+  RangeId range{};  ///< none: no replica has these keys
+  /// The replica's version, or the later one with which a merge in its log brings these keys. A split in the log does
+  /// not count: it changes no key, and it may never have been committed.
+  std::uint64_t version = 0;
+  LogIndex applied{};
+  EntryId last{};           ///< of the replica's log
+  LogIndex until{};         ///< the last entry with which the replica has these keys
+  bool is_damaged = false;  ///< the replica may lack entries that it has acknowledged, so its vote may not count
+
+  [[nodiscard]] bool contains(ByteView key) const { return key >= start && (end.empty() || key < end); }
+  [[nodiscard]] bool overlaps(ByteView from, ByteView to) const {
+    return (end.empty() || from < end) && (to.empty() || start < to);
+  }
+  friend bool operator==(const Copy&, const Copy&) = default;
+};
+
+/// Covers the keys from `start` to `end` with the newest copies, ascending and cut to size. An empty `end` means no
+/// end.
+[[nodiscard]] std::vector<Copy> newest_copies(std::span<const Copy> copies, ByteView start, ByteView end);
+
+/// Layout: docs/internals/formats/ranges.md.
+[[nodiscard]] std::string encode_copies(std::span<const Copy> copies);
+/// Nothing if the bytes are malformed.
+[[nodiscard]] std::optional<std::vector<Copy>> decode_copies(ByteView bytes);
+
+}  // namespace quorate::ranges

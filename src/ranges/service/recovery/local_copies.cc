@@ -1,0 +1,263 @@
+#include "ranges/service/recovery/local_copies.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/injected_bug.h"
+#include "group/machine/record_space.h"
+#include "ranges/service/local_ranges.h"
+
+namespace quorate::ranges {
+namespace {
+
+constexpr int kLooksAtHeirPerElectionTimeout = 10;
+
+/// False while the replica may still give birth, or tell the directory of a range.
+bool is_at_rest(const LocalRange& range, const Directory& directory) {
+  const bool waits_for_repair = range.replica->status().loss.kind != consensus::Loss::Kind::none;
+  return range.machine.is_collected() && (waits_for_repair || range.machine.applied() >= range.replica->committed()) &&
+         !directory.lacks(range.descriptor());
+}
+
+}  // namespace
+
+LocalCopies::LocalCopies(Context& context, const Directory& directory, LocalRanges& ranges, const RangeEvents& events)
+    : context_(context),
+      directory_(directory),
+      ranges_(ranges),
+      events_(events),
+      records_(context.node.environment().records),
+      scratch_(2 * kRangeGroups + std::to_underlying(context.options.kind)),
+      timer_(context, Callback<>::to<&LocalCopies::work>(this)) {}
+
+Status LocalCopies::open() {
+  if (!std::ranges::binary_search(context_.node.groups_with_records(), scratch_)) {
+    return {};
+  }
+  env::RecordBatch batch;
+  erase_scratch(batch);
+  return records_.write(std::move(batch));
+}
+
+bool LocalCopies::is_needed(const LocalRange& range) const {
+  const Descriptor& own = range.descriptor();
+  const RangeEntry* first = range.state().is_blank() ? nullptr : directory_.find(own.start);
+  if (first == nullptr) {
+    return false;
+  }
+  for (auto at = directory_.ranges.find(first->descriptor.start); at != directory_.ranges.end(); ++at) {
+    const Descriptor& listed = at->second.descriptor;
+    // A merge in its log may reach beyond its end.
+    if (&at->second != first && !own.contains(listed.start) && at->second.heir_of != range.id) {
+      break;
+    }
+    if (!events_.has_leader(listed.id) || directory_.has_gap_after(listed)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+// ---- listing ------------------------------------------------------------------------------------------------
+
+std::optional<std::vector<Copy>> LocalCopies::list(ByteView start, ByteView end) {
+  const RangeEntry* entry = directory_.find(start);
+  const bool is_unborn_here = entry != nullptr && entry->is_founded && entry->descriptor.has_voter(context_.self) &&
+                              ranges_.find(entry->descriptor.id) == nullptr;
+  return is_unborn_here ? std::nullopt : collect(start, end);
+}
+
+std::optional<std::vector<Copy>> LocalCopies::collect(ByteView start, ByteView end) {
+  if (ranges_.is_bearing()) {
+    return std::nullopt;
+  }
+  std::erase_if(known_, [this](const auto& one) { return ranges_.find(one.first) == nullptr; });
+  std::vector<Copy> all;
+  const auto overlaps = [&](const Copy& copy) { return copy.overlaps(start, end); };
+  for (const RangeId id : ranges_.ids()) {
+    const LocalRange& range = *ranges_.find(id);
+    const Descriptor& own = range.descriptor();
+    if (range.state().is_blank() || (!end.empty() && own.start >= end)) {
+      continue;
+    }
+    // A replica on the left may have a merge in its log. With a leader, it will apply that by itself.
+    const bool is_left = !own.end.empty() && own.end <= start;
+    if (is_left && (events_.has_leader(id) || range.replica->status().last <= range.machine.applied())) {
+      continue;
+    }
+    const std::vector<Copy>* copies = copies_of(range);
+    if (copies == nullptr) {
+      return std::nullopt;
+    }
+    if (std::ranges::any_of(*copies, overlaps)) {
+      std::ranges::copy(*copies, std::back_inserter(all));
+    }
+  }
+  return all;
+}
+
+const std::vector<Copy>* LocalCopies::copies_of(const LocalRange& range) {
+  if (!is_at_rest(range, directory_)) {
+    return nullptr;
+  }
+  const Copy base = applied_copy_of(range);
+  if (base.last.index <= base.applied) {
+    known_[range.id] = {base, {base}};
+  }
+  if (const auto known = known_.find(range.id); known != known_.end() && known->second.base == base) {
+    return &known->second.copies;
+  }
+  if (replay_ == nullptr) {
+    replay_ = std::make_unique<LogReplay>(range, base.last.index, records_);
+    timer_.fire_after(Duration());
+  }
+  return nullptr;
+}
+
+LogReplay::Progress LocalCopies::advance(LogReplay& replay) {
+  const RangeId range = replay.base().range;
+  const LogReplay::Progress progress =
+      replay.advance(ranges_.find(range), Callback<>::to<&LocalCopies::on_record>(this),
+                     Callback<Status>::to<&LocalCopies::on_entries>(this, range.value()));
+  if (progress == LogReplay::Progress::goes_on) {
+    timer_.fire_after(Duration());
+  }
+  return progress;
+}
+
+void LocalCopies::on_entries(std::uint64_t range, Status fetched) {
+  for (LogReplay* replay : {replay_.get(), heir_ ? heir_->replay.get() : nullptr}) {
+    if (!fetched && replay != nullptr && replay->base().range == RangeId(range)) {
+      replay->end_early();
+    }
+  }
+  timer_.fire_after(Duration());
+}
+
+void LocalCopies::work(std::uint64_t) {
+  if (replay_ != nullptr) {
+    const LogReplay::Progress progress = advance(*replay_);
+    if (progress == LogReplay::Progress::done) {
+      known_[replay_->base().range] = {replay_->base(), replay_->copies()};
+    }
+    if (progress == LogReplay::Progress::done || progress == LogReplay::Progress::is_stale) {
+      replay_.reset();
+    }
+  }
+  if (heir_ && !heir_->is_reading) {
+    timer_.fire_after(context_.election_timeout / kLooksAtHeirPerElectionTimeout);
+    copy_next();
+  }
+}
+
+// ---- heirs --------------------------------------------------------------------------------------------------
+
+bool LocalCopies::inherit(const Descriptor& heir, env::RecordBatch& batch) {
+  if (const auto copies = heir_ ? std::nullopt : collect(heir.start, heir.end)) {
+    std::vector<Copy> newest = newest_copies(*copies, heir.start, heir.end);
+    const RangeId first = newest.front().range;
+    std::erase_if(newest, [first](const Copy& copy) {
+      return copy.range.is_none() || (copy.range != first && QUORATE_INJECTED_BUG(recovery_from_one_replica));
+    });
+    heir_.emplace(Heir{heir.id, std::move(newest)});
+    timer_.fire_after(Duration());
+  }
+  if (!heir_ || heir_->id != heir.id || !heir_->missing.empty()) {
+    return false;
+  }
+  const RangeMachine::Inheritance pairs{state::RecordSpace{scratch_, state::kFirstGeneration}.first(),
+                                        heir_->estimates};
+  RangeMachine::found(heir, &pairs, batch);
+  erase_scratch(batch);
+  heir_.reset();
+  return true;
+}
+
+void LocalCopies::copy_next() {
+  Heir& heir = *heir_;
+  if (directory_.find(heir.id) == nullptr) {
+    drop_heir();
+    return;
+  }
+  if (heir.missing.empty()) {
+    ranges_.compare_soon(heir.id);
+    return;
+  }
+  const Copy& copy = heir.missing.back();
+  if (heir.cursor == nullptr && heir.replay == nullptr) {
+    const LocalRange* range = ranges_.find(copy.range);
+    if (range == nullptr || range->machine.applied() != copy.applied) {
+      drop_heir();
+      return;
+    }
+    heir.replay = std::make_unique<LogReplay>(*range, copy.until, records_);
+  }
+  if (heir.cursor == nullptr) {
+    const LogReplay::Progress progress = advance(*heir.replay);
+    if (progress == LogReplay::Progress::is_stale) {
+      drop_heir();
+    }
+    if (progress != LogReplay::Progress::done) {
+      return;
+    }
+    const RangeState& state = heir.replay->machine().state();
+    heir.estimates.size_bytes += state.size_bytes;
+    heir.estimates.changed_bytes += state.changed_bytes;
+    heir.estimates.next_expiry_s = earlier_expiry(heir.estimates.next_expiry_s, state.next_expiry_s);
+    heir.estimates.history.merge(state.history);
+    heir.cursor = heir.replay->machine().records().scan(copy.start, copy.end, {.fills_cache = false});
+    heir.replay.reset();
+  }
+  if (!records_.stalled()) {
+    heir.is_reading = true;
+    records_.read_page_async(heir.cursor, context_.options.page_bytes,
+                             Callback<Result<env::RecordPage>>::to<&LocalCopies::on_page>(this));
+  }
+}
+
+void LocalCopies::on_page(std::uint64_t, Result<env::RecordPage> page) {
+  if (context_.is_closed) {
+    return;
+  }
+  if (!page) {
+    context_.node.stop_with(page.error());
+    return;
+  }
+  const Buffer space = state::RecordSpace{scratch_, state::kFirstGeneration}.first();
+  env::RecordBatch batch;
+  ByteView rest = page->bytes;
+  for (const env::RecordPage::Sizes& sizes : page->sizes) {
+    const ByteView key = rest.substr(state::kSpaceBytes, sizes.key - state::kSpaceBytes);
+    batch.put(Buffer::adopt(std::string(space.view()).append(key)),
+              Buffer::copy_of(rest.substr(sizes.key, sizes.value)));
+    rest.remove_prefix(sizes.key + sizes.value);
+  }
+  write(std::move(batch));
+  heir_->is_reading = false;
+  if (page->is_last) {
+    heir_->cursor.reset();
+    heir_->missing.pop_back();
+  }
+  timer_.fire_after(Duration());
+}
+
+/// The next call of inherit() begins again.
+void LocalCopies::drop_heir() {
+  heir_.reset();
+  env::RecordBatch batch;
+  erase_scratch(batch);
+  write(std::move(batch));
+}
+
+void LocalCopies::erase_scratch(env::RecordBatch& batch) const {
+  batch.erase_range(state::RecordSpace::first_of(scratch_), state::RecordSpace::after_all(scratch_));
+}
+
+void LocalCopies::write(env::RecordBatch batch) {
+  if (const Status written = batch.empty() ? Status() : records_.write(std::move(batch)); !written) {
+    context_.node.stop_with(written.error());
+  }
+}
+
+}  // namespace quorate::ranges

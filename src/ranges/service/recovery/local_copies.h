@@ -1,0 +1,75 @@
+#pragma once
+// The copies that this node's replicas have of keys without a majority. It lists them, and fills a new range, the heir,
+// with the newest ones.
+//
+// Invariants:
+//   1. It only reads replicas. So an heir can begin again after a crash, and several heirs can use one replica.
+//   2. An heir's pairs are copied to a scratch space. One batch then moves them to the heir, with its first state.
+//   3. A replica is needed while any of its keys are in a range without a leader.
+// Callers repeat their calls until there is a result. Owned by LocalRanges, on the loop.
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "ranges/directory/directory.h"
+#include "ranges/service/recovery/log_replay.h"
+
+namespace quorate::ranges {
+
+class LocalRanges;
+
+class LocalCopies {
+ public:
+  LocalCopies(Context& context, const Directory& directory, LocalRanges& ranges, const RangeEvents& events);
+
+  /// Removes what an earlier incarnation has left in the scratch space.
+  [[nodiscard]] Status open();
+  /// All copies of the replicas that have keys of this interval. Nothing: they are not known yet.
+  [[nodiscard]] std::optional<std::vector<Copy>> list(ByteView start, ByteView end);
+  /// True if `batch` now has the birth of `heir`. The caller must write it at once.
+  [[nodiscard]] bool inherit(const Descriptor& heir, env::RecordBatch& batch);
+  /// True if a recovery may need this replica, which is not a member of any present range.
+  [[nodiscard]] bool is_needed(const LocalRange& range) const;
+
+ private:
+  struct Known {
+    Copy base;
+    std::vector<Copy> copies;
+  };
+  struct Heir {
+    RangeId id;
+    std::vector<Copy> missing;  ///< the last one is being copied
+    RangeEstimates estimates{};
+    std::unique_ptr<LogReplay> replay{};
+    std::shared_ptr<env::RecordCursor> cursor{};
+    bool is_reading = false;
+  };
+
+  [[nodiscard]] std::optional<std::vector<Copy>> collect(ByteView start, ByteView end);
+  [[nodiscard]] const std::vector<Copy>* copies_of(const LocalRange& range);
+  [[nodiscard]] LogReplay::Progress advance(LogReplay& replay);
+  void work(std::uint64_t);
+  void copy_next();
+  void on_record(std::uint64_t) { timer_.fire_after(Duration()); }
+  void on_entries(std::uint64_t range, Status fetched);
+  void on_page(std::uint64_t, Result<env::RecordPage> page);
+  void drop_heir();
+  void erase_scratch(env::RecordBatch& batch) const;
+  void write(env::RecordBatch batch);
+
+  Context& context_;
+  const Directory& directory_;
+  LocalRanges& ranges_;
+  const RangeEvents& events_;
+  env::RecordStore& records_;
+  const GroupId scratch_;
+  std::map<RangeId, Known> known_;
+  std::unique_ptr<LogReplay> replay_;  ///< one at a time, because its changes are in memory
+  std::optional<Heir> heir_;
+  Timer timer_;
+};
+
+}  // namespace quorate::ranges

@@ -1,0 +1,100 @@
+#include "ranges/service/recovery/log_replay.h"
+
+#include "base/injected_bug.h"
+#include "consensus/contract/membership_codec.h"
+#include "group/machine/record_space.h"
+#include "group/replica/log_reader.h"
+
+namespace quorate::ranges {
+namespace {
+
+constexpr std::uint64_t kReplayWorkPerSlice = 2048;
+
+}  // namespace
+
+Copy applied_copy_of(const LocalRange& range) {
+  const consensus::CoreStatus status = range.replica->status();
+  return {.start = range.descriptor().start,
+          .end = range.descriptor().end,
+          .node = range.replica->self(),
+          .range = range.id,
+          .version = range.descriptor().version,
+          .applied = range.machine.applied(),
+          .last = group::LogReader::of(*range.replica).last_entry(),
+          .until = range.machine.applied(),
+          .is_damaged = status.uncertain_tail || status.loss.kind != consensus::Loss::Kind::none};
+}
+
+LogReplay::LogReplay(const LocalRange& range, LogIndex until, env::RecordStore& records)
+    : base_(applied_copy_of(range)), until_(until), machine_(range.id, records, *this), held_{base_} {
+  const Generation generation = *state::RecordSpace::generation_of(range.machine.records().space().view());
+  if (machine_.recover(generation) != base_.applied || QUORATE_INJECTED_BUG(recovery_ignores_log)) {
+    end_early();
+  }
+}
+
+LogReplay::Progress LogReplay::advance(const LocalRange* range, Callback<> record_ready,
+                                       Callback<Status> entries_ready) {
+  if (range == nullptr || applied_copy_of(*range) != base_) {
+    return Progress::is_stale;
+  }
+  if (machine_.applied() >= until_) {
+    return Progress::done;
+  }
+  std::vector<consensus::Entry> entries;
+  if (!group::LogReader::of(*range->replica).read_entries(machine_.applied().next(), until_, entries, entries_ready)) {
+    return Progress::waits;
+  }
+  state::Work work{kReplayWorkPerSlice};
+  for (const consensus::Entry& entry : entries) {
+    state::Execution execution = state::Execution::done;
+    if (entry.kind == consensus::EntryKind::command) {
+      execution = machine_.apply(entry.id, entry.payload, work, record_ready);
+    } else if (entry.kind == consensus::EntryKind::configuration) {
+      configure(entry);
+    } else {
+      machine_.skip(entry.id.index);
+    }
+    if (execution != state::Execution::done || work.is_used_up()) {
+      return execution == state::Execution::pending ? Progress::waits : Progress::goes_on;
+    }
+  }
+  return Progress::goes_on;
+}
+
+/// The members matter only because a range does not split while they change.
+void LogReplay::configure(const consensus::Entry& entry) {
+  const consensus::Membership members = consensus::decode_configuration(entry.payload.view())->membership;
+  machine_.configure(
+      entry.id.index,
+      {.all = {}, .voters = members.voters, .learners = members.learners, .is_joint = members.is_joint(), .urls = {}});
+}
+
+void LogReplay::on_changed() {
+  const Descriptor& range = machine_.state().descriptor;
+  if (const std::string end = held_.back().end; !end.empty() && range.contains(end)) {
+    Copy& absorbed = held_.emplace_back(base_);
+    absorbed.start = end;
+    absorbed.end = range.end;
+    absorbed.version = range.version;
+  }
+  while (held_.back().end != range.end) {
+    Copy& given = given_away_.emplace_back(held_.back());
+    given.until = machine_.applied().previous();
+    if (given.start < range.end) {
+      given.start = held_.back().end = range.end;
+    } else {
+      held_.pop_back();
+    }
+  }
+}
+
+std::vector<Copy> LogReplay::copies() const {
+  std::vector<Copy> all = given_away_;
+  for (const Copy& copy : held_) {
+    all.emplace_back(copy).until = machine_.applied();
+  }
+  return all;
+}
+
+}  // namespace quorate::ranges

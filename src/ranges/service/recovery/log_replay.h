@@ -1,0 +1,56 @@
+#pragma once
+// Executes the entries that a replica has not applied, committed or not, on a machine of its own.
+//
+// Without a majority nobody can tell which of them were acknowledged, so a recovery keeps all. The changes stay in
+// memory: neither the replica nor its records are touched, and the range may still get a leader again.
+// Owned by LocalCopies, on the loop.
+
+#include <cstdint>
+#include <vector>
+
+#include "ranges/service/local_range.h"
+#include "ranges/service/recovery/copy.h"
+
+namespace quorate::ranges {
+
+/// The replica's keys as it has applied them.
+[[nodiscard]] Copy applied_copy_of(const LocalRange& range);
+
+class LogReplay final : private RangeObserver {
+ public:
+  enum class Progress : std::uint8_t {
+    done,
+    goes_on,
+    waits,     ///< one of the callbacks follows
+    is_stale,  ///< the replica has changed or left
+  };
+
+  /// The record store must have all that `range` has applied. The replay ends with the entry `until`.
+  LogReplay(const LocalRange& range, LogIndex until, env::RecordStore& records);
+
+  /// Does one slice of the work. `range`: the replica, or null.
+  [[nodiscard]] Progress advance(const LocalRange* range, Callback<> record_ready, Callback<Status> entries_ready);
+  /// The next entry cannot be read, so the replay ends before it.
+  void end_early() { until_ = machine_.applied(); }
+
+  [[nodiscard]] const Copy& base() const { return base_; }
+  [[nodiscard]] const RangeMachine& machine() const { return machine_; }
+  /// All keys that the replica has had since `base`. Later copies of a key have a greater Copy::until.
+  [[nodiscard]] std::vector<Copy> copies() const;
+
+ private:
+  void configure(const consensus::Entry& entry);
+
+  // RangeObserver
+  void on_executed(const state::RequestOrigin& /*origin*/, Reply /*reply*/) override {}
+  void on_changed() override;
+  [[nodiscard]] bool on_birth(const Descriptor& /*child*/, LogIndex /*index*/) override { return false; }
+
+  const Copy base_;
+  LogIndex until_;
+  RangeMachine machine_;
+  std::vector<Copy> held_;        ///< the machine's present keys, ascending
+  std::vector<Copy> given_away_;  ///< by splits
+};
+
+}  // namespace quorate::ranges
