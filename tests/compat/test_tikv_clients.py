@@ -88,7 +88,7 @@ def test_only_certificates_with_an_allowed_name_get_in(tmp_path):
     for name in ("server", "friend", "stranger"):
         authority.issue(name, name)
     flags = [f"--tikv-cert-file={authority.path('server')}", f"--tikv-key-file={authority.path('server-key')}",
-             f"--tikv-trusted-ca-file={authority.path('ca')}", "--tikv-cert-allowed-cn=other,friend"]
+             f"--tikv-trusted-ca-file={authority.path('ca')}", "--tikv-cert-allowed-cn=other,friend", "--tikv-trust-client-urls"]
     with RangeCluster(tmp_path / "cluster", 1, flags) as cluster:
         node = cluster.start().nodes[0]
 

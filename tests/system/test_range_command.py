@@ -9,7 +9,7 @@ import threading
 import pytest
 
 from certificates import Authority
-from processes import BINARY, Cluster, file_sizes, wait_for
+from processes import BINARY, Cluster, file_sizes, free_ports, wait_for
 from ranges import RangeCluster, RawAndTxnNode
 from raw_client import RawClient, TxnClient
 from test_auth import PASSWORD, add_user, enable
@@ -251,6 +251,39 @@ def test_with_authentication_only_root_changes_ranges_and_reads_their_keys(tmp_p
         cluster.range("--user", f"root:{PASSWORD}", "split", "a")
         cluster.range(*certificate("root"), "split", "b")
         assert len(cluster.ask(*certificate("root"), "list")) == 3
+
+
+@pytest.mark.parametrize("authority_name, names, why", [
+    (None, "", "a client URL has no TLS"),
+    ("other", "friend", "--trusted-ca-file differs"),
+    ("tikv", "friend,stranger", "--client-cert-allowed-cn admits"),
+    ("tikv", "friend", None)])
+def test_client_urls_open_no_keys_that_need_a_certificate(tmp_path, authority_name, names, why):
+    authorities = {name: Authority(tmp_path / name) for name in {"tikv", authority_name or "tikv"}}
+    for authority in authorities.values():
+        authority.issue("friend", "friend")
+    tikv, own = authorities["tikv"], authorities.get(authority_name)
+    flags = [f"--tikv-cert-file={tikv.path('friend')}", f"--tikv-key-file={tikv.path('friend-key')}",
+             f"--tikv-trusted-ca-file={tikv.path('ca')}", "--tikv-cert-allowed-cn=friend"]
+    port, peer_port, raw_port, txn_port = free_ports(4)
+    url = f"{'https' if own else 'http'}://127.0.0.1:{port}"
+    login = [f"--cacert={own.path('ca')}", f"--cert={own.path('friend')}", f"--key={own.path('friend-key')}"] if own else []
+    flags += [*own.flags("friend"), f"--client-cert-allowed-cn={names}"] if own else []
+    flags += [f"--data-dir={tmp_path / 'data'}", f"--listen-client-urls={url}", f"--listen-peer-urls=http://127.0.0.1:{peer_port}",
+              f"--tikv-raw-listen=127.0.0.1:{raw_port}", f"--tikv-txn-listen=127.0.0.1:{txn_port}"]
+
+    def run(*words):
+        return quorate("range", *words, f"--endpoints={url}", *login)
+
+    with subprocess.Popen([BINARY, "serve", *flags], stderr=subprocess.DEVNULL) as server:
+        try:
+            wait_for(lambda: run("nodes").returncode == 0, 60, "the node answers")
+            for space in ("raw", "txn"):
+                for words in (["backup", tmp_path / space], ["split", "m"], ["list"]):
+                    ended = run(*words, "--key-space", space)
+                    assert why in ended.stderr and ended.returncode == 1 if why else ended.returncode == 0, ended.stderr
+        finally:
+            server.kill()
 
 
 def test_members_with_other_settings_are_reported(tmp_path):

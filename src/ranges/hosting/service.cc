@@ -51,8 +51,25 @@ Status RangesService::open() {
 }
 
 Status RangesService::listen() {
+  if (!settings_.operators_refusal.empty()) {
+    context_.log.warn("operators' commands for ranges are off", {{"why", settings_.operators_refusal}});
+  }
   port_ = std::make_unique<TikvPort>(context_, settings_, key_space_, transactions_.get());
   return port_->listen();
+}
+
+/// Only the list of nodes has no key in it, so every other call is refused, also one that is added later.
+void RangesService::add_operator_calls(service::OperatorCalls& calls) {
+  service::OperatorCalls own;
+  admin_->add_to(own);
+  for (auto& [name, call] : own) {
+    if (!settings_.operators_refusal.empty() && name != ranges::call_name(kind(), ranges::kNodesCall)) {
+      call.serve = [why = settings_.operators_refusal](const Buffer&, const service::OperatorCall::Done& done) {
+        done(fail(ErrorCode::invalid, why));
+      };
+    }
+  }
+  calls.merge(own);
 }
 
 health::ServiceReport RangesService::health() const {

@@ -41,7 +41,7 @@ class RangesService final : public HostedService {
   [[nodiscard]] bool has_clients() const override;
   void add_metrics(Metrics& metrics) const override;
   void add_load(std::vector<ServiceLoad>& services) const override;
-  void add_operator_calls(service::OperatorCalls& calls) override { admin_->add_to(calls); }
+  void add_operator_calls(service::OperatorCalls& calls) override;
 
  private:
   [[nodiscard]] ranges::KeySpaceKind kind() const { return settings_.key_space.kind; }

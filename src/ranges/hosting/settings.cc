@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <fstream>
+#include <iterator>
 #include <string>
 #include <vector>
 
@@ -39,6 +41,33 @@ Status complete_tikv_tls(tls::Settings& tls, const tls::Settings& of_client_port
   tls.min_version = of_client_port.min_version;
   tls.max_version = of_client_port.max_version;
   return {};
+}
+
+std::string authorities_in(const std::string& file) {
+  std::ifstream in(file, std::ios::binary);
+  return in ? std::string(std::istreambuf_iterator<char>(in), {}) : file;
+}
+
+/// How the client URLs admit somebody whom the ports for TiKV's clients refuse; empty: they do not. etcd's users do not
+/// count: while there are none, anybody can become root. File permissions guard a unix socket.
+std::string weakness_of(const ClientOptions& clients, const tls::Settings& tikv) {
+  const tls::Settings& own = clients.tls.settings;
+  std::vector<Url> urls = clients.listen_urls;
+  urls.insert(urls.end(), clients.http_urls.begin(), clients.http_urls.end());
+  std::erase_if(urls, [](const Url& url) { return url.is_unix(); });
+  if (!tikv.needs_client_certificate() || (urls.empty() && !clients.listen_urls.empty())) {
+    return {};
+  }
+  if (urls.empty() || !std::ranges::all_of(urls, &Url::is_secure)) {
+    return "a client URL has no TLS";
+  }
+  if (own.trusted_ca_file.empty() || authorities_in(own.trusted_ca_file) != authorities_in(tikv.trusted_ca_file)) {
+    return "--trusted-ca-file differs from --tikv-trusted-ca-file";
+  }
+  const auto is_allowed = [&tikv](const std::string& name) { return std::ranges::count(tikv.allowed_cns, name) > 0; };
+  return tikv.allowed_cns.empty() || (!own.allowed_cns.empty() && std::ranges::all_of(own.allowed_cns, is_allowed))
+             ? ""
+             : "--client-cert-allowed-cn admits names that --tikv-cert-allowed-cn lacks";
 }
 
 /// Several nodes may share a machine, so etcd's fixed default ports will not do. A node's peer URL is enough: it
@@ -93,6 +122,13 @@ Status complete_key_space(RangesSettings& settings, ServerOptions& server) {
       usual.merge_max_bytes, options.placement.range_max_bytes / (usual.range_max_bytes / usual.merge_max_bytes));
 
   complete_ports(server);
+  if (const std::string weakness = weakness_of(server.clients, settings.tls);
+      !weakness.empty() && !settings.trusts_client_urls) {
+    settings.operators_refusal =
+        "TiKV's clients need a certificate, but " + weakness +
+        ". So this member does not let `quorate range` see or change the keys. Give the client URLs the same rules, "
+        "or add --tikv-trust-client-urls if they are protected in another way";
+  }
   const std::vector<Url>& client_urls = server.clients.listen_urls;
   if (constexpr std::uint16_t kEtcdPort = 2379; client_urls.empty() && settings.listen->port == kEtcdPort) {
     return fail(ErrorCode::invalid,
@@ -130,6 +166,9 @@ Flags ranges_flags(KeySpacesSettings& both) {
            settings.tls.trusted_ca_file),
       flag("tikv-cert-allowed-cn", "", "common names of which a TiKV client's certificate must have one",
            settings.tls.allowed_cns),
+      flag("tikv-trust-client-urls", "false",
+           "serve `quorate range` also at client URLs that admit more clients than the ports for TiKV's clients do",
+           settings.trusts_client_urls),
       flag("range-max-bytes", "100663296", "a larger range splits; a quiet one below a twelfth of it merges",
            placement.range_max_bytes)
           .require([&placement] { return placement.range_max_bytes >= kSmallestRangeLimit; }, "must be at least 1024"),
@@ -161,6 +200,7 @@ Status complete_ranges_settings(KeySpacesSettings& settings, ServerOptions& serv
                 "--tikv-raw-listen and --tikv-txn-listen need a port each: they serve different key spaces");
   }
   transactional.tls = raw.tls;
+  transactional.trusts_client_urls = raw.trusts_client_urls;
   transactional.key_space = raw.key_space;
   transactional.key_space.kind = ranges::KeySpaceKind::transactional;
   transactional.key_space.chooses_voters = !raw.listen;

@@ -23,6 +23,9 @@ struct RangesSettings {
   std::optional<Url> listen{};  ///< nothing: this node does not serve it
   std::optional<Url> advertise{};
   tls::Settings tls{};  ///< without a certificate the port has no TLS
+  bool trusts_client_urls = false;
+  /// Why the client URLs do not serve the operators' calls that show or change keys; empty: they do.
+  std::string operators_refusal{};
   ranges::KeySpaceOptions key_space{};
   ranges::TransactionOptions transactions{};  ///< only for the transactional key space
 };
