@@ -110,6 +110,10 @@ class TxnClient(_Client):
 
         return wait_for(ask, 60, "a timestamp")
 
+    def continue_above(self, timestamp):
+        """As a restore does."""
+        self._call(self.cluster.running[0].endpoint, "/quorate.v1.Operator/Command", [(1, b"txn-ranges/timestamp"), (2, _encode([(1, timestamp)]))])
+
     def raise_safe_point(self, to):
         self._call(self.cluster.addresses_of("txn")[0], "/pdpb.PD/UpdateGCSafePoint", [(2, to)])
 

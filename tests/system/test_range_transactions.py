@@ -150,3 +150,13 @@ def test_holds_and_old_locks_are_reported_and_a_backup_leaves_no_hold(tmp_path):
             assert json.loads(backup.communicate(timeout=60)[0])["bytes"] == len("key" "old")
         wait_for(lambda: state_of(cluster)["safe_point"] == now, 60, "the safe point goes on")
         assert not {"old_locks", "safe_point_stands_still"} & set(findings(cluster))
+
+
+def test_timestamps_ahead_of_the_clocks_are_reported(tmp_path):
+    with RangeCluster(tmp_path / "c", 1, STILL, node_type=TxnNode) as cluster:
+        client = TxnClient(cluster.start())
+        next_year = client.timestamp() + (365 * 24 * 3600 * 1000 << 18)
+        assert "timestamps_ahead" not in findings(cluster)
+        client.continue_above(next_year)
+        assert client.timestamp() > next_year
+        wait_for(lambda: "timestamps_ahead" in findings(cluster), 60, "the finding")

@@ -171,6 +171,16 @@ std::vector<Finding> judge_transactions(const TransactionsReport& report) {
                         .advice = advice_for(report.standstill),
                         .over = "the safe point of transactions moves again"});
   }
+  if (constexpr std::uint64_t kHarmlessLeadMs = 60'000; report.lead_ms > kHarmlessLeadMs) {
+    findings.push_back(
+        {.kind = "timestamps_ahead",
+         .headline = "the timestamps of transactions are " + age_text(report.lead_ms) + " ahead of the nodes' clocks",
+         .means = "clocks were wrong, or a backup had such timestamps. Transactions are correct, but a "
+                  "client that takes a timestamp for a date is misled",
+         .advice =
+             "check the clocks of all nodes. Timestamps never go back: they run 3 % slow until the clocks catch up",
+         .over = "the timestamps of transactions agree with the nodes' clocks again"});
+  }
   if (!report.old_locks.empty()) {
     const OldLock& oldest = report.old_locks.front();
     findings.push_back({.urgency = Urgency::later,

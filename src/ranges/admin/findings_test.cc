@@ -112,5 +112,11 @@ TEST(TransactionFindings, OnlyASafePointThatIsLongOverdueIsReported) {
   EXPECT_EQ(judge_transactions(report).back().headline, "range 7 has a lock that is 60 min old");
 }
 
+TEST(TransactionFindings, TimestampsFarAheadOfTheClocksAreReported) {
+  EXPECT_TRUE(judge_transactions({.lead_ms = 11'000}).empty());
+  EXPECT_EQ(judge_transactions({.lead_ms = 3 * 3'600'000}).at(0).headline,
+            "the timestamps of transactions are 3 h ahead of the nodes' clocks");
+}
+
 }  // namespace
 }  // namespace quorate::ranges

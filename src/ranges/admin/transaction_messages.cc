@@ -41,7 +41,8 @@ TransactionsReport report_on(const Transactions& transactions, NodeId self) {
                             .safe_point = transactions.state().safe_point,
                             .retention_ms = in_ms(transactions.options().retention),
                             .holds = transactions.state().holds,
-                            .old_locks = transactions.old_locks()};
+                            .old_locks = transactions.old_locks(),
+                            .lead_ms = in_ms(transactions.timestamp_lead())};
   std::erase_if(report.holds, [&](const Hold& hold) { return hold.expires_ms <= mvcc::physical_ms_of(report.now); });
   report.ranges_with_old_locks = report.old_locks.size();
   std::ranges::sort(report.old_locks, {}, [](const OldLock& old) { return std::pair(old.lock.start_ts, old.range); });

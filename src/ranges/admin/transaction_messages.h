@@ -45,6 +45,7 @@ struct TransactionsReport {
   std::vector<Hold> holds{};                ///< without those that have expired
   std::uint64_t ranges_with_old_locks = 0;  ///< of those that the node leads
   std::vector<OldLock> old_locks{};         ///< one each of a few of these ranges, the oldest first
+  std::uint64_t lead_ms = 0;  ///< see Transactions::timestamp_lead(); only for the findings, so it is not sent
 
   /// The milliseconds from `ts` until now; 0 if it is later.
   [[nodiscard]] std::uint64_t age_ms_of(mvcc::Timestamp ts) const {

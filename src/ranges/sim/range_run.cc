@@ -15,6 +15,8 @@
 namespace quorate::ranges::simulated {
 namespace {
 
+constexpr std::int64_t kYearInMs = 365LL * 24 * 3600 * 1000;
+
 // In election timeouts.
 constexpr int kTimeForLeaders = 40;
 constexpr int kTimeToSettle = 150;
@@ -162,6 +164,10 @@ class RangeRun {
     }
     // A clock's rate must not change while its timers are armed, so the faults begin before the servers.
     faults_.start(cluster_.settings().safety_phase);
+    if (sim::Random clocks = sim::Random(cluster_.settings().seed).split("wrong clock");
+        cluster_.options().kind == KeySpaceKind::transactional && clocks.chance(1, 8)) {
+      cluster_.set_clock(cluster_.server(founders[clocks.between(0, founders.size() - 1)]), kYearInMs);
+    }
     for (Server* server : cluster_.servers()) {
       cluster_.start(*server);
     }

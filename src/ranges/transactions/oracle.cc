@@ -134,10 +134,10 @@ void Oracle::serve(bool has_waited_for_window) {
 
 std::optional<mvcc::Timestamp> Oracle::take(const Asked& asked, bool has_waited_for_window) {
   const Window& window = shared_.state().window;
-  if (asked.floor != 0 && time_ms() <= mvcc::physical_ms_of(asked.floor)) {
+  if (asked.floor != 0 && knows_other_clocks() && time_ms() <= mvcc::physical_ms_of(asked.floor)) {
     set_time(duration_of_ms(mvcc::physical_ms_of(asked.floor) + 1));
   }
-  if (!holds_window()) {
+  if (!holds_window() || !knows_other_clocks()) {
     return std::nullopt;
   }
   // If a write takes longer than a window, each window is over when it comes. It still serves those that have waited.
@@ -174,7 +174,7 @@ void Oracle::on_timer(std::uint64_t) {
 
 void Oracle::keep_window() {
   if (is_taking_window_ || shared_.is_stopped || !shared_.directory.is_leader() || context_.now() >= needed_until_ ||
-      (confirmed_.empty() && !holds_window())) {
+      (confirmed_.empty() && !holds_window()) || !knows_other_clocks()) {
     return;
   }
   const Duration now = time();
@@ -203,6 +203,37 @@ void Oracle::on_window(std::uint64_t, const service::Answer& answer) {
 // ---- the time -----------------------------------------------------------------------------------------------
 
 std::uint64_t Oracle::time_ms() const { return static_cast<std::uint64_t>(time() / std::chrono::milliseconds(1)); }
+
+WallTime Oracle::wall() const {
+  const Instant now = context_.now();
+  const WallTime own = context_.clock.wall();
+  if (agreed_.observe(now, own)) {
+    std::vector<std::int64_t> offsets_ms;
+    for (const peer::LinkStatus& link : context_.node.host().links()) {
+      if (link.up && link.clock_offset) {
+        offsets_ms.push_back(*link.clock_offset / std::chrono::milliseconds(1));
+      }
+    }
+    const GroupId directory = directory_group(context_.options.kind);
+    if (!offsets_ms.empty() ||
+        (context_.node.host().has_group(directory) &&
+         context_.node.host().status(directory).membership.voters == std::vector{context_.self})) {
+      agreed_.compare(now, std::move(offsets_ms));
+    }
+  }
+  return QUORATE_INJECTED_BUG(timestamps_follow_one_clock) ? own : agreed_.time(now, own);
+}
+
+bool Oracle::knows_other_clocks() const {
+  static_cast<void>(wall());
+  return agreed_.is_compared();
+}
+
+Duration Oracle::lead() const {
+  const auto end_ms = static_cast<std::int64_t>(std::min(shared_.state().window.end_ms, kLastTimeMs));
+  return knows_other_clocks() ? duration_of_ms(static_cast<std::uint64_t>(agreed_.lead_ms(context_.now(), end_ms)))
+                              : Duration();
+}
 
 /// Until the node is registered, it may replay windows of any age.
 void Oracle::set_time(Duration time) {

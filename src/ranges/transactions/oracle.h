@@ -14,6 +14,7 @@
 #include <optional>
 #include <vector>
 
+#include "ranges/transactions/agreed_clock.h"
 #include "ranges/transactions/cluster_clock.h"
 #include "ranges/transactions/pending.h"
 
@@ -31,6 +32,8 @@ class Oracle {
 
   /// The cluster's time, estimated without a message.
   [[nodiscard]] std::uint64_t time_ms() const;
+  /// How far timestamps have been carried ahead of most nodes' wall clocks.
+  [[nodiscard]] Duration lead() const;
   /// The highest timestamp that has passed through this node. All later ones are above it.
   [[nodiscard]] mvcc::Timestamp highest() const { return highest_; }
 
@@ -63,7 +66,9 @@ class Oracle {
   void keep_window();
   void on_window(std::uint64_t, const service::Answer& answer);
   [[nodiscard]] bool holds_window() const;
-  [[nodiscard]] Duration time() const { return clock_.time(context_.now(), context_.clock.wall()); }
+  [[nodiscard]] Duration time() const { return clock_.time(context_.now(), wall()); }
+  [[nodiscard]] WallTime wall() const;
+  [[nodiscard]] bool knows_other_clocks() const;
   void set_time(Duration time);
 
   Shared& shared_;
@@ -73,6 +78,7 @@ class Oracle {
   std::map<std::uint64_t, std::vector<Ticket>> rounds_;
   std::deque<Ticket> confirmed_;  ///< their round is done; some may have ended
   ClusterClock clock_;
+  mutable AgreedClock agreed_{context_.now(), context_.clock.wall(), 2 * context_.election_timeout};
   Window seen_;    ///< the directory's window, when the clock last followed it
   NodeId leader_;  ///< the directory's, when the calls were last placed
   mvcc::Timestamp highest_ = 0;

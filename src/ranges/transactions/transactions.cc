@@ -129,6 +129,7 @@ const TransactionOptions& Transactions::options() const { return parts_->shared.
 const TransactionState& Transactions::state() const { return parts_->shared.state(); }
 SafePointStatus Transactions::status() const { return parts_->safe_point.status(); }
 NodeId Transactions::timestamp_leader() const { return parts_->shared.directory.leader(); }
+Duration Transactions::timestamp_lead() const { return parts_->oracle.lead(); }
 std::vector<OldLock> Transactions::old_locks() const { return parts_->lock_watch.old_locks(); }
 TransactionCounts Transactions::counts() const { return parts_->shared.counts; }
 

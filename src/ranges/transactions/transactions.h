@@ -109,6 +109,8 @@ class Transactions {
   [[nodiscard]] SafePointStatus status() const;
   /// The node that serves timestamps: the directory's leader. Zero if this node knows none.
   [[nodiscard]] NodeId timestamp_leader() const;
+  /// How far timestamps have been carried ahead of most nodes' wall clocks.
+  [[nodiscard]] Duration timestamp_lead() const;
   /// In the ranges that this node leads, ascending by range. They are looked for four times in `old_lock_after`.
   [[nodiscard]] std::vector<OldLock> old_locks() const;
   [[nodiscard]] TransactionCounts counts() const;

@@ -83,6 +83,10 @@ void Channel::timestamp(OnTimestamp then) {
     if (const auto& last = std::get<Result<Timestamp>>(answer)) {
       ++cluster_.result().acknowledged;
       cluster_.check(checker_.on_timestamps(before, *last - count + 1, *last));
+      constexpr std::int64_t kDayMs = 24 * 3600 * 1000;
+      if (static_cast<std::int64_t>(mvcc::physical_ms_of(*last)) > sim::wall_time_at(cluster_.now()).unix_ms + kDayMs) {
+        cluster_.fail("TX-1: the timestamp " + time_text(*last) + " follows the one clock that is wrong");
+      }
     }
   };
   begin(std::move(call));
