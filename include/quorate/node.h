@@ -55,6 +55,10 @@ class Node {
   /// Errors: `not_done` while a group would lose its majority, `refused`, `unknown`, `stopped`.
   Pending<void> remove_member(std::string name) const;
 
+  /// Succeeds if all groups keep a majority and their data without this member now. It asks their leaders anew.
+  /// Stop one member at a time. Errors: `not_done` with the reason, `stopped`.
+  Pending<void> can_stop(std::string name) const;
+
   /// This member's present view. It waits neither for a machine nor for another member.
   [[nodiscard]] NodeStatus status() const;
 

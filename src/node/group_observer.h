@@ -13,6 +13,7 @@
 #include "group/host/host.h"
 #include "node/history/node_history.h"
 #include "node/snapshot_counts.h"
+#include "node/stop_check.h"
 
 namespace quorate::node {
 
@@ -25,6 +26,7 @@ class GroupObserver final : public group::GroupEvents {
     bool is_quiet = true;                         ///< see GroupSpec
     history::NodeHistory* history = nullptr;      ///< null: the history is not about this group
     std::function<void()> on_members_restored{};  ///< a snapshot has brought a membership; may be null
+    StopCheck* stop_check = nullptr;              ///< gets its messages; null: they use another group
   };
 
   GroupObserver(const Node& node, Subject subject, const state::StateMachine& machine, group::GroupEvents& service)
@@ -39,7 +41,11 @@ class GroupObserver final : public group::GroupEvents {
   void on_term_applied(Term term) override { service_.on_term_applied(term); }
   void on_read_ready(RequestId id) override { service_.on_read_ready(id); }
   void on_service_message(NodeId from, Buffer message) override {
-    service_.on_service_message(from, std::move(message));
+    if (subject_.stop_check != nullptr && StopCheck::is_message(message.view())) {
+      subject_.stop_check->on_message(from, message.view());
+    } else {
+      service_.on_service_message(from, std::move(message));
+    }
   }
   void on_reconfiguration_refused(RequestId id, consensus::ReconfigureRefusal why) override {
     service_.on_reconfiguration_refused(id, why);

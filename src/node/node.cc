@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/text.h"
 #include "env/moved_records.h"
+#include "group/range_groups.h"
 #include "node/damage_report.h"
 #include "node/listed_transport.h"
 #include "node/member_group.h"
@@ -217,9 +218,14 @@ Status Node::start_group(const Service& owner, const GroupSpec& group, state::St
     subject.history = &history_;
     subject.on_members_restored = [this] { on_members_restored(); };
   }
+  if (stop_check_ == nullptr) {
+    stop_check_ = std::make_unique<StopCheck>(*this, group.id);
+    subject.stop_check = stop_check_.get();
+  }
   auto observer = std::make_unique<GroupObserver>(*this, std::move(subject), machine, events);
   QUORATE_TRY(host_->add_group(config_of(group), machine, *observer));
-  groups_[group.id] = {.owner = &owner, .observer = std::move(observer)};
+  groups_[group.id] = {
+      .owner = &owner, .observer = std::move(observer), .quorum_sizes = config_of(group).core.quorum_sizes};
   return {};
 }
 
@@ -349,7 +355,30 @@ std::string Node::name_of(NodeId member) const {
   return first == nullptr || first->name.empty() ? hex(member.value()) : first->name;
 }
 
+std::string Node::name_of(GroupId group) const {
+  const auto known = groups_.find(group);
+  if (known == groups_.end() || known->second.owner == nullptr) {
+    return group::is_range(group) ? "range " + std::to_string(group.value() & UINT32_MAX)
+                                  : "group " + std::to_string(group.value());
+  }
+  const Service& owner = *known->second.owner;
+  return owner.name() + (groups_of(owner).size() > 1 ? " (group " + std::to_string(group.value()) + ")" : "");
+}
+
+quorum::PhaseSizes Node::quorum_sizes_of(GroupId group) const {
+  const auto known = groups_.find(group);
+  return known == groups_.end() ? quorum::PhaseSizes() : known->second.quorum_sizes;
+}
+
 // ---- stop -----------------------------------------------------------------------------------------------
+
+void Node::check_stop(NodeId member, StopCheck::Done done) {
+  if (stop_check_ == nullptr) {
+    done("this check needs a protocol with a log");
+  } else {
+    stop_check_->ask(member, std::move(done));
+  }
+}
 
 void Node::begin_to_stop() {
   is_stopping_ = true;

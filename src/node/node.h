@@ -159,6 +159,11 @@ class Node final : private group::HostEvents {
   [[nodiscard]] const GroupObserver& observer_of(GroupId group) const { return *groups_.at(group).observer; }
   /// The name that the member has published. If there is none: its name in the identity, or else its id.
   [[nodiscard]] std::string name_of(NodeId member) const;
+  /// For operators: the group's service, with the group's number if the service has several; or "range 7".
+  [[nodiscard]] std::string name_of(GroupId group) const;
+  [[nodiscard]] quorum::PhaseSizes quorum_sizes_of(GroupId group) const;
+  /// After start(): may `member` stop now? See StopCheck::ask().
+  void check_stop(NodeId member, StopCheck::Done done);
 
   /// True once the roster and every service have reported that they are ready, until the node stops.
   [[nodiscard]] bool is_ready() const { return waits_for_ == 0 && !is_stopping_; }
@@ -172,6 +177,7 @@ class Node final : private group::HostEvents {
   struct Group {
     const Service* owner = nullptr;
     std::unique_ptr<GroupObserver> observer{};  ///< null: it has no log
+    quorum::PhaseSizes quorum_sizes{};
     Callback<> removed{};
     bool is_being_removed = false;
   };
@@ -216,7 +222,8 @@ class Node final : private group::HostEvents {
   std::unique_ptr<MemberLookup> lookup_;  ///< null if the members are fixed
   std::unique_ptr<Publisher> publisher_;
   std::unique_ptr<HealthMonitor> health_;
-  std::size_t waits_for_ = 1;  ///< number of parts (roster, services) that are not ready yet
+  std::unique_ptr<StopCheck> stop_check_;  ///< null if no group has a log
+  std::size_t waits_for_ = 1;              ///< number of parts (roster, services) that are not ready yet
   bool is_stopping_ = false;
   bool is_removed_ = false;
 };

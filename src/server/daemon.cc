@@ -14,6 +14,7 @@
 #include "server/members/join.h"
 #include "server/members/listed_start.h"
 #include "server/members/members_port.h"
+#include "server/members/stop_calls.h"
 #include "server/metrics/node_metrics.h"
 
 namespace quorate::server {
@@ -178,6 +179,7 @@ Status Daemon::open_services() {
     calls[std::string(kLoadCall)] = {
         .needs_root = false,
         .serve = [this](const Buffer&, const service::OperatorCall::Done& done) { done(load_report()); }};
+    calls[std::string(kCanStopCall)] = can_stop_call(*node_);
     for (ServiceFront* front : fronts_) {
       front->add_operator_calls(calls);
     }

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "net/client/rpc_client.h"
+#include "service/operator_call.h"
 
 namespace quorate {
 namespace {
@@ -132,6 +133,14 @@ Result<MembershipView> ClusterClient::look() {
     endpoints_.push_back(answer.endpoint);
   }
   return result;
+}
+
+Result<std::string> ClusterClient::inspect(const std::string& request) {
+  Result<std::string> answer = fail(ErrorCode::invalid, "--endpoints is empty");
+  for (auto endpoint = endpoints_.begin(); !answer && endpoint != endpoints_.end(); ++endpoint) {
+    answer = client::call_node(*endpoint, service::kInspectMethod, request, timeout_ms_, security_);
+  }
+  return answer;
 }
 
 Result<std::string> ClusterClient::change(std::string_view path, const google::protobuf::Message& request) {

@@ -33,6 +33,8 @@ class ClusterClient {
   /// Sends a change to one node: the leader, if look() has found it. Tries the next node only if the first is
   /// unreachable, because a request that was sent may have been carried out.
   [[nodiscard]] Result<std::string> change(std::string_view path, const google::protobuf::Message& request);
+  /// Sends an encoded operator call that changes nothing to the first node that answers.
+  [[nodiscard]] Result<std::string> inspect(const std::string& request);
 
  private:
   std::vector<std::string> endpoints_;

@@ -20,6 +20,7 @@
 #include "server/command_line/command_line.h"
 #include "server/command_line/output.h"
 #include "server/config/options.h"
+#include "server/members/stop_calls.h"
 
 namespace quorate {
 namespace {
@@ -44,7 +45,8 @@ struct MemberOptions {
   std::string name;
   std::string peer_urls;
   bool dry_run = false;
-  int timeout = 60;  ///< seconds
+  int timeout = 60;   ///< seconds
+  int stop_wait = 0;  ///< seconds
 
   [[nodiscard]] bool is_json() const { return format == "json"; }
 };
@@ -129,6 +131,36 @@ int add(ClusterClient& cluster, const MemberOptions& options) {
       options.name.c_str(), hex(id).c_str(), has_etcd ? "quorate" : "PROGRAM", options.name.c_str(), all.c_str(),
       options.peer_urls.c_str(), options.peer_urls.c_str(), options.name.c_str());
   return 0;
+}
+
+/// Exits with 0 only if the member may stop.
+int can_stop(ClusterClient& cluster, const MemberOptions& options) {
+  const Clock::time_point end = Clock::now() + std::chrono::seconds(options.stop_wait);
+  for (;; std::this_thread::sleep_for(kLookPause)) {
+    const Result<MembershipView> view = cluster.look();
+    const Result<const MemberLine*> member = view ? view->find(options.member) : std::unexpected(view.error());
+    if (view && !member) {
+      return complain(kMemberCommand, member.error().text);
+    }
+    const Result<std::string> sent =
+        member ? cluster.inspect(service::encode_operator_request(server::kCanStopCall, hex((*member)->id)))
+               : std::unexpected(member.error());
+    const Result<std::string> objection = sent ? service::decode_operator_answer(*sent) : sent;
+    if (objection != "" && Clock::now() < end) {
+      continue;
+    }
+    if (!objection) {
+      return complain(kMemberCommand, objection.error().text);
+    }
+    const std::string name = view->label((*member)->id);
+    const std::string text = objection->empty() ? name + " may stop now" : name + " must not stop now: " + *objection;
+    std::puts(
+        (options.is_json()
+             ? json::Object().text("member", name).flag("can_stop", objection->empty()).text("why", *objection).done()
+             : text)
+            .c_str());
+    return objection->empty() ? 0 : 1;
+  }
 }
 
 /// Sends one of etcd's changes of a single member. `done`: the word for the result, such as "removed".
@@ -325,6 +357,11 @@ int member_command(std::span<const std::string> arguments) {
   CLI::App* remove_app = take_member(app.add_subcommand("remove", "remove a member for good"));
   CLI::App* update_app = take_member(app.add_subcommand("update", "tell the others a member's new peer URL"));
   update_app->add_option("PEER-URL", options.peer_urls, "several are separated by commas")->required();
+  CLI::App* can_stop_app = take_member(
+      app.add_subcommand("can-stop", "exit with 0 if all services keep a quorum and their data without this member"));
+  can_stop_app->add_option("--wait", options.stop_wait, "seconds to wait until it may stop")
+      ->capture_default_str()
+      ->check(CLI::Range(0, 86'400));
   CLI::App* set_app = app.add_subcommand("set", "let exactly these members vote, through the joint state");
   set_app->add_option("VOTERS", options.voters, "names or ids, separated by commas; other voters are removed")
       ->required();
@@ -343,12 +380,13 @@ int member_command(std::span<const std::string> arguments) {
     }
   }
   ClusterClient cluster(options.endpoints, options.security);
-  return *list_app      ? list(cluster, options)
-         : *add_app     ? add(cluster, options)
-         : *remove_app  ? change_one(cluster, options, kRemove, "removed")
-         : *promote_app ? change_one(cluster, options, kPromote, "votes now:")
-         : *update_app  ? change_one(cluster, options, kUpdate, "updated")
-                        : set(cluster, options);
+  return *list_app       ? list(cluster, options)
+         : *can_stop_app ? can_stop(cluster, options)
+         : *add_app      ? add(cluster, options)
+         : *remove_app   ? change_one(cluster, options, kRemove, "removed")
+         : *promote_app  ? change_one(cluster, options, kPromote, "votes now:")
+         : *update_app   ? change_one(cluster, options, kUpdate, "updated")
+                         : set(cluster, options);
 }
 
 }  // namespace quorate

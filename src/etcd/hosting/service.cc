@@ -22,6 +22,7 @@
 #include "node/health/rules.h"
 #include "node/history/sent_messages.h"
 #include "server/listen/client_port.h"
+#include "server/members/stop_calls.h"
 #include "server/metrics/debug_vars.h"
 #include "server/metrics/node_metrics.h"
 #include "server/serve.h"
@@ -257,6 +258,7 @@ Status EtcdService::listen() {
                      std::string(etcd::kStorageVersion)});
   front_end_->pages->serve_vars(debug_vars);
   front_end_->pages->check_services([this] { return check_other_services(); });
+  front_end_->pages->serve_stop_check([this](auto responder) { serve_can_stop_page(node_, std::move(responder)); });
   if (options_.profile_pages) {
     front_end_->pages->serve_profiles();
   }

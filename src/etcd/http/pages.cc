@@ -68,7 +68,8 @@ void Pages::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpRespon
     return;
   }
   const bool is_page = path == "/health" || path == "/version" || path == "/metrics" || path == "/livez" ||
-                       path == "/readyz" || path.starts_with("/livez/") || path.starts_with("/readyz/");
+                       path == "/readyz" || path.starts_with("/livez/") || path.starts_with("/readyz/") ||
+                       (stop_check_ && path == "/can-stop");
   if (!is_page) {
     responder->respond({.status = 404, .body = "404 page not found\n"});
     return;
@@ -86,6 +87,8 @@ void Pages::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpRespon
     ++counts_.metrics_reads;
     responder->respond(
         rpc::packed_for(request, {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = metrics_()}));
+  } else if (path == "/can-stop") {
+    stop_check_(std::move(responder));
   } else if (path == "/health") {
     begin_health(target, std::move(responder));
   } else if (path.starts_with("/livez")) {

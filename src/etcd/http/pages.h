@@ -57,6 +57,9 @@ class Pages : public rpc::HttpHandler {
   /// Adds these checks to /readyz. /livez and /health do not get them, because a restart cannot restore a lost
   /// majority.
   void check_services(std::function<std::vector<ServiceCheck>()> checks) { services_ = std::move(checks); }
+  using StopCheck = std::function<void(std::shared_ptr<rpc::HttpResponder>)>;
+  /// Turns on /can-stop.
+  void serve_stop_check(StopCheck check) { stop_check_ = std::move(check); }
   /// Turns on /debug/pprof, which says what to use in place of Go's profiles.
   void serve_profiles() { serves_profiles_ = true; }
   /// `metrics` returns the text of /metrics.
@@ -106,6 +109,7 @@ class Pages : public rpc::HttpHandler {
   Versions versions_;
   std::function<std::string()> vars_;
   std::function<std::vector<ServiceCheck>()> services_;
+  StopCheck stop_check_;
   bool serves_profiles_ = false;
   std::vector<std::unique_ptr<Inquiry>> inquiries_;  ///< by slot; null: free
   HealthCounts counts_;

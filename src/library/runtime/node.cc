@@ -91,6 +91,7 @@ Result<std::shared_ptr<detail::AnyGroup>> Node::open_group(GroupNumber number, d
 
 Pending<void> Node::add_member(Member member) const { return runtime_->add_member(std::move(member)); }
 Pending<void> Node::remove_member(std::string name) const { return runtime_->remove_member(std::move(name)); }
+Pending<void> Node::can_stop(std::string name) const { return runtime_->can_stop(std::move(name)); }
 NodeStatus Node::status() const { return runtime_->status(); }
 std::string Node::metrics() const { return runtime_->metrics(); }
 

@@ -258,6 +258,8 @@ TEST_F(NodeThreads, AllFoundersAreReplacedThoughOnlyOneHasOpenedTheGroup) {
   for (const auto& [leaving, coming] : {std::pair("a", "d"), std::pair("b", "e"), std::pair("c", "f")}) {
     const Node& asked = nodes_.at(leaving == std::string("a") ? "b" : "d");
     const Member added = member(coming);
+    patiently([&] { return asked.can_stop(leaving); });
+    EXPECT_EQ(code_of(asked.can_stop("nobody").get()), ErrorCode::not_done);
     Pending<void> twice = nodes_.at(leaving).add_member(added);
     patiently([&] { return asked.add_member(added); });
     EXPECT_NE(code_of(twice.get()), ErrorCode::refused);

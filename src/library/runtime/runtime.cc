@@ -125,6 +125,12 @@ v1::Pending<void> Runtime::remove_member(std::string name) {
   });
 }
 
+v1::Pending<void> Runtime::can_stop(std::string name) {
+  return begin_on_member(*inbox_, events_, [name = std::move(name)](Member& own, Done<void> done) {
+    own.changes().check_stop(name, std::move(done));
+  });
+}
+
 v1::NodeStatus Runtime::status() {
   std::optional<v1::NodeStatus> status = inbox_->ask([](const Member& member) { return member.status(); });
   return status ? std::move(*status) : inbox_->last_status();

@@ -46,6 +46,7 @@ class Runtime : private MemberOwner, private TraceSink {
                                                                              v1::detail::MachineType type);
   [[nodiscard]] v1::Pending<void> add_member(v1::Member member);
   [[nodiscard]] v1::Pending<void> remove_member(std::string name);
+  [[nodiscard]] v1::Pending<void> can_stop(std::string name);
   [[nodiscard]] v1::NodeStatus status();
   [[nodiscard]] std::string metrics();
 

@@ -42,6 +42,23 @@ void MemberChanges::add(v1::Member member, Done<void> done, NodeId id) {
 
 void MemberChanges::remove(std::string name, Done<void> done) { begin({{std::move(name), ""}, std::move(done)}); }
 
+void MemberChanges::check_stop(const std::string& name, Done<void> done) {
+  const std::map<NodeId, v1::Member> members = committed_members();
+  const auto found = std::ranges::find_if(members, [&name](const auto& one) { return one.second.name == name; });
+  if (node_.is_stopping()) {
+    done(v1::Error{v1::ErrorCode::stopped, "the node has stopped"});
+  } else if (found == members.end()) {
+    done(v1::Error{v1::ErrorCode::not_done, "this member knows no member '" + name + "'"});
+  } else {
+    stop_checks_.emplace(++last_id_, std::move(done));
+    node_.check_stop(found->first, [this, id = last_id_](const std::string& objection) {
+      if (auto check = stop_checks_.extract(id)) {
+        check.mapped()(objection.empty() ? v1::Result<void>() : v1::Error{v1::ErrorCode::not_done, objection});
+      }
+    });
+  }
+}
+
 void MemberChanges::begin(Change change) {
   if (node_.is_stopping()) {
     change.done(v1::Error{v1::ErrorCode::stopped, "the node has stopped"});
@@ -189,6 +206,9 @@ void MemberChanges::end(std::uint64_t id, v1::Result<void> result) {
 }
 
 void MemberChanges::shut_down(bool is_removed) {
+  for (auto& [id, done] : std::exchange(stop_checks_, {})) {
+    done(v1::Error{v1::ErrorCode::stopped, "the node has stopped"});
+  }
   while (!changes_.empty()) {
     const auto& [id, change] = *changes_.begin();
     const bool is_unknown = change.is_with_leader || change.may_have_happened;

@@ -32,7 +32,9 @@ class MemberChanges {
   /// `id`: none lets the cluster choose one.
   void add(v1::Member member, Done<void> done, NodeId id = {});
   void remove(std::string name, Done<void> done);
-  /// Ends all changes. If this member was removed, its own removal succeeds.
+  /// See v1::Node::can_stop().
+  void check_stop(const std::string& name, Done<void> done);
+  /// Ends all changes and checks. If this member was removed, its own removal succeeds.
   void shut_down(bool is_removed);
 
  private:
@@ -63,6 +65,7 @@ class MemberChanges {
   node::Node& node_;
   const Duration timeout_;
   std::map<std::uint64_t, Change> changes_;
+  std::map<std::uint64_t, Done<void>> stop_checks_;
   std::uint64_t last_id_ = 0;
 };
 

@@ -47,7 +47,7 @@ void Operator::add_member() {
 
 void Operator::remove_member(Server& leaving) {
   leaving.is_leaving = true;
-  if (can_lose_one() && random_.chance(1, 2)) {
+  if (random_.chance(1, 2) && can_stop(leaving)) {
     switch_off(leaving);
     cluster_.trace({"sim.member_lost"});
   }
@@ -58,16 +58,14 @@ void Operator::remove_member(Server& leaving) {
   cluster_.trace({"sim.member_removed"});
 }
 
-bool Operator::can_lose_one() const {
-  const std::size_t count = cluster_.servers().size();
-  const auto knows_all_voters = [count](const Server& server) {
-    return server.member() != nullptr && std::ranges::all_of(server.node().host().groups(), [&](GroupId group) {
-             const consensus::CoreStatus status = server.node().host().status(group);
-             return !status.is_changing_members && status.membership.voters.size() == count &&
-                    status.membership.all_nodes() == server.node().roster().members().status().membership.voters;
-           });
-  };
-  return count >= 3 && cluster_.servers(knows_all_voters).size() == count;
+bool Operator::can_stop(const Server& leaving) {
+  const auto is_allowed = std::make_shared<std::optional<bool>>();
+  if (Server* const asked = cluster_.any_server(random_); asked != nullptr && asked->member() != nullptr) {
+    asked->member()->changes().check_stop(
+        leaving.name(), [is_allowed](v1::Result<void> done) { *is_allowed = static_cast<bool>(done); });
+    cluster_.run_until(4 * cluster_.election_timeout(), [&] { return is_allowed->has_value(); });
+  }
+  return is_allowed->value_or(false);
 }
 
 void Operator::switch_off(Server& server) {

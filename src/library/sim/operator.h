@@ -2,7 +2,7 @@
 // Changes the members and upgrades the machines, with the calls that a user has, while faults happen.
 //
 // It trusts their results: a member whose removal has succeeded is switched off for good, often at once. Sometimes a
-// member is lost first, and removed then.
+// member is switched off as soon as `can_stop` allows it, and removed then.
 // Its functions let virtual time pass until they are done. Owned by the run.
 
 #include <functional>
@@ -24,8 +24,8 @@ class Operator {
  private:
   void add_member();
   void remove_member(Server& leaving);
-  /// True if all members run, and each knows that all of them vote in every group.
-  [[nodiscard]] bool can_lose_one() const;
+  /// Asks a random member once.
+  [[nodiscard]] bool can_stop(const Server& leaving);
   void switch_off(Server& server);
   /// Calls `ask` at random members until it succeeds.
   void insist(const std::string& what, const std::function<void(Member&, Done<void>)>& ask);

@@ -13,6 +13,7 @@
 #include "node/health/rules.h"
 #include "node/member_group.h"
 #include "server/listen/client_port.h"
+#include "server/members/stop_calls.h"
 #include "server/metrics/node_metrics.h"
 #include "server/serve.h"
 
@@ -154,6 +155,8 @@ class MembersPort final : public ServiceFront, private rpc::Handler, private rpc
     if (path == "/metrics") {
       responder->respond(rpc::packed_for(
           request, {.content_type = "text/plain; version=0.0.4; charset=utf-8", .body = context_.metrics()}));
+    } else if (path == "/can-stop") {
+      serve_can_stop_page(context_.node, std::move(responder));
     } else if (path == "/health" || path == "/readyz") {
       const std::string why = why_not_ready();
       responder->respond(

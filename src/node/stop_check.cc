@@ -1,0 +1,277 @@
+#include "node/stop_check.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/injected_bug.h"
+#include "base/text.h"
+#include "codec/field_writer.h"
+#include "codec/proto_fields.h"
+#include "node/node.h"
+#include "service/members/plan.h"
+
+namespace quorate::node {
+namespace {
+
+constexpr char kStopCheckKind = static_cast<char>(0xC0);
+constexpr std::size_t kMaxWaitingChecks = 64;
+constexpr std::size_t kGroupsJudgedPerSlice = 1024;
+constexpr int kJudgementsPerElectionTimeout = 50;
+
+}  // namespace
+
+StopCheck::StopCheck(Node& node, GroupId carrier) : node_(node), carrier_(carrier) {}
+
+StopCheck::~StopCheck() { node_.surroundings().loop.cancel(timer_); }
+
+// ---- the node that asks -------------------------------------------------------------------------------------
+
+void StopCheck::ask(NodeId member, Done done) {
+  if (waiting_.size() >= kMaxWaitingChecks) {
+    done(std::to_string(kMaxWaitingChecks) + " checks are waiting already; try again");
+  } else {
+    waiting_.emplace_back(member, std::move(done));
+    look_after(Duration());
+  }
+}
+
+/// A caller that comes later waits for the next check, so that no answer is older than its question.
+void StopCheck::begin_check() {
+  Check& check = check_.emplace();
+  check.findings.member = waiting_.front().first;
+  for (auto& [member, done] : std::exchange(waiting_, {})) {
+    if (member == check.findings.member) {
+      check.done.push_back(std::move(done));
+    } else {
+      waiting_.emplace_back(member, std::move(done));
+    }
+  }
+  std::set<NodeId> members{node_.identity().self};
+  for (const peer::LinkStatus& link : node_.host().links()) {
+    if (link.up) {
+      members.insert(link.node);
+    }
+  }
+  begin_round(check, members, node_.surroundings().election_timeout);
+}
+
+void StopCheck::begin_round(Check& check, const std::set<NodeId>& members, Duration time) {
+  check.findings.process = node_.options().host.mesh.instance.start;
+  check.findings.round = ++rounds_;
+  check.awaited = members;
+  check.deadline = node_.surroundings().clock.now() + time;
+  const Message question = check.findings;
+  for (const NodeId member : members) {
+    send(member, question);
+  }
+}
+
+void StopCheck::on_answer(NodeId from, Message answer) {
+  if (!check_ || answer.process != check_->findings.process || answer.round != check_->findings.round ||
+      check_->awaited.erase(from) == 0) {
+    return;
+  }
+  Message& findings = check_->findings;
+  if (check_->is_roll_call && answer.objection.empty()) {
+    findings.alive.insert(from);
+  } else if (!check_->is_roll_call && findings.objection.empty()) {
+    findings.objection = std::move(answer.objection);
+  }
+  findings.led.merge(answer.led);
+  findings.held.merge(answer.held);
+  look_after(Duration());
+}
+
+void StopCheck::end_round() {
+  if (check_->is_roll_call && !check_->findings.alive.empty()) {
+    check_->is_roll_call = false;
+    begin_round(*check_, check_->findings.alive, 2 * node_.surroundings().election_timeout);
+    return;
+  }
+  const Check ended = *std::exchange(check_, std::nullopt);
+  const std::string objection = conclude(ended);
+  for (const Done& done : ended.done) {
+    done(objection);
+  }
+}
+
+std::string StopCheck::conclude(const Check& check) const {
+  const Message& findings = check.findings;
+  if (!findings.objection.empty()) {
+    return findings.objection;
+  }
+  if (!findings.alive.contains(node_.identity().self)) {
+    return "the asked member is stopping; ask another one";
+  }
+  if (!check.awaited.empty()) {
+    return node_.name_of(*check.awaited.begin()) + " has not answered";
+  }
+  for (const GroupId group : findings.held) {
+    if (!findings.led.contains(group)) {
+      return node_.name_of(group) + " has no leader that answers";
+    }
+  }
+  // No member that answers may know a group whose voters are all down. The services know these too.
+  return findings.alive.contains(findings.member) ? "" : node_.roster().needs(findings.member).value_or("");
+}
+
+// ---- the nodes that answer ----------------------------------------------------------------------------------
+
+void StopCheck::on_question(NodeId from, Message question) {
+  question.is_answer = true;
+  question.objection = node_.is_stopping() ? node_.name_of(node_.identity().self) + " is stopping" : "";
+  if (question.alive.empty() || node_.is_stopping()) {
+    send(from, question);
+    return;
+  }
+  const Surroundings& around = node_.surroundings();
+  judgements_[from] = {.answer = std::move(question),
+                       .unseen = node_.host().groups(),
+                       .deadline = around.clock.now() + around.election_timeout};
+  look_after(Duration());
+}
+
+bool StopCheck::judge(Judgement& judgement) const {
+  group::Host& host = node_.host();
+  Message& answer = judgement.answer;
+  for (std::size_t seen = 0; !judgement.unseen.empty(); ++seen, judgement.unseen.pop_back()) {
+    if (seen == kGroupsJudgedPerSlice) {
+      return false;
+    }
+    const GroupId group = judgement.unseen.back();
+    if (!host.has_group(group)) {
+      continue;
+    }
+    const consensus::CoreStatus status = host.status(group);
+    if (status.role == consensus::Role::leader) {
+      answer.led.insert(group);
+      if (missing_voters(group, status.last, answer)) {
+        judgement.unmet[group] = status.last;
+      }
+    } else if (status.membership.voters.empty() || status.membership.is_voter(answer.member)) {
+      answer.held.insert(group);
+    }
+  }
+  for (std::size_t seen = 0; seen < kGroupsJudgedPerSlice && !judgement.unmet.empty(); ++seen) {
+    const auto [group, index] = *judgement.unmet.begin();
+    if (!host.has_group(group) || host.status(group).role != consensus::Role::leader) {
+      answer.objection = node_.name_of(group) + " is changing its leader; try again";
+      return true;
+    }
+    if (const std::optional<std::vector<NodeId>> missing = missing_voters(group, index, answer)) {
+      const auto is_alive = [&answer](NodeId voter) { return answer.alive.contains(voter); };
+      const bool is_changing = host.status(group).is_changing_members;
+      if ((is_changing || std::ranges::any_of(*missing, is_alive)) &&
+          node_.surroundings().clock.now() < judgement.deadline) {
+        return false;
+      }
+      const auto explain = [&](NodeId voter) {
+        return node_.name_of(voter) + (is_alive(voter) ? " lacks data" : " does not answer");
+      };
+      answer.objection = is_changing
+                             ? node_.name_of(group) + " is changing its members; try again"
+                             : node_.name_of(group) + " would have no quorum without " + node_.name_of(answer.member) +
+                                   (missing->empty() ? "" : ": " + join(*missing, ", ", explain));
+      return true;
+    }
+    judgement.unmet.erase(group);
+  }
+  return judgement.unmet.empty();
+}
+
+/// A change of the members that is not committed may be undone. Then the former voters would count.
+std::optional<std::vector<NodeId>> StopCheck::missing_voters(GroupId group, LogIndex index,
+                                                             const Message& question) const {
+  const service::FollowingGroup judged{node_.host().status(group), node_.quorum_sizes_of(group)};
+  const std::vector<consensus::MemberProgress> progress = node_.host().replica(group).progress();
+  const auto counts = [&](NodeId voter) {
+    const auto known = std::ranges::find(progress, voter, &consensus::MemberProgress::node);
+    const bool has_log = voter == node_.identity().self || QUORATE_INJECTED_BUG(stop_check_counts_roles) ||
+                         (known != progress.end() && known->match >= index && !known->is_in_repair);
+    return voter != question.member && question.alive.contains(voter) && has_log;
+  };
+  const consensus::Membership& members = judged.status.membership;
+  if (!judged.status.is_changing_members &&
+      (!members.is_voter(question.member) || service::has_quorum(judged, counts))) {
+    return std::nullopt;
+  }
+  std::vector<NodeId> missing = members.all_nodes();
+  std::erase_if(missing,
+                [&](NodeId node) { return node == question.member || !members.is_voter(node) || counts(node); });
+  return missing;
+}
+
+// ---- messages and time --------------------------------------------------------------------------------------
+
+bool StopCheck::is_message(ByteView bytes) { return bytes.starts_with(kStopCheckKind); }
+
+void StopCheck::send(NodeId to, const Message& message) {
+  codec::FieldWriter out;
+  out.number_if_set(1, message.is_answer).number(2, message.process).number(3, message.round);
+  out.number(4, message.member.value()).bytes_if_set(5, message.objection);
+  const auto add = [&out](std::uint32_t field, const auto& ids) {
+    for (const auto id : ids) {
+      out.number(field, id.value());
+    }
+  };
+  add(6, message.alive);
+  add(7, message.led);
+  add(8, message.held);
+  std::string bytes = kStopCheckKind + out.take();
+  if (to == node_.identity().self) {
+    on_message(to, bytes);
+  } else {
+    node_.host().replica(carrier_).send_service_message(to, Buffer::adopt(std::move(bytes)));
+  }
+}
+
+void StopCheck::on_message(NodeId from, ByteView bytes) {
+  bytes.remove_prefix(1);
+  Message message;
+  std::uint64_t member = 0;
+  if (!codec::read_fields<1, 2, 3, 4, 5>(bytes, message.is_answer, message.process, message.round, member,
+                                         message.objection)) {
+    return;
+  }
+  message.member = NodeId(member);
+  for (codec::FieldReader field(bytes); field.next();) {
+    if (field.is_varint(6)) {
+      message.alive.emplace(field.value());
+    } else if (field.is_varint(7) || field.is_varint(8)) {
+      (field.number() == 7 ? message.led : message.held).emplace(field.value());
+    }
+  }
+  message.is_answer ? on_answer(from, std::move(message)) : on_question(from, std::move(message));
+}
+
+void StopCheck::look(std::uint64_t) {
+  timer_ = 0;
+  const Surroundings& around = node_.surroundings();
+  bool has_unseen = false;
+  for (auto next = judgements_.begin(); next != judgements_.end();) {
+    if (judge(next->second)) {
+      const auto ended = judgements_.extract(next++);
+      send(ended.key(), ended.mapped().answer);
+    } else {
+      has_unseen = has_unseen || !next->second.unseen.empty();
+      ++next;
+    }
+  }
+  if (check_ && (check_->awaited.empty() || around.clock.now() >= check_->deadline)) {
+    end_round();
+  }
+  if (!check_ && !waiting_.empty()) {
+    begin_check();
+  }
+  if (timer_ == 0 && (check_ || !judgements_.empty())) {
+    look_after(has_unseen ? Duration() : around.election_timeout / kJudgementsPerElectionTimeout);
+  }
+}
+
+void StopCheck::look_after(Duration pause) {
+  const Surroundings& around = node_.surroundings();
+  around.loop.cancel(timer_);
+  timer_ = around.loop.arm(around.clock.now() + pause, Callback<>::to<&StopCheck::look>(this));
+}
+
+}  // namespace quorate::node

@@ -1,0 +1,99 @@
+#pragma once
+// Answers whether a member may stop now, or lose its disk, for all groups of all services. Each check asks anew:
+//
+//   1. A roll call finds the members that answer now and are not stopping.
+//   2. Each of them judges the groups that it leads. The voters that have answered, without the member, must be a
+//      quorum, and must have the whole log that the leader had when it was asked.
+//   3. Each of them lists the groups in which the member may vote. Each of these must have a leader.
+//
+// Invariant: whatever is unknown counts against the stop. Messages: docs/internals/formats/health.md.
+// Owned by the node, on its loop.
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/bytes.h"
+#include "base/ids.h"
+#include "base/time.h"
+#include "env/loop.h"
+
+namespace quorate::node {
+
+class Node;
+
+class StopCheck {
+ public:
+  /// `objection` is empty if the member may stop.
+  using Done = std::function<void(const std::string& objection)>;
+
+  /// The messages use the service channel of `carrier`, a group with a log that all members run.
+  StopCheck(Node& node, GroupId carrier);
+  ~StopCheck();
+  StopCheck(const StopCheck&) = delete;
+  StopCheck& operator=(const StopCheck&) = delete;
+
+  /// Calls `done` once, unless the node is destroyed first. A check takes three election timeouts at most, and checks
+  /// of different members wait for each other. The answer reserves nothing: stop one member at a time.
+  void ask(NodeId member, Done done);
+
+  [[nodiscard]] static bool is_message(ByteView bytes);
+  void on_message(NodeId from, ByteView bytes);
+
+ private:
+  struct Message {
+    bool is_answer = false;
+    std::uint64_t process = 0;  ///< of the node that asks
+    std::uint64_t round = 0;
+    NodeId member{};
+    std::set<NodeId> alive{};  ///< empty in the roll call
+    std::string objection{};
+    std::set<GroupId> led{};
+    std::set<GroupId> held{};  ///< the member may be a voter of these
+  };
+  /// The check that this node is making.
+  struct Check {
+    Message findings{};
+    std::set<NodeId> awaited{};
+    bool is_roll_call = true;
+    Instant deadline{};
+    std::vector<Done> done{};
+  };
+  /// This node's part of a check.
+  struct Judgement {
+    Message answer{};
+    std::vector<GroupId> unseen{};
+    std::map<GroupId, LogIndex> unmet{};  ///< led groups, and the index that the other voters still lack
+    Instant deadline{};
+  };
+
+  void begin_check();
+  void begin_round(Check& check, const std::set<NodeId>& members, Duration time);
+  void end_round();
+  [[nodiscard]] std::string conclude(const Check& check) const;
+  void on_question(NodeId from, Message question);
+  void on_answer(NodeId from, Message answer);
+  /// True if the answer is complete.
+  [[nodiscard]] bool judge(Judgement& judgement) const;
+  /// The other voters that do not count; nothing if the group can do without the member.
+  [[nodiscard]] std::optional<std::vector<NodeId>> missing_voters(GroupId group, LogIndex index,
+                                                                  const Message& question) const;
+  void send(NodeId to, const Message& message);
+  void look(std::uint64_t);
+  void look_after(Duration pause);
+
+  Node& node_;
+  const GroupId carrier_;
+  std::deque<std::pair<NodeId, Done>> waiting_;
+  std::optional<Check> check_;
+  std::map<NodeId, Judgement> judgements_;  ///< by the node that asks
+  std::uint64_t rounds_ = 0;
+  env::TimerId timer_ = 0;
+};
+
+}  // namespace quorate::node
