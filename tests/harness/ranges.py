@@ -5,6 +5,7 @@ import collections
 import functools
 import json
 import pathlib
+import shutil
 import subprocess
 
 from processes import ROOT, Cluster, Node, free_ports, wait_for
@@ -96,6 +97,19 @@ class RangeCluster(Cluster):
         self.nodes.append(node)
         self.known.append(node)
         return node
+
+    def member(self, *words):
+        """Runs `quorate member WORD...`, and returns the ended process."""
+        endpoints = ",".join(node.endpoint for node in self.running)
+        return subprocess.run([self.binary, "member", *map(str, words), f"--endpoints={endpoints}"], capture_output=True, text=True)
+
+    def replace(self, old):
+        """Wipes the node's disk, removes the member, and starts a new node. Returns it without waiting for it."""
+        old.kill()
+        shutil.rmtree(old.data_dir)
+        self.nodes.remove(old)
+        wait_for(lambda: (ended := self.member("remove", old.peer_url)).returncode == 0 or "no member" in ended.stderr, 120, f"the removal of {old.name}")
+        return self.add_node().start()
 
     def run_range(self, *words, at=None):
         """Runs `quorate range WORD...` against the nodes `at`, and returns the ended process."""

@@ -51,6 +51,7 @@ std::string range_json(const RangeClient& client, const RangeReport& range) {
       .number("version", descriptor.version)
       .add("voters", names_json(client, descriptor.voters))
       .add("learners", names_json(client, descriptor.learners))
+      .add("pending", names_json(client, range.pending))
       .flag("is_joint", descriptor.is_joint)
       .flag("is_split_by_hand", descriptor.is_split_by_hand)
       .text("leader", client.name_of(range.leader))
@@ -87,7 +88,9 @@ std::string placement_text(const RangeClient& client, const RangeReport& range) 
     case ranges::Condition::no_majority:
       return "it can do nothing without a majority; `quorate doctor` says what to do";
     case ranges::Condition::no_leader: return "it waits for a leader";
-    case ranges::Condition::few_replicas: return "it waits for a node that can take a replica";
+    case ranges::Condition::few_replicas:
+      return range.pending.empty() ? "it waits for a node that can take a replica"
+                                   : "it waits for the data to reach " + client.names_of(range.pending);
     default: return "nothing is under way";
   }
 }

@@ -102,6 +102,9 @@ class StateMachine {
   [[nodiscard]] virtual Status restore(ByteView key, ByteView value) = 0;
   /// Called after the last record. Returns the applied index of the new state.
   [[nodiscard]] virtual Result<LogIndex> finish_restore() = 0;
+  /// False while the current state or its log has data that the finished state lacks, and that must not be deleted yet.
+  /// The runtime asks again at intervals.
+  [[nodiscard]] virtual bool may_adopt_restored() { return true; }
   /// The finished state replaces the current one, whose records are not read any more. Observers are told.
   virtual void adopt_restored() = 0;
   virtual void abandon_restore() = 0;

@@ -232,6 +232,16 @@ void SnapshotReceiver::on_durable(std::uint64_t generation, Status flushed) {
     node_.engine->flush_soon(Callback<Status>::to<&SnapshotReceiver::on_durable>(this, generation));
     return;
   }
+  incoming_->stage = Stage::settled;
+  adopt_if_allowed();
+}
+
+/// Meanwhile a leader may have sent the entries instead. Then the snapshot is dropped.
+void SnapshotReceiver::adopt_if_allowed() {
+  if (machine_.applied() < incoming_->offer.id.index && !machine_.may_adopt_restored()) {
+    node_.traces.trace({"group.snapshot_waits_for_machine", group_.value()});
+    return;
+  }
   const consensus::SnapshotReceived snapshot{
       .id = incoming_->offer.id, .membership = incoming_->offer.membership, .generation = incoming_->generation};
   incoming_->stage = Stage::adopted;
@@ -275,6 +285,10 @@ void SnapshotReceiver::on_timer(std::uint64_t generation) {
     }
   }
   arm();
+  if (incoming_->stage == Stage::settled) {
+    incoming_->stage = Stage::settling;
+    on_durable(generation, Status());
+  }
 }
 
 void SnapshotReceiver::cancel() {

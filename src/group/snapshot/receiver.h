@@ -5,7 +5,8 @@
 //
 //  nothing  --an offer that the core accepts-->  arriving   (timeout, failure or another offer: back to nothing)
 //  arriving --last chunk, checksums right---->   settling   (the engine makes the records durable)
-//  settling --records durable---------------->   adopted    (the core has written the frame that adopts the snapshot)
+//  settling --records durable---------------->   settled    (the machine may still need its old state)
+//  settled  --the machine agrees------------->   adopted    (the core has written the frame that adopts the snapshot)
 //  adopted  --frame durable------------------>   nothing    (the old generation is dropped, and the sender is told)
 //
 // Invariants:
@@ -87,7 +88,7 @@ class SnapshotReceiver {
   [[nodiscard]] bool receives_from_other_than(NodeId node) const { return incoming_ && incoming_->from != node; }
 
  private:
-  enum class Stage : std::uint8_t { arriving, settling, adopted };
+  enum class Stage : std::uint8_t { arriving, settling, settled, adopted };
   struct Incoming {
     NodeId from;
     SnapshotOffer offer;
@@ -121,6 +122,7 @@ class SnapshotReceiver {
   void settle(const SnapshotChunk& last);
   void on_files_settled(std::uint64_t generation, Status settled);
   void on_durable(std::uint64_t generation, Status flushed);
+  void adopt_if_allowed();
   void on_timer(std::uint64_t generation);
   void arm();
   void refuse(std::string_view why);

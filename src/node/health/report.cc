@@ -77,6 +77,7 @@ void each_field(ServiceReport& service, const auto& visit) {
   visit(20, service.quorum_sizes.phase_2);
   visit(21, service.progress);
   visit(22, service.policy);
+  visit(23, service.not_ready);
 }
 
 void each_field(NodeReport& node, const auto& visit) {

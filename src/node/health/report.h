@@ -66,6 +66,8 @@ struct ServiceReport {
   std::uint64_t revision = 0;     ///< the revision of the service's data on this node; 0: the service has no revisions
   /// Advice for a majority that is lost for good. The word ENDPOINT stands for the survivor with the newest data.
   std::string way_back = "see \"When a service has lost its majority\" in docs/operating/operations.md";
+  std::string
+      not_ready{};  ///< why this node fails the service's check in /readyz, even with a leader; empty: it passes
 
   // The node fills in these fields. If the service has several groups, they describe one without a leader, or else the
   // first.

@@ -116,7 +116,8 @@ Result<RangeList> AdminCalls::list_ranges(const ListQuery& query) const {
                            .size_bytes = view.size_bytes,
                            .load = view.load,
                            .condition = condition_of(view, nodes, replicas()),
-                           .step = step == steps.end() ? std::nullopt : std::optional(*step->second)});
+                           .step = step == steps.end() ? std::nullopt : std::optional(*step->second),
+                           .pending = {view.pending.begin(), view.pending.end()}});
     key_bytes += at->first.size();
   }
   return list;

@@ -46,22 +46,24 @@ Condition condition_of(const RangeView& range, std::span<const NodeView> nodes, 
   std::size_t up = 0;
   std::size_t living = 0;
   bool has_leader = false;
+  bool lacks_copy = false;
   for (const NodeId voter : descriptor.voters) {
     const NodeView* node = find_node(nodes, voter);
     const NodeView::Health health = node == nullptr ? NodeView::Health::dead : node->health;
     up += health == NodeView::Health::up ? 1U : 0U;
     living += health != NodeView::Health::dead ? 1U : 0U;
+    lacks_copy = lacks_copy || node == nullptr || (health == NodeView::Health::up && range.is_pending(voter));
     has_leader = has_leader || (voter == range.leader && health == NodeView::Health::up);
   }
   // During a joint change, half of all voters can be a majority of both sets.
   if (2 * up <= descriptor.voters.size() && !(descriptor.is_joint && has_leader && up > 1)) {
     return Condition::no_majority;
   }
-  return !has_leader                                 ? Condition::no_leader
-         : living < std::min(replicas, nodes.size()) ? Condition::few_replicas
-         : !descriptor.is_steady()                   ? Condition::moving
-         : range.is_merging                          ? Condition::merging
-                                                     : Condition::ok;
+  return !has_leader                                               ? Condition::no_leader
+         : lacks_copy || living < std::min(replicas, nodes.size()) ? Condition::few_replicas
+         : !descriptor.is_steady()                                 ? Condition::moving
+         : range.is_merging                                        ? Condition::merging
+                                                                   : Condition::ok;
 }
 
 Census take_census(std::span<const NodeView> nodes, std::span<const RangeView> ranges,
@@ -113,8 +115,8 @@ Census take_census(std::span<const NodeView> nodes, std::span<const RangeView> r
 Census LastingTrouble::filter(Census census, Instant now) {
   std::map<RangeId, Instant> since;
   is_waiting_ = false;
-  for (auto* list : {&census.no_majority, &census.no_leader, &census.lost_child, &census.few_replicas,
-                     &census.not_apart, &census.too_large}) {
+  for (auto* list :
+       {&census.no_majority, &census.no_leader, &census.lost_child, &census.not_apart, &census.too_large}) {
     std::erase_if(*list, [&](RangeId range) {
       const auto known = since_.find(range);
       const Instant began = since[range] = known == since_.end() ? now : known->second;

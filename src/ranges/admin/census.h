@@ -67,6 +67,7 @@ struct Census {
                                  const PlacementOptions& options);
 
 /// Leaves out the ranges whose trouble is young. Each split and each election makes a range look unwell for a moment.
+/// Missing copies are never left out: an operator may be about to stop the next node.
 class LastingTrouble {
  public:
   explicit LastingTrouble(Duration grace_period) : grace_period_(grace_period) {}

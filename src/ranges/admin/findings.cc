@@ -73,8 +73,8 @@ void judge_layout(const Census& census, const PlacementOptions& options, bool ha
                   std::vector<Finding>& findings) {
   if (!census.few_replicas.empty()) {
     findings.push_back({.kind = "ranges_few_replicas",
-                        .headline = ranges_have(census.few_replicas) + " too few replicas",
-                        .means = "one more failure may stop these keys",
+                        .headline = ranges_have(census.few_replicas) + " too few replicas with data",
+                        .means = "one more failure may stop these keys; do not stop or replace a node now",
                         .advice = has_room ? "nothing while their number falls: they are being repaired"
                                            : "fewer than " + std::to_string(options.replicas) +
                                                  " nodes can take replicas: start the missing node, or add one with "

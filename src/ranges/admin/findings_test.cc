@@ -53,6 +53,14 @@ TEST_F(RangeFindings, TroubleGrowsWithEachLostNode) {
   EXPECT_TRUE(findings()[0].advice.contains("`quorate range recover --lost n1,n3`"));
 }
 
+TEST_F(RangeFindings, AVoterWithoutDataOrOutsideTheClusterIsReportedAtOnce) {
+  const std::vector pending{NodeId(3)};
+  add_range({1, 2, 3}, 1).pending = pending;
+  nodes.pop_back();
+  add_range({1, 2, 9}, 1);
+  EXPECT_EQ(LastingTrouble(seconds(3)).filter(census(), Instant()).few_replicas.size(), 2U);
+}
+
 TEST_F(RangeFindings, KeysWithoutARangeAreNamed) {
   add_range({1, 2, 3}, 1);
   add_range({1, 2, 3}, 1);

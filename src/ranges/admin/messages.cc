@@ -127,6 +127,9 @@ std::string encode_call(const RangeList& list) {
     codec::FieldWriter one;
     one.bytes(1, encode_descriptor(range.descriptor)).number(2, range.left.value()).number(3, range.leader.value());
     one.number(4, range.size_bytes).number(5, range.load).number(6, std::to_underlying(range.condition));
+    for (const NodeId voter : range.pending) {
+      one.number(8, voter.value());
+    }
     message.bytes(1, one.bytes_if_set(7, range.step ? step_fields(*range.step) : "").take());
   }
   return message.bytes(2, list.next).take();
@@ -149,6 +152,11 @@ std::optional<RangeList> decode_range_list(ByteView bytes) {
     range.leader = NodeId(leader);
     range.condition = static_cast<Condition>(condition);
     range.step = step_of_fields(step);
+    for (codec::FieldReader field(one); field.next();) {
+      if (field.is_varint(8)) {
+        range.pending.emplace_back(field.value());
+      }
+    }
     return is_whole && descriptor.has_value();
   });
   return is_read && codec::read_fields<2>(bytes, list.next) ? std::optional(std::move(list)) : std::nullopt;

@@ -56,6 +56,7 @@ struct RangeReport {
   std::uint64_t load = 0;
   Condition condition = Condition::ok;
   std::optional<Step> step{};
+  std::vector<NodeId> pending{};  ///< see RangeView
 };
 
 struct RangeList {

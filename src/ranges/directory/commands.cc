@@ -74,14 +74,14 @@ std::vector<Heir> read_further_heirs(ByteView bytes) {
 std::string encode_node(const NodeEntry& node) {
   codec::FieldWriter out;
   out.number(1, node.id.value()).bytes(2, node.name).bytes(3, node.address).bytes_if_set(4, node.zone);
-  return out.bytes_if_set(5, node.host).number_if_set(6, node.is_draining).take();
+  return out.bytes_if_set(5, node.host).number_if_set(6, node.is_draining).number_if_set(7, node.is_new).take();
 }
 
 std::optional<NodeEntry> decode_node(ByteView bytes) {
   NodeEntry node;
   std::uint64_t id = 0;
-  if (!codec::read_fields<1, 2, 3, 4, 5, 6>(bytes, id, node.name, node.address, node.zone, node.host,
-                                            node.is_draining) ||
+  if (!codec::read_fields<1, 2, 3, 4, 5, 6, 7>(bytes, id, node.name, node.address, node.zone, node.host,
+                                               node.is_draining, node.is_new) ||
       id == 0) {
     return std::nullopt;
   }
@@ -91,7 +91,7 @@ std::optional<NodeEntry> decode_node(ByteView bytes) {
 
 Buffer encode_directory_command(const DirectoryCommand& command) {
   codec::FieldWriter out;
-  std::visit(Match{[&](const Register& one) { out.bytes(1, encode_node(one.node)); },
+  std::visit(Match{[&](const Register& one) { out.bytes(1, encode_node(one.node)).number_if_set(2, one.has_joined); },
                    [&](const SetDraining& one) { out.number(1, one.node.value()).flag(2, one.is_draining); },
                    [&](const FoundFirst& one) {
                      for (const NodeId voter : one.voters) {
@@ -123,7 +123,7 @@ std::optional<DirectoryCommand> decode_directory_command(ByteView bytes) {
   switch (command.number()) {
     case kRegister:
       if (std::optional<NodeEntry> node = decode_node(nested)) {
-        return Register{std::move(*node)};
+        return Register{std::move(*node), second != 0};
       }
       return std::nullopt;
     case kSetDraining: return SetDraining{NodeId(first), second != 0};

@@ -14,6 +14,7 @@ namespace quorate::ranges {
 /// A node tells its name, address and labels at each start. NodeEntry::is_draining stays as it is.
 struct Register {
   NodeEntry node{};
+  bool has_joined = false;  ///< ends NodeEntry::is_new
 };
 struct SetDraining {
   NodeId node{};

@@ -28,6 +28,7 @@ struct NodeEntry {
   std::string zone{};
   std::string host{};
   bool is_draining = false;
+  bool is_new = false;  ///< it came when ranges existed, and has not said yet that it has joined
   friend bool operator==(const NodeEntry&, const NodeEntry&) = default;
 };
 

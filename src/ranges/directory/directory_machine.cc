@@ -83,6 +83,8 @@ RangeId DirectoryMachine::execute(DirectoryCommand& command) {
   std::visit(Match{[&](Register& one) {
                      const auto known = directory.nodes.find(one.node.id);
                      one.node.is_draining = known != directory.nodes.end() && known->second.is_draining;
+                     one.node.is_new = known == directory.nodes.end() ? !directory.ranges.empty()
+                                                                      : known->second.is_new && !one.has_joined;
                      set_node(std::move(one.node));
                    },
                    [&](SetDraining& one) {

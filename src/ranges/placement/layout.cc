@@ -90,6 +90,7 @@ void Layout::add_ranges(std::span<const RangeView> ranges) {
         voters_.push_back(voter);
         count_replica(*voter, range, 1);
         range.voters_up += voter->is_up() ? 1U : 0U;
+        range.copies_up += voter->is_up() && !view.is_pending(id) ? 1U : 0U;
         range.leader = id == view.leader && voter->is_up() ? voter : range.leader;
       }
     }

@@ -44,6 +44,7 @@ struct Range {
   Nodes voters{};          ///< without those that have left the cluster
   Node* leader = nullptr;  ///< null: unknown, or not up
   std::size_t voters_up = 0;
+  std::size_t copies_up = 0;  ///< those of `voters_up` that are not pending
   /// True if it has a leader and a majority that is up, no step, and no joint change. That change ends by itself.
   bool is_free = false;
 

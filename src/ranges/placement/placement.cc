@@ -39,7 +39,7 @@ bool depends_on(const Range& range, const Node& node) {
     return descriptor.has_member(node.view->id) && !node.is_dead();
   }
   // A node that is not up counts too. It may only be restarting, and the range may wait for it.
-  const std::size_t others_up = range.voters_up - (node.is_up() ? 1 : 0);
+  const std::size_t others_up = range.copies_up - (node.is_up() && !range.view->is_pending(node.view->id) ? 1 : 0);
   return descriptor.is_joint || others_up < majority_of(descriptor.voters.size());
 }
 
@@ -68,7 +68,11 @@ std::vector<Step> plan(std::span<const NodeView> nodes, std::span<const RangeVie
   placement::Layout layout(nodes, ranges, under_way, options);
   const bool is_repaired = placement::repair(layout);
   placement::drain_leaders(layout);
-  if (options.balances) {
+  // Balancing would take snapshot slots and bandwidth from the copies that are being made.
+  const auto waits_for_copy = [](const placement::Range& range) {
+    return range.leader != nullptr && range.copies_up < range.voters_up;
+  };
+  if (options.balances && std::ranges::none_of(layout.ranges(), waits_for_copy)) {
     placement::merge_small_ranges(layout);
     if (is_repaired) {
       placement::balance_replicas(layout);

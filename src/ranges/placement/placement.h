@@ -2,6 +2,7 @@
 // Decides where replicas and leaders belong, and which ranges merge. One pure function: the same cluster gives the same
 // steps. The leader of the directory calls it when something has changed.
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -48,6 +49,10 @@ struct RangeView {
   std::uint32_t load = 0;   ///< requests a second
   bool is_quiet = false;    ///< it has had little load for some time, and its size is measured
   bool is_merging = false;  ///< sealed or reserved
+  /// Voters that are no copies: they lack the range's data, or entries that are older than an election timeout.
+  std::span<const NodeId> pending{};
+
+  [[nodiscard]] bool is_pending(NodeId voter) const { return std::ranges::find(pending, voter) != pending.end(); }
 };
 
 /// An order to the leader of a range. It can be repeated.

@@ -34,6 +34,17 @@ TEST(Placement, MovesManySmallRangesAtOnceButFewLargeOnes) {
   EXPECT_EQ(moves_of(PlacementOptions().range_max_bytes), 6U);
 }
 
+TEST(Placement, APendingVoterIsNoCopy) {
+  ModelCluster cluster = cluster_on_first_three(4, 8);
+  ASSERT_FALSE(cluster.plan().empty());
+  ASSERT_FALSE(needs(cluster.nodes, cluster.views(), NodeId(1)));
+  const std::vector pending{NodeId(3)};
+  cluster.range(5).view.pending = pending;
+  EXPECT_TRUE(plan(cluster.nodes, cluster.views(), {}, cluster.options).empty()) << "balancing waits for the copy";
+  EXPECT_TRUE(needs(cluster.nodes, cluster.views(), NodeId(1)));
+  EXPECT_FALSE(needs(cluster.nodes, cluster.views(), NodeId(3)));
+}
+
 TEST(Placement, RepairsTheMostEndangeredRangeFirstAndNoneWithoutAMajority) {
   ModelCluster cluster(6);
   cluster.options = {.moves_per_node = 1, .balances = false};

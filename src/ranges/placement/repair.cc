@@ -20,9 +20,10 @@ bool needs_repair(const Range& range, std::size_t replicas) {
 }
 
 /// Less is more urgent: the failures that the range still survives, its copies, and the copies that stay.
-using Safety = std::tuple<std::size_t, std::size_t, std::ptrdiff_t>;
+using Safety = std::tuple<std::ptrdiff_t, std::size_t, std::ptrdiff_t>;
 Safety safety_of(const Range& range) {
-  return {range.voters_up - majority_of(range.descriptor().voters.size()), range.voters_up,
+  const auto majority = static_cast<std::ptrdiff_t>(majority_of(range.descriptor().voters.size()));
+  return {static_cast<std::ptrdiff_t>(range.copies_up) - majority, range.copies_up,
           std::ranges::count_if(range.voters, &Node::stays)};
 }
 
@@ -85,8 +86,8 @@ class VoterChoice {
   [[nodiscard]] Node* worst_voter() const {
     return std::ranges::max(voters_, {}, [this](const Node* node) {
       const bool is_new = !range_.has_voter(*node);
-      return std::tuple(!node->is_up(), closeness(*node, voters_), node->replicas + (is_new ? 1 : 0), is_new,
-                        node != range_.leader);
+      return std::tuple(!node->is_up(), range_.view->is_pending(node->view->id), closeness(*node, voters_),
+                        node->replicas + (is_new ? 1 : 0), is_new, node != range_.leader);
     });
   }
 

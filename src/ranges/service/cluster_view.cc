@@ -159,6 +159,10 @@ void ClusterView::take(NodeId from, const RangeNews& news) {
     heard.leader = heard.leader == from ? NodeId() : heard.leader;
   } else if (news.term >= heard.news.term) {
     heard = {from, news};
+    pending_here_.erase(news.range);
+    if (std::ranges::count(news.pending, context_.self) != 0) {
+      pending_here_.insert(news.range);
+    }
   }
   ++context_.changes;
 }
@@ -167,8 +171,10 @@ void ClusterView::on_entry_changed(RangeId range) {
   const std::set<RangeId>& gone = directory_.directory().gone;
   if (range.is_none()) {
     std::erase_if(heard_, [&gone](const auto& heard) { return gone.contains(heard.first); });
+    std::erase_if(pending_here_, [&gone](RangeId id) { return gone.contains(id); });
   } else if (gone.contains(range)) {
     heard_.erase(range);
+    pending_here_.erase(range);
   }
 }
 
@@ -205,24 +211,42 @@ std::vector<NodeView> ClusterView::nodes() const {
 
 NodeId ClusterView::leader_of(RangeId range) const {
   const auto found = heard_.find(range);
-  const Heard heard = found == heard_.end() ? Heard() : found->second;
+  static const Heard kNothing;
+  const Heard& heard = found == heard_.end() ? kNothing : found->second;
   const LocalRange* local = ranges_.find(range);
   const bool knows_better = local != nullptr && !local->leader.is_none() && local->term >= heard.news.term;
   const NodeId leader = knows_better ? local->leader : heard.leader;
   return leader == context_.self || (!leader.is_none() && directory_.is_linked(leader)) ? leader : NodeId();
 }
 
+bool ClusterView::has_committed(RangeId range) const {
+  const auto heard = heard_.find(range);
+  return heard != heard_.end() && heard->second.news.has_committed;
+}
+
+std::size_t ClusterView::count_lacking_here() const {
+  const auto votes = [this](RangeId range) {
+    const RangeEntry* entry = directory_.directory().find(range);
+    return entry != nullptr && entry->descriptor.has_voter(context_.self);
+  };
+  const auto is_pending = [&](RangeId id) { return !blank_.contains(id) && votes(id) && !leader_of(id).is_none(); };
+  return static_cast<std::size_t>(std::ranges::count_if(blank_, votes) +
+                                  std::ranges::count_if(pending_here_, is_pending));
+}
+
 RangeView ClusterView::view_of(const Descriptor& listed) const {
   const LocalRange* local = ranges_.find(listed.id);
   const bool is_later = local != nullptr && !local->state().is_blank() && local->descriptor().is_later_than(listed);
   const auto heard = heard_.find(listed.id);
-  const RangeNews news = heard == heard_.end() ? RangeNews() : heard->second.news;
+  static const RangeNews kNoNews;
+  const RangeNews& news = heard == heard_.end() ? kNoNews : heard->second.news;
   return {.descriptor = is_later ? &local->descriptor() : &listed,
           .leader = leader_of(listed.id),
           .size_bytes = news.size_bytes,
           .load = news.load,
           .is_quiet = news.is_quiet,
-          .is_merging = news.is_merging};
+          .is_merging = news.is_merging,
+          .pending = news.pending};
 }
 
 std::vector<RangeView> ClusterView::ranges() const {

@@ -47,6 +47,10 @@ class ClusterView {
   /// None if it is not known.
   [[nodiscard]] NodeId leader_of(RangeId range) const;
   [[nodiscard]] NodeView::Health health_of(NodeId node) const;
+  /// See RangeEvents.
+  [[nodiscard]] bool has_committed(RangeId range) const;
+  /// The number of ranges of which this node is a voter without the data: its replica is blank, or pending.
+  [[nodiscard]] std::size_t count_lacking_here() const;
 
  private:
   struct Heard {
@@ -76,7 +80,8 @@ class ClusterView {
   std::map<NodeId, Peer> peers_;
   std::map<RangeId, RangeNews> led_;  ///< the ranges that this node leads
   std::set<RangeId> unsent_;
-  std::set<RangeId> blank_;  ///< among the replicas of this node
+  std::set<RangeId> blank_;         ///< among the replicas of this node
+  std::set<RangeId> pending_here_;  ///< their last leaders have this node as pending
   std::vector<Step> steps_;
   bool are_steps_unsent_ = false;
   bool is_serving_ = false;

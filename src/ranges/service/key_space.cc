@@ -7,6 +7,7 @@
 #include "ranges/service/extension.h"
 #include "ranges/service/leaderships.h"
 #include "ranges/service/orders.h"
+#include "ranges/service/readiness.h"
 #include "ranges/service/recovery/recoveries.h"
 #include "ranges/service/reporter.h"
 #include "ranges/service/voters.h"
@@ -62,12 +63,17 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
   bool on_birth(LocalRange& parent, const Descriptor& child, LogIndex index) override {
     return ranges.bear(parent, child, index);
   }
+  bool may_split(LocalRange& parent, const Split& split, Callback<> ready_again) override {
+    return ranges.may_split(parent, split, ready_again);
+  }
+  bool may_become(LocalRange& range, const Descriptor& later) override { return ranges.may_become(range, later); }
   void on_leaving(LocalRange& range) override {
     on_leader_changed(range);
     cluster.note(range);
     reader.forget(range.machine);
   }
   bool has_leader(RangeId range) const override { return !cluster.leader_of(range).is_none(); }
+  bool has_committed(RangeId range) const override { return cluster.has_committed(range); }
 
   // DirectoryEvents
   void on_entry_changed(RangeId range) override {
@@ -95,16 +101,19 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
         message);
   }
 
-  void register_node() {
+  void register_node(bool has_joined = false) {
     const NodeEntry self{.id = context.self,
                          .name = context.node.options().published.name,
                          .address = context.options.address,
                          .zone = context.options.zone,
                          .host = context.options.host};
-    directory.execute(Register{self}, service::AnswerTo::to<&Parts::on_registered>(this));
+    directory.execute(Register{self, has_joined}, service::AnswerTo::to<&Parts::on_registered>(this));
   }
   void on_registered(std::uint64_t, const service::Answer& answer) {
     is_registering = false;
+    if (is_registered) {
+      return;  // it has reported that it has joined
+    }
     is_registered = answer.outcome == service::Outcome::ok;
     if (is_registered) {
       ranges.follow_directory();
@@ -117,6 +126,10 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
   void on_timer(std::uint64_t) {
     if (!is_registered && !std::exchange(is_registering, true)) {
       register_node();
+    }
+    if (is_registered && !is_registering && readiness.has_just_joined()) {
+      is_registering = true;
+      register_node(/*has_joined=*/true);
     }
     const bool has_ranges = !directory.directory().ranges.empty();
     if (is_registered && has_ranges && context.options.chooses_voters) {
@@ -138,6 +151,7 @@ struct KeySpace::Parts final : RangeEvents, DirectoryEvents {
   RangeReader reader{context.node.environment().records, context.clock, context.loop, context.options.page_bytes,
                      context.self};
   ClusterView cluster{context, directory, ranges};
+  Readiness readiness{context, directory.directory(), cluster};
   Reporter reporter{context, directory, ranges};
   Requests requests{context, directory.directory(), ranges, cluster, reader};
   Calls calls{context, directory, cluster, requests};
@@ -180,7 +194,8 @@ void KeySpace::start(const std::function<void()>& ready) {
 }
 
 health::ServiceReport KeySpace::health() const {
-  return {.quorum_sizes = parts_->context.node.options().service.quorum_sizes};
+  return {.quorum_sizes = parts_->context.node.options().service.quorum_sizes,
+          .not_ready = parts_->is_registered ? parts_->readiness.missing() : ""};
 }
 
 std::optional<std::string> KeySpace::needs(NodeId member) const {

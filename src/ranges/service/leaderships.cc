@@ -13,6 +13,7 @@ namespace {
 constexpr std::size_t kLooksPerSlice = 256;
 constexpr std::size_t kMostMeasuring = 2;
 constexpr int kLooksAtMovePerElectionTimeout = 100;
+constexpr int kLooksAtVotersPerElectionTimeout = 4;
 constexpr int kElectionTimeoutsOfAStep = 5;
 /// A learner that lacks at most so many committed entries has caught up.
 constexpr std::uint64_t kEntriesOfCaughtUp = 256;
@@ -40,7 +41,10 @@ ByteView first_key_of(const Operation& operation) {
 }  // namespace
 
 Leaderships::Leaderships(Context& context, Helpers helpers)
-    : context_(context), helpers_(helpers), timer_(context, Callback<>::to<&Leaderships::look_at_due>(this)) {}
+    : context_(context),
+      helpers_(helpers),
+      timer_(context, Callback<>::to<&Leaderships::look_at_due>(this)),
+      node_timer_(context, Callback<>::to<&Leaderships::look_for_returned_nodes>(this)) {}
 
 Leaderships::Led* Leaderships::find(RangeId range) {
   const auto found = led_.find(range);
@@ -55,8 +59,10 @@ void Leaderships::on_changed(LocalRange& range) {
   if (range.is_leader) {
     if (led == nullptr) {
       ++context_.counts.elections;
-      const Load load(now, helpers_.cluster.view_of(range.descriptor()).load);
-      led = &led_.emplace(range.id, Led{.range = &range, .load = load, .used_at = now}).first->second;
+      const RangeView before = helpers_.cluster.view_of(range.descriptor());
+      Led fresh{
+          .range = &range, .load = Load(now, before.load), .pending = PendingVoters(before.pending), .used_at = now};
+      led = &led_.emplace(range.id, std::move(fresh)).first->second;
     }
     look_at(*led, now);
   } else if (led != nullptr) {
@@ -152,6 +158,7 @@ void Leaderships::look(Led& led) {
   look_at_size(led);
   look_at_move(led);
   look_at_merge(led);
+  look_at_voters(led);
   tell(led);
 }
 
@@ -181,6 +188,36 @@ void Leaderships::look_at_load(Led& led) {
   }
 }
 
+void Leaderships::look_at_voters(Led& led) {
+  const group::Replica& replica = *led.range->replica;
+  const Duration timeout = context_.election_timeout;
+  for (const NodeId voter : led.pending.update(context_.now(), timeout, replica.status(), replica.progress())) {
+    const bool is_pending = std::ranges::count(led.pending.voters(), voter) != 0;
+    if (is_pending && !replica.linked_since(voter)) {
+      awaiting_node_[voter].insert(led.range->id);
+      node_timer_.fire_after(timeout / kLooksAtVotersPerElectionTimeout);
+    } else {
+      look_at(led, context_.now() + (is_pending ? timeout / kLooksAtVotersPerElectionTimeout : timeout));
+    }
+  }
+}
+
+void Leaderships::look_for_returned_nodes(std::uint64_t) {
+  const consensus::Membership members = context_.node.roster().members().status().membership;
+  std::erase_if(awaiting_node_, [&](const auto& one) {
+    if (members.contains(one.first) && !helpers_.directory.is_linked(one.first)) {
+      node_timer_.fire_after(context_.election_timeout / kLooksAtVotersPerElectionTimeout);
+      return false;
+    }
+    for (const RangeId range : one.second) {
+      if (Led* led = members.contains(one.first) ? find(range) : nullptr) {
+        look_at(*led, context_.now());
+      }
+    }
+    return true;
+  });
+}
+
 void Leaderships::tell(Led& led) {
   const RangeState& state = led.range->state();
   const Instant quiet_at = led.used_at + context_.options.quiet_after;
@@ -193,7 +230,9 @@ void Leaderships::tell(Led& led) {
                 .size_bytes = state.size_bytes,
                 .load = led.load.per_second(),
                 .is_quiet = context_.now() >= quiet_at && state.changed_bytes <= state.size_bytes / 8,
-                .is_merging = state.merge.has_value()});
+                .is_merging = state.merge.has_value(),
+                .has_committed = led.range->replica->committed() > LogIndex(1),
+                .pending = led.pending.voters()});
 }
 
 // ---- size ---------------------------------------------------------------------------------------------------

@@ -18,6 +18,7 @@
 
 #include "ranges/service/load.h"
 #include "ranges/service/merger.h"
+#include "ranges/service/pending_voters.h"
 #include "ranges/service/splitter.h"
 
 namespace quorate::ranges {
@@ -50,6 +51,7 @@ class Leaderships {
   struct Led {
     LocalRange* range = nullptr;
     Load load;
+    PendingVoters pending;
     Instant used_at;  ///< when it last had more than a little load
     std::uint64_t changed_bytes = 0;
     Instant changed_at{};    ///< when `changed_bytes` last differed from the range's
@@ -71,6 +73,8 @@ class Leaderships {
   void look_at_size(Led& led);
   void look_at_move(Led& led);
   void look_at_merge(Led& led);
+  void look_at_voters(Led& led);
+  void look_for_returned_nodes(std::uint64_t);
   void tell(Led& led);
   [[nodiscard]] bool has_outgrown(const RangeState& state) const;
   void measure_next();
@@ -86,7 +90,10 @@ class Leaderships {
   std::set<std::pair<Instant, RangeId>> due_;
   std::deque<RangeId> to_measure_;
   std::size_t measuring_ = 0;
+  /// The ranges that a node without a link is behind in. They are looked at when it returns.
+  std::map<NodeId, std::set<RangeId>> awaiting_node_;
   Timer timer_;
+  Timer node_timer_;
 };
 
 }  // namespace quorate::ranges

@@ -27,10 +27,14 @@ class RangeEvents {
   /// See RangeObserver.
   virtual void on_changed(LocalRange& range) = 0;
   [[nodiscard]] virtual bool on_birth(LocalRange& parent, const Descriptor& child, LogIndex index) = 0;
+  [[nodiscard]] virtual bool may_split(LocalRange& parent, const Split& split, Callback<> ready) = 0;
+  [[nodiscard]] virtual bool may_become(LocalRange& range, const Descriptor& later) = 0;
   /// The replica is removed from now on.
   virtual void on_leaving(LocalRange& range) = 0;
   /// True if a linked node says that it leads the range.
   [[nodiscard]] virtual bool has_leader(RangeId range) const = 0;
+  /// True if a leader of the range has said that it has committed an entry. Then a majority has all its keys.
+  [[nodiscard]] virtual bool has_committed(RangeId range) const = 0;
 };
 
 class LocalRange final : public group::GroupEvents, private RangeObserver {
@@ -50,7 +54,9 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   bool may_be_parent = false;  ///< it has given birth, or may have in an earlier incarnation
   /// A split up to this index may have been executed here before the log was damaged. Nothing: the repair goes on.
   std::optional<LogIndex> repaired_at = LogIndex();
-  bool is_kept_for_recovery = false;       ///< it would have been removed, but its keys have no leader
+  bool is_kept_for_recovery = false;  ///< it would have been removed, but its keys have no leader
+  /// It only waits until its children have their copies: then a snapshot replaces it, or it is removed.
+  bool waits_for_children = false;
   bool is_counted_without_leader = false;  ///< see KeySpaceCounts
   std::vector<Ticket> held;                ///< requests that wait for a leader; some may have ended
 
@@ -82,6 +88,10 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   [[nodiscard]] bool on_birth(const Descriptor& child, LogIndex index) override {
     return events_.on_birth(*this, child, index);
   }
+  [[nodiscard]] bool may_split(const Split& split, Callback<> ready) override {
+    return events_.may_split(*this, split, ready);
+  }
+  [[nodiscard]] bool may_become(const Descriptor& later) override { return events_.may_become(*this, later); }
 
   RangeEvents& events_;
 };

@@ -27,7 +27,8 @@ LocalRanges::LocalRanges(Context& context, const DirectoryMachine& directory, Ra
       directory_(directory.directory()),
       events_(events),
       timer_(context, Callback<>::to<&LocalRanges::compare_some>(this)),
-      later_timer_(context, Callback<>::to<&LocalRanges::compare_again>(this)) {}
+      later_timer_(context, Callback<>::to<&LocalRanges::compare_again>(this)),
+      split_timer_(context, Callback<>::to<&LocalRanges::clear_way_for_births>(this)) {}
 
 Status LocalRanges::open() {
   QUORATE_TRY(copies_.open());
@@ -265,6 +266,9 @@ bool LocalRanges::compare(RangeId range) {
     if (is_stray && (!is_durable || keeps_for_recovery(range) || (has_log && is_any_replaying()))) {
       return false;
     }
+    if (is_stray && local != nullptr && !may_give_up(*find(range), nullptr)) {
+      return false;
+    }
     if (is_stray) {
       remove(range, /*leaves_tombstone=*/false);
     }
@@ -276,6 +280,9 @@ bool LocalRanges::compare(RangeId range) {
       if (local == nullptr
               ? is_any_replaying()
               : may_have_returned(*local, listed) || has_unsaved_split(*local) || keeps_for_recovery(range)) {
+        return false;
+      }
+      if (local != nullptr && !may_give_up(*find(range), &listed)) {
         return false;
       }
       remove(range, /*leaves_tombstone=*/!QUORATE_INJECTED_BUG(no_tombstone));
@@ -326,8 +333,14 @@ bool LocalRanges::may_be_born_here(const Descriptor& range) const {
         other.is_kept_for_recovery && other.replica != nullptr && other.machine.applied() >= other.replica->committed();
     return other.machine.gives_birth_to(range.start) ||
            (!other.state().is_blank() && older.contains(range.start) && older.version < range.version &&
-            !directory_.replaced.contains(other.id) && !has_ended);
+            !other.waits_for_children && !directory_.replaced.contains(other.id) && !has_ended);
   };
+  const auto is_awaited = [&](const auto& split) {
+    return range.id >= split.second.children.first && range.id < split.second.children.end;
+  };
+  if (std::ranges::any_of(waiting_splits_, is_awaited)) {
+    return true;
+  }
   if (const auto remains = remains_.find(range.id); remains != remains_.end() && remains->second == Remains::log) {
     return std::ranges::any_of(replicas_, [&](const auto& other) { return is_ancestor(*other.second); });
   }
@@ -349,6 +362,91 @@ bool LocalRanges::is_any_replaying() {
 bool LocalRanges::keeps_for_recovery(RangeId range) {
   LocalRange* local = find(range);
   return local != nullptr && (local->is_kept_for_recovery = copies_.is_needed(*local));
+}
+
+// ---- keeping enough copies ----------------------------------------------------------------------------------
+
+bool LocalRanges::may_become(LocalRange& range, const Descriptor& later) { return may_give_up(range, &later); }
+
+/// Invariant 5. `later`: the range's descriptor after the missed entries; null if the range is gone.
+bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
+  const Descriptor& own = range.descriptor();
+  if (range.state().is_blank() || (later != nullptr && (later->version <= own.version || later->end.empty())) ||
+      (range.replica != nullptr && QUORATE_INJECTED_BUG(parent_given_up_early))) {
+    return true;
+  }
+  // Entries that are not executed may have merged further keys into the range. Their ranges have later versions.
+  const bool may_have_merged = range.replica != nullptr && range.replica->status().last > range.machine.applied();
+  range.waits_for_children = true;
+  for (ByteView key = later == nullptr ? own.start : later->end;;) {
+    const RangeEntry* entry = directory_.find(key);
+    const bool is_own_key = own.contains(key);
+    if (!is_own_key && !may_have_merged) {
+      break;
+    }
+    if (entry == nullptr || !entry->descriptor.contains(key)) {
+      return false;  // the directory does not know the child yet
+    }
+    const Descriptor& heir = entry->descriptor;
+    const bool is_same_range = heir.id == range.id;  // either the entry is old, or the range has absorbed the child
+    if (heir.version <= own.version && !is_own_key) {
+      break;
+    }
+    if (is_same_range ? heir.version < later->version : heir.version <= own.version || needs_parents_copy(heir)) {
+      return false;
+    }
+    if (heir.end.empty()) {
+      break;
+    }
+    key = heir.end;
+  }
+  range.waits_for_children = false;
+  return true;
+}
+
+/// A change of the members is a committed entry too.
+bool LocalRanges::needs_parents_copy(const Descriptor& child) const {
+  const LocalRange* local = find(child.id);
+  return child.has_voter(context_.self) && child.members_index == LogIndex(1) && !events_.has_committed(child.id) &&
+         (local == nullptr || !local->machine.is_descriptor_saved());
+}
+
+bool LocalRanges::is_in_way_of_birth(RangeId child) const {
+  const LocalRange* local = find(child);
+  const RangeEntry* entry = directory_.find(child);
+  return local != nullptr && local->state().is_blank() && entry != nullptr && needs_parents_copy(entry->descriptor);
+}
+
+/// Invariant 6. Otherwise the split would erase the child's keys.
+bool LocalRanges::may_split(LocalRange& parent, const Split& split, Callback<> ready) {
+  parent.waits_for_children = false;
+  waiting_splits_.erase(parent.id);
+  const RangeIds children{split.first_id, RangeId(split.first_id.value() + split.keys.size())};
+  for (RangeId child = children.first; child < children.end; child = child.next()) {
+    if ((removing_.contains(child) || is_in_way_of_birth(child)) && !QUORATE_INJECTED_BUG(blank_prevents_birth)) {
+      waiting_splits_[parent.id] = {children, ready};
+      split_timer_.fire_after(Duration());
+      return false;
+    }
+  }
+  return true;
+}
+
+void LocalRanges::clear_way_for_births(std::uint64_t) {
+  for (const auto& [parent, split] : std::map(waiting_splits_)) {
+    for (RangeId child = split.children.first; child < split.children.end; child = child.next()) {
+      if (is_in_way_of_birth(child)) {
+        context_.trace("ranges.blank_yields_to_birth", child);
+        remove(child, /*leaves_tombstone=*/true);
+      }
+    }
+    if (removing_.lower_bound(split.children.first) == removing_.lower_bound(split.children.end)) {
+      waiting_splits_.erase(parent);
+      if (find(parent) != nullptr) {
+        split.ready();
+      }
+    }
+  }
 }
 
 // ---- removing -----------------------------------------------------------------------------------------------
@@ -384,6 +482,9 @@ void LocalRanges::on_removed(std::uint64_t range) {
   removing_.erase(RangeId(range));
   replicas_.erase(RangeId(range));
   compare_soon(RangeId(range));
+  if (!waiting_splits_.empty()) {
+    split_timer_.fire_after(Duration());
+  }
 }
 
 }  // namespace quorate::ranges

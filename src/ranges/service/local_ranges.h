@@ -11,6 +11,10 @@
 //   4. A gone range leaves no tombstone. So it is removed only when the directory's records say durably that it is
 //   gone.
 //      Otherwise a crash could bring it back without its log: unsealed, and ready to accept writes.
+//   5. A replica that has missed a split has the keys of the children, in its records or its log. It is neither
+//   replaced
+//      by a snapshot nor removed until each child has its own copy here, or on a majority of its voters.
+//   6. A blank replica never prevents a birth: it is removed first.
 // Owned by the key space, on the loop.
 
 #include <cstdint>
@@ -40,6 +44,9 @@ class LocalRanges {
   void compare_soon(RangeId range);
   /// See RangeObserver::on_birth().
   [[nodiscard]] bool bear(LocalRange& parent, const Descriptor& child, LogIndex index);
+  /// See RangeObserver.
+  [[nodiscard]] bool may_split(LocalRange& parent, const Split& split, Callback<> ready);
+  [[nodiscard]] bool may_become(LocalRange& range, const Descriptor& later);
   /// Call it when the range has a new descriptor.
   void index_start(const LocalRange& range);
 
@@ -61,6 +68,11 @@ class LocalRanges {
     bool is_new = false;  ///< see group::GroupConfig
     bool campaigns = false;
   };
+  /// A split that waits until the blank replicas of its children are removed.
+  struct WaitingSplit {
+    RangeIds children;
+    Callback<> ready;
+  };
 
   [[nodiscard]] Status add(const Birth& birth);
   void add_or_stop(const Birth& birth);
@@ -72,6 +84,10 @@ class LocalRanges {
   [[nodiscard]] bool has_left(const LocalRange& range, const Descriptor& listed) const;
   [[nodiscard]] bool may_have_returned(const LocalRange& range, const Descriptor& listed) const;
   [[nodiscard]] bool may_be_born_here(const Descriptor& range) const;
+  [[nodiscard]] bool may_give_up(LocalRange& range, const Descriptor* later);
+  [[nodiscard]] bool needs_parents_copy(const Descriptor& child) const;
+  [[nodiscard]] bool is_in_way_of_birth(RangeId child) const;
+  void clear_way_for_births(std::uint64_t);
   [[nodiscard]] bool is_any_replaying();
   [[nodiscard]] bool keeps_for_recovery(RangeId range);
   [[nodiscard]] bool found(const RangeEntry& entry);
@@ -89,6 +105,7 @@ class LocalRanges {
   std::vector<Birth> births_;   ///< their records are written; they start at the end of this loop iteration
   std::set<RangeId> founding_;  ///< their first records are being flushed
   std::set<RangeId> removing_;
+  std::map<RangeId, WaitingSplit> waiting_splits_;  ///< by parent
   std::map<RangeId, LogIndex>
       replaying_;  ///< replicas that execute their logs again up to a split; some may have ended
   std::set<RangeId> to_compare_;
@@ -97,6 +114,7 @@ class LocalRanges {
   LocalCopies copies_{context_, directory_, *this, events_};
   Timer timer_;
   Timer later_timer_;
+  Timer split_timer_;
 };
 
 }  // namespace quorate::ranges

@@ -64,8 +64,12 @@ void write_bulletin(const Bulletin& bulletin, codec::FieldWriter& out) {
   for (const RangeNews& news : bulletin.ranges) {
     codec::FieldWriter one;
     one.number(1, news.range.value()).number_if_set(2, news.term.value()).number_if_set(3, news.size_bytes);
-    out.bytes(6,
-              one.number_if_set(4, news.load).number_if_set(5, news.is_quiet).number_if_set(6, news.is_merging).take());
+    one.number_if_set(4, news.load).number_if_set(5, news.is_quiet).number_if_set(6, news.is_merging);
+    one.number_if_set(7, news.has_committed);
+    for (const NodeId voter : news.pending) {
+      one.number(8, voter.value());
+    }
+    out.bytes(6, one.take());
   }
   if (bulletin.steps) {
     for (const Step& step : *bulletin.steps) {
@@ -89,8 +93,13 @@ std::optional<Message> decode_bulletin(ByteView bytes) {
       RangeNews& news = bulletin.ranges.emplace_back();
       std::uint64_t range = 0;
       std::uint64_t term = 0;
-      is_valid = codec::read_fields<1, 2, 3, 4, 5, 6>(field.bytes(), range, term, news.size_bytes, news.load,
-                                                      news.is_quiet, news.is_merging);
+      is_valid = codec::read_fields<1, 2, 3, 4, 5, 6, 7>(field.bytes(), range, term, news.size_bytes, news.load,
+                                                         news.is_quiet, news.is_merging, news.has_committed);
+      for (codec::FieldReader inner(field.bytes()); inner.next();) {
+        if (inner.is_varint(8)) {
+          news.pending.emplace_back(inner.value());
+        }
+      }
       news.range = RangeId(range);
       news.term = Term(term);
     } else if (field.is_bytes(7) && has_steps) {

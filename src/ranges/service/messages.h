@@ -22,6 +22,8 @@ struct RangeNews {
   std::uint32_t load = 0;
   bool is_quiet = false;
   bool is_merging = false;
+  bool has_committed = false;     ///< an entry after the range's birth is committed
+  std::vector<NodeId> pending{};  ///< see RangeView
   friend bool operator==(const RangeNews&, const RangeNews&) = default;
 };
 

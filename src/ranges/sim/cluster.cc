@@ -135,6 +135,23 @@ void Cluster::note_survivors() {
   }
 }
 
+void Cluster::trace(const TraceEvent& event) {
+  FleetOf::trace(event);
+  constexpr std::array<std::string_view, 5> kGivingUp = {"group.snapshot_adopted", "ranges.replica_left",
+                                                         "ranges.replica_of_gone_range", "ranges.child_exists",
+                                                         "sim.change_of_members"};
+  if (std::ranges::count(kGivingUp, event.name) != 0) {
+    schedule(Duration(), Callback<>::to<&Cluster::check_copies>(this));
+  }
+}
+
+void Cluster::check_copies(std::uint64_t) {
+  for (const RangeState* range : present()) {
+    const std::string wrong = copy_check_.check(range->descriptor);
+    check(wrong.empty() ? "" : wrong + describe());
+  }
+}
+
 void Cluster::audit(Server& server) {
   for (const RangeMachine* machine : server.machines()) {
     if (!machine->state().is_blank()) {
@@ -153,6 +170,7 @@ void Cluster::on_executed(Server& server, const Executed& executed) {
          std::to_string(executed.index.value()) + ": " + text_of(executed.request) + ": " + text_of(executed.reply));
   }
   count(server, executed, is_new);
+  copy_check_.on_executed(executed);
   check(judge.on_executed(executed));
   if (const auto* operation = std::get_if<mvcc::Operation>(&executed.request.operation); operation && is_new) {
     on_transactional_write(*operation, executed.reply);

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "ranges/sim/checker.h"
+#include "ranges/sim/copy_check.h"
 #include "ranges/sim/core_checks.h"
 #include "ranges/sim/server.h"
 #include "testing/runs/run.h"
@@ -44,6 +45,8 @@ class Cluster final : public sim::FleetOf<Server> {
   [[nodiscard]] std::vector<const RangeState*> present() const;
   /// True if each key space has a range.
   [[nodiscard]] bool has_first_ranges() const;
+  /// Checks the copies after each step in which a node has given up data.
+  void trace(const TraceEvent& event) override;
   /// Fails the run unless `wrong` is empty.
   void check(const std::string& wrong);
   /// Compares the server's replicas with the history, including their keys.
@@ -62,6 +65,7 @@ class Cluster final : public sim::FleetOf<Server> {
  private:
   struct Watcher;
 
+  void check_copies(std::uint64_t);
   void on_ended(sim::Server& server) override;
   void on_executed(Server& server, const Executed& executed);
   void count(Server& server, const Executed& executed, bool is_new);
@@ -72,6 +76,7 @@ class Cluster final : public sim::FleetOf<Server> {
   const ServerOptions options_;
   std::array<Checker, 2> checkers_;  ///< by KeySpaceKind
   CoreChecks core_checks_;
+  CopyCheck copy_check_{*this};
   std::int64_t least_offset_ms_ = 0;  ///< of any clock until now; likewise the next
   std::int64_t most_offset_ms_ = 0;
   std::vector<std::unique_ptr<Watcher>> watchers_;

@@ -1,6 +1,7 @@
 #include "ranges/sim/operator.h"
 
 #include <algorithm>
+#include <memory>
 #include <set>
 #include <utility>
 #include <variant>
@@ -142,7 +143,9 @@ void Operator::change_servers() {
   const std::vector<Server*> servers = cluster_.servers();
   Server& server = *servers[random_.between(0, servers.size() - 1)];
   const bool can_add = servers.size() < kMostMembers && cluster_.next_id().value() <= Cluster::kMostServers;
-  if (can_add && (servers.size() <= cluster_.options().placement.replicas || random_.chance(1, 3))) {
+  if (can_add && cluster_.has_first_ranges() && random_.chance(1, 3)) {
+    replace_server(server);
+  } else if (can_add && (servers.size() <= cluster_.options().placement.replicas || random_.chance(1, 3))) {
     add_server();
   } else if (servers.size() > cluster_.options().placement.replicas && random_.chance(1, 2)) {
     remove_server(server);
@@ -152,6 +155,44 @@ void Operator::change_servers() {
       remove_server(server);
     }
   }
+}
+
+bool Operator::may_stop(const Server& server) {
+  const auto objection = std::make_shared<std::optional<std::string>>();
+  if (const Server* const asked = cluster_.any_server(random_)) {
+    asked->node().check_stop(server.id(), [objection](const std::string& why) { *objection = why; });
+    cluster_.run_until(4 * cluster_.election_timeout(), [&] { return objection->has_value(); });
+    cluster_.tell("may " + text_of(server.id()) + " stop? " + objection->value_or("no answer"));
+  }
+  return *objection == "";
+}
+
+void Operator::replace_server(Server& server) {
+  if (has_lost_one_ || !may_stop(server)) {
+    return;
+  }
+  lose(server);
+  cluster_.trace({"sim.node_replaced"});
+  remove_server(server);
+  const NodeId id = cluster_.next_id();
+  add_server();
+  if (cluster_.has_failed()) {
+    return;
+  }
+  const Server& added = cluster_.server(id);
+  const auto is_ready = [&added] {
+    return added.is_running() && added.node().is_ready() &&
+           std::ranges::all_of(added.key_spaces(), [](const KeySpace* one) { return one->health().not_ready.empty(); });
+  };
+  retry("see " + text_of(id) + " become ready", [&](const Server&) { return is_ready(); });
+  for (const KeySpace* key_space : is_ready() ? added.key_spaces() : std::vector<KeySpace*>()) {
+    for (const RangeView& range : key_space->ranges()) {
+      cluster_.check(range.descriptor->has_voter(server.id())
+                         ? "RG-8: " + text_of(id) + " is ready before the repair of " + text_of(*range.descriptor)
+                         : "");
+    }
+  }
+  has_lost_one_ = false;
 }
 
 void Operator::add_server() {

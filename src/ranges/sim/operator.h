@@ -23,7 +23,7 @@ class Operator {
 
   /// Gives orders for `time` from now.
   void start(Duration time);
-  /// Adds a server, or drains and removes one. Or one is lost for good, once in a run.
+  /// Adds a server, or drains and removes one. Or replaces one. Or one is lost for good, once in a run.
   void change_servers();
   /// Two servers are lost for good. The operator replaces the ranges that have no majority without them.
   void lose_two_servers();
@@ -35,6 +35,9 @@ class Operator {
   void send(const Server& server, Order order, KeySpaceKind kind = KeySpaceKind::raw);
   void on_order_ended(std::uint64_t number, const Status& status);
 
+  /// Wipes the disk as soon as the cluster allows it, and starts a new server in its place.
+  void replace_server(Server& server);
+  [[nodiscard]] bool may_stop(const Server& server);
   void add_server();
   void remove_server(Server& server);
   void lose(Server& server);

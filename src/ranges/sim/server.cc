@@ -80,6 +80,7 @@ void Server::close() {
 void Server::lose_records() {
   directory_.records = std::make_unique<storage::MemoryRecords>();
   directory_.records_quarantined = true;
+  has_lost_records_ = true;
 }
 
 node::Node& Server::node() const { return *process_->node; }

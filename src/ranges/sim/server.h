@@ -30,6 +30,7 @@ class Server final : public sim::Server {
 
   void set_engine(const storage::MemoryStoreBehaviour& behaviour) override;
   void lose_records() override;
+  [[nodiscard]] bool has_lost_records() const { return has_lost_records_; }
 
   // ---- only while it runs
   [[nodiscard]] node::Node& node() const override;
@@ -54,6 +55,7 @@ class Server final : public sim::Server {
   const ServerOptions options_;
   storage::MemoryStoreBehaviour engine_;
   std::unique_ptr<Process> process_;
+  bool has_lost_records_ = false;
 };
 
 }  // namespace quorate::ranges::simulated

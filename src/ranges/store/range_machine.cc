@@ -116,6 +116,9 @@ state::Execution RangeMachine::apply(const EntryId& id, const Buffer& command, s
       watcher_->on_executed(*this, decoded->header.time, *request, *refusal);
     }
     observer_.on_executed(decoded->header.request, std::move(*refusal));
+  } else if (const auto* split = std::get_if<Split>(&request->operation);
+             split != nullptr && !observer_.may_split(*split, ready)) {
+    return state::Execution::pending;
   } else if (std::holds_alternative<mvcc::Operation>(request->operation)) {
     reading_ = std::make_unique<Reading>(Reading{decoded->header, std::move(*request)});
     reading_->workspace.emplace(std::get<mvcc::Operation>(reading_->request.operation));
@@ -342,6 +345,8 @@ Result<LogIndex> RangeMachine::finish_restore() {
   }
   return restored_->applied.index;
 }
+
+bool RangeMachine::may_adopt_restored() { return observer_.may_become(restored_->state.descriptor); }
 
 void RangeMachine::adopt_restored() {
   adopt(std::move(*restored_));

@@ -38,6 +38,10 @@ class RangeObserver {
   /// Called by collect() for each child of the split at `index`. True: the batch gives birth to it. False: this node
   /// has a replica of it already, so the batch erases its keys.
   [[nodiscard]] virtual bool on_birth(const Descriptor& child, LogIndex index) = 0;
+  /// Called before a split is executed. False: the node cannot take the children yet, and calls `ready` later.
+  [[nodiscard]] virtual bool may_split(const Split& /*split*/, Callback<> /*ready*/) { return true; }
+  /// Called before a snapshot of `later` replaces the state and the log. False: they are still needed.
+  [[nodiscard]] virtual bool may_become(const Descriptor& /*later*/) { return true; }
 };
 
 class RangeMachine;
@@ -96,6 +100,7 @@ class RangeMachine final : public state::StateMachine {
   void begin_restore(Generation generation) override;
   [[nodiscard]] Status restore(ByteView key, ByteView value) override;
   [[nodiscard]] Result<LogIndex> finish_restore() override;
+  [[nodiscard]] bool may_adopt_restored() override;
   void adopt_restored() override;
   void abandon_restore() override;
   /// Reads all pairs, and may block.

@@ -18,17 +18,19 @@ from disk import check_disk  # noqa: E402
 from growth import check_growth  # noqa: E402
 from rust_client import check_rust  # noqa: E402
 from under_faults import check_history, check_ycsb, check_ycsb_txn  # noqa: E402
+from wipe import check_wipe  # noqa: E402
 
 USUAL_PARTS = {"history": check_history, "ycsb": check_ycsb, "growth": check_growth, "bank": check_bank, "ycsb-txn": check_ycsb_txn}
-PARTS = {**USUAL_PARTS, "rust": check_rust, "disk": check_disk}
+PARTS = {**USUAL_PARTS, "rust": check_rust, "disk": check_disk, "wipe": check_wipe}
 
 
 def parse():
     parser = argparse.ArgumentParser(prog="./dev check ranges", description=__doc__.splitlines()[0])
-    parser.add_argument("parts", nargs="*", metavar="PART", help=f"only these: {', '.join(PARTS)}. The last two run only when named")
+    parser.add_argument("parts", nargs="*", metavar="PART", help=f"only these: {', '.join(PARTS)}. The last three run only when named")
     parser.add_argument("--quick", action="store_true", help="few faults and ranges, and no go-ycsb")
     parser.add_argument("--seconds", type=float, help="how long a part injects faults (120)")
     parser.add_argument("--minutes", type=float, default=60, help="of the part disk (60)")
+    parser.add_argument("--wipes", type=int, default=50, help="of the part wipe (50)")
     parser.add_argument("--ranges", type=int, help="of the part growth (2000)")
     parser.add_argument("--seed", type=int, default=1, help="decides the victims and the times (1)")
     options = parser.parse_args()

@@ -1,0 +1,37 @@
+#pragma once
+// Decides whether this node is ready, as far as ranges are concerned. Scripts that replace nodes wait for that.
+//
+// Invariants:
+//   1. A node is not ready while it lacks the data of a range of which it is a voter.
+//   2. A new node is not ready while a range has lost a voter and is not repaired. It is new until the repairs have
+//      ended and no node is down: an operator may remove the old node only after the new one has started.
+//   3. Nothing else that is wrong on other nodes makes it unready. So a rolling restart cannot deadlock.
+// Owned by the key space, on the loop.
+
+#include <cstddef>
+#include <string>
+
+#include "ranges/service/cluster_view.h"
+
+namespace quorate::ranges {
+
+class Readiness {
+ public:
+  Readiness(const Context& context, const Directory& directory, const ClusterView& cluster)
+      : context_(context), directory_(directory), cluster_(cluster) {}
+
+  /// Why the node is not ready; empty if it is. On a new node this visits all ranges.
+  [[nodiscard]] std::string missing() const;
+  /// True if the directory has this node as new, and that is over.
+  [[nodiscard]] bool has_just_joined() const;
+
+ private:
+  [[nodiscard]] bool is_new() const;
+  [[nodiscard]] std::size_t count_unrepaired() const;
+
+  const Context& context_;
+  const Directory& directory_;
+  const ClusterView& cluster_;
+};
+
+}  // namespace quorate::ranges

@@ -1,0 +1,60 @@
+#include "ranges/sim/copy_check.h"
+
+#include <algorithm>
+#include <optional>
+#include <variant>
+#include <vector>
+
+#include "ranges/sim/words.h"
+
+namespace quorate::ranges::simulated {
+
+void CopyCheck::on_executed(const Executed& executed) {
+  const RangeId range = executed.after.descriptor.id;
+  executed_[range] = std::max(executed_[range], executed.index);
+  if (std::holds_alternative<Split>(executed.request.operation) && executed.reply.verdict == Verdict::done) {
+    for (const Descriptor& part : executed.reply.ranges) {
+      if (part.id != range) {
+        origins_[part.id] = {range, executed.index};
+      }
+    }
+  }
+}
+
+bool CopyCheck::has(const Server& server, RangeId range, LogIndex index) {
+  const std::optional<consensus::CoreStatus> status = server.status_of(range);
+  if (status && (status->loss.kind != consensus::Loss::Kind::none || status->uncertain_tail)) {
+    damaged_.emplace(server.id(), range);
+  }
+  if (damaged_.contains({server.id(), range})) {
+    return true;
+  }
+  if (status && !server.machine_of(range)->state().is_blank()) {
+    return status->last >= index;
+  }
+  const auto origin = origins_.find(range);
+  if (origin == origins_.end()) {
+    return index <= LogIndex(1);  // the voters found it themselves
+  }
+  const auto [parent, split] = origin->second;
+  const RangeMachine* machine = server.machine_of(parent);
+  const bool has_passed_split = machine != nullptr && machine->applied() >= split && machine->is_collected();
+  return has(server, parent, split) && (!has_passed_split || damaged_.contains({server.id(), parent}));
+}
+
+std::string CopyCheck::check(const Descriptor& range) {
+  std::vector<NodeId> holders;
+  for (const NodeId voter : range.voters) {
+    const Server& server = fleet_.server(voter);
+    if (!server.is_running() || server.has_lost_records() ||
+        server.key_space(kind_of(range.id)).directory().replaced.contains(range.id) ||
+        has(server, range.id, executed_[range.id])) {
+      holders.push_back(voter);
+    }
+  }
+  return range.is_joint || 2 * holders.size() > range.voters.size()
+             ? ""
+             : "RG-6: only " + text_of(holders) + " have the keys of " + text_of(range);
+}
+
+}  // namespace quorate::ranges::simulated

@@ -1,0 +1,42 @@
+#pragma once
+// RG-6: a majority of a range's committed voters have its keys. A disk has them if its replica has the range's executed
+// entries. Before a child has committed an entry, a replica of its parent that has the split in its log counts too.
+//
+// A server that is down counts, and so does one that a fault has damaged: only what a node gives up can break the rule.
+// Owned by the cluster.
+
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "ranges/sim/checker.h"
+#include "ranges/sim/server.h"
+#include "testing/world/fleet.h"
+
+namespace quorate::ranges::simulated {
+
+class CopyCheck {
+ public:
+  explicit CopyCheck(const sim::FleetOf<Server>& fleet) : fleet_(fleet) {}
+
+  void on_executed(const Executed& executed);
+  /// Call it between two events. Empty if the rule holds.
+  [[nodiscard]] std::string check(const Descriptor& range);
+
+ private:
+  struct Origin {
+    RangeId parent;
+    LogIndex split;
+  };
+
+  /// True if the server has the entries of `range` up to `index`, or can get them from its own disk.
+  [[nodiscard]] bool has(const Server& server, RangeId range, LogIndex index);
+
+  const sim::FleetOf<Server>& fleet_;
+  std::map<RangeId, Origin> origins_;
+  std::map<RangeId, LogIndex> executed_;
+  std::set<std::pair<NodeId, RangeId>> damaged_;
+};
+
+}  // namespace quorate::ranges::simulated

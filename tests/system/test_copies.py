@@ -1,0 +1,63 @@
+"""Operators who stop or replace nodes as soon as the documented signs allow it: /readyz, /can-stop and `quorate member can-stop`."""
+
+import json
+import subprocess
+
+from processes import wait_for
+from ranges import RangeCluster
+from raw_client import RawClient
+
+FOR_EVERY_PROTOCOL = False
+FLAGS = ["--range-balance=false", "--range-split-load=0", "--snapshot-catchup-entries=10"]
+READY = "/readyz?exclude=non_learner"
+
+
+def fill(cluster, count, prefix=b""):
+    client = RawClient(cluster)
+    pairs = {bytes([number * 256 // count]) + prefix: bytes([number]) * 20_000 for number in range(count)}
+    for key, value in pairs.items():
+        client.put(key, value)
+    return pairs
+
+
+def status(cluster):
+    return subprocess.run([cluster.binary, "status", f"--endpoints={cluster.running[0].endpoint}"], capture_output=True, text=True).stdout
+
+
+def test_a_node_that_replaces_another_is_ready_only_after_the_repairs(tmp_path):
+    with RangeCluster(tmp_path / "c", 3, [*FLAGS, "--snapshot-bytes-per-second=300000"]) as cluster:
+        pairs = fill(cluster.start(), 32)
+        cluster.range("split", "--count", 4)
+        assert cluster.member("can-stop", "n1", "--wait", 60).returncode == 0
+        for old in cluster.nodes[:2]:
+            new = cluster.replace(old)
+            wait_for(lambda: new.get("/readyz/ranges")[0] == 503 or new.get(READY)[0] == 200, 60, "the new node answers")
+            wait_for(lambda: "all is well" in status(cluster) or new.get(READY)[0] == 200, 60, "a good sign")
+            assert all(new.name in one["voters"] and not one["pending"] for one in cluster.ask("list", at=[new]) or cluster.ranges())
+            wait_for(lambda: new.get(READY)[0] == 200, 60, "the new node is ready")
+            assert all(node.get(READY)[0] == 200 for node in cluster.running)
+        assert RawClient(cluster).everything() == pairs
+
+
+def test_a_voter_without_the_data_is_no_copy(tmp_path):
+    with RangeCluster(tmp_path / "c", 3, [*FLAGS, "--snapshot-bytes-per-second=1000"]) as cluster:
+        n1, n2, n3 = cluster.start().nodes
+        wait_for(lambda: n1.get("/can-stop", 10) == (200, "ok\n"), 60, "n1 may stop")
+        n3.kill()
+        refused = wait_for(lambda: "does not answer" in (ended := cluster.member("can-stop", "n1")).stdout and ended, 60, "a refusal")
+        assert refused.returncode == 1 and "n1 must not stop now" in refused.stdout
+        assert cluster.member("can-stop", "n3", "--wait", 60).stdout == "n3 may stop now\n"
+
+        fill(cluster, 64)
+        cluster.range("split", "--hex", "80")
+        for node in (n1, n2):  # a start discards the log that n3 needs
+            node.stop()
+        cluster.start()
+        wait_for(lambda: all(one["pending"] == ["n3"] for one in cluster.ranges()), 60, "n3 is pending")
+        assert {one["state"] for one in cluster.ranges()} == {"too few replicas"}
+        assert "too few replicas with data" in status(cluster)
+        wait_for(lambda: "waits for the data of" in n3.get("/readyz")[1], 60, "n3 is not ready")
+        wait_for(lambda: n1.get("/readyz")[0] == n2.get("/readyz")[0] == 200, 60, "the others are ready")
+        answer = json.loads(cluster.member("can-stop", "n2", "-w", "json").stdout)
+        assert not answer["can_stop"] and n2.get("/can-stop", 10)[0] == 503
+        wait_for(lambda: "n3 lacks data" in n2.get("/can-stop", 10)[1], 60, "the reason")
