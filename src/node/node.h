@@ -30,7 +30,7 @@
 #include "node/history/node_history.h"
 #include "node/identity.h"
 #include "node/member_lookup.h"
-#include "node/publisher.h"
+#include "node/publishing/publisher.h"
 #include "node/roster.h"
 #include "node/service.h"
 #include "service/replicated_service.h"

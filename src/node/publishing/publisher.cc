@@ -1,4 +1,4 @@
-#include "node/publisher.h"
+#include "node/publishing/publisher.h"
 
 #include <algorithm>
 #include <utility>

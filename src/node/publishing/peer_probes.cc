@@ -1,4 +1,4 @@
-#include "node/peer_probes.h"
+#include "node/publishing/peer_probes.h"
 
 namespace quorate::node {
 

@@ -8,7 +8,7 @@
 #include <functional>
 #include <string>
 
-#include "node/peer_probes.h"
+#include "node/publishing/peer_probes.h"
 #include "node/surroundings.h"
 #include "service/cluster_members.h"
 
