@@ -157,6 +157,37 @@ void Operator::change_servers() {
   }
 }
 
+void Operator::let_voters_miss_split() {
+  const Duration timeout = cluster_.election_timeout();
+  const std::string key = key_of(random_.between(kKeys / 2, kKeys - 1));
+  const Server* const asked = cluster_.any_server(random_);
+  const std::optional<RangeView> range = asked == nullptr ? std::nullopt : asked->key_space().locate(key);
+  if (!range || range->leader.is_none() || range->descriptor->voters.size() != 3) {
+    return;
+  }
+  const Server& leader = cluster_.server(range->leader);
+  std::vector<NodeId> followers = range->descriptor->voters;
+  std::erase(followers, leader.id());
+  Server& first = cluster_.server(followers.front());
+  Server& second = cluster_.server(followers.back());
+  cluster_.end(first, false);
+  cluster_.run_for(2 * timeout);
+  const std::size_t before = cluster_.present().size();
+  send(leader, SplitOrder{{key}});
+  cluster_.run_until(2 * timeout, [&] { return cluster_.present().size() > before; });
+  cluster_.end(second, false);
+  for (const Server* other : cluster_.servers([&](const Server& one) { return &one != &leader; })) {
+    cluster_.network().block(other->number(), first.number());
+  }
+  for (Server* returning : {&first, &second}) {
+    cluster_.run_for(timeout * static_cast<int>(random_.between(1, 5)));
+    cluster_.start(*returning);
+  }
+  cluster_.run_for(3 * timeout);
+  cluster_.network().heal_all();
+  cluster_.trace({"sim.split_missed"});
+}
+
 bool Operator::may_stop(const Server& server) {
   const auto objection = std::make_shared<std::optional<std::string>>();
   if (const Server* const asked = cluster_.any_server(random_)) {

@@ -25,6 +25,9 @@ class Operator {
   void start(Duration time);
   /// Adds a server, or drains and removes one. Or replaces one. Or one is lost for good, once in a run.
   void change_servers();
+  /// A range splits while one voter is down. A second one crashes with the split in its log. They return one after
+  /// the other, and the first does not reach the directory's leader for a while.
+  void let_voters_miss_split();
   /// Two servers are lost for good. The operator replaces the ranges that have no majority without them.
   void lose_two_servers();
 

@@ -37,10 +37,14 @@ enum class Kind : std::uint8_t {
   changing_servers,  ///< servers are added, removed and lost
   damaged_disks,
   lost_majority,
+  missed_split,  ///< no random faults, and hardly any log is kept
 };
 
 /// Transactions make no promise after a lost majority, so their runs lack that kind.
 Kind kind_of(const sim::RunSettings& settings) {
+  if (settings.services == sim::Services::ranges && sim::Random(settings.seed).split("missed split").chance(1, 12)) {
+    return Kind::missed_split;
+  }
   const std::uint64_t last = settings.services == sim::Services::ranges ? 19 : 18;
   const std::uint64_t choice = sim::Random(settings.seed).split("kind").between(0, last);
   return choice < 8    ? Kind::fixed_servers
@@ -163,7 +167,7 @@ class RangeRun {
       cluster_.add_server(founders, true).directory().disk->behaviour.writes_in_order = kind_ != Kind::fixed_servers;
     }
     // A clock's rate must not change while its timers are armed, so the faults begin before the servers.
-    faults_.start(cluster_.settings().safety_phase);
+    faults_.start(kind_ == Kind::missed_split ? Duration() : cluster_.settings().safety_phase);
     if (sim::Random clocks = sim::Random(cluster_.settings().seed).split("wrong clock");
         cluster_.options().kind == KeySpaceKind::transactional && clocks.chance(1, 8)) {
       cluster_.set_clock(cluster_.server(founders[clocks.between(0, founders.size() - 1)]), kYearInMs);
@@ -179,7 +183,11 @@ class RangeRun {
     for (const auto& workload : workloads_) {
       workload->start(time);
     }
-    operator_.start(time);
+    if (kind_ == Kind::missed_split) {
+      cluster_.run_for(4 * timeout());
+      operator_.let_voters_miss_split();
+    }
+    operator_.start(end - cluster_.now());
     audit_later(0);
     if (kind_ == Kind::lost_majority) {
       cluster_.run_for(time * static_cast<int>(random_.between(5, 9)) / 10);
@@ -234,7 +242,9 @@ sim::RunSettings draw_settings(sim::Services services, std::uint64_t seed, conse
   settings.carry_out = [](const sim::RunSettings& given) { return RangeRun(given).carry_out(); };
   settings.safety_phase = times_of(settings).with_faults * timeout;
   settings.workload.clients = 3;
-  nodes.node_count = static_cast<std::uint32_t>(random.between(kind_of(settings) == Kind::lost_majority ? 5 : 3, 6));
+  const Kind kind = kind_of(settings);
+  nodes.node_count =
+      static_cast<std::uint32_t>(random.between(kind == Kind::lost_majority || kind == Kind::missed_split ? 5 : 3, 6));
   nodes.weights.clear();
   nodes.core.quorum_sizes = {};
   nodes.service.request_timeout = timeout * static_cast<int>(random.between(2, 7));
@@ -242,6 +252,10 @@ sim::RunSettings draw_settings(sim::Services services, std::uint64_t seed, conse
   nodes.engine_flush_interval = random.chance(1, 3) ? 20 * timeout : nodes.engine_flush_interval;
   nodes.snapshots.chunk_bytes = random.between(50, 1000);
   nodes.scrub_interval = {};
+  if (kind == Kind::missed_split) {
+    nodes.log_tail_entries = 0;
+    nodes.engine_flush_interval = timeout / 4;
+  }
   return settings;
 }
 
