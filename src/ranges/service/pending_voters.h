@@ -20,10 +20,10 @@ class PendingVoters {
   /// `inherited`: those of the previous leader.
   explicit PendingVoters(std::span<const NodeId> inherited) : pending_(inherited.begin(), inherited.end()) {}
 
-  /// Returns the voters that may need another look: they are pending, or may be after `patience`.
-  [[nodiscard]] std::vector<NodeId> update(Instant now, Duration patience, const consensus::CoreStatus& status,
+  /// Returns the voters that may need another look: they are pending, or may be after `timeout`.
+  [[nodiscard]] std::vector<NodeId> update(Instant now, Duration timeout, const consensus::CoreStatus& status,
                                            std::span<const consensus::MemberProgress> progress) {
-    if (recent_.is_none() || now >= recent_since_ + patience) {
+    if (recent_.is_none() || now >= recent_since_ + timeout) {
       overdue_ = std::exchange(recent_, status.last);
       recent_since_ = now;
     }
@@ -45,7 +45,7 @@ class PendingVoters {
 
  private:
   std::vector<NodeId> pending_;
-  LogIndex overdue_;  ///< the leader has had this entry for the whole patience
+  LogIndex overdue_;  ///< the leader has had this entry for the whole timeout
   LogIndex recent_;   ///< its last entry at `recent_since_`
   Instant recent_since_;
 };

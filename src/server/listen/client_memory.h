@@ -21,7 +21,7 @@ class ClientMemory {
    public:
     virtual ~Holder() = default;
     [[nodiscard]] virtual std::string_view remote() const = 0;
-    /// What it holds now. It must be 0, and counted, before the holder is destroyed.
+    /// The bytes held now. They must be 0, and counted, before the holder is destroyed.
     [[nodiscard]] virtual std::size_t held_bytes() const = 0;
     /// Frees the memory by the end of the loop iteration. held_bytes() is 0 from now on.
     virtual void cut_off() = 0;
