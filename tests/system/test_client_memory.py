@@ -51,8 +51,8 @@ def grpc_call(path, content, ends):
     fields = [(":method", "POST"), (":scheme", "http"), (":path", path), (":authority", "a"), ("content-type", "application/grpc")]
     head = b"".join(b"\0%c%s%c%s" % (len(name), name.encode(), len(value), value.encode()) for name, value in fields)
     body = b"".join(frame(0, 0, 1, content[at:at + 16384]) for at in range(0, len(content), 16384))
-    return (b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, 0, 0, struct.pack(">HI", 4, 0)) + frame(1, 4, 1, head) + body +
-            frame(0, 1, 1) * ends)
+    settings = frame(4, 0, 0, struct.pack(">HI", 4, 0)) + frame(4, 1, 0)  # the server's windows apply once they are acknowledged
+    return b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + settings + frame(1, 4, 1, head) + body + frame(0, 1, 1) * ends
 
 
 def incomplete_grpc(node):
@@ -104,7 +104,7 @@ def test_all_ports_share_the_limit_and_a_small_client_stays(node):
     for kinds in [KINDS, *([kind] * HOLDERS for kind in KINDS)]:
         before = cut_offs(node)
         links = [kind(node) for kind in kinds]
-        wait_for(lambda: cut_offs(node) > before, 30, f"a cut-off with {kinds}")
+        wait_for(lambda: cut_offs(node) > before, 30, f"a cut-off with {[kind.__name__ for kind in kinds]}")
         assert node.metric("quorate_client_memory_bytes") <= LIMIT
         assert small.ask(3, text("/") + b"\0", "")[2] == 0
         await_release(node, links)
