@@ -47,6 +47,7 @@ class GroupObserver final : public group::GroupEvents {
       service_.on_service_message(from, std::move(message));
     }
   }
+  [[nodiscard]] bool has_local_readers() const override { return service_.has_local_readers(); }
   void on_reconfiguration_refused(RequestId id, consensus::ReconfigureRefusal why) override {
     service_.on_reconfiguration_refused(id, why);
   }

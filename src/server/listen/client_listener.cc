@@ -187,11 +187,17 @@ void ClientListener::needs_flush(ClientConnection& connection) {
   }
   if (!flush_deferred_) {
     flush_deferred_ = true;
-    loop_.defer(Callback<>::to<&ClientListener::flush_connections>(this));
+    loop_.defer(Callback<>::to<&ClientListener::flush_connections>(this, 1));
   }
 }
 
-void ClientListener::flush_connections(std::uint64_t) {
+/// With `gives_way`, it defers itself once more, so that the iteration's messages to the members leave first. Otherwise
+/// a client could have its answer, and read at a follower, before the commit notification is sent.
+void ClientListener::flush_connections(std::uint64_t gives_way) {
+  if (gives_way != 0) {
+    loop_.defer(Callback<>::to<&ClientListener::flush_connections>(this, 0));
+    return;
+  }
   flush_deferred_ = false;
   flush();
 }

@@ -67,6 +67,7 @@ class WatchedGroup : public group::GroupEvents {
   void on_configuration_changed(const consensus::ConfigurationChanged& change) override {
     service_.on_configuration_changed(change);
   }
+  [[nodiscard]] bool has_local_readers() const override { return service_.has_local_readers(); }
   void on_reconfiguration_refused(RequestId request_id, consensus::ReconfigureRefusal why) override {
     service_.on_reconfiguration_refused(request_id, why);
   }
