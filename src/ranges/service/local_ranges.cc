@@ -404,10 +404,11 @@ bool LocalRanges::may_give_up(LocalRange& range, const Descriptor* later) {
   return true;
 }
 
-/// A change of the members is a committed entry too.
+/// A change of the members is a committed entry too. A child without a leader may have lost its other copies since.
 bool LocalRanges::needs_parents_copy(const Descriptor& child) const {
   const LocalRange* local = find(child.id);
-  return child.has_voter(context_.self) && child.members_index == LogIndex(1) && !events_.has_committed(child.id) &&
+  const bool has_committed = child.members_index > LogIndex(1) || events_.has_committed(child.id);
+  return child.has_voter(context_.self) && !(has_committed && events_.has_leader(child.id)) &&
          (local == nullptr || !local->machine.is_descriptor_saved());
 }
 

@@ -101,6 +101,11 @@ Recoveries::End Recoveries::advance(Ticket ticket, Running& running) {
     return fail(ErrorCode::not_found, "there is no range " + std::to_string(order.range.value()));
   }
   const bool has_leader = !cluster_.leader_of(order.range).is_none();
+  if (entry != nullptr && has_leader && entry->descriptor.is_steady() &&
+      lacks_majority(entry->descriptor, [&](NodeId node) { return is_lost(order, node); })) {
+    running.waits_for = subject_text(entry->descriptor) + " still has a leader; are the lost nodes stopped?";
+    return std::nullopt;
+  }
   if (entry == nullptr || (has_leader && !directory.has_gap_after(entry->descriptor))) {
     return RecoveryPlan();
   }
