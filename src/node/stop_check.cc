@@ -111,8 +111,8 @@ std::string StopCheck::conclude(const Check& check) const {
       return node_.name_of(group) + " has no leader that answers";
     }
   }
-  // No member that answers may know a group whose voters are all down. The services know these too.
-  return findings.alive.contains(findings.member) ? "" : node_.roster().needs(findings.member).value_or("");
+  // A group whose voters are all down is known only to its service.
+  return node_.roster().needs(findings.member).value_or("");
 }
 
 // ---- the nodes that answer ----------------------------------------------------------------------------------

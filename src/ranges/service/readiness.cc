@@ -16,32 +16,30 @@ std::string Readiness::missing() const {
   return unrepaired == 0 ? "" : "it is new, and waits for the repair of " + ranges(unrepaired);
 }
 
-bool Readiness::has_just_joined() const {
-  const auto is_up = [](const NodeView& node) { return node.health == NodeView::Health::up; };
-  return is_new() && std::ranges::all_of(cluster_.nodes(), is_up) && count_unrepaired() == 0;
-}
+bool Readiness::has_just_joined() const { return is_new() && count_unrepaired() == 0; }
 
 bool Readiness::is_new() const {
   const auto own = directory_.nodes.find(context_.self);
   return own != directory_.nodes.end() && own->second.is_new;
 }
 
-/// A dead or missing voter counts only if another node can take its replica.
+/// A voter that is down counts too: its disk may be wiped, and the operator may remove it only afterwards.
+/// A dead or missing one counts only if another node can take its replica.
 std::size_t Readiness::count_unrepaired() const {
   const std::vector<NodeView> nodes = cluster_.nodes();
   const auto usable = std::ranges::count_if(
       nodes, [](const NodeView& node) { return node.health != NodeView::Health::dead && !node.is_draining; });
   const auto wanted = std::min(static_cast<std::ptrdiff_t>(context_.options.placement.replicas), usable);
-  const auto is_living = [&nodes](NodeId voter) {
+  const auto is_up = [&nodes](NodeId voter) {
     const auto node = std::ranges::find(nodes, voter, &NodeView::id);
-    return node != nodes.end() && node->health != NodeView::Health::dead;
+    return node != nodes.end() && node->health == NodeView::Health::up;
   };
   const auto is_member = [&nodes](NodeId voter) { return std::ranges::count(nodes, voter, &NodeView::id) != 0; };
   const auto is_unrepaired = [&](const auto& entry) {
     const Descriptor& range = entry.second.descriptor;
     return directory_.has_gap_after(range) || !std::ranges::all_of(range.voters, is_member) ||
-           std::ranges::count_if(range.voters, is_living) < wanted ||
-           (range.is_joint && !std::ranges::all_of(range.voters, is_living));
+           std::ranges::count_if(range.voters, is_up) < wanted ||
+           (range.is_joint && !std::ranges::all_of(range.voters, is_up));
   };
   return static_cast<std::size_t>(std::ranges::count_if(directory_.ranges, is_unrepaired));
 }

@@ -3,8 +3,8 @@
 //
 // Invariants:
 //   1. A node is not ready while it lacks the data of a range of which it is a voter.
-//   2. A new node is not ready while a range has lost a voter and is not repaired. It is new until the repairs have
-//      ended and no node is down: an operator may remove the old node only after the new one has started.
+//   2. A new node is not ready while a range has a voter that is down or removed. It is new until it has once seen
+//      all ranges repaired.
 //   3. Nothing else that is wrong on other nodes makes it unready. So a rolling restart cannot deadlock.
 // Owned by the key space, on the loop.
 
