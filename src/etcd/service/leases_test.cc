@@ -70,6 +70,31 @@ TEST(Leases, ExpireWithoutAnyClientAfterTheLeaderWasBusy) {
   EXPECT_TRUE(cluster[3].store->leases().empty());
 }
 
+// Each client sends one renewal and waits for its answer.
+TEST(Leases, DoNotExpireWhileARenewalWaitsForALongCommand) {
+  Cluster cluster;
+  cluster.elect(1);
+  cluster.settle();
+  for (const std::int64_t id : {7, 8, 9}) {
+    settled(cluster, cluster.grant(1, 2, id));
+  }
+  cluster[1].executes = false;
+  settled(cluster, cluster.put(2, "a", "1"));
+  const Asked& at_leader = cluster.keep_alive(1, 7);
+  const Asked& at_follower = cluster.keep_alive(2, 8);
+  cluster.pass(4s);
+  ASSERT_EQ(at_leader.answers + at_follower.answers, 0);
+  cluster[1].executes = true;
+  cluster[1].execute(0);
+  cluster.pass(1500ms);
+  ASSERT_TRUE(at_leader.ok() && at_follower.ok());
+  EXPECT_EQ(ttl_of(at_leader), 2);
+  EXPECT_EQ(ttl_of(at_follower), 2);
+  EXPECT_EQ(cluster[3].store->leases().size(), 2U) << "only the lease without a renewal has expired";
+  cluster.pass(3s);
+  EXPECT_TRUE(cluster[3].store->leases().empty());
+}
+
 TEST(Leases, KeepAlivesThroughAnyNodeKeepThem) {
   Cluster cluster;
   cluster.elect(1);
