@@ -40,6 +40,7 @@ class LeaseWalk final : public RangeWalk {
     return state::Execution::done;
   }
   [[nodiscard]] std::uint64_t size_bytes() const override { return pieces_.size_bytes(); }
+  [[nodiscard]] std::uint64_t held_bytes() const override { return pieces_.held_bytes(); }
   [[nodiscard]] state::Execution read(Buffer& piece, Callback<> ready) override { return pieces_.read(piece, ready); }
   [[nodiscard]] bool is_lost() const override { return pin_ != nullptr && pin_->is_lost(); }
   [[nodiscard]] std::int64_t revision() const override { return revision_; }

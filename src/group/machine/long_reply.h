@@ -19,6 +19,8 @@ class LongReply {
   virtual ~LongReply() = default;
   /// Size of the response without its header.
   [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;
+  /// Bytes of the pieces that are made already, and wait in memory for read().
+  [[nodiscard]] virtual std::uint64_t held_bytes() const { return 0; }
   /// The next piece, about 1 MiB. Must not be called again after all size_bytes() were returned.
   [[nodiscard]] virtual Execution read(Buffer& piece, Callback<> ready) = 0;
   /// True if the rest can never be read: a snapshot replaced the state, or the engine failed.

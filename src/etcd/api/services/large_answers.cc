@@ -19,6 +19,9 @@ constexpr std::uint8_t kRangeResponseTag = 0x0A;  // RangeStreamResponse.range_r
 constexpr RpcStatus kAnswerTooLarge = {
     rpc::Code::resource_exhausted,
     "quorate: the answer is larger than 2147483647 bytes; read it in parts, with a limit"};
+constexpr RpcStatus kTooMuchHeld = {
+    rpc::Code::resource_exhausted,
+    "quorate: the unread large answers of this node exceed 2147483648 bytes; a write has still taken effect"};
 constexpr RpcStatus kStateReplaced = {rpc::Code::unavailable,
                                       "quorate: a snapshot replaced the state that was being read; try again"};
 constexpr RpcStatus kAnswerStalled = {rpc::Code::deadline_exceeded,
@@ -69,9 +72,32 @@ void LargeAnswers::reply(Request& request, const service::Answer& answer) {
     api_.responder.begin_message(call, size);
     call.add_part(header);
   }
+  make_room(answer.long_reply->held_bytes());
   call.owner = this;
-  resume(answers_.add(std::make_unique<Answer>(Answer{
-      .number = ++last_number_, .call = &call, .reply = answer.long_reply, .header = is_stream ? header : Buffer()})));
+  resume(answers_.add(std::make_unique<Answer>(Answer{.number = ++last_number_,
+                                                      .call = &call,
+                                                      .reply = answer.long_reply,
+                                                      .header = is_stream ? header : Buffer(),
+                                                      .progressed = api_.clock.now()})));
+}
+
+void LargeAnswers::make_room(std::uint64_t bytes) {
+  while (bytes > 0) {
+    std::uint64_t total = bytes;
+    Answer* slowest = nullptr;
+    for (std::size_t place = 0; place < answers_.size(); ++place) {
+      Answer& answer = answers_[place];
+      const std::uint64_t held = answer.reply->held_bytes();
+      total += held;
+      if (held > 0 && (slowest == nullptr || answer.progressed < slowest->progressed)) {
+        slowest = &answer;
+      }
+    }
+    if (total <= kMaxHeldBytes || slowest == nullptr) {
+      return;
+    }
+    finish(*slowest, kTooMuchHeld);
+  }
 }
 
 void LargeAnswers::on_call_gone(rpc::Call& call) { erase(*answers_.find(&Answer::call, &call)); }
@@ -107,6 +133,7 @@ void LargeAnswers::resume(Answer& answer) {
 
 void LargeAnswers::send(Answer& answer, Buffer piece) {
   answer.made_bytes += piece.size();
+  answer.progressed = api_.clock.now();
   if (answer.header.empty()) {
     answer.call->add_part(std::move(piece));
   } else {

@@ -3,7 +3,8 @@
 // is known before its first byte. RangeStream sends a message for each piece; merged, they are the same answer.
 //
 // Invariants:
-//   1. Memory holds only two pieces of a response, plus the bytes that wait for flow control.
+//   1. Memory holds only two pieces of a walk, plus the bytes that wait for flow control. Responses that are in memory
+//      as a whole, such as those of writes, hold at most kMaxHeldBytes together.
 //   2. One piece is made at a time, and other work runs between two pieces.
 //   3. If a client reads nothing for kStallTimeout, its call fails, because its revision prevents compaction from
 //   removing
@@ -25,6 +26,7 @@ namespace quorate::etcd {
 class LargeAnswers final : public rpc::CallOwner {
  public:
   static constexpr std::size_t kMaxUnsentBytes = 256U << 10;
+  static constexpr std::uint64_t kMaxHeldBytes = 2ULL << 30;  ///< the largest answer fits
   static constexpr Duration kStallTimeout = std::chrono::minutes(1);
 
   explicit LargeAnswers(ApiContext& api) : api_(api) {}
@@ -45,10 +47,13 @@ class LargeAnswers final : public rpc::CallOwner {
     std::shared_ptr<state::LongReply> reply;
     Buffer header;  ///< only for RangeStream
     std::uint64_t made_bytes = 0;
+    Instant progressed{};          ///< when the call took its last piece, or the answer came
     env::TimerId stall_timer = 0;  ///< armed while the client does not read
     std::size_t place = 0;
   };
 
+  /// Fails the answers whose clients have not read for the longest time, until `bytes` more fit into kMaxHeldBytes.
+  void make_room(std::uint64_t bytes);
   /// Sends a RangeStreamResponse. `header` is empty in all messages but the last.
   void send_part(rpc::Call& call, const Buffer& header, const Buffer& fields);
   void on_read(std::uint64_t number);

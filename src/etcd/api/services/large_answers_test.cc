@@ -12,6 +12,7 @@ class FakeWalk final : public state::LongReply {
  public:
   explicit FakeWalk(std::string body) : body_(std::move(body)) {}
   std::uint64_t size_bytes() const override { return body_.size(); }
+  std::uint64_t held_bytes() const override { return held; }
   state::Execution read(Buffer& piece, Callback<> ready) override {
     if (waits) {
       waiting = ready;
@@ -23,6 +24,7 @@ class FakeWalk final : public state::LongReply {
   }
   bool is_lost() const override { return lost; }
 
+  std::uint64_t held = 0;
   std::size_t given = 0;
   std::size_t piece_bytes = 600'000;
   bool waits = false;
@@ -106,6 +108,22 @@ TEST_F(LargeAnswersTest, a_client_that_reads_nothing_is_waited_for_and_then_give
   time.pass(LargeAnswers::kStallTimeout);
   run();
   EXPECT_EQ(walk.use_count(), 1);
+}
+
+TEST_F(LargeAnswersTest, answers_in_memory_share_a_limit_and_the_one_unread_for_longest_fails) {
+  wire->client.reads_data = false;
+  std::vector<std::shared_ptr<FakeWalk>> replies;
+  for (std::size_t i = 0; i < 3; ++i) {
+    ask();
+    replies.push_back(std::make_shared<FakeWalk>(expected.SerializeAsString()));
+    replies[i]->held = LargeAnswers::kMaxHeldBytes / 2;
+    EXPECT_EQ(replies[0].use_count(), i == 0 ? 1 : 2);
+    answer(i, {.revision = 9, .term = Term(3), .body = {}, .long_reply = replies[i]});
+    time.pass(std::chrono::milliseconds(10));
+  }
+  EXPECT_EQ(replies[0].use_count(), 1);
+  EXPECT_GT(replies[1].use_count(), 1);
+  EXPECT_GT(replies[2].use_count(), 1);
 }
 
 TEST_F(LargeAnswersTest, a_client_that_disconnects_ends_the_walk) {
