@@ -16,6 +16,9 @@ namespace quorate::state {
 
 class LongReply {
  public:
+  /// The limit of etcd's servers and clients. The sender refuses a larger response, and does not read it.
+  static constexpr std::uint64_t kMaxBytes = INT32_MAX;
+
   virtual ~LongReply() = default;
   /// Size of the response without its header.
   [[nodiscard]] virtual std::uint64_t size_bytes() const = 0;

@@ -12,8 +12,6 @@
 namespace quorate::etcd {
 namespace {
 
-constexpr std::uint64_t kMaxAnswerBytes = INT32_MAX;  // the limit of etcd's servers and clients
-
 constexpr std::uint8_t kRangeResponseTag = 0x0A;  // RangeStreamResponse.range_response
 
 constexpr RpcStatus kAnswerTooLarge = {
@@ -65,7 +63,7 @@ void LargeAnswers::reply(Request& request, const service::Answer& answer) {
   }
   if (!is_stream) {
     const std::uint64_t size = header.size() + answer.long_reply->size_bytes();
-    if (size > kMaxAnswerBytes) {
+    if (size > state::LongReply::kMaxBytes) {
       request.finish(kAnswerTooLarge);
       return;
     }

@@ -9,6 +9,19 @@
 #include "etcd/store/reply_pieces.h"
 
 namespace quorate::kv {
+namespace {
+
+/// Replaces a response that was not built because it is too large. The sender refuses it by its size.
+class OversizedReply final : public state::LongReply {
+ public:
+  [[nodiscard]] std::uint64_t size_bytes() const override { return kMaxBytes + 1; }
+  [[nodiscard]] state::Execution read(Buffer& /*piece*/, Callback<> /*ready*/) override {
+    return state::Execution::done;
+  }
+  [[nodiscard]] bool is_lost() const override { return true; }
+};
+
+}  // namespace
 
 using codec::RequestOp;
 
@@ -82,14 +95,15 @@ RangeInCommand::RangeInCommand(RangeWalker::Source source, const codec::RangeReq
                                std::optional<std::int64_t> count)
     : walk_(std::make_shared<RangeWalker>(source, page_counts_, codec::encode_request(request), revision, count)) {}
 
-state::Execution RangeInCommand::run(state::Work& work, Callback<> ready) {
+state::Execution RangeInCommand::run(state::Work& work, std::uint64_t max_bytes, Callback<> ready) {
   constexpr std::uint64_t kMaxUnits = UINT64_MAX / kKeysPerUnit;
   constexpr std::size_t kPieceBytesPerUnit = 256;  // a piece may have many small pairs
   const std::uint64_t allowed = std::clamp<std::uint64_t>(work.left, 1, kMaxUnits) * kKeysPerUnit;
   state::Work keys{allowed};
   state::Execution execution = walk_->prepare(keys, ready);
   work.spend((allowed - keys.left) / kKeysPerUnit);
-  while (execution == state::Execution::done && read_bytes_ < walk_->size_bytes() && !walk_->is_lost()) {
+  while (execution == state::Execution::done && size_bytes() <= max_bytes && read_bytes_ < size_bytes() &&
+         !walk_->is_lost()) {
     Buffer piece;
     execution = walk_->read(piece, ready);
     if (execution == state::Execution::done) {
@@ -143,7 +157,7 @@ Failure Txn::check_path(const codec::TxnRequest& txn) {
 // ---- run
 
 state::Execution Txn::run_range(const codec::RangeRequest& request, codec::TxnReplyWriter& reply, state::Work& work) {
-  if (!task_.wants_reply) {
+  if (!builds_reply()) {
     return state::Execution::done;
   }
   Selection selection;
@@ -169,6 +183,9 @@ state::Execution Txn::run_range(const codec::RangeRequest& request, codec::TxnRe
   if (!fields) {
     return state::Execution::pending;
   }
+  for (const ByteView pair : fields->kvs) {
+    reply_bytes_ += pair.size();
+  }
   reply.add(*fields, view_.revision());
   return state::Execution::done;
 }
@@ -181,8 +198,9 @@ state::Execution Txn::walk_range(const codec::RangeRequest& request, codec::TxnR
     const std::int64_t revision = request.revision <= 0 ? view_.revision() : request.revision;
     large_range_.emplace(*source_, request, revision, view_.count_for_walk(request, revision, bound_.keys));
   }
-  const state::Execution execution = large_range_->run(work, task_.ready);
+  const state::Execution execution = large_range_->run(work, state::LongReply::kMaxBytes - reply_bytes_, task_.ready);
   if (execution == state::Execution::done) {
+    reply_bytes_ += large_range_->size_bytes();
     reply.add_range(large_range_->pieces(), view_.revision());
     large_range_.reset();
   }
@@ -193,8 +211,7 @@ state::Execution Txn::walk_range(const codec::RangeRequest& request, codec::TxnR
 void Txn::fetch_ahead(codec::TxnFields ops) {
   RequestOp op;
   while (ops.next(op)) {
-    const bool reads =
-        op.kind == RequestOp::Kind::put && (op.put.ignore_value || (op.put.prev_kv && task_.wants_reply));
+    const bool reads = op.kind == RequestOp::Kind::put && (op.put.ignore_value || (op.put.prev_kv && builds_reply()));
     const KeyEntry* entry = reads ? mvcc_.find_live(op.put.key) : nullptr;
     if (Buffer ignored; entry != nullptr) {
       (void)view_.read_value(entry->latest(), ignored);
@@ -210,21 +227,21 @@ state::Execution Txn::run_op(state::Work& work) {
     case RequestOp::Kind::range: return run_range(op.range, reply, work);
     case RequestOp::Kind::put: {
       Buffer previous;
-      if (!apply_put(mvcc_, view_, op.put, task_.wants_reply, previous)) {
+      if (!apply_put(mvcc_, view_, op.put, builds_reply(), previous)) {
         fetch_ahead(frames_.back().ops);
         return state::Execution::pending;
       }
-      if (task_.wants_reply) {
+      if (builds_reply()) {
         reply.add_put(op.put.prev_kv ? pair_of(previous) : ByteView(), view_.revision());
       }
       return state::Execution::done;
     }
     case RequestOp::Kind::delete_range: {
-      const state::Execution execution = deletion_.run(mvcc_, view_, op.delete_range, task_.wants_reply, work);
+      const state::Execution execution = deletion_.run(mvcc_, view_, op.delete_range, builds_reply(), work);
       if (execution == state::Execution::done) {
         if (deletion_.is_large()) {
           reply.add_deletion(deletion_.reply_pieces(), view_.revision());
-        } else if (task_.wants_reply) {
+        } else if (builds_reply()) {
           reply.add(deletion_.reply_fields(), view_.revision());
         }
         deletion_ = {};
@@ -233,7 +250,7 @@ state::Execution Txn::run_op(state::Work& work) {
     }
     case RequestOp::Kind::txn: enter(op.txn); return state::Execution::done;
     case RequestOp::Kind::none:
-      if (task_.wants_reply) {
+      if (builds_reply()) {
         reply.add_none();
       }
       return state::Execution::done;
@@ -250,7 +267,7 @@ state::Execution Txn::run_ops(state::Work& work) {
       }
       const Frame ended = std::move(frames_.back());
       frames_.pop_back();
-      if (task_.wants_reply) {
+      if (builds_reply()) {
         frames_.back().reply.add_txn(ended.reply, ended.succeeded);
       }
       continue;
@@ -306,9 +323,11 @@ state::Execution Txn::run(state::Work& work) {
     state::Work all;
     succeeded = again.run(mvcc_.index(), view_, all) == state::Execution::done && again.branches()[0];
   }
-  if (frames_[0].reply.is_large()) {
+  if (is_reply_too_large()) {
+    task_.reply.long_reply = std::make_shared<OversizedReply>();
+  } else if (frames_[0].reply.is_large()) {
     task_.reply.long_reply = std::make_shared<ReplyPieces>(frames_[0].reply.finish_in_pieces(succeeded));
-  } else if (task_.wants_reply) {
+  } else if (builds_reply()) {
     task_.reply.body = frames_[0].reply.finish(succeeded);
   }
   return state::Execution::done;

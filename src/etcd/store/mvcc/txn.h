@@ -53,7 +53,10 @@ class RangeInCommand {
   RangeInCommand(const RangeInCommand&) = delete;
   RangeInCommand& operator=(const RangeInCommand&) = delete;
 
-  [[nodiscard]] state::Execution run(state::Work& work, Callback<> ready);
+  /// Reads no piece if the response is larger than `max_bytes`.
+  [[nodiscard]] state::Execution run(state::Work& work, std::uint64_t max_bytes, Callback<> ready);
+  /// The size of the response, when run() is done.
+  [[nodiscard]] std::uint64_t size_bytes() const { return walk_->size_bytes(); }
   [[nodiscard]] bool waits() const { return waits_; }
   /// The encoded RangeResponse, when run() is done.
   [[nodiscard]] const std::vector<Buffer>& pieces() const { return pieces_; }
@@ -98,6 +101,9 @@ class Txn {
   [[nodiscard]] state::Execution walk_range(const codec::RangeRequest& request, codec::TxnReplyWriter& reply,
                                             state::Work& work);
   void fetch_ahead(codec::TxnFields ops);
+  [[nodiscard]] bool is_reply_too_large() const { return reply_bytes_ > state::LongReply::kMaxBytes; }
+  /// If false, the remaining operations run as on a member that answers no client. Changes only between operations.
+  [[nodiscard]] bool builds_reply() const { return task_.wants_reply && !is_reply_too_large(); }
 
   Task& task_;
   Mvcc& mvcc_;
@@ -113,6 +119,7 @@ class Txn {
   bool has_op_ = false;  ///< op_ is not finished
   Deletion deletion_;    ///< the deletion that op_ performs
   std::optional<RangeInCommand> large_range_;
+  std::uint64_t reply_bytes_ = 0;  ///< of the finished ranges; the reply is at least so large
   std::uint32_t ranges_ = 0;
   std::uint32_t deletes_ = 0;
   std::uint32_t ops_ = 0;  ///< number of operations, not counting nested transactions
