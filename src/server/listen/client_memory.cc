@@ -1,6 +1,7 @@
 #include "server/listen/client_memory.h"
 
 #include <algorithm>
+#include <functional>
 
 namespace quorate::server {
 
@@ -12,12 +13,21 @@ void ClientMemory::count(Holder& holder) {
   for (Holder* each : std::vector(holders_)) {  // sockets have taken bytes since their last count
     set(*each, each->held_bytes());
   }
-  while (bytes_ > limit_bytes_) {
-    Holder& largest = **std::ranges::max_element(holders_, {}, &Holder::bytes_);
+  if (bytes_ <= limit_bytes_) {
+    return;
+  }
+  // Leave some room. Otherwise each further holder that grows in this loop iteration would count all others again.
+  const std::size_t target_bytes = limit_bytes_ - limit_bytes_ / 8;
+  std::vector<Holder*> largest_first = holders_;
+  std::ranges::stable_sort(largest_first, std::greater<>(), &Holder::bytes_);
+  for (Holder* largest : largest_first) {
+    if (bytes_ <= target_bytes) {
+      break;
+    }
     ++cut_off_count_;
-    report_(largest.remote(), largest.bytes_);
-    set(largest, 0);
-    largest.cut_off();
+    report_(largest->remote(), largest->bytes_);
+    set(*largest, 0);
+    largest->cut_off();
   }
 }
 
