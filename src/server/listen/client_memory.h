@@ -1,8 +1,8 @@
 #pragma once
 // The memory that the clients of a node hold, as requests and as answers that they have not read, over all ports.
 //
-// Invariant: after each call of count() the sum is within the limit. The largest holders are cut off for that, so a
-// client with ordinary needs is served while others flood the node.
+// Invariant: after each call of count() the sum is within the limit. The largest holders are cut off for that. So a
+// client that holds at most 7/8 of the limit, divided by the number of connections, is served during any flood.
 // Owned by the daemon, on the loop. It outlives the listeners.
 
 #include <cstddef>
