@@ -12,19 +12,21 @@ namespace {
 
 constexpr std::size_t kMaxShownName = 64;
 
-/// The "host:port" of each URL or address. In the library, "name://NAME" is no address.
+/// The "host:port" of a URL or an address.
+std::string_view without_scheme(std::string_view url) {
+  if (const std::size_t scheme = url.find("://"); scheme != std::string_view::npos) {
+    return url.substr(scheme + 3);
+  }
+  return url.starts_with(env::kTlsPrefix) ? url.substr(env::kTlsPrefix.size()) : url;
+}
+
+/// In the library, "name://NAME" is no address.
 std::vector<std::string_view> addresses_in(std::string_view urls) {
   std::vector<std::string_view> addresses;
   for (std::string_view url : split_items(urls)) {
-    if (url.starts_with("name://")) {
-      continue;
+    if (!url.starts_with("name://")) {
+      addresses.push_back(without_scheme(url));
     }
-    if (const std::size_t scheme = url.find("://"); scheme != std::string_view::npos) {
-      url.remove_prefix(scheme + 3);
-    } else if (url.starts_with(env::kTlsPrefix)) {
-      url.remove_prefix(env::kTlsPrefix.size());
-    }
-    addresses.push_back(url);
   }
   return addresses;
 }
@@ -88,10 +90,18 @@ std::optional<Refusal> judge_claim(const env::MemberCertificate& certificate, No
 
 std::optional<Refusal> judge_joining(const env::MemberCertificate& certificate, std::string_view joining,
                                      std::span<const MemberNames> members) {
-  const auto is_claimed = [own = addresses_in(joining)](const MemberNames& member) {
-    return std::ranges::find_first_of(own, addresses_in(member.urls)) != own.end();
-  };
-  return std::ranges::any_of(members, is_claimed) ? judge_entries(certificate, members, is_claimed) : std::nullopt;
+  // Admission finds a server by any of these URLs, whatever its scheme. So each of them is a claim of its own.
+  for (const std::string_view url : split_items(joining)) {
+    const auto is_claimed = [address = without_scheme(url)](const MemberNames& member) {
+      return std::ranges::count(addresses_in(member.urls), address) > 0;
+    };
+    if (std::ranges::any_of(members, is_claimed)) {
+      if (std::optional<Refusal> refusal = judge_entries(certificate, members, is_claimed)) {
+        return refusal;
+      }
+    }
+  }
+  return std::nullopt;
 }
 
 }  // namespace quorate::peer
