@@ -133,12 +133,23 @@ const ListedServer* Admission::entry_of(const MemberUrls& member, const ServerLi
 std::vector<peer::MemberNames> Admission::listed_names() const {
   const ServerList list = config_.read_list();
   std::vector<peer::MemberNames> names;
+  std::set<const ListedServer*> taken{find_by_url(list, config_.own_urls)};
+  std::vector<NodeId> nameless;
   for (const MemberUrls& member : members_.urls()) {
     if (const ListedServer* const server = entry_of(member, list)) {
       names.push_back({member.node, server->name, server->urls});
+      taken.insert(server);
+    } else if (member.node != around_.self && !members_.published_name(member.node)) {
+      nameless.push_back(member.node);
     }
   }
   for (const ListedServer& server : list) {
+    // After a crash a member's name may be only in entries that wait for a leader. Any free line may then be its own.
+    if (!taken.contains(&server)) {
+      for (const NodeId member : nameless) {
+        names.push_back({member, server.name, server.urls});
+      }
+    }
     names.push_back({NodeId(), server.name, server.urls});
   }
   return names;

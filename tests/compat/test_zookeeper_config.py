@@ -398,7 +398,8 @@ def test_empty_servers_found_a_cluster_with_tls(tmp_path, start):
     assert "--peer-crl-file" in new.log() and "this server has no data" not in new.log(), "it connects to nobody without the list"
 
 
-def test_all_hosts_get_new_addresses_and_certificates(tmp_path, start):
+@pytest.mark.parametrize("end", [signal.SIGTERM, signal.SIGKILL], ids=["stop", "crash"])
+def test_all_hosts_get_new_addresses_and_certificates(tmp_path, start, end):
     """No certificate fits an address that the servers have stored. All connections come from 127.0.0.1."""
     authority = Authority(tmp_path / "tls")
     ports = free_ports(6)
@@ -413,7 +414,7 @@ def test_all_hosts_get_new_addresses_and_certificates(tmp_path, start):
     with client(servers[0]) as link:
         link.create("/kept", b"x")
     for server in servers:
-        server.end(signal.SIGTERM)
+        server.end(end)
     new = settings("127.0.0.3")
     for server in servers:
         (server.folder / "zoo.cfg").write_text((server.folder / "zoo.cfg").read_text().replace(old, new))
