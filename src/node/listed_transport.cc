@@ -120,12 +120,15 @@ bool ListedTransport::is_listed_alone() {
   if (!others().empty() || std::ranges::all_of(members, [&](NodeId member) { return member == identity.self; })) {
     return false;
   }
-  // A cluster may have grown without a change of the file. Its only line is then still that of the first start.
-  const bool has_first_line =
-      !config.own_urls.ends_with(":0") && std::ranges::any_of(identity.member_urls(), [&](const auto& one) {
-        return one.node == identity.self && has_common_url(one.urls, config.own_urls);
-      });
-  return !has_first_line || (config.list_decides_addresses && identity.members.size() > 1);
+  // A cluster may have grown without a change of the file. Its only line is then that of the first start, or the one
+  // that this server got while it was still alone. The cluster has stored that address.
+  const auto is_own_line = [&](const consensus::MemberUrls& one) {
+    return one.node == identity.self && has_common_url(one.urls, config.own_urls);
+  };
+  const bool has_old_line =
+      !config.own_urls.ends_with(":0") && (std::ranges::any_of(identity.member_urls(), is_own_line) ||
+                                           std::ranges::any_of(node_.roster().members().urls(), is_own_line));
+  return !has_old_line || (config.list_decides_addresses && identity.members.size() > 1);
 }
 
 }  // namespace quorate::node
