@@ -31,6 +31,37 @@ constexpr Duration kAnswerTimeout = std::chrono::seconds(5);            // time 
 constexpr Duration kCloseTimeout = std::chrono::seconds(1);  // time for clients without requests to close connections
 constexpr Duration kLastAnswers = std::chrono::milliseconds(100);  // time to write the last answers
 
+// Exists while the last start had --force-new-cluster. It names the cluster, so it does not apply after a restore.
+constexpr std::string_view kForcedStartFile = "forced_start";
+
+std::string forced_start_record(ClusterId cluster) { return "cluster " + hex(cluster.value()) + "\n"; }
+
+/// True if the flag is left over from the start that made `cluster`. A start without the flag removes the record.
+Result<bool> repeats_forced_start(env::FileSystem& files, ClusterId cluster, bool has_flag) {
+  const Result<std::unique_ptr<env::File>> file = files.open(kForcedStartFile, env::OpenMode::existing);
+  if (!file && file.error().code == ErrorCode::not_found) {
+    return false;
+  }
+  QUORATE_TRY(file);
+  const std::string record = forced_start_record(cluster);
+  const Result<std::string> stored = (*file)->read(0, record.size());
+  QUORATE_TRY(stored);
+  if (has_flag && *stored == record) {
+    return true;
+  }
+  QUORATE_TRY(files.remove(kForcedStartFile));
+  QUORATE_TRY(files.sync_directory(""));
+  return false;
+}
+
+Status record_forced_start(env::FileSystem& files, ClusterId cluster) {
+  const Result<std::unique_ptr<env::File>> file = files.open(kForcedStartFile, env::OpenMode::create_new);
+  QUORATE_TRY(file);
+  QUORATE_TRY((*file)->write(0, forced_start_record(cluster)));
+  QUORATE_TRY((*file)->sync());
+  return files.sync_directory("");
+}
+
 }  // namespace
 
 // ---- start ----------------------------------------------------------------------------------------------
@@ -63,6 +94,15 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   }
   Result<NodeHome> home = open_home(options.member, *identity, **protocol, log);
   QUORATE_TRY(home);
+  const bool is_forced = options.member.force_new_cluster;
+  const Result<bool> is_repeated = repeats_forced_start(*home->files, home->directory->cluster(), is_forced);
+  QUORATE_TRY(is_repeated);
+  if (*is_repeated) {  // members may have been added since, and they would go on without this one
+    separates = false;
+    log.warn("--force-new-cluster is ignored, because the last start had it too",
+             {{"next", "remove the flag; to leave the other members again, delete '" + options.member.data_dir + "/" +
+                           std::string(kForcedStartFile) + "' and restart with the flag"}});
+  }
   if (separates) {
     identity->cluster = ClusterId(env_posix::SystemEntropy().between(1, UINT64_MAX - 1));
   }
@@ -74,7 +114,7 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
     opened = daemon->open_node();
   }
   QUORATE_TRY(opened);
-  if (!separates && daemon->node_->must_separate()) {
+  if (!separates && !is_forced && daemon->node_->must_separate()) {
     daemon.reset();
     return open(options, products, log, true);
   }
@@ -83,7 +123,6 @@ Result<std::unique_ptr<Daemon>> Daemon::open(const ServerOptions& options, std::
   }
   if (separates) {  // as late as possible: after a failed start the member can still return to the others
     QUORATE_TRY(daemon->home_.directory->change_cluster(identity->cluster));
-    const bool is_forced = options.member.force_new_cluster;
     log.warn(is_forced ? "--force-new-cluster: this is the only member now"
                        : "zoo.cfg names no other server: this is the only member now",
              {{"cluster", hex(identity->cluster.value())},
@@ -253,6 +292,13 @@ Status Daemon::run() {
 }
 
 void Daemon::on_ready() {
+  // Not earlier: a forced start that ends before the new membership is committed must be repeated.
+  if (separates_ && options_.member.force_new_cluster) {
+    if (const Status recorded = record_forced_start(*home_.files, identity_.cluster); !recorded) {
+      log_.warn("the use of --force-new-cluster was not recorded",
+                {{"error", recorded.error().text}, {"next", "remove the flag before the next start"}});
+    }
+  }
   if (protocol_.keeps_log()) {
     log_.info("published local member to cluster through raft", {{"local-member-id", hex(identity_.self.value())}});
   }

@@ -39,6 +39,26 @@ def test_the_last_member_goes_on_with_its_data(tmp_path):
             wait_for(last.ready, 20, f"ready again with {flags}")
 
 
+@pytest.mark.skipif(REFUSES, reason="multipaxos cannot do it")
+def test_a_flag_that_was_left_in_place_makes_no_second_cluster(tmp_path):
+    with Cluster(tmp_path / "c", 1) as cluster:
+        node = cluster.nodes[0]
+        cluster.start()
+
+        def id_after_restart(*flags):
+            assert node.stop() == 0
+            node.extra_flags = list(flags)
+            wait_for(node.start().ready, 20, f"ready with {flags}")
+            with contextlib.closing(Client(node.endpoint)) as client:
+                return client.status().header.cluster_id
+
+        forced = id_after_restart("--force-new-cluster")
+        assert id_after_restart("--force-new-cluster") == forced
+        assert "--force-new-cluster is ignored" in node.log()
+        assert id_after_restart() == forced
+        assert id_after_restart("--force-new-cluster") != forced
+
+
 @pytest.mark.skipif(not REFUSES, reason="only multipaxos refuses")
 def test_protocols_that_cannot_do_it_say_so(tmp_path):
     with Cluster(tmp_path / "c", 1) as cluster:
