@@ -12,6 +12,15 @@ namespace {
 constexpr std::string_view kRefusedCopyFile = "refused_copy";
 constexpr int kElectionTimeoutsAsNewcomer = 5;
 
+/// The original is refused too, if the copy has connected first.
+std::string what_to_do(const std::string& advice_for_copy) {
+  return "This directory or that of the other process is a copy. If this is the original, stop both and replace the "
+         "member. If this is the copy: " +
+         advice_for_copy + ". The file `" + std::string(kRefusedCopyFile) +
+         "` in this directory blocks further starts as that member; delete it only when the configuration no longer "
+         "leads to the original members";
+}
+
 }  // namespace
 
 /// It names cluster and directory, so it does not apply after --force-new-cluster or a restore.
@@ -30,8 +39,8 @@ Status DuplicateGuard::check_start() const {
   if (*stored != record() || QUORATE_INJECTED_BUG(refused_copy_starts_again)) {
     return {};
   }
-  return fail(ErrorCode::foreign, "this directory is a copy: an earlier start was refused, because member " +
-                                      hex(around_.self.value()) + " ran in another process; " + advice_);
+  return fail(ErrorCode::foreign, "an earlier start was refused, because member " + hex(around_.self.value()) +
+                                      " ran in another process. " + what_to_do(advice_));
 }
 
 void DuplicateGuard::on_link_up() { first_link_at_ = first_link_at_.value_or(around_.clock.now()); }
@@ -45,7 +54,7 @@ Status DuplicateGuard::on_peer_rejected(NodeId peer, std::string_view why) const
   }
   const Status written = write_record();
   return fail(ErrorCode::foreign,
-              std::string(why) + ". This directory is a copy; " + advice_ +
+              std::string(why) + ". " + what_to_do(advice_) +
                   (written ? "" : ". Do not start it again; the refusal was not stored: " + written.error().text));
 }
 

@@ -119,7 +119,7 @@ def test_a_cloned_machine_stops_and_can_become_a_separate_cluster(tmp_path):
         assert "runs in another process, which still answers" in clone.log() and "--force-new-cluster" in clone.log()
         original.kill()
         assert clone.start().process.wait(timeout=30) == 1
-        assert "an earlier start was refused" in clone.log()
+        assert "an earlier start was refused" in clone.log() and "`refused_copy`" in clone.log()
         if consensus() != "multipaxos":
             clone.extra_flags.append("--force-new-cluster")
             wait_for(clone.start().ready, 30, "the clone serves alone")

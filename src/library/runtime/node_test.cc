@@ -190,7 +190,7 @@ TEST_F(NodeThreads, ACopyOfARunningMemberStopsAndStaysStopped) {
   }
   const Result<Node> again = Node::open(copy);
   ASSERT_FALSE(again);
-  EXPECT_TRUE(again.error().text.contains("this directory is a copy")) << again.error().text;
+  EXPECT_TRUE(again.error().text.contains("an earlier start was refused")) << again.error().text;
   EXPECT_EQ(add_once(original, "1"), "2");
 }
 
