@@ -52,8 +52,15 @@ std::string with_servers(std::string_view file, const service::Ensemble& before,
     const auto line = lines.find(key_of(server));
     return line != lines.end() && line->second.starts_with(server.address + ":");
   };
-  // The data may be a copy, which has the servers of another ensemble. The file must not lead to those.
-  const bool is_same_ensemble = std::ranges::any_of(now.servers, has_line);
+  const auto has_other_address = [&](const service::EnsembleServer& server) {
+    const auto line = lines.find(key_of(server));
+    return line != lines.end() && !has_line(server) && !line->second.starts_with("0.0.0.0:") &&
+           !line->second.starts_with("[::]:");
+  };
+  // The data may be a copy, which has the servers of another ensemble. The file must not lead to those. One matching
+  // line proves nothing: that server may have joined the copies.
+  const bool is_same_ensemble =
+      std::ranges::any_of(now.servers, has_line) && std::ranges::none_of(now.servers, has_other_address);
   for (const service::EnsembleServer& server : now.servers) {
     const std::string key = key_of(server);
     const bool has_joined =

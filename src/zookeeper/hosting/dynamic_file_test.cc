@@ -27,6 +27,16 @@ TEST(dynamic_file, of_a_copy_does_not_get_the_servers_of_the_original) {
   EXPECT_EQ(with_servers(file, servers, servers, 1), file);
 }
 
+TEST(dynamic_file, of_a_copy_gets_only_the_servers_that_join_the_copies) {
+  const std::string file = "server.1=test1:2888:3888:participant\nserver.2=test2:2888:3888:participant\n";
+  const std::string original =
+      "server.1=a:2888:3888:participant\nserver.2=b:2888:3888:participant\nserver.3=c:2888:3888:participant\n";
+  const std::string joined = "server.4=test4:2888:3888:participant\n";
+  const auto servers = service::Ensemble::parse(original + joined);
+  EXPECT_EQ(with_servers(file, service::Ensemble::parse(original), servers, 1), file + joined);
+  EXPECT_EQ(with_servers(file + joined, {}, servers, 1), file + joined) << "after a restart";
+}
+
 TEST(dynamic_file, gets_the_servers_and_their_roles) {
   EXPECT_EQ(file_after("server.1=a:2888:3888:observer;2181\nserver.2=b:2888:3888:participant;2181\nserver.3=c:2888:"
                        "3888:participant;2181\n",
