@@ -79,6 +79,7 @@ def make_bad(node):
 def test_a_member_folder_replaces_the_data_once_and_the_old_data_is_kept(node, snapshots, tmp_path):
     make_bad(node)
     restore(snapshots / "good", tmp_path / "r")  # without flags: the member is not the one of --initial-cluster
+    shutil.rmtree(node.data_dir / "member")
     (tmp_path / "r/member").rename(node.data_dir / "member")
     node.cluster.start()
     assert value(node) == b"good"
@@ -119,6 +120,7 @@ def test_only_members_of_the_same_snapshot_form_a_cluster(snapshots, tmp_path):
         wait_for(lambda: "wrong cluster" in third.log()[third.log_start:], 60, "a member without a restore is refused")
 
         third.kill()
+        shutil.rmtree(third.data_dir / "member")
         (restore(snapshots / "good", tmp_path / "r", node=third) / "member").rename(third.data_dir / "member")
         cluster.start()
         assert value(third) == b"good"
@@ -174,6 +176,7 @@ def test_a_restore_on_which_a_single_etcd_has_run_is_taken_over(node, snapshots,
     peer = free_ports(1)[0]
     restore(snapshots / "good", tmp_path / "r", "--name=e1", f"--initial-cluster=e1=http://127.0.0.1:{peer}",
             f"--initial-advertise-peer-urls=http://127.0.0.1:{peer}")
+    shutil.rmtree(node.data_dir / "member")
     (tmp_path / "r/member").rename(node.data_dir / "member")
     etcdctl(start_etcd(node.data_dir, peer, *FAST_ETCD), "put", "a", "delta")
     assert node.start().process.wait(timeout=60) == 1 and "etcd still runs" in node.log()
@@ -240,7 +243,7 @@ def test_the_data_beside_a_removed_folder_is_set_aside_whenever_the_start_is_kil
     wal = tmp_path / "wal"
     node.extra_flags = [f"--wal-dir={wal}"]
     make_bad(node)
-    (node.data_dir / "member").rmdir()
+    shutil.rmtree(node.data_dir / "member")
     node.environment = {"LD_PRELOAD": str(library), "KILL_AFTER_RENAME": "1"}
     while not (asides := list(node.data_dir.glob("removed-member-*"))):
         assert node.start().process.wait(timeout=60) == -signal.SIGKILL, node.log()
@@ -257,12 +260,12 @@ def test_the_data_beside_a_removed_folder_is_set_aside_whenever_the_start_is_kil
 def test_a_removed_folder_stops_the_start_if_another_service_has_data(node):
     node.extra_flags = [f"--zookeeper-listen=127.0.0.1:{free_ports(1)[0]}"]
     make_bad(node)
-    (node.data_dir / "member").rmdir()
+    shutil.rmtree(node.data_dir / "member")
     run_advice("data of the service zookeeper.*with all data, run `([^`]*)`", refusal(node))
     node.cluster.start()
     assert value(node) == b"bad"
     node.stop()
-    (node.data_dir / "member").rmdir()
+    shutil.rmtree(node.data_dir / "member")
     run_advice("without any, run `([^`]*)`", refusal(node))
     node.cluster.start()
     assert not Client(node.endpoint).range(b"a", timeout=60).kvs
@@ -281,6 +284,7 @@ def test_data_of_another_service_stops_the_start(node, snapshots, tmp_path):
     node.extra_flags = [f"--zookeeper-listen=127.0.0.1:{free_ports(1)[0]}"]
     make_bad(node)
     node.extra_flags = []
+    shutil.rmtree(node.data_dir / "member")
     (restore(snapshots / "good", tmp_path / "r", node=node) / "member").rename(node.data_dir / "member")
     said = refusal(node)
     assert "data of the service zookeeper" in said and "quorate snapshot restore" in said

@@ -26,6 +26,8 @@ constexpr std::string_view kMagic = "quorate-data";
 constexpr std::size_t kLargestIdentity = 1U << 20;
 constexpr std::uint64_t kVersionWithSizes = 3;  // the first format version that stores quorum sizes
 constexpr std::uint64_t kVersionWithBirth = 4;
+// The file in kMarkerFolder. Older programs skip this name there, and take most others for a part of a restore.
+constexpr std::string_view kMarkerFile = "restore.log";
 
 std::unexpected<Error> refused(const std::string& what, int number) {
   return std::unexpected(system_error(what, number));
@@ -457,6 +459,10 @@ Status DataDirectory::make_marker() {
   if ((::mkdirat(directory_.get(), name.c_str(), 0700) != 0 && errno != EEXIST) || ::fsync(directory_.get()) != 0) {
     return refused("make directory '" + path_ + "/" + name + "'", errno);
   }
+  // Some tools for copies drop empty folders. Nothing reads the file, so a failure does not stop the start.
+  const std::string file = name + "/" + std::string(kMarkerFile);
+  [[maybe_unused]] const Descriptor created(
+      ::openat(directory_.get(), file.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   return {};
 }
 

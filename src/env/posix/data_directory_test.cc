@@ -132,7 +132,8 @@ TEST_F(DataDirectoryTest, OnlyAMarkerThatTheLastStartHasRecordedCanBeLost) {
   EXPECT_FALSE(DataDirectory::has_lost_marker(path_));
   ASSERT_TRUE(start(true));
   EXPECT_FALSE(DataDirectory::has_lost_marker(path_));
-  ASSERT_TRUE(std::filesystem::remove(path_ + "/member"));
+  EXPECT_FALSE(std::filesystem::is_empty(path_ + "/member")) << "a copy may drop an empty folder";
+  std::filesystem::remove_all(path_ + "/member");
   EXPECT_TRUE(DataDirectory::has_lost_marker(path_));
 
   // An older program keeps the line, and raises the incarnation.
