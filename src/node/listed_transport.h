@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/time.h"
 #include "env/transport.h"
 #include "node/server_list.h"
 
