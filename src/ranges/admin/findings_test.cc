@@ -58,7 +58,7 @@ TEST_F(RangeFindings, AVoterWithoutDataOrOutsideTheClusterIsReportedAtOnce) {
   add_range({1, 2, 3}, 1).pending = pending;
   nodes.pop_back();
   add_range({1, 2, 9}, 1);
-  EXPECT_EQ(LastingTrouble(seconds(3)).filter(census(), Instant()).few_replicas.size(), 2U);
+  EXPECT_EQ(LastingTrouble(std::chrono::seconds(3)).filter(census(), Instant()).few_replicas.size(), 2U);
 }
 
 TEST_F(RangeFindings, KeysWithoutARangeAreNamed) {
