@@ -36,6 +36,9 @@ bool CopyCheck::has(const Server& server, RangeId range, LogIndex index) {
   if (origin == origins_.end()) {
     return index <= LogIndex(1);  // the voters found it themselves
   }
+  if (!status && std::ranges::binary_search(server.node().groups_with_records(), group_of(range))) {
+    return true;  // it is born, and starts at the end of the loop iteration
+  }
   const auto [parent, split] = origin->second;
   const RangeMachine* machine = server.machine_of(parent);
   const bool has_passed_split = machine != nullptr && machine->applied() >= split && machine->is_collected();
