@@ -101,7 +101,8 @@ Result<env_posix::Descriptor> lock_folder(const std::string& path) {
 
 /// The names that `quorate serve` makes in a data directory: docs/internals/formats/data_directory.md.
 bool is_name_of_node_data(std::string_view name) {
-  constexpr std::string_view kNames[] = {"log", "engine", "met_lives", "met_lives.new", "identity.new"};
+  constexpr std::string_view kNames[] = {"log",          "engine", "met_lives",    "met_lives.new",
+                                         "identity.new", "member", "refused_copy", "forced_start"};
   return std::ranges::find(kNames, name) != std::end(kNames) || name.starts_with("engine.damaged-");
 }
 
