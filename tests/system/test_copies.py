@@ -12,12 +12,27 @@ FLAGS = ["--range-balance=false", "--range-split-load=0", "--snapshot-catchup-en
 READY = "/readyz?exclude=non_learner"
 
 
-def fill(cluster, count, prefix=b""):
+def fill(cluster, count):
     client = RawClient(cluster)
-    pairs = {bytes([number * 256 // count]) + prefix: bytes([number]) * 20_000 for number in range(count)}
+    pairs = {bytes([number * 256 // count]): bytes([number]) * 20_000 for number in range(count)}
     for key, value in pairs.items():
         client.put(key, value)
     return pairs
+
+
+def discard_logs(cluster):
+    """Returns when a node that is down needs snapshots of both halves of the keys."""
+    def flushes():
+        return [node.metric('quorate_trace_total{trace_point="group.engine_flushed"}') for node in cluster.running]
+
+    def has_flushed_twice():
+        for key in (b"a", b"\xff"):
+            client.put(key, b"")
+        return all(now >= then + 2 for now, then in zip(flushes(), before))
+
+    fill(cluster, 32)
+    client, before = RawClient(cluster), flushes()
+    wait_for(has_flushed_twice, 60, "two flushes")
 
 
 def status(cluster):
@@ -33,7 +48,7 @@ def test_a_node_that_replaces_another_is_ready_only_after_the_repairs(tmp_path):
             new = cluster.replace(old)
             wait_for(lambda: new.get("/readyz/ranges")[0] == 503 or new.get(READY)[0] == 200, 60, "the new node answers")
             wait_for(lambda: "all is well" in status(cluster) or new.get(READY)[0] == 200, 60, "a good sign")
-            assert all(new.name in one["voters"] and not one["pending"] for one in cluster.ask("list", at=[new]) or cluster.ranges())
+            assert all(new.name in set(one["voters"]) - set(one["pending"]) for one in wait_for(lambda: cluster.ask("list", at=[new]), 60, "a list"))
             wait_for(lambda: new.get(READY)[0] == 200, 60, "the new node is ready")
             assert all(node.get(READY)[0] == 200 for node in cluster.running)
         assert RawClient(cluster).everything() == pairs
@@ -48,14 +63,11 @@ def test_a_voter_without_the_data_is_no_copy(tmp_path):
         assert refused.returncode == 1 and "n1 must not stop now" in refused.stdout
         assert cluster.member("can-stop", "n3", "--wait", 60).stdout == "n3 may stop now\n"
 
-        fill(cluster, 64)
         cluster.range("split", "--hex", "80")
-        for node in (n1, n2):  # a start discards the log that n3 needs
-            node.stop()
-        cluster.start()
-        wait_for(lambda: all(one["pending"] == ["n3"] for one in cluster.ranges()), 60, "n3 is pending")
-        assert {one["state"] for one in cluster.ranges()} == {"too few replicas"}
-        assert "too few replicas with data" in status(cluster)
+        discard_logs(cluster)
+        n3.start()
+        wait_for(lambda: [(one["state"], one["pending"]) for one in cluster.ranges()] == [("too few replicas", ["n3"])] * 2, 60, "n3 is pending")
+        wait_for(lambda: "too few replicas with data" in status(cluster), 60, "a finding")
         wait_for(lambda: "waits for the data of" in n3.get("/readyz")[1], 60, "n3 is not ready")
         wait_for(lambda: n1.get("/readyz")[0] == n2.get("/readyz")[0] == 200, 60, "the others are ready")
         answer = json.loads(cluster.member("can-stop", "n2", "-w", "json").stdout)
