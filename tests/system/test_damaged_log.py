@@ -183,6 +183,9 @@ def test_the_scrub_finds_damage_under_a_running_node(tmp_path, what):
 def test_each_log_may_have_lost_another_payload(cluster):
     """C-15: no log is whole, so no node could lead. But each entry is whole on two of them."""
     fill_all_logs(cluster)
+    put(cluster, "later", 1)  # a slow follower may have all damaged values in its last write, which is another case
+    for node in cluster.nodes:
+        wait_for(lambda node=node: b"later/0000" in segment(node).read_bytes(), 20, f"the log of {node.name} goes on")
     cluster.kill_all()
     for node, key in zip(cluster.nodes, (b"before/0185", b"before/0175", b"before/0180")):
         damage_value(node, key)
