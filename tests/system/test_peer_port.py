@@ -23,6 +23,8 @@ FOR_EVERY_PROTOCOL = False
 
 QUICK = ["--log-segment-bytes=8388608"]
 HELLO, REFUSAL, HEARTBEAT, MESSAGE, QUESTION, MEMBERS = 1, 2, 3, 5, 6, 7
+# A new mount namespace would keep the disks of other tests mounted. Then these could not mount them anew after a power loss.
+DETACH_TEST_DISKS = "grep '^/dev/loop.*/test_.* xfs ' /proc/self/mounts | cut -d ' ' -f 2 | xargs -r umount --lazy --no-canonicalize"
 
 
 def crc32c(data):
@@ -212,6 +214,6 @@ def test_a_wildcard_may_match_the_second_name_of_an_address(tmp_path, authority,
         threading.Thread(target=name_server, args=(udp, names), daemon=True).start()
         for node in cluster.nodes:
             node.peer_host, node.peer_listen = f"{node.name}.peers.test", f"https://127.0.0.11:{node.peer_port}"
-            node.prefix = ["unshare", "--mount", "sh", "-c", f"mount --bind {tmp_path}/hosts /etc/hosts && "
+            node.prefix = ["unshare", "--mount", "sh", "-c", f"{DETACH_TEST_DISKS}; mount --bind {tmp_path}/hosts /etc/hosts && "
                            f'mount --bind {tmp_path}/resolv.conf /etc/resolv.conf && exec "$@"', "sh"]
         cluster.start()
