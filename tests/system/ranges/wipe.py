@@ -35,7 +35,7 @@ def check_wipe(directory, options):
     """Five nodes with slow snapshots, splits and merges. A random disk is wiped whenever the cluster allows it."""
     draw, stop = random.Random(options.seed), threading.Event()
     flags = ["--snapshot-bytes-per-second=400000", "--snapshot-catchup-entries=20", "--range-split-load=0"]
-    with RangeCluster(directory, 5, flags) as cluster, concurrent.futures.ThreadPoolExecutor() as threads:
+    with RangeCluster(directory / "cluster", 5, flags) as cluster, concurrent.futures.ThreadPoolExecutor() as threads:
         cluster.start()
         writer, splitter = (threads.submit(work, cluster, stop, random.Random(draw.random())) for work in (write, split_and_merge))
         try:
