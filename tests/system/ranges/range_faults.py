@@ -144,7 +144,10 @@ class Operator(threading.Thread):
         self.start()
         return self
 
-    def __exit__(self, *_):
+    def __exit__(self, error, *_):
+        deadline = time.monotonic() + 60  # during a short series of faults, all orders of one kind may have failed
+        while not error and not all(self.seen.values()) and time.monotonic() < deadline:
+            time.sleep(0.1)
         self.ended.set()
         self.join()
 
