@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/injected_bug.h"
 #include "group/range_groups.h"
 #include "node/node.h"
 
@@ -113,6 +114,9 @@ health::NodeReport HealthMonitor::report() {
 health::ServiceReport HealthMonitor::describe(const Service& service, const std::vector<GroupId>& groups) const {
   health::ServiceReport report = service.health();
   report.name = service.name();
+  if (report.not_ready.empty() && !ready_.contains(&service) && !QUORATE_INJECTED_BUG(ready_while_starting)) {
+    report.not_ready = "it is starting";
+  }
   report.first_group = groups.front();
   GroupId shown = groups.front();
   consensus::CoreStatus status = node_.host().status(shown);

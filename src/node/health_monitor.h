@@ -5,6 +5,7 @@
 // Owned by the node, on the loop, while it runs.
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,8 @@ class HealthMonitor {
   HealthMonitor(const HealthMonitor&) = delete;
   HealthMonitor& operator=(const HealthMonitor&) = delete;
 
+  /// Until this call, the service fails its readiness check.
+  void on_ready(const Service& service) { ready_.insert(&service); }
   /// A service that has no group at the moment is left out.
   [[nodiscard]] health::NodeReport report();
   /// One line for each announced condition that continues, except those that the list of members and alarms shows.
@@ -41,6 +44,7 @@ class HealthMonitor {
   const Surroundings& around_;
   health::Trends trends_;
   health::Conditions conditions_;
+  std::set<const Service*> ready_;
   bool has_begun_ = false;  ///< until the first majority, the publisher says "waiting for a majority" instead
   env::TimerId timer_;
 };

@@ -163,7 +163,10 @@ Status Node::start() {
 
 void Node::start_services() {
   for (const auto& service : services_) {
-    service->start([this] { on_part_ready(); });
+    service->start([this, started = service.get()] {
+      health_->on_ready(*started);
+      on_part_ready();
+    });
   }
 }
 

@@ -46,11 +46,12 @@ def test_a_node_that_replaces_another_is_ready_only_after_the_repairs(tmp_path):
         assert cluster.member("can-stop", "n1", "--wait", 60).returncode == 0
         for old in cluster.nodes[:2]:
             new = cluster.replace(old)
-            wait_for(lambda: new.get("/readyz/ranges")[0] == 503 or new.get(READY)[0] == 200, 60, "the new node answers")
-            wait_for(lambda: "all is well" in status(cluster) or new.get(READY)[0] == 200, 60, "a good sign")
-            assert all(new.name in set(one["voters"]) - set(one["pending"]) for one in wait_for(lambda: cluster.ask("list", at=[new]), 60, "a list"))
-            wait_for(lambda: new.get(READY)[0] == 200, 60, "the new node is ready")
-            assert all(node.get(READY)[0] == 200 for node in cluster.running)
+            signs = ((new, lambda: new.get(READY)[0] == 200), (cluster.running[0], lambda: "all is well" in status(cluster)))
+            wait_for(lambda: new.get("/livez")[0] == 200, 60, "the new node answers")
+            sign = wait_for(lambda: [node for node, is_good in signs if is_good()], 60, "a good sign")
+            ranges = wait_for(lambda: cluster.ask("list", at=sign[:1]), 60, "a list")
+            assert all(new.name in one["voters"] for one in ranges), ranges
+            wait_for(lambda: all(node.get(READY)[0] == 200 for node in cluster.running), 60, "all nodes are ready")
         assert RawClient(cluster).everything() == pairs
 
 

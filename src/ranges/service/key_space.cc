@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/injected_bug.h"
 #include "base/match.h"
 #include "ranges/service/coordinator.h"
 #include "ranges/service/extension.h"
@@ -194,8 +195,9 @@ void KeySpace::start(const std::function<void()>& ready) {
 }
 
 health::ServiceReport KeySpace::health() const {
+  const bool is_known = parts_->is_registered || QUORATE_INJECTED_BUG(ready_while_starting);
   return {.quorum_sizes = parts_->context.node.options().service.quorum_sizes,
-          .not_ready = parts_->is_registered ? parts_->readiness.missing() : ""};
+          .not_ready = is_known ? parts_->readiness.missing() : "it has not registered with the directory yet"};
 }
 
 std::optional<std::string> KeySpace::needs(NodeId member) const {

@@ -7,6 +7,7 @@
 #include <variant>
 
 #include "base/text.h"
+#include "node/health/rules.h"
 #include "ranges/mvcc/keys.h"
 #include "ranges/sim/clients.h"
 #include "ranges/sim/words.h"
@@ -212,11 +213,15 @@ void Operator::replace_server(Server& server) {
   }
   const Server& added = cluster_.server(id);
   const auto is_ready = [&added] {
-    return added.is_running() && added.node().is_ready() &&
-           std::ranges::all_of(added.key_spaces(), [](const KeySpace* one) { return one->health().not_ready.empty(); });
+    return added.is_running() &&
+           std::ranges::all_of(health::check_services(added.node().health().report()),
+                               [](const health::ServiceCheck& one) { return one.failure.empty(); });
   };
+  // A script may probe at any moment, so the first moments are probed after each event.
+  cluster_.run_until(cluster_.election_timeout(), is_ready);
   retry("see " + text_of(id) + " become ready", [&](const Server&) { return is_ready(); });
   for (const KeySpace* key_space : is_ready() ? added.key_spaces() : std::vector<KeySpace*>()) {
+    cluster_.check(key_space->ranges().empty() ? "RG-8: " + text_of(id) + " is ready before it knows the ranges" : "");
     for (const RangeView& range : key_space->ranges()) {
       cluster_.check(range.descriptor->has_voter(server.id())
                          ? "RG-8: " + text_of(id) + " is ready before the repair of " + text_of(*range.descriptor)
