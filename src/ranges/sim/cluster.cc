@@ -141,14 +141,24 @@ void Cluster::trace(const TraceEvent& event) {
                                                          "ranges.replica_of_gone_range", "ranges.child_exists",
                                                          "sim.change_of_members"};
   if (std::ranges::count(kGivingUp, event.name) != 0) {
-    schedule(Duration(), Callback<>::to<&Cluster::check_copies>(this));
+    check_copies_soon(RangeId());
   }
 }
 
+void Cluster::check_copies_soon(RangeId range) {
+  if (unchecked_.empty()) {
+    schedule(Duration(), Callback<>::to<&Cluster::check_copies>(this));
+  }
+  unchecked_.insert(range);
+}
+
 void Cluster::check_copies(std::uint64_t) {
+  const std::set<RangeId> unchecked = std::exchange(unchecked_, {});
   for (const RangeState* range : present()) {
-    const std::string wrong = copy_check_.check(range->descriptor);
-    check(wrong.empty() ? "" : wrong + describe());
+    if (unchecked.contains(RangeId()) || unchecked.contains(range->descriptor.id)) {
+      const std::string wrong = copy_check_.check(range->descriptor);
+      check(wrong.empty() ? "" : wrong + describe());
+    }
   }
 }
 
@@ -171,6 +181,9 @@ void Cluster::on_executed(Server& server, const Executed& executed) {
   }
   count(server, executed, is_new);
   copy_check_.on_executed(executed);
+  if (is_new) {
+    check_copies_soon(executed.after.descriptor.id);
+  }
   check(judge.on_executed(executed));
   if (const auto* operation = std::get_if<mvcc::Operation>(&executed.request.operation); operation && is_new) {
     on_transactional_write(*operation, executed.reply);
@@ -228,6 +241,7 @@ void Cluster::on_recovered(Server& server, const RangeMachine& machine) {
   const RangeState& state = machine.state();
   tell(text_of(server.id()) + " " + text_of(machine.range()) + " has the records of index " +
        std::to_string(machine.applied().value()) + ": " + text_of(state));
+  check_copies_soon(machine.range());
   if (state.is_blank()) {
     return;
   }

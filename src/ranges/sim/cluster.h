@@ -8,6 +8,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -45,7 +46,7 @@ class Cluster final : public sim::FleetOf<Server> {
   [[nodiscard]] std::vector<const RangeState*> present() const;
   /// True if each key space has a range.
   [[nodiscard]] bool has_first_ranges() const;
-  /// Checks the copies after each step in which a node has given up data.
+  /// Notices the steps in which a node gives up data.
   void trace(const TraceEvent& event) override;
   /// Fails the run unless `wrong` is empty.
   void check(const std::string& wrong);
@@ -65,6 +66,8 @@ class Cluster final : public sim::FleetOf<Server> {
  private:
   struct Watcher;
 
+  /// After this event. None: all ranges.
+  void check_copies_soon(RangeId range);
   void check_copies(std::uint64_t);
   void on_ended(sim::Server& server) override;
   void on_executed(Server& server, const Executed& executed);
@@ -77,6 +80,7 @@ class Cluster final : public sim::FleetOf<Server> {
   std::array<Checker, 2> checkers_;  ///< by KeySpaceKind
   CoreChecks core_checks_;
   CopyCheck copy_check_{*this};
+  std::set<RangeId> unchecked_;       ///< see check_copies_soon()
   std::int64_t least_offset_ms_ = 0;  ///< of any clock until now; likewise the next
   std::int64_t most_offset_ms_ = 0;
   std::vector<std::unique_ptr<Watcher>> watchers_;
