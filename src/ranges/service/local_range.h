@@ -57,6 +57,8 @@ class LocalRange final : public group::GroupEvents, private RangeObserver {
   bool is_kept_for_recovery = false;  ///< it would have been removed, but its keys have no leader
   /// It only waits until its children have their copies: then a snapshot replaces it, or it is removed.
   bool waits_for_children = false;
+  /// It stands before a split that would erase keys which a recovery has yet to copy.
+  bool waits_for_heir = false;
   bool is_counted_without_leader = false;  ///< see KeySpaceCounts
   std::vector<Ticket> held;                ///< requests that wait for a leader; some may have ended
 

@@ -418,13 +418,29 @@ bool LocalRanges::is_in_way_of_birth(RangeId child) const {
   return local != nullptr && local->state().is_blank() && entry != nullptr && needs_parents_copy(entry->descriptor);
 }
 
-/// Invariant 6. Otherwise the split would erase the child's keys.
+/// True if this node has yet to copy keys of `range` into an heir.
+bool LocalRanges::has_unfounded_heir(const Descriptor& range) const {
+  for (auto at = directory_.ranges.upper_bound(range.start); at != directory_.ranges.end() && range.contains(at->first);
+       ++at) {
+    const Descriptor& heir = at->second.descriptor;
+    if (!at->second.heir_of.is_none() && heir.has_voter(context_.self) && !replicas_.contains(heir.id) &&
+        !founding_.contains(heir.id)) {
+      return true;
+    }
+  }
+  return false;
+}
+
+/// Invariants 6 and 7. Otherwise the split would erase the child's keys.
 bool LocalRanges::may_split(LocalRange& parent, const Split& split, Callback<> ready) {
   parent.waits_for_children = false;
   waiting_splits_.erase(parent.id);
   const RangeIds children{split.first_id, RangeId(split.first_id.value() + split.keys.size())};
+  parent.waits_for_heir = false;
   for (RangeId child = children.first; child < children.end; child = child.next()) {
-    if ((removing_.contains(child) || is_in_way_of_birth(child)) && !QUORATE_INJECTED_BUG(blank_prevents_birth)) {
+    parent.waits_for_heir = directory_.gone.contains(child) && has_unfounded_heir(parent.descriptor());
+    if (parent.waits_for_heir ||
+        ((removing_.contains(child) || is_in_way_of_birth(child)) && !QUORATE_INJECTED_BUG(blank_prevents_birth))) {
       waiting_splits_[parent.id] = {children, ready};
       split_timer_.fire_after(Duration());
       return false;
@@ -441,9 +457,13 @@ void LocalRanges::clear_way_for_births(std::uint64_t) {
         remove(child, /*leaves_tombstone=*/true);
       }
     }
-    if (removing_.lower_bound(split.children.first) == removing_.lower_bound(split.children.end)) {
+    LocalRange* const range = find(parent);
+    if (range != nullptr && range->waits_for_heir && has_unfounded_heir(range->descriptor())) {
+      split_timer_.fire_after(context_.election_timeout / kComparisonsPerElectionTimeout);
+    } else if (removing_.lower_bound(split.children.first) == removing_.lower_bound(split.children.end)) {
       waiting_splits_.erase(parent);
-      if (find(parent) != nullptr) {
+      if (range != nullptr) {
+        range->waits_for_heir = false;
         split.ready();
       }
     }

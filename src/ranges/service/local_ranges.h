@@ -9,12 +9,11 @@
 //      tombstone keeps its promises.
 //   3. A range does not begin blank while a replica here may still give birth to it.
 //   4. A gone range leaves no tombstone. So it is removed only when the directory's records say durably that it is
-//   gone.
-//      Otherwise a crash could bring it back without its log: unsealed, and ready to accept writes.
+//      gone. Otherwise a crash could bring it back without its log: unsealed, and ready to accept writes.
 //   5. A replica that has missed a split has the keys of the children, in its records or its log. It is neither
-//   replaced
-//      by a snapshot nor removed until each child has its own copy here, or on a majority of its voters.
+//      replaced by a snapshot nor removed until each child has its own copy here, or on a majority of its voters.
 //   6. A blank replica never prevents a birth: it is removed first.
+//   7. A gone child is not born, so the split erases its keys. The split waits while an heir may need them.
 // Owned by the key space, on the loop.
 
 #include <cstdint>
@@ -68,7 +67,7 @@ class LocalRanges {
     bool is_new = false;  ///< see group::GroupConfig
     bool campaigns = false;
   };
-  /// A split that waits until the blank replicas of its children are removed.
+  /// A split that waits for the removal of its children's blank replicas, or for an heir.
   struct WaitingSplit {
     RangeIds children;
     Callback<> ready;
@@ -87,6 +86,7 @@ class LocalRanges {
   [[nodiscard]] bool may_give_up(LocalRange& range, const Descriptor* later);
   [[nodiscard]] bool needs_parents_copy(const Descriptor& child) const;
   [[nodiscard]] bool is_in_way_of_birth(RangeId child) const;
+  [[nodiscard]] bool has_unfounded_heir(const Descriptor& range) const;
   void clear_way_for_births(std::uint64_t);
   [[nodiscard]] bool is_any_replaying();
   [[nodiscard]] bool keeps_for_recovery(RangeId range);

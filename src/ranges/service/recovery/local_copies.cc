@@ -16,7 +16,8 @@ constexpr int kLooksAtHeirPerElectionTimeout = 10;
 /// False while the replica may still give birth, or tell the directory of a range.
 bool is_at_rest(const LocalRange& range, const Directory& directory) {
   const bool waits_for_repair = range.replica->status().loss.kind != consensus::Loss::Kind::none;
-  return range.machine.is_collected() && (waits_for_repair || range.machine.applied() >= range.replica->committed()) &&
+  return range.machine.is_collected() &&
+         (waits_for_repair || range.waits_for_heir || range.machine.applied() >= range.replica->committed()) &&
          !directory.lacks(range.descriptor());
 }
 
@@ -52,7 +53,9 @@ bool LocalCopies::is_needed(const LocalRange& range) const {
     if (&at->second != first && !own.contains(listed.start) && at->second.heir_of != range.id) {
       break;
     }
-    if (!events_.has_leader(listed.id) || directory_.has_gap_after(listed)) {
+    const bool is_on_one_other_disk =
+        listed.voters.size() == 1 && !listed.has_voter(context_.self) && context_.options.placement.replicas > 1;
+    if (!events_.has_leader(listed.id) || directory_.has_gap_after(listed) || is_on_one_other_disk) {
       return true;
     }
   }

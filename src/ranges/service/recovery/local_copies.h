@@ -5,7 +5,7 @@
 // Invariants:
 //   1. It only reads replicas. So an heir can begin again after a crash, and several heirs can use one replica.
 //   2. An heir's pairs are copied to a scratch space. One batch then moves them to the heir, with its first state.
-//   3. A replica is needed while any of its keys are in a range without a leader.
+//   3. A replica is needed while any of its keys are in a range without a leader, or with a single voter elsewhere.
 // Callers repeat their calls until there is a result. Owned by LocalRanges, on the loop.
 
 #include <cstdint>

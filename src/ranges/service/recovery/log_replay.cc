@@ -14,13 +14,17 @@ constexpr std::uint64_t kReplayWorkPerSlice = 2048;
 
 Copy applied_copy_of(const LocalRange& range) {
   const consensus::CoreStatus status = range.replica->status();
+  EntryId last = group::LogReader::of(*range.replica).last_entry();
+  if (range.waits_for_heir && !range.leader.is_none()) {
+    last.index = range.machine.applied();  // the log grows, but no longer has the heir's keys
+  }
   return {.start = range.descriptor().start,
           .end = range.descriptor().end,
           .node = range.replica->self(),
           .range = range.id,
           .version = range.descriptor().version,
           .applied = range.machine.applied(),
-          .last = group::LogReader::of(*range.replica).last_entry(),
+          .last = last,
           .until = range.machine.applied(),
           .is_damaged = status.uncertain_tail || status.loss.kind != consensus::Loss::Kind::none};
 }
