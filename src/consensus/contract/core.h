@@ -59,6 +59,9 @@ struct CoreConfig {
   /// The replica starts an election as soon as enough voters are linked, unless it has seen an election already. For
   /// one member of a new group. Only protocols with ids_identify_prefix do this.
   bool campaigns_at_once = false;
+  /// Even a change of one voter goes through the joint state. Then a majority of the old voters has every entry before
+  /// the change. Only protocols with ids_identify_prefix do this.
+  bool always_joint = false;
 };
 
 /// Describes data that a replica has lost through disk damage, beyond what a crash may lose. This record survives

@@ -1,6 +1,6 @@
 #pragma once
-// Part of core.h: membership changes (thesis 4). A change of one voter takes a single entry. A change of several goes
-// through the joint state, which the leader ends by itself. A change is in force as soon as it is in the log (I-21).
+// Part of core.h: membership changes (thesis 4). A change of several voters, or any with `always_joint`, goes through
+// the joint state, which the leader ends by itself. A change is in force as soon as it is in the log (I-21).
 
 #include "consensus/leadership/membership_rules.h"
 #include "consensus/prefix_log/core.h"
@@ -18,7 +18,7 @@ void PrefixLogCore<Types>::handle(const Reconfigure& input) {
   Membership next = input.target;
   // Majorities of two sets that differ by one voter share a node (thesis 4.1). Weighted quorums may not, so they always
   // go through the joint state.
-  if (voters_changed(membership(), next) > (next.weights.empty() ? 1U : 0U)) {
+  if (voters_changed(membership(), next) > (next.weights.empty() && !config_.always_joint ? 1U : 0U)) {
     trace(Point::joint_state_entered, log_.last_index().next().value());
     next.outgoing_voters = membership().voters;
   }

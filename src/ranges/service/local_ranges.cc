@@ -101,6 +101,8 @@ Status LocalRanges::add(const Birth& birth) {
   config.core.initial_membership = {};
   config.core.quorum_sizes = {};
   config.core.may_rest = true;
+  // A split gives its children the voters of the descriptor. They must be the ones that have committed it.
+  config.core.always_joint = !QUORATE_INJECTED_BUG(split_committed_by_new_voters);
   config.core.campaigns_at_once = birth.campaigns;
   if (const Result<LogIndex> applied = range->machine.recover(state::kFirstGeneration); applied == LogIndex(1)) {
     config.birth = consensus::Membership{.voters = range->descriptor().voters, .outgoing_voters = {}, .learners = {}};
@@ -420,8 +422,11 @@ bool LocalRanges::is_in_way_of_birth(RangeId child) const {
 
 /// True if this node has yet to copy keys of `range` into an heir.
 bool LocalRanges::has_unfounded_heir(const Descriptor& range) const {
-  for (auto at = directory_.ranges.upper_bound(range.start); at != directory_.ranges.end() && range.contains(at->first);
-       ++at) {
+  auto at = directory_.ranges.upper_bound(range.start);
+  if (at != directory_.ranges.begin() && std::prev(at)->second.descriptor.contains(range.start)) {
+    --at;  // after merges, an heir may begin before `range`
+  }
+  for (; at != directory_.ranges.end() && (range.end.empty() || at->first < range.end); ++at) {
     const Descriptor& heir = at->second.descriptor;
     if (!at->second.heir_of.is_none() && heir.has_voter(context_.self) && !replicas_.contains(heir.id) &&
         !founding_.contains(heir.id)) {

@@ -49,11 +49,6 @@ std::string CopyCheck::check(const Descriptor& range) {
   std::vector<NodeId> holders;
   for (const NodeId voter : range.voters) {
     const Server& server = fleet_.server(voter);
-    // New voters commit entries as soon as their membership is appended, before the descriptor has them.
-    if (const auto status = server.is_running() ? server.status_of(range.id) : std::nullopt;
-        status && status->role == consensus::Role::leader && status->membership.voters != range.voters) {
-      return "";
-    }
     if (!server.is_running() || server.has_lost_records() ||
         server.key_space(kind_of(range.id)).directory().replaced.contains(range.id) ||
         has(server, range.id, executed_[range.id])) {

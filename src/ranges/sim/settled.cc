@@ -72,10 +72,23 @@ std::string wrong_directory(const Server& server, const KeySpace& key_space, con
   return steps.empty() ? "" : "placement goes on: " + text_of(steps.front().range) + " because " + steps.front().why;
 }
 
-std::string leftovers(const Server& server) {
+/// An old replica stays while a recovered range has its keys on one disk, as when all other nodes are draining.
+bool is_second_copy(const Cluster& cluster, const Server& server, RangeId range) {
+  const RangeMachine* const machine = server.machine_of(range);
+  const auto is_alone = [&](const auto& entry) {
+    const Descriptor& own = machine->state().descriptor;
+    const Descriptor& listed = entry.second.descriptor;
+    return listed.voters.size() == 1 && (own.contains(listed.start) || listed.contains(own.start));
+  };
+  return machine != nullptr && cluster.options().placement.replicas > 1 &&
+         std::ranges::any_of(server.key_space(kind_of(range)).directory().ranges, is_alone);
+}
+
+std::string leftovers(const Cluster& cluster, const Server& server) {
   const auto entry_of = [&](RangeId range) { return server.key_space(kind_of(range)).directory().find(range); };
   const auto is_needed = [&](RangeId range) {
-    return entry_of(range) != nullptr && entry_of(range)->descriptor.has_member(server.id());
+    return (entry_of(range) != nullptr && entry_of(range)->descriptor.has_member(server.id())) ||
+           is_second_copy(cluster, server, range);
   };
   const auto stray = [&](const char* what, RangeId range) {
     return std::string("a stray ") + what + ": " + text_of(server.id()) + " " + text_of(range);
@@ -124,7 +137,7 @@ std::string unsettled(Cluster& cluster) {
     for (const KeySpace* one : server->key_spaces()) {
       unless_wrong([&] { return wrong_directory(*server, *one, cluster.checker(one->options().kind).present()); });
     }
-    unless_wrong([&] { return leftovers(*server); });
+    unless_wrong([&] { return leftovers(cluster, *server); });
   }
   for (const RangeState* state : ranges) {
     unless_wrong([&] { return wrong_replicas(cluster, state->descriptor); });
