@@ -3,6 +3,7 @@
 #include "ranges/store/range_machine.h"
 
 #include <array>
+#include <deque>
 #include <string>
 
 #include <gtest/gtest.h>
@@ -165,6 +166,30 @@ TEST(RangeReader, ComputesChecksumsAndLimitsReplies) {
   world.execute(kLeft, put_of("big", std::string(1U << 20, 'v')));
   EXPECT_EQ(world.read(kLeft, Get{std::vector(63, bytes_of("big"))}).pairs.size(), 63U);
   EXPECT_EQ(world.read(kLeft, Get{std::vector(65, bytes_of("big"))}).verdict, Verdict::invalid);
+}
+
+TEST(RangeReader, TheLoopReadsABoundedAmountInOneIteration) {
+  RangeWorld world(1);
+  world.execute(kLeft, put_of("key", std::string(50'000, 'v')));
+  std::deque<std::optional<Reply>> replies;
+  const auto count_inline = [&] {
+    std::size_t count = 0;
+    for (int i = 0; i < 400; ++i) {
+      world.reader->read(world.machine(kLeft), world.request(kLeft, Get{{bytes_of("key")}}),
+                         world.store_in<Reply&&>(replies.emplace_back()));
+      count += replies.back().has_value() ? 1U : 0U;
+    }
+    for (std::optional<Reply>& reply : replies) {
+      EXPECT_EQ(world.wait_for(reply).pairs.size(), 1U);
+    }
+    replies.clear();
+    return count;
+  };
+  for (int iteration = 0; iteration < 2; ++iteration) {
+    const std::size_t count = count_inline();
+    EXPECT_GT(count, 10U);
+    EXPECT_LT(count, 100U);
+  }
 }
 
 TEST(RangeReader, MeasuresEvenPartsAndABoundedNumberOfExpiredKeys) {

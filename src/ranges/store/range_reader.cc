@@ -16,6 +16,7 @@ namespace quorate::ranges {
 namespace {
 
 constexpr std::size_t kClientPageBytes = 64U << 10;
+constexpr std::size_t kMaxInlineBytes = 4U << 20;
 /// The garbage of one page is removed without a pause.
 constexpr std::size_t kGarbagePageBytes = 256U << 10;
 /// Between the numbers of nodes that start at the same time. It is odd, so that no bit of a node's id is lost.
@@ -169,6 +170,7 @@ RangeReader::RangeReader(env::RecordStore& records, const env::Clock& clock, env
       last_number_(((hash_of_time(clock) >> 1) + self.value() * kDistanceOfNodes) % (1ULL << 63)) {}
 
 RangeReader::~RangeReader() {
+  loop_.cancel(inline_timer_);
   for (const auto& [number, view] : views_) {
     loop_.cancel(view.timer);
   }
@@ -178,13 +180,29 @@ RangeReader::~RangeReader() {
 
 void RangeReader::read(const RangeMachine& machine, Request request, Callback<Reply&&> done) {
   Read read{std::move(request), done, clock_.wall()};
-  if (!begin(machine, read) || (is_short_read(read.request) && take(read, read_page_at_hand(*read.cursor)))) {
+  if (!begin(machine, read) || (is_short_read(read.request) && read_inline(read))) {
     read.cursor.reset();
     done(std::move(read.reply));
     return;
   }
   const std::uint64_t number = ++last_number_;
   read_next_page(number, reads_.emplace(number, std::move(read)).first->second);
+}
+
+bool RangeReader::read_inline(Read& read) {
+  constexpr std::size_t kBytesOfARecord = 128;      // finding a record costs as much as copying this many bytes
+  constexpr std::size_t kBytesOfAMiss = 16U << 10;  // the cursor may have skipped many records
+  if (inline_timer_ != 0) {
+    return false;
+  }
+  Result<env::RecordPage> page = read_page_at_hand(*read.cursor);
+  if (page) {
+    inline_bytes_ += page->bytes.size() + kBytesOfARecord * page->sizes.size() + (page->is_last ? 0 : kBytesOfAMiss);
+  }
+  if (inline_bytes_ >= kMaxInlineBytes) {
+    inline_timer_ = loop_.arm(clock_.now(), Callback<>::to<&RangeReader::renew_inline_budget>(this));
+  }
+  return take(read, std::move(page));
 }
 
 bool RangeReader::begin(const RangeMachine& machine, Read& read) {

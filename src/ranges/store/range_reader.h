@@ -5,6 +5,7 @@
 //   1. A read checks the range's version on the same state from which it answers. It fixes that state when it begins,
 //      and does not need the machine afterwards.
 //   2. The loop never waits for a disk. The memory of all replies in progress is bounded; further reads are `busy`.
+//   3. The loop itself reads a bounded amount in one iteration. Further reads go to the store's threads.
 // Owned by the node's key space, on the loop. The record store must call nothing back after the reader is destroyed.
 
 #include <cstddef>
@@ -67,6 +68,9 @@ class RangeReader {
   /// Gives the read its cursor. False if its reply is a refusal instead.
   [[nodiscard]] bool begin(const RangeMachine& machine, Read& read);
   [[nodiscard]] bool resume_dump(std::uint64_t view, Read& read);
+  /// Reads what is in memory, if this loop iteration has time left. True if the reply is complete.
+  [[nodiscard]] bool read_inline(Read& read);
+  void renew_inline_budget(std::uint64_t) { inline_bytes_ = inline_timer_ = 0; }
   /// Adds the page to the reply. True if that is complete.
   [[nodiscard]] bool take(Read& read, Result<env::RecordPage> page);
   [[nodiscard]] bool take_for_transaction(Read& read, const mvcc::Operation& operation, env::RecordPage page);
@@ -89,7 +93,9 @@ class RangeReader {
   std::size_t client_pages_ = 0;         ///< pages of gets and scans that the store is reading
   std::map<std::uint64_t, View> views_;
   std::map<std::uint64_t, Measuring> measurings_;
-  std::size_t held_bytes_ = 0;  ///< the memory of `reads_`
+  std::size_t held_bytes_ = 0;     ///< the memory of `reads_`
+  std::size_t inline_bytes_ = 0;   ///< the work of read_inline() since the last renewal
+  env::TimerId inline_timer_ = 0;  ///< armed while the budget is used up
 };
 
 }  // namespace quorate::ranges

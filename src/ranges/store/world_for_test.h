@@ -175,6 +175,17 @@ class RangeWorld final : public env::Clock, private RangeObserver {
     ASSERT_TRUE(replica.machine->recover(replica.generation).has_value());
     catch_up(replica);
   }
+  template <class Given, class Value>
+  Callback<Given> store_in(std::optional<Value>& place) {
+    return Callback<Given>::template to<&RangeWorld::keep<Given, Value>>(this, reinterpret_cast<std::uint64_t>(&place));
+  }
+  template <class Value>
+  Value wait_for(std::optional<Value>& place) {
+    while (!place && loop.fire_next(Instant::max())) {
+    }
+    return std::move(place.value());
+  }
+
   void write(env::RecordBatch batch) { ASSERT_TRUE(store->write(std::move(batch)).has_value()); }
 
   storage::TestEntropy random;
@@ -201,16 +212,6 @@ class RangeWorld final : public env::Clock, private RangeObserver {
   template <class Given, class Value>
   void keep(std::uint64_t place, Given given) {
     *reinterpret_cast<std::optional<Value>*>(place) = std::move(given);
-  }
-  template <class Given, class Value>
-  Callback<Given> store_in(std::optional<Value>& place) {
-    return Callback<Given>::template to<&RangeWorld::keep<Given, Value>>(this, reinterpret_cast<std::uint64_t>(&place));
-  }
-  template <class Value>
-  Value wait_for(std::optional<Value>& place) {
-    while (!place && loop.fire_next(Instant::max())) {
-    }
-    return std::move(place.value());
   }
 
   void flush() { records.set_flushed(records.applied()); }
