@@ -3,7 +3,7 @@
 from etcd_client import Client
 from large_work import STEPS, Scene, SmallPuts
 from processes import Cluster
-from wide_requests import STEPS as WIDE_STEPS, wide_requests
+from wide_requests import STEPS as WIDE_STEPS, ZNODE_STEPS, WideZnodeRequests, tree_with_admin_servers, wide_requests
 
 FOR_EVERY_PROTOCOL = False
 
@@ -29,3 +29,12 @@ def test_wide_requests_are_answered_in_pieces(tmp_path):
         with wide_requests(cluster, 25_000) as requests:
             for step in WIDE_STEPS:
                 getattr(requests, step)()
+
+
+def test_wide_requests_for_znodes_are_answered_in_pieces(tmp_path):
+    with Cluster(tmp_path / "cluster") as cluster:
+        tree = tree_with_admin_servers(cluster)
+        cluster.start()
+        requests = WideZnodeRequests(tree, 10_000)
+        for step in ZNODE_STEPS:
+            getattr(requests, step)()

@@ -1,11 +1,12 @@
 """./dev check large-requests: requests over very many keys go to three members with the default election time-out.
 
-For each request it prints the longest loop iteration of any member, in CPU time. If that is short, an election was caused by a busy machine.
+For each request it prints the longest loop iteration of any member, in CPU time.
 Exit code 0: all answers are right, and there was no election.
 """
 
 import argparse
 import contextlib
+import json
 import pathlib
 import queue
 import struct
@@ -13,6 +14,7 @@ import subprocess
 import sys
 import tempfile
 import time
+import urllib.request
 
 import grpc
 
@@ -20,7 +22,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "harness"))
 
 from etcd_client import Client, pb  # noqa: E402
 from large_work import put_many  # noqa: E402
-from processes import Cluster, wait_for  # noqa: E402
+from processes import Cluster, free_ports, wait_for  # noqa: E402
 from zookeeper_tree import Tree  # noqa: E402
 from zookeeper_wire import Link, acl, data, text, transaction, vector  # noqa: E402
 
@@ -157,6 +159,16 @@ class WideZnodeRequests:
         for word in ("mntr", "stat", "cons", "wchs", "wchc", "wchp", "dump"):
             assert self.tree.ask(self.leader, word)
 
+    def admin_lists(self):
+        def get(command):
+            with urllib.request.urlopen(f"http://127.0.0.1:{self.tree.admin_ports[self.leader]}/commands/{command}", timeout=TIMEOUT) as page:
+                return json.load(page)
+        assert [sorted(paths) for paths in get("dump")["session_id_to_ephemeral_paths"].values()] == [self.paths]
+        [(session, paths)] = get("wchc")["session_id_to_watched_paths"].items()
+        assert sorted(paths) == self.paths
+        assert get("wchp")["path_to_session_ids"] == {path: [int(session)] for path in self.paths}
+        assert get("wchs")["num_total_watches"] == len(self.paths)
+
     def close_watcher(self):
         self.watcher.close()
         wait_for(lambda: "zk_watch_count\t0\n" in self.tree.ask(self.leader, "mntr"), 60, "the watches are removed")
@@ -167,7 +179,15 @@ class WideZnodeRequests:
 
 
 ZNODE_STEPS = ("create_znodes", "get_children", "get_all_children_number", "get_ephemerals", "set_watches", "four_letter_words",
-               "close_watcher", "close_session")
+               "admin_lists", "close_watcher", "close_session")
+
+
+def tree_with_admin_servers(cluster):
+    tree = Tree(cluster)
+    tree.admin_ports = free_ports(len(cluster.nodes))
+    for node, port in zip(cluster.nodes, tree.admin_ports):
+        node.extra_flags.append(f"--zookeeper-admin-listen=127.0.0.1:{port}")
+    return tree
 
 
 @contextlib.contextmanager
@@ -221,7 +241,7 @@ def main():
         for node, file in zip(cluster.nodes, files):
             file.write_bytes(bytes(8))
             node.environment = {"LD_PRELOAD": str(library), "LOOP_TIME_FILE": str(file)}
-        tree = Tree(cluster)
+        tree = tree_with_admin_servers(cluster)
         cluster.start()
         with wide_requests(cluster, options.keys) as requests:
             def terms():

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "codec/json.h"
 #include "zookeeper/api/figures.h"
 
 namespace quorate::zookeeper {
@@ -20,7 +21,7 @@ bool Listing::collect(const service::ZnodeService& service) {
   service::ZnodeListSlice slice =
       form == Form::ephemerals_by_session ? service.list_ephemerals(place) : service.list_watches(place);
   if (slice.is_first) {
-    *this = {.form = form, .place = place};
+    *this = {.form = form, .is_json = is_json, .place = place};
   }
   std::ranges::sort(slice.entries, {}, [](const auto& entry) { return std::tie(entry.path, entry.session); });
   const std::string* last_path = nullptr;
@@ -29,8 +30,17 @@ bool Listing::collect(const service::ZnodeService& service) {
     last_path = &entry.path;
     paths += is_new_path ? 1 : 0;
     std::string& lines = by_session[entry.session];
-    if (form == Form::watches_by_path) {
+    if (form == Form::watches_by_path && is_json) {
+      if (is_new_path) {
+        by_path.append(by_path.empty() ? "" : ",").append(json::text(entry.path)).append(":[");
+      } else {
+        by_path.back() = ',';
+      }
+      by_path.append(std::to_string(entry.session)).append("]");
+    } else if (form == Form::watches_by_path) {
       by_path += (is_new_path ? entry.path + "\n\t" : "\t") + in_hex(entry.session) + "\n";
+    } else if (form != Form::watch_counts && is_json) {
+      lines.append(lines.empty() ? "" : ",").append(json::text(entry.path));
     } else if (form != Form::watch_counts) {
       lines.append("\t").append(entry.path).append("\n");
     }

@@ -1,6 +1,7 @@
 #pragma once
-// All watches or ephemeral nodes, for a four-letter word. They are collected in slices, and other work runs between
-// two of them. An entry that comes or goes meanwhile may be in the list or not, as in ZooKeeper's `dump`.
+// All watches or ephemeral nodes, for a four-letter word or the admin server. They are collected in slices, and other
+// work runs between two of them. An entry that comes or goes meanwhile may be in the list or not, as in ZooKeeper's
+// `dump`.
 //
 // A value. Only the entries of one slice are sorted.
 
@@ -24,10 +25,12 @@ struct Listing {
   [[nodiscard]] bool collect(const service::ZnodeService& service);
 
   Form form = Form::watch_counts;
+  bool is_json = false;
   service::ZnodeListCursor place{};
-  /// Has every session; in the forms that list by session, the text has one line "\tpath" for each path.
+  /// Has every session. In the forms that list by session, the text has a line "\tpath" for each path, or the items of
+  /// a JSON array.
   std::map<std::int64_t, std::string> by_session{};
-  std::string by_path{};  ///< each path, then lines "\tsession"
+  std::string by_path{};  ///< each path, then lines "\tsession"; or the fields of a JSON object
   std::size_t entries = 0;
   std::size_t paths = 0;
 };

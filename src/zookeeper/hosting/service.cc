@@ -273,8 +273,9 @@ Status ZookeeperService::read_logins(zookeeper::FrontEndConfig& config) {
 
 Status ZookeeperService::open_admin_server(const Url& place) {
   FrontEnd& front_end = *front_end_;
-  front_end.admin = std::make_unique<zookeeper::AdminServer>(front_end.protocol, *tree_, settings_.admin_url,
-                                                             settings_.sends_snapshots);
+  env_posix::EventLoop& loop = *context_.home.loop;
+  front_end.admin = std::make_unique<zookeeper::AdminServer>(front_end.protocol, *tree_, loop, loop,
+                                                             settings_.admin_url, settings_.sends_snapshots);
   front_end.admin_port = std::make_unique<ClientPort>(context_, front_end.no_calls, *front_end.admin);
   return front_end.admin_port->listen_for_pages({place}, *front_end.admin);
 }

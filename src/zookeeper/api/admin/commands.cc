@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <cctype>
 #include <charconv>
-#include <iterator>
 #include <map>
 #include <vector>
 
@@ -104,17 +103,12 @@ void dirs(json::Object& out, const ServerReport& server) {
   out.number("datadir_size", sizes.data_bytes).number("logdir_size", sizes.log_bytes);
 }
 
-/// Collects all slices of one of the service's lists in one step.
-std::vector<service::ZnodePathReport> list_all(const ServerReport& server,
-                                               decltype(&service::ZnodeService::list_watches) list) {
-  std::vector<service::ZnodePathReport> all;
-  service::ZnodeListCursor place;
-  for (bool is_complete = false; !is_complete;) {
-    service::ZnodeListSlice slice = (server.service.*list)(place);
-    std::ranges::move(slice.entries, std::back_inserter(all));
-    is_complete = slice.is_last;
+std::string paths_by_session(const Listing& listing) {
+  json::Object all;
+  for (const auto& [session, paths] : listing.by_session) {
+    all.add(std::to_string(session), "[" + paths + "]");
   }
-  return all;
+  return all.done();
 }
 
 /// A JSON object: each key with the list of its values.
@@ -128,16 +122,13 @@ std::string groups(const std::map<std::string, std::vector<std::string>>& values
 
 void dump(json::Object& out, const ServerReport& server) {
   std::map<std::string, std::vector<std::string>> expiring;
-  std::map<std::string, std::vector<std::string>> owned;
   for (const service::ZnodeSessionReport& session : server.service.report_sessions()) {
     if (session.remaining) {
       expiring[std::to_string(server.now.unix_ms + session.remaining->count())].push_back(std::to_string(session.id));
     }
   }
-  for (const service::ZnodePathReport& node : list_all(server, &service::ZnodeService::list_ephemerals)) {
-    owned[std::to_string(node.session)].push_back(json::text(node.path));
-  }
-  out.add("expiry_time_to_session_ids", groups(expiring)).add("session_id_to_ephemeral_paths", groups(owned));
+  out.add("expiry_time_to_session_ids", groups(expiring));
+  out.add("session_id_to_ephemeral_paths", paths_by_session(server.listing));
 }
 
 void leader(json::Object& out, const ServerReport& server) {
@@ -226,31 +217,16 @@ void voting_view(json::Object& out, const ServerReport& server) {
 }
 
 void watches(json::Object& out, const ServerReport& server) {
-  std::map<std::string, std::vector<std::string>> paths;
-  for (const service::ZnodePathReport& watch : list_all(server, &service::ZnodeService::list_watches)) {
-    paths[std::to_string(watch.session)].push_back(json::text(watch.path));
-  }
-  out.add("session_id_to_watched_paths", groups(paths));
+  out.add("session_id_to_watched_paths", paths_by_session(server.listing));
 }
 
 void watches_by_path(json::Object& out, const ServerReport& server) {
-  std::map<std::string, std::vector<std::string>> sessions;
-  for (const service::ZnodePathReport& watch : list_all(server, &service::ZnodeService::list_watches)) {
-    sessions[watch.path].push_back(std::to_string(watch.session));
-  }
-  out.add("path_to_session_ids", groups(sessions));
+  out.add("path_to_session_ids", "{" + server.listing.by_path + "}");
 }
 
 void watch_summary(json::Object& out, const ServerReport& server) {
-  std::map<std::int64_t, int> sessions;
-  std::map<std::string_view, int> paths;
-  const std::vector<service::ZnodePathReport> all = list_all(server, &service::ZnodeService::list_watches);
-  for (const service::ZnodePathReport& watch : all) {
-    ++sessions[watch.session];
-    ++paths[watch.path];
-  }
-  out.number("num_connections", sessions.size()).number("num_paths", paths.size());
-  out.number("num_total_watches", all.size());
+  out.number("num_connections", server.listing.by_session.size()).number("num_paths", server.listing.paths);
+  out.number("num_total_watches", server.listing.entries);
 }
 
 /// ZooKeeper's servers may have several addresses, ours have one.
@@ -351,6 +327,13 @@ std::string_view admin_command_of(std::string_view name) {
     return command.name == name || (" " + std::string(command.other_names) + " ").contains(wanted);
   });
   return found == std::end(kCommands) ? std::string_view() : found->name;
+}
+
+std::optional<Listing> listing_for_admin_command(std::string_view command) {
+  const std::string_view word = std::ranges::find(kCommands, command, &Command::name)->other_names;
+  return Listing::for_word(word.empty() ? command : word).transform([](const Listing& one) {
+    return Listing{.form = one.form, .is_json = true};
+  });
 }
 
 std::string list_admin_commands(std::string_view url) {

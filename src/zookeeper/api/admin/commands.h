@@ -15,6 +15,9 @@ namespace quorate::zookeeper {
 /// command.
 [[nodiscard]] std::string_view admin_command_of(std::string_view name);
 
+/// The empty listing that a command needs in its ServerReport, if any. `command`: a primary name.
+[[nodiscard]] std::optional<Listing> listing_for_admin_command(std::string_view command);
+
 /// HTML with a link to each command below `url`.
 [[nodiscard]] std::string list_admin_commands(std::string_view url);
 

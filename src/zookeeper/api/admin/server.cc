@@ -12,6 +12,8 @@
 namespace quorate::zookeeper {
 namespace {
 
+constexpr std::size_t kMaxListings = 64;
+
 rpc::HttpResponse json_response(std::string text, int status = 200) {
   return {.status = status, .content_type = "application/json", .body = std::move(text)};
 }
@@ -58,7 +60,9 @@ void AdminServer::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::Http
   const std::string_view path = std::string_view(request.target).substr(0, request.target.find('?'));
   const bool is_snapshot = path == url_ + "/snapshot" || path == url_ + "/snap";
   if (!is_snapshot && path != url_ + "/hash") {
-    responder->respond(answer(request));
+    if (std::optional<rpc::HttpResponse> response = answer(request, responder)) {
+      responder->respond(std::move(*response));
+    }
   } else if (std::optional<rpc::HttpResponse> refusal = is_snapshot ? refuse_snapshot(request) : refuse_digest()) {
     responder->respond(std::move(*refusal));
   } else if (is_snapshot) {
@@ -159,16 +163,17 @@ rpc::HttpResponse AdminServer::shed_connections(const rpc::HttpRequest& request)
                        "\n");
 }
 
-rpc::HttpResponse AdminServer::answer(const rpc::HttpRequest& request) {
+std::optional<rpc::HttpResponse> AdminServer::answer(const rpc::HttpRequest& request,
+                                                     const std::shared_ptr<rpc::HttpResponder>& responder) {
   const std::string_view target = request.target;
   std::string_view name = target.substr(0, target.find('?'));
   const std::string_view query = target.substr(name.size());
   if (!name.starts_with(url_) || (name.size() > url_.size() && name[url_.size()] != '/')) {
-    return {.status = 404, .body = "ZooKeeper's commands are at " + url_ + "\n"};
+    return rpc::HttpResponse{.status = 404, .body = "ZooKeeper's commands are at " + url_ + "\n"};
   }
   name.remove_prefix(std::min(name.size(), url_.size() + 1));
   if (name.empty()) {
-    return {.content_type = "text/html", .body = list_admin_commands(url_)};
+    return rpc::HttpResponse{.content_type = "text/html", .body = list_admin_commands(url_)};
   }
   if (name == "restore" || name == "rest") {
     return json_response(
@@ -192,12 +197,38 @@ rpc::HttpResponse AdminServer::answer(const rpc::HttpRequest& request) {
   if (command.empty()) {
     return json_response(refuse_admin_command(name, "Unknown command: " + std::string(name)));
   }
+  if (std::optional<Listing> listing = listing_for_admin_command(command)) {
+    if (listed_.size() == kMaxListings) {
+      return json_response(refuse_admin_command(command, "too many requests for lists are waiting"), 429);
+    }
+    listed_.push_back({command, std::move(*listing), responder});
+    schedule_slice();
+    return std::nullopt;
+  }
   if (command == "stat_reset") {
     front_end_.reset_traffic();
   } else if (command == "connection_stat_reset") {
     front_end_.reset_connections();
   }
   return json_response(answer_admin_command(command, front_end_.report()));
+}
+
+void AdminServer::schedule_slice() {
+  if (timer_ == 0 && !listed_.empty()) {
+    timer_ = loop_.arm(clock_.now(), Callback<>::to<&AdminServer::collect_slice>(this));
+  }
+}
+
+void AdminServer::collect_slice(std::uint64_t) {
+  timer_ = 0;
+  if (listed_.front().listing.collect(service_)) {
+    Listed done = std::move(listed_.front());
+    listed_.pop_front();
+    ServerReport report = front_end_.report();
+    report.listing = std::move(done.listing);
+    done.responder->respond(json_response(answer_admin_command(done.command, report)));
+  }
+  schedule_slice();
 }
 
 }  // namespace quorate::zookeeper

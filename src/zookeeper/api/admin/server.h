@@ -6,6 +6,7 @@
 // permissions on the root.
 // Owned by `server`, on the node's loop.
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -13,6 +14,8 @@
 #include <utility>
 #include <vector>
 
+#include "env/clock.h"
+#include "env/loop.h"
 #include "net/rpc/server.h"
 #include "zookeeper/api/admin/snapshot_download.h"
 #include "zookeeper/api/front_end.h"
@@ -22,18 +25,33 @@ namespace quorate::zookeeper {
 class AdminServer final : public rpc::HttpHandler {
  public:
   /// `url`: where the commands are, such as "/commands".
-  AdminServer(FrontEnd& front_end, service::ZnodeService& service, std::string url, bool sends_snapshots = true)
+  AdminServer(FrontEnd& front_end, service::ZnodeService& service, const env::Clock& clock, env::Loop& loop,
+              std::string url, bool sends_snapshots)
       : front_end_(front_end),
         service_(service),
+        clock_(clock),
+        loop_(loop),
         url_(std::move(url)),
         sends_snapshots_(sends_snapshots),
         snapshot_(service, SnapshotDownload::Content::file),
         digest_(service, SnapshotDownload::Content::digest) {}
+  ~AdminServer() override { loop_.cancel(timer_); }
 
   void on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) override;
 
  private:
-  [[nodiscard]] rpc::HttpResponse answer(const rpc::HttpRequest& request);
+  /// A command that lists watches or ephemeral nodes.
+  struct Listed {
+    std::string_view command;
+    Listing listing;
+    std::shared_ptr<rpc::HttpResponder> responder;
+  };
+
+  /// Nothing if the command needs a listing: `responder` gets its answer later.
+  [[nodiscard]] std::optional<rpc::HttpResponse> answer(const rpc::HttpRequest& request,
+                                                        const std::shared_ptr<rpc::HttpResponder>& responder);
+  void schedule_slice();
+  void collect_slice(std::uint64_t);
   /// Closes a part of the clients' connections.
   [[nodiscard]] rpc::HttpResponse shed_connections(const rpc::HttpRequest& request);
   /// The identities that the header `Authorization` proves; nothing if it proves none.
@@ -47,10 +65,14 @@ class AdminServer final : public rpc::HttpHandler {
 
   FrontEnd& front_end_;
   service::ZnodeService& service_;
+  const env::Clock& clock_;
+  env::Loop& loop_;
   const std::string url_;
   const bool sends_snapshots_;
   SnapshotDownload snapshot_;
   SnapshotDownload digest_;
+  std::deque<Listed> listed_;  ///< only the first one collects, because a Listing takes memory
+  env::TimerId timer_ = 0;
 };
 
 }  // namespace quorate::zookeeper

@@ -8,6 +8,7 @@
 
 #include <gtest/gtest.h>
 
+#include "testing/fakes/loop.h"
 #include "zookeeper/api/fake_service_for_test.h"
 #include "zookeeper/api/logins/credentials.h"
 #include "zookeeper/files/format/server_state.h"
@@ -48,10 +49,11 @@ class AdminServerTest : public ::testing::Test {
   }
 
   testing::FakeClock clock_;
+  storage::TestLoop loop_;
   testing::FakeService service_;
   testing::FakeFacts facts_;
   FrontEnd front_end_{service_, facts_, clock_, {.super_users = {*identity_of("digest", "super:secret", {})}}};
-  AdminServer admin_{front_end_, service_, "/commands"};
+  AdminServer admin_{front_end_, service_, clock_, loop_, "/commands", true};
 };
 
 TEST_F(AdminServerTest, AnswersByEachName) {
@@ -151,7 +153,7 @@ TEST_F(AdminServerTest, AnOldOrEmptyTreeGivesNoRights) {
 }
 
 TEST_F(AdminServerTest, SnapshotsMayBeSwitchedOff) {
-  AdminServer admin(front_end_, service_, "/commands", false);
+  AdminServer admin(front_end_, service_, clock_, loop_, "/commands", false);
   const auto kept = std::make_shared<KeptResponse>();
   admin.on_request({.method = "GET", .target = "/commands/snap", .headers = {{"authorization", "digest super:secret"}}},
                    kept);
