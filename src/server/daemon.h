@@ -97,8 +97,8 @@ class Daemon final : private node::NodeEvents, private TraceSink {
   env_posix::EventLoop& loop_;
   env_posix::SystemEntropy entropy_;
   TraceCounts traces_;
-  ClientMemory client_memory_{options_.clients.max_memory_bytes,
-                              [this](std::string_view remote, std::size_t bytes) { log_cut_off(remote, bytes); }};
+  rpc::ClientMemory client_memory_{options_.clients.max_memory_bytes,
+                                   [this](std::string_view remote, std::size_t bytes) { log_cut_off(remote, bytes); }};
   storage::MemoryRecords memory_records_;
   std::unique_ptr<env::RecordStore> records_;
   std::unique_ptr<env_posix::TcpTransport> transport_;

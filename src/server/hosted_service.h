@@ -10,10 +10,10 @@
 #include <vector>
 
 #include "consensus/contract/protocol.h"
+#include "net/rpc/client_memory.h"
 #include "node/node.h"
 #include "server/config/options.h"
 #include "server/data/node_home.h"
-#include "server/listen/client_memory.h"
 #include "server/logging/event_log.h"
 #include "server/metrics/load.h"
 #include "server/metrics/metrics.h"
@@ -31,7 +31,7 @@ struct ServiceContext {
   const ClientOptions& clients;
   NodeHome& home;
   EventLog& log;
-  ClientMemory& client_memory;
+  rpc::ClientMemory& client_memory;
   std::function<std::string()> metrics;                    ///< the text of /metrics
   std::function<ui::Parts()> page_parts;                   ///< what all services add to the page
   std::function<service::OperatorCalls()> operator_calls;  ///< those of all services

@@ -9,6 +9,7 @@
 #include "etcd/api/api.h"
 #include "etcd/rpc.pb.h"
 #include "etcd/service/fake_service_for_test.h"
+#include "net/rpc/client_memory.h"
 #include "net/rpc/h2_client_for_test.h"
 #include "net/rpc/service_for_test.h"
 
@@ -18,7 +19,8 @@ namespace pb = etcdserverpb;
 
 class ApiTest : public ::testing::Test {
  protected:
-  explicit ApiTest(bool has_second_group = true) : api({.cluster = ClusterId(0xC1), .self = NodeId(7)}, time, time) {
+  explicit ApiTest(bool has_second_group = true)
+      : api({.cluster = ClusterId(0xC1), .self = NodeId(7), .client_memory = &memory}, time, time) {
     api.add_group(GroupId(1), service);
     if (has_second_group) {
       api.add_group(GroupId(5), second);
@@ -65,6 +67,7 @@ class ApiTest : public ::testing::Test {
   service::testing::FakeTime time;
   service::testing::FakeService service;
   service::testing::FakeService second;
+  rpc::ClientMemory memory{1U << 30, [](std::string_view, std::size_t) {}};
   Api api;
   rpc::testing::TestHttp http;
   std::unique_ptr<rpc::testing::Wire> wire;

@@ -23,6 +23,10 @@ class NodeHistory;
 class SentMessages;
 }  // namespace quorate::history
 
+namespace quorate::rpc {
+class ClientMemory;
+}  // namespace quorate::rpc
+
 namespace quorate::etcd {
 
 class Passwords;     // etcd/api/credentials.h
@@ -58,9 +62,10 @@ struct ApiConfig {
   history::SentMessages* sent_messages = nullptr;  ///< null: nobody can watch the sent messages
   Passwords* passwords = nullptr;                  ///< users with passwords need this and `entropy`
   env::Entropy* entropy = nullptr;
-  SignedTokens* signed_tokens = nullptr;  ///< --auth-token=jwt; null: simple tokens
-  bool has_certificate_users = false;     ///< --client-cert-auth: the common name of a certificate is a user
-  Duration slow_call = Duration::max();   ///< unary calls that take longer are reported to `on_slow_call`
+  rpc::ClientMemory* client_memory = nullptr;  ///< counts the large answers that are in memory; null: no limit
+  SignedTokens* signed_tokens = nullptr;       ///< --auth-token=jwt; null: simple tokens
+  bool has_certificate_users = false;          ///< --client-cert-auth: the common name of a certificate is a user
+  Duration slow_call = Duration::max();        ///< unary calls that take longer are reported to `on_slow_call`
   std::function<void(const SlowCall&)> on_slow_call;
   std::function<void(const rpc::Call&, rpc::Code)> on_call_end;  ///< may be empty
 };

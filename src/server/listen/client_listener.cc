@@ -14,7 +14,7 @@ constexpr Duration kTimeoutCheckInterval = std::chrono::seconds(1);
 }  // namespace
 
 /// One client: receives the stream's events, and sends the output of the HTTP/2 session.
-class ClientConnection : public env::StreamEvents, public rpc::Output, private ClientMemory::Holder {
+class ClientConnection : public env::StreamEvents, public rpc::Output, private rpc::ClientMemory::Holder {
  public:
   ClientConnection(ClientListener& listener, std::unique_ptr<env::Stream> stream, std::string_view remote)
       : listener_(listener), remote_(remote), stream_(std::move(stream)) {
@@ -145,13 +145,13 @@ class ClientConnection : public env::StreamEvents, public rpc::Output, private C
 
 ClientListener::ClientListener(const rpc::ServerLimits& limits, rpc::Handler& handler, rpc::HttpHandler& http,
                                env::Loop& loop, const env::Clock& clock, std::size_t max_connections,
-                               ClientMemory* memory)
+                               rpc::ClientMemory* memory)
     : ClientListener([limits, &handler,
                       &http](rpc::Output& output) { return rpc::Connection::make(limits, handler, http, output); },
                      loop, clock, max_connections, memory) {}
 
 ClientListener::ClientListener(ConnectionMaker make, env::Loop& loop, const env::Clock& clock,
-                               std::size_t max_connections, ClientMemory* memory)
+                               std::size_t max_connections, rpc::ClientMemory* memory)
     : make_(std::move(make)), loop_(loop), clock_(clock), max_connections_(max_connections), memory_(memory) {
   timer_ = loop_.arm(clock_.now() + kTimeoutCheckInterval, Callback<>::to<&ClientListener::check_timeouts>(this));
 }

@@ -19,9 +19,9 @@
 #include "env/clock.h"
 #include "env/loop.h"
 #include "env/transport.h"
+#include "net/rpc/client_memory.h"
 #include "net/rpc/server.h"
 #include "node/health/report.h"
-#include "server/listen/client_memory.h"
 
 namespace quorate::server {
 
@@ -34,10 +34,10 @@ class ClientListener : public env::AcceptEvents {
  public:
   /// `memory` is null only in programs that are not a node.
   ClientListener(ConnectionMaker make, env::Loop& loop, const env::Clock& clock, std::size_t max_connections,
-                 ClientMemory* memory);
+                 rpc::ClientMemory* memory);
   /// A listener for gRPC and HTTP.
   ClientListener(const rpc::ServerLimits& limits, rpc::Handler& handler, rpc::HttpHandler& http, env::Loop& loop,
-                 const env::Clock& clock, std::size_t max_connections, ClientMemory* memory);
+                 const env::Clock& clock, std::size_t max_connections, rpc::ClientMemory* memory);
   ~ClientListener() override;
   ClientListener(const ClientListener&) = delete;
   ClientListener& operator=(const ClientListener&) = delete;
@@ -73,7 +73,7 @@ class ClientListener : public env::AcceptEvents {
   env::Loop& loop_;
   const env::Clock& clock_;
   std::size_t max_connections_;
-  ClientMemory* const memory_;
+  rpc::ClientMemory* const memory_;
   std::vector<std::unique_ptr<ClientConnection>> connections_;
   std::vector<ClientConnection*> flush_;  ///< connections that have output in this loop iteration
   bool flush_deferred_ = false;

@@ -48,7 +48,7 @@ class ClientPort {
   const std::string& data_dir_;
   env_posix::EventLoop& loop_;
   EventLog& log_;
-  ClientMemory& memory_;
+  rpc::ClientMemory& memory_;
   NoCalls no_calls_;
   BrowserAccess browsers_;
   std::unique_ptr<tls::TlsTransport> tls_;  ///< outlives the connections; null until listen()

@@ -80,13 +80,13 @@ void add_node_metrics(Metrics& metrics, const NodeFigures& figures) {
   metrics.add_process();
 }
 
-void add_client_memory_metrics(Metrics& metrics, const ClientMemory& memory) {
+void add_client_memory_metrics(Metrics& metrics, const rpc::ClientMemory& memory) {
   metrics.gauge("quorate_client_memory_bytes", "Requests and unread answers of all client connections.",
                 static_cast<double>(memory.bytes()));
   metrics.gauge("quorate_client_memory_limit_bytes", "The limit for quorate_client_memory_bytes.",
                 static_cast<double>(memory.limit_bytes()));
   metrics.counter("quorate_client_memory_cut_offs_total",
-                  "Client connections that were closed because of --max-client-memory-bytes.",
+                  "Client connections and large answers that were cut off because of --max-client-memory-bytes.",
                   static_cast<double>(memory.cut_off_count()));
 }
 

@@ -38,6 +38,6 @@ struct NodeFigures {
 void add_node_metrics(Metrics& metrics, const NodeFigures& figures);
 /// The connections of the front end that serves the client URLs.
 void add_client_metrics(Metrics& metrics, const ClientListener& clients);
-void add_client_memory_metrics(Metrics& metrics, const ClientMemory& memory);
+void add_client_memory_metrics(Metrics& metrics, const rpc::ClientMemory& memory);
 
 }  // namespace quorate::server

@@ -19,7 +19,7 @@ constexpr RpcStatus kAnswerTooLarge = {
     "quorate: the answer is larger than 2147483647 bytes; read it in parts, with a limit"};
 constexpr RpcStatus kTooMuchHeld = {
     rpc::Code::resource_exhausted,
-    "quorate: the unread large answers of this node exceed 2147483648 bytes; a write has still taken effect"};
+    "quorate: the unread answers of this node exceed --max-client-memory-bytes; a write has still taken effect"};
 constexpr RpcStatus kStateReplaced = {rpc::Code::unavailable,
                                       "quorate: a snapshot replaced the state that was being read; try again"};
 constexpr RpcStatus kAnswerStalled = {rpc::Code::deadline_exceeded,
@@ -70,32 +70,32 @@ void LargeAnswers::reply(Request& request, const service::Answer& answer) {
     api_.responder.begin_message(call, size);
     call.add_part(header);
   }
-  make_room(answer.long_reply->held_bytes());
   call.owner = this;
-  resume(answers_.add(std::make_unique<Answer>(Answer{.number = ++last_number_,
-                                                      .call = &call,
-                                                      .reply = answer.long_reply,
-                                                      .header = is_stream ? header : Buffer(),
-                                                      .progressed = api_.clock.now()})));
+  Answer& added = answers_.add(std::make_unique<Answer>(*this));
+  added.number = ++last_number_;
+  added.call = &call;
+  added.reply = answer.long_reply;
+  added.header = is_stream ? header : Buffer();
+  count(added);
+  resume(added);
 }
 
-void LargeAnswers::make_room(std::uint64_t bytes) {
-  while (bytes > 0) {
-    std::uint64_t total = bytes;
-    Answer* slowest = nullptr;
-    for (std::size_t place = 0; place < answers_.size(); ++place) {
-      Answer& answer = answers_[place];
-      const std::uint64_t held = answer.reply->held_bytes();
-      total += held;
-      if (held > 0 && (slowest == nullptr || answer.progressed < slowest->progressed)) {
-        slowest = &answer;
-      }
-    }
-    if (total <= kMaxHeldBytes || slowest == nullptr) {
-      return;
-    }
-    finish(*slowest, kTooMuchHeld);
+void LargeAnswers::count(Answer& answer) {
+  if (api_.config.client_memory != nullptr) {
+    api_.config.client_memory->count(answer);
   }
+}
+
+/// The call may not end here, because its connection may be in the middle of a read.
+void LargeAnswers::Answer::cut_off() {
+  reply.reset();
+  owner.arm_stall_timer(*this, Duration());
+}
+
+void LargeAnswers::arm_stall_timer(Answer& answer, Duration after) {
+  api_.loop.cancel(answer.stall_timer);
+  answer.stall_timer =
+      api_.loop.arm(api_.clock.now() + after, Callback<>::to<&LargeAnswers::on_stalled>(this, answer.number));
 }
 
 void LargeAnswers::on_call_gone(rpc::Call& call) { erase(*answers_.find(&Answer::call, &call)); }
@@ -107,12 +107,15 @@ void LargeAnswers::shut_down() {
 }
 
 void LargeAnswers::resume(Answer& answer) {
+  if (answer.reply == nullptr) {
+    arm_stall_timer(answer, Duration());
+    return;
+  }
   const std::uint64_t number = answer.number;
   while (answer.made_bytes < answer.reply->size_bytes()) {
     if (answer.call->unsent_bytes() > kMaxUnsentBytes) {
       if (answer.stall_timer == 0) {
-        answer.stall_timer =
-            api_.loop.arm(api_.clock.now() + kStallTimeout, Callback<>::to<&LargeAnswers::on_stalled>(this, number));
+        arm_stall_timer(answer, kStallTimeout);
       }
       return;
     }
@@ -131,7 +134,6 @@ void LargeAnswers::resume(Answer& answer) {
 
 void LargeAnswers::send(Answer& answer, Buffer piece) {
   answer.made_bytes += piece.size();
-  answer.progressed = api_.clock.now();
   if (answer.header.empty()) {
     answer.call->add_part(std::move(piece));
   } else {
@@ -163,7 +165,7 @@ void LargeAnswers::on_writable(rpc::Call& call) {
 void LargeAnswers::on_stalled(std::uint64_t number) {
   if (Answer* answer = answers_.find(&Answer::number, number); answer != nullptr) {
     answer->stall_timer = 0;
-    finish(*answer, kAnswerStalled);
+    finish(*answer, answer->reply == nullptr ? kTooMuchHeld : kAnswerStalled);
   }
 }
 
@@ -175,6 +177,8 @@ void LargeAnswers::finish(Answer& answer, RpcStatus status) {
 
 void LargeAnswers::erase(Answer& answer) {
   api_.loop.cancel(answer.stall_timer);
+  answer.reply.reset();
+  count(answer);
   answers_.remove(answer);
 }
 

@@ -4,11 +4,10 @@
 //
 // Invariants:
 //   1. Memory holds only two pieces of a walk, plus the bytes that wait for flow control. Responses that are in memory
-//      as a whole, such as those of writes, hold at most kMaxHeldBytes together.
+//      as a whole, such as those of writes, count against the node's rpc::ClientMemory.
 //   2. One piece is made at a time, and other work runs between two pieces.
 //   3. If a client reads nothing for kStallTimeout, its call fails, because its revision prevents compaction from
-//   removing
-//      records.
+//      removing records.
 // Owned by the Api, on the loop.
 
 #include <cstdint>
@@ -17,6 +16,7 @@
 #include "etcd/api/call_list.h"
 #include "etcd/api/request.h"
 #include "group/machine/long_reply.h"
+#include "net/rpc/client_memory.h"
 
 namespace quorate::etcd {
 
@@ -26,7 +26,6 @@ namespace quorate::etcd {
 class LargeAnswers final : public rpc::CallOwner {
  public:
   static constexpr std::size_t kMaxUnsentBytes = 256U << 10;
-  static constexpr std::uint64_t kMaxHeldBytes = 2ULL << 30;  ///< the largest answer fits
   static constexpr Duration kStallTimeout = std::chrono::minutes(1);
 
   explicit LargeAnswers(ApiContext& api) : api_(api) {}
@@ -41,19 +40,24 @@ class LargeAnswers final : public rpc::CallOwner {
   void shut_down();
 
  private:
-  struct Answer {
+  struct Answer final : rpc::ClientMemory::Holder {
+    explicit Answer(LargeAnswers& the_owner) : owner(the_owner) {}
+    [[nodiscard]] std::string_view remote() const override { return call->remote(); }
+    [[nodiscard]] std::size_t held_bytes() const override { return reply == nullptr ? 0 : reply->held_bytes(); }
+    void cut_off() override;
+
+    LargeAnswers& owner;
     std::uint64_t number = 0;
     rpc::Call* call = nullptr;
-    std::shared_ptr<state::LongReply> reply;
-    Buffer header;  ///< only for RangeStream
+    std::shared_ptr<state::LongReply> reply;  ///< null: it was cut off, and its timer ends the call
+    Buffer header;                            ///< only for RangeStream
     std::uint64_t made_bytes = 0;
-    Instant progressed{};          ///< when the call took its last piece, or the answer came
     env::TimerId stall_timer = 0;  ///< armed while the client does not read
     std::size_t place = 0;
   };
 
-  /// Fails the answers whose clients have not read for the longest time, until `bytes` more fit into kMaxHeldBytes.
-  void make_room(std::uint64_t bytes);
+  void count(Answer& answer);
+  void arm_stall_timer(Answer& answer, Duration after);
   /// Sends a RangeStreamResponse. `header` is empty in all messages but the last.
   void send_part(rpc::Call& call, const Buffer& header, const Buffer& fields);
   void on_read(std::uint64_t number);

@@ -110,20 +110,24 @@ TEST_F(LargeAnswersTest, a_client_that_reads_nothing_is_waited_for_and_then_give
   EXPECT_EQ(walk.use_count(), 1);
 }
 
-TEST_F(LargeAnswersTest, answers_in_memory_share_a_limit_and_the_one_unread_for_longest_fails) {
+TEST_F(LargeAnswersTest, answers_in_memory_count_against_the_limit_of_the_node_and_the_largest_fails) {
   wire->client.reads_data = false;
   std::vector<std::shared_ptr<FakeWalk>> replies;
-  for (std::size_t i = 0; i < 3; ++i) {
-    ask();
+  std::vector<std::int32_t> streams;
+  for (const std::size_t tenths : {3U, 5U, 4U}) {
+    streams.push_back(ask());
     replies.push_back(std::make_shared<FakeWalk>(expected.SerializeAsString()));
-    replies[i]->held = LargeAnswers::kMaxHeldBytes / 2;
-    EXPECT_EQ(replies[0].use_count(), i == 0 ? 1 : 2);
-    answer(i, {.revision = 9, .term = Term(3), .body = {}, .long_reply = replies[i]});
-    time.pass(std::chrono::milliseconds(10));
+    replies.back()->held = memory.limit_bytes() / 10 * tenths;
+    answer(replies.size() - 1, {.revision = 9, .term = Term(3), .body = {}, .long_reply = replies.back()});
   }
-  EXPECT_EQ(replies[0].use_count(), 1);
-  EXPECT_GT(replies[1].use_count(), 1);
-  EXPECT_GT(replies[2].use_count(), 1);
+  EXPECT_EQ(replies[1].use_count(), 1);
+  EXPECT_EQ(memory.bytes(), replies[0]->held + replies[2]->held);
+  time.pass(std::chrono::milliseconds(1));
+  run();
+  EXPECT_TRUE(response(streams[1]).is_closed);
+  EXPECT_FALSE(response(streams[0]).is_closed);
+  time.pass(LargeAnswers::kStallTimeout);
+  EXPECT_EQ(memory.bytes(), 0U);
 }
 
 TEST_F(LargeAnswersTest, a_client_that_disconnects_ends_the_walk) {

@@ -1,8 +1,8 @@
-#include "server/listen/client_memory.h"
+#include "net/rpc/client_memory.h"
 
 #include <gtest/gtest.h>
 
-namespace quorate::server {
+namespace quorate::rpc {
 namespace {
 
 struct FakeHolder final : ClientMemory::Holder {
@@ -34,4 +34,4 @@ TEST(ClientMemory, AFloodCutsOffTheLargestHoldersWithFewRecounts) {
 }
 
 }  // namespace
-}  // namespace quorate::server
+}  // namespace quorate::rpc

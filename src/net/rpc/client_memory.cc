@@ -1,9 +1,9 @@
-#include "server/listen/client_memory.h"
+#include "net/rpc/client_memory.h"
 
 #include <algorithm>
 #include <functional>
 
-namespace quorate::server {
+namespace quorate::rpc {
 
 void ClientMemory::count(Holder& holder) {
   set(holder, holder.held_bytes());
@@ -44,4 +44,4 @@ void ClientMemory::set(Holder& holder, std::size_t bytes) {
   holder.bytes_ = bytes;
 }
 
-}  // namespace quorate::server
+}  // namespace quorate::rpc

@@ -12,11 +12,11 @@
 #include <utility>
 #include <vector>
 
-namespace quorate::server {
+namespace quorate::rpc {
 
 class ClientMemory {
  public:
-  /// A connection.
+  /// A connection, or a large answer that is not yet in the queue of its connection.
   class Holder {
    public:
     virtual ~Holder() = default;
@@ -53,4 +53,4 @@ class ClientMemory {
   std::uint64_t cut_off_count_ = 0;
 };
 
-}  // namespace quorate::server
+}  // namespace quorate::rpc
