@@ -10,6 +10,7 @@
 
 #include "base/bytes.h"
 #include "base/result.h"
+#include "base/time.h"
 
 namespace quorate::env {
 
@@ -36,6 +37,13 @@ class StreamEvents {
 
 class MemberCertificate;
 
+/// A frame that a stream sends while its loop is busy, so that the other side does not take the node for dead.
+struct Keepalive {
+  Buffer frame;
+  Duration interval{};  ///< between two frames; the same for all streams of a loop
+  Duration limit{};     ///< a loop iteration that lasts longer is stuck, and no more frames are sent
+};
+
 class Stream {
  public:
   /// Destroying a stream closes it; no event follows.
@@ -44,6 +52,10 @@ class Stream {
   virtual void send(std::span<const Buffer> chunks) = 0;
   /// Bytes passed to send() that the network has not taken yet.
   [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
+  /// For an open stream. The frame is sent between two calls of send(), never inside one.
+  virtual void set_keepalive(const Keepalive& /*keepalive*/) {}
+  /// For keepalives: like send(), but on another thread, and without waiting for the end of the loop iteration.
+  virtual void send_now(const Buffer& /*chunk*/) {}
   /// With false, the stream reads nothing more from the network until it gets true, so that the sender must wait. Bytes
   /// that were already read may still come. For protocols without flow control of their own.
   virtual void set_reading(bool /*reads*/) {}

@@ -69,6 +69,12 @@ class MemoryNetwork {
     queue_.insert(queue_.begin(), waited.begin(), waited.end());
     waited.clear();
   }
+  /// Does what the watchdog of this node does while its loop is busy.
+  void send_keepalives(std::uint64_t node) {
+    for (MemoryStream* stream : with_keepalive_) {
+      stream->send_keepalive(node);
+    }
+  }
   /// The number of bytes that wait for a paused node.
   [[nodiscard]] std::uint64_t waiting_bytes(std::uint64_t node) const {
     std::uint64_t sum = 0;
@@ -104,6 +110,7 @@ class MemoryNetwork {
    public:
     MemoryStream(MemoryNetwork& network, std::shared_ptr<End> end) : network_(network), end_(std::move(end)) {}
     ~MemoryStream() override {
+      std::erase(network_.with_keepalive_, this);
       network_.queue_.push_back({other_index(), [other = end_->other] {
                                    if (const auto alive = other.lock(); alive != nullptr && alive->events != nullptr) {
                                      std::exchange(alive->events, nullptr)->on_closed(env::CloseReason::reset, "reset");
@@ -135,6 +142,15 @@ class MemoryNetwork {
            size});
     }
     [[nodiscard]] std::size_t unsent_bytes() const override { return 0; }
+    void set_keepalive(const env::Keepalive& keepalive) override {
+      keepalive_ = keepalive.frame;
+      network_.with_keepalive_.push_back(this);
+    }
+    void send_keepalive(std::uint64_t node) {
+      if (node == end_->index) {
+        send({&keepalive_, 1});
+      }
+    }
 
    private:
     [[nodiscard]] std::uint64_t other_index() const {
@@ -144,9 +160,11 @@ class MemoryNetwork {
 
     MemoryNetwork& network_;
     std::shared_ptr<End> end_;
+    Buffer keepalive_;
   };
 
   std::map<std::string, Listener> listeners_;
+  std::vector<MemoryStream*> with_keepalive_;
   std::deque<Event> queue_;
   std::set<std::uint64_t> stand_still_;
   std::map<std::uint64_t, std::deque<Event>> held_;

@@ -71,6 +71,17 @@ class StallsTest : public testing::TestWithParam<const consensus::Protocol*> {
     }
   }
 
+  /// The loops of these nodes compute for `time`. They are still paused afterwards.
+  void keep_busy(const std::vector<std::uint64_t>& nodes, Duration time) {
+    for (Duration passed{}; passed < time; passed += 50ms) {
+      for (const std::uint64_t node : nodes) {
+        cluster_.stand_still(node);
+        cluster_.network.send_keepalives(node);
+      }
+      cluster_.run(50ms);
+    }
+  }
+
   Cluster cluster_{{.factory = GetParam()->cores}};
   std::uint64_t written_ = 0;
   std::map<std::uint64_t, std::map<std::uint64_t, std::string>> applied_;
@@ -78,6 +89,28 @@ class StallsTest : public testing::TestWithParam<const consensus::Protocol*> {
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::uint64_t> watched_;
 };
 INSTANTIATE_TEST_SUITE_P(All, StallsTest, protocols::each_ordered(), protocols::name_of_case);
+
+TEST_P(StallsTest, BusyNodesKeepTheirLeadersAndLinks) {
+  const std::vector<Term> before = terms();
+  for (const std::vector<std::uint64_t>& busy :
+       {std::vector<std::uint64_t>{1}, {2}, {3}, {1, 2}, {2, 3}, {1, 3}, {1, 2, 3}}) {
+    keep_busy(busy, 5s);
+    for (const std::uint64_t node : busy) {
+      cluster_.go_on(node);
+    }
+    cluster_.run(3s);
+    write_one();
+    EXPECT_EQ(terms(), before) << busy.size() << " nodes from " << busy.front() << " on";
+  }
+}
+
+TEST_P(StallsTest, ABusyLeaderThatFallsSilentIsReplaced) {
+  const std::uint64_t leader = cluster_.leader_of(1);
+  const std::vector<Term> before = terms();
+  keep_busy({leader}, 2s);
+  cluster_.run(3s);
+  EXPECT_GT(terms().front(), before.front());
+}
 
 // O-06: a paused follower delays no other node, and at most one window of messages is on its way to it.
 TEST_P(StallsTest, APausedFollowerDelaysNoOtherNode) {

@@ -7,6 +7,7 @@
 #include <climits>
 #include <cstring>
 #include <ctime>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,6 +18,7 @@
 #include "base/assert.h"
 #include "env/posix/mailbox.h"
 #include "env/posix/timer_heap.h"
+#include "env/posix/watchdog.h"
 
 namespace quorate::env_posix {
 namespace {
@@ -27,6 +29,14 @@ constexpr std::uint32_t kNoSlot = 0xFFFFFFFF;
 constexpr Duration kForever = Duration::max();
 // If a timer is later than this, the process was suspended.
 constexpr Duration kSuspended = std::chrono::milliseconds(10);
+// After timers have run for this long, the sockets are read before further ones fire.
+constexpr Duration kLongTimers = std::chrono::milliseconds(50);
+
+Instant monotonic_now() {
+  timespec at{};
+  ::clock_gettime(CLOCK_MONOTONIC, &at);
+  return Instant(std::chrono::seconds(at.tv_sec) + Duration(at.tv_nsec));
+}
 
 /// One entry of the table of sources.
 struct Slot {
@@ -89,6 +99,7 @@ struct EventLoop::State {
   const int epoll;
   const std::shared_ptr<Mailbox> mailbox;
   std::atomic<bool> stopping{false};
+  Watchdog watchdog;
   TimerHeap timers;
   std::vector<Slot> slots;
   std::uint32_t free_slot = kNoSlot;
@@ -136,6 +147,7 @@ void EventLoop::run_once(Duration longest) {
   State& state = *state_;
   state.wait(longest);
   const Instant began = now();
+  state.watchdog.begin_iteration(began);
   state.dispatch();
   state.run_requested();
   state.run_posted();
@@ -149,6 +161,7 @@ void EventLoop::run_once(Duration longest) {
     state.fire_timers(began);  // a timer that this iteration arms for now() fires only after the iteration's writes
   }
   state.end_iteration();
+  state.watchdog.end_iteration();
 }
 
 void EventLoop::stop() noexcept {
@@ -159,10 +172,7 @@ void EventLoop::stop() noexcept {
 void EventLoop::State::wait(Duration longest) {
   Duration timeout = has_work() ? Duration::zero() : longest;
   if (timeout > Duration::zero() && !timers.empty()) {
-    timespec at{};
-    ::clock_gettime(CLOCK_MONOTONIC, &at);
-    const Instant now(std::chrono::seconds(at.tv_sec) + Duration(at.tv_nsec));
-    timeout = std::clamp(timers.earliest() - now, Duration::zero(), timeout);
+    timeout = std::clamp(timers.earliest() - monotonic_now(), Duration::zero(), timeout);
   }
   if (timeout > Duration::zero() && !mailbox->begin_sleep()) {
     timeout = Duration::zero();
@@ -211,8 +221,13 @@ void EventLoop::State::run_posted() {
 void EventLoop::State::fire_timers(Instant now) {
   // Timers that are armed by the fired ones wait for the next loop iteration, even if they are already due.
   const std::uint64_t mark = timers.mark();
+  std::optional<Instant> until;
   while (const Callback<> fired = timers.take_due(now, mark)) {
+    until = until ? until : monotonic_now() + kLongTimers;
     fired();
+    if (monotonic_now() > *until) {
+      return;  // the next timer may begin an election, although the leader's bytes have arrived
+    }
   }
 }
 
@@ -256,11 +271,7 @@ void EventLoop::after_writes(std::function<void()> work) { state_->behind_writes
 void EventLoop::post(std::function<void()> work) { state_->mailbox->post(std::move(work)); }
 std::shared_ptr<Poster> EventLoop::shared_poster() const { return state_->mailbox; }
 
-Instant EventLoop::now() const {
-  timespec at{};
-  ::clock_gettime(CLOCK_MONOTONIC, &at);
-  return Instant(std::chrono::seconds(at.tv_sec) + Duration(at.tv_nsec));
-}
+Instant EventLoop::now() const { return monotonic_now(); }
 
 WallTime EventLoop::wall() const {
   timespec at{};
@@ -306,6 +317,7 @@ Source* EventLoop::find(SourceId source) const { return state_->find(source); }
 void EventLoop::request_ready(SourceId source) { state_->requested.push_back(source); }
 void EventLoop::request_flush(SourceId source) { state_->flushes.push_back(source); }
 
+Watchdog& EventLoop::watchdog() { return state_->watchdog; }
 std::uint64_t EventLoop::wakeups() const { return state_->mailbox->wakeups(); }
 
 }  // namespace quorate::env_posix

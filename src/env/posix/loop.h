@@ -28,6 +28,8 @@
 
 namespace quorate::env_posix {
 
+class Watchdog;
+
 /// The operations for which a descriptor is ready. Edge-triggered: read or write until the system returns EAGAIN.
 struct Readiness {
   bool readable = false;
@@ -92,6 +94,7 @@ class EventLoop final : public env::Loop, public env::Clock, public Poster {
   /// in the next iteration at the latest.
   void request_flush(SourceId source);
 
+  [[nodiscard]] Watchdog& watchdog();
   /// How often post() had to wake the loop.
   [[nodiscard]] std::uint64_t wakeups() const;
 

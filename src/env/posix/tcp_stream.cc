@@ -49,6 +49,7 @@ TcpStream::TcpStream(EventLoop& loop, std::shared_ptr<ReceiveBlocks> blocks, int
       name_(std::move(name)) {}
 
 TcpStream::~TcpStream() {
+  keepalive_.reset();
   if (state_ == State::open && !blocked_ && write_error_ == 0) {
     write_some();
   }
@@ -193,7 +194,7 @@ void TcpStream::on_ready(Readiness readiness) {
     }
   }
   hung_up_ |= readiness.hung_up;
-  if (readiness.writable && blocked_) {
+  if (readiness.writable && (blocked_ || (unsent_bytes_ > 0 && !flush_requested_))) {  // or send_now() has left bytes
     blocked_ = false;
     flush();
     if (loop.find(id) != this || state_ != State::open) {
@@ -261,15 +262,28 @@ void TcpStream::send(std::span<const Buffer> chunks) {
   if (state_ == State::closing || state_ == State::closed || write_error_ != 0) {
     return;
   }
+  const std::lock_guard lock(output_mutex_);
+  std::size_t size = 0;
   for (const Buffer& chunk : chunks) {
     if (!chunk.empty()) {
       out_.push_back(chunk);
-      unsent_bytes_ += chunk.size();
+      size += chunk.size();
     }
   }
+  unsent_bytes_ += size;
   if (state_ == State::open && !blocked_ && !flush_requested_ && unsent_bytes_ > 0) {
     flush_requested_ = true;
     loop_.request_flush(id_);
+  }
+}
+
+/// The loop's next write takes what is left, and meets any error again.
+void TcpStream::send_now(const Buffer& chunk) {
+  const std::lock_guard lock(output_mutex_);
+  if (!has_output_ended_ && !chunk.empty()) {
+    out_.push_back(chunk);
+    unsent_bytes_ += chunk.size();
+    write_queue();
   }
 }
 
@@ -284,8 +298,7 @@ void TcpStream::flush() {
   if (!write_some()) {
     write_error_ = errno;
     // First read what the other side sent before it closed; receive() then reports the end.
-    out_.clear();
-    first_out_ = sent_of_first_ = unsent_bytes_ = 0;
+    end_output();
     hung_up_ = true;
     loop_.request_ready(id_);
     return;
@@ -296,6 +309,14 @@ void TcpStream::flush() {
 }
 
 bool TcpStream::write_some() {
+  const std::lock_guard lock(output_mutex_);
+  const int error = write_queue();
+  blocked_ = blocked_ || error == EAGAIN;
+  errno = error;
+  return error == 0 || error == EAGAIN;
+}
+
+int TcpStream::write_queue() {
   while (unsent_bytes_ > 0) {
     std::array<iovec, kChunksPerWrite> parts;
     std::size_t count = 0;
@@ -313,18 +334,22 @@ bool TcpStream::write_some() {
     if (sent < 0 && errno == EINTR) {
       continue;
     }
-    if (sent < 0 && errno != EAGAIN) {
-      return false;
+    if (sent < 0) {
+      return errno;
     }
-    if (sent > 0) {
-      consume(static_cast<std::size_t>(sent));
-    }
-    if (sent < 0 || static_cast<std::size_t>(sent) < offered) {
-      blocked_ = true;
-      return true;
+    consume(static_cast<std::size_t>(sent));
+    if (static_cast<std::size_t>(sent) < offered) {
+      return EAGAIN;
     }
   }
-  return true;
+  return 0;
+}
+
+void TcpStream::end_output() {
+  const std::lock_guard lock(output_mutex_);
+  has_output_ended_ = true;
+  out_ = {};
+  first_out_ = sent_of_first_ = unsent_bytes_ = 0;
 }
 
 void TcpStream::consume(std::size_t size) {
@@ -357,9 +382,8 @@ void TcpStream::fail_with(int system_error) {
 void TcpStream::close(env::CloseReason reason, std::string detail) {
   arm_limit({});
   state_ = State::closed;
+  end_output();
   close_descriptor();
-  out_ = {};
-  first_out_ = sent_of_first_ = unsent_bytes_ = 0;
   events_->on_closed(reason, detail);  // may destroy this
 }
 

@@ -9,9 +9,11 @@
 // 5. A stream reads at most kReceiveBudget bytes per loop iteration, so that a fast sender does not delay the others.
 // Owned by its user, on the loop. Destroying an open stream writes what the system accepts at once, and closes it.
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <span>
 #include <string>
 #include <vector>
@@ -20,6 +22,7 @@
 #include "env/posix/address.h"
 #include "env/posix/loop.h"
 #include "env/posix/receive_blocks.h"
+#include "env/posix/watchdog.h"
 #include "env/transport.h"
 
 namespace quorate::env_posix {
@@ -42,6 +45,8 @@ class TcpStream final : public env::Stream, private Source {
 
   void send(std::span<const Buffer> chunks) override;
   [[nodiscard]] std::size_t unsent_bytes() const override { return unsent_bytes_; }
+  void set_keepalive(const env::Keepalive& keepalive) override { keepalive_ = loop_.watchdog().add(*this, keepalive); }
+  void send_now(const Buffer& chunk) override;
   void set_reading(bool reads) override;
   [[nodiscard]] bool limits_opening() const override { return true; }
 
@@ -74,6 +79,9 @@ class TcpStream final : public env::Stream, private Source {
   void receive();
   /// Writes as much as the system accepts. False if the connection is broken, and `errno` says why.
   bool write_some();
+  /// Like write_some(), under the lock. Returns 0 if all was written, else the system's error: EAGAIN if it is full.
+  int write_queue();
+  void end_output();
   void consume(std::size_t size);
   void flush();
   void fail_with(int system_error);
@@ -95,11 +103,15 @@ class TcpStream final : public env::Stream, private Source {
   int write_error_ = 0;   ///< writing failed: nothing more is sent
   env::CloseReason pending_reason_ = env::CloseReason::local;  ///< while closing
 
+  Watchdog::Registration keepalive_;
+  /// Guards the next five members against send_now().
+  std::mutex output_mutex_;
+  bool has_output_ended_ = false;
   /// The chunks to send, from index first_out_ on. sent_of_first_ bytes of the first such chunk are already sent.
   std::vector<Buffer> out_;
   std::size_t first_out_ = 0;
   std::size_t sent_of_first_ = 0;
-  std::size_t unsent_bytes_ = 0;
+  std::atomic<std::size_t> unsent_bytes_ = 0;  ///< may be read without the lock
 
   std::string name_;
   std::string detail_;                    ///< why the last address failed, or why the stream closes

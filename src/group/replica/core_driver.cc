@@ -151,7 +151,36 @@ void CoreDriver::on_peer_up(NodeId node, Incarnation incarnation) { handle(PeerU
 
 void CoreDriver::on_peer_down(NodeId node, Incarnation incarnation) { handle(PeerDown{node, incarnation}); }
 
-void CoreDriver::on_timer(std::uint64_t, TimerKind kind) { handle(TimerFired{kind}); }
+/// A node whose loop is busy neither sends heartbeats nor answers them (docs/internals/decisions/busy-loop.md).
+void CoreDriver::on_timer(std::uint64_t, TimerKind kind) {
+  if (const Duration wait = wait_for_busy_peers(kind); wait > Duration()) {
+    trace("group.peer_busy");
+    timers_.set({kind, wait, wait});
+    return;
+  }
+  handle(TimerFired{kind});
+}
+
+/// A follower waits for its leader. A leader waits if no other voter can answer, or it would step down.
+Duration CoreDriver::wait_for_busy_peers(TimerKind kind) const {
+  if (node_.mesh == nullptr || (kind != TimerKind::election && kind != TimerKind::heartbeat)) {
+    return {};
+  }
+  const consensus::CoreStatus status = core_->status();
+  if (kind == TimerKind::election) {
+    return node_.mesh->busy_for(status.leader);
+  }
+  Duration longest{};
+  for (const NodeId node : status.membership.all_nodes()) {
+    if (status.membership.is_voter(node) && node_.mesh->is_up(node)) {
+      if (node_.mesh->busy_for(node) == Duration()) {
+        return {};
+      }
+      longest = std::max(longest, node_.mesh->busy_for(node));
+    }
+  }
+  return longest / 3;  // about one heartbeat interval: the voters' election timers run again when they continue
+}
 
 void CoreDriver::schedule_iteration_end() {
   if (!iteration_end_scheduled_ && started_ && !stopped_) {

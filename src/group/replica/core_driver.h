@@ -137,6 +137,7 @@ class CoreDriver {
   /// Called when the core's loss is repaired: records that in the log.
   void record_loss_repaired();
   void on_timer(std::uint64_t, consensus::TimerKind kind);
+  [[nodiscard]] Duration wait_for_busy_peers(consensus::TimerKind kind) const;
   void on_iteration_end(std::uint64_t);
 
   const Generation last_generation_;  ///< the value at the time of recovery

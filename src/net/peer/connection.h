@@ -58,6 +58,7 @@ class Connection final : public env::StreamEvents {
   void send(FrameBatch& batch);
   /// Sends a single frame.
   void send(FrameType type, Incarnation sender, std::string body);
+  void set_keepalive(const env::Keepalive& keepalive) { stream_->set_keepalive(keepalive); }
   [[nodiscard]] std::size_t unsent_bytes() const { return stream_ == nullptr ? 0 : stream_->unsent_bytes(); }
 
   /// Null if this connection has no certificate to check.

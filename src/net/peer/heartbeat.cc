@@ -4,14 +4,22 @@
 #include "codec/writer.h"
 
 namespace quorate::peer {
+namespace {
+
+constexpr std::uint8_t kKeepaliveFlag = 1;
+
+}  // namespace
 
 Buffer encode_heartbeat(const Heartbeat& heartbeat) {
   codec::Writer body;
   body.u64(heartbeat.sent_at);
   body.u64(heartbeat.echo);
   body.u64(heartbeat.held);
-  if (heartbeat.wall_ms) {
-    body.u64(*heartbeat.wall_ms);
+  if (heartbeat.wall_ms || heartbeat.is_keepalive) {
+    body.u64(heartbeat.wall_ms.value_or(0));
+  }
+  if (heartbeat.is_keepalive) {
+    body.u8(kKeepaliveFlag);
   }
   return body.take_buffer();
 }
@@ -25,6 +33,8 @@ std::optional<Heartbeat> decode_heartbeat(ByteView body) {
   if (const std::uint64_t wall_ms = reader.u64(); reader.ok()) {
     heartbeat.wall_ms = wall_ms;
   }
+  const std::uint8_t flags = reader.u8();
+  heartbeat.is_keepalive = reader.ok() && (flags & kKeepaliveFlag) != 0;
   return heartbeat;
 }
 

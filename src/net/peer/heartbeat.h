@@ -13,6 +13,7 @@ struct Heartbeat {
   std::uint64_t echo = 0;     ///< `sent_at` of the last heartbeat or answer that the sender has received; 0: none
   std::uint64_t held = 0;     ///< nanoseconds between receiving the echoed frame and sending this one
   std::optional<std::uint64_t> wall_ms{};  ///< the sender's wall clock; older versions do not send it
+  bool is_keepalive = false;               ///< the sender's loop is busy. The other fields are 0
 };
 
 [[nodiscard]] Buffer encode_heartbeat(const Heartbeat& heartbeat);

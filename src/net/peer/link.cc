@@ -13,6 +13,8 @@ namespace {
 
 constexpr std::size_t kSmallMessage = 4096;
 constexpr std::size_t kBulkPart = 4;
+constexpr int kSilenceLimitsOfABusyLoop = 10;
+constexpr int kHeartbeatsOfAKeepalive = 3;
 constexpr std::int64_t kMostOffsetMs = 1'000'000'000'000;  // 31 years: a larger offset would overflow a Duration
 
 std::string milliseconds_text(Duration span) {
@@ -66,6 +68,11 @@ LinkStatus Link::status() const {
     status.unreachable += context_.clock.now() - down_since_;
   }
   return status;
+}
+
+Duration Link::busy_for() const {
+  const Instant until = last_heard_ + kHeartbeatsOfAKeepalive * context_.config.heartbeat_interval;
+  return is_up() && is_busy_ ? std::max(until - context_.clock.now(), Duration()) : Duration();
 }
 
 void Link::start() {
@@ -290,8 +297,9 @@ void Link::come_up() {
   reported_rejection_.clear();
   status_.unreachable += now - down_since_;
   up_since_ = last_heard_ = now;
-  is_suspected_ = false;
+  is_suspected_ = is_busy_ = false;
   timeout_.on_link_up(now);
+  start_keepalive();
   echo_ = 0;
   last_answered_ = Instant::min();
   refused_crossing_ = false;
@@ -305,6 +313,17 @@ void Link::come_up() {
   trace("peer.link_up", peer_instance_.incarnation.value());
   context_.events.on_link_news(peer_.node, LinkNews::established);
   context_.events.on_peer_up(peer_.node, peer_instance_.incarnation);
+}
+
+/// The frame is a heartbeat. So the peer answers it, and this node finds no silence when its loop continues.
+void Link::start_keepalive() {
+  const MeshConfig& config = context_.config;
+  const Buffer body = encode_heartbeat({.is_keepalive = true});
+  FrameBatch batch;
+  batch.add(Frame{.type = FrameType::heartbeat, .sender = config.instance.incarnation}, {&body, 1});
+  connection_->set_keepalive({.frame = Buffer::copy_of(batch.chunks().front().view()),
+                              .interval = config.heartbeat_interval / 2,
+                              .limit = kSilenceLimitsOfABusyLoop * config.silence_limit});
 }
 
 void Link::go_down(std::string why, bool backs_off) {
@@ -401,6 +420,7 @@ void Link::handle_established(Frame& frame) {
     trace("peer.stale_frame", frame.sender.value());
     return;
   }
+  is_busy_ = false;
   switch (frame.type) {
     case FrameType::message: deliver(frame); return;
     case FrameType::heartbeat:
@@ -432,6 +452,7 @@ void Link::handle_heartbeat(const Frame& frame) {
     damaged("a heartbeat that is too short");
     return;
   }
+  is_busy_ = heartbeat->is_keepalive;
   const std::uint64_t elapsed = stamp(now) - heartbeat->echo;
   if (heartbeat->echo != 0 && heartbeat->echo <= stamp(now) && heartbeat->held <= elapsed) {
     last_answered_ = std::max(last_answered_, now - Duration(static_cast<Duration::rep>(elapsed)));
@@ -529,7 +550,8 @@ void Link::on_timer(std::uint64_t /*token*/) {
     return;
   }
   const Instant now = context_.clock.now();
-  if (now - last_heard_ >= context_.config.silence_limit) {
+  // The loop has read its sockets since the timer was due, but it may have computed for long since then.
+  if (timer_due_ - last_heard_ >= context_.config.silence_limit) {
     go_down("silent for " + milliseconds_text(now - last_heard_), false);
     return;
   }

@@ -99,6 +99,8 @@ class Link final : public ConnectionOwner {
   [[nodiscard]] const Peer& peer() const { return peer_; }
   [[nodiscard]] bool is_up() const { return state_ == State::up; }
   [[nodiscard]] Instant up_since() const { return up_since_; }
+  /// See Mesh::busy_for().
+  [[nodiscard]] Duration busy_for() const;
   [[nodiscard]] LinkStatus status() const;
 
  private:
@@ -125,6 +127,7 @@ class Link final : public ConnectionOwner {
   void handle_heartbeat(const Frame& frame);
   void send_heartbeat(FrameType type, Instant now);
   void come_up();
+  void start_keepalive();
   void end_challenge();
   /// Closes the connection. `backs_off`: wait long before the next attempt, because an early one cannot succeed.
   void go_down(std::string why, bool backs_off);
@@ -160,6 +163,7 @@ class Link final : public ConnectionOwner {
   Instant timer_due_;  ///< the deadline of the last arm()
   AdaptiveTimeout timeout_;
   bool is_suspected_ = false;
+  bool is_busy_ = false;  ///< the peer's last frame was a keepalive
   Duration back_off_{};
   Instant up_since_;
   Instant down_since_;

@@ -86,6 +86,10 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
     const Link* link = find(node);
     return link != nullptr && link->is_up() ? std::optional(link->up_since()) : std::nullopt;
   }
+  [[nodiscard]] Duration busy_for(NodeId node) const override {
+    const Link* link = find(node);
+    return link != nullptr ? link->busy_for() : Duration();
+  }
   [[nodiscard]] std::vector<LinkStatus> links() const override {
     std::vector<LinkStatus> result;
     for (const std::unique_ptr<Link>& link : links_) {

@@ -159,6 +159,8 @@ class Mesh {
   [[nodiscard]] virtual bool is_up(NodeId node) const = 0;
   /// When the link came up; none: it is down.
   [[nodiscard]] virtual std::optional<Instant> up_since(NodeId node) const = 0;
+  /// If the peer's last frame said that its loop is busy: how long that still holds without another frame. Else zero.
+  [[nodiscard]] virtual Duration busy_for(NodeId /*node*/) const { return {}; }
   [[nodiscard]] virtual std::vector<LinkStatus> links() const = 0;
 };
 

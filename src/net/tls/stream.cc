@@ -31,6 +31,7 @@ TlsStream::TlsStream(const StreamContext& context, env::StreamEvents& events, en
 }
 
 TlsStream::~TlsStream() {
+  keepalive_.reset();
   if (destroyed_ != nullptr) {
     *destroyed_ = true;
   }
@@ -117,6 +118,7 @@ bool TlsStream::become_open(State state) {
 
 void TlsStream::on_timer(std::uint64_t /*token*/) {
   timer_ = 0;
+  keepalive_.reset();
   if (state_ == State::handshaking && !waits_for_client()) {
     await_answer();
     return;
@@ -157,6 +159,7 @@ void TlsStream::on_bytes(Buffer bytes) {
 void TlsStream::receive(ByteView bytes) {
   bool destroyed = false;
   destroyed_ = &destroyed;
+  std::unique_lock lock(session_mutex_);
   session_->add_input(bytes);
   for (bool has_more = true; has_more;) {
     const std::span<char> space = context_.blocks.space();
@@ -167,16 +170,20 @@ void TlsStream::receive(ByteView bytes) {
       has_more = size > 0;
     }
     if (filled > 0) {
+      lock.unlock();
       events_->on_bytes(context_.blocks.take(filled));
       if (destroyed) {
         return;
       }
+      lock.lock();
     }
   }
   destroyed_ = nullptr;
   send_below(session_->take_output());
-  if (!session_->failure().empty()) {
-    end(env::CloseReason::reset, session_->failure());
+  std::string failure = session_->failure();
+  lock.unlock();
+  if (!failure.empty()) {
+    end(env::CloseReason::reset, std::move(failure));
   } else if (session_->has_ended()) {
     end(env::CloseReason::remote, "closed by the other side");
   }
@@ -188,6 +195,7 @@ void TlsStream::send(std::span<const Buffer> chunks) {
   } else if (state_ == State::connecting || state_ == State::handshaking) {
     waiting_.insert(waiting_.end(), chunks.begin(), chunks.end());
   } else if (state_ == State::open) {
+    const std::lock_guard lock(session_mutex_);
     const Buffer records = session_->encrypt(chunks);
     if (!records.empty()) {
       below_->send({&records, 1});
@@ -195,6 +203,19 @@ void TlsStream::send(std::span<const Buffer> chunks) {
       timer_ = context_.loop.arm(context_.clock.now(), Callback<>::to<&TlsStream::on_timer>(this));
     }
   }
+}
+
+void TlsStream::set_keepalive(const env::Keepalive& keepalive) {
+  if (state_ == State::plain) {
+    below_->set_keepalive(keepalive);
+  } else if (state_ == State::open) {
+    keepalive_ = context_.watchdog.add(*this, keepalive);
+  }
+}
+
+void TlsStream::send_now(const Buffer& chunk) {
+  const std::lock_guard lock(session_mutex_);
+  below_->send_now(session_->encrypt({&chunk, 1}));
 }
 
 void TlsStream::send_below(std::string bytes) {
@@ -238,6 +259,7 @@ void TlsStream::on_closed(env::CloseReason reason, std::string_view detail) {
 }
 
 void TlsStream::end(env::CloseReason reason, std::string why) {
+  keepalive_.reset();
   state_ = State::closed;
   context_.loop.cancel(std::exchange(timer_, 0));
   if (handshake_ != nullptr) {

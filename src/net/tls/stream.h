@@ -12,6 +12,7 @@
 // Owned by its user, on the loop; until an accepted one is open, by its listener.
 
 #include <memory>
+#include <mutex>
 #include <span>
 #include <string>
 #include <string_view>
@@ -20,6 +21,7 @@
 #include "env/clock.h"
 #include "env/loop.h"
 #include "env/posix/receive_blocks.h"
+#include "env/posix/watchdog.h"
 #include "env/transport.h"
 #include "net/tls/handshakes.h"
 
@@ -31,6 +33,7 @@ struct StreamContext {
   const env::Clock& clock;
   Handshakes& handshakes;
   env_posix::ReceiveBlocks& blocks;
+  env_posix::Watchdog& watchdog;
   std::size_t& early_bytes;  ///< the bytes that wait for the end of a handshake
 };
 
@@ -64,6 +67,8 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
 
   void send(std::span<const Buffer> chunks) override;
   [[nodiscard]] std::size_t unsent_bytes() const override;
+  void set_keepalive(const env::Keepalive& keepalive) override;
+  void send_now(const Buffer& chunk) override;
   void set_reading(bool reads) override;
   [[nodiscard]] std::string_view peer_common_name() const override;
   [[nodiscard]] const env::MemberCertificate* member_certificate() const override {
@@ -105,6 +110,9 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   State state_;
   std::shared_ptr<Handshake> handshake_;
   std::string received_;  ///< during the handshake
+  env_posix::Watchdog::Registration keepalive_;
+  /// Guards an open session against send_now(), until its records are queued below. Never held during an event.
+  std::mutex session_mutex_;
   std::unique_ptr<Session> session_;
   std::vector<Buffer> waiting_;  ///< sent before the stream was open
   env::TimerId timer_ = 0;

@@ -96,8 +96,8 @@ class TlsStreamTest : public ::testing::Test, public AcceptingOwner {
   std::string sent;
   std::string failure;
   std::unique_ptr<TlsStream> stream =
-      std::make_unique<TlsStream>(StreamContext{timers, timers, handshakes, blocks, early_bytes}, *this,
-                                  std::make_unique<SentBytes>(sent), "192.0.2.1:5000", false);
+      std::make_unique<TlsStream>(StreamContext{timers, timers, handshakes, blocks, loop->watchdog(), early_bytes},
+                                  *this, std::make_unique<SentBytes>(sent), "192.0.2.1:5000", false);
 };
 
 TEST_F(TlsStreamTest, AClientDoesNotPayForABusyServer) {

@@ -80,7 +80,7 @@ TlsTransport::TlsTransport(env_posix::EventLoop& loop, env::Transport& below, st
                            Reports reports)
     : below_(below),
       handshakes_(std::move(credentials), loop.shared_poster(), std::move(reports)),
-      context_{loop, loop, handshakes_, blocks_, early_bytes_} {}
+      context_{loop, loop, handshakes_, blocks_, loop.watchdog(), early_bytes_} {}
 
 TlsTransport::~TlsTransport() = default;
 

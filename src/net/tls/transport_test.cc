@@ -103,6 +103,30 @@ TEST_F(TlsTransportTest, CarriesLargeContentBothWays) {
   EXPECT_EQ(echo.ends.front().closed, env::CloseReason::remote);
 }
 
+TEST_F(TlsTransportTest, KeepalivesComeBetweenWholeSends) {
+  ASSERT_TRUE(server->listen_for_both("127.0.0.1:0", echo));
+  for (const std::string& to : {"tls:" + address(), address()}) {
+    StreamEnd busy;
+    busy.stream = client->connect(to, busy);
+    ASSERT_TRUE(run_until([&] { return busy.opened; }));
+    busy.stream->set_keepalive({Buffer::copy_of("k"), std::chrono::microseconds(20), std::chrono::hours(1)});
+    const std::string message(200'000, 'm');
+    std::size_t keepalives = 0;
+    std::size_t content = 0;
+    ASSERT_TRUE(run_until([&] {
+      for (const char byte : std::exchange(busy.received, {})) {
+        ++(byte == 'k' ? keepalives : content);
+        EXPECT_TRUE(byte == 'm' || content % message.size() == 0);
+      }
+      if (!busy.closed && busy.stream->unsent_bytes() < message.size()) {
+        busy.send(message);
+      }
+      return keepalives > 100 || busy.closed;
+    }));
+    EXPECT_FALSE(busy.closed) << busy.detail;
+  }
+}
+
 TEST_F(TlsTransportTest, OnePortMayServeBothKindsOfClients) {
   ASSERT_TRUE(server->listen_for_both("127.0.0.1:0", echo));
   StreamEnd plain;

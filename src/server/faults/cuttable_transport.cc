@@ -17,6 +17,8 @@ class CuttableTransport::Stream final : public env::Stream, public env::StreamEv
     }
   }
   [[nodiscard]] std::size_t unsent_bytes() const override { return below->unsent_bytes(); }
+  /// Keepalives pass even a cut. They are whole frames, and are sent only during a long loop iteration.
+  void set_keepalive(const env::Keepalive& keepalive) override { below->set_keepalive(keepalive); }
   void set_reading(bool reads) override { below->set_reading(reads); }
   [[nodiscard]] std::string_view peer_common_name() const override { return below->peer_common_name(); }
   [[nodiscard]] const env::MemberCertificate* member_certificate() const override {

@@ -1,8 +1,8 @@
 #pragma once
 // A transport that can lose all bytes in both directions, like a pulled cable.
 //
-// Invariant: a stream that has lost bytes never carries others. It ends when the cut ends, if not earlier.
-// Owned by the FaultFile, on the loop. It outlives its streams.
+// Invariant: a stream that has lost bytes never carries others, but for keepalives. It ends when the cut ends, if not
+// earlier. Owned by the FaultFile, on the loop. It outlives its streams.
 
 #include <memory>
 #include <set>

@@ -1,0 +1,66 @@
+#include "env/posix/watchdog.h"
+
+#include <algorithm>
+
+#include <pthread.h>
+
+namespace quorate::env_posix {
+namespace {
+
+/// A loop that uses less than this part of a processor mostly waits, as for a slow disk.
+constexpr int kLeastShareOfCpu = 50;
+
+Duration read_clock(clockid_t clock) {
+  timespec at{};
+  ::clock_gettime(clock, &at);
+  return std::chrono::seconds(at.tv_sec) + Duration(at.tv_nsec);
+}
+
+}  // namespace
+
+Watchdog::~Watchdog() {
+  const std::lock_guard lock(mutex_);
+  is_stopping_ = true;
+  wake_.notify_one();
+}
+
+Watchdog::Registration Watchdog::add(env::Stream& stream, const env::Keepalive& keepalive) {
+  if (thread_ == nullptr) {
+    clockid_t cpu_clock{};
+    ::pthread_getcpuclockid(::pthread_self(), &cpu_clock);
+    thread_ = std::make_unique<WorkerThread>("watchdog");
+    thread_->add([this, cpu_clock] { run(cpu_clock); });
+  }
+  const std::lock_guard lock(mutex_);
+  const auto entry = entries_.insert(entries_.end(), {stream, keepalive});
+  wake_.notify_one();
+  return {&stream, [this, entry](void*) {
+            const std::lock_guard held(mutex_);
+            entries_.erase(entry);
+          }};
+}
+
+void Watchdog::run(clockid_t cpu_clock) {
+  std::unique_lock lock(mutex_);
+  while (!is_stopping_) {
+    if (entries_.empty()) {
+      wake_.wait(lock);
+      continue;
+    }
+    const Duration cpu_before = read_clock(cpu_clock);
+    const Duration interval = entries_.front().keepalive.interval;
+    wake_.wait_for(lock, interval);
+    const Instant now(read_clock(CLOCK_MONOTONIC));
+    const Duration busy = now - std::min(now, began_.load(std::memory_order_relaxed));
+    if (busy == Duration() || read_clock(cpu_clock) - cpu_before < interval / kLeastShareOfCpu) {
+      continue;
+    }
+    for (const auto& [stream, keepalive] : entries_) {
+      if (busy >= keepalive.interval / 2 && busy < keepalive.limit) {
+        stream.send_now(keepalive.frame);
+      }
+    }
+  }
+}
+
+}  // namespace quorate::env_posix
