@@ -47,6 +47,13 @@ class _Client:
             self.channels[address] = grpc.insecure_channel(address, [("grpc.max_receive_message_length", -1)])
         return _decode(self.channels[address].unary_unary(path)(_encode(fields), timeout=20))
 
+    def known_addresses(self):
+        """The addresses of all stores and of all members of PD."""
+        pd = self.cluster.addresses_of(self.key_space)[0]
+        stores = {_decode(store)[2][0] for store in self._call(pd, "/pdpb.PD/GetAllStores", [])[2]}
+        members = {_decode(member)[4][0].partition(b"//")[2] for member in self._call(pd, "/pdpb.PD/GetMembers", [])[2]}
+        return {address.decode() for address in stores | members}
+
     def _bound(self, key):
         return key
 

@@ -145,11 +145,11 @@ std::optional<std::string> PdResponses::members(bool is_last) const {
   FieldWriter response;
   response.bytes(2, self);
   std::string named = leader == context_.self ? self : std::string();
-  for (const auto& [id, node] : context_.ranges.directory().nodes) {
-    if (id != context_.self) {
-      const std::string member = encode(id, node.name, node.address);
+  for (const ranges::NodeEntry* node : member_entries()) {
+    if (node->id != context_.self) {
+      const std::string member = encode(node->id, node->name, node->address);
       response.bytes(2, member);
-      if (id == leader) {
+      if (node->id == leader) {
         named = member;
       }
     }
@@ -222,9 +222,9 @@ std::optional<std::string> PdResponses::scan_regions(ByteView message, bool is_l
 }
 
 std::optional<std::string> PdResponses::store(NodeId id, bool is_last) const {
-  const auto& nodes = context_.ranges.directory().nodes;
-  if (const auto node = nodes.find(id); node != nodes.end()) {
-    return header_ + FieldWriter().bytes(2, encode_store(node->second)).take();
+  const std::vector<const ranges::NodeEntry*> nodes = member_entries();
+  if (const auto node = std::ranges::find(nodes, id, &ranges::NodeEntry::id); node != nodes.end()) {
+    return header_ + FieldWriter().bytes(2, encode_store(**node)).take();
   }
   if (!is_last) {
     return std::nullopt;
@@ -238,10 +238,19 @@ std::optional<std::string> PdResponses::store(NodeId id, bool is_last) const {
 
 std::string PdResponses::all_stores() const {
   FieldWriter response;
-  for (const auto& [id, node] : context_.ranges.directory().nodes) {
-    response.bytes(2, encode_store(node));
+  for (const ranges::NodeEntry* node : member_entries()) {
+    response.bytes(2, encode_store(*node));
   }
   return header_ + response.take();
+}
+
+/// The directory also has former members. After --force-new-cluster, their addresses lead to the original cluster.
+std::vector<const ranges::NodeEntry*> PdResponses::member_entries() const {
+  std::vector<const ranges::NodeEntry*> entries;
+  for (const ranges::NodeView& member : context_.ranges.nodes()) {
+    entries.push_back(&context_.ranges.directory().nodes.at(member.id));
+  }
+  return entries;
 }
 
 std::string PdResponses::split_result(ByteView message) const {

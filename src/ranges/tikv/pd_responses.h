@@ -2,7 +2,8 @@
 // PD's responses (pdpb.proto), from this node's copy of the directory.
 //
 // A region's leader may be wrong, because the store corrects it.
-// Invariant: a region always has a leader among its voters. The Rust client fails otherwise.
+// Invariants: 1. a region always has a leader among its voters. The Rust client fails otherwise.
+//             2. no response has the address of a node that is not a member.
 // Owned by Pd, on the loop.
 
 #include <cstddef>
@@ -76,6 +77,7 @@ class PdResponses {
   [[nodiscard]] std::optional<std::string> scan_regions(ByteView message, bool is_last) const;
   [[nodiscard]] std::optional<std::string> store(NodeId id, bool is_last) const;
   [[nodiscard]] std::string all_stores() const;
+  [[nodiscard]] std::vector<const ranges::NodeEntry*> member_entries() const;
   [[nodiscard]] std::string split_result(ByteView message) const;
   [[nodiscard]] std::string store_split_result(ByteView message) const;
   [[nodiscard]] std::string saved_safe_point() const;
