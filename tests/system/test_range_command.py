@@ -152,6 +152,8 @@ def test_a_range_without_majority_is_reported_and_recovered_only_on_demand(tmp_p
         plan = cluster.run_range("recover", "--lost", "n4,n5")
         assert plan.returncode == 1 and "the last writes" in plan.stdout and "--accept-data-loss" in plan.stderr
         assert range_of(cluster, "z")["state"] == "no majority"
+        assert "there is no range 77" in refusal(cluster, "recover", 77, "--lost", "n4,n5")
+        assert f"range {lost} cannot serve" in refusal(cluster, "recover", range_of(cluster, "a")["id"], "--lost", "n4,n5")
         cluster.range("recover", "--lost", "n4,n5", "--accept-data-loss")
         assert client.everything() == pairs
         wait_until_well(cluster)
@@ -221,6 +223,8 @@ def test_the_last_of_three_nodes_recovers_all_ranges_of_both_key_spaces(tmp_path
         survivor.stop()
         survivor.extra_flags = ["--force-new-cluster"]
         wait_for(survivor.start().ready, 60, "the survivor serves")
+        for client in clients:
+            assert client.known_addresses() == {cluster.addresses_of(client.key_space)[0]}, "the others may belong to the original"
         assert "recovered 4 ranges" in cluster.range("recover", "--accept-data-loss")
         assert [client.everything() for client in clients] == [pairs, pairs]
         survivor.stop()

@@ -33,6 +33,10 @@ std::string copy_text(const ranges::Copy& copy) {
                                     std::to_string(copy.version) + ", index " + std::to_string(copy.until.value());
 }
 
+bool cannot_serve(const ranges::RangeReport& range) {
+  return range.condition == ranges::Condition::no_majority || range.condition == ranges::Condition::no_leader;
+}
+
 /// The ranges that have no leader, or no range right after them.
 Result<std::vector<ranges::Descriptor>> find_suspects(RangeClient& client, const Options& options) {
   std::vector<ranges::Descriptor> suspects;
@@ -47,7 +51,7 @@ Result<std::vector<ranges::Descriptor>> find_suspects(RangeClient& client, const
     if (!left.end.empty() && left.end < range.descriptor.start) {
       add(left);
     }
-    if (range.condition == ranges::Condition::no_majority || range.condition == ranges::Condition::no_leader) {
+    if (cannot_serve(range)) {
       add(range.descriptor);
     }
     left = range.descriptor;
@@ -88,6 +92,30 @@ Result<std::vector<Recovery>> plan_recoveries(RangeClient& client, const Options
     }
   }
   return recoveries;
+}
+
+/// Call it if there is no plan. Fails if a named range does not exist, or if any range cannot serve.
+Status check_nothing_to_do(RangeClient& client, const Options& options) {
+  std::vector<std::uint64_t> unknown = options.ranges;
+  std::string stalled;
+  for (const ranges::KeySpaceKind kind : client.key_spaces()) {
+    client.use(kind);
+    QUORATE_TRY(client.for_each_range({.limit = options.limit}, [&](const ranges::RangeReport& range) {
+      std::erase(unknown, range.descriptor.id.value());
+      if (stalled.empty() && cannot_serve(range)) {
+        stalled = "range " + std::to_string(range.descriptor.id.value()) + " cannot serve. " +
+                  (range.pending.empty() || range.leader.is_none()
+                       ? "Run this command again, without the ids of ranges"
+                       : "It needs no recovery: its leader " + client.name_of(range.leader) +
+                             " has all data, and brings " + client.names_of(range.pending) + " up to date");
+      }
+    }));
+  }
+  if (!unknown.empty()) {
+    return fail(ErrorCode::not_found, "there is no range " + std::to_string(unknown.front()) +
+                                          "; it may have been merged or recovered. See `quorate range list`");
+  }
+  return stalled.empty() ? Status() : fail(ErrorCode::busy, stalled);
 }
 
 void print_recoveries(const RangeClient& client, const std::vector<Recovery>& recoveries, std::FILE* out) {
@@ -151,7 +179,8 @@ Status recover_ranges(RangeClient& client, const Options& options) {
   }
   std::FILE* const out = options.is_json() ? stderr : stdout;
   if (recoveries->empty()) {
-    std::fprintf(out, "nothing to do: %s ranges have a leader\n", options.ranges.empty() ? "all" : "these");
+    QUORATE_TRY(check_nothing_to_do(client, options));
+    std::fputs("nothing to do: all ranges have a leader\n", out);
     return {};
   }
   print_recoveries(client, *recoveries, out);

@@ -45,6 +45,7 @@ Condition condition_of(const RangeView& range, std::span<const NodeView> nodes, 
   const Descriptor& descriptor = *range.descriptor;
   std::size_t up = 0;
   std::size_t living = 0;
+  std::size_t pending = 0;
   bool has_leader = false;
   bool lacks_copy = false;
   for (const NodeId voter : descriptor.voters) {
@@ -52,9 +53,12 @@ Condition condition_of(const RangeView& range, std::span<const NodeView> nodes, 
     const NodeView::Health health = node == nullptr ? NodeView::Health::dead : node->health;
     up += health == NodeView::Health::up ? 1U : 0U;
     living += health != NodeView::Health::dead ? 1U : 0U;
-    lacks_copy = lacks_copy || node == nullptr || (health == NodeView::Health::up && range.is_pending(voter));
+    pending += health == NodeView::Health::up && range.is_pending(voter) ? 1U : 0U;
+    lacks_copy = lacks_copy || node == nullptr || pending > 0;
     has_leader = has_leader || (voter == range.leader && health == NodeView::Health::up);
   }
+  // A voter that waits for a snapshot keeps its leader in office, but nothing is committed with it.
+  up -= has_leader ? pending : 0;
   // During a joint change, half of all voters can be a majority of both sets.
   if (2 * up <= descriptor.voters.size() && !(descriptor.is_joint && has_leader && up > 1)) {
     return Condition::no_majority;
@@ -103,7 +107,9 @@ Census take_census(std::span<const NodeView> nodes, std::span<const RangeView> r
     const bool is_last = &range == &ranges.back();
     note(census.lost_child, !descriptor.end.empty() && (is_last || descriptor.end < (&range + 1)->descriptor->start));
     note(census.no_leader, condition == Condition::no_leader);
-    note(census.few_replicas, condition == Condition::few_replicas);
+    note(census.few_replicas,
+         condition == Condition::few_replicas ||
+             (condition == Condition::no_majority && !range.pending.empty()));  // without a grace period
     note(census.not_apart,
          condition == Condition::ok && (count_places(some, &NodeView::zone) < std::min(zones, some.size()) ||
                                         count_places(some, &NodeView::host) < std::min(hosts, some.size())));

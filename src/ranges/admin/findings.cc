@@ -43,7 +43,8 @@ void judge_availability(const Census& census, std::vector<Finding>& findings) {
         {.urgency = Urgency::now,
          .kind = "ranges_no_majority",
          .headline = ranges_have(census.no_majority) + " no majority",
-         .means = "these keys can be neither read nor written; all other ranges work",
+         .means = "these keys can be neither read nor written; all other ranges work. A range that has a leader waits "
+                  "for a snapshot, and recovers by itself",
          .advice = silent.empty() ? "the missing nodes were removed: `quorate range recover` says what may be lost"
                                   : "start " + silent + ", or repair the network. Only if they are lost for good: " +
                                         "`quorate range recover --lost " + silent + "` says what may be lost",

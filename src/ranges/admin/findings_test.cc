@@ -61,6 +61,13 @@ TEST_F(RangeFindings, AVoterWithoutDataOrOutsideTheClusterIsReportedAtOnce) {
   EXPECT_EQ(LastingTrouble(std::chrono::seconds(3)).filter(census(), Instant()).few_replicas.size(), 2U);
 }
 
+TEST_F(RangeFindings, VotersWithoutDataMakeNoMajority) {
+  const std::vector pending{NodeId(2), NodeId(3)};
+  add_range({1, 2, 3}, 1).pending = pending;
+  EXPECT_EQ(census().no_majority.size(), 1U);
+  EXPECT_EQ(census().few_replicas.size(), 1U);
+}
+
 TEST_F(RangeFindings, KeysWithoutARangeAreNamed) {
   add_range({1, 2, 3}, 1);
   add_range({1, 2, 3}, 1);
