@@ -166,7 +166,10 @@ void Link::handle_refusal(const Frame& frame) {
     report_rejection(refusal->text);
   }
   const std::string waits = reported_rejection_.empty() ? "has not connected yet" : reported_rejection_;
+  const ProcessInstance* met = context_.met.find(peer_.node);
+  const bool is_known_process = is_wrong_side && met != nullptr && met->incarnation == frame.sender;
   go_down(is_wrong_side ? waits : refusal->text, repairable);
+  has_tried_address_ = !is_known_process;  // it runs, and its own connection is on the way
   if (refusal->code == RefusalCode::wrong_cluster) {
     context_.events.on_link_news(peer_.node, LinkNews::other_cluster);
   }
@@ -214,6 +217,22 @@ bool Link::is_contested_by(const Hello& hello) const {
   const bool has_process = state_ == State::noting || state_ == State::answered || state_ == State::up;
   return has_process && hello.instance != peer_instance_ && hello.instance.birth == peer_instance_.birth &&
          !QUORATE_INJECTED_BUG(newcomer_expels_member);
+}
+
+/// After a start, a copy of the peer may connect before the peer does. The node with the smaller id connects at once
+/// anyway, and its own hello wins (judge_side()).
+bool Link::tries_address_before(const Hello& hello) {
+  const ProcessInstance* met = context_.met.find(peer_.node);
+  if (has_tried_address_ || connects_first() || met == nullptr || *met == hello.instance ||
+      (state_ != State::waiting && state_ != State::connecting && state_ != State::greeting)) {
+    return false;
+  }
+  challenged_at_ = context_.clock.now();
+  if (state_ == State::waiting) {
+    context_.loop.cancel(timer_);
+    connect(0);
+  }
+  return true;
 }
 
 /// Arriving bytes prove nothing: a process may have sent them before it ended and was restarted. Only the echo of a
@@ -331,6 +350,7 @@ void Link::go_down(std::string why, bool backs_off) {
   context_.destroy_later(std::move(connection_));
   batch_.clear();
   state_ = State::waiting;
+  has_tried_address_ = true;
   status_.up = false;
   status_.last_error = why;
   context_.loop.cancel(timer_);

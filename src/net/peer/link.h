@@ -85,6 +85,9 @@ class Link final : public ConnectionOwner {
   [[nodiscard]] std::optional<Refusal> judge_side(const Hello& hello);
   /// True if the hello is of another process than the one that has the connection, on the same directory or a copy.
   [[nodiscard]] bool is_contested_by(const Hello& hello) const;
+  /// True if the hello must wait, because the peer's known process may still run: this node has yet to try its address.
+  /// Then this begins an attempt, and MeshContext::judge_held is called when that has a result.
+  [[nodiscard]] bool tries_address_before(const Hello& hello);
   /// Asks the connected process for an answer. MeshContext::judge_held is called when it answers or is gone.
   void challenge();
   /// True if the connected process has answered a heartbeat that was sent at `time` or later.
@@ -162,6 +165,7 @@ class Link final : public ConnectionOwner {
   env::TimerId timer_ = 0;
   Instant timer_due_;  ///< the deadline of the last arm()
   AdaptiveTimeout timeout_;
+  bool has_tried_address_ = false;
   bool is_suspected_ = false;
   bool is_busy_ = false;  ///< the peer's last frame was a keepalive
   Duration back_off_{};

@@ -214,6 +214,9 @@ void NodeMesh::handle_hello(Arrival& arrival, const Hello& hello) {
     link->challenge();
   } else if (const std::optional<Refusal> refusal = judge(hello)) {
     refuse(arrival, hello, *refusal);
+  } else if (find(hello.from)->tries_address_before(hello)) {
+    arrival.held = hello;
+    arrival.held_since = context_.clock.now();
   } else {
     find(hello.from)->adopt(remove(*arrival.connection), hello);
   }

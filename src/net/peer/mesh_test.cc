@@ -159,6 +159,22 @@ TEST_F(MeshTest, ANewcomerIsRefusedAndNotRecordedWhileTheMemberAnswers) {
   }
 }
 
+TEST_F(MeshTest, AStartingNodeTriesTheAddressOfAMemberBeforeItAcceptsANewcomer) {
+  one = start(config(NodeId(1), 11, {NodeId(2)}));
+  network.run(seconds(3));
+  const MeshConfig with = config(NodeId(2), 22, {NodeId(1)});
+  two = start(with);
+  (void)two->met.note(NodeId(1), config(NodeId(1), 11, {}).instance);
+  Stranger copy;
+  copy.stream = network.connect(address_of(NodeId(2)), copy);
+  network.deliver();
+  copy.say(hello_bytes({.cluster = kCluster, .from = NodeId(1), .to = NodeId(2), .instance = {Incarnation(12)}}));
+  network.run(seconds(3));
+  EXPECT_EQ(two->met.find(NodeId(1))->incarnation, Incarnation(11));
+  EXPECT_TRUE(one->mesh->is_up(NodeId(2)));
+  EXPECT_EQ(copy.refusal().code, RefusalCode::duplicate);
+}
+
 // The old process has ended without a reset, and one of its frames arrives late.
 TEST_F(MeshTest, ARestartedMemberWaitsUntilItsOldLinkHasTimedOut) {
   two = start(config(NodeId(2), 22, {NodeId(1)}));
