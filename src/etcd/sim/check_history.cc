@@ -208,6 +208,7 @@ void apply(State& state, std::int64_t revision, const Changes& changes) {
 /// Checks the versions in the trail: `version` counts the puts since the creation, and create_revision is the revision
 /// of the first put (2.1).
 std::string check_versions(const History& history) {
+  const Authors authors(history);
   State state;
   for (const auto& [revision, changes] : history.trail) {
     for (const Change& change : changes) {
@@ -217,6 +218,11 @@ std::string check_versions(const History& history) {
           return "deleted a key that did not exist: " + change.key + " at " + at_revision(revision);
         }
         continue;
+      }
+      const Operation* author = authors.of_put(change);
+      if (author != nullptr && author->kind == OperationKind::compare_and_put && author->key == change.key &&
+          author->argument != (before == state.end() ? 0 : before->second.mod_revision)) {
+        return "the compare was false but the txn was applied: " + describe(*author);
       }
       const std::int64_t version = before == state.end() ? 1 : before->second.version + 1;
       const std::int64_t created = before == state.end() ? revision : before->second.create_revision;

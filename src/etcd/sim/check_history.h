@@ -11,7 +11,7 @@ namespace quorate::sim {
 /// V-01, V-02, V-09: revisions are a legal total order.
 /// - An acknowledged write is in the trail at its revision, with exactly its changes. A refused write is not there. A
 /// write with unknown outcome is there at most once.
-/// - A client requested every change in the trail.
+/// - A client requested every change in the trail. If it was a txn, its compare was true.
 /// - An operation that began after another had returned has no smaller revision; a write has a greater one.
 [[nodiscard]] std::string check_order(const History& history);
 

@@ -173,6 +173,17 @@ TEST(CheckHistory, RejectsAFailedTxnWhoseCompareWasTrue) {
   expect_rejected(history, "compare was true");
 }
 
+TEST(CheckHistory, RejectsAnAppliedTxnWhoseCompareWasFalse) {
+  History history = right_history();
+  Operation& txn = *std::ranges::find(history.operations, "c", &Operation::value);
+  txn.kind = OperationKind::compare_and_put;
+  txn.answer.succeeded = true;
+  txn.argument = 2;
+  EXPECT_EQ(check_order(history), "");
+  txn.argument = 1;
+  expect_rejected(history, "compare was false");
+}
+
 TEST(CheckHistory, RejectsADeleteThatShowsWrongPreviousValues) {
   History history = right_history();
   Operation erase = operation(OperationKind::erase, "x", 41, 50, 5);
@@ -230,6 +241,7 @@ TEST(CheckHistory, RejectsProgressBeforeItsEvents) {  // W-04
 TEST(CheckHistory, RejectsHalfOfARevision) {  // W-07
   History history = right_history();
   history.operations[3].other = "y";
+  history.operations[3].argument = 2;
   history.operations[3].kind = OperationKind::compare_and_put;
   history.operations[3].answer.succeeded = true;
   history.trail[4] = {put_change("x", "c", 2, 2), put_change("y", "c", 3, 2)};
