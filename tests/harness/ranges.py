@@ -1,4 +1,4 @@
-"""A cluster of real processes that serve ranges, and the Go programs that use it. As a program: builds those of `go`."""
+"""A cluster of real processes that serve ranges, and the Go programs that use it. As a program: builds those of `go`, or the named ones."""
 
 import bisect
 import collections
@@ -7,6 +7,7 @@ import json
 import pathlib
 import shutil
 import subprocess
+import sys
 
 from processes import ROOT, Cluster, Node, free_ports, wait_for
 
@@ -221,5 +222,5 @@ def range_finder(ranges):
 
 
 if __name__ == "__main__":
-    for main in sorted(GO_MODULE.glob("*/main.go")):
-        go_program(main.parent.name)
+    for program in sys.argv[1:] or sorted(main.parent.name for main in GO_MODULE.glob("*/main.go")):
+        go_program(program)

@@ -20,6 +20,7 @@ from faults import KINDS  # noqa: E402
 from field import Field  # noqa: E402
 from processes import BINARY, choose_consensus, consensus, wait_for  # noqa: E402
 from schedule import strikes  # noqa: E402
+from second_judge import disagreement  # noqa: E402
 from verdict import judge  # noqa: E402
 from workload import Workload  # noqa: E402
 
@@ -106,7 +107,7 @@ def torture(nemesis, history):
     except AssertionError as error:
         nemesis.load.write(history)
         return str(error)
-    return judge(nemesis.load, history)
+    return judge(nemesis.load, history) or disagreement(nemesis.load, history)
 
 
 def summary(nemesis):
