@@ -75,8 +75,6 @@ void add_options(CLI::App& app, SimOptions& options) {
       ->check(CLI::IsMember(names));
   app.add_option("--inject-bug", options.injected_bug, "activate an injected bug (only in the build `injected-bugs`)")
       ->envname("QUORATE_INJECTED_BUG");
-  app.add_flag("--basic", options.overrides.is_basic,
-               "leave out the options of nodes that are newer than the recorded seeds");
   app.add_flag("--list", options.list, "list the named scenarios");
   app.add_option("--scenario", options.scenario,
                  "with a name or ID of --list: play that scenario; without: print what happens in the run")
@@ -200,9 +198,6 @@ std::optional<SimOptions> parse_sim_options(std::span<const std::string> argumen
 sim::RunSettings settings_of(std::uint64_t seed, const RunOverrides& overrides) {
   sim::RunSettings settings = simulated_service(overrides.services).settings(seed, overrides.protocol->cores);
   settings.variant = overrides.variant;
-  if (!overrides.is_basic) {
-    settings.nodes.extras_seed = seed;
-  }
   if (overrides.nodes && *overrides.nodes != settings.nodes.node_count) {
     settings.nodes.node_count = *overrides.nodes;
     settings.nodes.weights.clear();
@@ -231,7 +226,6 @@ std::string repeat_command(const sim::RunSettings& settings, const std::string& 
   if (settings.services != sim::Services::etcd) {
     command += " --service " + std::string(simulated_service(settings.services).name);
   }
-  command += settings.nodes.extras_seed ? "" : " --basic";
   const auto add = [&](const char* flag, auto value, auto otherwise) {
     command += value == otherwise ? "" : std::string(" ") + flag + " " + std::to_string(value);
   };

@@ -16,7 +16,6 @@ namespace quorate {
 struct RunOverrides {
   const consensus::Protocol* protocol = &protocols::default_protocol();
   sim::Services services = sim::Services::etcd;
-  bool is_basic = false;
   std::uint64_t variant = 0;
   std::optional<std::uint32_t> nodes;
   std::optional<std::uint32_t> groups;

@@ -58,10 +58,9 @@ std::optional<std::string> tell_simulated_run(std::string_view run) {
   posix_spawn_file_actions_t actions{};
   ::posix_spawn_file_actions_init(&actions);
   ::posix_spawn_file_actions_adddup2(&actions, writing.get(), STDOUT_FILENO);
-  std::array<std::string, 8> words = {own_program(), "sim",
-                                      "--consensus", std::string(named->protocol->name()),
-                                      "--seed",      std::to_string(named->seed),
-                                      "--basic",     "--scenario"};
+  std::array<std::string, 7> words = {
+      own_program(), "sim", "--consensus", std::string(named->protocol->name()), "--seed", std::to_string(named->seed),
+      "--scenario"};
   std::array<char*, words.size() + 1> arguments{};
   std::ranges::transform(words, arguments.begin(), [](std::string& word) { return word.data(); });
   pid_t child = 0;

@@ -1,5 +1,5 @@
 #pragma once
-// Returns the output of `quorate sim --basic --seed N --scenario`, for the page.
+// Returns the output of `quorate sim --seed N --scenario`, for the page.
 //
 // The simulator runs in a process of its own: a run may end in a failed assertion, which must not end the page's
 // server. The caller waits for it, usually less than a second.

@@ -1,13 +1,17 @@
 #include "base/injected_bug.h"
 
 #ifdef QUORATE_INJECTED_BUGS
+#include <cstdlib>
 #include <string>
 
 namespace quorate {
 namespace {
 
 std::string& active() {
-  static std::string name;
+  static std::string name = [] {
+    const char* const chosen = std::getenv("QUORATE_INJECTED_BUG");  // so that any unit test can run with a bug
+    return chosen == nullptr ? "" : chosen;
+  }();
   return name;
 }
 

@@ -14,7 +14,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/injected_bug.h"
 #include "wal/crash_states_for_test.h"
 #include "wal/log_node_for_test.h"
 #include "wal/log_random_replica_for_test.h"
@@ -308,13 +307,6 @@ bool live_a_small_incarnation(Workload& log) {
   return true;
 }
 
-void use_injected_bug_of_the_environment() {
-#ifdef QUORATE_INJECTED_BUGS
-  const char* injected_bug = std::getenv("QUORATE_INJECTED_BUG");
-  activate_injected_bug(injected_bug == nullptr ? "" : injected_bug);
-#endif
-}
-
 void report(const char* what, const Examiner& examiner) {
   const Counts& counts = examiner.counts;
   std::printf("%s: %llu moments, %llu crash states (%llu torn, %llu uncertain), %llu in a recovery\n", what,
@@ -327,7 +319,6 @@ void report(const char* what, const Examiner& examiner) {
 }
 
 TEST(LogCrashStates, EveryCrashStateOfAShortRunRecovers) {  // C-01 C-05 C-10, F-D1 F-D2 F-D3, I-51 I-52 I-53
-  use_injected_bug_of_the_environment();
   Workload log(tiny_log());
   ASSERT_TRUE(log.start());
   ASSERT_TRUE(live_a_small_incarnation(log));
@@ -363,7 +354,6 @@ TEST(LogCrashStates, CrashesWhileAGroupIsMovedLoseNothing) {
 }
 
 TEST(LogCrashStates, SampledCrashStatesOfLongerRunsRecover) {  // F-D1 F-D2 F-D3, F-P4, I-51 I-52
-  use_injected_bug_of_the_environment();
   for (std::uint64_t seed = 1; seed <= 6 && !HasFailure(); ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     std::mt19937_64 random(seed);

@@ -9,7 +9,6 @@
 
 #include <gtest/gtest.h>
 
-#include "base/injected_bug.h"
 #include "wal/log_node_for_test.h"
 #include "wal/log_random_replica_for_test.h"
 
@@ -113,12 +112,6 @@ TEST(LogCrash, KeepsAPrefixWithEverythingConfirmed) {
 /// A small log of two segments and several batches. Each test gets a damaged copy.
 class DamagedLogTest : public ::testing::Test {
  protected:
-  static void SetUpTestSuite() {
-#ifdef QUORATE_INJECTED_BUGS
-    const char* injected_bug = std::getenv("QUORATE_INJECTED_BUG");
-    activate_injected_bug(injected_bug == nullptr ? "" : injected_bug);
-#endif
-  }
   void write_log(bool marked, int appends = 18) {
     ASSERT_TRUE(node_.open().has_value());
     RandomReplica replica(node_, 1, 5);

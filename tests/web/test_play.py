@@ -93,7 +93,7 @@ def test_a_run_of_the_simulator_is_stepped_and_told_as_text(page):
     page.open("raft/simulator-7@300")
     assert page.step() == 300
     assert "clean: no rule was broken" in page.text("verdict")
-    printed = subprocess.run([BINARY, "sim", "--basic", "--seed", "7", "--protocol", "raft", "--scenario"], check=True,
+    printed = subprocess.run([BINARY, "sim", "--seed", "7", "--protocol", "raft", "--scenario"], check=True,
                              capture_output=True, text=True).stdout
     assert page.tab.locator("#told-lines").text_content() == printed.strip()
     page.tab.locator("#told-text summary").click()

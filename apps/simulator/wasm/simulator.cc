@@ -1,5 +1,5 @@
 // The simulator as a WebAssembly module; simulator.mjs calls it. It answers the same questions as `quorate sim
-// --serve`. Also, "run/PROTOCOL/SEED" returns the output of `quorate sim --basic --protocol PROTOCOL --seed SEED`.
+// --serve`. Also, "run/PROTOCOL/SEED" returns the output of `quorate sim --protocol PROTOCOL --seed SEED`.
 //
 // The caller writes a question to the place that question_place() returns, and calls answer(). If that returns true,
 // the text is at answer_begin(), answer_size() bytes. It stays until the next question.

@@ -602,6 +602,9 @@ Instant Link::check_silence(Instant now) {
     trace("peer.suspected");
     context_.events.on_peer_suspected(peer_.node);
   }
+  if (is_suspected_ && QUORATE_INJECTED_BUG(suspected_link_stays_up)) {
+    last_heard_ = now;
+  }
   return next_check;
 }
 

@@ -17,7 +17,7 @@ TEST_P(CellRuns, AreCleanAndTheSameAgain) {
   Search search;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
     const RunResult result = run(default_settings(seed, GetParam()->cores));
-    EXPECT_EQ(result.violation, "") << "quorate sim --basic --protocol " << GetParam()->name() << " --seed " << seed;
+    EXPECT_EQ(result.violation, "") << "quorate sim --protocol " << GetParam()->name() << " --seed " << seed;
     search.add(result);
   }
   EXPECT_TRUE(search.not_clean({}, false).empty()) << search.not_clean({}, false).front();

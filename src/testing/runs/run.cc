@@ -322,6 +322,7 @@ std::vector<quorum::VoterWeight> draw_weights(std::uint32_t nodes, Random& rando
 RunSettings default_settings(std::uint64_t seed, consensus::CoreFactory factory) {
   RunSettings settings;
   settings.seed = seed;
+  settings.nodes.options_seed = seed;
   Random random(seed ^ 0x5EED);
   settings.nodes.factory = factory;
   settings.nodes.node_count = random.chance(1, 10) ? 5 : 3;
@@ -362,11 +363,8 @@ RunSettings default_settings(std::uint64_t seed, consensus::CoreFactory factory)
   if (factory.takes_quorum_sizes && settings.nodes.node_count == 5 && random.chance(1, 2)) {
     settings.nodes.core.quorum_sizes = {.phase_1 = 4, .phase_2 = 2};
   }
-  // The weights use a separate random stream, so that all other runs stay unchanged. The constant was chosen so that no
-  // run in injected.txt changes.
-  Random random_of_weights(seed ^ 0x16);
-  if (factory.takes_weights && settings.nodes.node_count == 5 && random_of_weights.chance(1, 2)) {
-    settings.nodes.weights = draw_weights(settings.nodes.node_count, random_of_weights);
+  if (factory.takes_weights && settings.nodes.node_count == 5 && random.chance(1, 2)) {
+    settings.nodes.weights = draw_weights(settings.nodes.node_count, random);
   }
   if (random.chance(1, 2)) {  // the log is kept for lagging members; in the else branch they soon need a snapshot
     settings.nodes.away_after = std::chrono::milliseconds(static_cast<std::int64_t>(random.between(1, 1000)));

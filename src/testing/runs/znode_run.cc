@@ -158,7 +158,7 @@ RunSettings znode_settings(std::uint64_t seed, consensus::CoreFactory factory) {
 
 RunResult run_znodes(RunSettings settings, ZnodeFigures& figures) {
   settings.nodes.make_service = [random = std::make_shared<Random>(settings.seed),
-                                 saves = random_of_extra(settings.nodes, "saves put off"),
+                                 saves = random_of_option(settings.nodes, "saves put off"),
                                  mixes = settings.nodes.mix.flags](const service::GroupContext& context) mutable {
     service::ZnodeConfig config;
     static_cast<service::ServiceConfig&>(config) = context.config;

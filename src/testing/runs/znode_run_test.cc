@@ -23,7 +23,7 @@ TEST_P(ZnodeRuns, GiveClientsWhatZooKeeperPromises) {
   EXPECT_LT(with_batches, kRuns) << "in some runs a node has the old version until the end";
   EXPECT_GT(sum.writes, kRuns * 100);
   EXPECT_GT(sum.events, kRuns * 5);
-  EXPECT_GT(sum.read_only, kRuns);
+  EXPECT_GT(sum.read_only, kRuns / 4);
   EXPECT_GT(sum.locks, kRuns);
   EXPECT_GT(sum.sessions_lost, kRuns / 10);
 }

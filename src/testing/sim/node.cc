@@ -165,7 +165,7 @@ Status Node::begin_process(NodeDirectory& directory, ReplicaObserver& observer) 
   directory.disk->set_owner(owner());
   index_disk_.set_owner(owner());
   process_ = std::make_unique<Process>(*this, owner(), directory, observer);
-  if (std::optional<Random> random = random_of_extra(settings_, "saved index", incarnations_ << 4 | index_);
+  if (std::optional<Random> random = random_of_option(settings_, "saved index", incarnations_ << 4 | index_);
       random && has_stores()) {
     own_settings_.store.saved_index = draw_saved_index_options(index_disk_, *random);
     if (random->chance(1, 3)) {

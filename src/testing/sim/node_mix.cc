@@ -6,7 +6,7 @@ namespace quorate::sim {
 namespace {
 
 /// Draws any earlier version. A build with the next version tests only the upgrade from the version before it. `random`
-/// is a copy, so that recorded seeds still give the same runs.
+/// is a copy, so that the rest of a run is the same in both builds.
 Version draw_old_version(Random random) {
   return kNewestVersion == kNextVersion
              ? kNewestVersion - 1

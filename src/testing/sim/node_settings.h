@@ -48,30 +48,30 @@ struct NodeSettings {
   group::SnapshotLimits snapshots;
   std::uint64_t snapshot_bytes_per_second = 0;
   Duration scrub_interval{};  ///< 0: never
-  /// Seeds the extras: options that are newer than the recorded seeds. None: a basic run, which has no extras.
-  std::optional<std::uint64_t> extras_seed;
+  /// Seeds the options that each node draws for itself. None, as in a written scenario: they are off.
+  std::optional<std::uint64_t> options_seed;
 };
 
-/// The random stream that decides about one extra, or none in a basic run. `node`: 0 for all nodes together.
-[[nodiscard]] inline std::optional<Random> random_of_extra(const NodeSettings& settings, std::string_view name,
-                                                           std::uint64_t node = 0) {
-  if (!settings.extras_seed) {
+/// The random stream that decides about one option, or none without `options_seed`. `node`: 0 for all nodes together.
+[[nodiscard]] inline std::optional<Random> random_of_option(const NodeSettings& settings, std::string_view name,
+                                                            std::uint64_t node = 0) {
+  if (!settings.options_seed) {
     return std::nullopt;
   }
-  return Random(*settings.extras_seed ^ (node << 48)).split(name);
+  return Random(*settings.options_seed ^ (node << 48)).split(name);
 }
 
-/// True for three nodes of four, unless the run is basic.
-[[nodiscard]] inline bool has_extra(const NodeSettings& settings, std::string_view name, std::uint64_t node) {
-  std::optional<Random> random = random_of_extra(settings, name, node);
+/// For an option that a server has on by default: true for three nodes of four.
+[[nodiscard]] inline bool has_option(const NodeSettings& settings, std::string_view name, std::uint64_t node) {
+  std::optional<Random> random = random_of_option(settings, name, node);
   return random && random->chance(3, 4);
 }
 
 /// The configuration of the cores of the node with this number.
 [[nodiscard]] inline consensus::CoreConfig core_config_of(const NodeSettings& settings, std::uint64_t node) {
   consensus::CoreConfig config = settings.core;
-  config.defers_appends |= has_extra(settings, "deferred appends", node);
-  config.notifies_readers |= has_extra(settings, "local readers", node);
+  config.defers_appends |= has_option(settings, "deferred appends", node);
+  config.notifies_readers |= has_option(settings, "local readers", node);
   return config;
 }
 
@@ -81,7 +81,7 @@ struct NodeSettings {
   config.mesh.consensus = settings.factory.protocol;
   config.mesh.heartbeat_interval = settings.core.heartbeat_interval;
   config.mesh.silence_limit = settings.core.election_timeout;
-  config.mesh.suspects_early = has_extra(settings, "adaptive time-out", node);
+  config.mesh.suspects_early = has_option(settings, "adaptive time-out", node);
   config.log = settings.log;
   config.engine_write_interval = settings.engine_write_interval;
   config.engine_flush_interval = settings.engine_flush_interval;
