@@ -302,8 +302,8 @@ bool LocalRanges::compare(RangeId range) {
     return false;
   }
   context_.trace(remains == remains_.end() || has_log ? "ranges.added_blank" : "ranges.replica_returned", range);
-  // A learner has promised nothing since it was added, so damage cannot have destroyed such a promise.
-  add_or_stop({.range = range, .is_new = !listed.has_voter(context_.self)});
+  // Even a learner may have been a voter earlier, and damage may have destroyed its tombstone.
+  add_or_stop({.range = range, .is_new = false});
   return true;
 }
 
