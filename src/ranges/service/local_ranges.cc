@@ -303,7 +303,8 @@ bool LocalRanges::compare(RangeId range) {
   }
   context_.trace(remains == remains_.end() || has_log ? "ranges.added_blank" : "ranges.replica_returned", range);
   // Even a learner may have been a voter earlier, and damage may have destroyed its tombstone.
-  add_or_stop({.range = range, .is_new = false});
+  add_or_stop(
+      {.range = range, .is_new = QUORATE_INJECTED_BUG(learner_counts_as_new) && !listed.has_voter(context_.self)});
   return true;
 }
 
