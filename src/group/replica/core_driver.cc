@@ -163,7 +163,8 @@ void CoreDriver::on_timer(std::uint64_t, TimerKind kind) {
 
 /// A follower waits for its leader. A leader waits if no other voter can answer, or it would step down.
 Duration CoreDriver::wait_for_busy_peers(TimerKind kind) const {
-  if (node_.mesh == nullptr || (kind != TimerKind::election && kind != TimerKind::heartbeat)) {
+  if (node_.mesh == nullptr || (kind != TimerKind::election && kind != TimerKind::heartbeat) ||
+      !node_.mesh->has_busy_peer()) {
     return {};
   }
   const consensus::CoreStatus status = core_->status();
@@ -179,7 +180,8 @@ Duration CoreDriver::wait_for_busy_peers(TimerKind kind) const {
       longest = std::max(longest, node_.mesh->busy_for(node));
     }
   }
-  return longest / 3;  // about one heartbeat interval: the voters' election timers run again when they continue
+  // About one heartbeat interval, because the voters' election timers run again when they continue.
+  return longest / peer::kHeartbeatsOfAKeepalive;
 }
 
 void CoreDriver::schedule_iteration_end() {

@@ -14,7 +14,6 @@ namespace {
 constexpr std::size_t kSmallMessage = 4096;
 constexpr std::size_t kBulkPart = 4;
 constexpr int kSilenceLimitsOfABusyLoop = 10;
-constexpr int kHeartbeatsOfAKeepalive = 3;
 constexpr std::int64_t kMostOffsetMs = 1'000'000'000'000;  // 31 years: a larger offset would overflow a Duration
 
 std::string milliseconds_text(Duration span) {

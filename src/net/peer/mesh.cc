@@ -90,6 +90,9 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
     const Link* link = find(node);
     return link != nullptr ? link->busy_for() : Duration();
   }
+  [[nodiscard]] bool has_busy_peer() const override {
+    return std::ranges::any_of(links_, [](const std::unique_ptr<Link>& link) { return link->busy_for() > Duration(); });
+  }
   [[nodiscard]] std::vector<LinkStatus> links() const override {
     std::vector<LinkStatus> result;
     for (const std::unique_ptr<Link>& link : links_) {

@@ -34,6 +34,9 @@
 
 namespace quorate::peer {
 
+/// For so many heartbeat intervals after its last keepalive a peer counts as busy.
+inline constexpr int kHeartbeatsOfAKeepalive = 3;
+
 /// The receiver of a message within the other node.
 enum class Channel : std::uint8_t {
   consensus = 1,  ///< the cores of groups
@@ -161,6 +164,7 @@ class Mesh {
   [[nodiscard]] virtual std::optional<Instant> up_since(NodeId node) const = 0;
   /// If the peer's last frame said that its loop is busy: how long that still holds without another frame. Else zero.
   [[nodiscard]] virtual Duration busy_for(NodeId /*node*/) const { return {}; }
+  [[nodiscard]] virtual bool has_busy_peer() const { return false; }
   [[nodiscard]] virtual std::vector<LinkStatus> links() const = 0;
 };
 
