@@ -1,7 +1,6 @@
 // The log after crashes at every write, with every kind of torn write, and with damage to every byte.
 
 #include <cstdio>
-#include <cstdlib>
 #include <map>
 #include <random>
 #include <string>

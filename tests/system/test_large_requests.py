@@ -31,7 +31,8 @@ def test_wide_requests_are_answered_in_pieces(tmp_path):
                 getattr(requests, step)()
 
 
-def test_wide_requests_for_znodes_are_answered_in_pieces(tmp_path):
+def test_wide_requests_for_znodes_get_whole_answers(tmp_path):
+    """Each answer takes several slices. The unit tests of src/zookeeper/service count the work of a slice."""
     with Cluster(tmp_path / "cluster") as cluster:
         tree = tree_with_admin_servers(cluster)
         cluster.start()

@@ -6,7 +6,6 @@
 #include <cerrno>
 #include <climits>
 #include <cstring>
-#include <ctime>
 #include <optional>
 #include <string>
 #include <vector>
@@ -17,6 +16,7 @@
 
 #include "base/assert.h"
 #include "env/posix/mailbox.h"
+#include "env/posix/read_clock.h"
 #include "env/posix/timer_heap.h"
 #include "env/posix/watchdog.h"
 
@@ -31,12 +31,6 @@ constexpr Duration kForever = Duration::max();
 constexpr Duration kSuspended = std::chrono::milliseconds(10);
 // After timers have run for this long, the sockets are read before further ones fire.
 constexpr Duration kLongTimers = std::chrono::milliseconds(50);
-
-Instant monotonic_now() {
-  timespec at{};
-  ::clock_gettime(CLOCK_MONOTONIC, &at);
-  return Instant(std::chrono::seconds(at.tv_sec) + Duration(at.tv_nsec));
-}
 
 /// One entry of the table of sources.
 struct Slot {

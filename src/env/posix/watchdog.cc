@@ -4,17 +4,13 @@
 
 #include <pthread.h>
 
+#include "env/posix/read_clock.h"
+
 namespace quorate::env_posix {
 namespace {
 
 /// A loop that uses less than this part of a processor mostly waits, as for a slow disk.
 constexpr int kLeastShareOfCpu = 50;
-
-Duration read_clock(clockid_t clock) {
-  timespec at{};
-  ::clock_gettime(clock, &at);
-  return std::chrono::seconds(at.tv_sec) + Duration(at.tv_nsec);
-}
 
 }  // namespace
 
@@ -50,7 +46,7 @@ void Watchdog::run(clockid_t cpu_clock) {
     const Duration cpu_before = read_clock(cpu_clock);
     const Duration interval = entries_.front().keepalive.interval;
     wake_.wait_for(lock, interval);
-    const Instant now(read_clock(CLOCK_MONOTONIC));
+    const Instant now = monotonic_now();
     const Duration busy = now - std::min(now, began_.load(std::memory_order_relaxed));
     if (busy == Duration() || read_clock(cpu_clock) - cpu_before < interval / kLeastShareOfCpu) {
       continue;
