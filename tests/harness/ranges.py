@@ -107,7 +107,8 @@ class RangeCluster(Cluster):
     def replace(self, old):
         """Wipes the node's disk, removes the member, and starts a new node. Returns it without waiting for it."""
         old.kill()
-        shutil.rmtree(old.data_dir)
+        if old.data_dir.exists():  # a joining node creates it only after the cluster has added the member
+            shutil.rmtree(old.data_dir)
         self.nodes.remove(old)
         wait_for(lambda: (ended := self.member("remove", old.peer_url)).returncode == 0 or "no member" in ended.stderr, 120, f"the removal of {old.name}")
         return self.add_node().start()

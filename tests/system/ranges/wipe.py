@@ -45,6 +45,7 @@ def check_wipe(directory, options):
                 while "no member" in ended.stderr and victim.alive:  # it has not joined yet
                     ended = cluster.member("can-stop", victim.peer_url, "--wait", 120)
                 assert ended.returncode == 0, ended.stdout + ended.stderr
+                assert victim.alive, victim.log()[-2000:]
                 cluster.replace(victim)
         finally:
             stop.set()
