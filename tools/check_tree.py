@@ -56,11 +56,20 @@ def check_file(root, name):
     return check_text(name, data.decode("utf-8", errors="replace"))
 
 
+def check_public_names(root):
+    """The library's types and those of our protobuf messages are both in quorate::v1. The linker would mix two with the same name."""
+    def names(pattern, kinds):
+        return {name for path in root.glob(pattern) for name in re.findall(rf"^(?:{kinds}) (\w+)", path.read_text(), re.M)}
+
+    both = names("proto/quorate/*.proto", "message|enum") & names("include/quorate/*.h", "struct|class|enum class")
+    return [f"proto/quorate: {name} is also a type of the library" for name in sorted(both)]
+
+
 def main():
     root = pathlib.Path(__file__).resolve().parent.parent
     listing = subprocess.run(["git", "ls-files", "-z"], cwd=root, check=True, capture_output=True).stdout
     names = [name for name in listing.decode().split("\0") if name]
-    violations = [violation for name in names for violation in check_file(root, name)]
+    violations = [violation for name in names for violation in check_file(root, name)] + check_public_names(root)
     print("\n".join(violations) if violations else f"tree: {len(names)} files in order")
     return 1 if violations else 0
 

@@ -15,7 +15,7 @@ std::vector<Item> vector_of(const Repeated<Item>& items) {
   return {items.begin(), items.end()};
 }
 
-NodeView view_of(const v1::Node& node) {
+NodeView view_of(const v1::NodeDescription& node) {
   NodeView view{.id = node.id(),
                 .version = node.version(),
                 .not_ready = node.not_ready(),
@@ -130,7 +130,7 @@ std::optional<MembershipView> read_membership_view(const std::string& message) {
                       .outgoing_voters = vector_of(response.outgoing_voters()),
                       .quorum_sizes = {.phase_1 = response.phase_1_quorum(), .phase_2 = response.phase_2_quorum()},
                       .node = view_of(response.node())};
-  for (const v1::Member& member : response.members()) {
+  for (const v1::MemberDescription& member : response.members()) {
     view.members.push_back({member.id(), member.name(), vector_of(member.peer_urls()), vector_of(member.client_urls()),
                             member.match(), member.joining(), member.unreachable()});
   }

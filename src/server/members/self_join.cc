@@ -25,7 +25,7 @@ constexpr auto kPauseBetweenJoins = std::chrono::milliseconds(500);
 constexpr int kDescribeTimeoutMs = 2000;
 constexpr int kAdditionTimeoutMs = 10'000;
 
-/// A quorate.v1.Member.
+/// A quorate.v1.MemberDescription.
 struct DescribedMember {
   NodeId id;
   std::string name;  ///< empty: it has never started

@@ -96,7 +96,7 @@ std::uint64_t microseconds(Duration time) {
   return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(time).count());
 }
 
-void describe_history(const history::NodeHistory& history, std::int64_t since_ms, quorate::v1::Node& out) {
+void describe_history(const history::NodeHistory& history, std::int64_t since_ms, quorate::v1::NodeDescription& out) {
   for (const history::Event& event : history.events()) {
     if (event.unix_ms > since_ms) {
       quorate::v1::Event& listed = *out.add_events();
@@ -136,7 +136,7 @@ void describe_sent(const history::SentReport& report, quorate::v1::SentMessages&
   }
 }
 
-void describe_tree(const consensus::Membership& tree, quorate::v1::Node& out) {
+void describe_tree(const consensus::Membership& tree, quorate::v1::NodeDescription& out) {
   if (tree.weights.empty() && tree.learners.empty()) {
     return;  // the tree has the same voters as the key-value store
   }
@@ -153,7 +153,7 @@ void describe_tree(const consensus::Membership& tree, quorate::v1::Node& out) {
 
 /// Describes a member that cannot check the client's rights yet. It shows only what /version and /readyz show to
 /// everybody.
-void describe_unready_node(const ApiConfig& config, quorate::v1::Node& out) {
+void describe_unready_node(const ApiConfig& config, quorate::v1::NodeDescription& out) {
   const NodeReport report = config.report_node ? config.report_node() : NodeReport();
   out.set_id(config.self.value());
   out.set_version(report.version);
@@ -161,7 +161,7 @@ void describe_unready_node(const ApiConfig& config, quorate::v1::Node& out) {
 }
 
 void describe_node(const ApiConfig& config, service::KvService& service, const quorate::v1::DescribeRequest& request,
-                   quorate::v1::Node& out) {
+                   quorate::v1::NodeDescription& out) {
   const kv::Store& store = service.store();
   out.set_id(config.self.value());
   out.set_term(service.status().term.value());
@@ -364,7 +364,7 @@ void handle::describe(Request& request) {
     response.add_outgoing_voters(node.value());
   }
   for (const pb::Member& member : members_of(*group.service)) {
-    quorate::v1::Member& out = *response.add_members();
+    quorate::v1::MemberDescription& out = *response.add_members();
     out.set_id(member.id());
     out.set_name(member.name());
     *out.mutable_peer_urls() = member.peerurls();
