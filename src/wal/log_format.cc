@@ -1,5 +1,7 @@
 #include "wal/log_format.h"
 
+#include <algorithm>
+
 #include "base/assert.h"
 #include "codec/crc32c.h"
 #include "codec/endian.h"
@@ -255,7 +257,9 @@ std::optional<Frame> decode_frame(ByteView bytes, codec::UnknownField* unknown) 
   } else {
     return std::nullopt;
   }
-  if (!codec::skip_added_fields(in, unknown) || payload_at != head.size) {
+  const bool has_removal_among_others =
+      frame.ops.size() > 1 && std::ranges::count(frame.ops, LogOp::Kind::remove_group, &LogOp::kind) > 0;
+  if (!codec::skip_added_fields(in, unknown) || payload_at != head.size || has_removal_among_others) {
     return std::nullopt;
   }
   return frame;
