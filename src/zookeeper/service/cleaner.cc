@@ -39,10 +39,10 @@ std::vector<std::string> Cleaner::find_ended() const {
   // A container that never had a child may still get one.
   add_if(Tree::kContainer, [&](NodeIndex node, const NodeExtra& extra) {
     const std::int64_t unused_ms = config_.unused_container_time.count();
-    return extra.created_children > 0 || (unused_ms > 0 && now - tree.nodes().history(node).modified_ms > unused_ms);
+    return extra.created_children > 0 || (unused_ms > 0 && tree.nodes().history(node).modified_ms < now - unused_ms);
   });
   add_if(Tree::kTimeToLive, [&](NodeIndex node, const NodeExtra& extra) {
-    return now - tree.nodes().history(node).modified_ms > (extra.owner & Tree::kMaxTimeToLive);
+    return tree.nodes().history(node).modified_ms < now - (extra.owner & Tree::kMaxTimeToLive);
   });
   std::ranges::sort(paths);
   return paths;

@@ -31,6 +31,14 @@ bool knows_format(codec::Reader& in, codec::UnknownField* unknown) {
 void write_signed(codec::Writer& out, std::int64_t value) { out.varint(codec::zigzag(value)); }
 std::int64_t read_signed(codec::Reader& in) { return codec::unzigzag(in.varint()); }
 
+// These wrap around, because an imported node may have any numbers.
+void write_difference(codec::Writer& out, std::int64_t value, std::int64_t base) {
+  write_signed(out, static_cast<std::int64_t>(static_cast<std::uint64_t>(value) - static_cast<std::uint64_t>(base)));
+}
+std::int64_t read_difference(codec::Reader& in, std::int64_t base) {
+  return static_cast<std::int64_t>(static_cast<std::uint64_t>(base) + static_cast<std::uint64_t>(read_signed(in)));
+}
+
 }  // namespace
 
 Buffer record_key(const Buffer& space, RecordKind kind, ByteView name) {
@@ -68,9 +76,9 @@ std::string encode(const NodeImage& image, const AccessTable& access) {
   out.u8(static_cast<std::uint8_t>((image.data ? kHasData : 0) | (has_access ? kHasAccess : 0) |
                                    (image.owner != 0 ? kHasOwner : 0)));
   write_signed(out, image.created_zxid);
-  write_signed(out, image.modified_zxid - image.created_zxid);
+  write_difference(out, image.modified_zxid, image.created_zxid);
   write_signed(out, image.created_ms);
-  write_signed(out, image.modified_ms - image.created_ms);
+  write_difference(out, image.modified_ms, image.created_ms);
   write_signed(out, image.version);
   write_signed(out, image.access_version);
   if (has_access) {
@@ -112,9 +120,9 @@ bool decode(ByteView bytes, NodeImage& image, AccessTable& access, codec::Unknow
   const bool is_known = knows_format(in, unknown);
   const std::uint8_t flags = in.u8();
   image.created_zxid = read_signed(in);
-  image.modified_zxid = image.created_zxid + read_signed(in);
+  image.modified_zxid = read_difference(in, image.created_zxid);
   image.created_ms = read_signed(in);
-  image.modified_ms = image.created_ms + read_signed(in);
+  image.modified_ms = read_difference(in, image.created_ms);
   image.version = static_cast<std::int32_t>(read_signed(in));
   image.access_version = static_cast<std::int32_t>(read_signed(in));
   const ByteView list_bytes = (flags & kHasAccess) != 0 ? in.sized_bytes() : ByteView();

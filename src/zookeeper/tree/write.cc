@@ -154,7 +154,7 @@ Done erase_container(Tree& tree, const WriteRequest& request, const WriteContext
   }
   const bool has_time_left =
       extra.owner != Tree::kContainer &&
-      context.stamp.time_ms - tree.nodes().history(node).modified_ms <= (extra.owner & Tree::kMaxTimeToLive);
+      tree.nodes().history(node).modified_ms >= context.stamp.time_ms - (extra.owner & Tree::kMaxTimeToLive);
   if (extra.owner == 0 || Tree::is_session(extra.owner) || has_time_left) {
     return {ErrorCode::bad_version};  // a client may have written to it since the cleaner looked
   }
