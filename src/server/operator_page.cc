@@ -25,14 +25,13 @@ PageContext place_of_page(const ClientOptions& options, env_posix::EventLoop& lo
   }
   const tls::Settings& tls = options.tls.settings;
   PageContext place{.loop = loop, .endpoint = own.address(), .next = next, .member = std::move(member)};
-  place.security = {
-      .ca_file = own.is_secure() ? tls.trusted_ca_file : "",
-      .cert_file = own.is_secure() ? (tls.client_cert_file.empty() ? tls.cert_file : tls.client_cert_file) : "",
-      .key_file = own.is_secure() ? (tls.client_key_file.empty() ? tls.key_file : tls.client_key_file) : "",
-      .insecure_transport = !own.is_secure(),
-      .skip_verify = options.tls.is_automatic,
-      .own_endpoint = own.address(),
-      .login = nullptr};
+  place.security = {.ca_file = own.is_secure() ? tls.trusted_ca_file : "",
+                    .cert_file = own.is_secure() ? tls.cert_file : "",
+                    .key_file = own.is_secure() ? tls.key_file : "",
+                    .insecure_transport = !own.is_secure(),
+                    .skip_verify = options.tls.is_automatic,
+                    .own_endpoint = own.address(),
+                    .login = nullptr};
   for (const std::vector<Url>* urls : {&options.advertise_urls, &options.listen_urls}) {
     for (const Url& url : *urls) {
       place.hosts.push_back(url.host);

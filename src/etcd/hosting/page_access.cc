@@ -68,7 +68,7 @@ std::optional<Url> avoid_server_certificate(const ServiceContext& context, PageC
   const Url socket{"unix", context.member.data_dir + "/page.sock"};
   if (socket.host.size() > env_posix::kMaxSocketPathBytes) {
     context.log.warn("the page at /ui may have no data: the certificate in --cert-file is only for servers",
-                     {{"next", "name one for clients in --client-cert-file and --client-key-file"}});
+                     {{"next", "use a certificate that is valid for clients too, or a shorter --data-dir"}});
     return std::nullopt;
   }
   place.endpoint = socket.address();
