@@ -37,7 +37,7 @@ void StopCheck::ask(NodeId member, Done done) {
 
 /// A caller that comes later waits for the next check, so that no answer is older than its question.
 void StopCheck::begin_check() {
-  Check& check = check_.emplace();
+  Check& check = check_.emplace(Check{});
   check.findings.member = waiting_.front().first;
   for (auto& [member, done] : std::exchange(waiting_, {})) {
     if (member == check.findings.member) {
