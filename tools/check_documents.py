@@ -3,7 +3,8 @@
 
 ARCHITECTURE.md is under 300 lines, README.md at most 120, and every path in backquotes in the first exists. Its table
 of changes names at most three files a row, and the text to search for is in one of them. In all documents, a path in
-backquotes that begins with a folder of this repository exists, and so does the target of every relative link.
+backquotes that begins with a folder of this repository exists, and so does the target of every relative link. The anchor
+of a link to a document is one of its headings. The documents and anchors that source files cite under docs/ exist too.
 """
 
 import itertools
@@ -19,6 +20,9 @@ CODE = re.compile(r"`([^`\n]+)`")
 LINK = re.compile(r"\]\(([^)\s]+)\)")
 PATH = re.compile(r"[\w.{},*-]+(/[\w.{},*-]+)*/?")
 FENCE = re.compile(r"^(```|~~~).*?^\1", re.S | re.M)
+HEADING = re.compile(r"^#{1,6} +(.+?) *$", re.M)
+CITATION = re.compile(r"\bdocs/[\w./-]+\.md\b(?:#[\w-]+)?")
+SOURCES = ["*.h", "*.cc", "*.js", "*.py", ":!tools/check_*_test.py"]  # the tests of the checks make up documents
 
 
 def expand(pattern):
@@ -32,10 +36,21 @@ def exists(base, pattern):
     return any(base.glob(pattern.rstrip("/"))) if "*" in pattern else (base / pattern).exists()
 
 
+def anchors(text):
+    """The anchors of a document's headings, as GitHub makes them. A repeated one gets -1, -2 and so on."""
+    found = set()
+    for heading in HEADING.findall(FENCE.sub("", text)):
+        anchor = re.sub(r"[^\w -]", "", LINK.sub("", heading).lower()).replace(" ", "-")
+        numbered = (f"{anchor}-{number}" if number else anchor for number in itertools.count())
+        found.add(next(one for one in numbered if one not in found))
+    return found
+
+
 class Documents:
-    def __init__(self, root, names):
+    def __init__(self, root, names, sources=()):
         self.root = root
         self.names = names
+        self.sources = sources
         self.top = {path.name for path in root.iterdir() if path.is_dir()} - {"build", ".git"}
         self.violations = []
 
@@ -53,6 +68,11 @@ class Documents:
                     self.check_path(f"{name}:{number}", code, strict=name == "ARCHITECTURE.md")
                 for link in LINK.findall(line):
                     self.check_link(f"{name}:{number}", name, link)
+        for name in self.sources:
+            for number, line in enumerate((self.root / name).read_text().splitlines(), 1):
+                for citation in CITATION.findall(line):
+                    path, _, anchor = citation.partition("#")
+                    self.check_target(f"{name}:{number}: {citation}", self.root / path, anchor)
         return self.violations
 
     def check_changes(self, text):
@@ -77,18 +97,28 @@ class Documents:
                 self.violations.append(f"{where}: `{path}` does not exist")
 
     def check_link(self, where, name, link):
-        target = link.split("#")[0]
-        if not target or re.match(r"[a-z]+:", target):
+        if re.match(r"[a-z]+:", link):
             return
-        if not ((self.root / name).parent / target).exists():
-            self.violations.append(f"{where}: the link {link} leads nowhere")
+        path, _, anchor = link.partition("#")
+        document = self.root / name
+        self.check_target(f"{where}: the link {link}", document.parent / path if path else document, anchor)
+
+    def check_target(self, what, target, anchor):
+        if not target.exists():
+            self.violations.append(f"{what} leads nowhere")
+        elif anchor and target.suffix == ".md" and anchor not in anchors(target.read_text()):
+            self.violations.append(f"{what} leads to no heading")
+
+
+def tracked(root, patterns):
+    listing = subprocess.run(["git", "ls-files", *patterns], cwd=root, check=True, capture_output=True, text=True).stdout
+    return [name for name in listing.splitlines() if (root / name).is_file()]
 
 
 def main():
     root = pathlib.Path(__file__).resolve().parent.parent
-    listing = subprocess.run(["git", "ls-files", "*.md"], cwd=root, check=True, capture_output=True, text=True).stdout
-    names = [name for name in listing.splitlines() if (root / name).is_file()]
-    violations = Documents(root, names).check()
+    names = tracked(root, ["*.md"])
+    violations = Documents(root, names, tracked(root, SOURCES)).check()
     print("\n".join(violations) if violations else f"documents: {len(names)}, every path in them exists")
     return 1 if violations else 0
 

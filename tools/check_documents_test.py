@@ -14,7 +14,8 @@ def violations(documents, files=()):
         for name, text in [(name, "") for name in files] + list(documents.items()):
             (root / name).parent.mkdir(parents=True, exist_ok=True)
             (root / name).write_text(text)
-        return check_documents.Documents(root, list(documents)).check()
+        names = [name for name in documents if name.endswith(".md")]
+        return check_documents.Documents(root, names, [name for name in documents if name not in names]).check()
 
 
 class CheckDocuments(unittest.TestCase):
@@ -39,6 +40,19 @@ class CheckDocuments(unittest.TestCase):
 
     def test_names_a_link_that_leads_nowhere(self):
         self.assertEqual(len(violations({"docs/a.md": "[x](b.md) [y](https://example.org/z)\n"})), 1)
+
+    def test_accepts_anchors_of_headings(self):
+        text = "# etcd's `zoo.cfg`, again\n## TLS\n## TLS\n[x](#etcds-zoocfg-again) [y](a.md#tls-1)\n"
+        self.assertEqual(violations({"docs/a.md": text, "a.cc": "// See docs/a.md#tls.\n"}), [])
+
+    def test_names_an_anchor_without_a_heading(self):
+        found = violations({"a.md": "[x](b.md#gone)\n", "b.md": "```sh\n# gone\n```\n"})
+        self.assertEqual(found, ["a.md:1: the link b.md#gone leads to no heading"])
+        self.assertEqual(len(violations({"a.md": "[x](#gone)\n"})), 1)
+
+    def test_names_a_broken_citation_in_a_source(self):
+        found = violations({"a.cc": '// docs/gone.md\n"see docs/a.md#gone"\n'}, ["docs/a.md"])
+        self.assertEqual(found, ["a.cc:1: docs/gone.md leads nowhere", "a.cc:2: docs/a.md#gone leads to no heading"])
 
     def test_limits_the_length_of_the_architecture(self):
         self.assertIn("300 lines", violations({"ARCHITECTURE.md": "x\n" * 300})[0])

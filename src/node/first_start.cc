@@ -210,8 +210,7 @@ void FirstStart::report(const Told& told) {
   } else if (has_asked_for(kTimeToJoin)) {
     next = "the others must reach this server at " + own_urls_ +
            ", and need a majority without it; `quorate doctor` there says what is missing "
-           "(docs/operating/operations.md, \"When "
-           "a service has lost its majority\")";
+           "(docs/operating/disaster-recovery.md#quorum-loss-in-one-service)";
   }
   if (next != reported_) {
     around_.notify({.severity = Severity::warning,

@@ -313,7 +313,7 @@ void Daemon::on_failed(const Error& why) {
   loop_.stop();
 }
 
-/// Scripts wait for these texts of etcd: docs/operating/operations.md, "Lines that scripts wait for".
+/// Scripts wait for these texts of etcd: docs/operating/monitoring.md#log-lines-for-scripts.
 void Daemon::on_link_news(NodeId peer, peer::LinkNews news) {
   const Field self{"local-member-id", hex(identity_.self.value())};
   const Field other{"remote-peer-id", hex(peer.value())};

@@ -1,4 +1,4 @@
-"""ZooKeeper's metrics and admin commands: names, types and labels are those of ZooKeeper 3.9.5, or docs/zookeeper/README.md says why not."""
+"""ZooKeeper's metrics and admin commands: names, types and labels are those of ZooKeeper 3.9.5, or docs/zookeeper/monitoring.md says why not."""
 
 import fnmatch
 import json
@@ -13,7 +13,7 @@ from real_zookeeper import ZookeeperServer, running
 from zookeeper_servers import Server, ask, client
 
 FOR_EVERY_PROTOCOL = False
-DOCUMENT = pathlib.Path(__file__).parents[2] / "docs" / "zookeeper" / "README.md"
+DOCUMENT = pathlib.Path(__file__).parents[2] / "docs" / "zookeeper" / "monitoring.md"
 #: The same page has etcd's metrics and our own. They begin like this.
 OTHERS = ("quorate_", "etcd_", "grpc_", "go_", "os_", "promhttp_", "process_")
 
@@ -39,7 +39,7 @@ def metrics_on(page):
 
 def missing_metrics():
     """Patterns of names in the document's table of what is missing."""
-    rows = DOCUMENT.read_text().partition("| missing | reason |")[2].partition("\n\n")[0]
+    rows = DOCUMENT.read_text().partition("| Omitted metrics | Reason |")[2].partition("\n\n")[0]
     return [name for row in rows.splitlines() for name in re.findall(r"`([^`]+)`", row.split(" | ")[0])]
 
 

@@ -90,8 +90,8 @@ def metrics():
         names = [name for name in left if name.startswith(prefixes)]
         parts += [f"## {title}", table(["metric", "type", "meaning"], [[f"`{name}`", left.pop(name), meanings[name]] for name in names])]
     return page("Metrics", "`/metrics` of a healthy member has these; some need ZooKeeper's API, ranges, the register, `--metrics=extensive` or traces.\n"
-                "A few measure something else than in [etcd](../operating/operations.md#metrics-and-alerts) or in\n"
-                "[ZooKeeper](../zookeeper/README.md#metrics).", *parts)
+                "A few measure something else than in [etcd](../operating/monitoring.md#metrics-and-alerts) or in\n"
+                "[ZooKeeper](../zookeeper/monitoring.md#metrics).", *parts)
 
 
 def library():

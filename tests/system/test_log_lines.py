@@ -29,7 +29,7 @@ def wait_for_line(node, text):
 
 
 def test_the_document_has_every_line():
-    section = (ROOT / "docs/operating/operations.md").read_text().split("### Lines that scripts wait for")[1].split("\n## ")[0]
+    section = (ROOT / "docs/operating/monitoring.md").read_text().split("### Log lines for scripts")[1].split("\n## ")[0]
     assert ALL <= set(re.findall("`([^`]+)`", section))
 
 

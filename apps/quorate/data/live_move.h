@@ -1,5 +1,5 @@
 #pragma once
-// `quorate import zookeeper --from`: takes over the data of a running ZooKeeper ensemble. docs/zookeeper/README.md
+// `quorate import zookeeper --from`: takes over the data of a running ZooKeeper ensemble. docs/zookeeper/migration.md
 // shows it.
 
 #include <string>

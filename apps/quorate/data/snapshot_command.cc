@@ -63,15 +63,15 @@ void print_text(const std::string& file, const server::SnapshotStatus& status) {
 
 /// The backup does not contain ZooKeeper's tree. Prints a warning if clients have created znodes in it.
 void warn_of_tree(const std::string& file, const std::vector<client::Endpoint>& endpoints) {
-  constexpr int kTimeoutMs = 5000;
+  constexpr int kMetricsTimeoutMs = 5000;
   constexpr double kNodesOfNewTree = 4;
   for (const client::Endpoint& endpoint : endpoints) {
-    if (const std::optional<HttpAnswer> answer = http_get(endpoint, "/metrics", kTimeoutMs)) {
+    if (const std::optional<HttpAnswer> answer = http_get(endpoint, "/metrics", kMetricsTimeoutMs)) {
       const double nodes = value_of_metric(answer->body, "quorate_zookeeper_znodes").value_or(0);
       if (nodes > kNodesOfNewTree) {
         std::fprintf(stderr,
                      "quorate snapshot: warning: '%s' has only the keys of etcd's API, and not the %.0f nodes of "
-                     "ZooKeeper's tree. To back up those, see \"Backups\" in docs/zookeeper/README.md\n",
+                     "ZooKeeper's tree. To back up those, see docs/zookeeper/backups.md\n",
                      file.c_str(), nodes);
       }
       return;

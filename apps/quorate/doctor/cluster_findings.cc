@@ -138,7 +138,7 @@ void Examination::look_at_client_urls() {
                          .kind = "peer_urls_mixed",
                          .headline = "some peer URLs begin with https:// and others with http://",
                          .means = "a part of the data travels between the members without encryption",
-                         .advice = "let all members use https: \"TLS\" in docs/reference/configuration.md"});
+                         .advice = "let all members use https: docs/reference/configuration.md#tls"});
   }
 }
 
@@ -206,7 +206,7 @@ void Examination::compare_members() {
            .kind = "versions_differ",
            .headline = "the members run different versions",
            .means = "they work together, but what is new is not used yet",
-           .advice = "finish the upgrade: \"Upgrade\" in docs/operating/operations.md"});
+           .advice = "finish the upgrade: docs/operating/upgrades.md"});
   compare(flag("quorate_election_timeout_seconds"),
           {.urgency = Urgency::later,
            .kind = "election_timeouts_differ",

@@ -31,9 +31,8 @@ void judge_identity(const StoppedDirectory& directory, std::vector<Finding>& fin
                         .kind = "directory_empty",
                         .headline = quoted(directory) + " is empty",
                         .means = "no member has started with it. If one had data there, they are lost",
-                        .advice =
-                            "check --data-dir, and that its disk is mounted. For a lost disk see \"When a member's "
-                            "disk is lost\" in docs/operating/operations.md"});
+                        .advice = "check --data-dir, and that its disk is mounted. For a lost disk see "
+                                  "docs/operating/membership.md#lost-disk"});
   } else if (code == ErrorCode::newer_format) {
     findings.push_back({.urgency = Urgency::now,
                         .kind = "newer_version",
@@ -63,8 +62,8 @@ void judge_log(const StoppedDirectory& directory, std::vector<Finding>& findings
          .kind = is_missing ? "log_missing" : "log_unreadable",
          .headline = "the log of " + quoted(directory) + " cannot be used: " + directory.log.error().text,
          .means = "a node does not start with it; what it had acknowledged may be only on the others",
-         .advice = is_missing ? "mount the disk with the log. If it is lost, replace the member: \"When a "
-                                "member's disk is lost\" in docs/operating/operations.md"
+         .advice = is_missing ? "mount the disk with the log. If it is lost, replace the member: "
+                                "docs/operating/membership.md#lost-disk"
                               : "replace the member, if a majority of the others is whole"});
     return;
   }
@@ -82,7 +81,7 @@ void judge_log(const StoppedDirectory& directory, std::vector<Finding>& findings
                                   (directory.log_damage.size() == 1 ? " place: " : " places: ") + places,
                       .means = "the member gets the lost values from the others when it starts",
                       .advice = "check the disk, and start all members. If most of them are damaged, copy all data "
-                                "directories first: \"When a log is damaged\" in docs/operating/operations.md"});
+                                "directories first: docs/operating/disaster-recovery.md#damaged-log"});
 }
 
 void judge_files(const StoppedDirectory& directory, std::vector<Finding>& findings) {

@@ -12,8 +12,8 @@ namespace quorate::server {
   return {.name = "etcd",
           .revision = revision,
           .way_back =
-              "do not restart the survivors, run `quorate snapshot save FILE --endpoints ENDPOINT`, and go on with "
-              "\"When the majority is lost for good\" in docs/operating/operations.md"};
+              "do not restart the survivors, run `quorate snapshot save FILE --endpoints ENDPOINT`, and follow "
+              "docs/operating/disaster-recovery.md#quorum-loss"};
 }
 
 /// The finding for the alarm NOSPACE or CORRUPT. `member`: the name of the member that raised it.
@@ -25,11 +25,11 @@ namespace quorate::server {
           .means = is_no_space ? "the database of that member has reached --quota-backend-bytes; all members refuse "
                                  "writes, except deletions"
                                : "the members' data differ; all members refuse writes",
-          .advice =
-              is_no_space
-                  ? "compact and delete, or raise the quota, then `etcdctl alarm disarm`: docs/operating/operations.md"
-                  : "compare the members with `etcdctl endpoint hashkv`, replace the one that differs, then "
-                    "`etcdctl alarm disarm`",
+          .advice = is_no_space
+                        ? "compact and delete, or raise the quota, then `etcdctl alarm disarm`: "
+                          "docs/operating/maintenance.md#space-quota"
+                        : "compare the members with `etcdctl endpoint hashkv`, replace the one that differs, then "
+                          "`etcdctl alarm disarm`",
           .over = alarm + " of member " + member + " is cleared"};
 }
 

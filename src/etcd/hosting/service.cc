@@ -182,7 +182,7 @@ void EtcdService::on_data_compared(std::uint64_t group, const service::Corruptio
   if (ready_ && report.is_own_data_bad) {
     node_.stop_with({ErrorCode::corrupt,
                      "this member's data differ from those of the others; replace the member "
-                     "(docs/operating/operations.md, \"When a member's disk is lost\")"});
+                     "(docs/operating/membership.md#lost-disk)"});
   } else if (ready_) {
     std::exchange(ready_, {})();
   }

@@ -213,10 +213,10 @@ Result<ReplicaStart> GroupRecovery::recover_logged(const GroupConfig& config, st
 Status GroupRecovery::keep_only_self(const GroupConfig& config, storage::RecoveredGroup& recovered, LogRepair& rest,
                                      bool lacks_payloads) const {
   if (!config.factory.uses_members_before_commit) {
-    return fail(ErrorCode::invalid,
-                "--force-new-cluster: not possible with --consensus " + std::string(config.factory.protocol) +
-                    "; take a snapshot from this member and restore it (docs/operating/operations.md, \"When the "
-                    "majority is lost for good\")");
+    return fail(
+        ErrorCode::invalid,
+        "--force-new-cluster: not possible with --consensus " + std::string(config.factory.protocol) +
+            "; take a snapshot from this member and restore it (docs/operating/disaster-recovery.md#quorum-loss)");
   }
   if (lacks_payloads || rest.loss.kind != consensus::Loss::Kind::none) {
     return fail(ErrorCode::corrupt,

@@ -46,15 +46,16 @@ Finding explain_absence(const Survey& survey, NodeId member) {
   const ServiceState* service = weakest_service(survey, member);
   const ServiceState& first = survey.services().front();
   const PeerReport* peer = survey.peer_of(member);
-  Finding finding{
-      .kind = "member_silent",
-      .headline = "member " + name + " does not answer" + cause_of(peer),
-      .means = service == nullptr  ? "it does not count for a majority"
-               : service == &first ? describe_reserve(first)
-                                   : service->report->name + ": " + describe_reserve(*service),
-      .advice = "start it, or repair the network to it; if its disk is lost, replace it: docs/operating/operations.md",
-      .over = "member " + name + " answers again",
-      .member = member};
+  Finding finding{.kind = "member_silent",
+                  .headline = "member " + name + " does not answer" + cause_of(peer),
+                  .means = service == nullptr  ? "it does not count for a majority"
+                           : service == &first ? describe_reserve(first)
+                                               : service->report->name + ": " + describe_reserve(*service),
+                  .advice =
+                      "start it, or repair the network to it; if its disk is lost, replace it: "
+                      "docs/operating/membership.md#lost-disk",
+                  .over = "member " + name + " answers again",
+                  .member = member};
   if (const RefusalCause* cause = survey.refusal_of(member)) {
     finding.kind = cause->kind;
     finding.headline = "member " + name + " " + std::string(cause->headline);

@@ -9,13 +9,13 @@ namespace {
 constexpr RefusalCause kRefusalCauses[] = {
     {"lost data", true, "member_lost_data", "has lost its data, so the other members refuse it",
      "put its data directory back (is its disk mounted?). If the data are gone, remove the member and add a new one: "
-     "`quorate member remove`, `quorate member add`; \"When a member's disk is lost\" in docs/operating/operations.md"},
+     "`quorate member remove`, `quorate member add`; see docs/operating/membership.md#lost-disk"},
     {"same node id twice, or", true, "member_old_copy",
      "runs twice or with an old copy of its data, so the other members refuse it",
-     "stop the process with the older data. If only the old copy is left, remove the member and add a new one: \"When "
-     "a member's disk is lost\" in docs/operating/operations.md"},
+     "stop the process with the older data. If only the old copy is left, remove the member and add a new one: "
+     "docs/operating/membership.md#lost-disk"},
     {"old program", true, "member_old_program", "runs an older program than the cluster allows",
-     "start it with the newer program again: \"Upgrade\" in docs/operating/operations.md"},
+     "start it with the newer program again: docs/operating/upgrades.md"},
     {"wrong cluster", false, "member_of_other_cluster",
      "belongs to another cluster: it has another --initial-cluster-token, --initial-cluster or backup",
      "compare these on all members, and find out which have the right data. Stop the others, move their data "

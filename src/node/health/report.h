@@ -65,7 +65,7 @@ struct ServiceReport {
   std::vector<Finding> alarms{};  ///< problems that only this service has; all its members may report the same
   std::uint64_t revision = 0;     ///< the revision of the service's data on this node; 0: the service has no revisions
   /// Advice for a majority that is lost for good. The word ENDPOINT stands for the survivor with the newest data.
-  std::string way_back = "see \"When a service has lost its majority\" in docs/operating/operations.md";
+  std::string way_back = "see docs/operating/disaster-recovery.md#quorum-loss-in-one-service";
   std::string
       not_ready{};  ///< why this node fails the service's check in /readyz, even with a leader; empty: it passes
 

@@ -161,7 +161,7 @@ bool judge_setups(const Survey& survey, const ServiceState& service, std::vector
                       .headline = "the members run " + service.report->name + " differently: " + all,
                       .means = "they do not keep the same data, and fewer failures are tolerated than it seems",
                       .advice = "start all members with the same value. If a member refuses that, replace it: "
-                                "\"Adding, replacing and removing members\" in docs/operating/operations.md"});
+                                "docs/operating/membership.md"});
   return true;
 }
 
@@ -209,7 +209,7 @@ void judge_replica(const NodeReport& node, const ServiceReport& service, std::ve
                         .kind = "log_in_repair",
                         .headline = "the log of " + where + " is damaged",
                         .means = "the member waits until the others have repaired it, and does not lead",
-                        .advice = "start all other members; \"When a log is damaged\" in docs/operating/operations.md",
+                        .advice = "start all other members; see docs/operating/disaster-recovery.md#damaged-log",
                         .member = node.self});
   }
   for (const ReachedLimit& limit : service.limits) {

@@ -183,7 +183,7 @@ class LogLocation {
       return fail(ErrorCode::invalid,
                   "data directory '" + data_.string() + "' has its log in '" + place.string() +
                       "', but that directory does not have it; is its disk mounted? If the log is lost, replace the "
-                      "member: docs/operating/operations.md, \"When a member's disk is lost\"");
+                      "member: docs/operating/membership.md#lost-disk");
     }
     env_posix::Descriptor file(::open((place / "owner").c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW));
     if (!file.is_open()) {

@@ -1,6 +1,6 @@
 #pragma once
 // ZooKeeper's four-letter words: texts about the server for people and monitoring programs. Pure functions. The texts
-// are those of ZooKeeper 3.9.5; docs/zookeeper/README.md names what they leave out.
+// are those of ZooKeeper 3.9.5; docs/zookeeper/monitoring.md names what they leave out.
 //
 // A client sends a word in place of the length of its first frame. An unknown one is answered by closing the
 // connection.

@@ -2,7 +2,8 @@
 // The metrics of a server under ZooKeeper's names. `mntr`, the admin command `monitor` and Prometheus show the same
 // ones.
 //
-// A metric of ZooKeeper that has no true value here is left out; docs/zookeeper/README.md names those. Pure functions.
+// A metric of ZooKeeper that has no true value here is left out; docs/zookeeper/monitoring.md names those. Pure
+// functions.
 
 #include <cstdint>
 #include <optional>

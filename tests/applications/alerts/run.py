@@ -23,7 +23,7 @@ QUOTA_MIB = 96
 HEALTHY_SECONDS = 20
 FIRES_WITHIN = 240  # seconds; the slowest rule waits for 60
 ENDS_WITHIN = 90
-CANNOT_FIRE = {("etcdDatabaseHighFragmentationRatio", "warning")}  # docs/operating/operations.md says why
+CANNOT_FIRE = {("etcdDatabaseHighFragmentationRatio", "warning")}  # docs/operating/monitoring.md says why
 
 
 def parse(arguments):
