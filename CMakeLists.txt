@@ -8,10 +8,11 @@
 #   QUORATE_TESTS      unit tests beside the code (on by default; the shipping build turns them off)
 #   QUORATE_INJECTED_BUGS     the build with injected bugs, chosen by flag at run time; never shipped
 #   QUORATE_NEXT_VERSION      with one more field and command, to test upgrades (src/base/version.h); never shipped
-#   QUORATE_LINE_TABLES       line numbers in stack traces and profiles of optimised builds with tests (on by default)
+#   QUORATE_LINE_TABLES       line numbers in stack traces and profiles of the release build; an eighth more compile time
 #   QUORATE_SANITIZE   e.g. "address,undefined" or "thread"
 #   QUORATE_FUZZ       libFuzzer targets under tests/fuzz (clang)
-#   QUORATE_UNITY      sources of a folder compiled together: a fifth of the compile time (on by default)
+#   QUORATE_COVERAGE   counters for llvm-cov in the pure folders (clang)
+#   QUORATE_UNITY      related folders compiled as one file: a fifth of the compile time (on by default)
 #   QUORATE_PURE_ONLY  only the layers that need nothing but the standard library (what wasm builds)
 cmake_minimum_required(VERSION 3.25)
 project(quorate VERSION 0.2.0 LANGUAGES CXX)
@@ -22,10 +23,11 @@ if(PROJECT_IS_TOP_LEVEL)
   cmake_dependent_option(QUORATE_TESTS "Build the unit tests" ON "NOT QUORATE_LIBRARY_ONLY" OFF)
   option(QUORATE_INJECTED_BUGS "Compile the injected bugs in" OFF)
   option(QUORATE_NEXT_VERSION "Add a version that stands for the next one" OFF)
-  option(QUORATE_LINE_TABLES "Line numbers in optimised builds with tests" ON)
+  option(QUORATE_LINE_TABLES "Line numbers in the release build" OFF)
   option(QUORATE_FUZZ "Build the fuzz targets" OFF)
+  option(QUORATE_COVERAGE "Count the lines and branches of the pure folders that run" OFF)
   option(QUORATE_PURE_ONLY "Build only the layers that need nothing but the standard library" OFF)
-  set(QUORATE_EDITED "" CACHE STRING "Sources that a build without tests compiles alone, with commas between them")
+  set(QUORATE_EDITED "" CACHE STRING "Sources that are compiled alone, with commas between them")
   set(QUORATE_SANITIZE "" CACHE STRING "Sanitizers, as -fsanitize= takes them")
   if(NOT CMAKE_BUILD_TYPE)
     set(CMAKE_BUILD_TYPE Release CACHE STRING "" FORCE)

@@ -1,8 +1,8 @@
-# A build without tests is usually a single full build. It compiles related folders as one file, a bundle. So the compiler
-# reads their headers and instantiates their templates only once (docs/internals/decisions/time-of-a-build.md).
+# Related folders are compiled as one file, a bundle. So the compiler reads their headers and instantiates their templates only once
+# (docs/internals/decisions/time-of-a-build.md). The unit tests link the same objects as the programs.
 #
-# A name in an anonymous namespace must be unique among the folders of a bundle that have the same namespace. The step
-# injected-bugs of `./dev verify` compiles the bundles. A folder that is in no bundle is compiled as one file of its own.
+# A name in an anonymous namespace must be unique among the folders of a bundle that have the same namespace. A folder that is in no
+# bundle is compiled as one file of its own.
 
 # quorate_bundle(<first> <other>...): the library of the folder <first> gets the sources of the others, and its flags apply to them.
 # It must come before them in tools/layers.toml.
@@ -14,7 +14,7 @@ macro(quorate_bundle first)
 endmacro()
 
 # No bundle should take much longer than src/server, or a machine with many cores waits for it.
-if(QUORATE_UNITY AND NOT QUORATE_TESTS)
+if(QUORATE_UNITY)
   quorate_bundle(base codec env consensus/quorum consensus/contract consensus/leadership consensus/prefix_log consensus/raft
     consensus/paxos consensus/multipaxos consensus/zab consensus/protocols group/machine)
   quorate_bundle(env/memory net/peer wal group service node/history node/health node)
@@ -33,7 +33,7 @@ if(QUORATE_UNITY AND NOT QUORATE_TESTS)
 endif()
 
 # A compiler needs up to 1.6 GB for a bundle. And more compilers than cores only push each other out of the processor's cache.
-if(QUORATE_UNITY AND NOT QUORATE_TESTS AND PROJECT_IS_TOP_LEVEL)
+if(QUORATE_UNITY AND PROJECT_IS_TOP_LEVEL)
   cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
   cmake_host_system_information(RESULT memory_mib QUERY TOTAL_PHYSICAL_MEMORY)
   if(EXISTS /sys/fs/cgroup/memory.max)

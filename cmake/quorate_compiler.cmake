@@ -5,18 +5,21 @@ set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
-# Optimised builds keep frame pointers and the names of functions, so that a profile of the shipping binary reads. Builds with
-# tests also have line tables, which take an eighth of the compile time: tools/verify does without. QUORATE_ASSERT does not depend
-# on NDEBUG: assertions stay on everywhere.
+# No flag depends on QUORATE_TESTS, so `./dev up` and `./dev test` share their objects.
+#
+# Optimised builds keep frame pointers and the names of functions, so that a profile of the shipping binary reads. QUORATE_ASSERT does
+# not depend on NDEBUG: assertions stay on everywhere.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -DNDEBUG")
 if(QUORATE_INJECTED_BUGS)
   set(CMAKE_CXX_FLAGS_RELEASE "-O1 -DNDEBUG") # compiled more often than it runs long
 endif()
-if(QUORATE_TESTS AND QUORATE_LINE_TABLES)
+if(QUORATE_LINE_TABLES)
   string(APPEND CMAKE_CXX_FLAGS_RELEASE " -g1")
 endif()
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
-set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g")
+set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
+# For code whose speed does not matter: a third less compile time in the release build, and half with sanitizers.
+set(QUORATE_COLD $<IF:$<CONFIG:Release>,-O1,-O0>)
 add_compile_options(-fno-omit-frame-pointer "-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=")
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND CMAKE_GENERATOR STREQUAL "Ninja")
   add_compile_options(-fcolor-diagnostics)
@@ -31,7 +34,7 @@ endif()
 
 # Warnings of our own code; generated code gets -w (quorate_proto.cmake).
 set(QUORATE_WARNINGS
-  -Werror -Wall -Wextra -Wpedantic
+  -Wall -Wextra -Wpedantic
   -Wshadow -Wnon-virtual-dtor -Woverloaded-virtual -Wold-style-cast -Wcast-qual -Wcast-align
   -Wimplicit-fallthrough -Wextra-semi -Wundef -Wvla -Wformat=2 -Wdouble-promotion
   -Wno-missing-field-initializers) # designated initialisers leave out what keeps its default
@@ -46,9 +49,9 @@ else()
   list(APPEND QUORATE_WARNINGS -Wno-deprecated-declarations -Wsuggest-override -Wthread-safety -Wshadow-field-in-constructor-modified)
 endif()
 
-# A build without tests is made once, to use the program, perhaps with a newer compiler that has new warnings.
-if(NOT QUORATE_TESTS)
-  set(QUORATE_WARNINGS -w)
+# Warnings are errors with Debian 12's compiler, which CI uses. A newer one has new warnings, and must still build the program.
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_EQUAL 12.2.0 AND NOT QUORATE_SANITIZE)
+  list(APPEND QUORATE_WARNINGS -Werror)
 endif()
 
 if(QUORATE_INJECTED_BUGS)
@@ -66,6 +69,8 @@ if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL "wasm32")
   if(QUORATE_SANITIZE)
     add_compile_options(-fsanitize=${QUORATE_SANITIZE} -fno-sanitize-recover=all)
     add_link_options(-fsanitize=${QUORATE_SANITIZE})
+    # These checks of every pointer take a third of the compile time. AddressSanitizer reports most of their findings too.
+    add_compile_options(-fno-sanitize=null,alignment,vptr,object-size,pointer-overflow)
   else()
     add_compile_options(-fstack-protector-strong -fstack-clash-protection)
     if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")

@@ -31,7 +31,7 @@ elseif(NOT QUORATE_PURE_ONLY)
 
   find_path(GSSAPI_INCLUDE_DIR gssapi/gssapi_ext.h REQUIRED)
 
-  if(QUORATE_TESTS)
+  if(QUORATE_TESTS OR QUORATE_FUZZ)
     find_package(GTest REQUIRED)
   endif()
 endif()

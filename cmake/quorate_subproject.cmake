@@ -7,6 +7,7 @@ set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON) # the user may link the library into a shared object
 add_compile_options(-fno-semantic-interposition)
 add_compile_options($<$<CONFIG:>:-O2>) # CMake's default is no build type, and so no optimisation
+set(QUORATE_COLD $<$<CONFIG:Release>:-O1>)
 
 # The user's compiler may have new warnings, and the user's flags may have -Werror.
 set(QUORATE_WARNINGS -w)

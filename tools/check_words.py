@@ -42,7 +42,7 @@ WORDS = [
     (r"DESIGN section|etcd's facts|facts' section", ALL, "the fact itself, or a document of this repository"),
 ]
 # The table itself; bytes on disk that keep their names; the texts of others.
-EXEMPT = re.compile(r"^(tools/check_words(_test)?\.py|LICENSE|CHANGELOG\.md|bench/peers/.*|tests/system/formats/.*|tests/fuzz/seeds/.*)$")
+EXEMPT = re.compile(r"^(tools/check_words(_test)?\.py|LICENSE|CHANGELOG\.md|bench/peers/.*|tests/system/formats/.*)$")
 KEPT = ['"met_lives"', '"met_lives.new"', "`met_lives`"]  # the file's name in a data directory: an older binary must find it
 
 # "What a node stores" or "Who asks" as the subject of a sentence must be read twice: "The state of a node", "The client".

@@ -1,10 +1,9 @@
-# One line each; built with -DQUORATE_FUZZ=ON by clang, run by `./dev check fuzz`.
-quorate_fuzzer(peer_frame_fuzz peer_frame_fuzz.cc DEPS quorate_net_peer)
-quorate_fuzzer(log_segment_fuzz log_segment_fuzz.cc DEPS quorate_wal)
-quorate_fuzzer(rpc_fuzz rpc_fuzz.cc DEPS quorate_net_rpc)
-quorate_fuzzer(websocket_fuzz websocket_fuzz.cc DEPS quorate_net_rpc)
-quorate_fuzzer(etcd_api_fuzz etcd_api_fuzz.cc DEPS quorate_etcd_api)
-quorate_fuzzer(etcd_request_fuzz etcd_request_fuzz.cc DEPS quorate_etcd_wire quorate_proto)
-quorate_fuzzer(jute_fuzz jute_fuzz.cc DEPS quorate_codec)
-quorate_fuzzer(zookeeper_fuzz zookeeper_fuzz.cc DEPS quorate_zookeeper_api)
-quorate_fuzzer(tikv_api_fuzz tikv_api_fuzz.cc DEPS quorate_ranges_tikv)
+# quorate-fuzz: the fuzz targets, for clang's libFuzzer. `./dev check fuzz` runs them.
+file(GLOB sources CONFIGURE_DEPENDS *.cc)
+add_executable(quorate-fuzz ${sources})
+target_include_directories(quorate-fuzz PRIVATE ${PROJECT_SOURCE_DIR}/apps/quorate)
+target_link_libraries(quorate-fuzz PRIVATE quorate_parts quorate_library_service quorate_public_headers GTest::gtest OpenSSL::Crypto)
+target_compile_options(quorate-fuzz PRIVATE ${QUORATE_WARNINGS} -O0) # the time is spent in the libraries
+target_link_options(quorate-fuzz PRIVATE -fsanitize=fuzzer)
+set_target_properties(quorate-fuzz PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
+quorate_unity(quorate-fuzz 10)

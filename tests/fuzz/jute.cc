@@ -1,18 +1,19 @@
 // Reads random fields from random bytes. The fields that were read must give the same bytes when they are written
 // again. The first half of the input chooses the types.
 
+#include "zookeeper/tree/jute.h"
+
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
 
-#include "base/assert.h"
-#include "zookeeper/tree/jute.h"
+#include "target.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace quorate;
-  const std::string_view input(reinterpret_cast<const char*>(data), size);
-  const std::string_view types = input.substr(0, size / 2);
-  const std::string_view bytes = input.substr(size / 2);
+namespace quorate::fuzz::jute {
+
+void run(ByteView input) {
+  const std::string_view types = input.substr(0, input.size() / 2);
+  const std::string_view bytes = input.substr(input.size() / 2);
   codec::JuteReader in(bytes);
   for (const char type : types) {
     const std::size_t before = in.remaining();
@@ -32,9 +33,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     if (!in.ok()) {
       QUORATE_ASSERT(in.remaining() == 0 && in.int64() == 0, "nothing is read after a failure");
-      return 0;
+      return;
     }
     QUORATE_ASSERT(field.view() == bytes.substr(bytes.size() - before, field.size()), "the same bytes", before);
   }
-  return 0;
 }
+
+Seeds seeds() { return {std::string("\2\0\1\3\0\0\0\0\1a", 10)}; }
+
+const Target kTarget("jute", seeds, run);
+
+}  // namespace quorate::fuzz::jute

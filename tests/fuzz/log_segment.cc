@@ -5,22 +5,22 @@
 #include <cstdint>
 #include <cstdlib>
 
+#include "target.h"
 #include "testing/fakes/files.h"
 #include "testing/fakes/loop.h"
 #include "wal/log.h"
 #include "wal/log_format.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace quorate;
-  using namespace quorate::storage;
-  if (size > 1U << 16) {
-    return 0;
-  }
+namespace quorate::fuzz::log_segment {
+
+using namespace storage;  // NOLINT(google-build-using-namespace)
+
+void run(ByteView input) {
   // The header is valid, so that the fuzzer reaches the frames. A mutation cannot guess a frame's checksum, so it is
   // computed here. Each length byte gives the size of a frame's description.
   const SegmentIdentity identity{7, 1};
   std::string segment = encode_segment_header({.log_id = 7, .sequence = 1, .first_live = 1, .capacity = 4096});
-  ByteView rest(reinterpret_cast<const char*>(data), size);
+  ByteView rest = input;
   auto batch_start = static_cast<std::uint32_t>(segment.size());
   while (rest.size() > 2) {
     const auto meta =
@@ -50,7 +50,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       if (incarnation == 1) {
         std::abort();  // recovery must accept again what it has accepted once
       }
-      return 0;
+      return;
     }
     if (incarnation == 1 && recovery.frames != frames) {
       std::abort();
@@ -58,5 +58,27 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     frames = recovery.frames;
     loop.crash();
   }
-  return 0;
 }
+
+std::string frame_of(ByteView description, unsigned payload_bytes) {
+  return tagged(static_cast<unsigned>(description.size() - 1), tagged(payload_bytes, description));
+}
+
+std::string batch_of(const std::vector<LogOp>& ops, unsigned payload_bytes) {
+  std::string meta;
+  std::vector<std::uint32_t> checksums;
+  append_group_meta(meta, GroupId(1), WriteSeq(1), ops, checksums);
+  std::string end;
+  append_end_frame(end, FrameKind::batch_end, {.first_live = 1});
+  return frame_of(meta, payload_bytes) + frame_of(ByteView(end).substr(kFrameHeadBytes), 0);
+}
+
+Seeds seeds() {
+  const LogOp put{.kind = LogOp::Kind::put, .entry = {{LogIndex(1), Term(1)}, 1, Buffer::copy_of("ppp")}};
+  const LogOp removal{.kind = LogOp::Kind::remove_group};
+  return {batch_of({put}, 3), batch_of({removal}, 0), batch_of({removal, removal}, 0)};
+}
+
+const Target kTarget("log_segment", seeds, run);
+
+}  // namespace quorate::fuzz::log_segment

@@ -9,17 +9,17 @@
 #include <utility>
 #include <vector>
 
-#include "base/assert.h"
 #include "net/rpc/websocket/frames.h"
+#include "target.h"
 
-namespace {
+namespace quorate::fuzz::websocket {
 
-using Event = quorate::rpc::FrameReader::Event;
+using Event = rpc::FrameReader::Event;
 
 constexpr std::size_t kMaxMessageBytes = 300;
 
 std::vector<std::pair<Event, std::string>> events_of(std::string_view bytes, std::size_t piece) {
-  quorate::rpc::FrameReader reader(kMaxMessageBytes);
+  rpc::FrameReader reader(kMaxMessageBytes);
   std::vector<std::pair<Event, std::string>> events;
   for (std::size_t at = 0; at < bytes.size(); at += piece) {
     for (std::string_view rest = bytes.substr(at, piece); !rest.empty();) {
@@ -37,13 +37,13 @@ std::vector<std::pair<Event, std::string>> events_of(std::string_view bytes, std
   return events;
 }
 
-}  // namespace
-
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  if (size < 2) {
-    return 0;
-  }
-  const std::string_view bytes(reinterpret_cast<const char*>(data) + 1, size - 1);
-  QUORATE_ASSERT(events_of(bytes, data[0] + 1U) == events_of(bytes, bytes.size()), "pieces change nothing");
-  return 0;
+void run(ByteView input) {
+  const ByteView bytes = input.substr(1);
+  QUORATE_ASSERT(events_of(bytes, tag_of(input) + 1) == events_of(bytes, input.size()), "pieces change nothing");
 }
+
+Seeds seeds() { return {tagged(2, "\x01\x82maskab\x89\x81maskp\x80\x81maskc\x88\x80mask")}; }
+
+const Target kTarget("websocket", seeds, run);
+
+}  // namespace quorate::fuzz::websocket

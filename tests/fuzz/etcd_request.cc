@@ -5,11 +5,13 @@
 #include <cstdint>
 #include <string_view>
 
-#include "base/assert.h"
+#include "codec/field_writer.h"
 #include "etcd/wire/same_for_test.h"
+#include "target.h"
 
-namespace quorate::codec {
-namespace {
+namespace quorate::fuzz::etcd_request {
+
+using namespace codec;  // NOLINT(google-build-using-namespace)
 
 namespace pb = etcdserverpb;
 
@@ -26,16 +28,9 @@ void compare(std::string_view bytes) {
   QUORATE_ASSERT(!we_accept || test::same(ours, theirs), "both find the same values", bytes.size());
 }
 
-}  // namespace
-}  // namespace quorate::codec
-
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace quorate::codec;
-  if (size == 0) {
-    return 0;
-  }
-  const std::string_view bytes(reinterpret_cast<const char*>(data) + 1, size - 1);
-  switch (data[0] % 8) {
+void run(ByteView input) {
+  const ByteView bytes = input.substr(1);
+  switch (tag_of(input) % 8) {
     case 0: compare<RangeRequest, pb::RangeRequest>(bytes); break;
     case 1: compare<PutRequest, pb::PutRequest>(bytes); break;
     case 2: compare<DeleteRangeRequest, pb::DeleteRangeRequest>(bytes); break;
@@ -45,5 +40,17 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     case 6: compare<AlarmRequest, pb::AlarmRequest>(bytes); break;
     default: compare<TxnRequest, pb::TxnRequest>(bytes); break;
   }
-  return 0;
 }
+
+Seeds seeds() {
+  const Buffer put = encode_request(PutRequest{.key = "key", .value = "value", .lease = 7});
+  const std::string operation = FieldWriter().bytes(2, put.view()).take();
+  const std::string compare = FieldWriter().number(2, 1).bytes(3, "key").number(5, 9).take();
+  return {tagged(0, encode_request(RangeRequest{.key = "a", .range_end = "z", .limit = 3}).view()),
+          tagged(1, put.view()),
+          tagged(7, FieldWriter().bytes(1, compare).bytes(2, operation).bytes(3, operation).take())};
+}
+
+const Target kTarget("etcd_request", seeds, run);
+
+}  // namespace quorate::fuzz::etcd_request

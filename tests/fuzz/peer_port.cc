@@ -2,8 +2,7 @@
 // checksums, so that the fuzzer gets past them.
 //
 // The first byte selects: bit 0 handshake first, bit 1 wrap each piece as a frame, bits 2-7 the size of the pieces.
-// The mesh must not crash, leak, deliver an incomplete message, or allocate memory for lengths that are only claimed
-// (run with -malloc_limit_mb=8).
+// The mesh must not crash, leak, deliver an incomplete message, or allocate memory for lengths that are only claimed.
 
 #include <algorithm>
 #include <cstdint>
@@ -11,14 +10,15 @@
 #include <string>
 #include <vector>
 
-#include "base/assert.h"
 #include "net/peer/frame.h"
 #include "net/peer/handshake.h"
 #include "net/peer/known_incarnations.h"
 #include "net/peer/mesh.h"
+#include "target.h"
 
-namespace quorate::peer {
-namespace {
+namespace quorate::fuzz::peer_port {
+
+using namespace peer;  // NOLINT(google-build-using-namespace)
 
 struct World : env::Loop, env::Clock, env::Entropy, env::Transport, MeshEvents, TraceSink {
   struct Silent : env::Stream {
@@ -93,7 +93,7 @@ std::string good_hello() {
   return framed(FrameType::hello, 0, encode_hello(hello));
 }
 
-void run(std::string_view input) {
+void run(ByteView input) {
   World world;
   MeshConfig config;
   config.cluster = ClusterId(7);
@@ -133,13 +133,11 @@ void run(std::string_view input) {
   }
 }
 
-}  // namespace
-}  // namespace quorate::peer
-
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  if (size > 0) {
-    const std::string input(data, data + size);
-    quorate::peer::run(input);
-  }
-  return 0;
+Seeds seeds() {
+  const std::string message = framed(FrameType::message, 1, "message");
+  return {tagged(0xFC, good_hello() + message), tagged(0xFD, message + message), tagged(0x23, std::string(64, '\3'))};
 }
+
+const Target kTarget("peer_port", seeds, run);
+
+}  // namespace quorate::fuzz::peer_port

@@ -6,13 +6,14 @@
 #include <string_view>
 #include <vector>
 
-#include "base/assert.h"
+#include "codec/field_writer.h"
 #include "etcd/api/api.h"
+#include "etcd/api/credentials.h"
 #include "etcd/service/fake_service_for_test.h"
+#include "target.h"
+#include "testing/fakes/loop.h"
 
-namespace {
-
-using namespace quorate;
+namespace quorate::fuzz::etcd_api {
 
 class FakeCall final : public rpc::Call {
  public:
@@ -33,24 +34,26 @@ class FakeCall final : public rpc::Call {
   const rpc::Method& method_;
 };
 
-}  // namespace
+struct BusyPasswords final : etcd::Passwords {
+  bool hash(std::string, Callback<std::string>) override { return false; }
+  bool check(std::string, std::string, Callback<bool>) override { return false; }
+};
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  if (size < 1) {
-    return 0;
-  }
+void run(ByteView input) {
   service::testing::FakeTime time;
   service::testing::FakeService service;
-  etcd::Api api({.cluster = ClusterId(1), .self = NodeId(1)}, time, time);
+  BusyPasswords passwords;
+  storage::TestEntropy entropy(1);
+  etcd::Api api({.cluster = ClusterId(1), .self = NodeId(1), .passwords = &passwords, .entropy = &entropy}, time, time);
   api.add_group(GroupId(1), service);
   const auto rows = api.method_stats();
-  const etcd::MethodStats& row = rows[data[0] % rows.size()];
+  const etcd::MethodStats& row = rows[tag_of(input) % rows.size()];
   const rpc::Method* method = api.find("/" + std::string(row.service) + "/" + std::string(row.method));
   QUORATE_ASSERT(method != nullptr, "every method is found by its path");
 
   FakeCall call(*method);
   api.on_call(call);
-  std::string_view rest(reinterpret_cast<const char*>(data) + 1, size - 1);
+  std::string_view rest = input.substr(1);
   bool is_first = true;
   while (!call.is_finished && !rest.empty() && (is_first || method->client_streams)) {
     const std::size_t length = std::min<std::size_t>(static_cast<unsigned char>(rest[0]), rest.size() - 1);
@@ -64,5 +67,19 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   QUORATE_ASSERT(service.hub.watchers.empty(), "a stream's watchers go with it");
   QUORATE_ASSERT(api.watch_stream_count() == 0, "no stream is left");
-  return 0;
 }
+
+Seeds seeds() {
+  Seeds all;
+  const std::string key = codec::FieldWriter().bytes(1, "key").take();
+  for (const std::string& message : {key, codec::FieldWriter().bytes(1, key).take()}) {
+    for (unsigned method = 0; method < 64; ++method) {
+      all.push_back(tagged(method, tagged(static_cast<unsigned>(message.size()), message)));
+    }
+  }
+  return all;
+}
+
+const Target kTarget("etcd_api", seeds, run);
+
+}  // namespace quorate::fuzz::etcd_api

@@ -9,18 +9,20 @@
 #include <string>
 #include <string_view>
 
-#include "base/assert.h"
+#include "target.h"
 #include "zookeeper/api/fake_service_for_test.h"
 
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  using namespace quorate;
-  using zookeeper::testing::FakeClient;
-  if (size < 2 || size > 64U << 10) {
-    return 0;
+namespace quorate::fuzz::zookeeper_port {
+
+using zookeeper::testing::FakeClient;
+
+void run(ByteView input) {
+  if (input.size() < 2) {
+    return;
   }
-  const unsigned mode = data[0];
-  const std::size_t chunk = data[1] == 0 ? size : data[1];
-  std::string_view rest(reinterpret_cast<const char*>(data) + 2, size - 2);
+  const unsigned mode = tag_of(input);
+  ByteView rest = input.substr(2);
+  const std::size_t chunk = input[1] == 0 ? input.size() : tag_of(input.substr(1));
 
   zookeeper::testing::FakeClock clock;
   zookeeper::testing::FakeService service;
@@ -65,5 +67,23 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   open_session();
   other.flush();
   QUORATE_ASSERT(other.next_frame().size() == 37, "another client is served");
-  return 0;
 }
+
+Seeds seeds() {
+  const auto whole = [](unsigned mode, ByteView bytes) { return tagged(mode, tagged(0, bytes)); };
+  const auto request = [](std::int32_t operation) {
+    codec::JuteWriter out;
+    out.int32(/*xid=*/1);
+    out.int32(operation);
+    out.int32(0);
+    out.string("digest");
+    out.string("user:password");
+    return FakeClient::framed(out.view());
+  };
+  return {whole(0, FakeClient::framed(FakeClient::connect_request())), whole(0, "stat"),
+          whole(3, request(/*getData=*/4) + request(/*ping=*/11) + request(/*auth=*/100) + request(/*sasl=*/102))};
+}
+
+const Target kTarget("zookeeper_port", seeds, run);
+
+}  // namespace quorate::fuzz::zookeeper_port

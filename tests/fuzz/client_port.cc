@@ -8,15 +8,13 @@
 #include <string>
 #include <string_view>
 
-#include "base/assert.h"
 #include "net/rpc/gzip.h"
 #include "net/rpc/h2_client_for_test.h"
 #include "net/rpc/server.h"
 #include "net/rpc/service_for_test.h"
+#include "target.h"
 
-namespace {
-
-using namespace quorate;
+namespace quorate::fuzz::client_port {
 
 std::string frame(unsigned type, unsigned flags, unsigned stream, std::string_view payload) {
   std::string bytes;
@@ -84,15 +82,13 @@ void answer_held(rpc::testing::TestHandler& handler) {
   }
 }
 
-}  // namespace
-
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  if (size < 2 || size > 64U << 10) {
-    return 0;
+void run(ByteView input) {
+  if (input.size() < 2) {
+    return;
   }
-  const unsigned mode = data[0];
-  const std::size_t chunk = data[1] == 0 ? size : data[1];
-  const std::string_view rest(reinterpret_cast<const char*>(data) + 2, size - 2);
+  const unsigned mode = tag_of(input);
+  const ByteView rest = input.substr(2);
+  const std::size_t chunk = input[1] == 0 ? input.size() : tag_of(input.substr(1));
   const std::string bytes = (mode & 1U) != 0 ? build_frames(rest) : std::string(rest);
 
   rpc::testing::TestHandler handler;
@@ -122,5 +118,21 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto stream = wire.client.unary("/test.Service/Echo", "still served");
   wire.run();
   QUORATE_ASSERT(wire.client.response(stream).status() == "0", "another connection is served");
-  return 0;
 }
+
+Seeds seeds() {
+  const auto call = [](unsigned type, ByteView message) {
+    return tagged(type,
+                  tagged(/*flags=*/1, tagged(type % 16 * 2, tagged(static_cast<unsigned>(message.size()), message))));
+  };
+  const auto whole = [](unsigned mode, ByteView bytes) { return tagged(mode, tagged(0, bytes)); };
+  return {
+      whole(3, call(0xF0, "echo") + call(0xF1, "hold") + call(0xF2, "chat") + call(0xFB, "zipped")),
+      whole(0, build_frames(call(0xF0, "echo"))),
+      whole(0, "GET /health?a=%20b HTTP/1.1\r\nHost: x\r\n\r\nPOST /a HTTP/1.1\r\nContent-Length: 2\r\n\r\n{}"),
+      whole(0, "POST /a HTTP/1.1\r\nExpect: 100-continue\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n")};
+}
+
+const Target kTarget("client_port", seeds, run);
+
+}  // namespace quorate::fuzz::client_port

@@ -10,13 +10,12 @@
 #include <string>
 #include <string_view>
 
-#include "base/assert.h"
+#include "codec/field_writer.h"
 #include "codec/proto_fields.h"
 #include "ranges/tikv/fake_node_for_test.h"
+#include "target.h"
 
-using namespace quorate;
-
-namespace {
+namespace quorate::fuzz::tikv_api {
 
 std::shared_ptr<const ranges::mvcc::Reply> reply_with(unsigned bits) {
   auto reply = std::make_shared<ranges::mvcc::Reply>();
@@ -34,21 +33,16 @@ std::shared_ptr<const ranges::mvcc::Reply> reply_with(unsigned bits) {
   return reply;
 }
 
-}  // namespace
-
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  if (size < 1) {
-    return 0;
-  }
-  tikv::testing::FakeNode node(data[0] < 128 ? ranges::KeySpaceKind::raw : ranges::KeySpaceKind::transactional);
+void run(ByteView input) {
+  tikv::testing::FakeNode node(tag_of(input) < 128 ? ranges::KeySpaceKind::raw : ranges::KeySpaceKind::transactional);
   node.ranges.add(2, "g", "k");  // leaves a gap, as after a split
   const auto& methods = node.api.methods();
   const rpc::Method& method =
-      std::next(methods.begin(), static_cast<std::ptrdiff_t>(data[0] % 128U % methods.size()))->second;
+      std::next(methods.begin(), static_cast<std::ptrdiff_t>(tag_of(input) % 128U % methods.size()))->second;
 
   tikv::testing::FakeCall call(method);
   node.api.on_call(call);
-  std::string_view rest(reinterpret_cast<const char*>(data) + 1, size - 1);
+  std::string_view rest = input.substr(1);
   for (bool is_first = true; !call.code && !call.is_paused && rest.size() >= 2 && (is_first || method.client_streams);
        is_first = false) {
     const unsigned verdict = static_cast<unsigned char>(rest[0]) % 16U;
@@ -75,5 +69,19 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   for (const std::string& message : call.messages) {
     QUORATE_ASSERT(codec::read_fields<>(message), "each answer is well-formed");
   }
-  return 0;
 }
+
+Seeds seeds() {
+  const std::string epoch = codec::FieldWriter().number(1, 1).number(2, 1).take();
+  const std::string context = codec::FieldWriter().number(1, 2).bytes(2, epoch).take();
+  const std::string message = codec::FieldWriter().bytes(1, context).bytes(2, "h").number(3, 5).take();
+  Seeds all;
+  for (unsigned method = 0; method < 256; ++method) {
+    all.push_back(tagged(method, tagged(/*reply=*/0, tagged(static_cast<unsigned>(message.size()), message))));
+  }
+  return all;
+}
+
+const Target kTarget("tikv_api", seeds, run);
+
+}  // namespace quorate::fuzz::tikv_api

@@ -1,0 +1,70 @@
+#pragma once
+// A fuzz target: a function that takes any bytes, and valid inputs from which libFuzzer starts.
+//
+// The seeds are made by today's encoders, so they follow each change of a format. A target fails by an assertion, a
+// failed check of GoogleTest, or a sanitizer's report.
+
+#include <initializer_list>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/assert.h"
+#include "base/bytes.h"
+
+namespace quorate::fuzz {
+
+using Seeds = std::vector<std::string>;
+
+/// A global of this type adds itself to the program.
+struct Target {
+  Target(std::string_view the_name, Seeds (*the_seeds)(), void (*the_run)(ByteView input));
+
+  std::string_view name;
+  Seeds (*seeds)();
+  void (*run)(ByteView input);  ///< `input` is not empty
+};
+
+/// Cuts an input into parts, none of them empty. Unlike a length, a separator survives the insertion of bytes. Each
+/// part has an allocation of its own, so that a read after its end is reported.
+[[nodiscard]] std::vector<Buffer> split(ByteView input);
+[[nodiscard]] std::string join(std::initializer_list<std::string> parts);
+
+/// Writes a file in a directory that is removed when the program ends, and returns its path.
+std::string write_file(std::string_view name, ByteView content);
+[[nodiscard]] std::string read_file(const std::string& path);
+
+[[nodiscard]] inline std::string text(ByteView bytes) { return std::string(bytes); }
+[[nodiscard]] inline std::string text(const std::string& bytes) { return bytes; }
+[[nodiscard]] inline std::string text(const Buffer& bytes) { return text(bytes.view()); }
+[[nodiscard]] std::string text(const std::vector<Buffer>& parts);
+/// `bytes` after one byte that selects something.
+[[nodiscard]] std::string tagged(unsigned tag, ByteView bytes);
+[[nodiscard]] inline unsigned tag_of(ByteView input) { return static_cast<unsigned char>(input.front()); }
+
+/// If `decode` accepts the input, it must accept the result's encoding too, and that must not change again.
+void check_round_trip(ByteView input, auto decode, auto encode) {
+  const auto decoded = [&decode](const Buffer& bytes) {
+    if constexpr (requires { decode(bytes.view()); }) {
+      return decode(bytes.view());
+    } else {
+      return decode(bytes);
+    }
+  };
+  const Buffer given = Buffer::copy_of(input);
+  if (const auto first = decoded(given)) {
+    const Buffer encoded = Buffer::adopt(text(encode(*first)));
+    const auto second = decoded(encoded);
+    QUORATE_ASSERT(second.has_value(), "what was decoded can be passed on");
+    QUORATE_ASSERT(text(encode(*second)) == encoded.view(), "and stays the same");
+  }
+}
+
+}  // namespace quorate::fuzz
+
+/// check_round_trip() for functions that are overloaded or have default arguments.
+#define QUORATE_ROUND_TRIP(input, decode, encode)                                        \
+  ::quorate::fuzz::check_round_trip(                                                     \
+      input, [](const auto& bytes) -> decltype(decode(bytes)) { return decode(bytes); }, \
+      [](const auto& value) { return encode(value); })

@@ -1,0 +1,100 @@
+// Imports any bytes as ZooKeeper's snapshot, and as transactions of its log after it. A running ZooKeeper sends the
+// same to `quorate import zookeeper`.
+//
+// Input: a snapshot without its header and checksums, then transactions.
+
+#include "target.h"
+#include "zookeeper/files/format/log_file.h"
+#include "zookeeper/files/format/snapshot.h"
+#include "zookeeper/tree/store_world_for_test.h"
+
+namespace quorate::fuzz::zookeeper_files {
+
+using namespace zookeeper_data;  // NOLINT(google-build-using-namespace)
+
+constexpr std::size_t kSnapshotHeaderBytes = 16;
+
+void read_whole_files(ByteView input) {
+  ServerState state;
+  std::string left = text(input);
+  (void)read_snapshot_file([&left]() -> Result<std::string> { return std::exchange(left, {}); }, state);
+  for (LogFile file(input); file.next().value_or(std::nullopt);) {
+  }
+}
+
+/// A server starts from whatever the import accepts.
+void start_from(const ServerState& state) {
+  znode::test::World world;
+  env::RecordBatch batch;
+  const Status written =
+      write_records(state, {GroupId(1), world.generation}, LogIndex(1), [&](Buffer key, Buffer value) {
+        batch.put(std::move(key), std::move(value));
+        return Status();
+      });
+  if (written && world.records.write(std::move(batch))) {
+    world.restart();
+  }
+}
+
+void run(ByteView input) {
+  read_whole_files(input);
+  const std::vector<Buffer> parts = split(input);
+  ServerState state;
+  SnapshotReader snapshot(state);
+  if (parts.empty() || !snapshot.take(parts.front().view()) || !snapshot.is_complete()) {
+    return;
+  }
+  for (const Buffer& part : std::span(parts).subspan(1)) {
+    const std::optional<znode::Transaction> transaction = znode::decode_transaction(part.view());
+    std::optional<znode::LoggedDigest> digest;
+    if (!transaction || !state.apply(*transaction, digest)) {
+      return;
+    }
+  }
+  if (state.is_complete() && state.check_sessions()) {
+    state.add_missing_sessions();
+    start_from(state);
+  }
+}
+
+std::string transaction_of(std::int64_t zxid, znode::Operation operation, const std::string& body) {
+  codec::JuteWriter out;
+  out.int64(/*session=*/1);
+  out.int32(7);
+  out.int64(zxid);
+  out.int64(/*time=*/1000);
+  out.int32(std::to_underlying(operation));
+  out.encoded(body);
+  return out.take();
+}
+
+std::string creation(std::int64_t zxid, std::string_view path, bool is_ephemeral) {
+  codec::JuteWriter out;
+  out.string(path);
+  out.buffer("data");
+  out.encoded(encode_access(znode::test::kOpen));
+  out.boolean(is_ephemeral);
+  out.int32(1);
+  return transaction_of(zxid, znode::Operation::create, out.take());
+}
+
+Seeds seeds() {
+  ServerState state;
+  std::optional<znode::LoggedDigest> digest;
+  (void)state.apply(*znode::decode_transaction(creation(1, "/a", false)), digest);
+  std::string file;
+  (void)write_snapshot_file({state.tree, {{1, 4000}}, state.zxid}, [&file](ByteView bytes) {
+    file += bytes;
+    return Status();
+  });
+  return {file, "ZKLG" + std::string("\0\0\0\2", 4),
+          join({file.substr(kSnapshotHeaderBytes), creation(2, "/a/b", true),
+                transaction_of(3, znode::Operation::set_data, znode::test::set_data_body("/a", "new", 1)),
+                transaction_of(INT64_MIN, znode::Operation::set_data, znode::test::set_data_body("/a", "new", 2)),
+                transaction_of(4, znode::Operation::erase, znode::test::erase_body("/a/b")),
+                transaction_of(5, znode::Operation::close_session, "")})};
+}
+
+const Target kTarget("zookeeper_files", seeds, run);
+
+}  // namespace quorate::fuzz::zookeeper_files
