@@ -129,8 +129,11 @@ Seeds seeds() {
   return {
       whole(3, call(0xF0, "echo") + call(0xF1, "hold") + call(0xF2, "chat") + call(0xFB, "zipped")),
       whole(0, build_frames(call(0xF0, "echo"))),
-      whole(0, "GET /health?a=%20b HTTP/1.1\r\nHost: x\r\n\r\nPOST /a HTTP/1.1\r\nContent-Length: 2\r\n\r\n{}"),
-      whole(0, "POST /a HTTP/1.1\r\nExpect: 100-continue\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n")};
+      whole(0,
+            "GET /health?a=%20b HTTP/1.1\r\nHost: x\r\n\r\nPOST /a HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n{}"),
+      whole(0,
+            "POST /a HTTP/1.1\r\nHost: x\r\nExpect: 100-continue\r\nTransfer-Encoding: "
+            "chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n")};
 }
 
 const Target kTarget("client_port", seeds, run);

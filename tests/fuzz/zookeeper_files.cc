@@ -4,6 +4,7 @@
 // Input: a snapshot without its header and checksums, then transactions.
 
 #include "target.h"
+#include "zookeeper/files/format/checksums.h"
 #include "zookeeper/files/format/log_file.h"
 #include "zookeeper/files/format/snapshot.h"
 #include "zookeeper/tree/store_world_for_test.h"
@@ -78,6 +79,17 @@ std::string creation(std::int64_t zxid, std::string_view path, bool is_ephemeral
   return transaction_of(zxid, znode::Operation::create, out.take());
 }
 
+std::string log_of(const std::string& transaction) {
+  codec::JuteWriter out;
+  out.encoded("ZKLG");
+  out.int32(/*version=*/2);
+  out.int64(0);
+  out.int64(adler32(transaction));
+  out.buffer(transaction);
+  out.encoded("B");
+  return out.take();
+}
+
 Seeds seeds() {
   ServerState state;
   std::optional<znode::LoggedDigest> digest;
@@ -87,7 +99,7 @@ Seeds seeds() {
     file += bytes;
     return Status();
   });
-  return {file, "ZKLG" + std::string("\0\0\0\2", 4),
+  return {file, log_of(creation(1, "/a", false)),
           join({file.substr(kSnapshotHeaderBytes), creation(2, "/a/b", true),
                 transaction_of(3, znode::Operation::set_data, znode::test::set_data_body("/a", "new", 1)),
                 transaction_of(INT64_MIN, znode::Operation::set_data, znode::test::set_data_body("/a", "new", 2)),

@@ -1,4 +1,4 @@
-"""Sends random and mutated bytes to every port of live nodes: no crash, bounded memory, no harm to other clients.
+"""Sends random and mutated bytes to the ports of live nodes: no crash, bounded memory, no harm to other clients.
 
 With QUORATE_BINARY=build/asan/quorate (`./dev verify asan sanitizers`) there must also be no invalid memory access and no leak.
 The nodes end by SIGTERM, so that the sanitizers report. The test checks their exit code and output.
@@ -13,7 +13,7 @@ import pytest
 
 from etcd_client import Client
 from ranges import RangeCluster, RawAndTxnNode
-from zookeeper_tree import Tree
+from wide_requests import tree_with_admin_servers
 
 FOR_EVERY_PROTOCOL = False
 
@@ -50,12 +50,13 @@ TIKV = [call(b"/pdpb.PD/GetRegion", b"\x12\x01k"), call(b"/pdpb.PD/Tso", b"\x10\
 
 @pytest.fixture
 def served(tmp_path):
-    """A cluster with all services, and each of its ports with what clients send there."""
+    """A cluster with all services, and its ports with what clients send there."""
     with RangeCluster(tmp_path / "cluster", node_type=RawAndTxnNode) as cluster:
-        tree = Tree(cluster)
+        tree = tree_with_admin_servers(cluster)
         cluster.start()
-        yield cluster, [(port, inputs) for node, tree_port in zip(cluster.nodes, tree.ports) for port, inputs in [
-            (node.client_port, ETCD), (node.peer_port, [PEER]), (tree_port, [ZOOKEEPER, b"mntr"]), *((port, TIKV) for port in node.tikv_ports.values())]]
+        yield cluster, [(port, inputs) for node, tree_port, admin_port in zip(cluster.nodes, tree.ports, tree.admin_ports) for port, inputs in [
+            (node.client_port, ETCD), (node.peer_port, [PEER]), (tree_port, [ZOOKEEPER, b"mntr"]), (admin_port, [HTTP1.replace(b"health", b"commands/mntr")]),
+            *((port, TIKV) for port in node.tikv_ports.values())]]
 
 
 def mutate(rng, seed_bytes):

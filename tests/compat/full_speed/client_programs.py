@@ -53,4 +53,4 @@ def build(name):
 
 
 if __name__ == "__main__":
-    sys.exit(0 if all([build(name) for name in CLIENTS]) else 1)
+    sys.exit(0 if all([build(name) for name in sys.argv[1:] or CLIENTS]) else 1)
