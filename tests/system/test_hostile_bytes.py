@@ -30,7 +30,8 @@ PEER = b"QRPEER\0\1" + bytes(64)
 WEBSOCKET = (b"GET /v3/watch HTTP/1.1\r\nHost: x\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
              b"Sec-WebSocket-Key: AAAAAAAAAAAAAAAAAAAAAA==\r\n\r\n" b'\x81\xa1\0\0\0\0{"create_request":{"key":"YQ=="}}')
 # A ConnectRequest, a getData of / with a watch, and a ping.
-ZOOKEEPER = struct.pack(">iiqiqi16s?", 45, 0, 0, 4000, 0, 16, b"", False) + struct.pack(">iiii1s?", 14, 1, 4, 1, b"/", True) + struct.pack(">iii", 8, -2, 11)
+ZOOKEEPER = (struct.pack(">iiqiqi16s?", 45, 0, 0, 4000, 0, 16, b"", False) + struct.pack(">iiii1s?", 14, 1, 4, 1, b"/", True) +
+             struct.pack(">iii", 8, -2, 11))
 
 
 def call(path, message):
@@ -55,8 +56,8 @@ def served(tmp_path):
         tree = tree_with_admin_servers(cluster)
         cluster.start()
         yield cluster, [(port, inputs) for node, tree_port, admin_port in zip(cluster.nodes, tree.ports, tree.admin_ports) for port, inputs in [
-            (node.client_port, ETCD), (node.peer_port, [PEER]), (tree_port, [ZOOKEEPER, b"mntr"]), (admin_port, [HTTP1.replace(b"health", b"commands/mntr")]),
-            *((port, TIKV) for port in node.tikv_ports.values())]]
+            (node.client_port, ETCD), (node.peer_port, [PEER]), (tree_port, [ZOOKEEPER, b"mntr"]),
+            (admin_port, [HTTP1.replace(b"health", b"commands/mntr")]), *((port, TIKV) for port in node.tikv_ports.values())]]
 
 
 def mutate(rng, seed_bytes):
