@@ -104,7 +104,7 @@ TEST(ZookeeperFiles, ASnapshotIsReadAgainAndEveryChangedByteIsFound) {
     ServerState ignored;
     EXPECT_FALSE(read(damaged, ignored)) << at;
   }
-  for (const std::size_t size : {std::size_t{0}, file.size() / 2, file.size() - 1}) {
+  for (const std::size_t size : {std::size_t{0}, std::size_t{9}, file.size() / 2, file.size() - 1}) {
     ServerState ignored;
     EXPECT_FALSE(read(file.substr(0, size), ignored)) << size;
   }

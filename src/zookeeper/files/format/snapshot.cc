@@ -179,7 +179,7 @@ Status read_snapshot_file(const std::function<Result<std::string>()>& read, Serv
   const Result<bool> has_header = file.has(kHeaderBytes);
   QUORATE_TRY(has_header);
   codec::JuteReader header(file.view());
-  if (const std::int32_t magic = header.int32(); magic != kSnapshotMagic || header.int32() != kSnapshotVersion) {
+  if (!*has_header || header.int32() != kSnapshotMagic || header.int32() != kSnapshotVersion) {
     return damaged(0, "this is no snapshot of ZooKeeper");
   }
   file.use(kHeaderBytes);
