@@ -35,6 +35,11 @@ def _decode(message):
     return fields
 
 
+def _connect(address):
+    """A channel that shares its connection with no other."""
+    return grpc.insecure_channel(address, [("grpc.max_receive_message_length", -1), ("grpc.use_local_subchannel_pool", 1)])
+
+
 class _Client:
     key_space = None
 
@@ -44,14 +49,19 @@ class _Client:
 
     def _call(self, address, path, fields):
         if address not in self.channels:
-            self.channels[address] = grpc.insecure_channel(address, [("grpc.max_receive_message_length", -1)])
+            self.channels[address] = _connect(address)
         return _decode(self.channels[address].unary_unary(path)(_encode(fields), timeout=20))
+
+    def _call_once(self, address, path, fields):
+        """Uses a new connection. An idle channel may notice only at its next call that the node has restarted, and that call fails."""
+        with _connect(address) as channel:
+            return _decode(channel.unary_unary(path)(_encode(fields), timeout=20))
 
     def known_addresses(self):
         """The addresses of all stores and of all members of PD."""
         pd = self.cluster.addresses_of(self.key_space)[0]
-        stores = {_decode(store)[2][0] for store in self._call(pd, "/pdpb.PD/GetAllStores", [])[2]}
-        members = {_decode(member)[4][0].partition(b"//")[2] for member in self._call(pd, "/pdpb.PD/GetMembers", [])[2]}
+        stores = {_decode(store)[2][0] for store in self._call_once(pd, "/pdpb.PD/GetAllStores", [])[2]}
+        members = {_decode(member)[4][0].partition(b"//")[2] for member in self._call_once(pd, "/pdpb.PD/GetMembers", [])[2]}
         return {address.decode() for address in stores | members}
 
     def _bound(self, key):
@@ -82,7 +92,7 @@ class RawClient(_Client):
 
     def timestamp(self):
         """Only on the port for transactions."""
-        with grpc.insecure_channel(self.cluster.tikv_addresses[0]) as channel:
+        with _connect(self.cluster.tikv_addresses[0]) as channel:
             parts = _decode(_decode(next(channel.stream_stream("/pdpb.PD/Tso")(iter([_encode([(2, 1)])]), timeout=20)))[3][0])
         return parts[1][0] << 18 | parts[2][0]
 
@@ -109,7 +119,7 @@ class TxnClient(_Client):
 
     def timestamp(self):
         def ask():
-            with grpc.insecure_channel(self.cluster.addresses_of("txn")[0]) as channel, contextlib.suppress(grpc.RpcError):
+            with _connect(self.cluster.addresses_of("txn")[0]) as channel, contextlib.suppress(grpc.RpcError):
                 answer = next(channel.stream_stream("/pdpb.PD/Tso")(iter([_encode([(2, 1)])]), timeout=20))
                 parts = _decode(_decode(answer)[3][0])
                 return parts[1][0] << 18 | sum(parts[2])
@@ -119,13 +129,13 @@ class TxnClient(_Client):
 
     def continue_above(self, timestamp):
         """As a restore does."""
-        self._call(self.cluster.running[0].endpoint, "/quorate.v1.Operator/Command", [(1, b"txn-ranges/timestamp"), (2, _encode([(1, timestamp)]))])
+        self._call_once(self.cluster.running[0].endpoint, "/quorate.v1.Operator/Command", [(1, b"txn-ranges/timestamp"), (2, _encode([(1, timestamp)]))])
 
     def raise_safe_point(self, to):
-        self._call(self.cluster.addresses_of("txn")[0], "/pdpb.PD/UpdateGCSafePoint", [(2, to)])
+        self._call_once(self.cluster.addresses_of("txn")[0], "/pdpb.PD/UpdateGCSafePoint", [(2, to)])
 
     def hold(self, name, at, ttl_s):
-        self._call(self.cluster.addresses_of("txn")[0], "/pdpb.PD/UpdateServiceGCSafePoint", [(2, name), (3, ttl_s), (4, at)])
+        self._call_once(self.cluster.addresses_of("txn")[0], "/pdpb.PD/UpdateServiceGCSafePoint", [(2, name), (3, ttl_s), (4, at)])
 
     def lock(self, key, start, primary, ttl_ms):
         """A pessimistic lock."""
