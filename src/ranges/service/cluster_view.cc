@@ -8,7 +8,6 @@ namespace {
 
 constexpr std::size_t kRangesPerBulletin = 1024;
 constexpr int kBulletinsPerElectionTimeout = 50;  // at most
-constexpr int kElectionTimeoutsUntilDown = 3;
 
 }  // namespace
 
@@ -16,7 +15,7 @@ ClusterView::ClusterView(Context& context, DirectoryService& directory, const Lo
     : context_(context),
       directory_(directory),
       ranges_(ranges),
-      started_at_(context.now()),
+      liveness_(context.now(), context.election_timeout, context.options.dead_after),
       timer_(context, Callback<>::to<&ClusterView::send_bulletins>(this)) {}
 
 // ---- sending ------------------------------------------------------------------------------------------------
@@ -130,8 +129,7 @@ void ClusterView::on_bulletin(NodeId from, const Bulletin& bulletin) {
     on_want_all(from);  // it has started, and knows nothing
   }
   peer.incarnation = bulletin.incarnation;
-  peer.heard_at = context_.now();
-  peer.is_serving = bulletin.is_serving;
+  liveness_.on_heartbeat(from, context_.now(), bulletin.is_serving);
   peer.has_blank_replicas = bulletin.has_blank_replicas;
   const NodeView::Health health = health_of(from);
   context_.changes += std::exchange(peer.health, health) == health ? 0U : 1U;
@@ -184,15 +182,7 @@ NodeView::Health ClusterView::health_of(NodeId node) const {
   if (node == context_.self) {
     return is_serving_ ? NodeView::Health::up : NodeView::Health::down;
   }
-  const auto peer = peers_.find(node);
-  const bool was_heard = peer != peers_.end() && peer->second.heard_at;
-  const Duration silence = context_.now() - (was_heard ? *peer->second.heard_at : started_at_);
-  if (was_heard && peer->second.is_serving && silence < kElectionTimeoutsUntilDown * context_.election_timeout &&
-      directory_.is_linked(node)) {
-    return NodeView::Health::up;
-  }
-  return silence < std::max(context_.options.dead_after, 2 * context_.election_timeout) ? NodeView::Health::down
-                                                                                        : NodeView::Health::dead;
+  return liveness_.health_of(node, context_.now(), directory_.is_linked(node));
 }
 
 std::vector<NodeView> ClusterView::nodes() const {

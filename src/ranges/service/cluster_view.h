@@ -14,6 +14,7 @@
 
 #include "ranges/service/directory_service.h"
 #include "ranges/service/local_ranges.h"
+#include "ranges/service/policy/node_liveness.h"
 
 namespace quorate::ranges {
 
@@ -62,9 +63,7 @@ class ClusterView {
     std::uint64_t received = 0;  ///< sequence number of its last bulletin; 0: this node lacks some
     std::uint64_t sent = 0;
     bool has_all = false;  ///< it was sent everything that this node leads
-    bool is_serving = false;
     bool has_blank_replicas = false;
-    std::optional<Instant> heard_at;
     NodeView::Health health = NodeView::Health::down;  ///< at the last bulletin of this node
   };
 
@@ -75,7 +74,7 @@ class ClusterView {
   Context& context_;
   DirectoryService& directory_;
   const LocalRanges& ranges_;
-  const Instant started_at_;
+  NodeLiveness liveness_;
   std::map<RangeId, Heard> heard_;
   std::map<NodeId, Peer> peers_;
   std::map<RangeId, RangeNews> led_;  ///< the ranges that this node leads

@@ -1,6 +1,6 @@
 #pragma once
-// Looks after the ranges that this node leads. It measures them, splits them by size and by load, removes expired
-// keys, carries out placement's steps, and tells the other nodes.
+// The ranges that this node leads, and the schedule on which it checks them. A check updates the range's load and
+// pending voters, runs the RangeScanner and the StepExecutor for it, and publishes its state to the other nodes.
 //
 // Invariants:
 //   1. Each range has at most one time at which it is looked at. An idle one has none.
@@ -8,18 +8,15 @@
 // Owned by the key space, on the loop.
 
 #include <cstdint>
-#include <deque>
 #include <map>
-#include <memory>
-#include <optional>
 #include <set>
 #include <unordered_map>
 #include <utility>
 
-#include "ranges/service/load.h"
-#include "ranges/service/merger.h"
-#include "ranges/service/pending_voters.h"
-#include "ranges/service/splitter.h"
+#include "ranges/service/policy/pending_voters.h"
+#include "ranges/service/policy/split_by_load.h"
+#include "ranges/service/range_scanner.h"
+#include "ranges/service/step_executor.h"
 
 namespace quorate::ranges {
 
@@ -53,43 +50,27 @@ class Leaderships {
     Load load;
     PendingVoters pending;
     Instant used_at;  ///< when it last had more than a little load
-    std::uint64_t changed_bytes = 0;
-    Instant changed_at{};    ///< when `changed_bytes` last differed from the range's
-    Instant rescan_after{};  ///< until then only growth or a pause of the writes causes a scan
     std::uint64_t version = 0;
-    std::optional<Instant> due{};
-    bool is_one_key = false;  ///< the last measurement found no key for a split: one key has nearly all versions
-    bool is_measuring = false;
-    std::optional<Step> move{};
-    Instant move_until{};  ///< the directory's leader repeats a step that it still wants
-    std::unique_ptr<Merger> merger{};
+    Instant due = Instant::max();
   };
 
   [[nodiscard]] Led* find(RangeId range);
+  void on_scanned(std::uint64_t, RangeId range, Instant next_look);
+  /// Schedules a check, unless an earlier one is scheduled. Instant::max() schedules none.
   void look_at(Led& led, Instant time);
   void look_at_due(std::uint64_t);
   void look(Led& led);
   void look_at_load(Led& led);
-  void look_at_size(Led& led);
-  void look_at_move(Led& led);
-  void look_at_merge(Led& led);
   void look_at_voters(Led& led);
   void look_for_returned_nodes(std::uint64_t);
   void tell(Led& led);
-  [[nodiscard]] bool has_outgrown(const RangeState& state) const;
-  void measure_next();
-  void on_measurement(std::uint64_t range, Result<Measurement> measurement);
-  void on_measured(std::uint64_t range, const Reply& reply);
-  void reserve(const LocalRange& target, RangeId source);
-  void ignore(std::uint64_t, const Reply&) {}
-  void ignore_answer(std::uint64_t, const service::Answer&) {}
 
   Context& context_;
   const Helpers helpers_;
+  RangeScanner scanner_;
+  StepExecutor steps_;
   std::unordered_map<RangeId, Led> led_;
   std::set<std::pair<Instant, RangeId>> due_;
-  std::deque<RangeId> to_measure_;
-  std::size_t measuring_ = 0;
   /// The ranges that a node without a link is behind in. They are looked at when it returns.
   std::map<NodeId, std::set<RangeId>> awaiting_node_;
   Timer timer_;

@@ -4,7 +4,7 @@
 //
 // Every request can be repeated, and the target's state says what is left. So a new leader begins again with the seal.
 // The target is released only on a proof that the seal can never succeed.
-// Owned by the node's Leaderships, on the loop.
+// Owned by the StepExecutor, on the loop.
 
 #include <cstdint>
 #include <vector>

@@ -1,6 +1,7 @@
 #pragma once
 // Splits ranges: takes ids from the directory, then sends the command to the range's leader.
 //
+// policy/split_by_size.h and policy/split_by_load.h decide when a range splits, and at which keys.
 // A split that fails is not tried again here. Its cause, a size or an order, asks again.
 // Owned by the key space, on the loop.
 

@@ -11,6 +11,7 @@
 #include "base/time.h"
 #include "ranges/store/range_state.h"
 #include "ranges/store/record_format.h"
+#include "ranges/store/split_keys.h"
 
 namespace quorate::ranges {
 
@@ -32,19 +33,9 @@ class Measurer {
   [[nodiscard]] Measurement finish();
 
  private:
-  struct Sample {
-    Buffer key;
-    std::uint64_t bytes_before = 0;
-  };
-
-  void sample(ByteView key);
-
   Measurement result_;
-  bool is_transactional_;
   WallTime now_;
-  std::uint64_t part_bytes_;
-  std::uint64_t sample_distance_bytes_;
-  std::vector<Sample> samples_;  ///< the candidates for a split; never the first pair
+  SplitKeySampler sampler_;
   std::size_t expired_bytes_ = 0;
 };
 

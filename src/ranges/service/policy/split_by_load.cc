@@ -1,8 +1,12 @@
-#include "ranges/service/load.h"
+#include "ranges/service/policy/split_by_load.h"
 
 #include <algorithm>
 #include <span>
 #include <utility>
+#include <variant>
+
+#include "base/match.h"
+#include "ranges/mvcc/keys.h"
 
 namespace quorate::ranges {
 namespace {
@@ -16,7 +20,28 @@ bool halves(std::span<const std::string> sample, const std::string& key) {
   return 4 * left >= sample.size() && 4 * left <= 3 * sample.size();
 }
 
+ByteView first_key_of_transaction(const mvcc::Operation& operation) {
+  if (const auto* scan = std::get_if<mvcc::Scan>(&operation)) {
+    return scan->is_backward ? scan->to.view() : scan->from.view();
+  }
+  const std::vector<ByteView> keys = mvcc::keys_of(operation);
+  return keys.empty() ? ByteView() : keys.front();
+}
+
 }  // namespace
+
+ByteView load_key_of(const Operation& operation) {
+  const ByteView key =
+      std::visit(Match{[](const Get& one) { return one.keys.empty() ? ByteView() : one.keys.front().view(); },
+                       [](const Put& one) { return one.pairs.empty() ? ByteView() : one.pairs.front().key.view(); },
+                       [](const Erase& one) { return one.keys.empty() ? ByteView() : one.keys.front().view(); },
+                       [](const CompareAndSwap& one) { return one.pair.key.view(); },
+                       [](const Scan& one) { return one.is_backward ? one.to.view() : one.from.view(); },
+                       [](const mvcc::Operation& one) { return first_key_of_transaction(one); },
+                       [](const auto&) { return ByteView(); }},
+                 operation);
+  return key.substr(0, kMaxKeyBytes);
+}
 
 bool Load::count(Instant now, ByteView key) {
   if (is_idle()) {
@@ -43,7 +68,7 @@ void Load::end_period(Instant now, std::uint32_t hot) {
   since_ = now;
 }
 
-std::optional<std::string> Load::take_split_key() {
+std::optional<std::string> Load::take_split_key(const Descriptor& range) {
   if (hot_periods_ <= kHotPeriodsUntilSplit || sample_.size() < 2) {
     return std::nullopt;
   }
@@ -54,7 +79,13 @@ std::optional<std::string> Load::take_split_key() {
   const std::string& median = sorted[sorted.size() / 2];
   const std::span<const std::string> all = sample;
   const bool is_stable = halves(all.first(all.size() / 2), median) && halves(all.subspan(all.size() / 2), median);
-  return is_stable ? std::optional(median) : std::nullopt;
+  if (!is_stable) {
+    return std::nullopt;
+  }
+  const std::string key = kind_of(range.id) == KeySpaceKind::transactional
+                              ? mvcc::encode_bound(ByteView(median).substr(0, mvcc::kMaxUserKeyBytes))
+                              : median;
+  return key > range.start && range.contains(key) ? std::optional(key) : std::nullopt;
 }
 
 }  // namespace quorate::ranges

@@ -1,4 +1,4 @@
-#include "ranges/service/load.h"
+#include "ranges/service/policy/split_by_load.h"
 
 #include <functional>
 
@@ -19,7 +19,7 @@ std::optional<std::string> split_key(std::uint32_t hot, const std::function<int(
       EXPECT_EQ(load.per_second(), 1000U);
     }
   }
-  return load.take_split_key();
+  return load.take_split_key(Descriptor{.id = RangeId(1)});
 }
 
 TEST(Load, AHotRangeSplitsInTheMiddleOfItsRequests) {

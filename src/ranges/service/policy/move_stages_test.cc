@@ -1,4 +1,4 @@
-#include "ranges/service/move.h"
+#include "ranges/service/policy/move_stages.h"
 
 #include <string>
 

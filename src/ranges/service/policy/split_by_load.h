@@ -1,5 +1,6 @@
 #pragma once
-// The load of one range on its leader, and a key that halves it.
+// Decides when a range splits because of its load, and at which key. The leader counts the requests of each period.
+// While the range is hot, it samples their keys. The split key is the median of the sample.
 //
 // A value, owned by the range's entry in Leaderships.
 
@@ -10,8 +11,13 @@
 
 #include "base/bytes.h"
 #include "base/time.h"
+#include "ranges/store/descriptor.h"
+#include "ranges/store/request.h"
 
 namespace quorate::ranges {
+
+/// The key under which a request is counted: the first user key that it touches, not encoded.
+[[nodiscard]] ByteView load_key_of(const Operation& operation);
 
 class Load {
  public:
@@ -29,7 +35,7 @@ class Load {
   [[nodiscard]] std::uint32_t per_second() const { return per_second_; }
   /// Once the range has been hot for some periods: a key with at least a quarter of the requests on each side. A single
   /// hot key has none, and neither have keys that rise all the time. Begins a new sample.
-  [[nodiscard]] std::optional<std::string> take_split_key();
+  [[nodiscard]] std::optional<std::string> take_split_key(const Descriptor& range);
 
  private:
   Instant since_;

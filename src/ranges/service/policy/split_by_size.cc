@@ -1,0 +1,31 @@
+#include "ranges/service/policy/split_by_size.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace quorate::ranges {
+
+Instant SplitBySize::next_scan(const RangeState& state, Instant now, Instant not_before) {
+  if (std::exchange(changed_bytes_, state.changed_bytes) != state.changed_bytes) {
+    changed_at_ = now;
+  }
+  const Instant after_pause = changed_at_ + write_pause_;
+  Instant due = has_outgrown(state, max_bytes_) ? now : Instant::max();
+  if (state.changed_bytes > state.size_bytes / 8) {
+    due = std::min(due, after_pause);
+  }
+  if (state.changed_bytes > std::max(max_bytes_ / 4, state.size_bytes / 2)) {  // also if the writes never pause
+    due = std::min(due, not_before);
+  }
+  if (state.size_bytes > max_bytes_ && !(is_one_key_ && state.changed_bytes == 0)) {  // its last split has failed
+    due = std::min(due, std::max(after_pause, not_before));
+  }
+  return due;
+}
+
+bool SplitBySize::should_split(RangeId range, const Measurement& measurement) {
+  is_one_key_ = kind_of(range) == KeySpaceKind::transactional && measurement.split_keys.empty();
+  return measurement.measured.size_bytes > max_bytes_ && !measurement.split_keys.empty();
+}
+
+}  // namespace quorate::ranges

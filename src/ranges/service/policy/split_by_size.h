@@ -1,0 +1,41 @@
+#pragma once
+// Decides when a range splits because of its size, and when that size is measured. store/split_keys.h chooses the keys.
+//
+// A put does not know whether it replaces a value, so a range has only an estimate of its size. The exact size needs a
+// scan (range_scanner.h), and scans must be rare.
+// A value, one for each range that this node leads.
+
+#include <cstdint>
+
+#include "base/time.h"
+#include "ranges/store/measurement.h"
+#include "ranges/store/range_state.h"
+
+namespace quorate::ranges {
+
+class SplitBySize {
+ public:
+  /// `write_pause`: a range that has changed a little is scanned when it has had no write for this long.
+  SplitBySize(std::uint64_t max_bytes, Duration write_pause) : max_bytes_(max_bytes), write_pause_(write_pause) {}
+
+  /// True if the range is probably too large, and must be scanned at once.
+  [[nodiscard]] static bool has_outgrown(const RangeState& state, std::uint64_t max_bytes) {
+    return state.size_bytes > max_bytes && state.changed_bytes > max_bytes / 8;
+  }
+  /// The time of the next scan; Instant::max() if none is needed. Before `not_before`, only growth or a pause of the
+  /// writes causes a scan.
+  [[nodiscard]] Instant next_scan(const RangeState& state, Instant now, Instant not_before);
+  /// The size that the parts of a split should have.
+  [[nodiscard]] std::uint64_t part_bytes() const { return max_bytes_ / 2; }
+  /// Takes the result of a scan. True if the range should split at Measurement::split_keys.
+  [[nodiscard]] bool should_split(RangeId range, const Measurement& measurement);
+
+ private:
+  std::uint64_t max_bytes_;
+  Duration write_pause_;
+  std::uint64_t changed_bytes_ = 0;
+  Instant changed_at_{};     ///< when `changed_bytes_` last differed from the range's
+  bool is_one_key_ = false;  ///< the last scan found no split key: one key has nearly all versions
+};
+
+}  // namespace quorate::ranges

@@ -1,0 +1,112 @@
+#include "ranges/service/step_executor.h"
+
+#include <utility>
+#include <variant>
+
+#include "base/match.h"
+#include "ranges/service/policy/move_stages.h"
+
+namespace quorate::ranges {
+namespace {
+
+constexpr int kLooksAtMovePerElectionTimeout = 100;
+constexpr int kElectionTimeoutsOfAStep = 5;
+/// A learner that lacks at most so many committed entries has caught up.
+constexpr std::uint64_t kEntriesOfCaughtUp = 256;
+
+MoveFacts move_facts_of(const LocalRange& range, NodeId self, const Directory& directory) {
+  const group::Replica& replica = *range.replica;
+  MoveFacts facts{.self = self, .status = replica.status()};
+  for (const consensus::MemberProgress& member : replica.progress()) {
+    if (!member.match.is_none() && member.match.value() + kEntriesOfCaughtUp >= facts.status.commit.value() &&
+        member.match >= range.descriptor().members_index && !member.is_in_repair && replica.linked_since(member.node)) {
+      facts.ready.push_back(member.node);
+    }
+  }
+  const RangeEntry* listed = directory.find(range.id);
+  facts.is_reported = listed != nullptr && listed->descriptor.learners == facts.status.membership.learners &&
+                      !range.descriptor().is_later_than(listed->descriptor);
+  return facts;
+}
+
+}  // namespace
+
+void StepExecutor::begin(const LocalRange& range, const Step& step) {
+  switch (step.kind) {
+    case Step::Kind::move:
+      moves_[range.id] = {step.voters, context_.now() + kElectionTimeoutsOfAStep * context_.election_timeout};
+      break;
+    case Step::Kind::lead:
+      if (step.leader != context_.self && range.descriptor().has_voter(step.leader)) {
+        ++context_.counts.transfers;
+        range.replica->transfer_leadership(step.leader);
+      }
+      break;
+    case Step::Kind::merge: reserve(range, step.source); break;
+  }
+}
+
+void StepExecutor::cancel(RangeId range) {
+  moves_.erase(range);
+  mergers_.erase(range);
+}
+
+Instant StepExecutor::advance_move(const LocalRange& range) {
+  const auto move = moves_.find(range.id);
+  if (move == moves_.end() || context_.now() >= move->second.expires_at) {
+    moves_.erase(range.id);
+    return Instant::max();
+  }
+  const std::vector<NodeId>& target = move->second.voters;
+  const MoveFacts facts = move_facts_of(range, context_.self, directory_.directory());
+  Duration pause = context_.election_timeout / kLooksAtMovePerElectionTimeout;
+  MoveStage stage = next_stage(facts, target);
+  std::visit(Match{[](MoveWaits) {}, [&](MoveIsDone) { moves_.erase(move); },
+                   [&](consensus::Membership& next) {
+                     if (next.voters == target && next.voters != facts.status.membership.voters) {
+                       ++context_.counts.moves;
+                     }
+                     range.replica->reconfigure(RequestId(context_.new_ticket()), std::move(next), {});
+                     pause = context_.election_timeout / 10;
+                   },
+                   [&](NodeId successor) {
+                     range.replica->transfer_leadership(successor);
+                     pause = context_.election_timeout;
+                   }},
+             stage);
+  return moves_.contains(range.id) ? context_.now() + pause : Instant::max();
+}
+
+void StepExecutor::reserve(const LocalRange& target, RangeId source) {
+  const RangeEntry* entry = directory_.directory().find(source);
+  if (entry == nullptr || target.state().merge) {
+    return;
+  }
+  const Descriptor& left = target.descriptor();
+  const Descriptor& right = *cluster_.view_of(entry->descriptor).descriptor;
+  requests_.submit(
+      {left.id, left.version, Reserve{{left.id, left.version, right.id, right.version, right.start, right.end}}},
+      Instant::max(), ReplyTo::to<&StepExecutor::ignore_reply>(this));
+}
+
+Instant StepExecutor::advance_merge(const LocalRange& range) {
+  const RangeState& state = range.state();
+  if (const auto merger = mergers_.find(range.id); merger != mergers_.end() && merger->second.merge() != state.merge) {
+    context_.counts.merges += state.descriptor.contains(merger->second.merge().source_start) ? 1U : 0U;
+    mergers_.erase(merger);
+  }
+  const Directory& directory = directory_.directory();
+  if (state.is_reserved()) {
+    mergers_.try_emplace(range.id, context_, directory, requests_, calls_, range);
+  }
+  if (!state.is_sealed()) {
+    return Instant::max();
+  }
+  if (directory.replaced.contains(state.merge->target)) {  // nobody will absorb it, and a seal is for ever
+    directory_.execute(Replace{state.descriptor, context_.self},
+                       service::AnswerTo::to<&StepExecutor::ignore_answer>(this));
+  }
+  return context_.now() + context_.election_timeout;
+}
+
+}  // namespace quorate::ranges

@@ -1,0 +1,36 @@
+#pragma once
+// Chooses the keys at which a large range splits. They cut it into parts of about equal size.
+//
+// It keeps a bounded sample of the keys of one scan, however large the range is. Owned by the Measurer.
+
+#include <cstdint>
+#include <vector>
+
+#include "base/bytes.h"
+#include "ranges/store/descriptor.h"
+
+namespace quorate::ranges {
+
+class SplitKeySampler {
+ public:
+  /// No part will be much larger than `part_bytes`.
+  SplitKeySampler(KeySpaceKind kind, std::uint64_t part_bytes);
+
+  /// Call it for each key, in ascending order. `bytes_before`: the size of all pairs before this one.
+  void add(ByteView key, std::uint64_t bytes_before);
+  /// Ascending. Empty if a range of `size_bytes` fits into one part, or has no key at which it can split.
+  [[nodiscard]] std::vector<Buffer> split_keys(std::uint64_t size_bytes) const;
+
+ private:
+  struct Sample {
+    Buffer key;
+    std::uint64_t bytes_before = 0;
+  };
+
+  KeySpaceKind kind_;
+  std::uint64_t part_bytes_;
+  std::uint64_t sample_distance_bytes_;
+  std::vector<Sample> samples_;  ///< never the first pair
+};
+
+}  // namespace quorate::ranges
