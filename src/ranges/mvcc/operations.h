@@ -60,7 +60,7 @@ struct ScanLocks {
 enum class Assertion : std::uint8_t { none = 0, exists = 1, does_not_exist = 2 };
 
 struct Mutation {
-  /// `insert` is a put, and `check_absent` writes nothing. Both fail with AlreadyExists.
+  /// `insert` is a put, and `check_absent` writes nothing. Both fail with AlreadyExists if the key exists.
   enum class Kind : std::uint8_t { put = 0, erase = 1, lock = 2, insert = 3, check_absent = 4 };
   /// Which commits of others are a conflict. It matters only in a pessimistic transaction.
   enum class Check : std::uint8_t {

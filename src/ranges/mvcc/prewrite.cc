@@ -1,4 +1,5 @@
-#include "ranges/mvcc/locking.h"
+// The first phase of a commit: checks each key for conflicts, then locks it and stores its new value (Percolator,
+// section 2.2). A one-phase commit also commits the keys at once.
 
 #include <algorithm>
 #include <optional>
@@ -7,30 +8,14 @@
 #include <vector>
 
 #include "base/injected_bug.h"
+#include "ranges/mvcc/checks.h"
+#include "ranges/mvcc/rules.h"
 
 namespace quorate::ranges::mvcc {
 namespace {
 
 /// A client resolves so many locks at once, and then tries again.
 constexpr std::size_t kMostLockedErrors = 256;
-
-using Reason = WriteConflict::Reason;
-
-WriteConflict conflict_of(const auto& request, const Buffer& key, Reason reason, const Outcome& other) {
-  return {reason, key, request.primary, request.start_ts, other.start_ts, other.commit_ts};
-}
-
-/// Why the transaction may not lock any more, whatever others do.
-std::optional<KeyError> check_alive(const auto& request, const Buffer& key, const Workspace::Key& state,
-                                    const History& history) {
-  if (state.outcome == Timestamp(0)) {
-    return conflict_of(request, key, Reason::self_rolled_back, {request.start_ts, request.start_ts});
-  }
-  if (request.start_ts < history.fence && !QUORATE_INJECTED_BUG(prewrite_ignores_fence)) {
-    return BelowSafePoint{request.start_ts, history.fence};
-  }
-  return std::nullopt;
-}
 
 /// Whether another transaction has locked or written the key. A pessimistic lock that is lost does no harm if none has.
 std::optional<KeyError> check_others(const Prewrite& prewrite, const Mutation& mutation, const Head& head) {
@@ -57,6 +42,7 @@ std::optional<KeyError> check_others(const Prewrite& prewrite, const Mutation& m
   }
   if (is_written) {
     const bool is_lazy = is_pessimistic && mutation.check == Mutation::Check::since_start;
+    using Reason = WriteConflict::Reason;
     return conflict_of(prewrite, mutation.key, is_lazy ? Reason::lazy_check : Reason::optimistic, head.last);
   }
   return std::nullopt;
@@ -139,54 +125,22 @@ void prewrite_key(const Prewrite& prewrite, const Mutation& mutation, Timestamp 
   }
 }
 
-std::optional<KeyError> check_key(const LockKeys& request, const KeyToLock& wanted, const Workspace::Key& state,
-                                  const History& history) {
-  const Head& head = state.head;
-  if (std::optional<KeyError> error = check_alive(request, wanted.key, state, history)) {
-    return error;
-  }
-  if (head.lock && !head.is_locked_by(request.start_ts)) {
-    return Locked{head.lock_on(wanted.key.view())};
-  }
-  const bool is_written =
-      head.last.commit_ts > request.for_update_ts && !QUORATE_INJECTED_BUG(pessimistic_lock_ignores_conflict);
-  if (!head.lock && (is_written || state.outcome)) {
-    return conflict_of(request, wanted.key, Reason::pessimistic_retry, head.last);
-  }
-  if (wanted.must_be_absent && head.exists()) {
-    return AlreadyExists{wanted.key};
-  }
-  return std::nullopt;
-}
-
-void lock_key(const LockKeys& request, Workspace::Key& state, Workspace& workspace) {
-  const Lock former = state.head.lock.value_or(Lock{.kind = Lock::Kind::pessimistic});
-  if (former.kind == Lock::Kind::pessimistic && former.for_update_ts <= request.for_update_ts) {
-    const Lock lock{.kind = Lock::Kind::pessimistic,
-                    .start_ts = request.start_ts,
-                    .ttl_ms = std::max(request.ttl_ms, former.ttl_ms),
-                    .for_update_ts = request.for_update_ts,
-                    .min_commit_ts = std::max(request.min_commit_ts, former.min_commit_ts)};
-    workspace.lock(state, lock, request.primary.view(), {});
-  }
-}
-
 }  // namespace
 
-Reply take_locks(const Prewrite& prewrite, Workspace& workspace, const History& history) {
-  Reply reply{.commit_ts = earlier_commit_of(prewrite, workspace)};
+Reply prewrite(const Prewrite& request, Workspace& workspace, const History& history) {
+  Reply reply{.commit_ts = earlier_commit_of(request, workspace)};
   if (reply.commit_ts != 0) {
     return reply;
   }
   std::vector<const Mutation*> to_write;
-  for (const Mutation& mutation : prewrite.mutations) {
+  for (const Mutation& mutation : request.mutations) {
     const Workspace::Key& state = workspace.at(mutation.key);
-    if (is_committed(state) || is_prewritten(state, prewrite.start_ts)) {
+    if (is_committed(state) || is_prewritten(state, request.start_ts)) {
       continue;
     }
-    std::optional<KeyError> error = check_alive(prewrite, mutation.key, state, history);
-    error = error ? error : check_others(prewrite, mutation, state.head);
-    error = error ? error : check_existence(prewrite, mutation, state.head);
+    std::optional<KeyError> error = check_alive(request, mutation.key, state, history);
+    error = error ? error : check_others(request, mutation, state.head);
+    error = error ? error : check_existence(request, mutation, state.head);
     if (!error) {
       to_write.push_back(&mutation);
     } else if (!std::holds_alternative<Locked>(*error)) {
@@ -196,29 +150,9 @@ Reply take_locks(const Prewrite& prewrite, Workspace& workspace, const History& 
     }
   }
   if (reply.errors.empty()) {
-    reply.commit_ts = one_phase_commit_ts(prewrite, workspace);
+    reply.commit_ts = one_phase_commit_ts(request, workspace);
     for (const Mutation* mutation : to_write) {
-      prewrite_key(prewrite, *mutation, reply.commit_ts, workspace);
-    }
-  }
-  return reply;
-}
-
-Reply take_locks(const LockKeys& request, Workspace& workspace, const History& history) {
-  Reply reply;
-  for (const KeyToLock& wanted : request.keys) {
-    Workspace::Key& state = workspace.at(wanted.key);
-    if (std::optional<KeyError> error = check_key(request, wanted, state, history)) {
-      return {.errors = {std::move(*error)}};
-    }
-    if (request.returns_values || request.checks_existence || request.only_if_exists) {
-      reply.rows.push_back({.key = wanted.key,
-                            .value = request.returns_values ? state.value : Buffer(),
-                            .commit_ts = state.head.present.commit_ts,
-                            .exists = state.head.exists()});
-    }
-    if (state.head.exists() || !request.only_if_exists) {
-      lock_key(request, state, workspace);
+      prewrite_key(request, *mutation, reply.commit_ts, workspace);
     }
   }
   return reply;

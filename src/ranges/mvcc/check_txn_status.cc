@@ -1,0 +1,63 @@
+// Finds the status of a transaction at its primary key, and rolls it back if its lock has expired.
+
+#include <algorithm>
+#include <cstdint>
+
+#include "base/injected_bug.h"
+#include "ranges/mvcc/checks.h"
+#include "ranges/mvcc/rules.h"
+
+namespace quorate::ranges::mvcc {
+namespace {
+
+Reply check_primary_lock(const CheckStatus& request, Workspace::Key& key, Workspace& workspace) {
+  Lock& lock = *key.head.lock;
+  if (request.verifies_primary && key.head.primary != key.plain) {
+    return failure(PrimaryMismatch{key.head.lock_on(key.plain)});
+  }
+  if (is_expired(lock, request.current_ts)) {
+    if (request.is_for_pessimistic_lock && lock.kind == Lock::Kind::pessimistic) {
+      workspace.unlock(key);
+      return {.action = Action::expired_unlocked};
+    }
+    workspace.roll_back(key, request.start_ts);
+    return {.action = Action::expired_rolled_back};
+  }
+  // A reader of the latest versions comes before a transaction that is not committed, and need not push it.
+  const bool reads_latest = request.caller_start_ts == kLatest;
+  if (!reads_latest && lock.min_commit_ts != 0 && lock.min_commit_ts <= request.caller_start_ts) {
+    lock.min_commit_ts = request.caller_start_ts + 1;
+    key.is_changed = !QUORATE_INJECTED_BUG(push_not_stored);
+  }
+  const bool is_pushed = reads_latest || (request.caller_start_ts != 0 && lock.min_commit_ts > request.caller_start_ts);
+  return {.locks = {key.head.lock_on(key.plain)},
+          .ttl_ms = std::max<std::uint64_t>(lock.ttl_ms, 1),  // 0 would mean that it is rolled back
+          .action = is_pushed ? Action::min_commit_ts_pushed : Action::none};
+}
+
+}  // namespace
+
+Reply check_txn_status(const CheckStatus& request, Workspace& workspace, const History& history) {
+  Workspace::Key& key = workspace.at(request.primary);
+  if (key.head.is_locked_by(request.start_ts)) {
+    return check_primary_lock(request, key, workspace);
+  }
+  if (key.outcome) {
+    return {.commit_ts = *key.outcome};
+  }
+  if (is_forgotten(key, request.start_ts, history)) {
+    return failure(BelowSafePoint{request.start_ts, history.safe_point});
+  }
+  if (!request.rolls_back_if_missing) {
+    return failure(TxnNotFound{request.primary, request.start_ts});
+  }
+  if (request.is_for_pessimistic_lock) {
+    return {.action = Action::missing_ignored};
+  }
+  if (!QUORATE_INJECTED_BUG(missing_primary_leaves_no_mark)) {
+    workspace.roll_back(key, request.start_ts);
+  }
+  return {.action = Action::missing_rolled_back};
+}
+
+}  // namespace quorate::ranges::mvcc

@@ -1,0 +1,44 @@
+#pragma once
+// The checks that several operations share: whether a lock has expired, and whether a transaction may still lock a key.
+//
+// Pure functions.
+
+#include <optional>
+#include <utility>
+
+#include "base/injected_bug.h"
+#include "ranges/mvcc/history.h"
+#include "ranges/mvcc/reply.h"
+#include "ranges/mvcc/workspace.h"
+
+namespace quorate::ranges::mvcc {
+
+[[nodiscard]] inline Reply failure(KeyError error) { return {.errors = {std::move(error)}}; }
+
+[[nodiscard]] inline bool is_expired(const Lock& lock, Timestamp current_ts) {
+  return current_ts == kLatest ||
+         (current_ts > lock.start_ts && physical_ms_of(current_ts) - physical_ms_of(lock.start_ts) > lock.ttl_ms);
+}
+
+/// True if the transaction may have ended on the key, although no record says so.
+[[nodiscard]] inline bool is_forgotten(const Workspace::Key& key, Timestamp start_ts, const History& history) {
+  return !key.outcome && !key.head.is_locked_by(start_ts) && start_ts < history.safe_point;
+}
+
+WriteConflict conflict_of(const auto& request, const Buffer& key, WriteConflict::Reason reason, const Outcome& other) {
+  return {reason, key, request.primary, request.start_ts, other.start_ts, other.commit_ts};
+}
+
+/// Why the transaction may not lock any more, whatever others do.
+std::optional<KeyError> check_alive(const auto& request, const Buffer& key, const Workspace::Key& state,
+                                    const History& history) {
+  if (state.outcome == Timestamp(0)) {
+    return conflict_of(request, key, WriteConflict::Reason::self_rolled_back, {request.start_ts, request.start_ts});
+  }
+  if (request.start_ts < history.fence && !QUORATE_INJECTED_BUG(prewrite_ignores_fence)) {
+    return BelowSafePoint{request.start_ts, history.fence};
+  }
+  return std::nullopt;
+}
+
+}  // namespace quorate::ranges::mvcc

@@ -1,0 +1,32 @@
+// The second phase of a commit: turns the transaction's locks into versions (Percolator, section 2.2).
+
+#include <algorithm>
+
+#include "base/injected_bug.h"
+#include "ranges/mvcc/checks.h"
+#include "ranges/mvcc/rules.h"
+
+namespace quorate::ranges::mvcc {
+
+Reply commit(const Commit& request, Workspace& workspace, const History& history) {
+  Reply reply{.commit_ts = request.commit_ts};
+  for (Workspace::Key& key : workspace.keys()) {
+    const Head& head = key.head;
+    if (head.is_locked_by(request.start_ts) && head.lock->kind != Lock::Kind::pessimistic) {
+      const Timestamp least = std::max(head.lock->min_commit_ts, head.last.commit_ts + 1);
+      if (request.commit_ts < least && !QUORATE_INJECTED_BUG(commit_ignores_min_commit_ts)) {
+        return failure(CommitTsExpired{Buffer::copy_of(key.plain), request.start_ts, request.commit_ts, least});
+      }
+      workspace.commit(key, request.commit_ts);
+    } else if (key.outcome.value_or(0) != 0) {
+      reply.commit_ts = *key.outcome;
+    } else if (is_forgotten(key, request.start_ts, history)) {
+      return failure(BelowSafePoint{request.start_ts, history.safe_point});
+    } else if (!QUORATE_INJECTED_BUG(commit_without_lock)) {
+      return failure(LockNotFound{Buffer::copy_of(key.plain), request.start_ts});
+    }
+  }
+  return reply;
+}
+
+}  // namespace quorate::ranges::mvcc

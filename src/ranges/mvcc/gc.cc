@@ -1,0 +1,29 @@
+// Removes the records that a garbage collection pass has found below the safe point.
+
+#include "base/injected_bug.h"
+#include "ranges/mvcc/keys.h"
+#include "ranges/mvcc/rules.h"
+
+namespace quorate::ranges::mvcc {
+
+/// A head may have been written since it was found. Other garbage stays garbage.
+Reply gc(const RemoveGarbage& request, Workspace& workspace, History& history) {
+  for (Workspace::Key& key : workspace.keys()) {
+    const Timestamp from = garbage_from(key.head);
+    if (!key.head.is_blank() &&
+        ((from != 0 && from <= request.safe_point) || QUORATE_INJECTED_BUG(removal_erases_new_head))) {
+      workspace.erase_head(key);
+    }
+  }
+  for (const Buffer& record : request.records) {
+    if (encoded_key_size(record.view()) != record.size()) {
+      workspace.erase_record(record.view());
+    }
+  }
+  if (request.next.empty()) {
+    history.end_pass(request.safe_point, request.oldest_kept);
+  }
+  return {.history = history};
+}
+
+}  // namespace quorate::ranges::mvcc

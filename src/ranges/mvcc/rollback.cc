@@ -1,0 +1,44 @@
+// Rolls a transaction back on some keys. Each key keeps a rollback record, which refuses a late prewrite.
+
+#include "ranges/mvcc/checks.h"
+#include "ranges/mvcc/rules.h"
+
+namespace quorate::ranges::mvcc {
+namespace {
+
+/// Reply::commit_ts is set if the transaction has already committed the key.
+Reply roll_back_key(Workspace::Key& key, Timestamp start_ts, Workspace& workspace, const History& history) {
+  if (is_forgotten(key, start_ts, history)) {
+    return failure(BelowSafePoint{start_ts, history.safe_point});
+  }
+  if (!key.outcome) {
+    workspace.roll_back(key, start_ts);
+  }
+  return {.commit_ts = key.outcome.value_or(0)};
+}
+
+}  // namespace
+
+Reply rollback(const Rollback& request, Workspace& workspace, const History& history) {
+  for (Workspace::Key& key : workspace.keys()) {
+    const Reply reply = roll_back_key(key, request.start_ts, workspace, history);
+    if (!reply.errors.empty()) {
+      return reply;
+    }
+    if (reply.commit_ts != 0) {
+      return failure(AlreadyCommitted{Buffer::copy_of(key.plain), request.start_ts, reply.commit_ts});
+    }
+  }
+  return {};
+}
+
+Reply cleanup(const Cleanup& request, Workspace& workspace, const History& history) {
+  Workspace::Key& key = workspace.at(request.key);
+  if (key.head.is_locked_by(request.start_ts) && request.current_ts != 0 &&
+      !is_expired(*key.head.lock, request.current_ts)) {
+    return failure(Locked{key.head.lock_on(key.plain)});
+  }
+  return roll_back_key(key, request.start_ts, workspace, history);
+}
+
+}  // namespace quorate::ranges::mvcc
