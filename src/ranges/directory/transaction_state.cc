@@ -5,6 +5,7 @@
 
 #include "base/injected_bug.h"
 #include "base/match.h"
+#include "codec/field_list.h"
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
 
@@ -51,6 +52,20 @@ void raise_fence(const RaiseFence& raise, TransactionState& state) {
   const bool is_held = !state.holds.empty() && !QUORATE_INJECTED_BUG(fence_passes_hold);
   state.fence = std::max(state.fence, is_held ? std::min(raise.to, state.holds.front().at) : raise.to);
 }
+
+constexpr auto kHoldFields = [](auto& field, auto& hold) { field.in_order(hold.name, hold.at, hold.expires_ms); };
+constexpr auto kTransactionStateFields = [](auto& field, auto& state) {
+  field.if_set(1, state.window.holder);
+  field.if_set(2, state.window.incarnation);
+  field.if_set(3, state.window.begin_ms);
+  field.if_set(4, state.window.end_ms);
+  field.if_set(5, state.window.time_ms);
+  field.if_set(6, state.fence);
+  field.if_set(7, state.safe_point);
+  field.if_set(8, state.wanted);
+  field.if_set(9, state.wanted_ms);
+  field(10, state.holds, kHoldFields);
+};
 
 }  // namespace
 
@@ -115,35 +130,11 @@ std::optional<TransactionCommand> decode_transaction_command(ByteView bytes) {
 }
 
 std::string encode_transaction_state(const TransactionState& state) {
-  const Window& window = state.window;
-  codec::FieldWriter out;
-  out.number_if_set(1, window.holder.value()).number_if_set(2, window.incarnation.value());
-  out.number_if_set(3, window.begin_ms).number_if_set(4, window.end_ms).number_if_set(5, window.time_ms);
-  out.number_if_set(6, state.fence).number_if_set(7, state.safe_point);
-  out.number_if_set(8, state.wanted).number_if_set(9, state.wanted_ms);
-  for (const Hold& hold : state.holds) {
-    out.bytes(10, codec::FieldWriter().bytes(1, hold.name).number(2, hold.at).number(3, hold.expires_ms).take());
-  }
-  return out.take();
+  return codec::encode_message(state, kTransactionStateFields);
 }
 
 std::optional<TransactionState> decode_transaction_state(ByteView bytes) {
-  TransactionState state;
-  Window& window = state.window;
-  std::uint64_t holder = 0;
-  std::uint64_t incarnation = 0;
-  bool is_valid = codec::read_fields<1, 2, 3, 4, 5, 6, 7, 8, 9>(bytes, holder, incarnation, window.begin_ms,
-                                                                window.end_ms, window.time_ms, state.fence,
-                                                                state.safe_point, state.wanted, state.wanted_ms);
-  window.holder = NodeId(holder);
-  window.incarnation = Incarnation(incarnation);
-  for (codec::FieldReader field(bytes); is_valid && field.next();) {
-    if (field.is_bytes(10)) {
-      Hold& hold = state.holds.emplace_back();
-      is_valid = codec::read_fields<1, 2, 3>(field.bytes(), hold.name, hold.at, hold.expires_ms);
-    }
-  }
-  return is_valid ? std::optional(std::move(state)) : std::nullopt;
+  return codec::decode_message<TransactionState>(bytes, kTransactionStateFields);
 }
 
 }  // namespace quorate::ranges

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/match.h"
+#include "codec/field_list.h"
 #include "codec/field_writer.h"
 #include "codec/proto_fields.h"
 
@@ -25,35 +26,33 @@ enum MessageKind : unsigned char {
   kExtensionMessage
 };
 
-std::string encode_step(const Step& step) {
-  codec::FieldWriter out;
-  out.number(1, std::to_underlying(step.kind)).number(2, step.range.value()).number_if_set(3, step.leader.value());
-  out.number_if_set(4, step.source.value()).bytes_if_set(5, step.why);
-  for (const NodeId voter : step.voters) {
-    out.number(6, voter.value());
-  }
-  return out.take();
-}
+constexpr auto kStepFields = [](auto& field, auto& step) {
+  field.in_order(step.kind, step.range);
+  field.if_set(3, step.leader);
+  field.if_set(4, step.source);
+  field.if_set(5, step.why);
+  field(6, step.voters);
+};
+constexpr auto kRangeNewsFields = [](auto& field, auto& news) {
+  field(1, news.range);
+  field.if_set(2, news.term);
+  field.if_set(3, news.size_bytes);
+  field.if_set(4, news.load);
+  field.if_set(5, news.is_quiet);
+  field.if_set(6, news.is_merging);
+  field.if_set(7, news.has_committed);
+  field(8, news.pending);
+};
+
+std::string encode_step(const Step& step) { return codec::encode_message(step, kStepFields); }
 
 std::optional<Step> decode_step(ByteView bytes) {
-  Step step;
-  std::uint64_t kind = 0;
-  std::uint64_t range = 0;
-  std::uint64_t leader = 0;
-  std::uint64_t source = 0;
-  const bool is_valid = codec::read_fields<1, 2, 3, 4, 5>(bytes, kind, range, leader, source, step.why);
-  for (codec::FieldReader field(bytes); field.next();) {
-    if (field.is_varint(6)) {
-      step.voters.emplace_back(field.value());
-    }
-  }
-  if (!is_valid || kind == 0 || kind > std::to_underlying(Step::Kind::merge) || !std::ranges::is_sorted(step.voters)) {
+  std::optional<Step> step = codec::decode_message<Step>(bytes, kStepFields);
+  std::uint64_t kind = 0;  // all bits of it
+  if (!step || !codec::read_fields<1>(bytes, kind) || kind == 0 || kind > std::to_underlying(Step::Kind::merge) ||
+      !std::ranges::is_sorted(step->voters)) {
     return std::nullopt;
   }
-  step.kind = static_cast<Step::Kind>(kind);
-  step.range = RangeId(range);
-  step.leader = NodeId(leader);
-  step.source = RangeId(source);
   return step;
 }
 
@@ -62,14 +61,7 @@ void write_bulletin(const Bulletin& bulletin, codec::FieldWriter& out) {
   out.number_if_set(4, bulletin.is_serving).number_if_set(5, bulletin.steps.has_value());
   out.number_if_set(8, bulletin.has_blank_replicas);
   for (const RangeNews& news : bulletin.ranges) {
-    codec::FieldWriter one;
-    one.number(1, news.range.value()).number_if_set(2, news.term.value()).number_if_set(3, news.size_bytes);
-    one.number_if_set(4, news.load).number_if_set(5, news.is_quiet).number_if_set(6, news.is_merging);
-    one.number_if_set(7, news.has_committed);
-    for (const NodeId voter : news.pending) {
-      one.number(8, voter.value());
-    }
-    out.bytes(6, one.take());
+    out.bytes(6, codec::encode_message(news, kRangeNewsFields));
   }
   if (bulletin.steps) {
     for (const Step& step : *bulletin.steps) {
@@ -90,18 +82,7 @@ std::optional<Message> decode_bulletin(ByteView bytes) {
   }
   for (codec::FieldReader field(bytes); is_valid && field.next();) {
     if (field.is_bytes(6)) {
-      RangeNews& news = bulletin.ranges.emplace_back();
-      std::uint64_t range = 0;
-      std::uint64_t term = 0;
-      is_valid = codec::read_fields<1, 2, 3, 4, 5, 6, 7>(field.bytes(), range, term, news.size_bytes, news.load,
-                                                         news.is_quiet, news.is_merging, news.has_committed);
-      for (codec::FieldReader inner(field.bytes()); inner.next();) {
-        if (inner.is_varint(8)) {
-          news.pending.emplace_back(inner.value());
-        }
-      }
-      news.range = RangeId(range);
-      news.term = Term(term);
+      is_valid = codec::ListDecoder::decode(field.bytes(), nullptr, bulletin.ranges.emplace_back(), kRangeNewsFields);
     } else if (field.is_bytes(7) && has_steps) {
       if (std::optional<Step> step = decode_step(field.bytes())) {
         bulletin.steps->push_back(std::move(*step));

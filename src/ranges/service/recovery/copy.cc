@@ -5,8 +5,7 @@
 #include <set>
 #include <tuple>
 
-#include "codec/field_writer.h"
-#include "codec/proto_fields.h"
+#include "codec/field_list.h"
 
 namespace quorate::ranges {
 namespace {
@@ -30,6 +29,12 @@ const Copy* newest_copy_of(std::span<const Copy> copies, ByteView key) {
   }
   return newest;
 }
+
+constexpr auto kCopyFields = [](auto& field, auto& copy) {
+  field.in_order(copy.start, copy.end, copy.node, copy.range, copy.version, copy.applied, copy.last.index,
+                 copy.last.term, copy.until, copy.is_damaged);
+};
+constexpr auto kCopiesFields = [](auto& field, auto& copies) { field(1, copies, kCopyFields); };
 
 }  // namespace
 
@@ -60,43 +65,10 @@ std::vector<Copy> newest_copies(std::span<const Copy> copies, ByteView start, By
   return cover;
 }
 
-std::string encode_copies(std::span<const Copy> copies) {
-  codec::FieldWriter out;
-  for (const Copy& copy : copies) {
-    codec::FieldWriter one;
-    one.bytes(1, copy.start).bytes(2, copy.end).number(3, copy.node.value()).number(4, copy.range.value());
-    one.number(5, copy.version).number(6, copy.applied.value()).number(7, copy.last.index.value());
-    one.number(8, copy.last.term.value()).number(9, copy.until.value()).flag(10, copy.is_damaged);
-    out.bytes(1, one.take());
-  }
-  return out.take();
-}
+std::string encode_copies(std::span<const Copy> copies) { return codec::encode_message(copies, kCopiesFields); }
 
 std::optional<std::vector<Copy>> decode_copies(ByteView bytes) {
-  std::vector<Copy> copies;
-  codec::FieldReader field(bytes);
-  while (field.next()) {
-    if (!field.is_bytes(1)) {
-      continue;
-    }
-    Copy& copy = copies.emplace_back();
-    std::uint64_t node = 0;
-    std::uint64_t range = 0;
-    std::uint64_t applied = 0;
-    std::uint64_t last = 0;
-    std::uint64_t term = 0;
-    std::uint64_t until = 0;
-    if (!codec::read_fields<1, 2, 3, 4, 5, 6, 7, 8, 9, 10>(field.bytes(), copy.start, copy.end, node, range,
-                                                           copy.version, applied, last, term, until, copy.is_damaged)) {
-      return std::nullopt;
-    }
-    copy.node = NodeId(node);
-    copy.range = RangeId(range);
-    copy.applied = LogIndex(applied);
-    copy.last = {LogIndex(last), Term(term)};
-    copy.until = LogIndex(until);
-  }
-  return field.ok() ? std::optional(std::move(copies)) : std::nullopt;
+  return codec::decode_message<std::vector<Copy>>(bytes, kCopiesFields);
 }
 
 }  // namespace quorate::ranges
