@@ -2,66 +2,13 @@
 
 #include <algorithm>
 
-#include "base/injected_bug.h"
 #include "ranges/placement/layout.h"
 #include "ranges/placement/leaders.h"
+#include "ranges/placement/merges.h"
 #include "ranges/placement/repair.h"
 #include "ranges/placement/replicas.h"
 
 namespace quorate::ranges {
-namespace placement {
-namespace {
-
-/// The merged range is far from a split by size, and a hot range is not paused for a merge.
-bool should_merge(const Range& left, const Range& right, const PlacementOptions& options) {
-  return right.view->is_quiet && right.view->size_bytes <= options.merge_max_bytes && left.is_idle() &&
-         right.is_idle() && left.view->size_bytes + right.view->size_bytes <= options.range_max_bytes / 2 &&
-         left.view->load < options.hot_load && !right.descriptor().is_split_by_hand &&
-         left.descriptor().end == right.descriptor().start;
-}
-
-void merge_small_ranges(Layout& layout) {
-  const std::span<Range> ranges = layout.ranges();
-  for (std::size_t i = 1; i < ranges.size() && layout.may_merge(); ++i) {
-    if (should_merge(ranges[i - 1], ranges[i], layout.options())) {
-      layout.merge(ranges[i - 1], ranges[i],
-                   "range " + std::to_string(ranges[i].descriptor().id.value()) + " is quiet, and has only " +
-                       size_text(ranges[i].size_bytes()));
-    }
-  }
-}
-
-/// The directory does not say which voters of a joint change are old and which are new. So each of them counts.
-bool depends_on(const Range& range, const Node& node) {
-  const Descriptor& descriptor = range.descriptor();
-  if (!range.has_voter(node)) {
-    // A learner may be a voter already, in a joint change that is not committed.
-    return descriptor.has_member(node.view->id) && !node.is_dead();
-  }
-  // A node that is not up counts too. It may only be restarting, and the range may wait for it.
-  const std::size_t others_up = range.copies_up - (node.is_up() && !range.view->is_pending(node.view->id) ? 1 : 0);
-  return descriptor.is_joint || others_up < majority_of(descriptor.voters.size());
-}
-
-/// Why the range may depend on `node`, although its descriptor does not say so.
-std::optional<std::string> doubt_about(const Range& range, const Node& node) {
-  // Its log may have other members than the directory knows. And a child may have been born on one node only.
-  if (range.view->leader.is_none()) {
-    return "range " + std::to_string(range.descriptor().id.value()) + " has no leader, and may need " + node.name() +
-           "; try again, or see `quorate doctor`";
-  }
-  for (const Node* const other : range.voters) {
-    if (other != &node && other->is_up() && other->view->has_blank_replicas && range.has_voter(node) &&
-        !node.is_dead()) {
-      return other->name() + " waits for the copy of a range, which only " + node.name() +
-             " may have; try again, or move its replicas first: quorate range drain " + node.name();
-    }
-  }
-  return std::nullopt;
-}
-
-}  // namespace
-}  // namespace placement
 
 std::vector<Step> plan(std::span<const NodeView> nodes, std::span<const RangeView> ranges,
                        std::span<const Step> under_way, const PlacementOptions& options) {
@@ -80,45 +27,6 @@ std::vector<Step> plan(std::span<const NodeView> nodes, std::span<const RangeVie
     placement::balance_leaders(layout);
   }
   return layout.take_steps();
-}
-
-std::optional<std::string> needs(std::span<const NodeView> nodes, std::span<const RangeView> ranges, NodeId node) {
-  if (node.is_none() && !ranges.empty()) {
-    return "members with ranges must leave one at a time";
-  }
-  const PlacementOptions options;
-  placement::Layout layout(nodes, ranges, {}, options);
-  const placement::Node* const leaving = layout.find(node);
-  if (leaving == nullptr) {
-    return std::nullopt;
-  }
-  const auto has_gap = [](const RangeView& left, const RangeView& right) {
-    return !left.descriptor->end.empty() && left.descriptor->end < right.descriptor->start;
-  };
-  const bool lacks_child = !ranges.empty() && (std::ranges::adjacent_find(ranges, has_gap) != ranges.end() ||
-                                               !ranges.back().descriptor->end.empty());
-  if (lacks_child && std::ranges::find(nodes, node, &NodeView::id)->health != NodeView::Health::dead) {
-    return "a range has just split, and its child may need " + leaving->name() + "; try again";
-  }
-  const auto depends = [leaving](const placement::Range& range) { return placement::depends_on(range, *leaving); };
-  const auto first = std::ranges::find_if(layout.ranges(), depends);
-  if (QUORATE_INJECTED_BUG(needed_node_is_removed)) {
-    return std::nullopt;
-  }
-  if (first == layout.ranges().end()) {
-    for (const placement::Range& range : layout.ranges()) {
-      if (std::optional<std::string> doubt = placement::doubt_about(range, *leaving)) {
-        return doubt;
-      }
-    }
-    return std::nullopt;
-  }
-  const auto others = std::ranges::count_if(layout.ranges(), depends) - 1;
-  return "range " + std::to_string(first->descriptor().id.value()) +
-         (others == 0 ? " needs " : " and " + std::to_string(others) + " more need ") + leaving->name() +
-         " for a majority; start the nodes that are down, or " +
-         (leaving->is_up() ? "move its replicas first: quorate range drain " + leaving->name()
-                           : "if they are lost for good: quorate range recover");
 }
 
 }  // namespace quorate::ranges

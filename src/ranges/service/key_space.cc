@@ -4,14 +4,14 @@
 
 #include "base/injected_bug.h"
 #include "base/match.h"
+#include "ranges/service/cluster_voters.h"
 #include "ranges/service/coordinator.h"
+#include "ranges/service/descriptor_reporter.h"
 #include "ranges/service/extension.h"
 #include "ranges/service/leaderships.h"
 #include "ranges/service/orders.h"
 #include "ranges/service/readiness.h"
 #include "ranges/service/recovery/recoveries.h"
-#include "ranges/service/reporter.h"
-#include "ranges/service/voters.h"
 
 namespace quorate::ranges {
 namespace {

@@ -22,7 +22,7 @@ namespace quorate::ranges {
 
 struct KeySpaceOptions {
   KeySpaceKind kind = KeySpaceKind::raw;
-  bool chooses_voters = true;      ///< see voters.h; false for a node's second key space
+  bool chooses_voters = true;      ///< see cluster_voters.h; false for a node's second key space
   consensus::CoreFactory cores{};  ///< the protocol of ranges; its groups must be able to rest
   std::string address{};           ///< HOST:PORT at which clients reach this node
   std::string zone{};

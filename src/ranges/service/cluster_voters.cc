@@ -1,4 +1,4 @@
-#include "ranges/service/voters.h"
+#include "ranges/service/cluster_voters.h"
 
 #include <algorithm>
 #include <optional>

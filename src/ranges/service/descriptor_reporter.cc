@@ -1,4 +1,4 @@
-#include "ranges/service/reporter.h"
+#include "ranges/service/descriptor_reporter.h"
 
 #include <utility>
 

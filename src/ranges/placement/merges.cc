@@ -1,0 +1,31 @@
+#include "ranges/placement/merges.h"
+
+#include <cstddef>
+#include <span>
+#include <string>
+
+namespace quorate::ranges::placement {
+namespace {
+
+/// The merged range is far from a split by size, and a hot range is not paused for a merge.
+bool should_merge(const Range& left, const Range& right, const PlacementOptions& options) {
+  return right.view->is_quiet && right.view->size_bytes <= options.merge_max_bytes && left.is_idle() &&
+         right.is_idle() && left.view->size_bytes + right.view->size_bytes <= options.range_max_bytes / 2 &&
+         left.view->load < options.hot_load && !right.descriptor().is_split_by_hand &&
+         left.descriptor().end == right.descriptor().start;
+}
+
+}  // namespace
+
+void merge_small_ranges(Layout& layout) {
+  const std::span<Range> ranges = layout.ranges();
+  for (std::size_t i = 1; i < ranges.size() && layout.may_merge(); ++i) {
+    if (should_merge(ranges[i - 1], ranges[i], layout.options())) {
+      layout.merge(ranges[i - 1], ranges[i],
+                   "range " + std::to_string(ranges[i].descriptor().id.value()) + " is quiet, and has only " +
+                       size_text(ranges[i].size_bytes()));
+    }
+  }
+}
+
+}  // namespace quorate::ranges::placement

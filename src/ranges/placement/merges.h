@@ -1,0 +1,11 @@
+#pragma once
+// Decides which ranges merge: a small, quiet range merges into its left neighbour. The range's leader reports whether
+// it is quiet (service/leaderships.cc).
+
+#include "ranges/placement/layout.h"
+
+namespace quorate::ranges::placement {
+
+void merge_small_ranges(Layout& layout);
+
+}  // namespace quorate::ranges::placement
