@@ -102,7 +102,8 @@ void PrefixLogCore<Types>::on(NodeId from, const AppendRejected& message) {
   Progress* follower = lead_ ? find_follower(from) : nullptr;
   if (follower != nullptr && message.loss != 0) {
     follower->has_loss = true;
-    if (has_lost_log(*follower, message)) {
+    // Such a rejection would otherwise count as late, and the follower would never get its snapshot.
+    if (follower->has_lost_log(message.hint.index) && !QUORATE_INJECTED_BUG(blank_rejection_ignored)) {
       trace(Point::follower_lost_log, from.value(), follower->match().value());
       follower->on_restarted();
       replicate_to(*follower, true);
@@ -159,7 +160,11 @@ void PrefixLogCore<Types>::take_entries(NodeId from, EntryId previous, LogIndex 
   learn_commit(leader_commit);
   const bool is_early = QUORATE_INJECTED_BUG(ack_before_sync) ||
                         (QUORATE_INJECTED_BUG(adopted_history_acked_early) && !has_own_of_term);  // ZOOKEEPER-4646
-  send(from, AppendAccepted{.term = hard_.term, .match = covered, .uncounted = !may_vote(), .loss = loss_to_report()},
+  send(from,
+       AppendAccepted{.term = hard_.term,
+                      .match = covered,
+                      .uncounted = !repair_.may_vote(),
+                      .loss = repair_.loss_to_report(config_)},
        is_early ? WriteSeq() : log_write_seq_);
 }
 
@@ -176,7 +181,7 @@ void PrefixLogCore<Types>::reject_append(NodeId from, EntryId previous) {
   send(from, AppendRejected{.term = hard_.term,
                             .rejected = previous.index,
                             .hint = log_.last_at_or_below(previous.index, previous.term),
-                            .loss = loss_to_report()});
+                            .loss = repair_.loss_to_report(config_)});
 }
 
 template <class Types>

@@ -5,7 +5,7 @@
 // word for a term is epoch.
 //
 // A protocol derives its core from this class. `Types` names its parts (README.md). This class calls the
-// protocol's own functions as self().function().
+// protocol's own functions as self().function(). Quiescence and LogRepair are objects of their own.
 // Invariants: 1. term and vote are durable before a message reveals them: every Send waits for them (StepOutput).
 //             2. a follower acknowledges only entries of one append, and only when they are durable.
 //             3. entries that equal the leader's are never truncated. This includes all up to `verified_`.
@@ -31,9 +31,12 @@
 #include "consensus/leadership/leader_based_core.h"
 #include "consensus/prefix_log/common_messages.h"
 #include "consensus/prefix_log/hard_state.h"
+#include "consensus/prefix_log/log_repair.h"
 #include "consensus/prefix_log/log_view.h"
+#include "consensus/prefix_log/quiescence.h"
 #include "consensus/prefix_log/roles.h"
 #include "consensus/prefix_log/state.h"
+#include "consensus/prefix_log/step_context.h"
 #include "consensus/prefix_log/trace_points.h"
 #include "consensus/quorum/quorum.h"
 
@@ -74,6 +77,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void handle(const SendDropped& input);
   void handle(const PeerUp& input);
   void handle(const PeerDown& input);
+  void on_retry_timer() { repair_.ask_for_terms(context()); }
 
   // ---- messages. admit returns false if the message is stale.
   template <class One>
@@ -82,6 +86,8 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   [[nodiscard]] bool admit(NodeId from, const One& message);
   template <class One>
   void tell_deposed_leader(NodeId from, const One& message);
+  void on(NodeId from, const Wake& /*message*/) { on_leader_sought(from); }
+  void on_leader_sought(NodeId from);
 
   // ---- effects
   void write_state() { output_.write_state(encode(hard_)); }
@@ -89,6 +95,8 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void send(NodeId to, const Message& message, WriteSeq after = {}) {
     output_.send(to, encode(message), std::nullopt, after);
   }
+  /// For one call of `quiescence_` or `repair_`.
+  [[nodiscard]] StepContext context();
 
   // ---- election.h
   void campaign();
@@ -100,7 +108,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void become_leader();
   void adopt_term(Term term, NodeId leader, RoleCause cause);
   void change_role(Role role, NodeId leader, RoleCause cause);
-  void ask_voters(const Message& question);
+  void ask_voters(const Message& question) { context().send_to_voters(encode(question)); }
   void count_vote(NodeId from, bool granted, bool conditional);
   void check_campaign();
   void retry_split_vote();
@@ -108,7 +116,10 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void hasten_first_election(Duration delay);
   /// True if the voters for which `is_there(node)` holds are enough to elect a leader.
   template <class Condition>
-  [[nodiscard]] bool can_elect(const Condition& is_there) const;
+  [[nodiscard]] bool can_elect(const Condition& is_there) const {
+    return quorum::has_quorum(voters(), is_there);
+  }
+  [[nodiscard]] Duration::rep election_back_off() const;
 
   // ---- append_entries.h
   /// Sends as many appends as the window allows. `even_empty`: sends at least one, to learn where the follower's log
@@ -132,7 +143,9 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void on(NodeId from, const Heartbeat& message);
   void answer_heartbeat(NodeId from, std::uint64_t round, bool regular);
   void on(NodeId from, const CommitNotice& message);
+  void on(NodeId from, const Rest& message);
   void settle_tail(LogIndex leader_commit);
+  void finish_repair();
   void learn_commit(LogIndex leader_commit);
   void set_commit(LogIndex index);
 
@@ -142,14 +155,14 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   /// `commands`: the new entries; empty for a single entry of another kind.
   void finish_own_append(std::span<const Proposal> commands = {});
   void advance_commit();
+  /// Records whether a follower counts for majorities. True if it has just begun to count again.
+  [[nodiscard]] bool update_counts_for_quorum(Progress& follower, bool uncounted);
   /// Sends the commit indexes up to `due` in a message of their own: their delay has passed.
   void send_notices(LogIndex due);
   void start_heartbeats();
   void on_heartbeat_timer();
   [[nodiscard]] Heartbeat heartbeat(bool regular) const;
   void send_heartbeats(bool regular);
-  /// The minimum match index, as far as this leader knows.
-  [[nodiscard]] LogIndex lowest_match() const;
   void on(NodeId from, const HeartbeatResponse& message);
 
   // ---- reads.h
@@ -157,7 +170,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void ask_leader_to_read(std::uint64_t number);
   void answer_read(const ReadQueue::Read& read, bool served);
   void on(NodeId from, const ReadRequest& message) {
-    note_awake(from);
+    Quiescence::note_awake(context(), from);
     take_read_request(from, message);
   }
   void on(NodeId from, const ReadResponse& message) { take_read_answer(from, message); }
@@ -191,57 +204,6 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void retire_if_removed();
   void try_transfer();
   void on(NodeId from, const TimeoutNow& message);
-
-  // ---- repair.h
-  [[nodiscard]] bool is_damaged() const { return loss_.kind != Loss::Kind::none; }
-  /// False if the replica has lost promises. It then makes no new ones and counts for no majority.
-  [[nodiscard]] bool may_vote() const;
-  void take_loss(const Loss& loss);
-  void ask_for_terms();
-  void on_retry_timer() { ask_for_terms(); }
-  template <class One>
-  void note_term_told(NodeId from, const One& message);
-  [[nodiscard]] bool knows_all_terms() const;
-  [[nodiscard]] std::vector<NodeId> possible_voters() const;
-  void check_repaired();
-  /// On the leader: records whether a follower counts for majorities. True if it has just begun to count again.
-  [[nodiscard]] bool update_counts_for_quorum(Progress& follower, bool uncounted);
-  /// The field `loss` of this replica's answers.
-  [[nodiscard]] std::uint64_t loss_to_report() const;
-  /// On the leader: true if the rejection shows that a follower has lost entries that it had acknowledged.
-  [[nodiscard]] static bool has_lost_log(const Progress& follower, const AppendRejected& message);
-
-  // ---- rest_of_leader.h
-  [[nodiscard]] bool is_caught_up(const Progress& follower) const;
-  /// True if the follower is linked, and cannot rest yet.
-  [[nodiscard]] bool is_awaited(const Progress& follower) const;
-  [[nodiscard]] bool awaits_follower() const;
-  /// True if this is a leader that may rest now.
-  [[nodiscard]] bool is_idle() const;
-  void rest_in_place_of_notice();
-  void on_idle_heartbeat_timer();
-  void begin_leader_rest();
-  void set_pause(std::uint64_t heartbeats);
-  void shorten_pause_for(NodeId node);
-  /// The election timer of `node` runs, so it needs another Rest.
-  void note_awake(NodeId node);
-  void send_rest();
-  void follow_up_on_leader_rest();
-
-  // ---- rest_of_follower.h
-  void on(NodeId from, const Rest& message);
-  void on(NodeId from, const Wake& /*message*/) { on_leader_sought(from); }
-  void stop_election_timer();
-  void wake(Duration::rep timeouts);
-  void wake_and_ask_leader(Duration::rep timeouts);
-  void wake_for_request(const Input& input);
-  void on_leader_sought(NodeId from);
-  void distrust_leader();
-  void on_link_to_leader(bool has_restarted);
-  [[nodiscard]] bool can_find_leader() const;
-  void go_on_without_leader();
-  void follow_up_on_rest();
-  [[nodiscard]] Duration::rep election_back_off() const;
 
   // ---- small questions
   [[nodiscard]] std::uint64_t round() const { return hard_.term.value(); }
@@ -312,15 +274,9 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   /// Up to here the log equals that of the current term's leader; at least commit_. A follower commits only up to here,
   /// and truncates nothing up to here.
   LogIndex verified_;
-  /// A leader sends no regular heartbeats to followers that have its log. Another replica has no election timer.
-  bool is_resting_ = false;
   std::uint64_t quick_campaigns_ = 0;  ///< how many more attempts CoreConfig::campaigns_at_once hastens
-
-  // ---- while a damaged log is being repaired (repair.h)
-  Loss loss_;
-  LogIndex leader_commit_;          ///< the highest commit index that the leader of this term has sent
-  std::vector<NodeId> terms_told_;  ///< the nodes that have told their term in this incarnation
-
+  Quiescence quiescence_;
+  LogRepair repair_;
   std::optional<Campaign> campaign_;
 };
 
@@ -328,7 +284,7 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
 
 template <class Types>
 PrefixLogCore<Types>::PrefixLogCore(const CoreConfig& config, PersistedState& state)
-    : Base(config, state), log_(state.discarded) {
+    : Base(config, state), log_(state.discarded), repair_(state.loss) {
   codec::UnknownField unknown;
   const std::optional<HardState> hard = decode_hard_state(state.state.view(), &unknown);
   QUORATE_ASSERT(!unknown.is_there(), "a later version wrote the persisted term and vote", unknown.text());
@@ -347,21 +303,25 @@ PrefixLogCore<Types>::PrefixLogCore(const CoreConfig& config, PersistedState& st
 
 template <class Types>
 void PrefixLogCore<Types>::begin(const PersistedState& state) {
-  take_loss(state.loss);
+  if (const Term seen = repair_.min_term(log_); seen > hard_.term) {
+    hard_ = {seen, NodeId()};  // the write of this term to the hard state was lost
+    write_state();
+  }
+  repair_.ask_for_terms(context());
   QUORATE_ASSERT(log_.last().term <= hard_.term, "no entry has a term above the node's own", log_.last().term,
                  hard_.term);
   commit_ = std::max(state.applied, state.discarded.index);
   QUORATE_ASSERT(commit_ <= log_.last_index(), "applied entries are in the log or discarded", commit_,
                  log_.last_index());
   verified_ = commit_;
-  is_resting_ = config_.may_rest;  // until enough voters are linked
+  quiescence_.set_quiesced(config_.may_rest);  // until enough voters are linked
   quick_campaigns_ = config_.campaigns_at_once ? heartbeats_per_election_timeout(config_) : 0;
 
   if (!may_campaign()) {
     role_ = Role::learner;
   } else if (is_sole_voter()) {
     campaign();
-  } else if (!is_resting_) {
+  } else if (!quiescence_.is_quiesced()) {
     expect_leader(LeaderSign::none);
   }
 }
@@ -369,10 +329,14 @@ void PrefixLogCore<Types>::begin(const PersistedState& state) {
 template <class Types>
 void PrefixLogCore<Types>::step(Instant /*now*/, const Input& input) {
   output_.begin_step();
-  wake_for_request(input);
+  if (config_.may_rest) {
+    quiescence_.begin_step(context(), input);
+  }
   std::visit([this](const auto& one) { this->handle(one); }, input);
   follow_up_on_membership();
-  follow_up_on_rest();
+  if (config_.may_rest && quiescence_.end_step(context())) {
+    start_heartbeats();
+  }
   QUORATE_ASSERT(commit_ <= log_.last_index(), "only what is in the log is committed", commit_, log_.last_index());
   QUORATE_ASSERT(verified_ >= commit_, "committed entries equal the log of every later leader", verified_, commit_);
 }
@@ -386,10 +350,10 @@ CoreStatus PrefixLogCore<Types>::status() const {
           .commit = commit_,
           .membership = membership(),
           .is_changing_members = memberships_.latest().id.index > commit_,
-          .min_match = is_leader() ? std::max(min_match_, lowest_match()) : min_match_,
+          .min_match = is_leader() ? std::max(min_match_, lead_->lowest_match()) : min_match_,
           .uncertain_tail = uncertain_tail_,
-          .loss = loss_,
-          .is_resting = is_resting_};
+          .loss = repair_.loss(),
+          .is_resting = quiescence_.is_quiesced()};
 }
 
 template <class Types>
@@ -411,20 +375,40 @@ bool PrefixLogCore<Types>::is_sole_voter() const {
   return membership().voters.size() == 1 && membership().voters.front() == config_.self && !membership().is_joint();
 }
 
+template <class Types>
+StepContext PrefixLogCore<Types>::context() {
+  return {.config = config_,
+          .log = log_,
+          .memberships = memberships_,
+          .links = links_,
+          .voters = voters(),
+          .role = role_,
+          .term = hard_.term,
+          .leader = leader_,
+          .commit = commit_,
+          .may_campaign = may_campaign(),
+          .lead = lead_ ? &*lead_ : nullptr,
+          .leader_sign = leader_sign_,
+          .min_match = min_match_,
+          .output = output_,
+          .encode_message = &encode_as<Message>,
+          .name_of_point = &trace_name<Types::Core::kPrefix, Point>};
+}
+
 // ---- inputs ---------------------------------------------------------------------------------------------
 
 template <class Types>
 void PrefixLogCore<Types>::handle(const TimerFired& input) {
   const bool is_election = input.kind == TimerKind::election && !lead_;
   if (is_election) {
-    is_resting_ = false;
+    quiescence_.set_quiesced(false);
   } else if (input.kind == TimerKind::notice) {
-    rest_in_place_of_notice();
+    quiescence_.on_notice_timer(context());
   }
   Base::handle(input);
   if (is_election && leader_.is_none()) {
     if (config_.may_rest) {
-      go_on_without_leader();
+      quiescence_.on_no_leader(context());
     }
     quick_campaigns_ -= quick_campaigns_ > 0 ? 1 : 0;
     hasten_first_election(config_.heartbeat_interval);
@@ -476,11 +460,20 @@ void PrefixLogCore<Types>::handle(const PeerUp& input) {
   }
   if (!config_.may_rest) {
     shorten_timeout_when_connected();
-  } else if (input.node == leader_) {
-    on_link_to_leader(is_new_incarnation);
+  } else if (quiescence_.on_peer_up(context(), input.node, is_new_incarnation)) {
+    shorten_timeout_after_peer_down(input.node);
   }
   hasten_first_election(Duration());
-  ask_for_terms();
+  repair_.ask_for_terms(context());
+}
+
+template <class Types>
+void PrefixLogCore<Types>::handle(const PeerDown& input) {
+  if (!config_.may_rest) {
+    Base::handle(input);
+  } else if (links_.on_down(input) && quiescence_.on_peer_down(context(), input.node)) {
+    shorten_timeout_after_peer_down(input.node);
+  }
 }
 
 // ---- messages -------------------------------------------------------------------------------------------
@@ -515,13 +508,24 @@ void PrefixLogCore<Types>::take(NodeId from, const One& message, Entries entries
   } else {
     self().on(from, message);
   }
-  shorten_pause_for(from);
+  if (config_.may_rest) {
+    quiescence_.after_message(context(), from);
+  }
+}
+
+template <class Types>
+void PrefixLogCore<Types>::on_leader_sought(NodeId from) {
+  if (config_.may_rest && quiescence_.on_leader_sought(context(), from)) {
+    shorten_timeout_after_peer_down(from);
+  }
 }
 
 template <class Types>
 template <class One>
 bool PrefixLogCore<Types>::admit(NodeId from, const One& message) {
-  note_term_told(from, message);
+  if constexpr (std::is_same_v<One, ReadResponse>) {
+    repair_.on_read_response(context(), from, message);
+  }
   constexpr bool is_of_leader = Types::template kHasEntries<One> || is_one_of<One, Heartbeat, CommitNotice, Rest>;
   if (message.term > hard_.term) {
     adopt_term(message.term, is_of_leader ? from : NodeId(), RoleCause::higher_message);
@@ -560,10 +564,7 @@ void PrefixLogCore<Types>::tell_deposed_leader(NodeId from, const One& message) 
 #include "consensus/prefix_log/follower.h"
 #include "consensus/prefix_log/membership.h"
 #include "consensus/prefix_log/reads.h"
-#include "consensus/prefix_log/repair.h"
 #include "consensus/prefix_log/replication.h"
-#include "consensus/prefix_log/rest_of_follower.h"
-#include "consensus/prefix_log/rest_of_leader.h"
 #include "consensus/prefix_log/snapshot.h"
 #include "consensus/prefix_log/state_hash.h"
 #include "consensus/prefix_log/transfer.h"

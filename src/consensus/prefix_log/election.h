@@ -6,12 +6,8 @@
 
 namespace quorate::consensus {
 
-template <class Types>
-template <class Condition>
-bool PrefixLogCore<Types>::can_elect(const Condition& is_there) const {
-  const auto answer_of = [&](NodeId node) { return is_there(node) ? quorum::Answer::granted : quorum::Answer::none; };
-  return quorum::outcome_of(voters(), answer_of) == quorum::Outcome::won;
-}
+/// The largest factor by which failed elections widen the election time-out.
+inline constexpr std::uint64_t kMaxElectionBackOff = 4;
 
 // ---- roles ----------------------------------------------------------------------------------------------
 
@@ -48,15 +44,15 @@ void PrefixLogCore<Types>::adopt_term(Term term, NodeId leader, RoleCause cause)
   hard_ = {term, NodeId()};
   write_state();
   verified_ = commit_;  // the new leader has another log: only committed entries are known to be in it
-  leader_commit_ = LogIndex();
-  is_resting_ = config_.may_rest && !may_campaign();  // expect_leader() starts no timer for a learner
+  repair_.on_new_term();
+  quiescence_.set_quiesced(config_.may_rest && !may_campaign());  // expect_leader() starts no timer for a learner
   become_follower(leader, cause);
   expect_leader(LeaderSign::none);
 }
 
 template <class Types>
 void PrefixLogCore<Types>::campaign() {
-  if (is_damaged()) {
+  if (repair_.is_damaged()) {
     trace(Point::damaged_waits_for_leader, hard_.term.value());
     become_follower(NodeId(), RoleCause::silence);
     expect_leader(LeaderSign::none);
@@ -82,7 +78,7 @@ void PrefixLogCore<Types>::begin_campaign(Term term, bool by_transfer) {
   trace(Point::campaign_started, hard_.term.value());
   write_state();
   verified_ = commit_;
-  is_resting_ = false;
+  quiescence_.set_quiesced(false);
   change_role(Role::candidate, NodeId(), by_transfer ? RoleCause::transferred_leadership : RoleCause::would_be_elected);
   campaign_.emplace();
   campaign_->by_transfer = by_transfer;
@@ -98,7 +94,7 @@ void PrefixLogCore<Types>::become_leader() {
   leader_sign_ = LeaderSign::none;
   heard_any_leader_ = true;
   suspicion_ = {};
-  is_resting_ = false;
+  quiescence_.set_quiesced(false);
   uncertain_tail_ = false;
   lead_.emplace();
   for (const NodeId node : membership().all_nodes()) {
@@ -114,23 +110,25 @@ void PrefixLogCore<Types>::become_leader() {
 /// The other members of a new group may not exist yet, so the first attempts are repeated soon.
 template <class Types>
 void PrefixLogCore<Types>::hasten_first_election(Duration delay) {
-  if (quick_campaigns_ > 0 && !heard_any_leader_ && hard_.vote.is_none() && may_campaign() && can_find_leader()) {
-    is_resting_ = false;
+  if (quick_campaigns_ > 0 && !heard_any_leader_ && hard_.vote.is_none() && may_campaign() &&
+      context().can_find_leader()) {
+    quiescence_.set_quiesced(false);
     output_.set_timer(TimerKind::election, delay, delay);
   }
 }
 
-// ---- votes ----------------------------------------------------------------------------------------------
-
+/// Each term that has committed nothing widens the time-out. So the elections of many groups become rarer when a node
+/// is too busy to finish them in time.
 template <class Types>
-void PrefixLogCore<Types>::ask_voters(const Message& question) {
-  const Buffer bytes = encode(question);
-  for (const NodeId node : membership().all_nodes()) {
-    if (node != config_.self && (membership().is_voter(node) || QUORATE_INJECTED_BUG(learners_elect))) {
-      output_.send(node, bytes);
-    }
+Duration::rep PrefixLogCore<Types>::election_back_off() const {
+  if (!config_.may_rest) {
+    return 1;
   }
+  const std::uint64_t failed = hard_.term.value() - log_.term_at(commit_).value_or(Term()).value();
+  return static_cast<Duration::rep>(std::clamp<std::uint64_t>(failed, 1, kMaxElectionBackOff));
 }
+
+// ---- votes ----------------------------------------------------------------------------------------------
 
 template <class Types>
 void PrefixLogCore<Types>::count_vote(NodeId from, bool granted, bool conditional) {

@@ -15,7 +15,7 @@ bool PrefixLogCore<Types>::follow(NodeId from) {
   if (leader_ != from || campaign_) {
     become_follower(from, RoleCause::leader_heard);
   }
-  is_resting_ = false;
+  quiescence_.set_quiesced(false);
   hear_leader();
   return true;
 }
@@ -23,8 +23,9 @@ bool PrefixLogCore<Types>::follow(NodeId from) {
 template <class Types>
 void PrefixLogCore<Types>::on(NodeId from, const Heartbeat& message) {
   // A round for reads does not wake a follower, so the leader need not send another Rest.
-  const bool rests_on = is_resting_ && from == leader_ && !message.regular && message.commit == commit_;
-  if (!rests_on && !follow(from)) {
+  const bool stays_quiesced =
+      quiescence_.is_quiesced() && from == leader_ && !message.regular && message.commit == commit_;
+  if (!stays_quiesced && !follow(from)) {
     return;
   }
   if (message.next_version != 0) {
@@ -44,8 +45,8 @@ void PrefixLogCore<Types>::answer_heartbeat(NodeId from, std::uint64_t round, bo
                                .round = round,
                                .verified = verified_,
                                .regular = regular,
-                               .uncounted = !may_vote(),
-                               .loss = loss_to_report(),
+                               .uncounted = !repair_.may_vote(),
+                               .loss = repair_.loss_to_report(config_),
                                .has_readers = has_readers_ ? 1U : 0U});
 }
 
@@ -53,6 +54,23 @@ template <class Types>
 void PrefixLogCore<Types>::on(NodeId from, const CommitNotice& message) {
   if (follow(from)) {
     learn_commit(message.commit);
+  }
+}
+
+template <class Types>
+void PrefixLogCore<Types>::on(NodeId from, const Rest& message) {
+  if (!follow(from)) {
+    return;
+  }
+  learn_commit(message.commit);
+  min_match_ = std::max(min_match_, std::min(message.min_match, commit_));
+  if (verified_ < message.commit || repair_.is_damaged()) {
+    trace(Point::rest_refused, from.value(), verified_.value());
+    answer_heartbeat(from, 0, true);
+  } else if (!forwarded_.is_empty()) {
+    ask_leader_to_read(forwarded_.last_number());  // the request or its answer may be lost
+  } else if (config_.may_rest && links_.is_up(from)) {
+    quiescence_.quiesce_follower(context());
   }
 }
 
@@ -74,6 +92,17 @@ void PrefixLogCore<Types>::settle_tail(LogIndex leader_commit) {
   }
 }
 
+template <class Types>
+void PrefixLogCore<Types>::finish_repair() {
+  trace(Point::damage_repaired, log_.last_index().value());
+  if (!repair_.may_vote()) {
+    // The earlier incarnation may have voted in this term. If that vote counted, it was for this leader.
+    hard_.vote = leader_;
+    write_state();
+  }
+  repair_ = LogRepair();
+}
+
 /// A follower accepts a commit index only as far as its log equals the leader's.
 template <class Types>
 void PrefixLogCore<Types>::learn_commit(LogIndex leader_commit) {
@@ -84,8 +113,10 @@ void PrefixLogCore<Types>::learn_commit(LogIndex leader_commit) {
     commit_ = known;
   }
   settle_tail(leader_commit);
-  leader_commit_ = std::max(leader_commit_, leader_commit);
-  check_repaired();
+  repair_.on_leader_commit(leader_commit);
+  if (repair_.is_damaged() && repair_.is_complete(context(), verified_)) {
+    finish_repair();
+  }
 }
 
 template <class Types>

@@ -52,7 +52,8 @@ ReconfigureRefusal PrefixLogCore<Types>::why_not_reconfigure(const Membership& t
   return ReconfigureRefusal::none;
 }
 
-/// True if the voters of `target` that have not lost promises form a quorum, as far as this leader knows (repair.h).
+/// True if the voters of `target` that have not lost promises form a quorum, as far as this leader knows
+/// (log_repair.h).
 template <class Types>
 bool PrefixLogCore<Types>::can_commit_among(const Membership& target) const {
   const auto answer_of = [this](NodeId node) {

@@ -57,6 +57,8 @@ class Progress {
   bool on_accepted(LogIndex match);
   /// True if a rejection of `rejected` is new information; false if it is late.
   [[nodiscard]] bool is_news(LogIndex rejected) const;
+  /// True if the `hint` of a rejection shows that the follower has lost entries that it had acknowledged.
+  [[nodiscard]] bool has_lost_log(LogIndex hint) const { return mode_ != Mode::snapshot && hint < match_; }
   /// Starts again at `next`, with one append at a time.
   void probe_from(LogIndex next);
   /// A snapshot is being sent.

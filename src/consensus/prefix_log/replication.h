@@ -85,6 +85,20 @@ void PrefixLogCore<Types>::advance_commit() {
   begin_read_round();
 }
 
+template <class Types>
+bool PrefixLogCore<Types>::update_counts_for_quorum(Progress& follower, bool uncounted) {
+  if (follower.counts != uncounted) {
+    return false;
+  }
+  follower.counts = !uncounted;
+  if (uncounted) {
+    trace(Point::follower_uncounted, follower.node().value());
+    return false;
+  }
+  trace(Point::follower_counts_again, follower.node().value(), follower.match().value());
+  return true;
+}
+
 /// A follower answers its own clients only after it has applied the entry. So if such a client waits and no append
 /// carries the commit index, the leader sends the index at once. It does the same for readers. Otherwise the leader
 /// waits for `commit_notice_delay`, because another message may carry it. Indexes up to `due` have waited long enough.
@@ -120,14 +134,14 @@ void PrefixLogCore<Types>::start_heartbeats() {
 
 template <class Types>
 void PrefixLogCore<Types>::on_heartbeat_timer() {
-  if (is_idle()) {
-    on_idle_heartbeat_timer();
+  if (quiescence_.is_idle(context())) {
+    quiescence_.on_idle_heartbeat_timer(context(), heartbeat(true));
     return;
   }
   if (!lead_ || !check_quorum()) {
     return;
   }
-  min_match_ = std::max(min_match_, lowest_match());
+  min_match_ = std::max(min_match_, lead_->lowest_match());
   for (Progress& follower : lead_->followers) {
     follower.on_heartbeat_tick();
   }
@@ -193,21 +207,10 @@ void PrefixLogCore<Types>::on(NodeId from, const HeartbeatResponse& message) {
   }
   // A follower that restarted unnoticed does not know how far its log equals the leader's, and commits nothing.
   must_ask |= !follower->has_in_flight() && message.verified < follower->match();
-  if (is_resting_ && is_caught_up(*follower) && message.verified < follower->match()) {
+  if (message.verified < follower->match() && quiescence_.is_quiesced_with(context(), *follower)) {
     follower->on_reconnected();  // it has refused Rest, and gets no other before it has confirmed its log
   }
   replicate_to(*follower, must_ask);
-}
-
-// ---- small questions ------------------------------------------------------------------------------------
-
-template <class Types>
-LogIndex PrefixLogCore<Types>::lowest_match() const {
-  LogIndex lowest = lead_->own_match;
-  for (const Progress& follower : lead_->followers) {
-    lowest = std::min(lowest, follower.match());
-  }
-  return lowest;
 }
 
 }  // namespace quorate::consensus

@@ -3,7 +3,7 @@
 //
 // Values inside PrefixLogCore. Each comment names the file that changes the value.
 
-#include <cstdint>
+#include <algorithm>
 #include <optional>
 #include <vector>
 
@@ -30,14 +30,12 @@ struct OwnWrite {
   LogIndex last;
 };
 
-/// The state that only a leader has (replication.h, reads.h, rest_of_leader.h).
+/// The state that only a leader has (replication.h, reads.h, quiescence.h).
 struct Leadership : LeaderState {
   std::vector<Progress> followers;  ///< sorted by node, without self
   LogIndex own_match;               ///< the leader's own log is durable up to here: it counts itself only so far
   Fifo<OwnWrite> own_writes;
   LogIndex settled_membership;  ///< the last membership whose commit was handled
-  /// While the leader rests: the delay of its heartbeat timer, in heartbeat intervals. 0: the timer is off.
-  std::uint64_t pause = 0;
 
   /// The last AppendEntries encoded: followers with the same next index get the same bytes.
   struct {
@@ -45,6 +43,15 @@ struct Leadership : LeaderState {
     LogIndex commit;
     Buffer bytes;
   } last_append;
+
+  /// The minimum match index, as far as this leader knows.
+  [[nodiscard]] LogIndex lowest_match() const {
+    LogIndex lowest = own_match;
+    for (const Progress& follower : followers) {
+      lowest = std::min(lowest, follower.match());
+    }
+    return lowest;
+  }
 };
 
 }  // namespace quorate::consensus

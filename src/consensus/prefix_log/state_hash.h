@@ -27,15 +27,7 @@ void PrefixLogCore<Types>::hash_into(Hasher& hasher) const {
   hasher.add(hard_.vote);
   log_.hash_into(hasher);
   hasher.add(verified_);
-  if (is_damaged()) {
-    hasher.add(static_cast<std::uint64_t>(loss_.kind));
-    hasher.add(loss_.end.index);
-    hasher.add(loss_.end.term);
-    hasher.add(leader_commit_);
-    for (const NodeId node : terms_told_) {
-      hasher.add(node);
-    }
-  }
+  repair_.hash_into(hasher);
   if (campaign_) {
     campaign_->votes.hash_into(hasher);
     campaign_->firm_votes.hash_into(hasher);
@@ -46,8 +38,8 @@ void PrefixLogCore<Types>::hash_into(Hasher& hasher) const {
     add_leadership(hasher, *lead_, output_.durable());
   }
   if (config_.may_rest || config_.campaigns_at_once) {
-    hasher.add(quick_campaigns_ << 1 | (is_resting_ ? 1U : 0U));
-    hasher.add(lead_ ? lead_->pause : 0);
+    hasher.add(quick_campaigns_ << 1 | (quiescence_.is_quiesced() ? 1U : 0U));
+    hasher.add(lead_ ? quiescence_.pause() : 0);
   }
   hash_shared(hasher);
 }

@@ -48,7 +48,7 @@ void PrefixLogCore<Types>::try_transfer() {
 
 template <class Types>
 void PrefixLogCore<Types>::on(NodeId from, const TimeoutNow& message) {
-  if (role_ != Role::follower || from != leader_ || !may_campaign() || uncertain_tail_ || is_damaged()) {
+  if (role_ != Role::follower || from != leader_ || !may_campaign() || uncertain_tail_ || repair_.is_damaged()) {
     trace(Point::stale_message_ignored, from.value(), message.term.value());
     return;
   }

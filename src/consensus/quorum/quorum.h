@@ -64,6 +64,13 @@ template <class AnswerOf>
   return incoming == Outcome::won && outgoing == Outcome::won ? Outcome::won : Outcome::pending;
 }
 
+/// True if the voters for which `is_there(NodeId)` holds are a quorum.
+template <class Condition>
+[[nodiscard]] bool has_quorum(const Voters& voters, const Condition& is_there) {
+  const auto answer_of = [&is_there](NodeId node) { return is_there(node) ? Answer::granted : Answer::none; };
+  return outcome_of(voters, answer_of) == Outcome::won;
+}
+
 /// The highest value that at least `needed` of `voters` have reached. `value_of(NodeId)` gives a voter's value, Value{}
 /// if none.
 template <class Value, class ValueOf>

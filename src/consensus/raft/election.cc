@@ -30,12 +30,12 @@ bool RaftCore::is_up_to_date(const EntryId& last) const {
   const auto covers = [&last](const EntryId& own) {
     return last.term > own.term || (last.term == own.term && last.index >= own.index);
   };
-  return covers(log_.last()) && (covers(loss_.end) || QUORATE_INJECTED_BUG(damaged_replica_counts));
+  return covers(log_.last()) && (covers(repair_.loss().end) || QUORATE_INJECTED_BUG(damaged_replica_counts));
 }
 
 void RaftCore::on(NodeId from, const PreVoteRequest& message) {
   bool granted = false;
-  if (!may_vote()) {
+  if (!repair_.may_vote()) {
     trace(Point::vote_refused_damaged, from.value(), message.term.value());
   } else if (trusts_leader()) {
     trace(TracePoint::pre_vote_refused_leader_alive, from.value());
@@ -84,7 +84,7 @@ void RaftCore::on(NodeId from, const VoteRequest& message) {
   bool granted = false;
   if (message.term < hard_.term) {
     trace(Point::stale_message_ignored, from.value(), message.term.value());
-  } else if (!may_vote()) {
+  } else if (!repair_.may_vote()) {
     trace(Point::vote_refused_damaged, from.value(), message.term.value());
   } else if (hard_.vote == from) {
     trace(TracePoint::vote_repeated, from.value(), hard_.term.value());

@@ -53,7 +53,7 @@ void ZabCore::on(NodeId from, const NewEpoch& message) {
   bool promised = false;
   if (message.term < hard_.term) {
     trace(Point::stale_message_ignored, from.value(), message.term.value());
-  } else if (!may_vote()) {
+  } else if (!repair_.may_vote()) {
     trace(Point::vote_refused_damaged, from.value(), message.term.value());
   } else if (hard_.vote == from) {
     trace(TracePoint::promise_repeated, from.value(), hard_.term.value());

@@ -27,7 +27,7 @@ EntryId ZabCore::history_end() const {
   if (QUORATE_INJECTED_BUG(epoch_ahead_of_history)) {  // ZOOKEEPER-4643
     return {log_.last_index(), hard_.term};
   }
-  return is_newer(loss_.end, log_.last()) ? loss_.end : log_.last();
+  return is_newer(repair_.loss().end, log_.last()) ? repair_.loss().end : log_.last();
 }
 
 void ZabCore::become_pre_candidate() {
@@ -43,10 +43,10 @@ void ZabCore::on(NodeId from, const Notification& message) {
   const bool is_looking = (role_ == Role::pre_candidate && !looks_again_) || role_ == Role::candidate;
   const bool is_behind = is_newer(history_end(), message.last) && !QUORATE_INJECTED_BUG(vote_for_shorter_log);
   const bool has_lower_id = is_looking && from < config_.self && !is_newer(message.last, history_end());
-  const bool granted = may_vote() && !trusts_leader() && !is_behind && !has_lower_id;
+  const bool granted = repair_.may_vote() && !trusts_leader() && !is_behind && !has_lower_id;
   if (granted) {
     trace(TracePoint::notification_granted, from.value(), message.last.index.value());
-  } else if (!may_vote()) {
+  } else if (!repair_.may_vote()) {
     trace(Point::vote_refused_damaged, from.value(), message.term.value());
   } else if (trusts_leader()) {
     trace(TracePoint::notification_refused_leader_alive, from.value());
