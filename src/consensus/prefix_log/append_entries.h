@@ -135,10 +135,9 @@ void PrefixLogCore<Types>::on(NodeId from, const AppendRejected& message) {
 template <class Types>
 void PrefixLogCore<Types>::take_entries(NodeId from, EntryId previous, LogIndex leader_commit, Entries entries) {
   const LogIndex covered(previous.index.value() + entries.size());
-  const bool has_own_of_term = log_.last().term == hard_.term;
-  if ((QUORATE_INJECTED_BUG(gap_acknowledged) && previous.index > log_.last_index()) ||
-      (QUORATE_INJECTED_BUG(entries_before_first_commit_lost) && has_own_of_term && !has_committed_own())) {
-    send(from, AppendAccepted{.term = hard_.term, .match = covered});  // ZOOKEEPER-4925, 4785: nothing is written
+  const AppendBugs bugs = injected_append_bugs(previous);
+  if (bugs.acks_unwritten) {
+    send(from, AppendAccepted{.term = hard_.term, .match = covered});
     return;
   }
   if (previous.index < log_.discarded().index) {
@@ -154,18 +153,13 @@ void PrefixLogCore<Types>::take_entries(NodeId from, EntryId previous, LogIndex 
     return;
   }
   verified_ = std::max(verified_, covered);  // the log equals the leader's up to here
-  if (QUORATE_INJECTED_BUG(adopted_history_executed) && !has_own_of_term) {
-    leader_commit = covered;  // ZOOKEEPER-3911
-  }
-  learn_commit(leader_commit);
-  const bool is_early = QUORATE_INJECTED_BUG(ack_before_sync) ||
-                        (QUORATE_INJECTED_BUG(adopted_history_acked_early) && !has_own_of_term);  // ZOOKEEPER-4646
+  learn_commit(bugs.commits_all ? covered : leader_commit);
   send(from,
        AppendAccepted{.term = hard_.term,
                       .match = covered,
                       .uncounted = !repair_.may_vote(),
                       .loss = repair_.loss_to_report(config_)},
-       is_early ? WriteSeq() : log_write_seq_);
+       bugs.acks_unsynced ? WriteSeq() : log_write_seq_);
 }
 
 /// The hint names the last index where the logs can agree. So one rejection skips a whole conflicting term (paper, end
@@ -206,20 +200,18 @@ bool PrefixLogCore<Types>::are_plausible(EntryId previous, Entries entries) cons
 template <class Types>
 bool PrefixLogCore<Types>::store(Entries entries) {
   std::size_t known = 0;
-  while (known < entries.size() && (log_.has(entries[known].id) || (QUORATE_INJECTED_BUG(uncommitted_tail_kept) &&
-                                                                    entries[known].id.index <= log_.last_index()))) {
-    ++known;  // the injected bug is ZOOKEEPER-2845
+  while (known < entries.size() && log_.has(entries[known].id)) {
+    ++known;
   }
+  inject_kept_conflicts(entries, known);
   if (known > 0) {
     trace(Point::entries_already_there, known);
-    if (QUORATE_INJECTED_BUG(truncate_matching_entries) && known == entries.size()) {
-      truncate_from(std::max(entries.back().id.index, commit_).next());
-    }
   }
-  entries = entries.subspan(known);
-  if (entries.empty()) {
+  if (known == entries.size()) {
+    inject_truncation_after(entries);
     return true;
   }
+  entries = entries.subspan(known);
   const LogIndex first = entries.front().id.index;
   if (first <= log_.last_index()) {
     if (first <= verified_) {

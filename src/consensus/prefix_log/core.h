@@ -109,6 +109,8 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void adopt_term(Term term, NodeId leader, RoleCause cause);
   void change_role(Role role, NodeId leader, RoleCause cause);
   void ask_voters(const Message& question) { context().send_to_voters(encode(question)); }
+  /// Sends the response to a candidate once the vote is durable.
+  void send_vote(NodeId to, const Message& response);
   void count_vote(NodeId from, bool granted, bool conditional);
   void check_campaign();
   void retry_split_vote();
@@ -204,6 +206,18 @@ class PrefixLogCore : public LeaderBasedCore<typename Types::Core, PrefixLogPoin
   void retire_if_removed();
   void try_transfer();
   void on(NodeId from, const TimeoutNow& message);
+
+  // ---- injected_bugs.h
+  struct AppendBugs {
+    bool acks_unwritten;
+    bool acks_unsynced;
+    bool commits_all;
+  };
+  [[nodiscard]] AppendBugs injected_append_bugs(EntryId previous) const;
+  void inject_kept_conflicts(Entries entries, std::size_t& known) const;
+  void inject_truncation_after(Entries entries);
+  [[nodiscard]] bool injected_election_by_learners() const;
+  [[nodiscard]] bool injected_forced_snapshot(EntryId id) const;
 
   // ---- small questions
   [[nodiscard]] std::uint64_t round() const { return hard_.term.value(); }
@@ -562,6 +576,7 @@ void PrefixLogCore<Types>::tell_deposed_leader(NodeId from, const One& message) 
 #include "consensus/prefix_log/append_entries.h"
 #include "consensus/prefix_log/election.h"
 #include "consensus/prefix_log/follower.h"
+#include "consensus/prefix_log/injected_bugs.h"
 #include "consensus/prefix_log/membership.h"
 #include "consensus/prefix_log/reads.h"
 #include "consensus/prefix_log/replication.h"

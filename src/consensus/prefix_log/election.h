@@ -131,6 +131,16 @@ Duration::rep PrefixLogCore<Types>::election_back_off() const {
 // ---- votes ----------------------------------------------------------------------------------------------
 
 template <class Types>
+void PrefixLogCore<Types>::send_vote(NodeId to, const Message& response) {
+  const WriteSeq written = output_.state_write();
+  if (QUORATE_INJECTED_BUG(vote_not_persisted)) {
+    output_.injected_bug_state_write(WriteSeq());  // the response leaves before the vote is durable (ZOOKEEPER-335)
+  }
+  send(to, response);
+  output_.injected_bug_state_write(written);
+}
+
+template <class Types>
 void PrefixLogCore<Types>::count_vote(NodeId from, bool granted, bool conditional) {
   campaign_->votes.record(from, granted);
   if (!granted || !conditional) {
@@ -143,10 +153,7 @@ template <class Types>
 void PrefixLogCore<Types>::check_campaign() {
   const bool is_firm = campaign_->firm_votes.outcome(voters()) == quorum::Outcome::won;
   const bool is_unanimous = campaign_->votes.is_unanimous(voters());
-  const auto granted = std::ranges::count_if(campaign_->votes.entries(), &quorum::Tally::Entry::granted);
-  const bool is_by_learners = QUORATE_INJECTED_BUG(learners_elect) &&  // ZOOKEEPER-2959
-                              static_cast<std::size_t>(granted) >= quorum::majority_of(membership().voters.size());
-  if (is_firm || is_unanimous || is_by_learners) {
+  if (is_firm || is_unanimous || injected_election_by_learners()) {
     if (!is_firm) {
       // All voters have answered: no log is longer than this one, whatever the damaged disks have lost.
       trace(Point::elected_unanimously, hard_.term.value());

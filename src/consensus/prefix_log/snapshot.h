@@ -71,10 +71,7 @@ void PrefixLogCore<Types>::handle(const SnapshotOffered& input) {
 
 template <class Types>
 void PrefixLogCore<Types>::handle(const SnapshotReceived& input) {
-  const bool is_forced =
-      (QUORATE_INJECTED_BUG(snapshot_lowers_commit) && !is_leader()) ||
-      (QUORATE_INJECTED_BUG(snapshot_drops_matching_log) && !is_leader() && input.id.index > commit_);
-  if (!is_forced && has_all_of(input.id)) {
+  if (!injected_forced_snapshot(input.id) && has_all_of(input.id)) {
     trace(Point::snapshot_outrun_by_log, input.id.index.value(), commit_.value());
     return;
   }

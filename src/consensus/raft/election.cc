@@ -101,12 +101,7 @@ void RaftCore::on(NodeId from, const VoteRequest& message) {
     write_state();
     expect_leader(LeaderSign::none);
   }
-  const WriteSeq written = output_.state_write();
-  if (QUORATE_INJECTED_BUG(vote_not_persisted)) {
-    output_.injected_bug_state_write(WriteSeq());  // the reply leaves before the vote is durable
-  }
-  send(from, VoteResponse{.term = hard_.term, .granted = granted, .conditional = uncertain_tail_});
-  output_.injected_bug_state_write(written);
+  send_vote(from, VoteResponse{.term = hard_.term, .granted = granted, .conditional = uncertain_tail_});
 }
 
 void RaftCore::on(NodeId from, const VoteResponse& message) {

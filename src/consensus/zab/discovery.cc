@@ -68,12 +68,8 @@ void ZabCore::on(NodeId from, const NewEpoch& message) {
     write_state();
     expect_leader(LeaderSign::none);
   }
-  const WriteSeq written = output_.state_write();
-  if (QUORATE_INJECTED_BUG(vote_not_persisted)) {
-    output_.injected_bug_state_write(WriteSeq());  // the reply leaves before the promise is durable (ZOOKEEPER-335)
-  }
-  send(from, AckEpoch{.term = hard_.term, .last = history_end(), .promised = promised, .conditional = uncertain_tail_});
-  output_.injected_bug_state_write(written);
+  send_vote(from,
+            AckEpoch{.term = hard_.term, .last = history_end(), .promised = promised, .conditional = uncertain_tail_});
 }
 
 // ---- phase 2 --------------------------------------------------------------------------------------------
