@@ -34,12 +34,10 @@ Admission::Admission(Surroundings around, AdmissionConfig config, const Roster& 
       host_(host),
       transport_(transport),
       compare_at_(after(kTimeBetweenTicks)) {
-  tick_timer_ = around_.loop.arm(after(1), Callback<>::to<&Admission::on_tick>(this));
+  tick_timer_.arm(after(1));
 }
 
 Admission::~Admission() {
-  around_.loop.cancel(tick_timer_);
-  around_.loop.cancel(rejection_timer_);
   if (changing_ != 0) {
     members_.abandon(changing_);
   }
@@ -212,7 +210,7 @@ void Admission::on_changed(std::uint64_t, const service::Answer& answer) {
 // ---- addresses ----------------------------------------------------------------------------------------------
 
 void Admission::on_tick(std::uint64_t) {
-  tick_timer_ = around_.loop.arm(after(kTimeBetweenTicks), Callback<>::to<&Admission::on_tick>(this));
+  tick_timer_.arm(after(kTimeBetweenTicks));
   if (!has_compared_ && !members_.status().leader.is_none() && changing_ == 0) {
     has_compared_ = compare();
   }
@@ -295,13 +293,12 @@ bool Admission::compare() {
 /// A server that found no others at its first start has founded a cluster. The others may refuse it because they have
 /// data or another cluster id. If its log stays empty, it begins its first start again.
 void Admission::on_peer_rejected() {
-  if (rejection_timer_ == 0 && members_.status().last.is_none()) {
-    rejection_timer_ = around_.loop.arm(after(kTimeToConnect), Callback<>::to<&Admission::on_rejected_for_long>(this));
+  if (!rejection_timer_.is_armed() && members_.status().last.is_none()) {
+    rejection_timer_.arm(after(kTimeToConnect));
   }
 }
 
 void Admission::on_rejected_for_long(std::uint64_t) {
-  rejection_timer_ = 0;
   if (members_.status().last.is_none()) {
     config_.begin_again();
   }

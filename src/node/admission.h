@@ -24,6 +24,7 @@
 #include <utility>
 #include <vector>
 
+#include "env/timer.h"
 #include "env/transport.h"
 #include "group/host/host.h"
 #include "net/peer/inquiry.h"
@@ -97,8 +98,8 @@ class Admission {
   std::string refused_;                     ///< the last change that was refused
   std::unique_ptr<peer::Inquiry> inquiry_;  ///< asks the server that seems to have no data
   bool asks_ = false;                       ///< `inquiry_` is not answered yet
-  env::TimerId tick_timer_ = 0;
-  env::TimerId rejection_timer_ = 0;
+  env::Timer tick_timer_{around_.loop, Callback<>::to<&Admission::on_tick>(this)};
+  env::Timer rejection_timer_{around_.loop, Callback<>::to<&Admission::on_rejected_for_long>(this)};
 };
 
 }  // namespace quorate::node

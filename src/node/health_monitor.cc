@@ -37,12 +37,13 @@ HealthMonitor::HealthMonitor(Node& node, NodeEvents& owner)
       owner_(owner),
       around_(node.surroundings()),
       trends_(around_.election_timeout),
-      conditions_(around_.election_timeout),
-      timer_(around_.loop.arm(around_.clock.now(), Callback<>::to<&HealthMonitor::look>(this))) {}
+      conditions_(around_.election_timeout) {
+  timer_.arm(around_.clock.now());
+}
 
 void HealthMonitor::look(std::uint64_t) {
   const Instant now = around_.clock.now();
-  timer_ = around_.loop.arm(now + kLookInterval, Callback<>::to<&HealthMonitor::look>(this));
+  timer_.arm(now + kLookInterval);
   history::Reading reading = owner_.read_syncs();
   if (has_begun_) {  // the syncs of the start do not count
     trends_.note_sync(now, reading.longest_sync);

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "env/timer.h"
 #include "node/health/conditions.h"
 #include "node/health/trends.h"
 #include "node/service.h"
@@ -22,9 +23,6 @@ class NodeEvents;
 class HealthMonitor {
  public:
   HealthMonitor(Node& node, NodeEvents& owner);
-  ~HealthMonitor() { around_.loop.cancel(timer_); }
-  HealthMonitor(const HealthMonitor&) = delete;
-  HealthMonitor& operator=(const HealthMonitor&) = delete;
 
   /// Until this call, the service fails its readiness check.
   void on_ready(const Service& service) { ready_.insert(&service); }
@@ -46,7 +44,7 @@ class HealthMonitor {
   health::Conditions conditions_;
   std::set<const Service*> ready_;
   bool has_begun_ = false;  ///< until the first majority, the publisher says "waiting for a majority" instead
-  env::TimerId timer_;
+  env::Timer timer_{around_.loop, Callback<>::to<&HealthMonitor::look>(this)};
 };
 
 }  // namespace quorate::node

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "base/injected_bug.h"
+#include "env/timer.h"
 #include "node/node.h"
 
 namespace quorate::node {
@@ -13,25 +14,20 @@ namespace {
 class UnlistedStream final : public env::Stream {
  public:
   UnlistedStream(const Surroundings& around, env::StreamEvents& events)
-      : loop_(around.loop),
-        events_(events),
-        timer_(loop_.arm(around.clock.now(), Callback<>::to<&UnlistedStream::report>(this))) {}
-  ~UnlistedStream() override { loop_.cancel(timer_); }
-  UnlistedStream(const UnlistedStream&) = delete;
-  UnlistedStream& operator=(const UnlistedStream&) = delete;
+      : events_(events), timer_(around.loop, Callback<>::to<&UnlistedStream::report>(this)) {
+    timer_.arm(around.clock.now());
+  }
 
   void send(std::span<const Buffer> /*chunks*/) override {}
   [[nodiscard]] std::size_t unsent_bytes() const override { return 0; }
 
  private:
   void report(std::uint64_t) {
-    timer_ = 0;
     events_.on_closed(env::CloseReason::unreachable, "has no line in zoo.cfg, and has not connected");
   }
 
-  env::Loop& loop_;
   env::StreamEvents& events_;
-  env::TimerId timer_;
+  env::Timer timer_;
 };
 
 std::string listed_address(const ListedServer& server) { return group::address_of({NodeId(), server.urls}); }

@@ -37,7 +37,6 @@ MemberFollower::MemberFollower(Surroundings around, service::ClusterMembers& mem
 }
 
 MemberFollower::~MemberFollower() {
-  around_.loop.cancel(timer_);
   if (confirming_ != 0) {
     members_.abandon(confirming_);
   }
@@ -47,12 +46,10 @@ MemberFollower::~MemberFollower() {
 }
 
 void MemberFollower::compare_later() {
-  timer_ = around_.loop.arm(around_.clock.now() + around_.election_timeout / kComparisonsPerElectionTimeout,
-                            Callback<>::to<&MemberFollower::compare>(this));
+  timer_.arm(around_.clock.now() + around_.election_timeout / kComparisonsPerElectionTimeout);
 }
 
 void MemberFollower::compare(std::uint64_t) {
-  timer_ = 0;
   const CoreStatus wanted = members_.status();
   const CoreStatus present = follower_.replica.status();
   const bool is_leader = wanted.role == consensus::Role::leader || present.role == consensus::Role::leader;

@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <string>
 
+#include "env/timer.h"
 #include "group/replica/replica.h"
 #include "node/surroundings.h"
 #include "service/cluster_members.h"
@@ -49,7 +50,7 @@ class MemberFollower {
   const Surroundings around_;
   service::ClusterMembers& members_;
   const FollowingService follower_;
-  env::TimerId timer_ = 0;
+  env::Timer timer_{around_.loop, Callback<>::to<&MemberFollower::compare>(this)};
   service::Ticket confirming_ = 0;
   service::Ticket changing_ = 0;
   consensus::Membership before_;  ///< the following group's members when the change was requested

@@ -45,7 +45,7 @@ void Roster::start(std::function<void()> joined) {
 }
 
 void Roster::close() {
-  around_.loop.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   followers_.clear();
 }
 
@@ -96,7 +96,6 @@ std::optional<std::string> Roster::missing_vote() const {
 }
 
 void Roster::look(std::uint64_t) {
-  timer_ = 0;
   const std::optional<std::string> missing = missing_vote();
   if (!missing) {
     lacks_votes_ = false;
@@ -112,8 +111,7 @@ void Roster::look(std::uint64_t) {
                     .message = "this member serves when it has all its votes",
                     .fields = {{"why", *missing}, {"next", "until then do not stop or replace another member"}}});
   }
-  timer_ =
-      around_.loop.arm(now + around_.election_timeout / kLooksPerElectionTimeout, Callback<>::to<&Roster::look>(this));
+  timer_.arm(now + around_.election_timeout / kLooksPerElectionTimeout);
 }
 
 }  // namespace quorate::node

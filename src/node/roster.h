@@ -17,6 +17,7 @@
 #include <string>
 #include <vector>
 
+#include "env/timer.h"
 #include "node/member_follower.h"
 #include "node/surroundings.h"
 #include "service/cluster_members.h"
@@ -73,7 +74,7 @@ class Roster final : public service::NodeGroups {
   bool lacks_votes_ = false;
   bool is_new_ = false;
   Instant next_notice_;
-  env::TimerId timer_ = 0;
+  env::Timer timer_{around_.loop, Callback<>::to<&Roster::look>(this)};
 };
 
 }  // namespace quorate::node

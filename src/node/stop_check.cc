@@ -20,9 +20,8 @@ constexpr int kJudgementsPerElectionTimeout = 50;
 
 }  // namespace
 
-StopCheck::StopCheck(Node& node, GroupId carrier) : node_(node), carrier_(carrier) {}
-
-StopCheck::~StopCheck() { node_.surroundings().loop.cancel(timer_); }
+StopCheck::StopCheck(Node& node, GroupId carrier)
+    : node_(node), carrier_(carrier), timer_(node.surroundings().loop, Callback<>::to<&StopCheck::look>(this)) {}
 
 // ---- the node that asks -------------------------------------------------------------------------------------
 
@@ -245,7 +244,6 @@ void StopCheck::on_message(NodeId from, ByteView bytes) {
 }
 
 void StopCheck::look(std::uint64_t) {
-  timer_ = 0;
   const Surroundings& around = node_.surroundings();
   bool has_unseen = false;
   for (auto next = judgements_.begin(); next != judgements_.end();) {
@@ -263,15 +261,11 @@ void StopCheck::look(std::uint64_t) {
   if (!check_ && !waiting_.empty()) {
     begin_check();
   }
-  if (timer_ == 0 && (check_ || !judgements_.empty())) {
+  if (!timer_.is_armed() && (check_ || !judgements_.empty())) {
     look_after(has_unseen ? Duration() : around.election_timeout / kJudgementsPerElectionTimeout);
   }
 }
 
-void StopCheck::look_after(Duration pause) {
-  const Surroundings& around = node_.surroundings();
-  around.loop.cancel(timer_);
-  timer_ = around.loop.arm(around.clock.now() + pause, Callback<>::to<&StopCheck::look>(this));
-}
+void StopCheck::look_after(Duration pause) { timer_.arm(node_.surroundings().clock.now() + pause); }
 
 }  // namespace quorate::node

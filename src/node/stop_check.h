@@ -21,7 +21,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/time.h"
-#include "env/loop.h"
+#include "env/timer.h"
 
 namespace quorate::node {
 
@@ -34,9 +34,6 @@ class StopCheck {
 
   /// The messages use the service channel of `carrier`, a group with a log that all members run.
   StopCheck(Node& node, GroupId carrier);
-  ~StopCheck();
-  StopCheck(const StopCheck&) = delete;
-  StopCheck& operator=(const StopCheck&) = delete;
 
   /// Calls `done` once, unless the node is destroyed first. A check takes three election timeouts at most, and checks
   /// of different members wait for each other. The answer reserves nothing: stop one member at a time.
@@ -93,7 +90,7 @@ class StopCheck {
   std::optional<Check> check_;
   std::map<NodeId, Judgement> judgements_;  ///< by the node that asks
   std::uint64_t rounds_ = 0;
-  env::TimerId timer_ = 0;
+  env::Timer timer_;
 };
 
 }  // namespace quorate::node

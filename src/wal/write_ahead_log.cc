@@ -42,13 +42,6 @@ WriteAheadLog::WriteAheadLog(env::FileSystem& files, env::Loop& loop, env::Clock
       segments_(files, std::move(directory), options_,
                 Callback<Status>::to<&WriteAheadLog::on_segments_changed>(this)) {}
 
-WriteAheadLog::~WriteAheadLog() {
-  loop_.cancel(quiet_timer_);
-  if (verification_) {
-    loop_.cancel(verification_->pause);
-  }
-}
-
 Status WriteAheadLog::recover(env::FileSystem& files, env::Entropy& entropy, const std::string& directory,
                               Recovery& recovery) {
   const Result<LogTail> tail = recover_log(files, entropy, directory, options_, segments_, liveness_, index_, recovery);
@@ -275,7 +268,7 @@ void WriteAheadLog::fail_log(const Error& error) {
     return;
   }
   failure_ = error;
-  loop_.cancel(quiet_timer_);
+  quiet_timer_.cancel();
   on_tell_failure(0);
 }
 
@@ -304,21 +297,20 @@ void WriteAheadLog::on_segments_changed(std::uint64_t, Status status) {
 
 void WriteAheadLog::note_activity() {
   last_activity_ = clock_.now();
-  if (!marked_ && quiet_timer_ == 0) {
-    quiet_timer_ = loop_.arm(last_activity_ + options_.idle_mark_after, Callback<>::to<&WriteAheadLog::on_quiet>(this));
+  if (!marked_ && !quiet_timer_.is_armed()) {
+    quiet_timer_.arm(last_activity_ + options_.idle_mark_after);
   }
 }
 
 /// One timer serves a whole busy period: when it fires, it is armed again for the rest of the idle time. So writes need
 /// not arm it.
 void WriteAheadLog::on_quiet(std::uint64_t) {
-  quiet_timer_ = 0;
   if (failure_.has_value() || marked_ || writing_ != nullptr || !queue_.empty()) {
     return;  // the end of the write arms the timer
   }
   const Instant due = last_activity_ + options_.idle_mark_after;
   if (clock_.now() < due) {
-    quiet_timer_ = loop_.arm(due, Callback<>::to<&WriteAheadLog::on_quiet>(this));
+    quiet_timer_.arm(due);
     return;
   }
   queue_.emplace_back();
@@ -449,11 +441,10 @@ Status WriteAheadLog::check(const FetchPlan& plan, const Result<Buffer>& bytes) 
 void WriteAheadLog::verify(Callback<Status> done) {
   QUORATE_ASSERT(!verification_, "the log is verified once at a time");
   verification_.emplace(Verification{.done = done, .last_checked = {}, .read = {}});
-  verification_->pause = loop_.arm(clock_.now(), Callback<>::to<&WriteAheadLog::verify_next>(this));
+  verify_timer_.arm(clock_.now());
 }
 
 void WriteAheadLog::verify_next(std::uint64_t) {
-  verification_->pause = 0;
   LogTable::CheckPlan plan = index_.plan_check(verification_->last_checked, kVerifiedAtOnce, durable_serial_);
   if (!plan.last) {
     end_verification(Status());
@@ -476,7 +467,7 @@ void WriteAheadLog::on_verified(std::uint64_t, Result<Buffer> bytes) {
     end_verification(status);
     return;
   }
-  verification_->pause = loop_.arm(clock_.now() + kVerifyPause, Callback<>::to<&WriteAheadLog::verify_next>(this));
+  verify_timer_.arm(clock_.now() + kVerifyPause);
 }
 
 void WriteAheadLog::end_verification(const Status& status) {

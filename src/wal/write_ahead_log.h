@@ -15,6 +15,7 @@
 #include <optional>
 #include <string>
 
+#include "env/timer.h"
 #include "wal/liveness.h"
 #include "wal/log.h"
 #include "wal/log_batch.h"
@@ -27,9 +28,6 @@ namespace quorate::storage {
 class WriteAheadLog final : public Log {
  public:
   WriteAheadLog(env::FileSystem& files, env::Loop& loop, env::Clock& clock, std::string directory, LogOptions options);
-  ~WriteAheadLog() override;
-  WriteAheadLog(const WriteAheadLog&) = delete;
-  WriteAheadLog& operator=(const WriteAheadLog&) = delete;
 
   [[nodiscard]] Status recover(env::FileSystem& files, env::Entropy& entropy, const std::string& directory,
                                Recovery& recovery);
@@ -69,7 +67,6 @@ class WriteAheadLog final : public Log {
     Callback<Status> done;
     std::pair<GroupId, LogIndex> last_checked;
     FetchPlan read;  ///< the running read
-    env::TimerId pause = 0;
   };
 
   // Verifying.
@@ -133,12 +130,13 @@ class WriteAheadLog final : public Log {
   std::size_t unsynced_bytes_ = 0;
 
   bool marked_ = true;  ///< false while no later batch on disk proves that the last batch is durable
-  env::TimerId quiet_timer_ = 0;
+  env::Timer quiet_timer_{loop_, Callback<>::to<&WriteAheadLog::on_quiet>(this)};
   Instant last_activity_{};
 
   std::map<std::uint64_t, Fetch> fetches_;
   std::uint64_t last_fetch_ = 0;
   std::optional<Verification> verification_;
+  env::Timer verify_timer_{loop_, Callback<>::to<&WriteAheadLog::verify_next>(this)};
 
   // Moving old records.
   std::uint64_t move_budget_ = 0;           ///< the bytes that may still be moved into the active segment

@@ -27,12 +27,13 @@ EngineWriter::EngineWriter(EngineWriterConfig config, env::Clock& clock, env::Lo
                            const storage::Log& log, TraceSink& traces, Callback<const Error&> failed)
     : config_(config),
       clock_(clock),
-      loop_(loop),
       records_(records),
       log_(log),
       traces_(traces),
       failed_(failed),
       write_interval_(config.write_interval),
+      write_timer_(loop, Callback<>::to<&EngineWriter::on_write_due>(this)),
+      flush_timer_(loop, Callback<>::to<&EngineWriter::on_flush_due>(this)),
       log_bytes_at_flush_(log.stats().bytes_written) {}
 
 void EngineWriter::add(EngineClient& client, LogIndex recovered, bool may_park) {
@@ -73,9 +74,7 @@ void EngineWriter::arm_shared_flush() {
     return;
   }
   const Duration least = std::min(config_.shared_flush_interval, config_.flush_interval / 4);
-  loop_.cancel(flush_timer_);
-  flush_timer_ = loop_.arm(std::max(clock_.now() + config_.write_interval, flush_began_ + least),
-                           Callback<>::to<&EngineWriter::on_flush_due>(this));
+  flush_timer_.arm(std::max(clock_.now() + config_.write_interval, flush_began_ + least));
 }
 
 void EngineWriter::on_applied(EngineClient& client) {
@@ -88,19 +87,18 @@ void EngineWriter::on_applied(EngineClient& client) {
 }
 
 void EngineWriter::arm_write(Duration after) {
-  if (write_timer_ == 0 && !stopped_) {
-    write_timer_ = loop_.arm(clock_.now() + after, Callback<>::to<&EngineWriter::on_write_due>(this));
+  if (!write_timer_.is_armed() && !stopped_) {
+    write_timer_.arm(clock_.now() + after);
   }
 }
 
 void EngineWriter::arm_flush() {
-  if (flush_timer_ == 0 && !flush_runs_ && !stopped_) {
-    flush_timer_ = loop_.arm(clock_.now() + config_.flush_interval, Callback<>::to<&EngineWriter::on_flush_due>(this));
+  if (!flush_timer_.is_armed() && !flush_runs_ && !stopped_) {
+    flush_timer_.arm(clock_.now() + config_.flush_interval);
   }
 }
 
 void EngineWriter::on_write_due(std::uint64_t) {
-  write_timer_ = 0;
   write();
   if (log_.stats().bytes_written - log_bytes_at_flush_ >= config_.flush_after_log_bytes ||
       entries_since_flush_ >= config_.flush_after_entries) {
@@ -166,7 +164,6 @@ void EngineWriter::wait_flush(EngineClient& client) {
 }
 
 void EngineWriter::on_flush_due(std::uint64_t) {
-  flush_timer_ = 0;
   write();
   start_flush();
 }
@@ -175,10 +172,7 @@ void EngineWriter::start_flush() {
   if (stopped_ || flush_runs_ || (to_flush_.empty() && await_next_flush_.empty())) {
     return;
   }
-  if (flush_timer_ != 0) {
-    loop_.cancel(flush_timer_);
-    flush_timer_ = 0;
-  }
+  flush_timer_.cancel();
   await_this_flush_.swap(await_next_flush_);
   bool anything = !await_this_flush_.empty();
   for (EngineClient* client : to_flush_) {
@@ -256,12 +250,8 @@ void EngineWriter::fail(const Error& why) {
 
 void EngineWriter::stop() {
   stopped_ = true;
-  for (env::TimerId* timer : {&write_timer_, &flush_timer_}) {
-    if (*timer != 0) {
-      loop_.cancel(*timer);
-      *timer = 0;
-    }
-  }
+  write_timer_.cancel();
+  flush_timer_.cancel();
 }
 
 }  // namespace quorate::group

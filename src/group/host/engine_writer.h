@@ -21,6 +21,7 @@
 #include "env/clock.h"
 #include "env/loop.h"
 #include "env/record_store.h"
+#include "env/timer.h"
 #include "wal/log.h"
 
 namespace quorate::group {
@@ -74,9 +75,6 @@ class EngineWriter {
  public:
   EngineWriter(EngineWriterConfig config, env::Clock& clock, env::Loop& loop, env::RecordStore& records,
                const storage::Log& log, TraceSink& traces, Callback<const Error&> failed);
-  ~EngineWriter() { stop(); }
-  EngineWriter(const EngineWriter&) = delete;
-  EngineWriter& operator=(const EngineWriter&) = delete;
 
   /// The engine has the client's records up to `recovered` durably. Call this before anything else. `may_park`: the
   /// client calls unpark() whenever it may be able to discard more.
@@ -109,7 +107,6 @@ class EngineWriter {
 
   EngineWriterConfig config_;
   env::Clock& clock_;
-  env::Loop& loop_;
   env::RecordStore& records_;
   const storage::Log& log_;
   TraceSink& traces_;
@@ -122,8 +119,8 @@ class EngineWriter {
   std::vector<Callback<Status>> await_next_flush_;
   std::vector<Callback<Status>> await_this_flush_;
   Duration write_interval_;  ///< delay before the next batch
-  env::TimerId write_timer_ = 0;
-  env::TimerId flush_timer_ = 0;
+  env::Timer write_timer_;
+  env::Timer flush_timer_;
   bool flush_runs_ = false;
   Instant flush_began_;
   Histogram flush_times_{kLatencyBounds};

@@ -366,7 +366,7 @@ void GroupRecovery::start_added(std::uint64_t number) {
   } else {
     router_.start_late(*hosted->runtime);
   }
-  if (timer_ == 0) {
+  if (!timer_.is_armed()) {
     check_recovered(0);
   }
 }
@@ -423,7 +423,6 @@ std::size_t GroupRecovery::groups_in_repair() const {
 }
 
 void GroupRecovery::check_recovered(std::uint64_t) {
-  timer_ = 0;
   bool any_uncertain = false;
   bool any_unnoted = false;
   bool any_loss = false;
@@ -455,8 +454,7 @@ void GroupRecovery::check_recovered(std::uint64_t) {
     node_.traces.trace({"group.damage_noted"});
     node_.log.damage_noted();
   }
-  timer_ = node_.loop.arm(node_.clock.now() + kRecoveredCheckInterval,
-                          Callback<>::to<&GroupRecovery::check_recovered>(this));
+  timer_.arm(node_.clock.now() + kRecoveredCheckInterval);
 }
 
 }  // namespace quorate::group

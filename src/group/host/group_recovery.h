@@ -17,6 +17,7 @@
 #include <span>
 #include <vector>
 
+#include "env/timer.h"
 #include "group/host/group_removals.h"
 #include "group/host/host.h"
 #include "group/host/hosted_groups.h"
@@ -33,7 +34,6 @@ class GroupRecovery final : private PayloadRepairOwner {
   /// `found`: what the log has recovered.
   GroupRecovery(const HostConfig& config, storage::Recovery found, NodeParts& node, const HostedGroups& groups,
                 GroupRemovals& removals, MemberLinks& members, Router& router);
-  ~GroupRecovery() override { node_.loop.cancel(timer_); }
 
   /// Checks the group's log and records, and finds out what its state machine and core start with. `machine`: null for
   /// a group without a log, which has no records.
@@ -110,7 +110,7 @@ class GroupRecovery final : private PayloadRepairOwner {
   PayloadRepair payload_repair_;
   std::map<GroupId, Repairing> repairing_;
   std::set<GroupId> watched_;  ///< includes every replica with a loss or an uncertain end
-  env::TimerId timer_ = 0;
+  env::Timer timer_{node_.loop, Callback<>::to<&GroupRecovery::check_recovered>(this)};
   bool is_tail_open_;    ///< the log's end is uncertain, and Log::tail_settled() was not called yet
   bool is_damage_open_;  ///< the log keeps damaged segments until it is told that the losses are recorded
   bool found_damaged_records_ = false;

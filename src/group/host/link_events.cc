@@ -11,7 +11,7 @@ void LinkEvents::add(NodeId node, Incarnation incarnation, bool is_up) {
     behind_.try_emplace(behind_.end(), group, last_number_);
   }
   tell_slice(GroupId());
-  if (behind_.empty() || timer_ != 0) {
+  if (behind_.empty() || is_slicing_) {
     return;
   }
   // Each node goes on at another group. So the survivors of a dead leader seldom begin the same election together.
@@ -51,14 +51,15 @@ GroupId LinkEvents::tell_slice(GroupId first) {
 
 void LinkEvents::on_timer(std::uint64_t) {
   next_ = tell_slice(next_);
-  timer_ = 0;
+  is_slicing_ = false;
   if (!behind_.empty()) {
     arm();
   }
 }
 
 void LinkEvents::arm() {
-  timer_ = node_.loop.arm(node_.clock.now() + kSliceInterval, Callback<>::to<&LinkEvents::on_timer>(this));
+  is_slicing_ = true;
+  timer_.arm(node_.clock.now() + kSliceInterval);
 }
 
 }  // namespace quorate::group

@@ -14,6 +14,7 @@
 #include <map>
 #include <vector>
 
+#include "env/timer.h"
 #include "group/host/hosted_groups.h"
 #include "group/node_parts.h"
 
@@ -25,9 +26,6 @@ class LinkEvents {
   static constexpr Duration kSliceInterval = std::chrono::milliseconds(10);
 
   LinkEvents(NodeParts& node, const HostedGroups& groups) : node_(node), groups_(groups) {}
-  ~LinkEvents() { node_.loop.cancel(timer_); }
-  LinkEvents(const LinkEvents&) = delete;
-  LinkEvents& operator=(const LinkEvents&) = delete;
 
   void add(NodeId node, Incarnation incarnation, bool is_up);
   /// Gives the group the events that it has not got yet. Call it before each message for the group.
@@ -54,7 +52,8 @@ class LinkEvents {
   std::uint64_t last_number_ = 0;
   std::map<GroupId, std::uint64_t> behind_;  ///< the groups that lack events, with the number of the first one
   GroupId next_;
-  env::TimerId timer_ = 0;
+  bool is_slicing_ = false;  ///< the timer is armed, or its slice is running
+  env::Timer timer_{node_.loop, Callback<>::to<&LinkEvents::on_timer>(this)};
 };
 
 }  // namespace quorate::group

@@ -22,7 +22,7 @@ void PayloadRepair::lacks(GroupId group, std::vector<storage::LogEntry> entries,
 
 void PayloadRepair::start() {
   if (!gaps_.empty()) {
-    node_.loop.cancel(timer_);
+    timer_.cancel();
     ask_again(0);
   }
 }
@@ -31,14 +31,12 @@ void PayloadRepair::stop() {
   is_stopped_ = true;
   gaps_.clear();
   debts_.clear();
-  node_.loop.cancel(timer_);
-  timer_ = 0;
+  timer_.cancel();
 }
 
 // ---- payloads that this node lacks ----------------------------------------------------------------------------
 
 void PayloadRepair::ask_again(std::uint64_t) {
-  timer_ = 0;
   ++rounds_;
   end_repaired();
   end_needless();
@@ -53,7 +51,7 @@ void PayloadRepair::ask_again(std::uint64_t) {
   if (QUORATE_INJECTED_BUG(payloads_asked_once)) {
     return;
   }
-  timer_ = node_.loop.arm(node_.clock.now() + intervals_.ask_every, Callback<>::to<&PayloadRepair::ask_again>(this));
+  timer_.arm(node_.clock.now() + intervals_.ask_every);
 }
 
 void PayloadRepair::on_peer_up(NodeId node) {

@@ -28,6 +28,7 @@
 
 #include "base/callback.h"
 #include "base/ids.h"
+#include "env/timer.h"
 #include "group/node_parts.h"
 #include "group/repair/payload_repair_message.h"
 #include "wal/log.h"
@@ -63,9 +64,6 @@ class PayloadRepair {
 
   PayloadRepair(Intervals intervals, NodeParts& node, PayloadRepairOwner& owner)
       : intervals_(intervals), node_(node), owner_(owner) {}
-  ~PayloadRepair() { stop(); }
-  PayloadRepair(const PayloadRepair&) = delete;
-  PayloadRepair& operator=(const PayloadRepair&) = delete;
 
   /// The log has these entries of the group, but not their payloads. Their indexes rise. `ids_identify_prefix`: see
   /// consensus::CoreFactory. `members`: the nodes to ask; empty: all. The others are asked rarely, because the log may
@@ -137,7 +135,7 @@ class PayloadRepair {
   std::deque<Debt> debts_;
   bool is_fetching_ = false;  ///< a fetch for the first debt is running
   bool is_stopped_ = false;
-  env::TimerId timer_ = 0;
+  env::Timer timer_{node_.loop, Callback<>::to<&PayloadRepair::ask_again>(this)};
   std::uint64_t rounds_ = 0;             ///< of questions
   std::vector<storage::LogEntry> read_;  ///< a member only to reuse its memory
 };

@@ -4,22 +4,16 @@ namespace quorate::group {
 
 void Scrubber::start() {
   if (interval_ > Duration::zero() && !stopped_) {
-    timer_ = loop_.arm(clock_.now() + interval_, Callback<>::to<&Scrubber::begin>(this));
+    timer_.arm(clock_.now() + interval_);
   }
 }
 
 void Scrubber::stop() {
   stopped_ = true;
-  if (timer_ != 0) {
-    loop_.cancel(timer_);
-    timer_ = 0;
-  }
+  timer_.cancel();
 }
 
-void Scrubber::begin(std::uint64_t) {
-  timer_ = 0;
-  log_.verify(Callback<Status>::to<&Scrubber::on_log_read>(this));
-}
+void Scrubber::begin(std::uint64_t) { log_.verify(Callback<Status>::to<&Scrubber::on_log_read>(this)); }
 
 void Scrubber::on_log_read(std::uint64_t, Status status) {
   if (judge(status, false)) {

@@ -14,6 +14,7 @@
 #include "env/clock.h"
 #include "env/loop.h"
 #include "env/record_store.h"
+#include "env/timer.h"
 #include "wal/log.h"
 
 namespace quorate::group {
@@ -30,14 +31,11 @@ class Scrubber {
            TraceSink& traces, Callback<const Damage&> damaged)
       : interval_(interval),
         clock_(clock),
-        loop_(loop),
         log_(log),
         records_(records),
         traces_(traces),
-        damaged_(damaged) {}
-  ~Scrubber() { stop(); }
-  Scrubber(const Scrubber&) = delete;
-  Scrubber& operator=(const Scrubber&) = delete;
+        damaged_(damaged),
+        timer_(loop, Callback<>::to<&Scrubber::begin>(this)) {}
 
   void start();
   void stop();
@@ -51,12 +49,11 @@ class Scrubber {
 
   const Duration interval_;
   env::Clock& clock_;
-  env::Loop& loop_;
   storage::Log& log_;
   env::RecordStore& records_;
   TraceSink& traces_;
   const Callback<const Damage&> damaged_;
-  env::TimerId timer_ = 0;
+  env::Timer timer_;
   bool stopped_ = false;
 };
 

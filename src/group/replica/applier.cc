@@ -192,7 +192,7 @@ void Applier::wait_for_next_iteration() {
     return;
   }
   ++node_.postponed_appliers;
-  next_iteration_ = node_.loop.arm(node_.clock.now(), Callback<>::to<&Applier::on_next_iteration>(this));
+  next_iteration_.arm(node_.clock.now());
 }
 
 void Applier::wake(Waiting from) {
@@ -214,7 +214,6 @@ void Applier::on_fetched(std::uint64_t, Status fetched) {
 }
 
 void Applier::on_next_iteration(std::uint64_t) {
-  next_iteration_ = 0;
   --node_.postponed_appliers;
   wake(Waiting::next_iteration);
 }
@@ -233,8 +232,8 @@ void Applier::stop_waiting_for_iteration() {
   if (std::exchange(awaits_budget_, false)) {
     budget_->cancel(group_);
   }
-  if (next_iteration_ != 0) {
-    node_.loop.cancel(std::exchange(next_iteration_, 0));
+  if (next_iteration_.is_armed()) {
+    next_iteration_.cancel();
     --node_.postponed_appliers;
   }
 }

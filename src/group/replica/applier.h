@@ -17,6 +17,7 @@
 #include "base/callback.h"
 #include "base/ids.h"
 #include "consensus/contract/entry.h"
+#include "env/timer.h"
 #include "group/machine/state_machine.h"
 #include "group/node_parts.h"
 #include "group/replica/proposals.h"
@@ -99,7 +100,7 @@ class Applier {
   bool stopped_ = false;
   SliceBudget* const budget_;  ///< only for a range
   bool awaits_budget_ = false;
-  env::TimerId next_iteration_ = 0;
+  env::Timer next_iteration_{node_.loop, Callback<>::to<&Applier::on_next_iteration>(this)};
   std::vector<storage::LogEntry> slice_;  ///< empty between runs
   SliceWork slice_work_;
 };

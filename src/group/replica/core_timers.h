@@ -13,44 +13,41 @@
 #include <algorithm>
 #include <array>
 #include <cstddef>
+#include <cstdint>
 
 #include "base/callback.h"
 #include "consensus/contract/effect.h"
 #include "env/clock.h"
 #include "env/entropy.h"
 #include "env/loop.h"
+#include "env/timer.h"
 
 namespace quorate::group {
 
 class CoreTimers {
  public:
   /// `fired` gets the kind of the timer that fired.
-  CoreTimers(env::Clock& clock, env::Loop& loop, env::Entropy& entropy, Callback<consensus::TimerKind> fired)
-      : clock_(clock), loop_(loop), entropy_(entropy), fired_(fired) {}
-  ~CoreTimers() { stop(); }
-  CoreTimers(const CoreTimers&) = delete;
-  CoreTimers& operator=(const CoreTimers&) = delete;
+  CoreTimers(env::Clock& clock, env::Loop& loop, env::Entropy& entropy, Callback<consensus::TimerKind> fired);
 
   /// Draws the delay uniformly from [min, max] and arms the timer, or arms it again.
   void set(const consensus::SetTimer& timer);
   void cancel(consensus::TimerKind kind);
   void stop();
   [[nodiscard]] bool any_armed() const {
-    return std::ranges::any_of(slots_, [](const Slot& slot) { return slot.armed != 0; });
+    return std::ranges::any_of(slots_, [](const Slot& slot) { return slot.timer.is_armed(); });
   }
 
  private:
   struct Slot {
-    env::TimerId armed = 0;  ///< 0: the loop holds no timer of this kind
-    Instant armed_for;       ///< never after `deadline`
+    Slot(env::Loop& loop, Callback<> fired) : timer(loop, fired) {}
+    env::Timer timer;  ///< never armed for later than `deadline`
     Instant deadline;
   };
 
+  [[nodiscard]] Slot make_slot(env::Loop& loop, std::uint64_t kind);
   void on_fired(std::uint64_t kind);
-  void arm(std::size_t kind, Instant deadline);
 
   env::Clock& clock_;
-  env::Loop& loop_;
   env::Entropy& entropy_;
   Callback<consensus::TimerKind> fired_;
   std::array<Slot, 4> slots_;  ///< by kind

@@ -139,14 +139,9 @@ void Outbox::on_fetched(std::uint64_t index, Status fetched) {
 void Outbox::drop(NodeId to, LogIndex first, LogIndex last) {
   node_.traces.trace({"group.send_dropped", group_.value(), to.value()});
   dropped_.push_back({to, first, last});
-  if (next_iteration_ == 0) {
-    next_iteration_ = node_.loop.arm(node_.clock.now(), Callback<>::to<&Outbox::on_next_iteration>(this));
+  if (!next_iteration_.is_armed()) {
+    next_iteration_.arm(node_.clock.now());
   }
-}
-
-void Outbox::on_next_iteration(std::uint64_t) {
-  next_iteration_ = 0;
-  wake_();
 }
 
 void Outbox::take_dropped(std::vector<consensus::SendDropped>& out) {
@@ -165,10 +160,7 @@ void Outbox::stop() {
   for (Lane& lane : lanes_) {
     lane.parked.clear();
   }
-  if (next_iteration_ != 0) {
-    node_.loop.cancel(next_iteration_);
-    next_iteration_ = 0;
-  }
+  next_iteration_.cancel();
 }
 
 }  // namespace quorate::group

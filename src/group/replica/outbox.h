@@ -16,6 +16,7 @@
 #include "base/callback.h"
 #include "base/fifo.h"
 #include "consensus/contract/effect.h"
+#include "env/timer.h"
 #include "group/node_parts.h"
 
 namespace quorate::group {
@@ -23,10 +24,7 @@ namespace quorate::group {
 class Outbox {
  public:
   Outbox(GroupId group, NodeParts& node, const ReplicaLimits& limits, Callback<> wake)
-      : group_(group), node_(node), limits_(limits), wake_(wake) {}
-  ~Outbox() { stop(); }
-  Outbox(const Outbox&) = delete;
-  Outbox& operator=(const Outbox&) = delete;
+      : group_(group), node_(node), limits_(limits), next_iteration_(node.loop, wake) {}
 
   void send(consensus::Send message);
   /// Appends the entries that were not sent, since the last call.
@@ -55,15 +53,13 @@ class Outbox {
   void fetch(Lane& lane, LogIndex missing);
   void drop(NodeId to, LogIndex first, LogIndex last);
   void on_fetched(std::uint64_t lane, Status fetched);
-  void on_next_iteration(std::uint64_t);
 
   GroupId group_;
   NodeParts& node_;
   const ReplicaLimits& limits_;
-  Callback<> wake_;
   std::vector<Lane> lanes_;  ///< one per node whose messages ever had to wait
   std::vector<consensus::SendDropped> dropped_;
-  env::TimerId next_iteration_ = 0;
+  env::Timer next_iteration_;
   bool stopped_ = false;
 };
 

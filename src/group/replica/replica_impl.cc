@@ -115,7 +115,7 @@ void ReplicaImpl::start() {
     trace("group.secured_commit_replayed", secured_.value());
     resume_apply(0);
   }
-  if (reads_.size() > 0 || proposals_.has_batch() || !reconfigurations_.empty() || readers_timer_ != 0) {
+  if (reads_.size() > 0 || proposals_.has_batch() || !reconfigurations_.empty() || readers_timer_.is_armed()) {
     schedule_iteration_end();
   }
 }
@@ -140,8 +140,8 @@ void ReplicaImpl::drop_requests() {
 
 void ReplicaImpl::stop() {
   CoreDriver::stop();
-  node_.loop.cancel(std::exchange(throttle_timer_, 0));
-  node_.loop.cancel(std::exchange(readers_timer_, 0));
+  throttle_timer_.cancel();
+  readers_timer_.cancel();
   outbox_.stop();
   applier_.stop();
   sender_.stop();
@@ -244,16 +244,14 @@ void ReplicaImpl::read(RequestId request_id) {
 
 void ReplicaImpl::note_local_read() {
   was_read_ = true;
-  if (readers_timer_ == 0 && notifies_readers_ && !stopped_) {
+  if (!readers_timer_.is_armed() && notifies_readers_ && !stopped_) {
     on_readers_timer(0);
   }
 }
 
 void ReplicaImpl::on_readers_timer(std::uint64_t) {
-  readers_timer_ = 0;
   if (std::exchange(was_read_, false) || events_.has_local_readers()) {
-    readers_timer_ =
-        node_.loop.arm(node_.clock.now() + kReadersPeriod, Callback<>::to<&ReplicaImpl::on_readers_timer>(this));
+    readers_timer_.arm(node_.clock.now() + kReadersPeriod);
   }
   schedule_iteration_end();
 }
@@ -318,7 +316,7 @@ void ReplicaImpl::set_cluster_version(Version version) {
 }
 
 void ReplicaImpl::end_iteration() {
-  if (const bool has_readers = readers_timer_ != 0; has_readers != std::exchange(told_readers_, has_readers)) {
+  if (const bool has_readers = readers_timer_.is_armed(); has_readers != std::exchange(told_readers_, has_readers)) {
     handle(LocalReaders{has_readers});
   }
   propose_batches();
@@ -339,10 +337,9 @@ void ReplicaImpl::propose_batches() {
   while (!stopped_ && proposals_.has_batch()) {
     // A change of the membership must come after everything that was proposed before it.
     if (throttle_.may_have_to_wait() && reconfigurations_.empty() && must_throttle()) {
-      if (throttle_timer_ == 0) {
+      if (!throttle_timer_.is_armed()) {
         trace("group.writes_throttled", proposals_.bytes());
-        throttle_timer_ = node_.loop.arm(node_.clock.now() + kThrottleInterval,
-                                         Callback<>::to<&ReplicaImpl::on_throttle_timer>(this));
+        throttle_timer_.arm(node_.clock.now() + kThrottleInterval);
       }
       return;
     }
@@ -364,10 +361,7 @@ bool ReplicaImpl::must_throttle() {
   return throttle_.must_wait(node_.clock.now(), followers);
 }
 
-void ReplicaImpl::on_throttle_timer(std::uint64_t) {
-  throttle_timer_ = 0;
-  schedule_iteration_end();
-}
+void ReplicaImpl::on_throttle_timer(std::uint64_t) { schedule_iteration_end(); }
 
 /// A proposal is meant for the term in which it was made. A core that has left that term does not get it.
 void ReplicaImpl::drop_batch() {

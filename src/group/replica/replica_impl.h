@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "consensus/contract/core.h"
+#include "env/timer.h"
 #include "group/host/engine_writer.h"
 #include "group/host/host.h"
 #include "group/machine/file_machine.h"
@@ -191,10 +192,12 @@ class ReplicaImpl final : public CoreDriver,
   GroupEvents& events_;
   Proposals proposals_;
   WriteThrottle throttle_;
-  env::TimerId throttle_timer_ = 0;  ///< armed while proposals wait for a follower
-  env::TimerId readers_timer_ = 0;   ///< armed while the replica has local readers
-  bool was_read_ = false;            ///< there was a local read since that timer was armed
-  bool told_readers_ = false;        ///< the last LocalReaders that the core got
+  /// Armed while proposals wait for a follower.
+  env::Timer throttle_timer_{node_.loop, Callback<>::to<&ReplicaImpl::on_throttle_timer>(this)};
+  /// Armed while the replica has local readers.
+  env::Timer readers_timer_{node_.loop, Callback<>::to<&ReplicaImpl::on_readers_timer>(this)};
+  bool was_read_ = false;      ///< there was a local read since that timer was armed
+  bool told_readers_ = false;  ///< the last LocalReaders that the core got
   WaitingReads reads_;
   DurableMark durable_;
   PutStages stages_;

@@ -15,15 +15,14 @@
 #include "base/time.h"
 #include "env/clock.h"
 #include "env/loop.h"
+#include "env/timer.h"
 
 namespace quorate::group {
 
 class SliceBudget {
  public:
-  SliceBudget(Duration time, env::Clock& clock, env::Loop& loop) : time_(time), clock_(clock), loop_(loop) {}
-  ~SliceBudget() { loop_.cancel(timer_); }
-  SliceBudget(const SliceBudget&) = delete;
-  SliceBudget& operator=(const SliceBudget&) = delete;
+  SliceBudget(Duration time, env::Clock& clock, env::Loop& loop)
+      : time_(time), clock_(clock), timer_(loop, Callback<>::to<&SliceBudget::on_next_iteration>(this)) {}
 
   /// The budget is renewed only when somebody waits. So a light load is delayed by one iteration now and then, and
   /// needs no timer otherwise.
@@ -46,12 +45,11 @@ class SliceBudget {
   };
 
   void arm() {
-    if (timer_ == 0 && !waiting_.empty()) {
-      timer_ = loop_.arm(clock_.now(), Callback<>::to<&SliceBudget::on_next_iteration>(this));
+    if (!timer_.is_armed() && !waiting_.empty()) {
+      timer_.arm(clock_.now());
     }
   }
   void on_next_iteration(std::uint64_t) {
-    timer_ = 0;
     spent_ = {};
     for (std::size_t left = waiting_.size(); left > 0 && !waiting_.empty() && !is_used_up(); --left) {
       const Callback<> resume = waiting_.front().resume;
@@ -63,10 +61,9 @@ class SliceBudget {
 
   const Duration time_;
   env::Clock& clock_;
-  env::Loop& loop_;
   Duration spent_{};
   Fifo<Waiting> waiting_;
-  env::TimerId timer_ = 0;
+  env::Timer timer_;
 };
 
 }  // namespace quorate::group

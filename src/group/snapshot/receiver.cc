@@ -79,7 +79,8 @@ void SnapshotReceiver::on_peer_down(NodeId node) {
 void SnapshotReceiver::begin(NodeId from, const SnapshotOffer& offer) {
   last_used_ = last_used_.next();
   const Instant now = node_.clock.now();
-  incoming_ = std::make_unique<Incoming>();
+  incoming_ =
+      std::make_unique<Incoming>(node_.loop, Callback<>::to<&SnapshotReceiver::on_timer>(this, last_used_.value()));
   incoming_->from = from;
   incoming_->offer = offer;
   incoming_->generation = last_used_;
@@ -89,7 +90,7 @@ void SnapshotReceiver::begin(NodeId from, const SnapshotOffer& offer) {
   node_.traces.trace({"group.snapshot_begun", group_.value(), offer.id.index.value()});
   tell(SnapshotNews::What::receiving);
   want(false);
-  arm();
+  incoming_->timer.arm(node_.clock.now() + limits_.repeat_after);
 }
 
 /// While the engine cannot keep up, no further chunk is asked for; the timer does that later.
@@ -262,13 +263,8 @@ void SnapshotReceiver::on_adopted_durable() {
 
 // ---- failures -----------------------------------------------------------------------------------------------
 
-void SnapshotReceiver::arm() {
-  incoming_->timer = node_.loop.arm(node_.clock.now() + limits_.repeat_after,
-                                    Callback<>::to<&SnapshotReceiver::on_timer>(this, incoming_->generation.value()));
-}
-
 void SnapshotReceiver::on_timer(std::uint64_t generation) {
-  if (stopped_ || !incoming_ || incoming_->generation.value() != generation || incoming_->stage == Stage::adopted) {
+  if (stopped_ || incoming_->stage == Stage::adopted) {
     return;
   }
   const Instant now = node_.clock.now();
@@ -284,7 +280,7 @@ void SnapshotReceiver::on_timer(std::uint64_t generation) {
       want(true);
     }
   }
-  arm();
+  incoming_->timer.arm(node_.clock.now() + limits_.repeat_after);
   if (incoming_->stage == Stage::settled) {
     incoming_->stage = Stage::settling;
     on_durable(generation, Status());
@@ -313,7 +309,6 @@ void SnapshotReceiver::give_up(SnapshotEnd::Outcome outcome) {
 }
 
 void SnapshotReceiver::end(SnapshotEnd::Outcome outcome) {
-  node_.loop.cancel(incoming_->timer);
   send(incoming_->from, SnapshotEnd{.session = incoming_->offer.session, .outcome = outcome});
   incoming_.reset();
   slot_.reset();
@@ -349,10 +344,7 @@ void SnapshotReceiver::stop() {
   stopped_ = true;
   waiting_.reset();
   slot_.reset();
-  if (incoming_) {
-    node_.loop.cancel(incoming_->timer);
-    incoming_.reset();
-  }
+  incoming_.reset();
 }
 
 Status SnapshotReceiver::drop_others() {

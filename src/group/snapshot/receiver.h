@@ -22,6 +22,7 @@
 
 #include "consensus/contract/input.h"
 #include "env/record_store.h"
+#include "env/timer.h"
 #include "group/machine/file_machine.h"
 #include "group/machine/state_machine.h"
 #include "group/node_parts.h"
@@ -58,7 +59,6 @@ class SnapshotReceiver {
         news_(news),
         present_(present),
         last_used_(last_used) {}
-  ~SnapshotReceiver() { stop(); }
   SnapshotReceiver(const SnapshotReceiver&) = delete;
   SnapshotReceiver& operator=(const SnapshotReceiver&) = delete;
 
@@ -90,6 +90,7 @@ class SnapshotReceiver {
  private:
   enum class Stage : std::uint8_t { arriving, settling, settled, adopted };
   struct Incoming {
+    Incoming(env::Loop& loop, Callback<> fired) : timer(loop, fired) {}
     NodeId from;
     SnapshotOffer offer;
     Generation generation;
@@ -102,7 +103,7 @@ class SnapshotReceiver {
     Instant heard;  ///< when the last chunk came
     Instant asked;
     Instant told;
-    env::TimerId timer = 0;
+    env::Timer timer;
   };
 
   struct Waiting {
@@ -124,7 +125,6 @@ class SnapshotReceiver {
   void on_durable(std::uint64_t generation, Status flushed);
   void adopt_if_allowed();
   void on_timer(std::uint64_t generation);
-  void arm();
   void refuse(std::string_view why);
   /// Drops what has arrived, and tells the sender.
   void give_up(SnapshotEnd::Outcome outcome);

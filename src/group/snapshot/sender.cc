@@ -55,8 +55,9 @@ void SnapshotSender::replace_session(NodeId to) {
 void SnapshotSender::begin(NodeId to, SnapshotOffer content, Source records) {
   replace_session(to);
   const Instant now = node_.clock.now();
-  auto session = std::make_unique<Session>();
-  session->number = first_session_ + ++(is_range(group_) ? node_.snapshot_sessions : sessions_begun_);
+  const SnapshotSession number = first_session_ + ++(is_range(group_) ? node_.snapshot_sessions : sessions_begun_);
+  auto session = std::make_unique<Session>(node_.loop, Callback<>::to<&SnapshotSender::on_timer>(this, number));
+  session->number = number;
   if (!content.replaces_payloads && claims_.contains(to)) {
     session->slot = std::move(claims_.extract(to).mapped());
   }
@@ -104,7 +105,7 @@ void SnapshotSender::offer(Session& session) {
                                  .id = session.id,
                                  .membership = session.membership,
                                  .replaces_payloads = session.replaces_payloads});
-  arm(session, session.offered + limits_.repeat_after);
+  session.timer.arm(session.offered + limits_.repeat_after);
 }
 
 void SnapshotSender::on_want(NodeId from, const SnapshotWant& want) {
@@ -150,7 +151,7 @@ void SnapshotSender::pump(Session& session) {
   while (session.next < session.wanted_end && session.next - session.first_held < session.held.size()) {
     const Instant now = node_.clock.now();
     if (const Instant due = node_.rate_limiter.due(now); due > now) {
-      arm(session, due);
+      session.timer.arm(due);
       break;
     }
     const Chunk& chunk = session.held[static_cast<std::size_t>(session.next - session.first_held)];
@@ -227,17 +228,11 @@ void SnapshotSender::add_chunk(Session& session, env::RecordPage page) {
   session.held.push_back(std::move(held));
 }
 
-void SnapshotSender::arm(Session& session, Instant due) {
-  node_.loop.cancel(session.timer);
-  session.timer = node_.loop.arm(due, Callback<>::to<&SnapshotSender::on_timer>(this, session.number));
-}
-
 void SnapshotSender::on_timer(std::uint64_t number) {
   Session* session = find(number);
   if (session == nullptr) {
     return;
   }
-  session->timer = 0;
   const Instant now = node_.clock.now();
   // The receiver may have no replica of the range any more, and others wait for the slot.
   const bool is_in_the_way = session->slot != nullptr && !session->is_answered;
@@ -253,8 +248,8 @@ void SnapshotSender::on_timer(std::uint64_t number) {
   if (now - std::max(session->progressed, session->offered) >= limits_.repeat_after) {
     offer(*session);  // the offer was lost, or the receiver has restarted; it answers with the chunks that it wants
   }
-  if (session->timer == 0) {
-    arm(*session, now + limits_.repeat_after);
+  if (!session->timer.is_armed()) {
+    session->timer.arm(now + limits_.repeat_after);
   }
   pump(*session);
 }
@@ -289,7 +284,6 @@ void SnapshotSender::end(Session& session, bool delivered) {
 }
 
 void SnapshotSender::erase(Session& session) {
-  node_.loop.cancel(session.timer);
   std::erase_if(sessions_, [&session](const auto& one) { return one.get() == &session; });
 }
 

@@ -20,6 +20,7 @@
 
 #include "consensus/contract/input.h"
 #include "env/record_store.h"
+#include "env/timer.h"
 #include "group/host/host.h"
 #include "group/machine/file_machine.h"
 #include "group/node_parts.h"
@@ -69,6 +70,7 @@ class SnapshotSender {
     std::size_t bytes = 0;
   };
   struct Session {
+    Session(env::Loop& loop, Callback<> fired) : timer(loop, fired) {}
     SnapshotSession number = 0;
     NodeId to;
     EntryId id;
@@ -90,7 +92,7 @@ class SnapshotSender {
     Instant progressed;  ///< when the receiver last asked for a further chunk
     Instant offered;
     Instant told;  ///< when the last progress report was made
-    env::TimerId timer = 0;
+    env::Timer timer;
   };
 
   [[nodiscard]] Session* find(SnapshotSession number);
@@ -101,7 +103,6 @@ class SnapshotSender {
   void on_page(std::uint64_t number, Result<env::RecordPage> page);
   void add_chunk(Session& session, env::RecordPage page);
   void on_timer(std::uint64_t number);
-  void arm(Session& session, Instant due);
   bool send(NodeId to, const SnapshotMessage& message);
   void tell(Session& session, SnapshotNews::What what);
   void end(Session& session, bool delivered);

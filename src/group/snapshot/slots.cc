@@ -17,15 +17,14 @@ void SnapshotSlots::give_up(std::uint64_t number) {
     return;
   }
   ++free_;
-  if (!waiting_.empty() && timer_ == 0) {
-    timer_ = loop_.arm(clock_.now(), Callback<>::to<&SnapshotSlots::grant>(this));
+  if (!waiting_.empty() && !timer_.is_armed()) {
+    timer_.arm(clock_.now());
   }
 }
 
 /// Slots that become free meanwhile are given in the next iteration. So this function is short, even if thousands of
 /// callers need their slot no longer.
 void SnapshotSlots::grant(std::uint64_t) {
-  timer_ = 0;
   for (std::uint32_t left = free_; left > 0 && free_ > 0 && !waiting_.empty(); --left) {
     --free_;
     const Callback<> granted = waiting_.extract(waiting_.begin()).mapped();

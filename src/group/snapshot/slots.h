@@ -14,6 +14,7 @@
 #include "base/callback.h"
 #include "env/clock.h"
 #include "env/loop.h"
+#include "env/timer.h"
 
 namespace quorate::group {
 
@@ -34,10 +35,8 @@ class SnapshotSlots {
     const std::uint64_t number_;
   };
 
-  SnapshotSlots(std::uint32_t count, env::Clock& clock, env::Loop& loop) : clock_(clock), loop_(loop), free_(count) {}
-  ~SnapshotSlots() { loop_.cancel(timer_); }
-  SnapshotSlots(const SnapshotSlots&) = delete;
-  SnapshotSlots& operator=(const SnapshotSlots&) = delete;
+  SnapshotSlots(std::uint32_t count, env::Clock& clock, env::Loop& loop)
+      : clock_(clock), free_(count), timer_(loop, Callback<>::to<&SnapshotSlots::grant>(this)) {}
 
   /// `granted` is called only if the claim is not held at once.
   [[nodiscard]] std::unique_ptr<Claim> claim(Callback<> granted);
@@ -47,11 +46,10 @@ class SnapshotSlots {
   void grant(std::uint64_t);
 
   env::Clock& clock_;
-  env::Loop& loop_;
   std::uint32_t free_;
   std::uint64_t last_number_ = 0;
   std::map<std::uint64_t, Callback<>> waiting_;
-  env::TimerId timer_ = 0;
+  env::Timer timer_;
 };
 
 }  // namespace quorate::group

@@ -8,9 +8,10 @@
 namespace quorate::peer {
 
 Inquiry::Inquiry(env::Loop& loop, const env::Clock& clock, env::Transport& transport, std::function<void()> done)
-    : loop_(loop), clock_(clock), transport_(transport), done_(std::move(done)) {}
-
-Inquiry::~Inquiry() { loop_.cancel(timer_); }
+    : clock_(clock),
+      transport_(transport),
+      done_(std::move(done)),
+      timer_(loop, Callback<>::to<&Inquiry::on_timer>(this)) {}
 
 void Inquiry::ask(std::vector<std::string> addresses, Duration timeout) {
   timeout_ = timeout;
@@ -63,7 +64,7 @@ void Inquiry::end(const Connection& connection, Result<Buffer> answer) {
   outcomes_.push_back({std::move(found->address), std::move(answer)});
   pending_.erase(found);
   if (pending_.empty()) {
-    loop_.cancel(std::exchange(timer_, 0));
+    timer_.cancel();
     done_();
   }
 }
@@ -71,12 +72,11 @@ void Inquiry::end(const Connection& connection, Result<Buffer> answer) {
 void Inquiry::arm_timer() {
   if (!pending_.empty()) {
     const Instant first = std::ranges::min_element(pending_, {}, &Pending::deadline)->deadline;
-    timer_ = loop_.arm(first, Callback<>::to<&Inquiry::on_timer>(this));
+    timer_.arm(first);
   }
 }
 
 void Inquiry::on_timer(std::uint64_t) {
-  timer_ = 0;
   std::vector<const Connection*> late;
   for (Pending& one : pending_) {
     if (one.deadline <= clock_.now()) {

@@ -16,6 +16,7 @@
 #include "base/result.h"
 #include "env/clock.h"
 #include "env/loop.h"
+#include "env/timer.h"
 #include "env/transport.h"
 #include "net/peer/connection.h"
 
@@ -31,9 +32,6 @@ class Inquiry final : private ConnectionOwner {
   };
 
   Inquiry(env::Loop& loop, const env::Clock& clock, env::Transport& transport, std::function<void()> done);
-  ~Inquiry() override;
-  Inquiry(const Inquiry&) = delete;
-  Inquiry& operator=(const Inquiry&) = delete;
 
   /// Before ask(): this node wants to be added with these peer URLs.
   void join_as(std::string urls) { joining_ = std::move(urls); }
@@ -57,7 +55,6 @@ class Inquiry final : private ConnectionOwner {
   void arm_timer();
   void on_timer(std::uint64_t);
 
-  env::Loop& loop_;
   const env::Clock& clock_;
   env::Transport& transport_;
   std::function<void()> done_;
@@ -66,7 +63,7 @@ class Inquiry final : private ConnectionOwner {
   std::vector<Pending> pending_;
   std::vector<std::unique_ptr<Connection>> ended_;
   std::vector<Outcome> outcomes_;
-  env::TimerId timer_ = 0;
+  env::Timer timer_;
 };
 
 }  // namespace quorate::peer

@@ -58,8 +58,6 @@ Link::Link(MeshContext& context, Peer peer)
   down_since_ = context_.clock.now();
 }
 
-Link::~Link() { context_.loop.cancel(timer_); }
-
 LinkStatus Link::status() const {
   LinkStatus status = status_;
   status.timeout = context_.config.suspects_early ? timeout_.at(context_.clock.now()) : context_.config.silence_limit;
@@ -89,8 +87,7 @@ Duration Link::least_back_off() const {
 
 void Link::close() {
   go_down("no longer a member", true);
-  context_.loop.cancel(timer_);
-  timer_ = 0;
+  connect_timer_.cancel();
   state_ = State::closed;
 }
 
@@ -109,7 +106,6 @@ Hello Link::own_hello() const {
 // Connecting and greeting.
 
 void Link::connect(std::uint64_t /*token*/) {
-  timer_ = 0;
   ++attempt_;
   state_ = State::connecting;
   accepted_ = false;
@@ -228,7 +224,6 @@ bool Link::tries_address_before(const Hello& hello) {
   }
   challenged_at_ = context_.clock.now();
   if (state_ == State::waiting) {
-    context_.loop.cancel(timer_);
     connect(0);
   }
   return true;
@@ -352,8 +347,7 @@ void Link::go_down(std::string why, bool backs_off) {
   has_tried_address_ = true;
   status_.up = false;
   status_.last_error = why;
-  context_.loop.cancel(timer_);
-  timer_ = 0;
+  timer_.cancel();
   if (was_up && context_.clock.now() - up_since_ >= context_.config.reconnect_max) {
     back_off_ = least_back_off();  // the link was stable, so the next attempt may come soon
   }
@@ -374,7 +368,7 @@ void Link::schedule_connect(bool backs_off) {
   const auto longest = static_cast<std::uint64_t>(back_off_.count());
   const Duration delay(static_cast<Duration::rep>(context_.entropy.between(longest / 2, longest)));
   back_off_ = std::min(back_off_ * 2, context_.config.reconnect_max);
-  timer_ = context_.loop.arm(context_.clock.now() + delay, Callback<>::to<&Link::connect>(this));
+  connect_timer_.arm(context_.clock.now() + delay);
 }
 
 void Link::on_lost(Connection& /*connection*/, const Loss& loss) {
@@ -554,13 +548,11 @@ void Link::flush(std::uint64_t /*token*/) {
 }
 
 void Link::arm(Instant deadline) {
-  timer_due_ = deadline;
-  context_.loop.cancel(timer_);
-  timer_ = context_.loop.arm(deadline, Callback<>::to<&Link::on_timer>(this));
+  connect_timer_.cancel();
+  timer_.arm(deadline);
 }
 
 void Link::on_timer(std::uint64_t /*token*/) {
-  timer_ = 0;
   if (state_ == State::connecting && connection_->is_opening_within_limits()) {
     return;
   }
@@ -570,11 +562,11 @@ void Link::on_timer(std::uint64_t /*token*/) {
   }
   const Instant now = context_.clock.now();
   // The loop has read its sockets since the timer was due, but it may have computed for long since then.
-  if (timer_due_ - last_heard_ >= context_.config.silence_limit) {
+  if (timer_.deadline() - last_heard_ >= context_.config.silence_limit) {
     go_down("silent for " + milliseconds_text(now - last_heard_), false);
     return;
   }
-  timeout_.on_delay(now, now - timer_due_);
+  timeout_.on_delay(now, now - timer_.deadline());
   if (now >= next_heartbeat_) {
     status_.late_heartbeats += now - next_heartbeat_ > context_.config.heartbeat_interval ? 1 : 0;
     send_heartbeat(FrameType::heartbeat, now);

@@ -24,6 +24,7 @@
 #include <string>
 #include <vector>
 
+#include "env/timer.h"
 #include "net/peer/adaptive_timeout.h"
 #include "net/peer/connection.h"
 #include "net/peer/frame.h"
@@ -66,9 +67,6 @@ struct MeshContext {
 class Link final : public ConnectionOwner {
  public:
   Link(MeshContext& context, Peer peer);
-  ~Link() override;
-  Link(const Link&) = delete;
-  Link& operator=(const Link&) = delete;
 
   void start();
   /// Sets the peer's address for later connections. A link that is up stays up.
@@ -162,8 +160,9 @@ class Link final : public ConnectionOwner {
   std::optional<Instant> challenged_at_;
   Instant last_answered_ = Instant::min();  ///< when the newest heartbeat was sent that the peer has answered
 
-  env::TimerId timer_ = 0;
-  Instant timer_due_;  ///< the deadline of the last arm()
+  /// Armed only while the link waits, and `timer_` only while it has a connection.
+  env::Timer connect_timer_{context_.loop, Callback<>::to<&Link::connect>(this)};
+  env::Timer timer_{context_.loop, Callback<>::to<&Link::on_timer>(this)};
   AdaptiveTimeout timeout_;
   bool has_tried_address_ = false;
   bool is_suspected_ = false;

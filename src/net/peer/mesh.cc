@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "env/timer.h"
 #include "net/peer/certificate_check.h"
 #include "net/peer/link.h"
 
@@ -45,7 +46,6 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
     }
   }
   ~NodeMesh() override {
-    context_.loop.cancel(timer_);
     clear_in_order(closed_links_);
     for (Arrival& arrival : arrivals_) {
       arrival.connection.reset();
@@ -161,7 +161,7 @@ class NodeMesh final : public Mesh, private env::AcceptEvents, private Connectio
   std::vector<NodeId> removed_;                      ///< removed nodes; some may still have a link
   std::vector<std::unique_ptr<Link>> closed_links_;  ///< destroyed at the end of the loop iteration
   std::vector<Rejection> rejections_;
-  env::TimerId timer_ = 0;
+  env::Timer timer_{context_.loop, Callback<>::to<&NodeMesh::on_timer>(this)};
 };
 
 env::StreamEvents& NodeMesh::on_accepted(std::unique_ptr<env::Stream> stream, std::string_view /*remote*/) {
@@ -384,8 +384,7 @@ std::unique_ptr<Connection> NodeMesh::remove(const Connection& connection) {
 }
 
 void NodeMesh::arm_timer() {
-  context_.loop.cancel(timer_);
-  timer_ = 0;
+  timer_.cancel();
   Instant earliest = Instant::max();
   for (const Arrival& arrival : arrivals_) {
     earliest = std::min(earliest, arrival.deadline);
@@ -394,12 +393,11 @@ void NodeMesh::arm_timer() {
     earliest = std::min(earliest, leaving_.front().until);
   }
   if (earliest != Instant::max()) {
-    timer_ = context_.loop.arm(earliest, Callback<>::to<&NodeMesh::on_timer>(this));
+    timer_.arm(earliest);
   }
 }
 
 void NodeMesh::on_timer(std::uint64_t /*token*/) {
-  timer_ = 0;
   const Instant now = context_.clock.now();
   close_links(now);
   for (std::size_t i = 0; i < arrivals_.size();) {

@@ -35,7 +35,6 @@ TlsStream::~TlsStream() {
   if (destroyed_ != nullptr) {
     *destroyed_ = true;
   }
-  context_.loop.cancel(timer_);
   context_.early_bytes -= received_.size();
   if (handshake_ != nullptr) {
     handshake_->abandon();
@@ -72,10 +71,7 @@ std::string TlsStream::take_received() {
   return std::exchange(received_, {});
 }
 
-void TlsStream::await_answer() {
-  context_.loop.cancel(timer_);
-  timer_ = context_.loop.arm(context_.clock.now() + kAnswerTime, Callback<>::to<&TlsStream::on_timer>(this));
-}
+void TlsStream::await_answer() { timer_.arm(context_.clock.now() + kAnswerTime); }
 
 void TlsStream::on_step(Session::Progress progress, std::string output) {
   if (!output.empty()) {  // no output: the other side's message is incomplete, so its timer is not restarted
@@ -98,7 +94,7 @@ bool TlsStream::become_open(State state) {
   bool destroyed = false;
   destroyed_ = &destroyed;
   state_ = state;
-  context_.loop.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   if (accepting_ != nullptr) {
     env::StreamEvents* const events = std::exchange(accepting_, nullptr)->on_ready(*this);
     if (!destroyed) {
@@ -117,7 +113,6 @@ bool TlsStream::become_open(State state) {
 }
 
 void TlsStream::on_timer(std::uint64_t /*token*/) {
-  timer_ = 0;
   keepalive_.reset();
   if (state_ == State::handshaking && !waits_for_client()) {
     await_answer();
@@ -199,8 +194,8 @@ void TlsStream::send(std::span<const Buffer> chunks) {
     const Buffer records = session_->encrypt(chunks);
     if (!records.empty()) {
       below_->send({&records, 1});
-    } else if (!session_->failure().empty() && timer_ == 0) {  // on_closed must not run inside this call
-      timer_ = context_.loop.arm(context_.clock.now(), Callback<>::to<&TlsStream::on_timer>(this));
+    } else if (!session_->failure().empty() && !timer_.is_armed()) {  // on_closed must not run inside this call
+      timer_.arm(context_.clock.now());
     }
   }
 }
@@ -261,7 +256,7 @@ void TlsStream::on_closed(env::CloseReason reason, std::string_view detail) {
 void TlsStream::end(env::CloseReason reason, std::string why) {
   keepalive_.reset();
   state_ = State::closed;
-  context_.loop.cancel(std::exchange(timer_, 0));
+  timer_.cancel();
   if (handshake_ != nullptr) {
     std::exchange(handshake_, nullptr)->abandon();
   }

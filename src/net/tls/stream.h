@@ -22,6 +22,7 @@
 #include "env/loop.h"
 #include "env/posix/receive_blocks.h"
 #include "env/posix/watchdog.h"
+#include "env/timer.h"
 #include "env/transport.h"
 #include "net/tls/handshakes.h"
 
@@ -115,7 +116,7 @@ class TlsStream final : public env::Stream, public env::StreamEvents, private Ha
   std::mutex session_mutex_;
   std::unique_ptr<Session> session_;
   std::vector<Buffer> waiting_;  ///< sent before the stream was open
-  env::TimerId timer_ = 0;
+  env::Timer timer_{context_.loop, Callback<>::to<&TlsStream::on_timer>(this)};
   bool* destroyed_ = nullptr;  ///< set by the destructor, for a function that calls events
   std::unique_ptr<env::Stream> below_;
 };

@@ -25,37 +25,30 @@ Publisher::Publisher(const Node& node, GroupId group, std::function<void()> publ
       around_(node.surroundings()),
       members_(node.roster().members()),
       published_(std::move(published)),
-      probes_(node.environment().transport),
-      explain_timer_(
-          around_.loop.arm(around_.clock.now() + kExplainAfter, Callback<>::to<&Publisher::probe_absent_peers>(this))) {
+      probes_(node.environment().transport) {
+  probe_timer_.arm(around_.clock.now() + kExplainAfter);
   publish(0);
 }
 
-Publisher::~Publisher() {
-  around_.loop.cancel(retry_timer_);
-  around_.loop.cancel(explain_timer_);
-}
-
 void Publisher::publish(std::uint64_t) {
-  retry_timer_ = 0;
   members_.publish(node_.options().published, around_.clock.now() + kPublishTimeout,
                    service::AnswerTo::to<&Publisher::on_answer>(this));
 }
 
 void Publisher::on_answer(std::uint64_t, const service::Answer& answer) {
   if (answer.outcome == service::Outcome::ok) {
-    around_.loop.cancel(std::exchange(explain_timer_, 0));
+    probe_timer_.cancel();
+    explain_timer_.cancel();
     probes_.end();
     published_();
   } else if (answer.outcome != service::Outcome::stopped) {
     // Publishing twice changes nothing, so it is tried again after an unknown outcome.
-    retry_timer_ =
-        around_.loop.arm(around_.clock.now() + kPublishRetryPause, Callback<>::to<&Publisher::publish>(this));
+    retry_timer_.arm(around_.clock.now() + kPublishRetryPause);
   }
 }
 
 void Publisher::probe_absent_peers(std::uint64_t) {
-  explain_timer_ = around_.loop.arm(around_.clock.now() + kProbeTimeout, Callback<>::to<&Publisher::explain>(this));
+  explain_timer_.arm(around_.clock.now() + kProbeTimeout);
   const std::vector<peer::LinkStatus> links = node_.host().links();
   for (const consensus::MemberUrls& member : node_.host().member_urls()) {
     if (const auto link = std::ranges::find(links, member.node, &peer::LinkStatus::node);
@@ -66,8 +59,7 @@ void Publisher::probe_absent_peers(std::uint64_t) {
 }
 
 void Publisher::explain(std::uint64_t) {
-  explain_timer_ =
-      around_.loop.arm(around_.clock.now() + kExplainAfter, Callback<>::to<&Publisher::probe_absent_peers>(this));
+  probe_timer_.arm(around_.clock.now() + kExplainAfter);
   around_.notify({Severity::warning, "waiting for a majority", {{"reachable", missing_majority()}}});
   report_loss(group_, members_.status(), around_.notify);
 }

@@ -8,6 +8,7 @@
 #include <functional>
 #include <string>
 
+#include "env/timer.h"
 #include "node/publishing/peer_probes.h"
 #include "node/surroundings.h"
 #include "service/cluster_members.h"
@@ -20,9 +21,6 @@ class Publisher {
  public:
   /// Begins at once. `group` decides about the members. `published` is called once.
   Publisher(const Node& node, GroupId group, std::function<void()> published);
-  ~Publisher();
-  Publisher(const Publisher&) = delete;
-  Publisher& operator=(const Publisher&) = delete;
 
  private:
   void publish(std::uint64_t);
@@ -37,8 +35,10 @@ class Publisher {
   service::ClusterMembers& members_;
   const std::function<void()> published_;
   PeerProbes probes_;
-  env::TimerId retry_timer_ = 0;
-  env::TimerId explain_timer_ = 0;
+  env::Timer retry_timer_{around_.loop, Callback<>::to<&Publisher::publish>(this)};
+  /// This timer and the next one arm each other.
+  env::Timer probe_timer_{around_.loop, Callback<>::to<&Publisher::probe_absent_peers>(this)};
+  env::Timer explain_timer_{around_.loop, Callback<>::to<&Publisher::explain>(this)};
 };
 
 }  // namespace quorate::node
