@@ -174,6 +174,34 @@ def test_a_cluster_keeps_the_ports_that_were_chosen(directory):
     wait_for(lambda: listed() == ["n1", "n2", "n3", "n4"], 60, "the status lists the members by name")
 
 
+@pytest.fixture(scope="module")
+def running(tmp_path_factory):
+    """The folder of a running cluster with --port 9500, and the output of its start."""
+    path = tmp_path_factory.mktemp("running") / "dev"
+    up = dev(path, "up", "--port", "9500")
+    assert up.returncode == 0, up.stderr
+    yield path, up.stdout
+    dev(path, "down")
+
+
+def test_the_lessons_use_a_chosen_port_too(running):
+    assert re.search(r"http://127.0.0.1:(\d+)/\n", running[1])[1] == "9505"
+
+
+@pytest.mark.parametrize("flag", ["--consensus=zab", "--phase-1-quorum=3"])
+def test_a_running_cluster_refuses_other_settings(running, flag):
+    refused = dev(running[0], "up", flag)
+    assert refused.returncode == 1
+    assert f"{flag}: the cluster was created with --consensus=raft and majority quorums; delete it" in refused.stderr
+    assert dev(running[0], "up", "--consensus=raft").returncode == 0
+
+
+def test_the_advice_for_a_port_in_use_works(running, directory):
+    refused = dev(directory, "up", "--port", "9500")
+    assert refused.returncode == 1 and "or choose other ports with --port\n" in refused.stderr
+    assert dev(directory, "up", "--port", "9600").returncode == 0
+
+
 def test_a_killed_node_stays_down_until_asked(directory):
     assert dev(directory, "up").returncode == 0
     name = leader_of(directory)

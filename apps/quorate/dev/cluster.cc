@@ -48,14 +48,16 @@ bool port_is_free(std::uint16_t port) {
 namespace {
 
 /// Call this before a node starts. Otherwise another process on the node's port could answer in its place.
-Status check_ports(const NodePlan& node) {
+Status check_ports(const NodePlan& node, bool is_new_cluster) {
   for (const std::uint16_t port :
        {node.client_port, node.peer_port, node.zookeeper_port, node.tikv_port, node.txn_port}) {
     if (port != 0 && !port_is_free(port)) {
       const std::string owner = env_posix::owner_of_port(loopback(port));
       return fail(ErrorCode::busy, "cannot start " + node.name + ": its port " + std::to_string(port) +
                                        " is in use by " + (owner.empty() ? "another program" : owner) +
-                                       ". Stop that, or start another cluster beside it, with a --data-dir of its own");
+                                       ". Stop that process, or " +
+                                       (is_new_cluster ? "choose other ports with --port"
+                                                       : "start another cluster with its own --data-dir and --port"));
     }
   }
   return {};
@@ -127,9 +129,26 @@ NodePlan plan_chosen_ports(int index, bool with_all_apis, int first_port) {
   return node;
 }
 
-/// The --port with which the cluster began, or 0.
-int chosen_port_of(const std::vector<NodePlan>& nodes) {
-  return nodes[1].client_port == nodes[0].client_port + kPortsOfNode ? nodes[0].client_port : 0;
+/// Fails if `flags` contradict the data of an existing cluster. Nodes that are already running never see the flags.
+Status check_flags_match_data(const Cluster& cluster, const std::vector<std::string>& flags) {
+  const auto stored = env_posix::DataDirectory::look(cluster.folder().data_directory(cluster.nodes().front()));
+  if (!stored || !stored->has_value()) {
+    return {};
+  }
+  const env_posix::DataIdentity& identity = (*stored)->who;
+  const std::vector<std::string> kept = {"--consensus=" + identity.protocol,
+                                         "--phase-1-quorum=" + std::to_string(identity.quorum_sizes.phase_1),
+                                         "--phase-2-quorum=" + std::to_string(identity.quorum_sizes.phase_2)};
+  for (const std::string& flag : flags) {
+    if (std::ranges::find(kept, flag) == kept.end()) {
+      return fail(
+          ErrorCode::invalid,
+          flag + ": the cluster was created with " +
+              (identity.quorum_sizes.are_majorities() ? kept.front() + " and majority quorums" : join(kept, " ")) +
+              "; delete it with `quorate dev reset`, or choose another --data-dir");
+    }
+  }
+  return {};
 }
 
 /// The flag that tells the node of the other members.
@@ -178,6 +197,10 @@ std::vector<std::string> serve_arguments(const Cluster& cluster, const NodePlan&
 
 }  // namespace
 
+int chosen_port_of(const std::vector<NodePlan>& nodes) {
+  return nodes[1].client_port == nodes[0].client_port + kPortsOfNode ? nodes[0].client_port : 0;
+}
+
 Result<Cluster> Cluster::open(const std::string& directory, const ClusterPlan& plan, std::vector<std::string>& notes) {
   const std::size_t size = plan.size;
   Result<DevFolder> folder = DevFolder::make_and_lock(directory);
@@ -193,6 +216,9 @@ Result<Cluster> Cluster::open(const std::string& directory, const ClusterPlan& p
                                         ": the cluster keeps its ports, and n1 has " +
                                         std::to_string(nodes.front().client_port) +
                                         "; delete it with `quorate dev reset`, or choose another --data-dir");
+  }
+  if (!cluster.is_new_) {
+    QUORATE_TRY(check_flags_match_data(cluster, plan.flags));
   }
   if (!cluster.is_new_ && (size == 0 || size == nodes.size())) {
     return cluster;
@@ -238,7 +264,7 @@ Result<pid_t> Cluster::start(const NodePlan& node, bool dies_with_parent) {
   if (const pid_t pid = running_pid(node); pid != 0) {
     return pid;
   }
-  QUORATE_TRY(check_ports(node));
+  QUORATE_TRY(check_ports(node, is_new_));
   const std::string log = folder_.log_file(node);
   std::error_code no_log;
   const std::uintmax_t log_bytes = std::filesystem::file_size(log, no_log);

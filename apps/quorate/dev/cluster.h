@@ -35,6 +35,9 @@ struct ClusterPlan {
 
 inline constexpr int kPortsOfNode = 10;
 
+/// The --port with which the cluster of `nodes` was created, or 0.
+[[nodiscard]] int chosen_port_of(const std::vector<NodePlan>& nodes);
+
 class Cluster {
  public:
   /// Opens the cluster in `directory`, or creates one. If a usual port is in use, it takes another and adds a note.

@@ -32,10 +32,10 @@ void add_start_flags(CLI::App& command, DevOptions& options, std::vector<NodeFla
   command.add_option("--nodes", options.nodes, "3 to 9 nodes; if the cluster has fewer, new ones join it (default: 3)")
       ->check(CLI::Range(kLeastNodes, kMostNodes));
   command
-      .add_option(
-          "--port", options.port,
-          "the first port of a new cluster; n1 gets N for etcd's clients and the page, N+1 for peers, N+2 for "
-          "ZooKeeper's clients, N+3 and N+4 for TiKV's; n2 begins at N+10 (default: the usual ports, or free ones)")
+      .add_option("--port", options.port,
+                  "the first port of a new cluster; n1 gets N for etcd's clients and the page, N+1 for peers, N+2 for "
+                  "ZooKeeper's clients, N+3 and N+4 for TiKV's; the lessons get N+5; n2 begins at N+10 (default: the "
+                  "usual ports, or free ones)")
       ->check(CLI::Range(1024, 65'536 - static_cast<int>(kMostNodes) * kPortsOfNode));
   add_consensus_flag(command, flags[0].value, "the protocol of a new cluster, which keeps it");
   command.add_option(flags[1].name, flags[1].value,

@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::uint16_t kUsualPort = 7007;
 constexpr std::uint16_t kPortsToTry = 100;
+constexpr int kFirstUnusedPort = 5;  // an offset from --port
 constexpr const char* kFlag = "--serve=127.0.0.1:";
 constexpr auto kTimeout = std::chrono::seconds(10);
 
@@ -39,9 +40,12 @@ std::string mark_in(const std::string& log_file) {
   return address.empty() ? kFlag : "--serve=" + address.substr(kScheme.size(), address.size() - kScheme.size() - 1);
 }
 
-std::uint16_t free_port() {
-  for (std::uint16_t port = kUsualPort; port < kUsualPort + kPortsToTry; ++port) {
-    if (port_is_free(port)) {
+/// With --port, one of the ports that the first node leaves unused.
+int free_port(const DevFolder& folder) {
+  const int chosen = chosen_port_of(folder.nodes());
+  const int end = chosen == 0 ? kUsualPort + kPortsToTry : chosen + kPortsOfNode;
+  for (int port = chosen == 0 ? kUsualPort : chosen + kFirstUnusedPort; port < end; ++port) {
+    if (port_is_free(static_cast<std::uint16_t>(port))) {
       return port;
     }
   }
@@ -59,8 +63,11 @@ Result<std::string> start_play(const DevFolder& folder, bool dies_with_parent) {
   const std::string pid_file = folder.play_file(".pid");
   if (process_of(pid_file, mark_in(log)) == 0) {
     std::remove(log.c_str());
-    const Result<pid_t> pid = start_process(
-        {"the page Play", {program, "sim", kFlag + std::to_string(free_port())}, log, pid_file, dies_with_parent});
+    const Result<pid_t> pid = start_process({"the page Play",
+                                             {program, "sim", kFlag + std::to_string(free_port(folder))},
+                                             log,
+                                             pid_file,
+                                             dies_with_parent});
     QUORATE_TRY(pid);
   }
   const auto deadline = std::chrono::steady_clock::now() + kTimeout;
