@@ -155,7 +155,7 @@ bool is_command_of_etcdctl(const std::string& word) {
 }
 
 bool is_command_of_dev(const std::string& word) {
-  static constexpr std::string_view kOfDev[] = {"up", "down", "start", "stop", "env", "reset", "break", "heal"};
+  static constexpr std::string_view kOfDev[] = {"up", "down", "start", "stop", "env", "reset", "break", "heal", "logs"};
   return std::ranges::find(kOfDev, word) != std::end(kOfDev);
 }
 

@@ -202,6 +202,32 @@ def test_the_advice_for_a_port_in_use_works(running, directory):
     assert dev(directory, "up", "--port", "9600").returncode == 0
 
 
+def test_logs_are_merged_by_time(running):
+    result = dev(running[0], "logs")
+    assert result.returncode == 0, result.stderr
+    names, lines = zip(*(line.split(" ", 1) for line in result.stdout.splitlines()))
+    times = [json.loads(line)["ts"] for line in lines]
+    assert set(names) == {"n1", "n2", "n3"} and times == sorted(times)
+    assert {line[:3] for line in dev(running[0], "logs", "n2").stdout.splitlines()} == {"n2 "}
+    assert "no node is called `n9`" in dev(running[0], "logs", "n9").stderr
+
+
+def test_logs_follow_whole_lines(directory, tmp_path):
+    directory.mkdir()
+    (directory / "cluster").write_text("quorate-dev 1\nn1 1 2\nn2 3 4\nn3 5 6\n")
+    (directory / "n1.log").write_text("first\nsec")
+    output = tmp_path / "output"
+    with open(output, "w") as out, subprocess.Popen([BINARY, "dev", "logs", "-f", "--data-dir", directory], stdout=out) as follower:
+        try:
+            wait_for(lambda: output.read_text() or follower.poll() is not None, 20, "the first line")
+            assert output.read_text() == "n1 first\n"
+            with open(directory / "n1.log", "a") as log:
+                log.write("ond\n")
+            wait_for(lambda: output.read_text() == "n1 first\nn1 second\n", 20, "the second line")
+        finally:
+            follower.kill()
+
+
 def test_a_killed_node_stays_down_until_asked(directory):
     assert dev(directory, "up").returncode == 0
     name = leader_of(directory)
@@ -230,7 +256,7 @@ def test_reset_asks(directory):
 
 
 def test_commands_that_only_read_create_no_files(directory):
-    for words in (["status"], ["stop", "n1"], ["start", "n1"], ["env"]):
+    for words in (["status"], ["stop", "n1"], ["start", "n1"], ["env"], ["logs"]):
         result = dev(directory, *words)
         assert result.returncode == 1
         assert f"there is no cluster in {directory}. `quorate dev up` starts one" in result.stderr

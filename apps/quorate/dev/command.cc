@@ -14,6 +14,7 @@
 #include "consensus/protocols/protocols.h"
 #include "dev/cluster.h"
 #include "dev/faults.h"
+#include "dev/logs.h"
 #include "dev/options.h"
 #include "dev/play.h"
 #include "dev/print.h"
@@ -322,6 +323,16 @@ int show_environment(const DevOptions& options) {
   return 0;
 }
 
+Result<std::vector<NodePlan>> named_nodes(const Cluster& cluster, const DevOptions& options) {
+  std::vector<NodePlan> nodes;
+  for (const std::string& name : options.node_names) {
+    const Result<NodePlan> node = cluster.find(name);
+    QUORATE_TRY(node);
+    nodes.push_back(*node);
+  }
+  return nodes;
+}
+
 int change(const DevOptions& options) {
   std::optional<DevFolder> folder = DevFolder::find_and_lock(options.directory);
   const bool is_about_all = options.command == "down" || options.command == "reset";
@@ -336,22 +347,18 @@ int change(const DevOptions& options) {
   if (is_about_all) {
     return options.command == "down" ? bring_down(cluster) : reset(cluster, options.yes);
   }
-  std::vector<NodePlan> nodes;
-  for (const std::string& name : options.node_names) {
-    const Result<NodePlan> node = cluster.find(name);
-    if (!node) {
-      return fail_with(node.error().text);
-    }
-    nodes.push_back(*node);
+  const Result<std::vector<NodePlan>> nodes = named_nodes(cluster, options);
+  if (!nodes) {
+    return fail_with(nodes.error().text);
   }
   if (options.command == "break") {
-    const Status broken = break_nodes(cluster, options.fault, nodes);
+    const Status broken = break_nodes(cluster, options.fault, *nodes);
     return broken ? 0 : fail_with(broken.error().text);
   }
   if (options.command == "heal") {
     return heal(cluster);
   }
-  return options.command == "start" ? start_nodes(cluster, nodes) : stop_nodes(cluster, nodes);
+  return options.command == "start" ? start_nodes(cluster, *nodes) : stop_nodes(cluster, *nodes);
 }
 
 int show_status(const DevOptions& options) {
@@ -361,6 +368,20 @@ int show_status(const DevOptions& options) {
   }
   const Cluster cluster(std::move(*folder));
   options.format == "json" ? print_as_json(cluster) : print_table(cluster);
+  return 0;
+}
+
+int show_logs(const DevOptions& options) {
+  std::optional<DevFolder> folder = DevFolder::find(options.directory);
+  if (!folder || folder->nodes().empty()) {
+    return no_cluster(options);
+  }
+  const Cluster cluster(std::move(*folder));
+  const Result<std::vector<NodePlan>> nodes = named_nodes(cluster, options);
+  if (!nodes) {
+    return fail_with(nodes.error().text);
+  }
+  print_logs(cluster.folder(), nodes->empty() ? cluster.nodes() : *nodes, options.follow);
   return 0;
 }
 
@@ -380,6 +401,9 @@ int dev_main(std::span<const std::string> arguments) {
   }
   if (options->command == "env") {
     return show_environment(*options);
+  }
+  if (options->command == "logs") {
+    return show_logs(*options);
   }
   return options->command == "status" ? show_status(*options) : change(*options);
 }

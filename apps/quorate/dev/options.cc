@@ -54,6 +54,9 @@ void add_dev_commands(CLI::App& app, DevOptions& options, std::vector<NodeFlag>&
   add_format_flag(*app.add_subcommand("status", "which nodes run, which one leads, and what is broken"),
                   options.format);
   app.add_subcommand("env", "variables for etcdctl: eval \"$(quorate dev env)\"");
+  CLI::App* const logs = app.add_subcommand("logs", "print the logs of the nodes, merged by time");
+  add_node_names(logs, options, "one node or several (default: all)");
+  logs->add_flag("-f,--follow", options.follow, "keep printing new lines until Ctrl-C");
   CLI::App* const faults =
       app.add_subcommand("break", "kill the leader, cut links or slow a disk, and say what to watch");
   faults->require_subcommand(1);

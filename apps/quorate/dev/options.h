@@ -15,12 +15,13 @@ namespace quorate::dev {
 struct DevOptions {
   std::string command;  ///< empty: in the foreground
   std::string directory = kDefaultDirectory;
-  std::vector<std::string> node_names;  ///< the arguments of `start`, `stop` and `break`
+  std::vector<std::string> node_names;  ///< the arguments of `start`, `stop`, `break` and `logs`
   std::vector<std::string> node_flags;  ///< flags of `quorate serve` for a new cluster
   std::size_t nodes = 0;                ///< 0: not given
   std::uint16_t port = 0;               ///< 0: not given
   std::string fault;                    ///< of `break`: "leader", "link" or "disk"
   std::string format;                   ///< of `status`
+  bool follow = false;                  ///< of `logs`
   bool yes = false;
 };
 
