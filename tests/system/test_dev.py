@@ -228,6 +228,16 @@ def test_logs_follow_whole_lines(directory, tmp_path):
             follower.kill()
 
 
+def test_doctor_takes_the_folder_of_the_cluster(directory):
+    assert dev(directory, "up").returncode == 0
+    doctor = [BINARY, "doctor", "--data-dir", directory]
+    said = subprocess.run(doctor, capture_output=True, text=True).stdout
+    assert "election timeout in force: n1 " in said, said
+    assert dev(directory, "down").returncode == 0
+    said = subprocess.run(doctor, capture_output=True, text=True).stdout
+    assert f"nothing is wrong with the data in '{directory}/n1', '{directory}/n2', '{directory}/n3'" in said
+
+
 def test_a_killed_node_stays_down_until_asked(directory):
     assert dev(directory, "up").returncode == 0
     name = leader_of(directory)

@@ -139,13 +139,18 @@ std::string command_for(const std::string& directory) {
   return shorter(binary) + " dev" + (shown == kDefaultDirectory ? "" : " --data-dir " + shown);
 }
 
-bool print_environment(const Cluster& cluster) {
+std::string running_endpoints(const Cluster& cluster) {
   std::string endpoints;
   for (const NodePlan& node : cluster.nodes()) {
     if (cluster.running_pid(node) != 0) {
       endpoints += (endpoints.empty() ? "" : ",") + endpoint_of(node);
     }
   }
+  return endpoints;
+}
+
+bool print_environment(const Cluster& cluster) {
+  const std::string endpoints = running_endpoints(cluster);
   if (endpoints.empty()) {
     print_empty_environment();
     return false;

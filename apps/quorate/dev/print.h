@@ -24,6 +24,9 @@ void print_what_next(const Cluster& cluster, const std::string& program);
 /// The command that a user types here to run this program on the cluster in `directory`, an absolute path.
 [[nodiscard]] std::string command_for(const std::string& directory);
 
+/// The client endpoints of the nodes that are running, separated by commas.
+[[nodiscard]] std::string running_endpoints(const Cluster& cluster);
+
 /// Prints variables that point etcdctl to the running nodes. If no node runs, calls print_empty_environment() and
 /// returns false.
 [[nodiscard]] bool print_environment(const Cluster& cluster);

@@ -9,6 +9,7 @@
 #include <CLI/CLI.hpp>
 
 #include "codec/json.h"
+#include "dev/cluster.h"
 #include "dev/print.h"
 #include "doctor/diagnosis.h"
 #include "doctor/directory_findings.h"
@@ -29,6 +30,25 @@ struct DoctorOptions {
   std::string format;
   int timeout = 5;  ///< seconds
 };
+
+/// Replaces the folder of `quorate dev` by its running nodes or, if all are stopped, by their data directories.
+void expand_dev_folder(DoctorOptions& options) {
+  if (options.directories.size() != 1) {
+    return;
+  }
+  std::optional<dev::DevFolder> folder = dev::DevFolder::find(options.directories.front());
+  if (!folder || folder->nodes().empty()) {
+    return;
+  }
+  const dev::Cluster cluster(std::move(*folder));
+  options.endpoints = dev::running_endpoints(cluster);
+  options.directories.clear();
+  if (options.endpoints.empty()) {
+    for (const dev::NodePlan& node : cluster.nodes()) {
+      options.directories.push_back(cluster.folder().data_directory(node));
+    }
+  }
+}
 
 Diagnosis examine_stopped(const DoctorOptions& options) {
   Diagnosis diagnosis;
@@ -95,7 +115,8 @@ int doctor_command(std::span<const std::string> arguments) {
       ->capture_default_str();
   add_security_flags(app, options.security);
   app.add_option("--data-dir", options.directories,
-                 "look at the data directories of stopped members instead; nothing is changed there");
+                 "look at the data directories of stopped members instead, or at the cluster in a folder of `quorate "
+                 "dev`; nothing is changed there");
   add_format_flag(app, options.format);
   app.add_option("--timeout", options.timeout, "seconds to wait for a node")
       ->capture_default_str()
@@ -103,6 +124,7 @@ int doctor_command(std::span<const std::string> arguments) {
   if (const std::optional<int> ended = parse_command_line(app, arguments)) {
     return *ended;
   }
+  expand_dev_folder(options);
   ClusterClient cluster(options.endpoints, options.security, options.timeout * 1000);
   const Diagnosis diagnosis =
       options.directories.empty() ? examine_running(cluster, kLinkTimeout) : examine_stopped(options);
