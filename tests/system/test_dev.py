@@ -238,6 +238,19 @@ def test_doctor_takes_the_folder_of_the_cluster(directory):
     assert f"nothing is wrong with the data in '{directory}/n1', '{directory}/n2', '{directory}/n3'" in said
 
 
+@pytest.mark.parametrize("endpoint, words", [
+    ("127.0.0.1:9501", "127.0.0.1:9501 is a peer port"),
+    ("127.0.0.1:9502", "127.0.0.1:9502 is a port for ZooKeeper clients"),
+    ("127.0.0.1:9503", "127.0.0.1:9503 is a port for TiKV clients"),
+    ("127.0.0.1:9504", "127.0.0.1:9504 is a port for TiKV clients"),
+    ("https://127.0.0.1:9500", "127.0.0.1:9500: the port does not use TLS"),
+])
+def test_a_wrong_port_is_recognized(running, endpoint, words):
+    for command, code in (("status", 1), ("doctor", 2)):
+        result = subprocess.run([BINARY, command, "--endpoints", endpoint], capture_output=True, text=True, timeout=60)
+        assert result.returncode == code and words in result.stderr
+
+
 def test_a_killed_node_stays_down_until_asked(directory):
     assert dev(directory, "up").returncode == 0
     name = leader_of(directory)

@@ -118,6 +118,20 @@ def test_own_commands(node, tmp_path):
     assert run([BINARY, "status"], **variables).returncode == 0
 
 
+def test_plaintext_against_tls_is_explained(node):
+    endpoint = node.peer_url.removeprefix("https://")  # the client port takes both
+    assert f"{endpoint} requires TLS: give --cacert" in run([BINARY, "status", f"--endpoints={endpoint}"]).stderr
+
+
+def test_a_missing_file_is_explained(node, tmp_path):
+    absent = tmp_path / "absent"
+    status = [BINARY, "status", f"--endpoints=https://{node.endpoint}"]
+    for flags in (["--cacert", absent], ["--cert", absent, "--key", absent], ["--cert", node.authority.path("client"), "--key", absent]):
+        assert f"cannot use '{absent}': No such file or directory" in run([*status, *flags]).stderr
+    with Cluster(tmp_path / "cluster", size=1, tls_flags=["--peer-auto-tls", f"--cert-file={absent}", f"--key-file={absent}"]) as cluster:
+        assert f"certificate '{absent}': No such file or directory" in run(cluster.nodes[0].arguments()).stderr
+
+
 def context_of(node, name="client"):
     context = ssl.create_default_context(cafile=node.authority.path("ca"))
     context.load_cert_chain(node.authority.path(name), node.authority.path(f"{name}-key"))

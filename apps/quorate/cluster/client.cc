@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "base/text.h"
+#include "cluster/wrong_port.h"
 #include "net/client/rpc_client.h"
 #include "service/operator_call.h"
 
@@ -94,6 +95,13 @@ std::vector<NodeAnswer> ClusterClient::ask_all(const v1::DescribeRequest& wanted
   const std::string request = wanted.SerializeAsString();
   const auto began = std::chrono::steady_clock::now();
   std::vector<NodeAnswer> answers = ask_at_once(endpoints_, security_, timeout_ms_, request);
+  // After a timeout the node may be frozen, and the probes would only time out too.
+  if (best_view(answers) == nullptr &&
+      std::chrono::steady_clock::now() - began < std::chrono::milliseconds(timeout_ms_)) {
+    for (NodeAnswer& answer : answers) {
+      answer.view = std::unexpected(explain_wrong_port(answer.endpoint, security_, answer.view.error()));
+    }
+  }
   std::vector<NodeAnswer> more = ask_at_once(unasked_endpoints(answers), security_, timeout_ms_, request);
   std::ranges::move(more, std::back_inserter(answers));
   if (std::chrono::steady_clock::now() - began > kFreshAnswer) {

@@ -9,7 +9,9 @@
 namespace quorate::tls {
 
 std::string take_openssl_error() {
-  const unsigned long code = ERR_peek_last_error();
+  // If a file cannot be opened, only the first error has errno. The last one is just "system lib".
+  const unsigned long first = ERR_peek_error();
+  const unsigned long code = ERR_SYSTEM_ERROR(first) ? first : ERR_peek_last_error();
   ERR_clear_error();
   if (code == 0) {
     return "unknown reason";

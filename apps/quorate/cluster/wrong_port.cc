@@ -1,0 +1,75 @@
+#include "cluster/wrong_port.h"
+
+#include <array>
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "cluster/http_get.h"
+#include "net/client/tcp_connect.h"
+#include "net/peer/frame.h"
+#include "net/peer/handshake.h"
+
+namespace quorate {
+namespace {
+
+constexpr int kProbeTimeoutMs = 1000;
+
+/// The first bytes that the port sends in response to `request`. Empty if it sends none.
+std::string probe_port(const client::Endpoint& endpoint, std::string_view request) {
+  const Result<client::Socket> socket = client::connect_to(endpoint, kProbeTimeoutMs);
+  std::array<char, 4096> block{};
+  const std::size_t size = socket && socket->send_all(request) ? socket->receive(block) : 0;
+  return std::string(block.data(), size);
+}
+
+bool is_tls_port(client::Endpoint endpoint) {
+  const auto security = std::make_shared<client::Security>();
+  security->skip_verify = true;  // nothing is sent after the handshake
+  endpoint.security = security;
+  return client::connect_to(endpoint, kProbeTimeoutMs).has_value();
+}
+
+/// Asks for the members, like a node that wants to join.
+bool is_peer_port(const client::Endpoint& endpoint) {
+  const Buffer body = Buffer::adopt(peer::encode_question(""));
+  peer::Frame frame;
+  frame.type = peer::FrameType::question;
+  frame.sender = Incarnation(1);
+  peer::FrameBatch batch;
+  batch.add(frame, {&body, 1});
+  peer::FrameReader reader(1U << 20);
+  reader.add(Buffer::adopt(probe_port(endpoint, batch.chunks().front().view())));
+  return reader.next(frame) == peer::FrameReader::Found::frame;
+}
+
+/// "Zookeeper version: ...", or "This ZooKeeper instance is not currently serving requests".
+bool is_zookeeper_port(const client::Endpoint& endpoint) { return probe_port(endpoint, "srvr").contains("eeper "); }
+
+bool is_tikv_port(const client::Endpoint& endpoint) {
+  const std::optional<HttpAnswer> response = http_get(endpoint, "/pd/api/v1/regions", kProbeTimeoutMs);
+  return response && response->status == 200;
+}
+
+}  // namespace
+
+Error explain_wrong_port(const std::string& endpoint, const client::Security& security, Error error) {
+  const Result<client::Endpoint> target = client::Endpoint::parse(endpoint, security);
+  if (!target) {
+    return error;
+  }
+  const std::string advice = "; --endpoints needs the client URL of a member, by default on port 2379";
+  const bool closes_plaintext = target->security == nullptr && error.text.contains("closed the connection");
+  if (error.text.contains("unknown service") && is_tikv_port(*target)) {
+    error.text = endpoint + " is a port for TiKV clients" + advice;
+  } else if (closes_plaintext && is_tls_port(*target)) {
+    error.text = endpoint + " requires TLS: give --cacert, and --cert and --key if it requires a client certificate";
+  } else if (closes_plaintext && is_peer_port(*target)) {
+    error.text = endpoint + " is a peer port" + advice;
+  } else if (closes_plaintext && is_zookeeper_port(*target)) {
+    error.text = endpoint + " is a port for ZooKeeper clients" + advice;
+  }
+  return error;
+}
+
+}  // namespace quorate

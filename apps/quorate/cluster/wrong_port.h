@@ -1,0 +1,16 @@
+#pragma once
+// Finds out what listens at an endpoint that is not the client port of a member, so that the error can say so.
+//
+// Blocking. The probes use new connections, and change nothing.
+
+#include <string>
+
+#include "base/result.h"
+#include "net/client/security.h"
+
+namespace quorate {
+
+/// Returns a more helpful error for a call to `endpoint` that failed with `error`, or else `error` itself.
+[[nodiscard]] Error explain_wrong_port(const std::string& endpoint, const client::Security& security, Error error);
+
+}  // namespace quorate
