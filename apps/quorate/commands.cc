@@ -159,7 +159,20 @@ bool is_command_of_dev(const std::string& word) {
   return std::ranges::find(kOfDev, word) != std::end(kOfDev);
 }
 
-int unknown_command(const std::string& word) {
+/// The advice for a command line that begins with a flag.
+std::string advice_for_leading_flag(const std::vector<std::string>& words) {
+  const std::string& flag = words.front();
+  if (flag == "-v" || flag == "-V" || flag == "-version") {
+    return "unknown flag `" + flag + "`; did you mean --version?";
+  }
+  const auto command = std::ranges::find_if(words, find_main_command);
+  return command == words.end()
+             ? "`" + flag + "` needs a command before it, such as `serve` to run a member or `status` to ask a cluster"
+             : "the command comes before its flags, as in quorate " + *command + " " + flag;
+}
+
+int unknown_command(const std::vector<std::string>& words) {
+  const std::string& word = words.front();
   std::vector<std::string> names{"help"};
   for (const MainCommand& command : kMainCommands) {
     names.emplace_back(command.name);
@@ -167,7 +180,9 @@ int unknown_command(const std::string& word) {
   const std::string near = nearest_name(word, names);
   std::string text = "unknown command `" + word + "`" + (near.empty() ? "" : "; did you mean `" + near + "`?");
   if (word.starts_with('-')) {
-    text = "the command comes before its flags, as in quorate serve " + word;
+    text = advice_for_leading_flag(words);
+  } else if (const std::string command = serve_command_for_file(word); !command.empty()) {
+    text = "unknown command `" + word + "`; to run a member with this file: " + command;
   } else if (is_command_of_dev(word)) {
     text = "unknown command `" + word + "`; for a cluster on this machine: quorate dev " + word;
   } else if (is_command_of_etcdctl(word)) {
@@ -196,7 +211,7 @@ int run_quorate(std::vector<std::string> words) {
   }
   const MainCommand* const command = find_main_command(words[0]);
   if (command == nullptr) {
-    return unknown_command(words[0]);
+    return unknown_command(words);
   }
   return command->run == nullptr ? run_simulator(words) : command->run(std::span(words).subspan(1));
 }

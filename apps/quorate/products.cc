@@ -1,5 +1,7 @@
 #include "products.h"
 
+#include <cstdio>
+
 #include "base/text.h"
 #include "etcd/hosting/product.h"
 #include "page/command.h"
@@ -50,7 +52,27 @@ Usage usage_of_serve(const server::Program& program) {
   return usage;
 }
 
+/// serve_command_for_file() of the first configuration file that is not the value of a flag. Empty if there is none.
+std::string correct_bare_file(std::span<const std::string> arguments) {
+  bool may_be_value = false;
+  for (const std::string& word : arguments) {
+    if (std::string command = serve_command_for_file(word); !may_be_value && !command.empty()) {
+      return command;
+    }
+    may_be_value = word.starts_with('-') && !word.contains('=');
+  }
+  return {};
+}
+
 }  // namespace
+
+std::string serve_command_for_file(const std::string& word) {
+  const bool is_yaml = word.ends_with(".yaml") || word.ends_with(".yml");
+  if (word.starts_with('-') || !(is_yaml || word.ends_with(".cfg"))) {
+    return {};
+  }
+  return (is_yaml ? "quorate serve --config-file=" : "quorate serve --zookeeper-config=") + word;
+}
 
 int serve_command(std::span<const std::string> arguments, std::string_view data_suffix) {
   const auto etcd = server::make_etcd_product(make_operator_page);
@@ -68,8 +90,14 @@ int serve_command(std::span<const std::string> arguments, std::string_view data_
       .help_foot =
           "\nIn place of a ZooKeeper server: quorate serve --zookeeper-config=zoo.cfg\n"
           "Three nodes on this machine, ready to try: quorate dev\n"};
-  return asks_about_usage(arguments) ? answer_about_usage(usage_of_serve(program), arguments)
-                                     : server::serve_main(program, arguments);
+  if (asks_about_usage(arguments)) {
+    return answer_about_usage(usage_of_serve(program), arguments);
+  }
+  if (const std::string command = correct_bare_file(arguments); !command.empty()) {
+    std::fprintf(stderr, "quorate: a configuration file needs its flag: %s\n", command.c_str());
+    return 2;
+  }
+  return server::serve_main(program, arguments);
 }
 
 }  // namespace quorate

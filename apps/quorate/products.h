@@ -10,4 +10,7 @@ namespace quorate {
 /// `quorate serve`. `data_suffix`: see server::Program.
 [[nodiscard]] int serve_command(std::span<const std::string> arguments, std::string_view data_suffix);
 
+/// If `word` looks like the path of a configuration file, the command that starts a member with it. Otherwise empty.
+[[nodiscard]] std::string serve_command_for_file(const std::string& word);
+
 }  // namespace quorate
