@@ -251,6 +251,11 @@ def test_a_wrong_port_is_recognized(running, endpoint, words):
         assert result.returncode == code and words in result.stderr
 
 
+def test_the_format_table_of_etcdctl_is_accepted(running):
+    result = subprocess.run([BINARY, "status", "--endpoints=127.0.0.1:9500", "-w", "table"], capture_output=True, text=True)
+    assert result.stdout.startswith("NAME "), result.stderr
+
+
 def test_a_killed_node_stays_down_until_asked(directory):
     assert dev(directory, "up").returncode == 0
     name = leader_of(directory)

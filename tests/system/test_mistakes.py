@@ -75,7 +75,7 @@ MISTAKES = [
     # quorate status
     ("status --endpoints 127.0.0.1:1", 1, "quorate status: no node answers: cannot connect to 127.0.0.1:1: nobody listens there"),
     ("status --endpoints ,", 1, "no endpoint was given; name one with --endpoints host:port"),
-    ("status -w yaml", 2, "--write-out yaml: must be simple or json"),
+    ("status -w yaml", 2, "--write-out yaml: must be simple or table or json"),
     # quorate doctor
     ("doctor --endpoints 127.0.0.1:1", 2, "quorate doctor: no member answers: cannot connect to 127.0.0.1:1", "look at their data: --data-dir"),
     ("doctor --data-dir absent", 2, "cannot open data directory 'absent': No such file"),
@@ -98,7 +98,7 @@ MISTAKES = [
     ("snapshot status absent", 1, "cannot open 'absent': No such file or directory"),
     ("snapshot status mine", 1, "'mine' is not a file"),
     ("snapshot status junk", 1, "'junk' has no SHA-256 at its end", "--skip-hash-check"),
-    ("snapshot status junk -w xml", 2, "--write-out xml: must be simple or json"),
+    ("snapshot status junk -w xml", 2, "--write-out xml: must be simple or table or json"),
     ("snapshot restore junk --data-dir mine", 1, "'mine' is not empty", "name another directory"),
     ("snapshot restore junk --bump-revision 5", 2, "--bump-revision and --mark-compacted go together"),
     ("snapshot restore junk --initial-cluster n1", 2, "--initial-cluster=n1", "n1=http://127.0.0.1:2380"),

@@ -217,9 +217,9 @@ CLI::Validator above_zero() {
 }
 
 void add_format_flag(CLI::App& command, std::string& format) {
-  command.add_option("-w,--write-out", format, "print text for people, or JSON")
+  command.add_option("-w,--write-out", format, "the output format; table is the same as simple")
       ->default_str("simple")
-      ->check(CLI::IsMember({"simple", "json"}));
+      ->check(CLI::IsMember({"simple", "table", "json"}));
   command.add_flag_callback("--json", [&format] { format = "json"; })->group("");
 }
 

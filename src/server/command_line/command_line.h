@@ -27,7 +27,7 @@ inline constexpr const char* kFlagsWithoutCommand = "Flags without a command";
 /// For options of floating-point types: the number must be above 0.
 [[nodiscard]] CLI::Validator above_zero();
 
-/// -w simple|json, as in etcdctl. --json is accepted too.
+/// -w simple|table|json, as in etcdctl. --json is accepted too.
 void add_format_flag(CLI::App& command, std::string& format);
 
 /// --consensus. --protocol is accepted too.
