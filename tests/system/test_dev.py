@@ -256,6 +256,15 @@ def test_the_format_table_of_etcdctl_is_accepted(running):
     assert result.stdout.startswith("NAME "), result.stderr
 
 
+def test_the_root_leads_to_the_web_ui(running):
+    with pytest.raises(urllib.error.HTTPError) as refused:
+        urllib.request.urlopen("http://127.0.0.1:9500/", timeout=60)
+    assert refused.value.code == 404, "as from etcd"
+    assert b"/ui/" in refused.value.read()
+    browser = urllib.request.Request("http://127.0.0.1:9500/", headers={"Accept": "text/html,*/*;q=0.8"})
+    assert urllib.request.urlopen(browser, timeout=60).url == "http://127.0.0.1:9500/ui/"
+
+
 def test_a_killed_node_stays_down_until_asked(directory):
     assert dev(directory, "up").returncode == 0
     name = leader_of(directory)

@@ -122,6 +122,6 @@ def test_a_port_alone_is_on_loopback(command):
     with subprocess.Popen([BINARY, *command.split(), "0"], stdout=subprocess.PIPE, text=True) as server:
         try:
             url = re.search(r"http://127\.0\.0\.1:\d+/", server.stdout.readline())[0]
-            assert b"<html" in urllib.request.urlopen(url, timeout=60).read()
+            assert b"<html" in urllib.request.urlopen(urllib.request.Request(url, headers={"Accept": "text/html"}), timeout=60).read()
         finally:
             server.kill()

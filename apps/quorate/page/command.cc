@@ -32,12 +32,8 @@ env_posix::EventLoop* g_ui_loop = nullptr;  // a signal stops this loop
 /// Handles all paths that do not belong to the page.
 class Elsewhere final : public rpc::HttpHandler {
  public:
-  void on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) override {
-    if (request.target == "/") {
-      responder->respond({.status = 307, .body = "", .headers = {{"Location", "/ui/"}}});
-    } else {
-      responder->respond({.status = 404, .body = "404 page not found\n", .headers = {}});
-    }
+  void on_request(rpc::HttpRequest /*request*/, std::shared_ptr<rpc::HttpResponder> responder) override {
+    responder->respond({.status = 404, .body = "404 page not found\n", .headers = {}});
   }
 };
 

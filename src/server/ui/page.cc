@@ -43,6 +43,14 @@ rpc::HttpResponse file_answer(std::string_view path) {
   return answer_with_file(operate_files(), path.substr(http::kClusterPage.size() + 1));
 }
 
+/// Sends a browser to the web UI. Other clients get the status 404, as from etcd, because health checks may rely on it.
+rpc::HttpResponse root_response(const rpc::HttpRequest& request) {
+  if (request.header("accept").contains("text/html")) {
+    return {.status = 307, .headers = {{"Location", "/ui/"}}};
+  }
+  return text_answer(404, "404 page not found\nThe web UI is at /ui/");
+}
+
 std::string_view token_of(const rpc::HttpRequest& request) {
   constexpr std::string_view kBearer = "Bearer ";
   const std::string_view header = request.header("authorization");
@@ -79,6 +87,10 @@ std::string_view Page::refuse_data(const rpc::HttpRequest& request) const {
 }
 
 void Page::on_request(rpc::HttpRequest request, std::shared_ptr<rpc::HttpResponder> responder) {
+  if (request.method == "GET" && request.target == "/") {
+    respond(*responder, root_response(request));
+    return;
+  }
   if (!http::is_for_cluster_page(request.target)) {
     next_.on_request(std::move(request), std::move(responder));
     return;

@@ -38,7 +38,7 @@ struct PageConfig {
 
 class Page final : public rpc::HttpHandler {
  public:
-  /// `next` gets all requests that are not for the cluster's page.
+  /// `next` gets all requests that are not for the cluster's page, except `GET /`.
   Page(PageConfig config, env_posix::EventLoop& loop, rpc::HttpHandler& next);
   ~Page() override;
   Page(const Page&) = delete;
