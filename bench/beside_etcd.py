@@ -317,7 +317,7 @@ def peer_version():
 
 def main():
     parser = argparse.ArgumentParser(parents=[common_arguments()])
-    parser.add_argument("--flag", action="append", default=[], help="for `quorate serve`, such as --flag=--groups=3")
+    parser.add_argument("--flag", action="append", default=[], help="for `quorate serve`, such as --flag=--heartbeat-interval=50")
     parser.add_argument("--consensus", help="the protocol that Quorate's nodes run, of those of `quorate protocols`")
     arguments = parse(parser)
     more_flags.extend(arguments.flag)

@@ -44,8 +44,8 @@ void run(ByteView input) {
   service::testing::FakeService service;
   BusyPasswords passwords;
   storage::TestEntropy entropy(1);
-  etcd::Api api({.cluster = ClusterId(1), .self = NodeId(1), .passwords = &passwords, .entropy = &entropy}, time, time);
-  api.add_group(GroupId(1), service);
+  etcd::Api api({.cluster = ClusterId(1), .self = NodeId(1), .passwords = &passwords, .entropy = &entropy}, service,
+                time, time);
   const auto rows = api.method_stats();
   const etcd::MethodStats& row = rows[tag_of(input) % rows.size()];
   const rpc::Method* method = api.find("/" + std::string(row.service) + "/" + std::string(row.method));

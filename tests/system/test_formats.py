@@ -1,11 +1,15 @@
 """A data directory of every earlier format opens: the first version with format N wrote tests/system/formats/N.tar.xz.base64.
 
     tests/system/test_formats.py make N     writes the fixture for a new format with the present binary
+
+refused/three_stores.tar.xz.base64 is the directory of a node that ran with --groups=3.
 """
 
 import base64
 import io
 import pathlib
+import shutil
+import subprocess
 import sys
 import tarfile
 
@@ -48,16 +52,36 @@ def check_contents(client):
     client.put(b"key3", b"again")
 
 
+def unpack(fixture, directory):
+    with tarfile.open(fileobj=io.BytesIO(base64.b64decode(fixture.read_text())), mode="r:xz") as archive:
+        archive.extractall(directory)
+    (directory / "data").chmod(0o700)
+    return directory / "data"
+
+
 @pytest.mark.parametrize("fixture", sorted(FORMATS.glob("*.base64")), ids=lambda path: path.name)
 def test_a_data_directory_of_this_format_opens(tmp_path, fixture):  # O-03, F-U2
     from etcd_client import Client
-    packed = base64.b64decode(fixture.read_text())
-    with tarfile.open(fileobj=io.BytesIO(packed), mode="r:xz") as archive:
-        archive.extractall(tmp_path)
-    (tmp_path / "data").chmod(0o700)
-    with open_node(tmp_path / "cluster", tmp_path / "data") as cluster:
+    with open_node(tmp_path / "cluster", unpack(fixture, tmp_path)) as cluster:
         cluster.start()
         check_contents(Client(cluster.nodes[0].endpoint))
+
+
+def contents_of(directory):
+    return {path: path.is_file() and path.read_bytes() for path in directory.rglob("*")}
+
+
+@pytest.mark.parametrize("has_marker", [False, True])
+def test_a_data_directory_with_multiple_stores_is_refused(tmp_path, has_marker):
+    """Version 0.2 did not create the marker folder. Builds between it and the next release did."""
+    data = unpack(FORMATS / "refused" / "three_stores.tar.xz.base64", tmp_path)
+    if not has_marker:
+        shutil.rmtree(data / "member")
+    before = contents_of(data)
+    with open_node(tmp_path / "cluster", data) as cluster:
+        ended = subprocess.run(cluster.nodes[0].arguments(), capture_output=True, text=True, timeout=60)
+    assert ended.returncode == 1 and "has multiple key-value stores" in ended.stderr and "Start Quorate 0.2" in ended.stderr
+    assert has_marker or contents_of(data) == before
 
 
 def make(number):

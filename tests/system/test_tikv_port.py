@@ -35,7 +35,6 @@ def call(node, name, request):
 
 @pytest.mark.parametrize("flags, text", [
     (["--consensus=paxos"], "needs a protocol with a log"),
-    (["--groups=2"], "--groups above 1"),
     (["--tikv-raw-listen=0.0.0.0:20160"], "add --tikv-raw-advertise=HOST:20160"),
     (["--tikv-txn-listen=0.0.0.0:21160"], "add --tikv-txn-advertise=HOST:21160"),
     (["--tikv-raw-listen=127.0.0.1:20160", "--tikv-txn-listen=127.0.0.1:20160"], "need a port each"),

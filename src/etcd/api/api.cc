@@ -1,10 +1,7 @@
 #include "etcd/api/api.h"
 
-#include <algorithm>
-#include <charconv>
 #include <utility>
 
-#include "base/assert.h"
 #include "etcd/api/admission.h"
 #include "etcd/api/services/services.h"
 #include "etcd/store/validate.h"
@@ -36,22 +33,18 @@ bool is_utf8(std::string_view text) {
 
 }  // namespace
 
-Api::Api(ApiConfig config, const env::Clock& clock, env::Loop& loop)
+Api::Api(ApiConfig config, service::KvService& service, const env::Clock& clock, env::Loop& loop)
     : config_(std::move(config)),
+      group_{.service = &service,
+             .authorizer = std::make_unique<service::Authorizer>(service),
+             .headers = Headers(config_.cluster, config_.self)},
       responder_(config_, clock, methods_),
-      context_{config_, clock, loop, groups_, responder_, requests_},
+      context_{config_, clock, loop, responder_, requests_},
       services_(std::make_unique<Services>(context_, *this)) {
   context_.services = services_.get();
 }
 
 Api::~Api() { services_.reset(); }  // recipes cancel their inner calls through this object
-
-void Api::add_group(GroupId id, service::KvService& service) {
-  groups_.push_back({.id = id,
-                     .service = &service,
-                     .authorizer = std::make_unique<service::Authorizer>(service),
-                     .headers = Headers(config_.cluster, config_.self)});
-}
 
 void Api::set_serving(bool serving) { services_->health.set_serving(serving); }
 
@@ -89,18 +82,17 @@ void Api::on_call(rpc::Call& call) {
   if (!call.method().client_streams) {
     return;  // the call begins with its message
   }
-  RpcStatus refusal;
-  Group* group = choose_group(call, refusal);
+  RpcStatus refusal = accept(call);
   if (is_draining_) {
     refusal = kStopped;  // the stream would end at once
-  } else if (group != nullptr) {
-    refusal = check_member(call, *group, {});
+  } else if (refusal.code == rpc::Code::ok) {
+    refusal = check_member(call, {});
   }
   if (refusal.code != rpc::Code::ok) {
     responder_.finish(call, refusal);
     return;
   }
-  Request request{context_, call, *group, call.deadline()};  // the stream identifies its client for each message
+  Request request{context_, call, group_, call.deadline()};  // the stream identifies its client for each message
   method_of(call).handler(request);
 }
 
@@ -110,16 +102,15 @@ void Api::on_message(rpc::Call& call, Buffer message) {
     call.owner->on_message(call, std::move(message));
     return;
   }
-  RpcStatus refusal;
-  Group* group = choose_group(call, refusal);
-  if (group != nullptr) {
-    refusal = check_member(call, *group, message.view());
+  RpcStatus refusal = accept(call);
+  if (refusal.code == rpc::Code::ok) {
+    refusal = check_member(call, message.view());
   }
   if (refusal.code != rpc::Code::ok) {
     responder_.finish(call, refusal);
     return;
   }
-  Request request{context_, call, *group, call.deadline(), std::move(message)};
+  Request request{context_, call, group_, call.deadline(), std::move(message)};
   admit(request);
 }
 
@@ -144,45 +135,30 @@ void Api::on_writable(rpc::Call& call) {
 
 // ---- checks that do not depend on the user
 
-Group* Api::choose_group(const rpc::Call& call, RpcStatus& refusal) {
-  QUORATE_ASSERT(!groups_.empty(), "the API serves at least one group");
+RpcStatus Api::accept(const rpc::Call& call) {
   if (is_shut_down_) {
-    refusal = kStopped;
-    return nullptr;
+    return kStopped;
   }
-  Group* group = &groups_.front();
-  if (const std::string_view wanted = call.metadata("quorate-group"); !wanted.empty()) {
-    std::uint64_t number = 0;
-    const auto [end, error] = std::from_chars(wanted.data(), wanted.data() + wanted.size(), number);
-    const auto found =
-        std::find_if(groups_.begin(), groups_.end(), [&](const auto& each) { return each.id.value() == number; });
-    if (error != std::errc() || end != wanted.data() + wanted.size() || found == groups_.end()) {
-      refusal = {rpc::Code::invalid_argument, "quorate: the metadata key quorate-group names an unknown group"};
-      return nullptr;
-    }
-    // All groups have the same members, so the first group's users decide who may see the member list.
-    if (!method_of(call).traits.is_about_cluster ||
-        (group->service->catch_up_state() == service::Outcome::ok && !group->service->store().auth().is_enabled())) {
-      group = &*found;
-    }
+  // Version 0.2 had several stores, selected by this key. A client of another store must not write to this one.
+  if (const std::string_view store = call.metadata("quorate-group"); !store.empty() && store != "1") {
+    return {rpc::Code::invalid_argument, "quorate: the metadata key quorate-group is no longer supported"};
   }
   const std::string_view client_version = call.metadata("client-api-version");
   if (!is_utf8(client_version)) {
-    refusal = kInvalidApiVersion;
-    return nullptr;
+    return kInvalidApiVersion;
   }
   client_versions_.count(client_version, call.method().server_streams);
-  return group;
+  return {};
 }
 
-RpcStatus Api::check_member(const rpc::Call& call, const Group& group, ByteView message) const {
-  if (group.service->is_learner()) {
+RpcStatus Api::check_member(const rpc::Call& call, ByteView message) const {
+  if (group_.service->is_learner()) {
     const OnLearner rule = method_of(call).traits.on_learner;
     if (rule == OnLearner::refused || (rule == OnLearner::if_serializable && !kv::is_serializable_range(message))) {
       return kNotForLearners;
     }
   }
-  return requires_leader(call) && has_lost_leader(context_, call, group) ? kNoLeader : RpcStatus{};
+  return requires_leader(call) && has_lost_leader(context_, call, group_) ? kNoLeader : RpcStatus{};
 }
 
 }  // namespace quorate::etcd

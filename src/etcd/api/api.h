@@ -1,15 +1,13 @@
 #pragma once
-// etcd's v3 API over one or several key-value groups. It finds the group of a call and passes the call to its row in
-// the table of methods (methods.cc). All decisions are in the service.
+// etcd's v3 API over a key-value service. It passes each call to its row in the table of methods (methods.cc). All
+// decisions are in the service.
 //
 // Invariants:
 //   1. Every call is answered exactly once, unless its client is gone.
 //   2. A response is a header with the answer's revision and term, then the answer's bytes unchanged. Nothing is
 //      encoded twice.
-//   3. The metadata key `quorate-group` chooses a group. Without it, the first group is used.
 // Owned by `server`, on the node's loop; outlives its connections.
 
-#include <deque>
 #include <memory>
 #include <span>
 #include <string>
@@ -24,13 +22,11 @@ namespace quorate::etcd {
 
 class Api : public rpc::Handler {
  public:
-  Api(ApiConfig config, const env::Clock& clock, env::Loop& loop);
+  /// `service` must outlive the Api.
+  Api(ApiConfig config, service::KvService& service, const env::Clock& clock, env::Loop& loop);
   ~Api() override;
   Api(const Api&) = delete;
   Api& operator=(const Api&) = delete;
-
-  /// Call it before the first request. The first group is the default. The service must outlive the Api.
-  void add_group(GroupId id, service::KvService& service);
 
   /// The answer of the gRPC health service; true from the start.
   void set_serving(bool serving);
@@ -57,13 +53,13 @@ class Api : public rpc::Handler {
   void on_writable(rpc::Call& call) override;
 
  private:
-  /// Null if the call is refused.
-  [[nodiscard]] Group* choose_group(const rpc::Call& call, RpcStatus& refusal);
+  /// Checks that the API still serves and that the call's metadata is valid. Counts the client's version.
+  [[nodiscard]] RpcStatus accept(const rpc::Call& call);
   /// The reason why this member does not serve the call now, or `ok`. `message` is empty for streams.
-  [[nodiscard]] RpcStatus check_member(const rpc::Call& call, const Group& group, ByteView message) const;
+  [[nodiscard]] RpcStatus check_member(const rpc::Call& call, ByteView message) const;
 
   const ApiConfig config_;
-  std::deque<Group> groups_;
+  Group group_;
   Methods methods_;
   ClientVersions client_versions_;
   Responder responder_;

@@ -19,18 +19,12 @@ namespace pb = etcdserverpb;
 
 class ApiTest : public ::testing::Test {
  protected:
-  explicit ApiTest(bool has_second_group = true)
-      : api({.cluster = ClusterId(0xC1), .self = NodeId(7), .client_memory = &memory}, time, time) {
-    api.add_group(GroupId(1), service);
-    if (has_second_group) {
-      api.add_group(GroupId(5), second);
-    }
+  ApiTest() : api({.cluster = ClusterId(0xC1), .self = NodeId(7), .client_memory = &memory}, service, time, time) {
     service.core.term = Term(3);
     service.core.leader = NodeId(7);
     service.core.commit = LogIndex(42);
     service.core.membership.voters = {NodeId(7), NodeId(8), NodeId(9)};
     service.member_urls_now = {{NodeId(7), "http://p1:1"}, {NodeId(8), "http://p2:1"}, {NodeId(9), "http://p3:1"}};
-    second.core = service.core;
     wire = std::make_unique<rpc::testing::Wire>(api, http);
     run();
   }
@@ -66,16 +60,10 @@ class ApiTest : public ::testing::Test {
 
   service::testing::FakeTime time;
   service::testing::FakeService service;
-  service::testing::FakeService second;
   rpc::ClientMemory memory{1U << 30, [](std::string_view, std::size_t) {}};
   Api api;
   rpc::testing::TestHttp http;
   std::unique_ptr<rpc::testing::Wire> wire;
-};
-
-class OneGroupApiTest : public ApiTest {
- protected:
-  OneGroupApiTest() : ApiTest(false) {}
 };
 
 }  // namespace quorate::etcd

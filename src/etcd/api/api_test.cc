@@ -135,14 +135,12 @@ TEST_F(ApiTest, AbandonsRequestsOfDisconnectedClients) {
   EXPECT_EQ(service.abandoned, (std::vector<service::Ticket>{1, 4}));
 }
 
-TEST_F(ApiTest, ChoosesTheGroupByMetadata) {
-  unary("/etcdserverpb.KV/Put", pb::PutRequest(), {{"quorate-group", "5"}});
-  EXPECT_EQ(second.asked.size(), 1U);
+TEST_F(ApiTest, RefusesAClientOfAnotherStoreOfVersion02) {
+  const auto refused = unary("/etcdserverpb.KV/Put", pb::PutRequest(), {{"quorate-group", "2"}});
+  EXPECT_EQ(response(refused).status(), "3");
   EXPECT_TRUE(service.asked.empty());
-  for (const char* wrong : {"2", "x", "5x", "-1"}) {
-    const auto stream = unary("/etcdserverpb.KV/Put", pb::PutRequest(), {{"quorate-group", wrong}});
-    EXPECT_EQ(response(stream).status(), "3") << wrong;
-  }
+  unary("/etcdserverpb.KV/Put", pb::PutRequest(), {{"quorate-group", "1"}});
+  EXPECT_EQ(service.asked.size(), 1U);
 }
 
 TEST_F(ApiTest, FailsAtOnceWithoutALeaderIfTheClientRequiresOne) {
@@ -302,14 +300,6 @@ TEST_F(ApiTest, ChangesTheMembers) {
   pb::MemberAddRequest request;
   request.add_peerurls("http://e:1");
   request.set_islearner(true);
-  const auto refused = unary("/etcdserverpb.Cluster/MemberAdd", request);
-  EXPECT_EQ(response(refused).status(), "12") << "with two groups";
-}
-
-TEST_F(OneGroupApiTest, ChangesTheMembers) {
-  pb::MemberAddRequest request;
-  request.add_peerurls("http://e:1");
-  request.set_islearner(true);
   const auto stream = unary("/etcdserverpb.Cluster/MemberAdd", request);
   answer(0, {});  // the read round
   ASSERT_EQ(service.asked.size(), 2U);
@@ -328,7 +318,7 @@ TEST_F(OneGroupApiTest, ChangesTheMembers) {
   EXPECT_FALSE(added.members(0).islearner());
 }
 
-TEST_F(OneGroupApiTest, RefusesInvalidMemberUrls) {
+TEST_F(ApiTest, RefusesInvalidMemberUrls) {
   for (const auto& [url, words] : {std::pair("e:1", "etcdserver: given member URLs are invalid"),
                                    std::pair("http://e", "etcdserver: given member URLs are invalid"),
                                    std::pair("http://e:1/x", "etcdserver: given member URLs are invalid"),

@@ -4,7 +4,6 @@
 // Owned by the Api, on the loop.
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -70,9 +69,8 @@ struct ApiConfig {
   std::function<void(const rpc::Call&, rpc::Code)> on_call_end;  ///< may be empty
 };
 
-/// One key-value group that the API serves.
+/// The key-value group that the API serves.
 struct Group {
-  GroupId id;
   service::KvService* service = nullptr;
   std::unique_ptr<service::Authorizer> authorizer;
   Headers headers;
@@ -84,7 +82,6 @@ struct ApiContext {
   const ApiConfig& config;
   const env::Clock& clock;
   env::Loop& loop;
-  const std::deque<Group>& groups;
   Responder& responder;
   Requests& requests;
   Services* services = nullptr;  ///< the table of methods calls these services

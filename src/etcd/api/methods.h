@@ -48,7 +48,6 @@ struct MethodTraits {
   CallKind kind = CallKind::unary;
   bool may_last = false;  ///< see rpc::Method
   OnLearner on_learner = OnLearner::refused;
-  bool is_about_cluster = false;  ///< the users of the first group decide, whichever group the client names
   Timing timing = Timing::none;
 };
 

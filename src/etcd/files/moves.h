@@ -24,7 +24,7 @@ struct OtherServices {
   std::function<std::string(GroupId)> name_of;  ///< the service of a group; empty if it is not known
 };
 
-/// Describes any data that does not belong to etcd's first store. Empty if there is none.
+/// Describes any data that does not belong to etcd's store. Empty if there is none.
 [[nodiscard]] std::string other_data_in(const std::filesystem::path& data, const OtherServices& others);
 
 /// Locks the directory itself: a refused start must not leave a file `lock`.

@@ -1,5 +1,5 @@
 #pragma once
-// The metrics of a node with etcd's API, under etcd's names. They describe the first group.
+// The metrics of a node with etcd's API, under etcd's names.
 
 #include <cstdint>
 

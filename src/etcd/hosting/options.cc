@@ -17,9 +17,6 @@ Flags store_flags(EtcdOptions& options) {
     return parsed ? Status() : std::unexpected(parsed.error());
   };
   return {
-      flag("groups", "1", "independent stores, chosen by gRPC metadata quorate-group; Quorate's own flag",
-           options.groups)
-          .require([&options] { return options.groups >= 1 && options.groups <= 4096; }, "must be 1 to 4096"),
       flag("max-learners", "1", "how many learners there may be; 0: no limit", options.max_learners),
       flag("auto-compaction-mode", "periodic", "`periodic` or `revision`: what --auto-compaction-retention counts",
            options.auto_compaction_mode),
@@ -191,6 +188,9 @@ Flags refused_flags() {
   }
   flags.push_back(flag("discovery-insecure-transport", "true", kSecureDiscovery, FlagForm::boolean));
   flags.push_back(flag("discovery-insecure-skip-tls-verify", "false", kSecureDiscovery, FlagForm::boolean));
+  flags.push_back(flag("groups", "1",
+                       "multiple key-value stores are no longer supported; export them with Quorate 0.2: "
+                       "docs/operating/upgrades.md#migrating-from-multiple-stores"));
   return flags;
 }
 

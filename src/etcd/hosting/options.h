@@ -15,7 +15,6 @@
 namespace quorate::server {
 
 struct EtcdOptions {
-  std::uint32_t groups = 1;
   std::uint32_t max_learners = 1;  ///< the limit of MemberAdd
   std::string auto_compaction_mode = "periodic";
   std::string auto_compaction_retention = "0";

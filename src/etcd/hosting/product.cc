@@ -5,6 +5,7 @@
 
 #include "etcd/files/removed_folder.h"
 #include "etcd/files/restored_folder.h"
+#include "etcd/files/single_store.h"
 #include "etcd/hosting/service.h"
 
 namespace quorate::server {
@@ -35,7 +36,8 @@ class EtcdProduct final : public Product {
   }
 
   [[nodiscard]] Status prepare(const ServerOptions& server, std::span<Product* const> all, EventLog& log) override {
-    const OtherServices others{.are_wanted = options_.groups > 1 || std::ranges::any_of(all, &Product::is_wanted),
+    QUORATE_TRY(check_single_store_before_upgrade(server.member));
+    const OtherServices others{.are_wanted = std::ranges::any_of(all, &Product::is_wanted),
                                .name_of = [all](GroupId group) {
                                  return server::describe(group, all).value_or(health::ServiceReport()).name;
                                }};
@@ -46,10 +48,6 @@ class EtcdProduct final : public Product {
   [[nodiscard]] Result<std::unique_ptr<HostedService>> make_service(const ServiceContext& context) override {
     if (context.protocol.keeps_log()) {
       return std::make_unique<EtcdService>(context, options_, make_page_);
-    }
-    if (options_.groups != 1) {
-      return fail(ErrorCode::invalid, "--groups " + std::to_string(options_.groups) + ": a cluster of " +
-                                          std::string(context.protocol.name()) + " has one register; leave it out");
     }
     return nullptr;
   }

@@ -8,6 +8,7 @@
 #include "env/posix/entropy.h"
 #include "env/posix/files.h"
 #include "etcd/api/version.h"
+#include "etcd/files/single_store.h"
 #include "etcd/gateway/gateway.h"
 #include "etcd/hosting/health.h"
 #include "etcd/hosting/jwt.h"
@@ -16,11 +17,8 @@
 #include "etcd/hosting/password_thread.h"
 #include "etcd/hosting/slow_requests.h"
 #include "etcd/http/pages.h"
-#include "etcd/service/auto_compaction.h"
-#include "etcd/service/kv_service.h"
 #include "etcd/service/watch_hub.h"
 #include "node/health/rules.h"
-#include "node/history/sent_messages.h"
 #include "server/listen/client_port.h"
 #include "server/members/stop_calls.h"
 #include "server/metrics/debug_vars.h"
@@ -29,8 +27,6 @@
 
 namespace quorate::server {
 namespace {
-
-constexpr GroupId kLastStoreGroup{4096};
 
 /// etcd's minimum TTL of a lease: the time that replacing a leader may take, in whole seconds.
 std::int64_t min_lease_ttl(const consensus::CoreConfig& timing) {
@@ -49,28 +45,17 @@ service::KvConfig kv_config_of(const EtcdOptions& options, const node::NodeOptio
   return config;
 }
 
-/// The stores share the node's cache evenly.
 kv::StoreLimits store_limits_of(const EtcdOptions& options, const node::NodeOptions& node,
                                 const kv::SavedIndexOptions& saved_index) {
-  const std::size_t share = node.cache_bytes / options.groups;
   return {.version = node.core.version,
           .min_lease_ttl = min_lease_ttl(node.core),
-          .recent_bytes = share / 3 * 2,
-          .cache_bytes = share / 3,
+          .recent_bytes = node.cache_bytes / 3 * 2,
+          .cache_bytes = node.cache_bytes / 3,
           .slow_command = options.warning_apply,
           .saved_index = saved_index};
 }
 
 }  // namespace
-
-struct EtcdService::Group {
-  GroupId id;
-  std::unique_ptr<history::SentMessages> sent;
-  std::unique_ptr<service::KvService> service;
-  std::unique_ptr<kv::Store> store;
-  std::unique_ptr<service::AutoCompaction> compaction;
-  std::unique_ptr<service::CorruptionCheck> corruption;
-};
 
 /// The members are constructed in this order, and destroyed in the reverse order.
 struct EtcdService::FrontEnd {
@@ -98,69 +83,53 @@ EtcdService::~EtcdService() = default;
 // ---- start ----------------------------------------------------------------------------------------------
 
 Status EtcdService::open() {
-  // An engine in memory has no directory.
-  index_files_ =
-      env_posix::PosixFiles::open(context_.member.data_dir + "/engine", *context_.home.loop).value_or(nullptr);
-  for (std::uint32_t i = 1; i <= options_.groups; ++i) {
-    QUORATE_TRY(open_group(GroupId(i)));
-  }
-  // Keys that nobody serves would look lost to clients.
-  if (const std::vector<GroupId> absent = node_.host().absent_groups();
-      !absent.empty() && absent.front() <= kLastStoreGroup) {
-    return fail(ErrorCode::invalid, "the log has data of group " + std::to_string(absent.front().value()) +
-                                        ", but this node is to serve fewer groups: start it with --groups as before");
-  }
-  return {};
-}
-
-Status EtcdService::open_group(GroupId id) {
+  QUORATE_TRY(check_single_store(context_.member.data_dir, node_.host().absent_groups()));
   env_posix::EventLoop& loop = *context_.home.loop;
+  const GroupId id = node::kFirstGroup;
   const NodeId self = node_.identity().self;
-  Group& group = *groups_.emplace_back(std::make_unique<Group>());
-  group.id = id;
-  group.sent = std::make_unique<history::SentMessages>(loop, context_.protocol.describe_message);
-  group.service = service::KvService::make(kv_config_of(options_, node_.options()), id, self,
-                                           context_.home.instance.incarnation, loop, loop, node_.environment().traces);
+  // An engine in memory has no directory.
+  index_files_ = env_posix::PosixFiles::open(context_.member.data_dir + "/engine", loop).value_or(nullptr);
+  sent_ = std::make_unique<history::SentMessages>(loop, context_.protocol.describe_message);
+  service_ = service::KvService::make(kv_config_of(options_, node_.options()), id, self,
+                                      context_.home.instance.incarnation, loop, loop, node_.environment().traces);
   const kv::SavedIndexOptions saved_index{
-      .files = index_files_.get(),
-      .on_failed_save = Callback<const Error&>::to<&EtcdService::on_failed_save>(this, id.value())};
-  group.store = kv::Store::make(id, node_.environment().records,
-                                store_limits_of(options_, node_.options(), saved_index), *group.service);
-  node::GroupSpec spec{
-      .id = id, .cores = history::watched(context_.protocol.cores, *group.sent), .is_quiet = options_.groups > 1};
-  if (id == node::kFirstGroup) {
-    members_ = std::make_unique<service::StoreMembers>(*group.service, *group.store);
-    spec.members = members_.get();
-  }
-  QUORATE_TRY(node_.start_group(*this, spec, *group.store, group.service->events()));
-  group.service->attach(node_.host().replica(id), *group.store);
+      .files = index_files_.get(), .on_failed_save = Callback<const Error&>::to<&EtcdService::on_failed_save>(this)};
+  store_ = kv::Store::make(id, node_.environment().records, store_limits_of(options_, node_.options(), saved_index),
+                           *service_);
+  members_ = std::make_unique<service::StoreMembers>(*service_, *store_);
+  const node::GroupSpec spec{.id = id,
+                             .cores = history::watched(context_.protocol.cores, *sent_),
+                             .is_quiet = false,
+                             .members = members_.get()};
+  QUORATE_TRY(node_.start_group(*this, spec, *store_, service_->events()));
+  service_->attach(node_.host().replica(id), *store_);
   if (const service::AutoCompactionConfig compaction = *options_.auto_compaction(); compaction.is_on()) {
-    group.compaction = std::make_unique<service::AutoCompaction>(
-        compaction, *group.service, loop, loop,
-        Callback<const service::AutoCompaction::Report&>::to<&EtcdService::on_compacted>(this, id.value()));
+    compaction_ = std::make_unique<service::AutoCompaction>(
+        compaction, *service_, loop, loop,
+        Callback<const service::AutoCompaction::Report&>::to<&EtcdService::on_compacted>(this));
   }
   const service::CorruptionCheckConfig check{
       .interval = options_.corrupt_check_interval,
       .compacted_interval = options_.features.compares_compacted() ? options_.compacted_check_interval : Duration()};
-  group.corruption = std::make_unique<service::CorruptionCheck>(
-      check, *group.service, self, loop, loop,
-      Callback<const service::CorruptionCheck::Report&>::to<&EtcdService::on_data_compared>(this, id.value()));
+  corruption_ = std::make_unique<service::CorruptionCheck>(
+      check, *service_, self, loop, loop,
+      Callback<const service::CorruptionCheck::Report&>::to<&EtcdService::on_data_compared>(this));
   return {};
 }
 
-void EtcdService::on_failed_save(std::uint64_t group, const Error& error) {
+void EtcdService::on_failed_save(std::uint64_t, const Error& error) {
   context_.log.write(Level::warn, "cannot save the key index; until a later save succeeds, a start reads all values",
-                     {{"group", std::to_string(group)}, {"error", error.text}});
+                     {{"error", error.text}});
 }
 
-void EtcdService::on_compacted(std::uint64_t group, const service::AutoCompaction::Report& report) {
+void EtcdService::on_compacted(std::uint64_t, const service::AutoCompaction::Report& report) {
   context_.log.write(report.done ? Level::info : Level::warn,
                      report.done ? "compacted by --auto-compaction-retention"
                                  : "automatic compaction failed; it is tried again at the next interval",
-                     {{"group", std::to_string(group)}, {"revision", std::to_string(report.revision)}});
+                     {{"revision", std::to_string(report.revision)}});
 }
 
-void EtcdService::on_data_compared(std::uint64_t group, const service::CorruptionCheck::Report& report) {
+void EtcdService::on_data_compared(std::uint64_t, const service::CorruptionCheck::Report& report) {
   const Field revision{"revision", std::to_string(report.revision)};
   const Field compared{"members compared", std::to_string(report.compared) + " of " + std::to_string(report.members)};
   const auto name_of = [this](NodeId member) {
@@ -171,8 +140,7 @@ void EtcdService::on_data_compared(std::uint64_t group, const service::Corruptio
   } else {
     context_.log.error(
         "found different data on members",
-        {{"group", std::to_string(group)},
-         revision,
+        {revision,
          compared,
          {"differs", join(report.differs, ", ", name_of)},
          {"next", report.is_alarmed ? "the alarm CORRUPT is raised, and the cluster is read-only: replace the "
@@ -192,7 +160,7 @@ void EtcdService::on_data_compared(std::uint64_t group, const service::Corruptio
 void EtcdService::start(const std::function<void()>& ready) {
   if (options_.features.checks_at_start()) {
     ready_ = ready;
-    groups_.front()->corruption->compare_once();
+    corruption_->compare_once();
   } else {
     ready();
   }
@@ -216,7 +184,7 @@ Result<etcd::ApiConfig> EtcdService::api_config() {
   config.report_node = [this] { return report_node(); };
   config.operator_calls = context_.operator_calls();
   config.history = &node_.history();
-  config.sent_messages = groups_.front()->sent.get();
+  config.sent_messages = sent_.get();
   config.has_certificate_users = context_.clients.tls.settings.client_cert_auth;
   config.passwords = &front_end_->passwords;
   config.entropy = &front_end_->entropy;
@@ -230,7 +198,7 @@ Result<etcd::ApiConfig> EtcdService::api_config() {
   }
   const SlowLimits slow{.apply = options_.warning_apply, .unary = options_.warning_unary};
   front_end_->slow_requests =
-      std::make_unique<SlowRequests>(slow, loop, node_.host().put_stages(groups_.front()->id), context_.log);
+      std::make_unique<SlowRequests>(slow, loop, node_.host().put_stages(node::kFirstGroup), context_.log);
   config.slow_call = SlowRequests::least(slow);
   config.on_slow_call = [report = front_end_->slow_requests.get()](const etcd::SlowCall& call) {
     report->on_slow(call);
@@ -249,12 +217,9 @@ Status EtcdService::listen() {
   front_end_ = std::make_unique<FrontEnd>(options_, loop);
   Result<etcd::ApiConfig> config = api_config();
   QUORATE_TRY(config);
-  front_end_->api = std::make_unique<etcd::Api>(std::move(*config), loop, loop);
-  for (const auto& group : groups_) {
-    front_end_->api->add_group(group->id, *group->service);
-  }
+  front_end_->api = std::make_unique<etcd::Api>(std::move(*config), *service_, loop, loop);
   front_end_->pages = std::make_unique<http::Pages>(
-      *groups_.front()->service, loop, context_.metrics,
+      *service_, loop, context_.metrics,
       http::Versions{std::string(etcd::kServerVersion), std::string(etcd::kClusterVersion),
                      std::string(etcd::kStorageVersion)});
   front_end_->pages->serve_vars(debug_vars);
@@ -273,8 +238,8 @@ Status EtcdService::listen() {
     PageContext place = place_of_page(context_.clients, loop, *http, {context_.page_parts(), options_.page_writes});
     page_socket = avoid_server_certificate(context_, place);
     front_end_->operator_page = make_page_(std::move(place));
-    front_end_->tree_page = std::make_unique<TreePageAccess>(*front_end_->operator_page, *groups_.front()->service,
-                                                             front_end_->signed_tokens.get(), loop);
+    front_end_->tree_page =
+        std::make_unique<TreePageAccess>(*front_end_->operator_page, *service_, front_end_->signed_tokens.get(), loop);
     http = front_end_->tree_page.get();
   }
   front_end_->port = std::make_unique<ClientPort>(context_, *front_end_->api, *http);
@@ -300,17 +265,13 @@ bool EtcdService::is_answering() const { return front_end_->api->waiting_calls()
 bool EtcdService::has_clients() const { return front_end_->port->has_clients(); }
 
 void EtcdService::shut_down() {
-  for (const auto& group : groups_) {
-    group->service->shut_down();
-  }
+  service_->shut_down();
   front_end_->api->shut_down();
 }
 
 void EtcdService::close() {
-  for (const auto& group : groups_) {
-    group->compaction.reset();
-    group->corruption.reset();
-  }
+  compaction_.reset();
+  corruption_.reset();
   front_end_.reset();
 }
 
@@ -318,9 +279,7 @@ void EtcdService::close() {
 
 health::ServiceReport EtcdService::health() const {
   constexpr std::int32_t kNoSpaceAlarm = 1;  // etcdserverpb.AlarmType
-  const kv::Store& store = *groups_.front()->store;
-  health::ServiceReport report = etcd_health(static_cast<std::uint64_t>(store.revision()));
-  report.setup = "--groups " + std::to_string(groups_.size());
+  health::ServiceReport report = etcd_health(static_cast<std::uint64_t>(store_->revision()));
   report.policy = "--max-request-bytes " + std::to_string(context_.clients.max_request_bytes) + ", --max-txn-ops " +
                   std::to_string(options_.max_txn_ops) + ", --max-learners " + std::to_string(options_.max_learners) +
                   ", --auto-compaction-retention " + options_.auto_compaction_retention + " " +
@@ -329,10 +288,8 @@ health::ServiceReport EtcdService::health() const {
                   std::to_string(options_.auth_token_ttl_s);
   report.quorum_sizes = node_.identity().quorum_sizes;
   report.limits = front_end_->port->clients().reached_limits();
-  for (const auto& group : groups_) {
-    for (const kv::Alarm& alarm : group->store->alarms()) {
-      report.alarms.push_back(etcd_alarm(alarm.type == kNoSpaceAlarm, node_.name_of(NodeId(alarm.member))));
-    }
+  for (const kv::Alarm& alarm : store_->alarms()) {
+    report.alarms.push_back(etcd_alarm(alarm.type == kNoSpaceAlarm, node_.name_of(NodeId(alarm.member))));
   }
   return report;
 }
@@ -363,19 +320,14 @@ std::vector<http::ServiceCheck> EtcdService::check_other_services() const {
 void EtcdService::add_load(std::vector<ServiceLoad>& services) const {
   ServiceLoad load{.name = name(), .protocol = std::string(context_.protocol.name())};
   add_call_load(load, *front_end_->api);
-  for (const auto& group : groups_) {
-    load.own["watchers"] += group->service->watches().watcher_count();
-    load.shared["keys"] += group->store->key_count();
-    load.shared["bytes"] += group->store->size_bytes();
-  }
+  load.own["watchers"] = service_->watches().watcher_count();
+  load.shared["keys"] = store_->key_count();
+  load.shared["bytes"] = store_->size_bytes();
   services.push_back(std::move(load));
 }
 
 void EtcdService::add_metrics(Metrics& metrics) const {
-  std::uint64_t leader_changes = 0;
-  for (const auto& group : groups_) {
-    leader_changes += node_.observer_of(group->id).leader_changes();
-  }
+  const node::GroupObserver& observer = node_.observer_of(node::kFirstGroup);
   add_etcd_metrics(metrics,
                    {.self = node_.identity().self,
                     .api = *front_end_->api,
@@ -383,10 +335,10 @@ void EtcdService::add_metrics(Metrics& metrics) const {
                     .engine_bytes = node_.environment().records.size_bytes(),
                     .quota_bytes = options_.quota_backend_bytes < 0 ? options_.quota_backend_bytes
                                                                     : static_cast<std::int64_t>(options_.quota_bytes()),
-                    .leader_changes = leader_changes,
-                    .snapshots = node_.observer_of(node::kFirstGroup).snapshots(),
-                    .stages = node_.host().put_stages(groups_.front()->id),
-                    .service = *groups_.front()->service,
+                    .leader_changes = observer.leader_changes(),
+                    .snapshots = observer.snapshots(),
+                    .stages = node_.host().put_stages(node::kFirstGroup),
+                    .service = *service_,
                     .features = options_.features,
                     .is_extensive = options_.has_extensive_metrics});
   if (front_end_->traces != nullptr) {

@@ -1,5 +1,5 @@
 #pragma once
-// etcd's API on a node: one or more key-value stores, each a group of its own.
+// etcd's API on a node: a key-value store in the node's first group.
 //
 // Owned by the node, on its loop.
 
@@ -9,8 +9,11 @@
 #include "etcd/api/api.h"
 #include "etcd/hosting/options.h"
 #include "etcd/http/pages.h"
+#include "etcd/service/auto_compaction.h"
 #include "etcd/service/corruption_check.h"
+#include "etcd/service/kv_service.h"
 #include "etcd/service/store_members.h"
+#include "node/history/sent_messages.h"
 #include "server/hosted_service.h"
 #include "server/operator_page.h"
 
@@ -40,16 +43,14 @@ class EtcdService final : public HostedService {
   void add_load(std::vector<ServiceLoad>& services) const override;
 
  private:
-  struct Group;
   struct FrontEnd;
 
-  [[nodiscard]] Status open_group(GroupId group);
   [[nodiscard]] Result<etcd::ApiConfig> api_config();
   [[nodiscard]] etcd::NodeReport report_node() const;
   [[nodiscard]] std::vector<http::ServiceCheck> check_other_services() const;
-  void on_failed_save(std::uint64_t group, const Error& error);
-  void on_compacted(std::uint64_t group, const service::AutoCompaction::Report& report);
-  void on_data_compared(std::uint64_t group, const service::CorruptionCheck::Report& report);
+  void on_failed_save(std::uint64_t, const Error& error);
+  void on_compacted(std::uint64_t, const service::AutoCompaction::Report& report);
+  void on_data_compared(std::uint64_t, const service::CorruptionCheck::Report& report);
 
   const ServiceContext context_;
   node::Node& node_;
@@ -57,7 +58,11 @@ class EtcdService final : public HostedService {
   const PageMaker make_page_;
   /// The directory of the saved indexes. It has threads of its own, so the log does not wait for it. Null: none.
   std::unique_ptr<env::FileSystem> index_files_;
-  std::vector<std::unique_ptr<Group>> groups_;  ///< group 1 first
+  std::unique_ptr<history::SentMessages> sent_;
+  std::unique_ptr<service::KvService> service_;
+  std::unique_ptr<kv::Store> store_;
+  std::unique_ptr<service::AutoCompaction> compaction_;  ///< null without --auto-compaction-retention
+  std::unique_ptr<service::CorruptionCheck> corruption_;
   std::unique_ptr<service::StoreMembers> members_;
   std::unique_ptr<FrontEnd> front_end_;
   std::function<void()> ready_;  ///< set while the first comparison of the data runs

@@ -1,5 +1,5 @@
 #pragma once
-// The members of a cluster that serves etcd's API: the group of its first store manages them.
+// The members of a cluster that serves etcd's API: the group of its store manages them.
 //
 // Owned by `server` or `sim`, on the node's loop. The service and the store outlive it.
 

@@ -41,14 +41,7 @@ RangesService::RangesService(const ServiceContext& context, const RangesSettings
                                                   context.node.identity().self)) {}
 RangesService::~RangesService() = default;
 
-Status RangesService::open() {
-  const node::Service& first = *context_.node.services().front();
-  if (context_.node.groups_of(first).size() > 1) {
-    return fail(ErrorCode::invalid,
-                std::string(listen_flag(kind())) + " needs members that can change, but --groups above 1 fixes them");
-  }
-  return key_space_.open();
-}
+Status RangesService::open() { return key_space_.open(); }
 
 Status RangesService::listen() {
   if (!settings_.operators_refusal.empty()) {

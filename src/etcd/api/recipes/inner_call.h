@@ -27,8 +27,7 @@ namespace quorate::etcd {
 struct Caller {
   explicit Caller(const rpc::Call& call);
 
-  static constexpr std::array<std::string_view, 4> kKeys = {"token", "authorization", "grpcgateway-accept",
-                                                            "quorate-group"};
+  static constexpr std::array<std::string_view, 3> kKeys = {"token", "authorization", "grpcgateway-accept"};
   std::array<std::string, kKeys.size()> values;  ///< one value for each of kKeys
   std::string common_name;
 };

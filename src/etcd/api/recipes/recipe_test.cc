@@ -11,7 +11,7 @@ namespace {
 
 namespace election = v3electionpb;
 
-class RecipeTest : public OneGroupApiTest {
+class RecipeTest : public ApiTest {
  protected:
   /// The loop's next iteration, in which recipes hear of answers.
   void next() {

@@ -53,8 +53,7 @@ class AuthApiTest : public ::testing::Test {
              .passwords = &passwords,
              .entropy = &entropy,
              .has_certificate_users = true},
-            time, time) {
-    api.add_group(GroupId(1), service);
+            service, time, time) {
     service.core.leader = NodeId(7);
     for (const auto& [operation, request] : std::vector<std::pair<Operation, auth::Request>>{
              {Operation::user_add, {.name = "root", .password = "hash of secret"}},
@@ -211,20 +210,11 @@ TEST_F(AuthApiTest, a_member_that_catches_up_says_so_at_once) {
 }
 
 TEST_F(AuthApiTest, a_certificate_is_no_user_without_client_cert_auth) {
-  Api other({.cluster = ClusterId(0xC1), .self = NodeId(7)}, time, time);
-  other.add_group(GroupId(1), service);
+  Api other({.cluster = ClusterId(0xC1), .self = NodeId(7)}, service, time, time);
   wire = std::make_unique<rpc::testing::Wire>(other, http);
   wire->output.common_name = "root";
   EXPECT_EQ(outcome(unary(kDefragment, pb::DefragmentRequest())), "etcdserver: user name is empty");
   wire.reset();
-}
-
-TEST_F(AuthApiTest, another_group_does_not_show_the_members) {
-  service::testing::FakeService second;
-  api.add_group(GroupId(2), second);
-  for (const char* path : {"/etcdserverpb.Cluster/MemberList", "/quorate.v1.Membership/Describe"}) {
-    EXPECT_EQ(outcome(unary(path, pb::StatusRequest(), {{"quorate-group", "2"}})), "etcdserver: user name is empty");
-  }
 }
 
 /// CVE-2018-16886: requests through the gateway had the rights of the gateway's own certificate.

@@ -35,7 +35,7 @@ class FakeWalk final : public state::LongReply {
   std::string body_;
 };
 
-class LargeAnswersTest : public OneGroupApiTest {
+class LargeAnswersTest : public ApiTest {
  protected:
   LargeAnswersTest() {
     for (int i = 0; i < 40; ++i) {

@@ -22,8 +22,6 @@ namespace pb = etcdserverpb;
 using service::MemberChange;
 
 constexpr RpcStatus kBadUrls = {rpc::Code::invalid_argument, "etcdserver: given member URLs are invalid"};
-constexpr RpcStatus kManyGroups = {
-    rpc::Code::unimplemented, "quorate: the members of a cluster with several groups (--groups) cannot be changed yet"};
 
 /// Accepts "http://host:port" and "https://host:port" without a path.
 RpcStatus check_url(std::string_view url) {
@@ -212,9 +210,7 @@ void change_members(Request& request, Then then, Read read) {
   google::protobuf::Arena arena;
   auto& message = make<Message>(arena);
   MemberChange change;
-  const RpcStatus refusal = request.api.groups.size() > 1            ? kManyGroups
-                            : parse(message, request.message.view()) ? read(message, change)
-                                                                     : kMalformed;
+  const RpcStatus refusal = parse(message, request.message.view()) ? read(message, change) : kMalformed;
   if (refusal.code != rpc::Code::ok) {
     request.finish(refusal);
     return;

@@ -1,0 +1,35 @@
+#include "etcd/files/single_store.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <vector>
+
+#include "env/posix/data_directory.h"
+#include "etcd/files/moves.h"
+#include "server/data/stopped_directory.h"
+
+namespace quorate::server {
+
+Status check_single_store(const std::string& data_dir, std::span<const GroupId> groups) {
+  constexpr GroupId kMaxStoreGroup{4096};  // the limit of --groups; all other services use higher numbers
+  const auto is_extra_store = [&](GroupId group) { return group.value() > 1 && group <= kMaxStoreGroup; };
+  if (std::ranges::none_of(groups, is_extra_store)) {
+    return {};
+  }
+  return fail(ErrorCode::invalid,
+              "data directory '" + data_dir +
+                  "' has multiple key-value stores (--groups), which are no longer supported. Start Quorate 0.2 on it "
+                  "with the same flags as before, save a snapshot of each store, and restore each snapshot into a "
+                  "cluster of its own: docs/operating/upgrades.md#migrating-from-multiple-stores");
+}
+
+Status check_single_store_before_upgrade(const MemberOptions& options) {
+  const std::filesystem::path data(options.data_dir);
+  // Versions after 0.2 create the marker at every start, unless they run with a zoo.cfg, which 0.2 could not.
+  if (options.server_file || !is_there(data / "identity") || is_there(data / env_posix::kMarkerFolder)) {
+    return {};
+  }
+  return check_single_store(options.data_dir, groups_in_log(options.data_dir).value_or(std::vector<GroupId>()));
+}
+
+}  // namespace quorate::server

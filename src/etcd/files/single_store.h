@@ -1,0 +1,21 @@
+#pragma once
+// Refuses the data directory of a node that ran with `--groups` above 1. Version 0.2 had that flag, and kept one
+// key-value store in each of the groups 1 to N. If a node served only the first store, the others would look lost.
+
+#include <span>
+#include <string>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "server/config/options.h"
+
+namespace quorate::server {
+
+/// `groups`: those that have data in the log of `data_dir`. The error says how to export the stores.
+[[nodiscard]] Status check_single_store(const std::string& data_dir, std::span<const GroupId> groups);
+
+/// The same check before the directory is opened, so that a refused directory stays unchanged. Blocking. It reads the
+/// whole log, so it skips directories that a version after 0.2 has already opened.
+[[nodiscard]] Status check_single_store_before_upgrade(const MemberOptions& options);
+
+}  // namespace quorate::server
