@@ -174,7 +174,7 @@ void Admission::consider_replacing(NodeId member, const ListedServer& server, in
 void Admission::on_told(NodeId member, const ListedServer& server) {
   asks_ = false;
   const Result<Buffer>& bytes = inquiry_->outcomes().front().answer;
-  const std::optional<group::MembersAnswer> answer = bytes ? group::decode_members_answer(bytes->view()) : std::nullopt;
+  const std::optional<group::MembersAnswer> answer = group::members_answer_in(bytes);
   if (answer && answer->standing == Standing::no_data && changing_ == 0 && !members_.is_linked(member)) {
     change({.kind = MemberChange::Kind::replace, .urls = server.urls, .replaced = member},
            server.name +

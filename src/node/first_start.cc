@@ -18,10 +18,6 @@ constexpr int kTimeToFound = 10;  // a server with data may just be restarting
 constexpr int kTimeToJoin = 20;   // after this time something is wrong
 constexpr int kRoundsPerElectionTimeout = 4;
 
-std::optional<group::MembersAnswer> answer_in(const peer::Inquiry::Outcome& outcome) {
-  return outcome.answer ? group::decode_members_answer(outcome.answer->view()) : std::nullopt;
-}
-
 }  // namespace
 
 FirstStart::FirstStart(Surroundings around, std::string name, ServerList servers, std::set<NodeId> old_ids,
@@ -39,25 +35,21 @@ FirstStart::FirstStart(Surroundings around, std::string name, ServerList servers
       addresses_.push_back(group::address_of({NodeId(), server.urls}));
     }
   }
-  timer_ = around_.loop.arm(began_, Callback<>::to<&FirstStart::begin_round>(this));
+  next_round_.arm(began_);
 }
-
-FirstStart::~FirstStart() { around_.loop.cancel(timer_); }
 
 // ---- asking -------------------------------------------------------------------------------------------------
 
 void FirstStart::begin_round(std::uint64_t) {
   round_began_ = around_.clock.now();
   old_connections_ = std::exchange(connections_, {});
-  ask(name_, Callback<>::to<&FirstStart::on_urls_told>(this));
+  ask(name_, urls_told_);
 }
 
-/// `answered` runs from a timer, because it replaces the inquiry.
-void FirstStart::ask(const std::string& question, Callback<> answered) {
-  timer_ = 0;
-  inquiry_ = std::make_unique<peer::Inquiry>(around_.loop, around_.clock, transport_, [this, answered] {
-    timer_ = around_.loop.arm(around_.clock.now(), answered);
-  });
+/// The next step runs from the timer `answered`, because it replaces the inquiry.
+void FirstStart::ask(const std::string& question, env::Timer& answered) {
+  inquiry_ = std::make_unique<peer::Inquiry>(around_.loop, around_.clock, transport_,
+                                             [this, &answered] { answered.arm(around_.clock.now()); });
   inquiry_->join_as(question);
   inquiry_->ask(addresses_, kTimeToAnswer * around_.election_timeout);
 }
@@ -67,7 +59,7 @@ void FirstStart::on_urls_told(std::uint64_t) {
   const std::string own = urls_of(servers_, name_);
   std::set<std::string> listed;
   for (const peer::Inquiry::Outcome& outcome : inquiry_->outcomes()) {
-    const std::optional<group::MembersAnswer> answer = answer_in(outcome);
+    const std::optional<group::MembersAnswer> answer = group::members_answer_in(outcome.answer);
     knows_own_urls_ = knows_own_urls_ || answer.has_value();
     if (answer && !answer->listed_urls.empty()) {
       listed.insert(has_common_url(answer->listed_urls, own) ? own : answer->listed_urls);
@@ -76,25 +68,23 @@ void FirstStart::on_urls_told(std::uint64_t) {
   if (!listed.empty()) {
     own_urls_ = listed.contains(own) ? own : *listed.begin();
   }
-  ask(around_.self.is_none() ? own_urls_ : "", Callback<>::to<&FirstStart::on_members_told>(this));
+  ask(around_.self.is_none() ? own_urls_ : "", members_told_);
 }
 
 void FirstStart::on_members_told(std::uint64_t) {
-  timer_ = 0;
   const std::vector<Told> answers = read_answers();
   if (std::optional<Beginning> beginning = around_.self.is_none() ? decide(answers) : decide_as_removed(answers)) {
     ended_(*std::move(beginning));
     return;
   }
-  timer_ = around_.loop.arm(around_.clock.now() + around_.election_timeout / kRoundsPerElectionTimeout,
-                            Callback<>::to<&FirstStart::begin_round>(this));
+  next_round_.arm(around_.clock.now() + around_.election_timeout / kRoundsPerElectionTimeout);
 }
 
 std::vector<FirstStart::Told> FirstStart::read_answers() {
   std::vector<Told> answers;
   silent_.clear();
   for (const peer::Inquiry::Outcome& outcome : inquiry_->outcomes()) {
-    const std::optional<group::MembersAnswer> answer = answer_in(outcome);
+    const std::optional<group::MembersAnswer> answer = group::members_answer_in(outcome.answer);
     if (!answer) {
       silent_ += (silent_.empty() ? "" : ", ") + outcome.address + " " +
                  (outcome.answer ? "gives an answer that this version cannot read" : outcome.answer.error().text);

@@ -24,6 +24,7 @@
 #include <string>
 #include <vector>
 
+#include "env/timer.h"
 #include "env/transport.h"
 #include "group/host/member_url_book.h"
 #include "net/peer/connection.h"
@@ -49,7 +50,6 @@ class FirstStart final : public env::AcceptEvents, private peer::ConnectionOwner
   /// `ended` is called once, on the loop. The caller lets this object accept the connections of other servers.
   FirstStart(Surroundings around, std::string name, ServerList servers, std::set<NodeId> old_ids,
              env::Transport& transport, std::function<void(Beginning)> ended);
-  ~FirstStart() override;
   FirstStart(const FirstStart&) = delete;
   FirstStart& operator=(const FirstStart&) = delete;
 
@@ -64,7 +64,7 @@ class FirstStart final : public env::AcceptEvents, private peer::ConnectionOwner
   };
 
   void begin_round(std::uint64_t);
-  void ask(const std::string& question, Callback<> answered);
+  void ask(const std::string& question, env::Timer& answered);
   void on_urls_told(std::uint64_t);
   void on_members_told(std::uint64_t);
   [[nodiscard]] std::vector<Told> read_answers();
@@ -102,7 +102,9 @@ class FirstStart final : public env::AcceptEvents, private peer::ConnectionOwner
   std::map<std::string, NodeId> met_;
   std::string reported_;
   std::unique_ptr<peer::Inquiry> inquiry_;
-  env::TimerId timer_ = 0;
+  env::Timer next_round_{around_.loop, Callback<>::to<&FirstStart::begin_round>(this)};
+  env::Timer urls_told_{around_.loop, Callback<>::to<&FirstStart::on_urls_told>(this)};
+  env::Timer members_told_{around_.loop, Callback<>::to<&FirstStart::on_members_told>(this)};
   /// Connections accepted in this round and in the one before. Older ones are closed.
   std::vector<std::unique_ptr<peer::Connection>> connections_;
   std::vector<std::unique_ptr<peer::Connection>> old_connections_;

@@ -27,8 +27,7 @@ MemberLookup::MemberLookup(Surroundings around, ClusterId cluster, const service
 }
 
 void MemberLookup::look(std::uint64_t) {
-  timer_ = around_.loop.arm(around_.clock.now() + kElectionTimeoutsBetweenLooks * around_.election_timeout,
-                            Callback<>::to<&MemberLookup::look>(this));
+  timer_.arm(around_.clock.now() + kElectionTimeoutsBetweenLooks * around_.election_timeout);
   const bool has_leader = !members_.status().leader.is_none();
   if (!std::exchange(had_leader_, has_leader) && !has_leader && !QUORATE_INJECTED_BUG(new_members_not_looked_up)) {
     ask();
@@ -59,7 +58,7 @@ void MemberLookup::ask() {
 void MemberLookup::on_told() {
   told_urls_.clear();
   for (const peer::Inquiry::Outcome& outcome : inquiry_->outcomes()) {
-    auto answer = outcome.answer ? group::decode_members_answer(outcome.answer->view()) : std::nullopt;
+    auto answer = group::members_answer_in(outcome.answer);
     if (!answer || answer->cluster != cluster_) {
       continue;
     }

@@ -12,6 +12,7 @@
 #include <memory>
 #include <string>
 
+#include "env/timer.h"
 #include "env/transport.h"
 #include "group/host/host.h"
 #include "net/peer/inquiry.h"
@@ -26,7 +27,6 @@ class MemberLookup {
   /// `read_list`: more servers to ask; may be null. `transport` leads to members. All must outlive this object.
   MemberLookup(Surroundings around, ClusterId cluster, const service::ClusterMembers& members, group::Host& host,
                env::Transport& transport, std::function<ServerList()> read_list);
-  ~MemberLookup() { around_.loop.cancel(timer_); }
   MemberLookup(const MemberLookup&) = delete;
   MemberLookup& operator=(const MemberLookup&) = delete;
 
@@ -47,7 +47,7 @@ class MemberLookup {
   bool had_leader_ = true;  ///< at the last check
   std::unique_ptr<peer::Inquiry> inquiry_;
   std::map<NodeId, std::string> told_urls_;
-  env::TimerId timer_ = 0;
+  env::Timer timer_{around_.loop, Callback<>::to<&MemberLookup::look>(this)};
 };
 
 }  // namespace quorate::node

@@ -12,6 +12,7 @@
 
 #include "base/bytes.h"
 #include "base/ids.h"
+#include "base/result.h"
 #include "codec/added_fields.h"
 #include "consensus/contract/entry.h"
 #include "consensus/quorum/phase_sizes.h"
@@ -58,5 +59,9 @@ struct MembersAnswer {
 [[nodiscard]] Buffer encode_members_answer(const MembersAnswer& answer);
 [[nodiscard]] std::optional<MembersAnswer> decode_members_answer(ByteView bytes,
                                                                  codec::UnknownField* unknown = nullptr);
+/// Nothing if the request has failed, or if the response cannot be decoded.
+[[nodiscard]] inline std::optional<MembersAnswer> members_answer_in(const Result<Buffer>& response) {
+  return response ? decode_members_answer(response->view()) : std::nullopt;
+}
 
 }  // namespace quorate::group

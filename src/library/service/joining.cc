@@ -48,7 +48,7 @@ v1::Result<node::ClusterIdentity> Joining::read_answers() const {
   std::optional<node::ClusterIdentity> found;
   std::vector<std::string> reasons;
   for (const peer::Inquiry::Outcome& outcome : inquiry_->outcomes()) {
-    const auto answer = outcome.answer ? group::decode_members_answer(outcome.answer->view()) : std::nullopt;
+    const auto answer = group::members_answer_in(outcome.answer);
     if (!answer) {
       reasons.push_back(outcome.address + " " + (outcome.answer ? "is not understood" : outcome.answer.error().text));
       continue;
