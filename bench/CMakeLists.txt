@@ -8,7 +8,6 @@ function(quorate_bench name)
   set_target_properties(${name} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bench)
 endfunction()
 
-quorate_bench(rpc_bench DEPS quorate_net_rpc LIBS nghttp2::nghttp2)
 quorate_bench(kv_bench DEPS quorate_etcd_store)
 quorate_bench(relay DEPS quorate_env_posix)
 quorate_bench(znode_load LIBS OpenSSL::SSL)
