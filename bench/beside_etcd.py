@@ -4,7 +4,7 @@ The most reliable figure is server CPU per operation, added up over the three no
 the pairs alternates (ABBA), and each run has new data directories. Each pair gives a ratio; median and range are printed.
 Nothing is asserted. docs/start/benchmarks.md explains the rows.
 
-    bench/run etcd [--pairs N] [--seconds S] [--row NAME] [--json FILE]
+    bench/run etcd [--pairs N] [--scale PART] [--row NAME] [--json FILE]
 """
 
 import argparse
@@ -250,6 +250,7 @@ def count_old_reads(scale, has_load):
 
 
 def rows(scale):
+    import write_stalls  # not at the top: see load_writer_at()
     put_body = field(1, key_bytes(7)) + field(2, VALUE)
     range_body = field(1, key_bytes(7))
     txn_body = field(1, field(3, key_bytes(8)) + b"\x20\x00") + field(2, field(2, put_body))  # if another key has version 0
@@ -290,6 +291,11 @@ def rows(scale):
         Row("kill", "first write after kill -9 of the leader", failover(signal.SIGKILL)),
         Row("stop", "first write after SIGSTOP of the leader", failover(signal.SIGSTOP)),
         Row("stop-fixed", f"the same with {FIXED_TIMEOUT}", failover(signal.SIGSTOP), flags=[FIXED_TIMEOUT]),
+        Row("transfer", "8 writers at a follower during MoveLeader", write_stalls.transfer),
+        Row("shutdown", "the same during SIGTERM of the leader", write_stalls.shutdown),
+        Row("catch-up", "4 writers while a follower that is 1 GB behind catches up", write_stalls.catch_up(int(1024 * scale)), most_pairs=1),
+        Row("large-requests", "requests over 500,000 keys beside 200 small puts a second",
+            write_stalls.large_requests(int(500_000 * scale), int(300 * scale)), most_pairs=1),
         Row("put-long", "put, 100 x 10, to 2 million revisions", puts_go(int(2_000_000 * min(scale, 1)), 100, 1000),
             most_pairs=1),
     ]

@@ -7,6 +7,7 @@ docs/start/benchmarks.md explains the rows.
 """
 
 import argparse
+import contextlib
 import functools
 import os
 import pathlib
@@ -25,7 +26,7 @@ from pairs import MEASURING_SECONDS, ROOT, Row, common_arguments, compare, count
 
 sys.path.insert(1, str(ROOT / "tests" / "harness"))
 
-from processes import FIXED_TIMEOUT, Cluster, Node, free_ports, wait_for  # noqa: E402
+from processes import FIXED_TIMEOUT, Cluster, Node, free_ports  # noqa: E402
 from zookeeper_wire import OPEN_ACL, Link, acl, data, text  # noqa: E402
 
 LOAD = ROOT / "build" / "release" / "bench" / "znode_load"
@@ -279,24 +280,33 @@ def rows(scale, is_alone):
     ]
 
 
-def run_once(program, row):
+@contextlib.contextmanager
+def started_cluster(program, has_tls=False, flags=()):
+    """`program` is a build of quorate, or None for ZooKeeper."""
     with tempfile.TemporaryDirectory(prefix="quorate-bench-", dir=os.environ.get("QUORATE_BENCH_DIR")) as directory:
-        node_type = Server if program else ZookeeperServer
-        # The cheapest ones that ZooKeeper has: only their server knows them until they create an ephemeral node.
-        ZookeeperServer.more_settings = "localSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true\n" * (row.name == "connect")
         directory = pathlib.Path(directory)
-        tls_flags = make_tls_flags(directory / "certificates") if row.has_tls else []
-        with Cluster(directory / "cluster", binary=program, extra_flags=row.flags, node_type=node_type, tls_flags=tls_flags) as cluster:
-            cluster.start()
-            leader = wait_for(lambda: next((node for node in cluster.nodes if node.is_leader()), None), 60, "a leader")
-            time.sleep(0.5)
-            return row.measure(cluster, leader)
+        tls_flags = make_tls_flags(directory / "certificates") if has_tls else []
+        node_type = Server if program else ZookeeperServer
+        with Cluster(directory / "cluster", binary=program, extra_flags=flags, node_type=node_type, tls_flags=tls_flags) as cluster:
+            yield cluster.start()
+
+
+def run_once(program, row):
+    # The cheapest ones that ZooKeeper has: only their server knows them until they create an ephemeral node.
+    ZookeeperServer.more_settings = "localSessionsEnabled=true\nlocalSessionsUpgradingEnabled=true\n" * (row.name == "connect")
+    with started_cluster(program, row.has_tls, row.flags) as cluster:
+        leader = cluster.leader()
+        time.sleep(0.5)
+        return row.measure(cluster, leader)
+
+
+def peer_version():
+    return next(pathlib.Path(os.environ["QUORATE_PEER_ZOOKEEPER"]).glob("zookeeper-3*.jar")).stem.removeprefix("zookeeper-")
 
 
 def main():
     arguments = parse(argparse.ArgumentParser(parents=[common_arguments()]))
-    jar = next(pathlib.Path(os.environ["QUORATE_PEER_ZOOKEEPER"]).glob("zookeeper-3*.jar"))
-    print_heading("zab", jar.stem)
+    print_heading("zab", f"zookeeper-{peer_version()}")
     compare(rows(arguments.scale, arguments.alone), "zookeeper", arguments, run_once)
 
 

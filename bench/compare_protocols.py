@@ -1,11 +1,10 @@
-#!/usr/bin/python3
 """Compares the protocols on the same work, and prints the tables of docs/start/comparison.md.
 
-    bench/compare_protocols.py [--puts N] [--rounds N]
+    ./dev bench protocols [--puts N] [--rounds N]
 
 For each protocol of `quorate protocols`, on real processes with real disks on this machine:
 
-- one put after the other through the leader of three nodes: latency; bytes between nodes, log frames and syncs of each;
+- sequential puts through the leader of three nodes: latency; bytes between nodes, log frames and syncs of each;
 - the first write after `kill -9` of the leader;
 - the same put over links that take 1 ms each way, with three nodes and with five;
 - for each number of members: whether writes succeed with f members killed, and whether they stop with f + 1;
@@ -20,17 +19,14 @@ import pathlib
 import shutil
 import statistics
 import subprocess
-import sys
 import tempfile
 import time
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "tests" / "harness"))
+from beside_etcd import RANGE, VALUE, h2load
 
-from beside_etcd import RANGE, h2load  # noqa: E402
-from etcd_client import Client, grpc  # noqa: E402
-from processes import BINARY, Cluster, free_ports, protocols, wait_for  # noqa: E402
+from etcd_client import Client, grpc
+from processes import BINARY, Cluster, free_ports, protocols, wait_for
 
-VALUE = b"v" * 256
 RELAY = BINARY.parent / "bench" / "relay"  # built with the tests
 SIZES = (1, 2, 3, 4, 5, 7)
 READS = 40_000  # of each member
@@ -173,14 +169,14 @@ def check_quorums(directory, protocol, size):
 
 
 def main():
-    parser = argparse.ArgumentParser(description="The protocols beside each other on the same work.")
+    parser = argparse.ArgumentParser(prog="./dev bench protocols", description=__doc__.splitlines()[0])
     parser.add_argument("--puts", type=int, default=2000)
     parser.add_argument("--rounds", type=int, default=5)
     arguments = parser.parse_args()
     directory = pathlib.Path(tempfile.mkdtemp(dir="."))
     try:
-        print("| protocol | put p50, us | p99, us | bytes between nodes a put | log frames a put | syncs a put | "
-              "first write after kill -9, ms: median, longest | p50 over 1 ms links, us: 3 nodes, 5 nodes | ratio |")
+        print("| Protocol | Put p50, us | p99, us | Peer traffic per put, bytes | Log frames per put | Syncs per put | "
+              "Failover after `kill -9`, ms: median, maximum | p50 with 1 ms links, us: 3 nodes, 5 nodes | Ratio |")
         print("|---|---|---|---|---|---|---|---|---|", flush=True)
         for protocol in protocols():
             with Cluster(directory / "three", size=3, consensus=protocol) as cluster:
@@ -191,14 +187,14 @@ def main():
             print(f"| {protocol} | {p50:.0f} | {p99:.0f} | {sent:.0f} | {frames:.1f} | {syncs:.1f} | {median:.0f}, {longest:.0f} | "
                   f"{three:.0f}, {five:.0f} | {five / three:.2f} |", flush=True)
         print()
-        print("| protocol | members | f | writes with f killed | with f + 1 killed | survivors that serve serializable reads | "
-              "serializable reads/s: all members, survivors |")
+        print("| Protocol | Members | f | Writes with f killed | Writes with f + 1 killed | Survivors serving serializable reads | "
+              "Serializable reads per second: all members, survivors |")
         print("|---|---|---|---|---|---|---|", flush=True)
         for protocol in protocols():
             for size in SIZES:
                 may_die, goes_on, stops, serving, all_reads, left_reads = check_quorums(directory, protocol, size)
-                print(f"| {protocol} | {size} | {may_die} | {'go on' if goes_on else 'STOP'} | "
-                      f"{'nobody is left' if stops is None else 'none' if stops else 'GO ON'} | {serving or '-'} | "
+                print(f"| {protocol} | {size} | {may_die} | {'succeed' if goes_on else 'FAIL'} | "
+                      f"{'no survivors' if stops is None else 'none complete' if stops else 'SUCCEED'} | {serving or '-'} | "
                       f"{all_reads:,.0f}, {f'{left_reads:,.0f}' if left_reads else '-'} |", flush=True)
     finally:
         shutil.rmtree(directory, ignore_errors=True)

@@ -21,7 +21,7 @@ import tempfile
 import time
 
 from beside_etcd import EtcdNode, field
-from pairs import field_of
+from pairs import alternate, field_of
 
 from etcd_client import Client, grpc, pb
 from processes import BINARY, Cluster, Node, free_ports, wait_for
@@ -239,10 +239,8 @@ def main():
     keys = int(options.gigabytes * KEYS_PER_GIGABYTE)
     rows = [row for row in ROWS if row in (options.row or ROWS)]
     programs = {"quorate": BINARY, "before": options.before, "etcd": None if options.alone else os.environ["QUORATE_PEER_ETCD"]}
-    runs = {system: [] for system, binary in programs.items() if binary}
-    for pair in range(options.pairs):
-        for system in reversed(runs) if pair % 2 else runs:
-            runs[system].append(measure(system, programs[system], keys, rows))
+    runs = alternate({system: system for system, binary in programs.items() if binary}, options.pairs,
+                     lambda system: measure(system, programs[system], keys, rows))
     others = {system: {name: statistics.median(run[name] for run in own) for name in own[0]} for system, own in runs.items()}
     ours = others.pop("quorate")
     print(f"\n{f'{keys} keys':40}{'quorate':>10}" + "".join(f"{system:>10}{'ratio':>7}" for system in others))

@@ -113,6 +113,15 @@ def print_heading(consensus, peer):
           f"fdatasync p50 {calibrate():.0f} us", flush=True)
 
 
+def alternate(systems, pairs, run):
+    """Calls run(value) `pairs` times for each value of the dictionary `systems`, in alternating order. Returns the results by key."""
+    results = {name: [] for name in systems}
+    for pair in range(pairs):
+        for name in systems if pair % 2 == 0 else reversed(systems):
+            results[name].append(run(systems[name]))
+    return results
+
+
 def compare(rows, peer, arguments, run_once):
     """Measures each row with run_once(program, row), and prints its figures. `program` is a build of quorate, or None for `peer`."""
     programs = {"quorate": BINARY, **({"before": arguments.before} if arguments.before else {}), **({} if arguments.alone else {peer: None})}
@@ -120,10 +129,8 @@ def compare(rows, peer, arguments, run_once):
     for row in rows:
         if arguments.row and row.name not in arguments.row:
             continue
-        sides = results[row.name] = {"quorate": [], "before": [], peer: []}
-        for pair in range(min(arguments.pairs, row.most_pairs)):
-            for system in programs if pair % 2 == 0 else reversed(programs):
-                sides[system].append(run_once(programs[system], row))
+        runs = alternate(programs, min(arguments.pairs, row.most_pairs), lambda program: run_once(program, row))
+        sides = results[row.name] = {"quorate": [], "before": [], peer: []} | runs
         print(f"{row.name}: {row.what}", flush=True)
         for figure in sides["quorate"][0]:
             if figure != "operations":
